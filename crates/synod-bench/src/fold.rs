@@ -35,7 +35,7 @@ pub struct Space {
 /// Requests of the node or of an agent.
 fn request(principal: &str, agent: &str, key: Option<&str>) -> Request {
     let (sequence, trace, guards, verified) = (None, None, Vec::new(), false);
-    Request::new(&Envelope { principal, agent, key, sequence, trace, guards, verified })
+    Request::new(&Envelope { principal, agent, key, sequence, trace, guards, verified, signed: None })
 }
 
 impl Space {

@@ -28,7 +28,8 @@ pub fn measure(bench: &mut Bench) -> Result {
 fn push(handle: &Handle, submitter: u64) -> Submission {
     let agent = format!("agent-{}", submitter % SUBMITTERS);
     let (key, sequence, trace, guards, verified) = (None, None, None, Vec::new(), false);
-    let envelope = Envelope { principal: "owner", agent: &agent, key, sequence, trace, guards, verified };
+    let envelope =
+        Envelope { principal: "owner", agent: &agent, key, sequence, trace, guards, verified, signed: None };
     let spec = catalogue::find("queue", "push").expect("the catalogue has queue.push");
     let mut request = Request::new(&envelope);
     let mut salts = handle.salts(&agent, None);

@@ -50,6 +50,8 @@ handles! {
     doc: Docs;
     /// Texts that many agents edit.
     text: Texts;
+    /// Balances and transfers.
+    ledger: Ledgers;
     /// Auctions.
     auction: Auctions;
     /// Pauses, budgets and approvals.

@@ -93,8 +93,8 @@ pub use events::{Event, Events};
 pub use find::{Options, Target, data_dir};
 pub use guard::Guard;
 pub use handles::{
-    Admin, Agents, Auctions, Ballots, Blobs, Docs, Elections, Fleet, Journals, Kv, Locks, Mail, Pipelines,
-    Queues, Schedules, Texts, Topics,
+    Admin, Agents, Auctions, Ballots, Blobs, Docs, Elections, Fleet, Journals, Kv, Ledgers, Locks, Mail,
+    Pipelines, Queues, Schedules, Texts, Topics,
 };
 pub use journal::{Appended, Expect, Follow, Loaded, NewEvent, Page, Places, Recorded, Which, append_fields};
 pub use kv::Put;

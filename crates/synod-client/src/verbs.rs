@@ -293,6 +293,7 @@ pub mod election;
 pub mod fleet;
 pub mod journal;
 pub mod kv;
+pub mod ledger;
 pub mod lock;
 pub mod mail;
 pub mod pipeline;
@@ -393,6 +394,7 @@ mod tests {
             ("schedule", schedule::REPLAYED),
             ("space", space::REPLAYED),
             ("text", text::REPLAYED),
+            ("ledger", ledger::REPLAYED),
             ("topic", topic::REPLAYED),
         ];
         for (machine, verbs) in machines {

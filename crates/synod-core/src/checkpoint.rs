@@ -10,7 +10,7 @@
 
 use crate::codec::{Malformed, Reader, Wire, put_varint};
 use crate::entry::Digest;
-use crate::fold::{About, Fold, PayloadAliases, Tables};
+use crate::fold::{About, CouncilTables, Fold, PayloadAliases, Tables};
 use crate::ids::{Epoch, Index, Millis};
 use crate::machines::Machines;
 use crate::window::Window;
@@ -53,9 +53,12 @@ impl Fold {
         self.space.save(state, bodies);
         self.window.save(state);
         self.machines.save(state, bodies);
-        // Added in a later version: a space that never used it keeps its old bytes.
-        if !self.aliases.is_empty() {
+        // Added in later versions: a space that never used them keeps its old bytes.
+        if !self.aliases.is_empty() || self.council().is_some() {
             self.aliases.save(state, bodies);
+        }
+        if self.council().is_some() {
+            self.council.save(state, bodies);
         }
     }
 
@@ -105,6 +108,9 @@ impl Fold {
         *fold.machines = Machines::load(state, bodies)?;
         if !state.is_empty() {
             fold.aliases = PayloadAliases::load(state, bodies)?;
+        }
+        if !state.is_empty() {
+            fold.council = CouncilTables::load(state, bodies)?;
         }
         Ok(fold)
     }

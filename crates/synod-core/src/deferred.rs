@@ -148,15 +148,7 @@ impl Deferred {
 impl Told {
     /// The author, as of a request without anything else.
     pub(crate) fn envelope(&self) -> Envelope<'_> {
-        Envelope {
-            principal: &self.principal,
-            agent: &self.agent,
-            key: None,
-            sequence: None,
-            trace: None,
-            guards: Vec::new(),
-            verified: false,
-        }
+        Envelope { principal: &self.principal, agent: &self.agent, ..Envelope::default() }
     }
 
     /// Its commands by name.

@@ -53,6 +53,7 @@ pub struct Header {
 
 record! {
     /// The caller of a request, and the key that makes it safe to repeat. Set by the node's API, never taken from a body.
+    #[derive(Default)]
     pub struct Envelope<'a> {
         /// The authenticated principal. Empty: the node itself.
         principal: &'a str,
@@ -68,6 +69,8 @@ record! {
         guards: Vec<Guard<'a>> [0..=16],
         /// Whether the node has verified every signature in the command. Set only by the node, and only for commands with signatures.
         verified: bool,
+        /// In a council: the encoded [`Signed`](crate::council::Signed).
+        signed: Option<&'a [u8]>,
     }
 }
 
@@ -506,9 +509,7 @@ mod tests {
             agent,
             key: None,
             sequence: Some((4, 5)),
-            trace: None,
-            guards: Vec::new(),
-            verified: false,
+            ..Envelope::default()
         });
         request.payload(JSON, [9; 16], body);
         request

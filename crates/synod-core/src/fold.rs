@@ -23,10 +23,11 @@
 //! **Wake** handles at most `wake_max` deadlines per entry; correctness does not depend on it, because every use of a deadline checks the time.
 //! **Request keys** let a retry find the first result. **Rights** are checked here, at the request's index.
 //!
-//! Modules: [`request`](self) handles one request, `authority` resolves rights and names, `ask` answers queries, `space` has the commands of the space as a whole, `txn` transactions, `deferred` deferred transactions, `why` explanations that need several machines.
+//! Modules: [`request`](self) handles one request, `authority` resolves rights and names, `ask` answers queries, `space` has the commands of the space as a whole, `txn` transactions, `deferred` deferred transactions, `council` signed requests, `why` explanations that need several machines.
 
 mod ask;
 mod authority;
+mod council;
 mod deferred;
 mod fleet;
 mod opened;
@@ -52,6 +53,8 @@ use crate::settings::Settings;
 use crate::tables::{Bodies, Cell, Map, Ordered, Table, Timers};
 use crate::window::Window;
 use crate::{record, tables};
+pub use council::Council;
+pub(crate) use council::CouncilTables;
 pub use deferred::PayloadAlias;
 pub(crate) use deferred::PayloadAliases;
 pub use fleet::Consequence;
@@ -192,6 +195,7 @@ pub struct Fold {
     worded: Option<Index>,
     /// The payloads that aliases refer to.
     pub(crate) aliases: PayloadAliases,
+    pub(crate) council: CouncilTables,
     /// Deferred transactions to carry out after the current request. Empty between entries.
     deferred: Vec<deferred::Due>,
     /// Number of payload aliases made at this index.
@@ -257,6 +261,7 @@ impl Fold {
             digests: VecDeque::new(),
             worded: None,
             aliases: PayloadAliases::default(),
+            council: CouncilTables::default(),
             deferred: Vec::new(),
             lent: 0,
             memo: Memo::default(),
@@ -317,7 +322,8 @@ impl Fold {
 
     /// Approximate memory used by state, in bytes, without the process around it.
     pub fn weight(&self) -> u64 {
-        self.space.weight() + self.machines.weight() + self.window.bytes() + self.aliases.weight()
+        let own = self.space.weight() + self.aliases.weight() + self.council.weight();
+        own + self.machines.weight() + self.window.bytes()
     }
 
     /// The oldest index that state refers to: history from there on must be kept.
@@ -416,6 +422,9 @@ impl Fold {
             self.index = self.index.next();
             self.lent = 0;
             self.request(request.as_ref());
+            if self.council().is_some() {
+                self.note_signed(request.as_ref());
+            }
             self.carry_out_deferred();
         }
         if requests.is_empty() {

@@ -80,7 +80,7 @@ impl<'e> Recorded<'e> {
     }
 
     /// Decodes a request with its payloads.
-    pub(crate) fn read(mut from: Reader<'e>, time: Millis) -> Option<Recorded<'e>> {
+    pub fn read(mut from: Reader<'e>, time: Millis) -> Option<Recorded<'e>> {
         let payloads = from.payloads();
         let envelope = Envelope::get(&mut from).ok()?;
         let mut rest = from;
@@ -102,6 +102,11 @@ impl<'e> Recorded<'e> {
     /// Its commands: one, or those of a transaction.
     pub fn commands(&self) -> &[Command<'e>] {
         &self.commands
+    }
+
+    /// Its commands, and those that they carry for later.
+    pub fn all_commands(&self) -> impl Iterator<Item = &Command<'e>> {
+        self.commands.iter().chain(&self.carried)
     }
 
     /// The parts of blobs among its payloads. Empty content is no part.
@@ -132,8 +137,7 @@ impl<'e> Recorded<'e> {
     }
 
     fn recall(&self, ordinal: u32, record: &mut Vec<u8>) -> Option<&'static [Field]> {
-        let mut all = self.commands.iter().chain(&self.carried);
-        all.find_map(|command| Machines::recall(command, ordinal, record))
+        self.all_commands().find_map(|command| Machines::recall(command, ordinal, record))
     }
 
     /// One payload; `None` if it does not exist.

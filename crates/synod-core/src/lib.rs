@@ -20,6 +20,7 @@
 //! - [`entry`]: the format of log entries; [`content`]: the names of artefacts, and which of them a payload mentions.
 //! - [`fold`]: applies entries to the machines; [`deferred`]: commands that are submitted now and carried out later.
 //! - [`machines`]: one module for each coordination pattern; [`vote`]: what voters sign, and when a ballot is decided.
+//! - [`council`]: members and signed requests of a space whose owners do not trust each other.
 //! - [`name`]: which names are allowed.
 //! - [`rules`]: the differences between versions of the fold.
 //! - [`history`]: reads payloads that state only refers to.
@@ -39,6 +40,7 @@ pub mod catalogue;
 pub mod checkpoint;
 pub mod codec;
 pub mod content;
+pub mod council;
 pub mod deferred;
 pub mod edit;
 pub mod effects;

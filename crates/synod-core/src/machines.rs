@@ -13,6 +13,7 @@ pub mod fleet;
 mod halt;
 pub mod journal;
 pub mod kv;
+pub mod ledger;
 pub mod lock;
 pub mod mail;
 mod page;
@@ -466,6 +467,8 @@ machines! {
     16 text Text text::Texts,
     /// The keys of the Redis protocol.
     17 redis Redis redis::Keyspace,
+    /// Balances and transfers.
+    18 ledger Ledger ledger::Ledgers,
 }
 
 /// Machines whose times stay when a space's time is set back: deadlines of ballots are signed, and schedules follow the calendar.

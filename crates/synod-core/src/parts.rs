@@ -85,15 +85,8 @@ mod tests {
 
     #[test]
     fn detaching_equals_erasing_the_parts_later() {
-        let mut request = Request::new(&Envelope {
-            principal: "owner",
-            agent: "heron",
-            key: None,
-            sequence: None,
-            trace: None,
-            guards: Vec::new(),
-            verified: false,
-        });
+        let mut request =
+            Request::new(&Envelope { principal: "owner", agent: "heron", ..Envelope::default() });
         let commands = r#"{"commands":[{"blob.put":{"content":"whole"}},{"kv.put":{"key":"k","value":"stays"}},
             {"blob.put":{"content":""}},{"blob.part":{"upload":1,"offset":1024,"content":"second"}}]}"#;
         let txn = crate::catalogue::find("space", "txn").unwrap();

@@ -106,7 +106,7 @@ macro_rules! tables {
             }
 
             /// Undoes every change made since `mark`.
-            #[allow(unused_assignments)]
+            #[allow(unused_assignments, dead_code)]
             pub fn undo_to(&mut self, mark: [usize; Self::TABLES]) {
                 let mut at = 0;
                 $($crate::tables::Journalled::undo_to(&mut self.$field, mark[at]); at += 1;)*

@@ -375,3 +375,17 @@ fn what_a_schedule_carries_out_may_be_as_long_as_a_body() {
     assert!(no.text.starts_with("the list of commands has 1025 bytes, and the limit is 1024"), "{no}");
     schedule(&mut world, fits).unwrap();
 }
+
+#[test]
+fn an_account_keeps_its_newest_movements() {
+    let mut world = World::default();
+    for _ in 0..1_005 {
+        world
+            .call(Who::agent(OWNER), "ledger.issue", r#"{"ledger":"credits","to":"owner","amount":1}"#)
+            .unwrap();
+    }
+    let oldest =
+        world.asked("ledger.history", r#"{"ledger":"credits","account":"owner","before":7}"#);
+    assert_eq!(oldest["movements"].as_array().map(Vec::len), Some(1));
+    assert_eq!(oldest["movements"][0]["balance"], 6);
+}

@@ -17,6 +17,8 @@ mod elections;
 mod fleet;
 #[path = "refusals/journals.rs"]
 mod journals;
+#[path = "refusals/ledgers.rs"]
+mod ledgers;
 #[path = "refusals/locks.rs"]
 mod locks;
 #[path = "refusals/mail.rs"]
@@ -256,6 +258,7 @@ impl Stage {
         auctions::set(&mut stage);
         ballots::set(&mut stage);
         texts::set(&mut stage);
+        ledgers::set(&mut stage);
         stage
     }
 
@@ -341,6 +344,7 @@ const TABLES: &[(&[Row], &[Row])] = &[
     (elections::ROWS, elections::QUERIES),
     (fleet::ROWS, fleet::QUERIES),
     (journals::ROWS, journals::QUERIES),
+    (ledgers::ROWS, ledgers::QUERIES),
     (locks::ROWS, locks::QUERIES),
     (mail::ROWS, mail::QUERIES),
     (pipelines::ROWS, pipelines::QUERIES),

@@ -1,4 +1,4 @@
-//! The command line of `synod demo`, `synod demo fleet` and `synod demo cluster`, and of the processes that they start.
+//! The command line of `synod demo` and its subcommands, and of the processes that they start.
 //!
 //! Each process is `synod demo-part PART FOLDER CONFIG`, a hidden command.
 //! On Linux the kernel kills a process when the thread that started it ends, so that none is left behind.
@@ -45,6 +45,14 @@ Agents push, claim and finish tasks through any of the nodes, and count what was
 At the end, the queue must contain exactly that. A picture shows which node led when.
 
 Exit codes: 0 nothing was lost or done twice · 1 something was, or the run failed ·
+2 invalid command line or folder · 130 interrupted.";
+
+const LIAR_AFTER_HELP: &str = "\
+The liar forges balances, signs two histories, withholds, replays transfers, and lies about time and digests.
+Every answer that a client believes is compared with balances counted again from the signed requests in the log.
+Then a second node tells the same lies, and the client must be fooled.
+
+Exit codes: 0 one liar fooled only the naive client, and two the real one · 1 otherwise, or the run failed ·
 2 invalid command line or folder · 130 interrupted.";
 
 fn flag(name: &'static str, help: &'static str) -> Arg {
@@ -94,13 +102,28 @@ pub fn command() -> Command {
         .after_help(CLUSTER_AFTER_HELP)
         .arg(number("kills", "N", 1..=1_000, "How often the leader is killed").default_value("8"))
         .arg(path("out", "DIR", "synod-cluster", out));
+    let liar = Command::new("liar")
+        .about("Run a council of four nodes of which one lies, and check what clients believe")
+        .after_help(LIAR_AFTER_HELP)
+        .arg(number("rounds", "N", 20..=10_000, "Transfers of each honest owner").default_value("60"))
+        .arg(number(
+            "seed",
+            "N",
+            0..=u64::MAX,
+            "Random seed for transfers and lies; by default different in each run",
+        ))
+        .arg(path("out", "DIR", "synod-liar", out));
+    let council = Command::new("council")
+        .about("Measure a council of four nodes, with all of them and with one killed")
+        .arg(number("seconds", "N", 1..=600, "How long each row is measured").default_value("10"))
+        .arg(path("out", "DIR", "synod-council", out));
     Command::new("demo")
         .bin_name("synod demo")
         .about("Build a graph from a git history with several processes, and check the result")
         .after_help(AFTER_HELP)
         .args_conflicts_with_subcommands(true)
         .subcommand(fleet)
-        .subcommand(cluster)
+        .subcommands([cluster, liar, council])
         .arg(path("repo", "PATH", ".", repo))
         .arg(number("workers", "N", 1..=64, "Number of processors, 1 to 64").default_value("3"))
         .arg(flag("kill", "Kill the collector, processors, the writer and the node again and again"))
@@ -149,6 +172,7 @@ fn demo(words: &[OsString]) -> ExitCode {
                     let (path, number) = readers(matches);
                     cluster::run(cluster::Options { kills: number("kills"), out: path("out") }).await
                 }
+                Some((name @ ("liar" | "council"), matches)) => council(name, matches).await,
                 Some((_, matches)) => fleet::run::run(fleet_options(matches)).await,
                 None => graph::run::run(options(&matches)).await,
             }
@@ -163,6 +187,25 @@ fn demo(words: &[OsString]) -> ExitCode {
     });
     runtime.shutdown_background();
     exit
+}
+
+#[cfg(feature = "bft")]
+async fn council(name: &str, matches: &ArgMatches) -> Result<bool> {
+    use crate::council::{speed, story};
+    let (path, number) = readers(matches);
+    match name {
+        "liar" => {
+            story::run(story::Options { rounds: number("rounds"), seed: number("seed"), out: path("out") })
+                .await
+        }
+        _ => speed::run(&path("out"), Duration::from_secs(number("seconds"))).await,
+    }
+}
+
+#[cfg(not(feature = "bft"))]
+async fn council(_: &str, _: &ArgMatches) -> Result<bool> {
+    let install = "cargo install --locked --path crates/synod --features bft";
+    Err(Usage(format!("this build has no councils; in the source of Synod, run `{install}`")).into())
 }
 
 /// Processes are started from the calling thread; a second thread runs background tasks.
@@ -239,6 +282,8 @@ fn part(words: &[OsString]) -> Result {
             config["http"].as_str().unwrap_or_default(),
             &[],
         ),
+        #[cfg(feature = "bft")]
+        "liar" => runtime()?.block_on(crate::council::liar::run(config)),
         "collector" => runtime()?.block_on(roles::collector(folder, config)),
         "processor" => runtime()?.block_on(roles::processor(folder, config)),
         "writer" => runtime()?.block_on(roles::writer(folder, config)),

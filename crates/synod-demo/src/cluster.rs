@@ -143,7 +143,7 @@ struct Cluster {
 }
 
 /// Addresses on which nothing listens now.
-fn free<const N: usize>() -> std::io::Result<[SocketAddr; N]> {
+pub(crate) fn free<const N: usize>() -> std::io::Result<[SocketAddr; N]> {
     let listeners: Vec<TcpListener> =
         (0..N).map(|_| TcpListener::bind("127.0.0.1:0")).collect::<Result<_, _>>()?;
     let addresses: Vec<SocketAddr> =

@@ -18,6 +18,8 @@ pub mod chaos;
 pub mod cli;
 mod cluster;
 mod console;
+#[cfg(feature = "bft")]
+mod council;
 mod fleet;
 mod folder;
 mod graph;

@@ -20,6 +20,7 @@
 //! - `rewriting`, `compactor`, `redactor`: rewriting old parts of the log
 //! - `past`: state as of an earlier index or time; `history`: what the log recorded at an index; `projections`: values computed from events
 //! - `parts`: the parts of artefacts in files, spread over the nodes of a cluster
+//! - `remote`: a space that other nodes keep, for `synod proxy`
 //! - `start`, `home`: the data directory; `ties`: whether the files of a space belong together; `salvage`, `repairs`: continuing when they do not
 //! - `seal`: secrets that only this node can read; `clock`, `status`, `chance`, `fault`
 //!
@@ -50,6 +51,7 @@ mod pending;
 mod projections;
 mod quorum;
 mod redactor;
+mod remote;
 mod repairs;
 mod replica;
 mod replies;
@@ -71,15 +73,19 @@ pub(crate) use fault::panic_text;
 pub use fault::{Fault, StartError};
 pub use handle::{Answer, Asked, Handle, Submission};
 pub use home::renew_token;
-pub(crate) use home::{wipe_all, write_durably};
+pub(crate) use home::wipe_all;
+pub use home::write_durably;
 pub use listen::{Cursor, Event, Listener, Silence};
 pub use loops::OnFatal;
 pub use memory::allowed as memory_allowed;
 pub use past::agreed;
 pub use past::{At, agree_to_skip};
 pub use pending::{Outcome, Pending, Settled};
+pub use remote::{Later, Page, Remote};
 pub use replica::step;
+pub use replies::Rendered;
 pub(crate) use seal::{NotSealed, Seal};
+pub use sequencer::{OpenSequencer, Sequencer};
 pub(crate) use shared::held;
 pub use start::Restart;
 pub(crate) use status::Notices;
@@ -94,7 +100,7 @@ use home::Home;
 use logs::Logs;
 use memory::Memory;
 use quorum::Quorum;
-use sequencer::{Alone, Sequencer};
+use sequencer::Alone;
 use shared::Shared;
 use start::Opening;
 use std::collections::BTreeMap;
@@ -137,6 +143,10 @@ pub struct Config {
     pub parts_in_log: bool,
     /// The log implementation. Default: local disk.
     pub logs: Arc<dyn Logs>,
+    /// Decides the order of entries instead of this node or its cluster. Default: none.
+    pub sequencer: Option<OpenSequencer>,
+    /// Makes the node a proxy for [`Config::space`], which these nodes keep. Default: none.
+    pub remote: Option<Arc<dyn Remote>>,
     /// The source of time. Default: the system clock.
     pub source: Arc<dyn Source>,
     /// Called when the node cannot continue. Default: print the reason to standard error and exit with status 70.
@@ -160,6 +170,8 @@ impl Config {
             parts_in_log: false,
             repair_after: Duration::from_secs(300),
             logs: Arc::new(logs::Disk::default()),
+            sequencer: None,
+            remote: None,
             source: Arc::new(clock::System),
             on_fatal: Arc::new(|what| {
                 eprintln!("synod: fatal: {what}");
@@ -317,6 +329,10 @@ impl Node {
         if let Some(error) = self.not_served.get(name) {
             return Err(StartError::NotServed(error.to_string()));
         }
+        if let Some(remote) = &self.config.remote {
+            let handle = self.open_proxy(name, remote.clone())?;
+            return Ok(spaces.entry(name.to_owned()).or_insert(handle).clone());
+        }
         let number = spaces.len() as u32;
         let channel =
             LoopChannel { to: self.loops[number as usize % self.loops.len()].clone(), space: number };
@@ -347,6 +363,22 @@ impl Node {
         Ok(handle)
     }
 
+    fn open_proxy(&self, name: &str, remote: Arc<dyn Remote>) -> Result<Handle, StartError> {
+        let Config { space, logs, source, queue_requests, queue_bytes, batch_bytes, .. } =
+            self.config.clone();
+        if name != space {
+            return Err(StartError::NotServed(format!(
+                "this proxy serves only `{space}`; use `--space {space}`"
+            )));
+        }
+        let limits = intake::Limits { requests: queue_requests, bytes: queue_bytes };
+        let (dir, readers) = (self.home.space(name), self.payload_readers.clone());
+        let mut shared = Shared::new(name, &dir, logs, source, limits, batch_bytes, readers);
+        shared.verifier = self.verifier.clone();
+        let (shared, channel) = remote::start(shared, remote, self.home.token_hash(), &self.runtimes[0]);
+        Ok(Handle { shared, channel, reads_stale: false })
+    }
+
     /// What decides the order of a space's entries.
     fn sequencer(
         &self,
@@ -356,6 +388,9 @@ impl Node {
         channel: &LoopChannel,
         log: &dyn synod_log::Log,
     ) -> Result<Box<dyn Sequencer>, StartError> {
+        if let Some(open) = &self.config.sequencer {
+            return open(dir, log);
+        }
         let Some(cluster) = &self.cluster else { return Ok(Box::new(Alone)) };
         let (to, on_fatal) = (channel.to.clone(), self.config.on_fatal.clone());
         let wake = Arc::new(move || drop(to.send(Message::Nudge)));
@@ -463,9 +498,9 @@ impl Node {
         }
     }
 
-    /// A full disk makes the node not ready. A late checkpoint or a wrong clock does not.
+    /// A full disk makes the node not ready, and a council that does not answer its proxy. A late checkpoint or a wrong clock does not.
     fn needs_a_person(space: &SpaceStatus) -> bool {
-        space.degraded.iter().any(|why| why.starts_with("disk"))
+        space.degraded.iter().any(|why| why.starts_with("disk") || why.starts_with("council"))
     }
 
     /// Ends the process, because this node cannot continue.
@@ -473,7 +508,7 @@ impl Node {
         (self.config.on_fatal)(what);
     }
 
-    /// Makes every loop read its clock, for tests that control the clock.
+    /// Wakes every loop: for a [`Config::sequencer`] that has news, and for tests that control the clock.
     pub fn knock(&self) {
         self.loops.iter().for_each(|channel| drop(channel.send(Message::Nudge)));
     }

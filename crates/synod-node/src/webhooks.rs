@@ -252,15 +252,7 @@ async fn has_endpoint(pushes: &mut watch::Receiver<Pushes>) -> bool {
 
 /// A mail command from the node itself.
 fn own(verb: &str, command: &Command<'_>) -> Submission {
-    let envelope = Envelope {
-        principal: "",
-        agent: "",
-        key: None,
-        sequence: None,
-        trace: None,
-        guards: Vec::new(),
-        verified: false,
-    };
+    let envelope = Envelope { principal: "", agent: "", ..Envelope::default() };
     let mut request = Request::new(&envelope);
     command.put(&mut request.bytes);
     let spec = catalogue::find("mail", verb).expect("mail has this command");

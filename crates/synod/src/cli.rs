@@ -28,6 +28,7 @@ mod cli_terms;
 mod clients;
 mod cluster;
 mod copies;
+mod council;
 mod doc;
 mod doctor;
 mod exit;
@@ -194,6 +195,8 @@ fn own() -> [(&'static str, Vec<Command>); 8] {
                 backup::command(),
                 restore::command(),
                 cluster::command(),
+                council::command(),
+                serve::proxy_command(),
                 repair::command(),
                 redact::command(),
                 upgrade::command(),
@@ -230,7 +233,7 @@ type Work<'a> = Pin<Box<dyn Future<Output = Result<Exit, Failure>> + 'a>>;
 fn dispatch(matches: &ArgMatches) -> Result<Exit, Failure> {
     let Some((name, matches)) = matches.subcommand() else { return Ok(Exit::Usage) };
     match name {
-        "serve" => return serve::run(matches),
+        "serve" | "proxy" => return serve::run(matches, name == "proxy"),
         "redis-check" => return redis_check::run(&Place::untouched(matches)?, matches),
         "restore" => return restore::run(&Place::untouched(matches)?, matches),
         _ => {}
@@ -248,6 +251,7 @@ fn dispatch(matches: &ArgMatches) -> Result<Exit, Failure> {
         ("cluster", "remove" | "transfer") => Box::pin(cluster::change(place, verb, below)),
         ("cluster", "drain") => Box::pin(copies::drain(place, below)),
         ("cluster", _) => return cluster::run(place, verb, below),
+        ("council", _) => return council::run(place, verb, below),
         ("setup", _) => return setup::run(place, matches),
         ("ballot", "verify") => return ballot::verify(place, below),
         ("doc", "edit") => return doc::edit(place, below),

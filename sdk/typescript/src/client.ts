@@ -18,6 +18,7 @@ import { Agent, type JoinOptions } from "./verbs/agent.js";
 import { Auction } from "./verbs/auction.js";
 import { Fleet } from "./verbs/fleet.js";
 import { Kv } from "./verbs/kv.js";
+import { Ledger } from "./verbs/ledger.js";
 import { Mail } from "./verbs/mail.js";
 import { Schedule } from "./verbs/schedule.js";
 import { Space } from "./verbs/space.js";
@@ -72,6 +73,7 @@ export class Synod implements Caller {
   readonly fleet = new Fleet(this);
   readonly journal = new Journal(this);
   readonly kv = new Kv(this);
+  readonly ledger = new Ledger(this);
   readonly lock = new Lock(this);
   readonly mail = new Mail(this);
   readonly pipeline = new Pipeline(this);

@@ -21,13 +21,15 @@ use std::process::{Command, Stdio};
 const PLATFORMS: [&str; 4] = ["darwin-arm64", "darwin-x64", "linux-arm64", "linux-x64"];
 
 /// The crates that users need, each after those that it depends on.
-const CRATES: [&str; 9] = [
+const CRATES: [&str; 11] = [
     "synod-core",
     "synod-log",
     "synod-raft",
+    "synod-bft",
     "synod-client",
     "synod-mcp",
     "synod-node",
+    "synod-council",
     "synod-demo",
     "synod-bench",
     "synod",

@@ -22,6 +22,7 @@ const HANDLES: &[(&str, &str)] = &[
     ("pipeline", "Pipelines"),
     ("doc", "Docs"),
     ("text", "Texts"),
+    ("ledger", "Ledgers"),
     ("auction", "Auctions"),
     ("fleet", "Fleet"),
 ];

@@ -17,7 +17,9 @@ use crate::entry::{Envelope, Guard};
 use crate::ids::Serial;
 use crate::machine::{Caller, Machine};
 use crate::machines::space::Commands;
-use crate::machines::{Command, Machines, Rank, agent, ballot, election, lock, mail, queue, schedule};
+use crate::machines::{
+    Command, Machines, Rank, agent, ballot, election, ledger, lock, mail, queue, schedule,
+};
 use crate::refusal::{self, Refusal};
 use crate::rights::Role;
 
@@ -208,6 +210,24 @@ impl Fold {
                 ballot::check_hope(open, |voter| self.machines.agent.principal_of(voter))
             }
             _ => Ok(()),
+        }
+    }
+
+    /// Refuses an amount for an account that its owner could not use, because a misspelt name would lose it.
+    pub(super) fn check_recipient(&self, command: &Command<'_>) -> Result<(), Refusal> {
+        let to = match command {
+            Command::Ledger(ledger::Command::Issue(issue)) => issue.to,
+            Command::Ledger(ledger::Command::Transfer(transfer)) => transfer.to,
+            _ => return Ok(()),
+        };
+        // The admin of a council cannot transfer.
+        let is_council = self.council().is_some();
+        match (self.space.principals.get(to), self.machines.agent.principal_of(to)) {
+            (Some(row), _) if !(is_council && row.role == Role::Admin) => Ok(()),
+            (None, Some(of)) if !is_council && self.acts_as_any(of, to) => Ok(()),
+            _ => Err(refusal::not_found(format!(
+                "`{to}` cannot have an account; name an agent that has a credential of its own, or that has joined with an admin's"
+            ))),
         }
     }
 

@@ -311,15 +311,7 @@ mod tests {
     }
 
     fn envelope<'a>(principal: &'a str, agent: &'a str) -> Envelope<'a> {
-        Envelope {
-            principal,
-            agent,
-            key: None,
-            sequence: None,
-            trace: None,
-            guards: Vec::new(),
-            verified: false,
-        }
+        Envelope { principal, agent, ..Envelope::default() }
     }
 
     fn spec(name: &str) -> &'static crate::catalogue::Spec {

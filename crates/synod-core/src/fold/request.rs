@@ -175,6 +175,11 @@ impl Fold {
         }
         self.resolve(envelope)?;
         self.memo.trace = envelope.trace.map(Into::into);
+        if envelope.signed.is_some()
+            && let Some(verdict) = self.council_verb(envelope, command)
+        {
+            return verdict;
+        }
         self.authorise(command)?;
         for guard in &envelope.guards {
             self.authorise_guard(guard)?;
@@ -210,6 +215,7 @@ impl Fold {
         }
         self.authorise_what_follows(command)?;
         self.check_electorate(command)?;
+        self.check_recipient(command)?;
         self.check_target(command)?;
         if let Some(key) = key {
             self.machines.fleet.check_repeated(key)?;

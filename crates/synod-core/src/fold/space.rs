@@ -42,6 +42,7 @@ impl Fold {
                 self.out.reply(&verbs::Marked { mark: self.index })
             }
             verbs::Command::Repair(repair) => self.repair(repair),
+            verbs::Command::Members(members) if self.council().is_none() => self.change_members(members),
             _ => Err(refusal::denied("the node itself cannot change settings or rights")),
         }
     }
@@ -163,7 +164,7 @@ impl Fold {
         self.out.reply(&verbs::Nothing {})
     }
 
-    fn grant(&mut self, grant: &verbs::Grant<'_>) -> Verdict {
+    pub(super) fn grant(&mut self, grant: &verbs::Grant<'_>) -> Verdict {
         let old = self.space.principals.get(grant.principal).cloned();
         match old.is_some() || self.machines.agent.is_named(grant.principal) {
             true => check_name("principal", grant.principal)?,
@@ -320,6 +321,11 @@ impl Fold {
         if !admin {
             self.check_free(&caller.principal, name)?;
             self.check_lent(&caller.principal, name)?;
+            if old.is_none() && self.machines.ledger.has_balance(name) {
+                return Err(refusal::denied(format!(
+                    "the account `{name}` has a balance in a ledger; use another name, or ask an admin to run `synod space grant`"
+                )));
+            }
         } else if old.is_some() {
             self.check_reign(name, None)?;
         }

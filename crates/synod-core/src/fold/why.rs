@@ -27,7 +27,7 @@ use std::cell::RefCell;
 type Explain = fn(&mut Subject<'_>) -> Option<()>;
 
 /// The kinds of things that can be asked about, in the order of the answer.
-const KINDS: [(&str, Explain); 20] = [
+const KINDS: [(&str, Explain); 21] = [
     ("task", work::task),
     ("lock", state::lock),
     ("message", work::message),
@@ -44,6 +44,7 @@ const KINDS: [(&str, Explain); 20] = [
     ("pipeline", work::pipeline),
     ("doc", state::doc),
     ("text", state::text),
+    ("ledger", state::ledger),
     ("auction", work::auction),
     ("ballot", work::ballot),
     ("item", work::item),

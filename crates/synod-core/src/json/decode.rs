@@ -72,17 +72,22 @@ pub fn fill(json: &mut String, holes: &[Hole], mut show: impl FnMut(&Hole, &mut 
     *json = filled;
 }
 
+/// The deepest nesting of commands; more than JSON from a client can have.
+const DEPTH_MAX: u8 = 40;
+
 /// Converts records to JSON.
 pub struct Render<'b> {
     bodies: &'b dyn Bodies,
     holes: RefCell<Vec<Hole>>,
     grants: Cell<bool>,
+    /// How many commands enclose the current one.
+    depth: Cell<u8>,
 }
 
 impl<'b> Render<'b> {
     /// Uses the bodies in `bodies`.
     pub fn new(bodies: &'b dyn Bodies) -> Self {
-        Render { bodies, holes: RefCell::default(), grants: Cell::default() }
+        Render { bodies, holes: RefCell::default(), grants: Cell::default(), depth: Cell::default() }
     }
 
     /// The placeholders to fill from the log, in the order of the text.
@@ -241,6 +246,10 @@ impl<'b> Render<'b> {
     }
 
     fn commands(&self, bytes: &[u8], around: Reader<'_>, out: &mut String) -> Result<(), Malformed> {
+        let depth = self.depth.replace(self.depth.get() + 1);
+        if depth >= DEPTH_MAX {
+            return Err(Malformed("nesting"));
+        }
         let mut from = Reader::new(bytes);
         out.push('[');
         for n in 0..from.count()? {
@@ -254,6 +263,7 @@ impl<'b> Render<'b> {
             out.push('}');
         }
         out.push(']');
+        self.depth.set(depth);
         from.end()
     }
 

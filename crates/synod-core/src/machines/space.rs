@@ -15,6 +15,7 @@ mod pending;
 mod why;
 
 use crate::codec::{Late, Malformed, Reader, Wire};
+use crate::council::Member;
 use crate::deferred::Lent;
 use crate::entry::{Digest, Payload};
 use crate::ids::{Index, Millis, Serial};
@@ -146,12 +147,19 @@ record! {
     }
     /// A request whose connection was closed before its reply was written.
     pub struct Absent {
-        /// Index of the request.
+        /// Index of the request; in a council, its nonce.
         ticket: Index,
         /// The agent, as named in the request's envelope.
         agent: Box<str>,
         /// Its request key.
         key: Option<Box<str>>,
+    }
+    /// The members of a council.
+    pub struct Members {
+        /// One more than the number of the present list.
+        number: u64,
+        /// The new list.
+        members: Vec<Member> [0..=31],
     }
     /// A position for a checkpoint.
     pub struct Mark {}
@@ -339,6 +347,9 @@ verbs! {
         /// Set the space's time back.
         19 "turn_back" TurnBack(TurnBack) -> Nothing: Reserved Node args [] refuses []
             model "Internal." example r#"{"to":1700000000000}"#,
+        /// Found a council, or change its members.
+        20 "members" Members(Members) -> Nothing: Reserved Node args [] refuses []
+            model "Internal." example r#"{"number":1}"#,
     }
 }
 
@@ -552,6 +563,13 @@ events! {
         19 "turned_back" TurnedBack {
             /// By how much, in milliseconds.
             back_ms: u64,
+        },
+        /// A council was founded, or its members were changed.
+        20 "members_changed" MembersChanged {
+            /// The number of this list of members, from 1.
+            number: u64,
+            /// The members.
+            names: Vec<Box<str>>,
         },
     }
 }

@@ -193,7 +193,7 @@ impl Life {
             _ => AGENTS[how as usize % AGENTS.len()].to_string(),
         };
         let principal = if how.is_multiple_of(41) { "red" } else { OWNER };
-        let (name, json) = match what % 208 {
+        let (name, json) = match what % 216 {
             n @ 0..26 => self.about_tasks(n, how),
             n @ 26..36 => about_keys(n - 26, how),
             n @ 36..41 => about_agents(n - 36, how),
@@ -217,8 +217,9 @@ impl Life {
             n @ 161..172 => self.about_fleet(n - 161, how),
             n @ 172..184 => texts::about_texts(&self.versions, (n - 172) % 10, how),
             184..208 => redis::about_redis(how),
+            n @ 208..216 => about_ledgers(n - 208, how),
             43 => ("space.revoke", r#"{"principal":"red"}"#.to_string()),
-            _ => ("space.txn", self.txn(what / 208, how)),
+            _ => ("space.txn", self.txn(what / 216, how)),
         };
         // Commands on a task, lock or message usually come from its holder.
         let holder = match name.split('.').next() {
@@ -532,6 +533,15 @@ fn see(how: u32) -> String {
         0 | 1 => format!(r#""blob:{}""#, blob(how / 7)),
         2 => format!(r#"["blob:{}","blob:{}"]"#, blob(how / 7), blob(how / 28)),
         _ => how.to_string(),
+    }
+}
+
+fn about_ledgers(what: u32, how: u32) -> (&'static str, String) {
+    let (ledger, to) = (["a", "a", "b"][how as usize / 5 % 3], AGENTS[how as usize / 15 % AGENTS.len()]);
+    let fields = |amount| format!(r#"{{"ledger":"{ledger}","to":"{to}","amount":{amount}}}"#);
+    match what {
+        0..3 => ("ledger.issue", fields(1 + how / 64 % 100)),
+        _ => ("ledger.transfer", fields(1 + how / 64 % 40)),
     }
 }
 

@@ -122,6 +122,7 @@ fn fill_side(world: &mut World, side: &str) -> Vec<(&'static str, String)> {
     note("work", &job["fence"]);
     say(&ben, "doc.create", r#"{"doc":"~/d"}"#);
     say(&ben, "doc.write", r#"{"doc":"~/d","key":"k","value":"BODY"}"#);
+    say(&ben, "ledger.issue", r#"{"ledger":"~/c","to":"~/ben","amount":9,"memo":"BODY"}"#);
     say(&ben, "text.write", r#"{"text":"~/t","content":"BODY"}"#);
     note("upload", &say(&ben, "blob.begin", r#"{"name":"BODY","part_bytes":1024}"#)["upload"]);
     note("blob", &say(&ben, "blob.put", r#"{"content":"BODY","name":"BODY"}"#)["blob"]);

@@ -68,6 +68,11 @@ export const KINDS = {
     parts: [["Values", "doc/show", "doc", "key rule agent at value"]],
   },
   text: { show: "text/read", list: ["text/list", "text length at agent"] },
+  ledger: {
+    show: "ledger/show",
+    list: ["ledger/list", "ledger issued accounts"],
+    parts: [["Balances", "ledger/show", "ledger", "account balance movements"]],
+  },
   key: { show: "kv/get", list: ["kv/list", "key changed agent value"] },
   blob: { show: "blob/show" },
 };

@@ -82,6 +82,7 @@ impl<'r> Caller<'r> {
             trace: self.options.trace,
             guards: guards.collect(),
             verified: false,
+            signed: None,
         }
     }
 }

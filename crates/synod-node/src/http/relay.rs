@@ -21,18 +21,31 @@ use synod_raft::Member;
 const PATIENCE: Duration = Duration::from_secs(60);
 /// The most replies to remember.
 const HELD_MAX: usize = 65_536;
+/// The most requests without a client to remember.
+const ABANDONED_MAX: usize = 1_024;
 
 /// The header with the number of a request that is passed on. The leader returns it if the reply grants something.
 pub const NUMBER: HeaderName = HeaderName::from_static("synod-relayed");
 
-/// What a leader remembers: number, time and outcomes, oldest first.
+/// What a leader remembers.
 #[derive(Debug, Default)]
-pub struct Relayed(Mutex<VecDeque<(HeaderValue, Instant, Vec<Settled>)>>);
+pub struct Relayed(Mutex<Replies>);
+
+#[derive(Debug, Default)]
+struct Replies {
+    /// Number, time and outcomes, oldest first.
+    held: VecDeque<(HeaderValue, Instant, Vec<Settled>)>,
+    /// Requests whose clients left before there was a reply. The report may overtake the request, because it has another connection.
+    abandoned: VecDeque<Box<str>>,
+}
 
 impl Relayed {
     /// Remembers the outcomes of a request.
     pub fn hold(&self, number: HeaderValue, settled: Vec<Settled>) {
-        let mut held = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let Replies { held, abandoned } = &mut *self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        if abandoned.iter().any(|abandoned| number == **abandoned) {
+            return;
+        }
         let old = held.iter().take_while(|(_, since, _)| since.elapsed() > PATIENCE).count();
         let old = old.max((held.len() + 1).saturating_sub(HELD_MAX));
         held.drain(..old).flat_map(|(_, _, settled)| settled).for_each(|mut settled| settled.written());
@@ -41,16 +54,20 @@ impl Relayed {
 
     /// A reply did not reach its client: dropping it takes back what it granted.
     pub fn undelivered(&self, number: &str) {
-        let mut held = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        if let Some(at) = held.iter().rposition(|(held, ..)| held == number) {
-            drop(held.remove(at));
+        let Replies { held, abandoned } = &mut *self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        match held.iter().rposition(|(held, ..)| held == number) {
+            Some(at) => drop(held.remove(at)),
+            None => {
+                abandoned.truncate(ABANDONED_MAX - 1);
+                abandoned.push_front(number.into());
+            }
         }
     }
 }
 
 impl Drop for Relayed {
     fn drop(&mut self) {
-        let held = self.0.get_mut().unwrap_or_else(PoisonError::into_inner);
+        let held = &mut self.0.get_mut().unwrap_or_else(PoisonError::into_inner).held;
         held.iter_mut().flat_map(|(_, _, settled)| settled).for_each(Settled::written);
     }
 }
@@ -80,5 +97,19 @@ impl Drop for Passed {
 impl std::fmt::Debug for Passed {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.debug_struct("Passed").field("number", &self.number).finish_non_exhaustive()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_reply_is_not_held_if_the_report_that_its_client_left_came_first() {
+        let relayed = Relayed::default();
+        relayed.undelivered("7");
+        [7, 8].into_iter().for_each(|number| relayed.hold(number.into(), Vec::new()));
+        let replies = relayed.0.lock().unwrap();
+        assert_eq!(replies.held.iter().map(|(number, ..)| number).collect::<Vec<_>>(), ["8"]);
     }
 }

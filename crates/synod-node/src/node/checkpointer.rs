@@ -242,7 +242,8 @@ fn make(job: Job) -> Result<(Made, Option<Kept>), String> {
     let made = Made::Saved { index: saved.index, bytes: saved.bytes, checkpoints, oldest };
     drop(copy);
     let Job { shared, channel, rewriter, .. } = job;
-    let kept = floor.map(|floor| Kept {
+    // The members of a council vote on whole entries, and newcomers check them all.
+    let kept = floor.filter(|_| fold.council().is_none()).map(|floor| Kept {
         rewriting: Rewriting { shared, channel, rewriter, journal: None },
         fold,
         floor,

@@ -23,6 +23,9 @@ pub enum Fault {
     /// The node ended before it knew the outcome.
     #[error("the outcome is unknown; look it up by request key, or retry with the same key")]
     Unknown,
+    /// Too few members of a council answered. The request may still be carried out.
+    #[error("the outcome is unknown: {0}")]
+    Undecided(String),
     /// The disk is full: new work is refused, finishing and heartbeats still work. The request had no effect.
     #[error("{0}")]
     Full(String),
@@ -62,7 +65,7 @@ impl Fault {
             }
             Fault::Exhausted { .. } => "exhausted",
             Fault::Overloaded { .. } | Fault::Deadline => "overloaded",
-            Fault::Unknown => "unknown",
+            Fault::Unknown | Fault::Undecided(_) => "unknown",
         }
     }
 

@@ -5,6 +5,7 @@ use super::listen::{Cursor, Listener};
 use super::past::At;
 use super::pending::{Outcome, Pending, Settled};
 use super::projections;
+use super::replies::Rendered;
 use super::seal::NotSealed;
 use super::shared::{Shared, held};
 use super::status::SpaceStatus;
@@ -230,7 +231,7 @@ impl Handle {
     }
 
     /// The same space, whose queries this replica answers from the state that it has.
-    pub(crate) fn stale(self) -> Handle {
+    pub fn stale(self) -> Handle {
         Handle { reads_stale: true, ..self }
     }
 
@@ -243,7 +244,7 @@ impl Handle {
     ///
     /// With `min_index` the answer reflects at least that index, so that callers read their own writes.
     pub fn ask(&self, principal: &str, query: Vec<u8>, spec: &'static Spec, min_index: Option<u64>) -> Asked {
-        if projections::concerns(spec) {
+        if projections::concerns(spec) && self.shared.proxy.is_none() {
             return self.ask_folded(principal, query, spec, min_index);
         }
         self.ask_plain(principal, query, spec, min_index)
@@ -257,7 +258,10 @@ impl Handle {
         spec: &'static Spec,
         min_index: Option<u64>,
     ) -> Asked {
-        self.shared.ask(&self.channel, principal, query, spec, (min_index, self.reads_stale))
+        match &self.shared.proxy {
+            None => self.shared.ask(&self.channel, principal, query, spec, (min_index, self.reads_stale)),
+            Some(proxy) => proxy.ask(&self.shared, query, min_index, None),
+        }
     }
 
     /// Durable events after `from` that `principal` may read, in order, without gaps or repeats.
@@ -291,6 +295,9 @@ impl Handle {
         spec: &'static Spec,
         at: At,
     ) -> Result<Answer, AskError> {
+        if let Some(proxy) = &self.shared.proxy {
+            return proxy.ask(&self.shared, query.to_vec(), None, Some(at)).wait();
+        }
         if projections::concerns(spec) {
             return self.ask_folded_at(principal, query, spec, at);
         }
@@ -299,6 +306,14 @@ impl Handle {
         let (mut answer, holes) = super::past::with_fold_at(&self.shared, at, ask)?;
         self.shared.history.complete(&mut answer.json, &holes)?;
         Ok(answer)
+    }
+
+    /// Fills in the payloads of a reply that are only in the log. Blocks and reads from disk.
+    pub fn complete(&self, rendered: &mut Rendered) -> Result<(), Fault> {
+        if let Outcome::Replied { json } | Outcome::Repeated { json, .. } = &mut rendered.outcome {
+            self.shared.history.complete(json, &std::mem::take(&mut rendered.holes))?;
+        }
+        Ok(())
     }
 
     /// The newest durable index, as it changes: for callers that repeat a query until it returns something.

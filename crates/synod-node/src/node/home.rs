@@ -239,7 +239,7 @@ fn is_begun(space: &Path) -> bool {
 }
 
 /// Writes a file atomically and durably.
-pub(crate) fn write_durably(path: &Path, parts: &[&[u8]], mode: u32) -> io::Result<()> {
+pub fn write_durably(path: &Path, parts: &[&[u8]], mode: u32) -> io::Result<()> {
     let unfinished = path.with_extension("unfinished");
     let _ = fs::remove_file(&unfinished);
     let mut file = OpenOptions::new().create_new(true).write(true).mode(mode).open(&unfinished)?;

@@ -10,7 +10,7 @@ use super::shared::{Published, Shared};
 use std::collections::VecDeque;
 use std::fmt;
 use std::sync::Arc;
-use tokio::sync::watch;
+use tokio::sync::{mpsc, watch};
 
 /// A position in the event stream: everything up to the `n`th event of `index` was read.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
@@ -119,6 +119,8 @@ pub struct Listener {
     ready: VecDeque<Event>,
     /// No entry after this index is read.
     end: u64,
+    /// In a proxy: the events from the other nodes, instead of the event log.
+    remote: Option<mpsc::Receiver<Event>>,
 }
 
 impl Listener {
@@ -130,6 +132,7 @@ impl Listener {
         let wanted = if from.n == u64::MAX { from.index.saturating_add(1) } else { from.index };
         let reader = Reader::new(&shared.event_log_dir(), wanted);
         Listener {
+            remote: shared.proxy.as_ref().map(|proxy| proxy.listen(&shared, from)),
             shared,
             principal: principal.into(),
             cursor: from,
@@ -160,6 +163,10 @@ impl Listener {
                 self.cursor = event.cursor;
                 return Ok(event);
             }
+            if let Some(remote) = &mut self.remote {
+                self.ready.push_back(remote.recv().await.ok_or(Silence::Stopped(self.cursor))?);
+                continue;
+            }
             let frame = self.next_frame().await?;
             self.take(&frame)?;
         }
@@ -171,6 +178,11 @@ impl Listener {
             if let Some(event) = self.ready.pop_front() {
                 self.cursor = event.cursor;
                 return Ok(Some(event));
+            }
+            if let Some(remote) = &mut self.remote {
+                let Ok(event) = remote.try_recv() else { return Ok(None) };
+                self.ready.push_back(event);
+                continue;
             }
             let Some(frame) = self.read()? else { return Ok(None) };
             self.take(&frame)?;

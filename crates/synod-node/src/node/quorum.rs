@@ -16,6 +16,7 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 use synod_core::entry::{Header, Request, compose};
 use synod_core::fold::FOLD_VERSION;
+use synod_core::fold::Fold;
 use synod_core::ids::{Epoch, Index, Millis};
 use synod_log::{Class, Delivered, Fault, Log, Position};
 use synod_raft::{Decided, Engine, Journal};
@@ -83,7 +84,7 @@ impl Sequencer for Quorum {
         Ok(())
     }
 
-    fn next(&mut self, log: &mut dyn Log) -> Result<Option<Delivered>, Fault> {
+    fn next(&mut self, log: &mut dyn Log, _: &Fold) -> Result<Option<Delivered>, Fault> {
         while let Some(decided) = self.held_up.pop_front().or_else(|| self.engine.next()) {
             let position = Position(self.base + decided.index + 1);
             // After a restart, entries that the log has already may be decided again.

@@ -19,7 +19,7 @@ use std::collections::HashMap;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU32, Ordering::SeqCst};
 use synod_core::catalogue::Spec;
-use synod_core::effects::What;
+use synod_core::effects::{self, What};
 use synod_core::fold::Fold;
 use synod_core::ids::{Index, Millis, Serial};
 use synod_core::json::{Hole, Render};
@@ -52,11 +52,11 @@ impl Waiter {
     fn absent(&self, ticket: Index) -> Absent {
         Absent { ticket, agent: self.agent.as_str().into(), key: self.key.as_deref().map(Into::into) }
     }
+}
 
-    /// Whether a grant in its reply is taken back if the reply is not delivered.
-    fn gives_back(&self) -> bool {
-        self.spec.waits() || (self.key.is_none() && (self.spec.verb == "txn" || takes_next(self.spec)))
-    }
+/// Whether a grant in the reply to this command is taken back if the reply is not delivered.
+pub(super) fn gives_back(spec: &Spec, has_key: bool) -> bool {
+    spec.waits() || (!has_key && (spec.verb == "txn" || takes_next(spec)))
 }
 
 /// Whether the command can also claim the next task or message.
@@ -86,7 +86,7 @@ impl Ready {
 
 /// An answered grant, and whether any copy of the answer was delivered.
 #[derive(Debug, Default)]
-struct Grant {
+pub(super) struct Grant {
     written: AtomicBool,
     guards: AtomicU32,
 }
@@ -100,7 +100,7 @@ pub(super) struct Guard {
 }
 
 impl Guard {
-    fn new(grant: &Arc<Grant>, channel: &LoopChannel, absent: Absent) -> Guard {
+    pub fn new(grant: &Arc<Grant>, channel: &LoopChannel, absent: Absent) -> Guard {
         grant.guards.fetch_add(1, SeqCst);
         Guard { grant: grant.clone(), channel: channel.clone(), absent: Some(Box::new(absent)) }
     }
@@ -268,7 +268,8 @@ impl PendingReplies {
         holes: Vec<Hole>,
         grants: bool,
     ) -> Ready {
-        let guard = (grants && waiter.gives_back()).then(|| self.guard(&waiter, ticket));
+        let guard =
+            (grants && gives_back(waiter.spec, waiter.key.is_some())).then(|| self.guard(&waiter, ticket));
         let settled = Settled { index, time: found.time(), outcome, guard };
         Ready(waiter.answer, Ok(settled), holes)
     }
@@ -279,6 +280,26 @@ impl PendingReplies {
             return Guard::new(&Arc::default(), &self.channel, absent);
         }
         Guard::new(self.grants.entry(ticket.0).or_default(), &self.channel, absent)
+    }
+}
+
+/// An outcome as its caller gets it.
+#[derive(Clone, Debug)]
+pub struct Rendered {
+    /// The reply or refusal.
+    pub outcome: Outcome,
+    /// Payloads that [`Handle::complete`](super::Handle::complete) has to fill in.
+    pub holes: Vec<Hole>,
+    /// Whether the reply grants something.
+    pub grants: bool,
+}
+
+impl Rendered {
+    /// Renders an outcome of the entry that was just folded, as of `index`.
+    pub fn of(fold: &Fold, outcome: &effects::Outcome, spec: &Spec, index: Index) -> Rendered {
+        let (outcome, holes, grants) =
+            Found { fold, what: &outcome.what, index: outcome.index }.outcome(spec, index);
+        Rendered { outcome, holes, grants }
     }
 }
 

@@ -8,15 +8,23 @@
 //!
 //! A single node uses [`Alone`], which appends, delivers and flushes at no extra cost.
 //! In a cluster a quorum decides: [`Sequencer::next`] returns an entry once a majority has it, on all replicas in the same order.
+//! In a council no replica leads: its sequencer gets requests from clients and composes the entries itself (`synod-council`).
 //!
 //! The contract, which the simulation checks with three replicas:
 //! - An entry that a leader of an earlier term proposed is delivered before the barrier of a later term, or never.
 //! - Every proposal is delivered, or the term ends.
 //! - An entry may be delivered twice.
 
+use super::StartError;
 use super::clock::SharedClock;
+use std::path::Path;
+use std::sync::Arc;
+use synod_core::fold::Fold;
 use synod_log::{Class, Delivered, Fault, Log, Position};
 use synod_raft::Journal;
+
+/// Starts a sequencer for the space in this directory, with its log.
+pub type OpenSequencer = Arc<dyn Fn(&Path, &dyn Log) -> Result<Box<dyn Sequencer>, StartError> + Send + Sync>;
 
 /// One order of entries for all replicas. Its methods get the log of this replica.
 pub trait Sequencer: Send {
@@ -35,8 +43,8 @@ pub trait Sequencer: Send {
     /// Proposes an entry. After an error that is not fatal, the entry is never delivered.
     fn propose(&mut self, log: &mut dyn Log, entry: Vec<u8>, class: Class) -> Result<(), Fault>;
 
-    /// The next decided entry, which is now in the log.
-    fn next(&mut self, log: &mut dyn Log) -> Result<Option<Delivered>, Fault>;
+    /// The next decided entry, which is now in the log. `fold` has all earlier ones, and the effects of the last.
+    fn next(&mut self, log: &mut dyn Log, fold: &Fold) -> Result<Option<Delivered>, Fault>;
 
     /// Makes the delivered entries durable and returns the position up to which answers may be sent.
     fn released(&mut self, log: &mut dyn Log) -> Result<Position, Fault>;
@@ -83,7 +91,7 @@ impl Sequencer for Alone {
         log.append(entry, class).map(drop)
     }
 
-    fn next(&mut self, log: &mut dyn Log) -> Result<Option<Delivered>, Fault> {
+    fn next(&mut self, log: &mut dyn Log, _: &Fold) -> Result<Option<Delivered>, Fault> {
         Ok(log.deliver())
     }
 

@@ -12,6 +12,7 @@ use super::logs::Logs;
 use super::memory::{Memory, Weight};
 use super::pending::Pending;
 use super::projections::Projections;
+use super::remote::Proxy;
 use super::seal::Seal;
 use super::status::{Count, Histogram, SpaceStatus};
 use super::verifier::{self, Verifier};
@@ -25,7 +26,7 @@ use synod_core::catalogue::{self, Class, Spec};
 use synod_core::fold::Fold;
 use synod_core::ids::Index;
 use synod_core::machines::mail::Pushes;
-use synod_core::rights::Principal;
+use synod_core::rights::{Principal, Role};
 use tokio::sync::{oneshot, watch};
 
 /// The rights as of the last durable change.
@@ -59,6 +60,17 @@ impl Rights {
             rights.by_name.insert(name.into(), principal.clone());
         }
         rights
+    }
+
+    /// The rights in a proxy: one token, for one principal. Its real rights are checked by the other nodes.
+    pub fn of_proxy(principal: &str, token: [u8; 32], secret: [u8; 32]) -> Rights {
+        Rights {
+            by_token: [(token, (principal.into(), u64::MAX))].into(),
+            by_name: [(principal.into(), Principal::new(Role::Agent))].into(),
+            secret: Some(secret),
+            body_max: u64::MAX,
+            pushes: false,
+        }
     }
 
     /// The principal of a token that is valid at this time, in milliseconds since 1970.
@@ -150,6 +162,8 @@ pub(super) struct Shared {
     pub store: parts::Store,
     pub cluster: Option<Arc<Cluster>>,
     pub repair: Mutex<parts::Repair>,
+    /// Set if other nodes keep the space.
+    pub proxy: Option<Arc<Proxy>>,
     degraded: Mutex<Vec<String>>,
     /// Only one query of past state runs at a time, because each keeps a whole fold in memory.
     pub past: Mutex<super::past::Recent>,
@@ -214,6 +228,7 @@ impl Shared {
             store: parts::Store::new(dir),
             cluster: None,
             repair: Mutex::default(),
+            proxy: None,
             degraded: Mutex::default(),
             past: Mutex::default(),
             submissions: AtomicU64::new(1),

@@ -21,6 +21,7 @@ const ABOUT: &[(&str, &str)] = &[
     ("ballot", "Votes by a fixed electorate; the result can run commands"),
     ("doc", "Documents that merge concurrent edits, by a rule for each key"),
     ("text", "Texts that many agents edit at the same time, with versions and undo"),
+    ("ledger", "Balances that only their owners can spend: issue, transfer, history"),
     ("fleet", "Limits for a fleet: pauses, budgets, approvals, alerts"),
     ("agent", "Agents: join, leave, presence, capabilities"),
     ("space", "Administration of the space: settings, rights, hash chains"),

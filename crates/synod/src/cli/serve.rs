@@ -51,13 +51,23 @@ pub fn command() -> Command {
         .arg(flag("push-to-private", "Allow webhook endpoints on this machine and in private networks; every agent that may set an endpoint can then reach them"))
         .arg(flag("keeper", "After `synod cluster join --no-start`: only add room for artefacts, and never vote; the cluster remembers it"))
         .arg(option("repair-after", "SPAN", "In a cluster: how long a machine may be silent before its artefacts get new copies; default: 5m"))
+        .arg(option("council", "ADDR", "In a council: the listen address for members and agents; default: the address on this node's card"))
         .arg(flag("parts-in-log", "For `synod bench`: a cluster leaves artefacts in its log").hide(true))
         .arg(flag("detached", "Run in a separate session, so that signals from the terminal do not reach the node"))
         .after_help("The data directory is created if it does not exist. Its file `token` (mode 0600) holds the owner's credential.\nWith --space, a new data directory starts with that space instead of `default`.")
 }
 
-/// Runs the node.
-pub fn run(matches: &ArgMatches) -> Result<Exit, Failure> {
+/// Defines `synod proxy`: the same server, in front of a council.
+pub fn proxy_command() -> Command {
+    let shared = ["http", "host", "allow-origin", "tls-cert", "tls-key", "insecure-http", "detached"];
+    Command::new("proxy")
+        .about("Serve a council's space on this machine: sign requests, compare answers")
+        .args(command().get_arguments().filter(|arg| shared.contains(&arg.get_id().as_str())).cloned())
+        .after_help("Run `synod council init` and `synod council join` first. All clients then use the proxy like a node.")
+}
+
+/// Runs the node, or only the proxy of a council.
+pub fn run(matches: &ArgMatches, is_proxy: bool) -> Result<Exit, Failure> {
     if matches.get_flag("detached") {
         // Fails only for a process group leader, which is separate already.
         let _ = rustix::process::setsid();
@@ -83,8 +93,8 @@ pub fn run(matches: &ArgMatches) -> Result<Exit, Failure> {
     config.parts_in_log = matches.is("parts-in-log");
     config.keeper = matches.is("keeper");
     config.repair_after = repair_after.unwrap_or(config.repair_after);
-    config.push_to_private = matches.get_flag("push-to-private");
-    config.threads = matches.get_one::<u16>("threads").copied().unwrap_or(1).into();
+    config.push_to_private = matches.is("push-to-private");
+    config.threads = matches.try_get_one::<u16>("threads").ok().flatten().copied().unwrap_or(1).into();
     let tls = matches.word("tls-cert").zip(matches.word("tls-key"));
     let tls = tls.map(|(certificate, key)| http::Tls::new(certificate, key));
     let mut options = http::Options {
@@ -99,14 +109,15 @@ pub fn run(matches: &ArgMatches) -> Result<Exit, Failure> {
     options.io_threads |= matches.is("io-threads");
     // Check before anything is written.
     options.check().map_err(|error| Failure::usage(error.to_string()))?;
+    let threads = std::thread::available_parallelism().map_or(2, |n| n.get()).clamp(2, THREADS_MAX);
+    let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(threads).enable_all().build();
+    let runtime = runtime.map_err(|error| Failure::fault(format!("cannot start threads: {error}")))?;
+    let _member = super::council::attach(&mut config, &runtime, matches, is_proxy)?;
     let node = Arc::new(Node::open(config).map_err(start_error)?);
     for restart in node.restarts().iter().filter(|restart| restart.requests > 0 || restart.checkpoint > 0) {
         say(&format!("  {restart}"));
     }
     node.not_served().for_each(|(_, why)| say(&format!("  not served: {why}")));
-    let threads = std::thread::available_parallelism().map_or(2, |n| n.get()).clamp(2, THREADS_MAX);
-    let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(threads).enable_all().build();
-    let runtime = runtime.map_err(|error| Failure::fault(format!("cannot start threads: {error}")))?;
     let paint = Paint::stdout();
     let scheme = if tls.is_some() { "https" } else { "http" };
     let mut listens = addr;
@@ -284,7 +295,7 @@ fn address(word: &str, default: u16) -> Result<SocketAddr, Failure> {
 }
 
 /// Prints a line on standard output and ignores errors.
-fn say(line: &str) {
+pub(super) fn say(line: &str) {
     let mut out = std::io::stdout().lock();
     let _ = writeln!(out, "{line}").and_then(|()| out.flush());
 }

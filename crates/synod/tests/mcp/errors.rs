@@ -265,6 +265,7 @@ fn codes() -> BTreeSet<&'static str> {
         | Fault::Overloaded { .. }
         | Fault::Deadline
         | Fault::Unknown
+        | Fault::Undecided(_)
         | Fault::Full(_)
         | Fault::Exhausted { .. }
         | Fault::TooLarge { .. }
@@ -275,6 +276,7 @@ fn codes() -> BTreeSet<&'static str> {
         Fault::Overloaded { retry_after_ms: 0 },
         Fault::Deadline,
         Fault::Unknown,
+        Fault::Undecided(String::new()),
         Fault::Full(String::new()),
         Fault::Exhausted { used: 0, allowed: 0 },
         Fault::TooLarge { bytes: 0, max: 0 },

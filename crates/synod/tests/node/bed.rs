@@ -185,15 +185,7 @@ pub fn encoded(spec: &Spec, json: &str) -> Vec<u8> {
 
 pub fn submission(space: &Handle, agent: &str, key: Option<&str>, command: &str, json: &str) -> Submission {
     let spec = spec(command);
-    let envelope = Envelope {
-        principal: "owner",
-        agent,
-        key,
-        sequence: None,
-        trace: None,
-        guards: Vec::new(),
-        verified: false,
-    };
+    let envelope = Envelope { principal: "owner", agent, key, sequence: None, ..Envelope::default() };
     let mut request = Request::new(&envelope);
     synod_core::json::encode(spec, json, &mut request, &mut space.salts(agent, key)).unwrap();
     let class = if spec.class == Class::Normal { Class::Normal } else { Class::Reserved };

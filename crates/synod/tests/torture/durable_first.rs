@@ -45,15 +45,7 @@ impl Logs for Scripted {
 fn send(space: &Handle, command: &str, body: &str) -> Pending {
     let (machine, verb) = command.split_once('.').unwrap();
     let spec = catalogue::find(machine, verb).unwrap();
-    let envelope = Envelope {
-        principal: "owner",
-        agent: "heron",
-        key: None,
-        sequence: None,
-        trace: None,
-        guards: Vec::new(),
-        verified: false,
-    };
+    let envelope = Envelope { principal: "owner", agent: "heron", ..Envelope::default() };
     let mut request = Request::new(&envelope);
     synod_core::json::encode(spec, body, &mut request, &mut space.salts("heron", None)).unwrap();
     let class = if spec.class == Class::Normal { Class::Normal } else { Class::Reserved };

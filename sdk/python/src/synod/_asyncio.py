@@ -36,6 +36,7 @@ from .verbs import (
     fleet,
     journal,
     kv,
+    ledger,
     lock,
     mail,
     pipeline,
@@ -94,6 +95,7 @@ class AsyncClient:
         self.mail = mail.AsyncMail(self)
         self.pipeline = pipeline.AsyncPipeline(self)
         self.queue = queue.AsyncQueue(self)
+        self.ledger = ledger.AsyncLedger(self)
         self.schedule = schedule.AsyncSchedule(self)
         self.space = space.AsyncSpace(self)
         self.text = Text(self)

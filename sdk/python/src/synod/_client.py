@@ -24,7 +24,7 @@ from ._events import Event, Events
 from ._http import Node
 from ._lease import LEAVE_PATIENCE, LEAVE_TIMEOUT, Lease
 from ._record import Record, takes
-from .verbs import agent, auction, fleet, kv, mail, pipeline, queue, schedule, space
+from .verbs import agent, auction, fleet, kv, ledger, mail, pipeline, queue, schedule, space
 
 R = TypeVar("R", bound=Record)
 Self = TypeVar("Self", bound="Client")
@@ -100,6 +100,7 @@ class Client:
         self.mail = mail.Mail(self)
         self.pipeline = pipeline.Pipeline(self)
         self.queue = queue.Queue(self)
+        self.ledger = ledger.Ledger(self)
         self.schedule = schedule.Schedule(self)
         self.space = space.Space(self)
         self.text = handles.Text(self)

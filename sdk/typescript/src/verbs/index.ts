@@ -17,4 +17,5 @@ export * as pipeline from "./pipeline.js";
 export * as doc from "./doc.js";
 export * as fleet from "./fleet.js";
 export * as text from "./text.js";
+export * as ledger from "./ledger.js";
 export * from "./errors.js";

@@ -19,4 +19,5 @@ export const payloads: Record<string, string[]> = {
   doc: ["value"],
   fleet: [],
   text: [],
+  ledger: [],
 };

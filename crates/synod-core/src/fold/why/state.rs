@@ -1,11 +1,11 @@
-//! Explains state: locks, keys, topics and their groups, journals, artefacts, docs.
+//! Explains state: locks, keys, topics and their groups, journals, artefacts, docs, texts, ledgers.
 
 use super::{Subject, brief, many, names, shell};
 use crate::entry::JSON;
 use crate::ids::Serial;
 use crate::machine::Machine;
 use crate::machines::blob::{self, UploadShown};
-use crate::machines::{Query, doc, journal, kv, lock, text, topic};
+use crate::machines::{Query, doc, journal, kv, ledger, lock, text, topic};
 use crate::record::Held;
 use crate::span;
 
@@ -234,5 +234,13 @@ pub(super) fn text(subject: &mut Subject<'_>) -> Option<()> {
         subject.seen(text.at)
     ));
     subject.then(format!("read it: synod text read {}", shell(subject.name)));
+    Some(())
+}
+
+pub(super) fn ledger(subject: &mut Subject<'_>) -> Option<()> {
+    let show = ledger::Show { ledger: subject.name, after: None, limit: Some(1) };
+    let ledger: ledger::Shown = subject.ask(Query::Ledger(ledger::Query::Show(show)))?;
+    subject.say(format!("it is a ledger whose balances add up to {}", ledger.issued));
+    subject.then(format!("list them: synod ledger show {}", shell(subject.name)));
     Some(())
 }

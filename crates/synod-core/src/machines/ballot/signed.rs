@@ -91,9 +91,7 @@ mod tests {
             agent: "heron@7",
             key: Some("k"),
             sequence: None,
-            trace: None,
-            guards: Vec::new(),
-            verified: false,
+            ..Envelope::default()
         };
         let mut request = Request::new(&envelope);
         let spec = catalogue::find(name.0, name.1).expect("a command spec");

@@ -130,6 +130,7 @@ impl Session<'_> {
             trace,
             guards,
             verified: false,
+            signed: None,
         });
         redis::encode(
             calls.iter().map(|call| (call.op, &call.words[..])),

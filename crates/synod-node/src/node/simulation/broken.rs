@@ -2,6 +2,7 @@
 
 use super::super::clock::SharedClock;
 use super::super::sequencer::Sequencer;
+use synod_core::fold::Fold;
 use synod_log::{Class, Delivered, Fault, Log, Position};
 
 /// Bugs that are added on purpose.
@@ -38,8 +39,8 @@ impl Sequencer for Broken {
     fn propose(&mut self, log: &mut dyn Log, entry: Vec<u8>, class: Class) -> Result<(), Fault> {
         self.inner.propose(log, entry, class)
     }
-    fn next(&mut self, log: &mut dyn Log) -> Result<Option<Delivered>, Fault> {
-        self.inner.next(log)
+    fn next(&mut self, log: &mut dyn Log, fold: &Fold) -> Result<Option<Delivered>, Fault> {
+        self.inner.next(log, fold)
     }
     fn released(&mut self, log: &mut dyn Log) -> Result<Position, Fault> {
         match self.bug {

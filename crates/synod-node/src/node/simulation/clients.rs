@@ -167,9 +167,7 @@ pub fn submission(replica: &Handle, agent: &str, key: &str, verb: &str, fields: 
         agent,
         key: Some(key),
         sequence: None,
-        trace: None,
-        guards: Vec::new(),
-        verified: false,
+        ..Envelope::default()
     });
     encode(spec, fields, &mut request, &mut replica.salts(agent, Some(key)));
     let class = if spec.class == Class::Normal { Class::Normal } else { Class::Reserved };

@@ -35,7 +35,7 @@ impl Space {
     }
 
     fn sequencer_next(&mut self) -> Result<Option<Delivered>, Fatal> {
-        let next = self.parts.sequencer.next(&mut *self.parts.log);
+        let next = self.parts.sequencer.next(&mut *self.parts.log, &self.parts.replica.fold);
         next.map_err(|fault| self.fatal(fault))
     }
 
@@ -228,7 +228,8 @@ impl Space {
     ///
     /// Nothing is removed above any of three limits: the durable position; the position of that checkpoint, below which no restart reads; and `oldest`, the first position whose payloads state still refers to.
     fn let_go(&mut self, checkpoints: &[SavedCheckpoint], oldest: Option<u64>) -> Result<(), Fatal> {
-        let keep = self.parts.replica.fold.settings().retain_log_bytes;
+        let fold = &self.parts.replica.fold;
+        let keep = if fold.council().is_some() { 0 } else { fold.settings().retain_log_bytes };
         let Some(newest) = checkpoints.last().filter(|_| keep > 0) else { return Ok(()) };
         let enough = |saved: &&SavedCheckpoint| saved.log_bytes + keep <= newest.log_bytes;
         let older = &checkpoints[..checkpoints.len().saturating_sub(1)];

@@ -16,15 +16,7 @@ const WITHDRAW_MAX: usize = 4096;
 
 /// A request from the node itself.
 pub(in crate::node) fn own(command: &verbs::Command<'_>) -> Request {
-    let mut request = Request::new(&Envelope {
-        principal: "",
-        agent: "",
-        key: None,
-        sequence: None,
-        trace: None,
-        guards: Vec::new(),
-        verified: false,
-    });
+    let mut request = Request::new(&Envelope { principal: "", agent: "", ..Envelope::default() });
     command.put(&mut request.bytes);
     request
 }

@@ -242,15 +242,8 @@ mod tests {
 
     fn entry(spec: &str, json: &str) -> Vec<u8> {
         let (machine, verb) = spec.split_once('.').unwrap();
-        let mut request = Request::new(&Envelope {
-            principal: "owner",
-            agent: "heron",
-            key: None,
-            sequence: None,
-            trace: None,
-            guards: Vec::new(),
-            verified: false,
-        });
+        let mut request =
+            Request::new(&Envelope { principal: "owner", agent: "heron", ..Envelope::default() });
         let spec = catalogue::find(machine, verb).unwrap();
         synod_core::json::encode(spec, json, &mut request, &mut |_| [7; 16]).unwrap();
         let header = Header {

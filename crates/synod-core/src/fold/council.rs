@@ -1,0 +1,208 @@
+//! State and commands of a space that a [council](crate::council) keeps.
+//!
+//! The fold remembers the number of each signed request until the request has expired, also if it was refused.
+//! So a member that lies cannot have it carried out a second time, or later, when it would succeed.
+//!
+//! No node may end the wait of another's client. Instead, the client signs `space.withdraw`, and names its request by that number.
+
+use super::{Fold, Opened};
+use crate::catalogue::Right;
+use crate::council::{MEMBERS, Member, Signed, check_members};
+use crate::effects::What;
+use crate::entry::Envelope;
+use crate::ids::{Index, Millis, Serial};
+use crate::machine::Verdict;
+use crate::machines::{Command, space as verbs};
+use crate::refusal::{self, Refusal};
+use crate::rights::Role;
+use crate::tables::{Cell, Map};
+use crate::{record, tables};
+
+/// How long a client may withdraw a request after it has expired and its wait has ended.
+const WITHDRAW_MS: u64 = 60_000;
+
+record! {
+    /// The members of a council.
+    #[derive(Default)]
+    pub struct Council {
+        /// Counts the lists of members, from 1; 0 in a space without a council.
+        number: u64,
+        /// The fold version of its entries.
+        fold_version: u16,
+        /// The members, in the order in which they propose.
+        members: Vec<Member>,
+    }
+}
+
+/// A principal and the number of one of its requests.
+type Nonce = (Box<str>, u64);
+
+tables! {
+    /// State of a council. Changes are committed at once: a refusal does not undo them.
+    pub(crate) struct CouncilTables {
+        /// The members.
+        council: Cell<Council>,
+        /// The ticket of each recent request; 0 if there is nothing to withdraw.
+        tickets: Map<Nonce, Index>,
+        /// When each is forgotten.
+        expiries: Map<(Millis, Nonce), ()>,
+    }
+}
+
+impl Fold {
+    /// The council that keeps this space, if there is one.
+    #[inline]
+    pub fn council(&self) -> Option<&Council> {
+        Some(self.council.council.get()).filter(|council| council.number > 0)
+    }
+
+    /// Whether a signed request with this number was written or withdrawn. Certain only until it expires.
+    pub fn has_seen(&self, principal: &str, nonce: u64) -> bool {
+        self.council.tickets.get(&(principal.into(), nonce)).is_some()
+    }
+
+    /// The ticket of a signed request that waits.
+    pub fn waiting(&self, principal: &str, nonce: u64) -> Option<Index> {
+        self.council.tickets.get(&(principal.into(), nonce)).copied().filter(|ticket| self.is_parked(*ticket))
+    }
+
+    /// Whether a request waits under this ticket.
+    pub fn is_parked(&self, ticket: Index) -> bool {
+        self.space.parked.has(Serial(ticket.0))
+    }
+
+    /// Whether this is the key of a principal at this time.
+    pub fn is_key_of(&self, principal: &str, key: &[u8; 32], now: Millis) -> bool {
+        self.space.principals.get(principal).filter(|row| !row.is_expired(now)).is_some_and(|row| {
+            row.token == Some(*key)
+                || row.former.as_ref().is_some_and(|old| old.token == *key && old.until > now)
+        })
+    }
+
+    /// Remembers the request that was just folded, and forgets expired ones.
+    pub(super) fn note_signed(&mut self, opened: Option<&Opened<'_>>) {
+        let is_over = |((at, _), ()): (&(Millis, Nonce), &())| *at < self.time;
+        let over = self.council.expiries.iter().take_while(|row| is_over(*row));
+        for key in over.map(|(key, ())| key.clone()).collect::<Vec<_>>() {
+            self.council.tickets.del(&key.1);
+            self.council.expiries.del(&key);
+        }
+        if let Some(Opened { envelope, .. }) = opened
+            && let Ok(signed) = Signed::of(envelope)
+        {
+            let outcome = self.out.effects.outcomes.iter().rfind(|outcome| outcome.index == self.index);
+            let ticket = match outcome.map(|outcome| &outcome.what) {
+                Some(What::Replied(_)) => self.index,
+                Some(What::Parked(first) | What::Repeated { index: first, .. }) => *first,
+                _ => Index(0),
+            };
+            let waits_until = self.space.timers.get(Serial(ticket.0)).unwrap_or_default();
+            self.remember((envelope.principal.into(), signed.nonce), ticket, signed.until.max(waits_until));
+        }
+        self.council.commit();
+    }
+
+    fn remember(&mut self, nonce: Nonce, ticket: Index, until: Millis) {
+        if self.council.tickets.get(&nonce).is_none() {
+            self.council.tickets.put(nonce.clone(), ticket);
+            self.council.expiries.put((until.plus(WITHDRAW_MS), nonce), ());
+        }
+    }
+
+    /// Carries out the commands that only a council has; `None` for all others. The caller is resolved.
+    pub(super) fn council_verb(&mut self, envelope: &Envelope<'_>, command: &Command<'_>) -> Option<Verdict> {
+        let is_quorum = envelope.principal == MEMBERS;
+        if command.right() == Right::Admin && !is_quorum {
+            let name = command.spec().name();
+            return Some(Err(refusal::denied(format!(
+                "{name} needs the signatures of more than two thirds of the members; an owner begins with `synod council propose`"
+            ))));
+        }
+        let (Command::Space(command), Ok(signed)) = (command, Signed::of(envelope)) else { return None };
+        Some(match command {
+            verbs::Command::Withdraw(withdraw) => {
+                self.withdraw_own(envelope, signed.until, &withdraw.callers)
+            }
+            verbs::Command::Members(members) if is_quorum => self.change_members(members),
+            verbs::Command::Upgrade(upgrade) if is_quorum => self.raise_version(upgrade.to),
+            _ => return None,
+        })
+    }
+
+    /// Ends waits of the caller. If an [`Absent`](verbs::Absent) names the agent, its grant is also taken back.
+    fn withdraw_own(&mut self, envelope: &Envelope<'_>, until: Millis, callers: &[verbs::Absent]) -> Verdict {
+        let mut ended = 0;
+        for absent in callers {
+            let nonce = (envelope.principal.into(), absent.ticket.0);
+            let Some(&ticket) = self.council.tickets.get(&nonce) else {
+                // The request is still on its way, and expires before this one.
+                self.remember(nonce, Index(0), until);
+                ended += 1;
+                continue;
+            };
+            let gives_back = ticket.0 > 0 && *absent.agent == *self.memo.caller.name && self.memo.valid;
+            if gives_back || self.is_parked(ticket) {
+                ended += self.withdraw(&[verbs::Absent { ticket, ..absent.clone() }]);
+            }
+        }
+        self.out.reply(&verbs::Withdrawn { ended })
+    }
+
+    /// Replaces the members from the next entry on. A new member or key gets a principal; a former member keeps its own.
+    pub(super) fn change_members(&mut self, change: &verbs::Members) -> Verdict {
+        let old = self.council.council.get().clone();
+        if change.number != old.number + 1 {
+            return Err(refusal::conflict(
+                "the members have changed since this was proposed; propose it again",
+            ));
+        }
+        check_members(&change.members).map_err(refusal::invalid)?;
+        for new in &change.members {
+            match old.members.iter().find(|old| old.name == new.name) {
+                Some(old) if old.key == new.key => continue,
+                Some(_) => {}
+                None => self.check_unused(new)?,
+            }
+            self.grant(&verbs::Grant {
+                principal: &new.name,
+                role: Role::Agent,
+                token: Some(new.key),
+                prefixes: Vec::new(),
+                answers: true,
+                owner: None,
+                ttl_ms: Some(0),
+                overlap_ms: None,
+            })?;
+        }
+        let (number, members) = (change.number, change.members.clone());
+        let names = members.iter().map(|member| member.name.clone()).collect();
+        self.out.event(&verbs::MembersChanged { number, names });
+        let fold_version = old.fold_version.max(self.settings().rules().0);
+        self.council.council.set(Council { number, fold_version, members });
+        self.out.reply(&verbs::Nothing {})
+    }
+
+    /// A new member must not take over the name, and so the accounts, of another principal.
+    fn check_unused(&self, Member { name, key, .. }: &Member) -> Result<(), Refusal> {
+        let has_other_key = self.space.principals.get(name).is_some_and(|row| row.token != Some(*key));
+        if has_other_key || self.machines.agent.principal_of(name).is_some_and(|of| *of != **name) {
+            return Err(refusal::conflict(format!(
+                "the name `{name}` is in use; choose another for the new member"
+            )));
+        }
+        Ok(())
+    }
+
+    /// The result must not depend on the binary. One that does not support the version stops at the next entry.
+    fn raise_version(&mut self, to: u16) -> Verdict {
+        let old = self.council.council.get().clone();
+        if to <= old.fold_version {
+            let version = old.fold_version;
+            return Err(refusal::conflict(format!(
+                "the space already uses fold version {version}, and versions never go down"
+            )));
+        }
+        self.council.council.set(Council { fold_version: to, ..old });
+        self.out.reply(&verbs::Nothing {})
+    }
+}

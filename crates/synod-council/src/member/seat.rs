@@ -1,0 +1,290 @@
+//! The sequencer of a member: it drives the consensus engine on the loop's thread, where the judge can read the state.
+
+use super::answers::{Answers, Ended};
+use super::pool::Pool;
+use super::{Common, Input, evidence};
+use crate::call::{Call, Trouble};
+use crate::judge::{self, Unfit};
+use crate::net::Link;
+use crate::request::{self, Checked};
+use crate::roll::Roll;
+use crate::{Key, held, now};
+use std::collections::HashMap;
+use std::path::Path;
+use std::sync::Arc;
+use std::time::Duration;
+use synod_bft::{Engine, Evidence, Host, Id, Verdict};
+use synod_core::fold::Fold;
+use synod_core::ids::Millis;
+use synod_log::{Class, Delivered, Fault, Log, Position, Read};
+use synod_node::node::logs::Logs;
+use synod_node::node::{Sequencer, StartError};
+use tokio::sync::{mpsc, oneshot};
+use tokio::time::Instant;
+
+/// How long members wait for a proposal in the first round.
+const TIMEOUT: Duration = Duration::from_millis(800);
+/// Deadlines that are closer together than this share an entry.
+const PULSE_MS: u64 = 100;
+/// The most inputs between two turns of the loop.
+const INPUTS_MAX: usize = 512;
+
+/// See the [module](self).
+pub(super) struct Seat {
+    engine: Engine,
+    inbox: mpsc::UnboundedReceiver<Input>,
+    /// The entry that was delivered last, until the engine is at the next height. Empty at the start.
+    delivered: Option<synod_log::Entry>,
+    answers: Answers,
+    state: State,
+}
+
+/// What the engine uses besides the log and the fold.
+struct State {
+    common: Arc<Common>,
+    runtime: tokio::runtime::Handle,
+    links: HashMap<Key, Link>,
+    pool: Pool,
+    begun: Instant,
+}
+
+impl Seat {
+    pub fn open(
+        common: Arc<Common>,
+        inbox: mpsc::UnboundedReceiver<Input>,
+        runtime: tokio::runtime::Handle,
+        logs: &dyn Logs,
+        dir: &Path,
+    ) -> Result<Seat, StartError> {
+        let space = crate::home::SPACE.to_owned();
+        let open = |name| {
+            logs.open(&dir.join(name)).map_err(|source| StartError::Log { space: space.clone(), source })
+        };
+        let config = synod_bft::Config {
+            space: common.space,
+            signer: common.home.identity.signer.clone(),
+            timeout: TIMEOUT,
+        };
+        let engine = Engine::open(config, open("votes")?, open("proofs")?);
+        let engine = engine.map_err(|error| StartError::Fold { space, what: error.to_string() })?;
+        held(&common.status).evidence = evidence::all(dir);
+        let state =
+            State { common, runtime, links: HashMap::new(), pool: Pool::default(), begun: Instant::now() };
+        Ok(Seat { engine, inbox, delivered: Some(Vec::new().into()), answers: Answers::default(), state })
+    }
+
+    /// Works until an entry is decided or nothing is left to do.
+    fn work(&mut self, log: &mut dyn Log, fold: &Fold) -> Result<Option<Vec<u8>>, synod_bft::Error> {
+        if let Some(entry) = self.delivered.take() {
+            self.answers.note(&self.state.common.space, fold, &entry);
+            self.state.follow(fold);
+            self.prune(fold);
+            let members = judge::keys(&self.state.common.home.roll, fold);
+            self.engine.begin(&mut Turn { state: &mut self.state, log, fold }, fold.seq() + 1, &members)?;
+        }
+        for _ in 0..INPUTS_MAX {
+            if let Some(entry) = self.engine.decided() {
+                return Ok(Some(entry));
+            }
+            match self.inbox.try_recv() {
+                Ok(Input::Peer(from, message, _permit)) => {
+                    self.engine.receive(&mut Turn { state: &mut self.state, log, fold }, &from, &message)?;
+                }
+                Ok(Input::Submit(request, caller)) => self.submit(fold, *request, caller),
+                Err(_) => break,
+            }
+        }
+        let pause = self.engine.tick(&mut Turn { state: &mut self.state, log, fold })?;
+        let due =
+            pulse_at(fold).map(|at| Duration::from_millis(at.since(now()))).filter(|due| !due.is_zero());
+        self.state.common.wake.send_replace(Instant::now() + due.map_or(pause, |due| due.min(pause)));
+        Ok(self.engine.decided())
+    }
+
+    fn submit(&mut self, fold: &Fold, request: Checked, caller: oneshot::Sender<Ended>) {
+        let id = request.id;
+        if let Some(decided) = self.answers.kept(&id) {
+            return drop(caller.send(Ok(decided)));
+        }
+        let admitted = match fold.waiting(&request.principal, request.nonce) {
+            Some(ticket) => Ok(self.answers.park(ticket, id, request.spec)),
+            None if self.state.pool.has(&id) => Ok(()),
+            None => judge::admit(fold, &request, time(fold)).map_err(explain).and_then(|()| {
+                self.state
+                    .pool
+                    .add(request)
+                    .then_some(())
+                    .ok_or((Trouble::NotNow, "too many requests are waiting"))
+            }),
+        };
+        match admitted {
+            Ok(()) => self.answers.wait(id, caller),
+            Err(why) => drop(caller.send(Err(why))),
+        }
+    }
+
+    fn prune(&mut self, fold: &Fold) {
+        let dropped = self.state.pool.prune(fold, time(fold));
+        self.answers.dropped(dropped.into_iter().map(|(id, unfit)| (id, explain(unfit))).collect());
+    }
+}
+
+fn explain(unfit: Unfit) -> (Trouble, &'static str) {
+    match unfit {
+        Unfit::Seen => (Trouble::Never, "the request was carried out or withdrawn earlier"),
+        Unfit::Time => (Trouble::Never, "the request has expired, or the clock of its sender is wrong"),
+        Unfit::Keys => (Trouble::Stranger, "the request is not signed by its principal"),
+    }
+}
+
+/// The time of an entry that this member composes now.
+fn time(fold: &Fold) -> Millis {
+    now().max(fold.time())
+}
+
+/// When an entry is needed to carry the time.
+fn pulse_at(fold: &Fold) -> Option<Millis> {
+    fold.due().map(|due| due.max(fold.time().plus(PULSE_MS)))
+}
+
+impl State {
+    /// Publishes the state, and connects to the members.
+    fn follow(&mut self, fold: &Fold) {
+        let Common { home, space, roll, status, .. } = &*self.common;
+        {
+            let mut status = held(status);
+            (status.index, status.entries) = (fold.index().0, fold.seq());
+            status.outcomes = synod_core::vote::hex(&fold.outcomes());
+        }
+        let number = fold.council().map_or(0, |council| council.number);
+        if roll.borrow().number == number && !self.links.is_empty() {
+            return;
+        }
+        let members = judge::members(&home.roll, fold);
+        roll.send_replace(Roll { number, members: members.to_vec(), ..home.roll.clone() });
+        // A member that is behind learns from those of its invitation. Their addresses are the newer ones.
+        let invited = home.roll.members.iter().filter(|_| home.roll.number > number);
+        let wanted: HashMap<Key, _> =
+            members.iter().chain(invited).map(|member| (member.key, member)).collect();
+        self.links.retain(|key, link| wanted.get(key) == Some(&&link.member));
+        for (key, member) in wanted.into_iter().filter(|(key, _)| *key != home.identity.card.key) {
+            self.links
+                .entry(key)
+                .or_insert_with(|| Link::new(&self.runtime, space, &home.identity, member.clone()));
+        }
+    }
+}
+
+/// The host of the engine during one call.
+struct Turn<'t> {
+    state: &'t mut State,
+    log: &'t mut dyn Log,
+    fold: &'t Fold,
+}
+
+impl Host for Turn<'_> {
+    fn now(&self) -> Duration {
+        self.state.begun.elapsed()
+    }
+
+    fn has_work(&self) -> bool {
+        self.fold.council().is_none()
+            || !self.state.pool.is_empty()
+            || pulse_at(self.fold).is_some_and(|at| at <= now())
+    }
+
+    fn compose(&mut self) -> Vec<u8> {
+        let (State { common, pool, .. }, fold, time) = (&*self.state, self.fold, time(self.fold));
+        common.conduct.propose(fold, judge::compose(&common.home.roll, fold, time, &pool.choose(fold, time)))
+    }
+
+    fn id(&self, entry: &[u8]) -> Option<Id> {
+        Some(judge::entry_id(self.fold, entry))
+    }
+
+    fn judge(&mut self, entry: &[u8]) -> Verdict {
+        let (common, known) = (&self.state.common, self.state.pool.by_bytes());
+        let check = |request: synod_core::entry::Request| match known.get(&request.bytes[..]) {
+            Some(&known) if known.request == request => Ok(known.clone()),
+            _ => request::check(&common.space, request).map_err(|why| why.text.into_owned()),
+        };
+        match judge::judge(&common.home.roll, self.fold, entry, check) {
+            Ok(proposed) if proposed <= time(self.fold) => Verdict::Yes,
+            Ok(proposed) => Verdict::Later(Duration::from_millis(proposed.since(now()))),
+            Err(why) => {
+                held(&common.status).objection = Some(format!("entry {}: {why}", self.fold.seq() + 1));
+                Verdict::No(why)
+            }
+        }
+    }
+
+    fn send(&mut self, to: &Key, message: Vec<u8>) {
+        let Some(link) = self.state.links.get(to) else { return };
+        for message in self.state.common.conduct.send(self.fold, to, message) {
+            link.tell(Call::Peer(message).bytes().into());
+        }
+    }
+
+    fn read(&mut self, height: u64) -> Option<Vec<u8>> {
+        let Ok(Read::Entries(entries)) = self.log.read(Position(height), 1) else { return None };
+        entries.first().map(|delivered| delivered.entry.to_vec())
+    }
+
+    fn liar(&mut self, found: Evidence) {
+        let common = &self.state.common;
+        held(&common.status).evidence.extend(evidence::keep(&common.home.space(), found));
+    }
+}
+
+impl Sequencer for Seat {
+    fn term(&self) -> Option<u64> {
+        None
+    }
+
+    fn is_alone(&self) -> bool {
+        false
+    }
+
+    fn is_free(&self) -> bool {
+        false
+    }
+
+    fn has_news(&self) -> bool {
+        !self.inbox.is_empty()
+    }
+
+    /// Never called: no member leads.
+    fn propose(&mut self, _: &mut dyn Log, _: Vec<u8>, _: Class) -> Result<(), Fault> {
+        Err(Fault::Closed)
+    }
+
+    fn next(&mut self, log: &mut dyn Log, fold: &Fold) -> Result<Option<Delivered>, Fault> {
+        let decided = self.work(log, fold);
+        let home = &self.state.common.home;
+        let failed = |why: String| Fault::Io {
+            doing: "store the votes in",
+            path: home.space(),
+            source: Arc::new(std::io::Error::other(why)),
+        };
+        let Some(entry) = decided.map_err(|error| failed(error.to_string()))? else { return Ok(None) };
+        if fold.council().is_none() {
+            let note = "This key has voted. If replica/ is lost, the member needs a new key.";
+            crate::home::write(&home.voted(), note).map_err(failed)?;
+        }
+        log.append(entry, Class::Reserved)?;
+        log.sync()?;
+        Ok(log.deliver().inspect(|delivered| self.delivered = Some(delivered.entry.clone())))
+    }
+
+    fn released(&mut self, log: &mut dyn Log) -> Result<Position, Fault> {
+        Ok(log.durable())
+    }
+
+    fn barrier(&mut self) -> u64 {
+        0
+    }
+
+    fn passed(&self) -> u64 {
+        0
+    }
+}

@@ -1,0 +1,176 @@
+//! The machines of a council, each a data directory, and their processes.
+
+use serde_json::Value;
+use std::collections::HashMap;
+use std::fs::File;
+use std::net::TcpListener;
+use std::path::PathBuf;
+use std::process::{Child, Command, Stdio};
+use std::time::{Duration, Instant};
+use synod_client::{Options, Space, Synod};
+
+pub const OWNERS: [&str; 4] = ["ada", "bo", "cy", "dan"];
+pub const PATIENCE: Duration = Duration::from_secs(90);
+
+pub struct Council {
+    pub dir: tempfile::TempDir,
+    processes: HashMap<String, Child>,
+}
+
+/// What a command printed.
+#[derive(Debug)]
+pub struct Ran {
+    pub exit: i32,
+    pub out: String,
+    pub err: String,
+}
+
+/// Repeats `look` until it finds something.
+#[track_caller]
+pub fn until<T>(what: &str, mut look: impl FnMut() -> Option<T>) -> T {
+    let begun = Instant::now();
+    loop {
+        if let Some(found) = look() {
+            return found;
+        }
+        assert!(begun.elapsed() < PATIENCE, "waited in vain for {what}");
+        std::thread::sleep(Duration::from_millis(20));
+    }
+}
+
+/// A free address. Each test process has a host of its own, so that no other takes the port while a node is down.
+pub fn address() -> String {
+    let [.., a, b, c] = std::process::id().to_be_bytes();
+    let host = if cfg!(target_os = "linux") { [127, 64 | a & 63, b, c] } else { [127, 0, 0, 1] };
+    TcpListener::bind((std::net::Ipv4Addr::from(host), 0)).unwrap().local_addr().unwrap().to_string()
+}
+
+impl Council {
+    /// Four owners have exchanged their cards; no node runs.
+    pub fn found() -> Council {
+        let council = Council { dir: tempfile::tempdir().unwrap(), processes: HashMap::new() };
+        let cards = OWNERS.map(|name| council.card(name, name));
+        for (nth, name) in OWNERS.iter().enumerate() {
+            let others = [&cards[nth + 1..], &cards[..nth]].concat().join(" ");
+            council.json(name, &format!("council join {others}"));
+        }
+        council
+    }
+
+    /// The same with all nodes running, and 1,000 credits for ada.
+    pub fn running() -> Council {
+        let mut council = Council::found();
+        OWNERS.iter().for_each(|name| council.start(name, "serve"));
+        council.decide("issue credits ada 1000", &OWNERS[..3]);
+        council
+    }
+
+    /// Creates the key of an owner on a machine.
+    pub fn card(&self, machine: &str, name: &str) -> String {
+        let made = self.json(machine, &format!("council init {name} --address {}", address()));
+        made["card"].as_str().unwrap().to_owned()
+    }
+
+    pub fn data(&self, machine: &str) -> PathBuf {
+        self.dir.path().join(machine)
+    }
+
+    pub fn command(&self, machine: &str, line: &str) -> Command {
+        let mut command = Command::new(env!("CARGO_BIN_EXE_synod"));
+        command.args(line.split_whitespace()).current_dir(self.dir.path()).stdin(Stdio::null());
+        command.env_clear().env("HOME", self.dir.path()).env("SYNOD_DATA", self.data(machine));
+        command
+    }
+
+    pub fn run(&self, machine: &str, line: &str) -> Ran {
+        let done = self.command(machine, line).output().unwrap();
+        let text = |bytes| String::from_utf8(bytes).unwrap();
+        Ran { exit: done.status.code().unwrap(), out: text(done.stdout), err: text(done.stderr) }
+    }
+
+    /// Runs a command that must succeed.
+    #[track_caller]
+    pub fn json(&self, machine: &str, line: &str) -> Value {
+        let ran = self.run(machine, &format!("{line} --json"));
+        assert_eq!(ran.exit, 0, "{machine}: {line}: {ran:?}");
+        serde_json::from_str(&ran.out).unwrap()
+    }
+
+    /// Runs a command that must fail with this text.
+    #[track_caller]
+    pub fn fails(&self, machine: &str, line: &str, text: &str) {
+        let ran = self.run(machine, line);
+        assert!(
+            ran.exit != 0 && (ran.err.contains(text) || ran.out.contains(text)),
+            "{machine}: {line}: {ran:?}"
+        );
+    }
+
+    /// The first of these owners proposes, and the others sign.
+    pub fn decide(&self, proposal: &str, owners: &[&str]) -> Value {
+        let proposed = self.json(owners[0], &format!("council propose {proposal}"));
+        let sign = |passed: Value, owner: &&str| {
+            self.json(owner, &format!("council sign --yes {}", passed["motion"].as_str().unwrap()))
+        };
+        owners[1..].iter().fold(proposed, sign)
+    }
+
+    /// Starts `serve` or `proxy`, and waits until it listens.
+    pub fn start(&mut self, machine: &str, how: &str) {
+        let path = self.dir.path().join(format!("{machine}.log"));
+        let log = File::create(&path).unwrap();
+        let mut command = self.command(machine, &format!("{how} --http 127.0.0.1:0"));
+        let child = command.stdout(log.try_clone().unwrap()).stderr(log).spawn().unwrap();
+        let child = self.processes.entry(machine.to_owned()).insert_entry(child).into_mut();
+        until("the node", || {
+            let said = std::fs::read_to_string(&path).unwrap();
+            assert!(child.try_wait().unwrap().is_none(), "{machine} has ended: {said}");
+            said.contains("ready at").then_some(())
+        });
+    }
+
+    /// Ends a process with SIGKILL.
+    pub fn kill(&mut self, machine: &str) {
+        let mut child = self.processes.remove(machine).unwrap();
+        assert!(child.try_wait().unwrap().is_none(), "{machine} has ended by itself");
+        child.kill().unwrap();
+        child.wait().unwrap();
+    }
+
+    /// Admits an agent of ada with a machine of its own, and starts its proxy.
+    pub fn admit(&mut self, name: &str) {
+        let card = self.json(name, &format!("council init {name}"));
+        let admitted = self.json("ada", &format!("council admit {}", card["card"].as_str().unwrap()));
+        self.json(name, &format!("council join {}", admitted["invitation"].as_str().unwrap()));
+        self.start(name, "proxy");
+    }
+
+    /// The SDK, connected to the proxy of a machine.
+    pub fn space(&self, machine: &str) -> Space {
+        let options = Options { data: Some(self.data(machine)), patience: PATIENCE, ..Options::default() };
+        Synod::connect(options).unwrap().space("default")
+    }
+
+    /// Waits until so many members are well and at the same index, and returns them.
+    pub fn level(&self, members: usize) -> Vec<Value> {
+        until("members at one index", || {
+            let status: Value = serde_json::from_str(&self.run("ada", "council status --json").out).ok()?;
+            let well: Vec<Value> =
+                status["members"].as_array()?.iter().filter(|it| it["state"] == "ok").cloned().collect();
+            (well.len() == members && well.iter().all(|it| it["index"] == well[0]["index"])).then_some(well)
+        })
+    }
+}
+
+impl Drop for Council {
+    fn drop(&mut self) {
+        for (machine, child) in &mut self.processes {
+            let _ = child.kill();
+            let _ = child.wait();
+            if std::thread::panicking() {
+                let said = std::fs::read_to_string(self.dir.path().join(format!("{machine}.log")));
+                eprintln!("{machine}: {}", said.unwrap_or_default());
+            }
+        }
+    }
+}
