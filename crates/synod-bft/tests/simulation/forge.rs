@@ -6,6 +6,7 @@ pub const SPACE: [u8; 32] = [7; 32];
 
 pub const STATUS: u8 = 1;
 pub const NOTES: u8 = 2;
+pub const WANT: u8 = 3;
 pub const FETCH: u8 = 4;
 pub const DECIDED: u8 = 5;
 
