@@ -384,8 +384,7 @@ fn an_account_keeps_its_newest_movements() {
             .call(Who::agent(OWNER), "ledger.issue", r#"{"ledger":"credits","to":"owner","amount":1}"#)
             .unwrap();
     }
-    let oldest =
-        world.asked("ledger.history", r#"{"ledger":"credits","account":"owner","before":7}"#);
+    let oldest = world.asked("ledger.history", r#"{"ledger":"credits","account":"owner","before":7}"#);
     assert_eq!(oldest["movements"].as_array().map(Vec::len), Some(1));
     assert_eq!(oldest["movements"][0]["balance"], 6);
 }

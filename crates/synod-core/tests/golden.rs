@@ -88,6 +88,11 @@ fn kv() {
 }
 
 #[test]
+fn ledger() {
+    check("ledger");
+}
+
+#[test]
 fn lock() {
     check("lock");
 }

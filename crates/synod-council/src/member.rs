@@ -35,6 +35,11 @@ pub trait Conduct: Send + Sync {
         entry
     }
 
+    /// Whether it votes for every entry, without the judge.
+    fn accepts_all(&self) -> bool {
+        false
+    }
+
     /// The messages to send to a member instead of this one.
     fn send(&self, _fold: &Fold, _to: &Key, message: Vec<u8>) -> Vec<Vec<u8>> {
         vec![message]

@@ -1,4 +1,4 @@
-//! Receipts: a command and its answer, signed by f + 1 members. Whoever knows the members can check one, without a connection.
+//! Receipts: a command and its answer, signed by f + 1 members. Checking one needs the list of members, and no connection.
 
 use crate::call::{self, Call, Said};
 use crate::request::{self, Checked};

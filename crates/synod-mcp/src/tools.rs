@@ -24,6 +24,7 @@ mod items;
 mod join;
 mod journals;
 mod land;
+mod ledgers;
 mod locks;
 mod schedules;
 mod share;
@@ -70,6 +71,8 @@ pub enum Group {
     Decide,
     /// `--tools land`: the merge queue.
     Land,
+    /// `--tools pay`: ledgers.
+    Pay,
 }
 
 impl Group {
@@ -84,6 +87,7 @@ impl Group {
             Group::Land,
             "submit branches to `synod land`, enabled by itself where git has the setting synod.test",
         ),
+        ("pay", Group::Pay, "transfer amounts in ledgers, and show balances"),
     ];
 
     /// The group of this name.
@@ -157,7 +161,7 @@ type Run = fn(Cx, Args) -> Boxed<'static, Result<Reply, ToolError>>;
 
 /// All tools, in the order of the list.
 pub fn all() -> impl Iterator<Item = &'static Tool> {
-    let modules: [&[Tool]; 20] = [
+    let modules: [&[Tool]; 21] = [
         &join::TOOLS,
         &task::TOOLS,
         &talk::TOOLS,
@@ -178,6 +182,7 @@ pub fn all() -> impl Iterator<Item = &'static Tool> {
         &schedules::TOOLS,
         &steps::TOOLS,
         &land::TOOLS,
+        &ledgers::TOOLS,
     ];
     modules.into_iter().flatten()
 }

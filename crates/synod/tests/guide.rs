@@ -48,6 +48,11 @@ fn two_agents_and_a_queue() {
 }
 
 #[test]
+fn pay() {
+    check("19-pay.md");
+}
+
+#[test]
 fn locks() {
     check("03-locks.md");
 }

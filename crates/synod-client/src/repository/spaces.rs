@@ -31,6 +31,10 @@ struct Known {
 impl Repository {
     /// Returns the space of this repository, which no unrelated repository has. The choice is recorded in `data`, the node's data directory.
     pub fn space_in(&self, data: &Path) -> String {
+        // A council has one space.
+        if data.join("council.key").exists() {
+            return "default".to_owned();
+        }
         let path = data.join(FILE);
         if let Some(known) =
             read(&path).iter().find(|known| known.git == self.common && known.id == self.id())

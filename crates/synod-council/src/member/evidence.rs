@@ -1,4 +1,4 @@
-//! Evidence: two signed messages of one member that contradict each other. It proves a lie to anybody.
+//! Evidence: two signed messages of one member that contradict each other. Every member and client can check it.
 //!
 //! A member keeps the first evidence against each key, as text in `evidence/`. What follows from it is up to the owners.
 

@@ -203,6 +203,9 @@ impl Host for Turn<'_> {
     }
 
     fn judge(&mut self, entry: &[u8]) -> Verdict {
+        if self.state.common.conduct.accepts_all() {
+            return Verdict::Yes;
+        }
         let (common, known) = (&self.state.common, self.state.pool.by_bytes());
         let check = |request: synod_core::entry::Request| match known.get(&request.bytes[..]) {
             Some(&known) if known.request == request => Ok(known.clone()),

@@ -123,7 +123,10 @@ async fn connection(
             match super::read(&mut from).await? {
                 (0, why) if why.is_empty() => {}
                 (0, why) => {
-                    return Ok((Trouble::Stranger, String::from_utf8_lossy(&why).chars().take(200).collect()));
+                    return Ok((
+                        Trouble::Stranger,
+                        String::from_utf8_lossy(&why).chars().take(200).collect(),
+                    ));
                 }
                 (number, bytes) => drop(held(&open.answers).remove(&number).map(|to| to.send(bytes))),
             }

@@ -100,6 +100,10 @@ impl Conduct for Liar {
         }
     }
 
+    fn accepts_all(&self) -> bool {
+        true
+    }
+
     fn send(&self, fold: &Fold, to: &Key, message: Vec<u8>) -> Vec<Vec<u8>> {
         let Home { roll, identity, .. } = &self.home;
         let other = judge::compose(roll, fold, fold.time(), &[]);

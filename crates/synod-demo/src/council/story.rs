@@ -52,7 +52,7 @@ pub async fn run(Options { rounds, seed, out }: Options) -> Result<bool> {
     let mut council = Council::found(&folder.dir)?;
     (0..4).try_for_each(|nth| council.start(nth, (nth == LIAR).then_some(seed)))?;
     let issued = council.issue(ISSUED).await?;
-    let one = trade(&council, 3, rounds, seed, issued).await?;
+    let one = trade(&council, 1, rounds, seed, issued).await?;
     let truth = recount(&council, &one).await?;
     let (lies, proven) = (lies_told(&folder.dir)?, proven(&council).await);
     println!("\ndan's lies");
@@ -81,7 +81,7 @@ pub async fn run(Options { rounds, seed, out }: Options) -> Result<bool> {
     council.processes.kill(OWNERS[SECOND], false)?;
     council.start(SECOND, Some(seed))?;
     is_back(&council, SECOND).await?;
-    let two = trade(&council, 2, 15, seed, issued).await?;
+    let two = trade(&council, 2, 10, seed, issued).await?;
     println!("\ntwo liars: cy tells the same lies as dan");
     let fooled = report("the real client", &two.real, &recount(&council, &Believed::default()).await?);
 
@@ -107,10 +107,13 @@ pub async fn run(Options { rounds, seed, out }: Options) -> Result<bool> {
     Ok(is_right)
 }
 
-/// Some owners each make transfers, of which several are not covered, and look at a balance after each.
-async fn trade(council: &Council, owners: usize, rounds: u64, seed: u64, issued: u64) -> Result<Believed> {
+/// The honest owners each make transfers, of which several are not covered, and look at a balance after each.
+async fn trade(council: &Council, liars: usize, rounds: u64, seed: u64, issued: u64) -> Result<Believed> {
     let (believed, progress, done) =
         (RefCell::new(Believed::default()), RefCell::new(Progress::new()), Cell::new(0));
+    let owners = OWNERS.len() - liars;
+    // Two liars can also stop the council, or split its history.
+    let patience = if liars == 1 { PATIENCE } else { Duration::from_millis(500) };
     let trader = async |nth: usize| -> Result {
         let (real, mut dice) = (council.client(nth), Random(seed.wrapping_add(nth as u64)));
         let only_liar = Roll { members: vec![real.roll().members[LIAR].clone()], ..real.roll() };
@@ -118,8 +121,11 @@ async fn trade(council: &Council, owners: usize, rounds: u64, seed: u64, issued:
         for round in 0..rounds {
             let to = OWNERS[(nth + 1 + dice.below(owners as u64 - 1) as usize) % owners];
             let (nonce, request) = transfer(&real, OWNERS[nth], to, 1 + dice.below(ISSUED))?;
-            let submit = async |client: &Client| client.submit(request.clone(), PATIENCE).await;
-            ask_both(&believed, Asked::Transfer(nonce), submit(&real), submit(&naive)).await?;
+            let submit = async |client: &Client| client.submit(request.clone(), patience).await;
+            let sent = ask_both(&believed, Asked::Transfer(nonce), submit(&real), submit(&naive)).await;
+            if liars == 1 {
+                sent?;
+            }
             // The lowest index differs, so that the liar does not always get the same question.
             let (query, min_index) = (balance_of(to)?, issued - round % 4);
             ask_both(

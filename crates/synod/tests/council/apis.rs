@@ -79,14 +79,15 @@ fn reads_streams_and_request_keys_work_as_on_one_node() {
     let council = Council::running();
     let mut events = http(&council, "bo", "GET /v1/default/events?from=start&machine=ledger,kv", "", "");
     line_with(&mut events, "synod.ledger.issued");
+    council.json("bo", "topic publish news morning");
     let mut messages = http(&council, "bo", "GET /v1/default/topic/subscribe?topic=news&from=start", "", "");
-    line_with(&mut messages, "200 OK");
+    line_with(&mut messages, r#""body":"morning""#);
     let old = council.json("ada", "kv put plan old")["index"].clone();
     line_with(&mut events, r#""subject":"plan""#);
     council.json("ada", "topic publish news extra");
     line_with(&mut messages, r#""body":"extra""#);
     council.json("cy", "topic join readers news --from start");
-    assert_eq!(council.json("cy", "topic fetch readers")["messages"][0]["body"], "extra");
+    assert_eq!(council.json("cy", "topic fetch readers")["messages"][0]["body"], "morning");
 
     council.json("ada", "kv put plan new");
     assert_eq!(council.json("ada", &format!("kv get plan --at {old}"))["value"], "old");
@@ -126,8 +127,10 @@ fn a_language_model_works_through_the_proxy() {
     council.admit("heron");
     council.json("ada", "ledger transfer credits heron 5");
     council.json("bo", "queue push work translate");
+    let git = std::process::Command::new("git").args(["init", "-q"]).arg(council.dir.path()).status();
+    assert!(git.unwrap().success());
     let mut mcp = council
-        .command("heron", "mcp --space default --tools all")
+        .command("heron", "mcp --tools pay")
         .stdin(Stdio::piped())
         .stdout(Stdio::piped())
         .spawn()
@@ -145,12 +148,10 @@ fn a_language_model_works_through_the_proxy() {
     };
     let task = call(2, "next_work", json!({}));
     assert!(task.contains("translate"), "{task}");
-    let paid = call(
-        3,
-        "command",
-        json!({"command": "ledger.transfer", "fields": {"ledger": "credits", "to": "bo", "amount": 5}}),
-    );
-    assert_eq!(council.json("heron", "ledger balance credits bo")["balance"], 5, "{paid}");
+    let paid = call(3, "pay", json!({"ledger": "credits", "to": "bo", "amount": 5}));
+    assert!(paid.contains("you have 0 left"), "{paid}");
+    let balance = call(4, "balance", json!({"ledger": "credits", "account": "bo"}));
+    assert!(balance.contains("`bo` has 5"), "{balance}");
     drop(to);
     assert!(mcp.wait().unwrap().success());
 

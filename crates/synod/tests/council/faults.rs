@@ -108,9 +108,9 @@ fn a_member_that_censors_does_not_cost_a_lease() {
     let _dan =
         member::start(runtime.handle(), &Home::open(&council.data("dan")).unwrap(), None, censor.clone())
             .unwrap();
-    let (lock, begun) = (council.json("ada", "lock acquire plan --lease 8s"), now());
+    let (lock, begun) = (council.json("ada", "lock acquire plan --ttl-ms 8s"), now());
     while now().since(begun) < 10_000 || censor.0.load(SeqCst) < 5 {
-        council.json("ada", &format!("lock extend {} {} --lease 8s", lock["lock"], lock["fence"]));
+        council.json("ada", &format!("lock renew {} {} --ttl-ms 8s", lock["lock"], lock["fence"]));
     }
     council.fails("bo", "lock acquire plan", "ada");
 }

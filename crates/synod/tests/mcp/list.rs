@@ -24,7 +24,7 @@ fn the_default_list_is_below_6_kib_and_as_recorded() {
     let names: Vec<&str> =
         list["tools"].as_array().unwrap().iter().map(|tool| tool["name"].as_str().unwrap()).collect();
     assert_eq!(names, ["join", "next_work", "done", "fail", "say", "wait", "lock", "unlock", "why"]);
-    let mut all = Proxy::open(&house, &["--no-start", "--tools", "work,share,flow,decide,land"]);
+    let mut all = Proxy::open(&house, &["--no-start", "--tools", "work,share,flow,decide,land,pay"]);
     let all = all.ask("tools/list", json!({}))["result"].clone();
     let now: String = all["tools"].as_array().unwrap().iter().map(written).collect();
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join(RECORDED);

@@ -1,0 +1,34 @@
+//! `pay`, `balance`: amounts in ledgers. Enabled by `--tools pay`.
+
+use super::{Group, READ_ONLY, Tool};
+
+pub(super) const TOOLS: [Tool; 2] = [
+    Tool {
+        name: "pay",
+        about: "Transfer a whole amount from your own account in a ledger, such as credits, to another agent. It cannot be undone. Send a `key` of your choice, so that a repeated call pays once.",
+        verbs: &["ledger.transfer"],
+        takes: "ledger* to* amount* memo !key",
+        returns: "from* balance*",
+        render: |outcome, _| {
+            let (amount, to) = (outcome.number("amount"), outcome.sent("to"));
+            outcome.reply(format!("paid {amount} to `{to}`; you have {} left", outcome["balance"]))
+        },
+        on_refusal: |_, error| {
+            error.then_if("conflict", "call pay with a smaller amount, or tell a person that you need more")
+        },
+        ..Tool::of(Group::Pay)
+    },
+    Tool {
+        name: "balance",
+        about: "Show what an account in a ledger can spend. An account has the name of its agent.",
+        hints: READ_ONLY,
+        verbs: &["ledger.balance"],
+        takes: "ledger* account*",
+        returns: "balance*",
+        render: |outcome, _| {
+            let (account, ledger) = (outcome.sent("account"), outcome.sent("ledger"));
+            outcome.reply(format!("`{account}` has {} in `{ledger}`", outcome["balance"]))
+        },
+        ..Tool::of(Group::Pay)
+    },
+];
