@@ -27,6 +27,8 @@ impl std::error::Error for Malformed {}
 pub trait Wire<'a>: Sized {
     /// Whether a record may leave out this value; one bit of the record's mask then tells if it is present.
     const OPTIONAL: bool = false;
+    /// Whether only that bit tells its values apart, so that it cannot stand in a tuple, a list or a table.
+    const NEEDS_MASK: bool = false;
 
     /// Whether the value may be missing at the end of its record, without a bit in the mask. See [`Late`].
     const LATE: bool = false;
@@ -281,6 +283,7 @@ impl<'a> Wire<'a> for i64 {
 /// A flag takes no bytes beyond its bit in the mask: absent means false.
 impl<'a> Wire<'a> for bool {
     const OPTIONAL: bool = true;
+    const NEEDS_MASK: bool = true;
     fn present(&self) -> bool {
         *self
     }
@@ -351,6 +354,7 @@ impl<'a, const N: usize> Wire<'a> for [u8; N] {
 
 impl<'a, T: Wire<'a>> Wire<'a> for Option<T> {
     const OPTIONAL: bool = true;
+    const NEEDS_MASK: bool = true;
     #[inline]
     fn present(&self) -> bool {
         self.is_some()
@@ -397,6 +401,7 @@ impl<'a, T: Wire<'a>> Wire<'a> for Vec<T> {
         Some(Vec::new())
     }
     fn put(&self, out: &mut Vec<u8>) {
+        const { assert!(!T::NEEDS_MASK) };
         put_varint(out, self.len() as u64);
         for item in self {
             item.put(out);
@@ -427,6 +432,7 @@ macro_rules! tuple {
         impl<'a, $($name: Wire<'a>),*> Wire<'a> for ($($name,)*) {
             #[inline]
             fn put(&self, out: &mut Vec<u8>) {
+                const { assert!($(!$name::NEEDS_MASK)&&*) };
                 $(self.$at.put(out);)*
             }
             #[inline]

@@ -92,8 +92,8 @@ tables! {
         held: Table<Held>,
         /// Their payloads.
         bodies: Bodies,
-        /// Commands that people have decided about, by request key: the hash, and whether it was carried out.
-        decided: Map<[u8; 16], (u64, bool)>,
+        /// Commands that people have decided about, by request key.
+        decided: Map<[u8; 16], protect::Ended>,
         /// The same by number, oldest first.
         decided_keys: Table<[u8; 16]>,
         /// Agents that get a message for each question.

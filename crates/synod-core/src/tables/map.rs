@@ -117,6 +117,7 @@ impl<K: Ord + Clone + for<'a> Wire<'a>, V: Clone + for<'a> Wire<'a>> Journalled 
         self.undo.clear();
     }
     fn save(&self, state: &mut Vec<u8>, _: &mut Vec<u8>) {
+        const { assert!(!K::NEEDS_MASK && !V::NEEDS_MASK) };
         put_varint(state, self.slots.len() as u64);
         for (key, row) in self.iter() {
             key.put(state);

@@ -9,6 +9,7 @@
 
 use super::*;
 use crate::catalogue;
+use crate::codec::{Malformed, Reader, Wire};
 use crate::machines::space::Commands;
 use crate::machines::{Matter, Question};
 use crate::reaction::Notice;
@@ -22,6 +23,31 @@ const DECIDED_KEPT: usize = 1_000;
 
 /// Verbs by which agents get what others send them.
 const TAKES_WORK: [&str; 5] = ["claim", "take", "fetch", "receive", "attend"];
+
+/// A request that a person has decided about.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Ended {
+    hash: u64,
+    /// Whether it was carried out.
+    is_done: bool,
+}
+
+/// Old checkpoints have only the hash, which stands for a request that was carried out. A zero announces the flag.
+impl<'a> Wire<'a> for Ended {
+    fn put(&self, out: &mut Vec<u8>) {
+        if !self.is_done || self.hash == 0 {
+            (0u64, u64::from(self.is_done)).put(out);
+        }
+        self.hash.put(out);
+    }
+
+    fn get(from: &mut Reader<'a>) -> Result<Self, Malformed> {
+        match from.varint()? {
+            0 => Ok(Ended { is_done: from.varint()? == 1, hash: from.varint()? }),
+            hash => Ok(Ended { hash, is_done: true }),
+        }
+    }
+}
 
 impl Fleet {
     pub(super) fn protect(&mut self, _: &Context<'_>, protect: &Protect<'_>, out: &mut Out) -> Verdict {
@@ -72,11 +98,11 @@ impl Fleet {
                 held.key.map(|(_, hash)| hash),
                 "this request waits for a person's yes already; its reply will be sent as a message",
             ),
-            (_, Some((own, true))) => (
+            (_, Some(Ended { hash: own, is_done: true })) => (
                 Some(*own),
                 "a person has agreed to this request, and it was carried out; its reply is in your messages",
             ),
-            (_, Some((own, false))) => {
+            (_, Some(Ended { hash: own, is_done: false })) => {
                 (Some(*own), "this request was declined, or refused after a yes; see your messages")
             }
             _ => return Ok(()),
@@ -146,7 +172,7 @@ impl Fleet {
         commands.forget(&mut self.tables.bodies);
         self.tables.held.del(key);
         if let Some(request) = request {
-            self.tables.decided.put(request.0, (request.1, outcome == "done"));
+            self.tables.decided.put(request.0, Ended { hash: request.1, is_done: outcome == "done" });
             self.tables.decided_keys.put(key, request.0);
             let oldest = self.tables.decided_keys.iter().next().map(|(key, request)| (key, *request));
             if let Some((key, request)) = oldest.filter(|_| self.tables.decided_keys.len() > DECIDED_KEPT) {
