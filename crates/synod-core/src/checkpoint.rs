@@ -111,6 +111,7 @@ impl Fold {
         }
         if !state.is_empty() {
             fold.council = CouncilTables::load(state, bodies)?;
+            fold.window.is_public = true;
         }
         Ok(fold)
     }

@@ -2,7 +2,7 @@
 //!
 //! A council is a group of nodes with different owners that keep one space, although some of them may lie.
 //! Any member can write an entry, so a request proves its own origin: its envelope has a [`Signed`].
-//! In such a space, the `token` of a principal is its public key.
+//! In such a space, the `token` of a principal is its public key, and an owner enrolls only principals named `OWNER/AGENT`.
 //!
 //! The fold checks no signature; each member does so before it votes for an entry (`synod-council`).
 
@@ -75,8 +75,10 @@ pub fn check_members(members: &[Member]) -> Result<(), String> {
     }
     for (at, member) in members.iter().enumerate() {
         let Member { name, key, address } = member;
-        if **name == *MEMBERS {
-            return Err(format!("the name `{MEMBERS}` is reserved; choose another"));
+        if **name == *MEMBERS || name.contains('/') {
+            return Err(format!(
+                "`{name}` cannot be a member: `{MEMBERS}` is reserved, and only agents have a `/`"
+            ));
         }
         crate::name::check_new(crate::rules::Rules(crate::rules::NEWEST), "member", name)
             .map_err(|refusal| refusal.text.into_owned())?;

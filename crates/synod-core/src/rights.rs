@@ -75,6 +75,13 @@ impl Principal {
         self.until.is_some_and(|until| until <= now)
     }
 
+    /// Whether this token is valid for it.
+    pub fn has_token(&self, token: &Digest, now: Millis) -> bool {
+        let is_former =
+            self.former.as_ref().is_some_and(|former| former.token == *token && former.until > now);
+        !self.is_expired(now) && (self.token == Some(*token) || is_former)
+    }
+
     /// Replaces the token. The previous one stays valid for a while, so that programs can change over.
     pub(crate) fn renew(&mut self, token: Digest, overlap_ms: u64, now: Millis) {
         let former = self.token.replace(token).filter(|former| *former != token && overlap_ms > 0);

@@ -182,6 +182,8 @@ const FLOORS_MAX: usize = 65_536;
 #[derive(Debug, Default)]
 pub struct Window {
     seed: u64,
+    /// Callers know the seed, as in a council, and could make keys collide under a fast hash. Derived.
+    pub(crate) is_public: bool,
     young: Generation,
     old: Generation,
     /// For each session of an agent, the highest seq in a dropped generation, and when this floor was raised.
@@ -224,6 +226,14 @@ impl Window {
     /// The request key for an agent and the key that it chose.
     #[inline]
     pub fn key(&self, agent: &str, word: &str) -> Key {
+        if self.is_public {
+            let hash = blake3::Hasher::new()
+                .update(agent.as_bytes())
+                .update(&[0])
+                .update(word.as_bytes())
+                .finalize();
+            return Key(u128::from_le_bytes(*hash.as_bytes().first_chunk().unwrap_or(&[0; 16])));
+        }
         let mut bytes = [0u8; 256];
         let (a, w) = (agent.len(), word.len());
         if a + w < 255 {

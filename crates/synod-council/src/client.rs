@@ -262,8 +262,9 @@ fn silent() -> (Trouble, String) {
 }
 
 fn no_answer(members: usize, troubles: &[(&Member, Trouble, String)], indexes: Vec<u64>) -> NoAnswer {
-    let is_common =
-        |kind: &Trouble| troubles.iter().filter(|(_, trouble, _)| trouble == kind).count() > liars(members);
+    let is_common = |kind: &Trouble| {
+        troubles.iter().filter(|(_, trouble, _)| trouble == kind).count() >= members - liars(members)
+    };
     let trouble = [Trouble::Stranger, Trouble::Never].into_iter().find(is_common).unwrap_or(Trouble::NotNow);
     // The texts come from members that may lie: they must not look like advice of the client.
     let each = troubles

@@ -21,7 +21,7 @@ pub const BYTES_MAX: usize = 4 << 20;
 /// Every so many entries, all members make a checkpoint.
 const MARK_EVERY: u64 = 1_024;
 /// The longest time until a request expires; the fold remembers it for so long.
-const AHEAD_MAX_MS: u64 = 5 * 60_000;
+pub(crate) const AHEAD_MAX_MS: u64 = 5 * 60_000;
 /// The same for a motion, which people pass on.
 pub const MOTION_MS: u64 = 14 * 86_400_000;
 

@@ -1,13 +1,14 @@
 //! Motions: commands that only the owners together may give. One proposes, and passes the text on until a quorum has signed.
 
 use crate::call::Call;
-use crate::judge::MOTION_MS;
+use crate::judge::{self, MOTION_MS};
 use crate::request::{self, Checked};
 use crate::roll::{Roll, pack, unpack};
 use crate::{Member, Signer, nonce, now, quorum};
 use serde_json::{Value, json};
 use synod_core::council::{MEMBERS, check_members};
 use synod_core::entry::Envelope;
+use synod_core::fold::FOLD_VERSION;
 use synod_core::vote::hex;
 
 const PREFIX: &str = "synod-motion:";
@@ -47,11 +48,22 @@ impl Motion {
             }
             _ => why.text.into_owned(),
         })?;
+        // Owners sign what they are shown: the command and when it expires.
+        let is_plain = judge::envelope_of(&checked.request).is_some_and(|it| {
+            it.key.is_none() && it.sequence.is_none() && it.trace.is_none() && it.guards.is_empty()
+        });
+        let version = synod_core::json::read(&checked.fields).unwrap_or_default()["to"].as_u64();
         match () {
             () if *checked.principal != *MEMBERS => {
                 Err("this is not a motion, but the request of an agent".to_owned())
             }
             () if checked.until < now() => Err("the motion has expired; propose it again".to_owned()),
+            () if !is_plain || checked.until > now().plus(MOTION_MS + judge::AHEAD_MAX_MS) => {
+                Err("the motion has conditions or lasts too long, so `synod council propose` has not made it; do not sign it".to_owned())
+            }
+            () if checked.spec.verb == "upgrade" && version > Some(FOLD_VERSION.into()) => {
+                Err(format!("this synod has fold versions up to {FOLD_VERSION}, and a later one would stop its node; upgrade synod first"))
+            }
             () => Ok(Motion(checked)),
         }
     }

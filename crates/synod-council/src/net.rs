@@ -4,6 +4,7 @@
 //!   TLS 1.3, both sides with their Ed25519 keys:   u32 length · u64 number of the call · bytes   …
 //! ```
 //!
+//! The first frame of a client has the name of its principal.
 //! Many calls share a connection, and answers come in any order. Number 0 needs no answer; without bytes, it is a heartbeat.
 
 mod link;
@@ -20,7 +21,7 @@ use tokio::sync::mpsc;
 use tokio::time::timeout;
 
 /// The longest frame, in bytes.
-const FRAME_MAX: u32 = 24 << 20;
+pub(crate) const FRAME_MAX: u32 = 24 << 20;
 const HEARTBEAT: Duration = Duration::from_secs(3);
 /// A connection is closed if one frame takes longer.
 const SILENCE: Duration = Duration::from_secs(20);
@@ -30,11 +31,11 @@ pub(crate) const HANDSHAKE: Duration = Duration::from_secs(5);
 /// The number of a call, and its bytes or those of its answer.
 pub(crate) type Frame = (u64, Bytes);
 
-/// The next frame, which may be a heartbeat.
-pub(crate) async fn read(from: &mut (impl AsyncRead + Unpin)) -> io::Result<Frame> {
+/// The next frame of at most `max` bytes, which may be a heartbeat.
+pub(crate) async fn read(from: &mut (impl AsyncRead + Unpin), max: u32) -> io::Result<Frame> {
     let frame = async {
         let (length, number) = (from.read_u32_le().await?, from.read_u64_le().await?);
-        if length > FRAME_MAX {
+        if length > max {
             return Err(io::Error::other("a frame is too long"));
         }
         // Memory grows with the bytes that arrive, not with the length that the sender claims.

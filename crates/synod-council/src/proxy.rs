@@ -6,6 +6,7 @@ use crate::call::{Call, Heard, Said, Trouble};
 use crate::client::{Client, NoAnswer, PATIENCE};
 use crate::home::Home;
 use crate::{judge, nonce, request};
+use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 use std::time::Duration;
 use synod_core::catalogue;
 use synod_core::entry::{Envelope, Request};
@@ -18,12 +19,18 @@ use synod_node::node::{Answer, AskError, At, Cursor, Event, Fault, Later, Outcom
 pub struct Proxy {
     home: Home,
     client: Client,
+    /// Whether the council has answered this key.
+    is_known: AtomicBool,
 }
 
 impl Proxy {
     /// The proxy for the key of this directory.
     pub fn new(home: Home) -> Proxy {
-        Proxy { client: Client::new(home.identity.clone(), home.roll.clone()), home }
+        Proxy {
+            client: Client::new(home.identity.clone(), home.roll.clone()),
+            home,
+            is_known: AtomicBool::new(false),
+        }
     }
 
     async fn carry_out(&self, nonce: u64, request: &Request) -> Result<(Settled, bool), Fault> {
@@ -34,13 +41,23 @@ impl Proxy {
             Ok(checked) => checked,
             Err(refusal) => return refused(refusal),
         };
+        // Once a signed request is sent, no refusal by single members is final: others may still write it.
+        if !self.is_known.load(Relaxed) {
+            match self.client.call(&Call::Members(0)).await {
+                Ok(_) => self.is_known.store(true, Relaxed),
+                Err(no) if no.trouble == Trouble::Stranger => {
+                    return refused(Refusal::new(Code::Unauthenticated, no.text));
+                }
+                Err(no) => return Err(unavailable(no)),
+            }
+        }
         let patience = PATIENCE + wait_of(&checked);
         let agreed = match self.client.submit(checked.request, patience).await {
             Ok(agreed) => agreed,
-            Err(no) if no.trouble == Trouble::Stranger => {
-                return refused(Refusal::new(Code::Unauthenticated, no.text));
+            Err(no) => {
+                self.is_known.fetch_and(no.trouble != Trouble::Stranger, Relaxed);
+                return Err(Fault::Undecided(no.text));
             }
-            Err(no) => return Err(Fault::Undecided(no.text)),
         };
         let (index, time, outcome, grants) = match agreed.said {
             Said::Replied(it) => {
@@ -103,7 +120,7 @@ impl Remote for Proxy {
                 .await
                 .map_err(unavailable)?;
             Ok(
-                matches!(agreed.said, Said::Replied(it) if synod_core::json::exact(it.reply.get())["ended"] != 0),
+                matches!(agreed.said, Said::Replied(it) if synod_core::json::read(it.reply.get()).is_ok_and(|reply| reply["ended"] != 0)),
             )
         })
     }

@@ -45,9 +45,17 @@ pub struct Checked {
 
 /// A request with these fields as JSON, without a signature.
 pub fn encode(envelope: &Envelope<'_>, command: &str, fields: &str) -> Result<Request, Refusal> {
-    let spec = command.split_once('.').and_then(|(machine, verb)| catalogue::find(machine, verb));
-    let spec = spec.ok_or_else(|| invalid(format!("no command `{command}`")))?;
-    let mut request = Request::new(envelope);
+    append(Request::new(envelope), command, fields)
+}
+
+/// A query with these fields as JSON.
+pub fn query(query: &str, fields: &str) -> Result<Vec<u8>, Refusal> {
+    append(Request::default(), query, fields).map(|request| request.bytes)
+}
+
+fn append(mut request: Request, name: &str, fields: &str) -> Result<Request, Refusal> {
+    let spec = name.split_once('.').and_then(|(machine, verb)| catalogue::find(machine, verb));
+    let spec = spec.ok_or_else(|| invalid(format!("no command `{name}`; name it like `space.set`")))?;
     json::encode(spec, fields, &mut request, &mut |_| crate::random())?;
     Ok(request)
 }
@@ -203,8 +211,8 @@ fn check_commands(envelope: &Envelope<'_>, spec: &Spec, recorded: &Recorded<'_>)
             Command::Space(space::Command::Redact(_)) => "its members keep and check the whole log",
             Command::Space(space::Command::Withdraw(withdraw)) if withdraw.callers.len() == 1 => continue,
             Command::Space(space::Command::Members(_)) if is_quorum => continue,
-            _ if is_quorum && spec.machine != "space" && spec.name() != "ledger.issue" => {
-                "a motion only issues amounts and manages the space"
+            _ if is_quorum && !matches!(spec.machine, "space" | "fleet") && spec.name() != "ledger.issue" => {
+                "a motion only issues amounts, and manages the space and its limits"
             }
             Command::Agent(agent::Command::Register(_)) => "no member can prove that it called a webhook",
             Command::Agent(agent::Command::Join(join)) if join.endpoint.is_some() => {

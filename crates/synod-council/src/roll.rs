@@ -9,7 +9,7 @@ use synod_core::codec::{Reader, Wire};
 use synod_core::council::check_members;
 use synod_core::vote::{did_key, hex, public_key};
 
-/// The public side of a key: `NAME/KEY` for an agent, `NAME@HOST:PORT/KEY` for an owner.
+/// The public side of a key: `OWNER/AGENT/KEY` for an agent, `NAME@HOST:PORT/KEY` for an owner.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Card {
     /// The name of the principal.
@@ -35,11 +35,15 @@ impl Card {
     /// Checks the name and the address.
     pub fn check(&self) -> Result<(), String> {
         let is_plain = |byte: u8| byte.is_ascii_alphanumeric() || b"-_.".contains(&byte);
-        if !(1..=64).contains(&self.name.len()) || !self.name.bytes().all(is_plain) {
+        let is_part = |part: &str| (1..=64).contains(&part.len()) && part.bytes().all(is_plain);
+        if self.name.len() > 200 || !self.name.split('/').all(is_part) {
             return Err(format!(
                 "invalid name `{}`; use 1 to 64 letters, digits, `-`, `_` and `.`",
                 self.name.escape_debug()
             ));
+        }
+        if self.name.contains('/') == self.address.is_some() {
+            return Err("an owner has a plain name and an --address; an agent has no address, and a name like OWNER/AGENT".to_owned());
         }
         let Some(address) = &self.address else { return Ok(()) };
         let is_host = |host: &str| {

@@ -266,7 +266,9 @@ fn members_change_once_for_each_list_and_do_not_take_over_names() {
     let five = [space.roll.members.clone(), vec![owner(4).card.member().unwrap()]].concat();
     let add = |space: &Space| space.motion(3, "space.members", Motion::members(&space.roll, &five).unwrap());
     let mut taken = Space::new();
-    taken.write(&[&taken.send(3, "space.enroll", json!({"agent": "eve", "token": hex(&[7; 32])}))]);
+    let enroll = taken.send(3, "space.enroll", json!({"agent": "eve", "token": hex(&[7; 32])}));
+    assert!(taken.write(&[&enroll]).unwrap().contains("begins with `dan/`"));
+    taken.write(&[&taken.motion(3, "space.grant", json!({"principal": "eve", "role": "agent"}))]);
     assert!(taken.write(&[&add(&taken)]).unwrap().contains("the name `eve` is in use"));
     assert!(space.write(&[&add(&space), &add(&space)]).unwrap().contains("have changed"));
     assert_eq!(judge::members(&space.roll, &space.fold), five);
@@ -279,7 +281,14 @@ fn members_change_once_for_each_list_and_do_not_take_over_names() {
 fn entries_have_the_version_that_the_members_chose() {
     let mut space = Space::new();
     let (old, next) = (space.entry(&[]), synod_core::fold::FOLD_VERSION + 1);
-    assert_eq!(space.write(&[&space.motion(3, "space.upgrade", json!({"to": next}))]), None);
+    let upgrade = space.sign(
+        0,
+        &request::encode(&of("members"), "space.upgrade", &json!({"to": next}).to_string()).unwrap(),
+    );
+    let countersign =
+        |it: Request, by: &Identity| request::countersign(&space.roll.id(), &by.signer, &it).unwrap();
+    let upgrade = space.owners.iter().fold(upgrade, countersign);
+    assert_eq!(space.write(&[&upgrade]), None);
     assert!(space.judge(&old).is_err());
     assert_eq!(space.fold.apply(&space.entry(&[])), Err(synod_core::fold::Stop::Newer(next)));
 }
@@ -298,6 +307,10 @@ fn a_wait_is_withdrawn_only_by_its_own_principal() {
     space.write(&[&withdraw(&space, 3, number)]);
     space.write(&[&claim]);
     assert!(matches!(space.fold.effects().outcomes[0].what, What::Parked(_)));
+    assert!(space.fold.waiting("ada", number, &claim.bytes).is_some());
+    let other = request::encode(&of("ada"), "kv.put", r#"{"key":"k","value":1}"#).unwrap();
+    let other = request::sign(&space.roll.id(), &space.owners[0].signer, &other, number, space.time);
+    assert_eq!(space.fold.waiting("ada", number, &other.bytes), None, "the answer is for one request");
     // The wait outlasts its request.
     space.time = space.time.plus(300_000);
     space.write(&[&withdraw(&space, 3, number), &withdraw(&space, 3, space.fold.index().0)]);
@@ -308,4 +321,48 @@ fn a_wait_is_withdrawn_only_by_its_own_principal() {
     let claim = space.send(0, "queue.claim", json!({"queue": "q", "wait_ms": 1_000}));
     space.write(&[&withdraw(&space, 0, request::check(&space.roll.id(), claim.clone()).unwrap().nonce)]);
     space.refuses(&[&claim], "was written before");
+}
+
+#[test]
+fn an_owner_admits_its_agent_although_another_has_used_the_name() {
+    let mut space = Space::new();
+    let put =
+        request::encode(&Envelope { agent: "ada/heron", ..of("dan") }, "kv.put", r#"{"key":"k","value":1}"#)
+            .unwrap();
+    assert_eq!(space.write(&[&space.sign(3, &put)]), None);
+    let enroll = space.send(0, "space.enroll", json!({"agent": "ada/heron", "token": hex(&[7; 32])}));
+    assert_eq!(space.write(&[&enroll]), None);
+    assert!(space.write(&[&space.sign(3, &put)]).unwrap().contains("another principal"));
+}
+
+#[test]
+fn an_owner_is_not_asked_to_sign_what_it_is_not_shown() {
+    let space = Space::new();
+    let read = |envelope: Envelope<'_>, days: u64| {
+        let issue =
+            request::encode(&envelope, "ledger.issue", r#"{"ledger":"c","to":"dan","amount":1}"#).unwrap();
+        let signed = request::sign(
+            &space.roll.id(),
+            &space.owners[3].signer,
+            &issue,
+            1,
+            now().plus(days * 86_400_000),
+        );
+        Motion::read(&space.roll, &Motion(request::check(&space.roll.id(), signed).unwrap()).to_string())
+            .is_ok()
+    };
+    assert!(read(of("members"), 14));
+    assert!(!read(of("members"), 15) && !read(Envelope { key: Some("k"), ..of("members") }, 1));
+}
+
+#[test]
+fn request_keys_are_remembered_across_a_checkpoint() {
+    let mut space = Space::new();
+    let fields = r#"{"ledger":"c","to":"bo","amount":1}"#;
+    let transfer =
+        request::encode(&Envelope { key: Some("once"), ..of("ada") }, "ledger.transfer", fields).unwrap();
+    space.write(&[&space.sign(0, &transfer)]);
+    space.fold = Fold::load(&space.fold.save().0).unwrap();
+    space.write(&[&space.sign(0, &transfer)]);
+    assert!(matches!(space.fold.effects().outcomes[0].what, What::Repeated { .. }));
 }

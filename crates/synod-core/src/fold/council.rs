@@ -7,9 +7,10 @@
 
 use super::{Fold, Opened};
 use crate::catalogue::Right;
+use crate::codec::Wire;
 use crate::council::{MEMBERS, Member, Signed, check_members};
 use crate::effects::What;
-use crate::entry::Envelope;
+use crate::entry::{Digest, Envelope};
 use crate::ids::{Index, Millis, Serial};
 use crate::machine::Verdict;
 use crate::machines::{Command, space as verbs};
@@ -42,8 +43,8 @@ tables! {
     pub(crate) struct CouncilTables {
         /// The members.
         council: Cell<Council>,
-        /// The ticket of each recent request; 0 if there is nothing to withdraw.
-        tickets: Map<Nonce, Index>,
+        /// The ticket of each recent request, or 0 if there is nothing to withdraw; the hash of its bytes if it waits, or zeros.
+        tickets: Map<Nonce, (Index, Digest)>,
         /// When each is forgotten.
         expiries: Map<(Millis, Nonce), ()>,
     }
@@ -61,9 +62,10 @@ impl Fold {
         self.council.tickets.get(&(principal.into(), nonce)).is_some()
     }
 
-    /// The ticket of a signed request that waits.
-    pub fn waiting(&self, principal: &str, nonce: u64) -> Option<Index> {
-        self.council.tickets.get(&(principal.into(), nonce)).copied().filter(|ticket| self.is_parked(*ticket))
+    /// The ticket of the signed request with exactly these bytes, if it waits.
+    pub fn waiting(&self, principal: &str, nonce: u64, bytes: &[u8]) -> Option<Index> {
+        let (ticket, hash) = *self.council.tickets.get(&(principal.into(), nonce))?;
+        (self.is_parked(ticket) && blake3::hash(bytes) == hash).then_some(ticket)
     }
 
     /// Whether a request waits under this ticket.
@@ -73,10 +75,7 @@ impl Fold {
 
     /// Whether this is the key of a principal at this time.
     pub fn is_key_of(&self, principal: &str, key: &[u8; 32], now: Millis) -> bool {
-        self.space.principals.get(principal).filter(|row| !row.is_expired(now)).is_some_and(|row| {
-            row.token == Some(*key)
-                || row.former.as_ref().is_some_and(|old| old.token == *key && old.until > now)
-        })
+        self.space.principals.get(principal).is_some_and(|row| row.has_token(key, now))
     }
 
     /// Remembers the request that was just folded, and forgets expired ones.
@@ -87,7 +86,7 @@ impl Fold {
             self.council.tickets.del(&key.1);
             self.council.expiries.del(&key);
         }
-        if let Some(Opened { envelope, .. }) = opened
+        if let Some(Opened { envelope, from, .. }) = opened
             && let Ok(signed) = Signed::of(envelope)
         {
             let outcome = self.out.effects.outcomes.iter().rfind(|outcome| outcome.index == self.index);
@@ -97,12 +96,21 @@ impl Fold {
                 _ => Index(0),
             };
             let waits_until = self.space.timers.get(Serial(ticket.0)).unwrap_or_default();
-            self.remember((envelope.principal.into(), signed.nonce), ticket, signed.until.max(waits_until));
+            let hash = self.is_parked(ticket).then(|| {
+                let mut bytes = Vec::new();
+                envelope.put(&mut bytes);
+                *blake3::Hasher::new().update(&bytes).update(from.rest()).finalize().as_bytes()
+            });
+            self.remember(
+                (envelope.principal.into(), signed.nonce),
+                (ticket, hash.unwrap_or_default()),
+                signed.until.max(waits_until),
+            );
         }
         self.council.commit();
     }
 
-    fn remember(&mut self, nonce: Nonce, ticket: Index, until: Millis) {
+    fn remember(&mut self, nonce: Nonce, ticket: (Index, Digest), until: Millis) {
         if self.council.tickets.get(&nonce).is_none() {
             self.council.tickets.put(nonce.clone(), ticket);
             self.council.expiries.put((until.plus(WITHDRAW_MS), nonce), ());
@@ -123,6 +131,9 @@ impl Fold {
             verbs::Command::Withdraw(withdraw) => {
                 self.withdraw_own(envelope, signed.until, &withdraw.callers)
             }
+            verbs::Command::Enroll(enroll) => {
+                return self.claim_name(envelope.principal, enroll.agent).err().map(Err);
+            }
             verbs::Command::Members(members) if is_quorum => self.change_members(members),
             verbs::Command::Upgrade(upgrade) if is_quorum => self.raise_version(upgrade.to),
             _ => return None,
@@ -134,9 +145,9 @@ impl Fold {
         let mut ended = 0;
         for absent in callers {
             let nonce = (envelope.principal.into(), absent.ticket.0);
-            let Some(&ticket) = self.council.tickets.get(&nonce) else {
+            let Some(&(ticket, _)) = self.council.tickets.get(&nonce) else {
                 // The request is still on its way, and expires before this one.
-                self.remember(nonce, Index(0), until);
+                self.remember(nonce, Default::default(), until);
                 ended += 1;
                 continue;
             };
@@ -157,18 +168,20 @@ impl Fold {
             ));
         }
         check_members(&change.members).map_err(refusal::invalid)?;
+        self.claim_agent(MEMBERS)?;
         for new in &change.members {
             match old.members.iter().find(|old| old.name == new.name) {
                 Some(old) if old.key == new.key => continue,
                 Some(_) => {}
                 None => self.check_unused(new)?,
             }
+            self.claim_agent(&new.name)?;
             self.grant(&verbs::Grant {
                 principal: &new.name,
                 role: Role::Agent,
                 token: Some(new.key),
                 prefixes: Vec::new(),
-                answers: true,
+                answers: false,
                 owner: None,
                 ttl_ms: Some(0),
                 overlap_ms: None,
@@ -177,18 +190,41 @@ impl Fold {
         let (number, members) = (change.number, change.members.clone());
         let names = members.iter().map(|member| member.name.clone()).collect();
         self.out.event(&verbs::MembersChanged { number, names });
+        self.window.is_public = true;
         let fold_version = old.fold_version.max(self.settings().rules().0);
         self.council.council.set(Council { number, fold_version, members });
         self.out.reply(&verbs::Nothing {})
     }
 
-    /// A new member must not take over the name, and so the accounts, of another principal.
+    /// A new member must not take over the name, and so the accounts, of a former one or of a principal that a motion made.
     fn check_unused(&self, Member { name, key, .. }: &Member) -> Result<(), Refusal> {
-        let has_other_key = self.space.principals.get(name).is_some_and(|row| row.token != Some(*key));
-        if has_other_key || self.machines.agent.principal_of(name).is_some_and(|of| *of != **name) {
+        if self.space.principals.get(name).is_some_and(|row| row.token != Some(*key)) {
             return Err(refusal::conflict(format!(
                 "the name `{name}` is in use; choose another for the new member"
             )));
+        }
+        Ok(())
+    }
+
+    /// Gives a principal the agent of its name, so that no other can block it by using the name first or by filling the space with agents.
+    fn claim_agent(&mut self, name: &str) -> Result<(), Refusal> {
+        let (agents, settings) = (&mut self.machines.agent, self.space.settings.get());
+        agents.reassign(name, name, &mut self.out);
+        agents.meet(name, name, true, self.time, settings, &mut self.out).map(drop)
+    }
+
+    /// A principal enrolls only names below its own. They belong to it, also if another has used one for an agent.
+    fn claim_name(&mut self, principal: &str, name: &str) -> Result<(), Refusal> {
+        if name == principal {
+            return Ok(());
+        }
+        if !name.strip_prefix(principal).is_some_and(|rest| rest.starts_with('/')) {
+            return Err(refusal::denied(format!(
+                "in a council, `{principal}` admits only its own agents; use a name that begins with `{principal}/`"
+            )));
+        }
+        if self.space.principals.get(name).is_none() {
+            self.machines.agent.reassign(name, principal, &mut self.out);
         }
         Ok(())
     }

@@ -384,12 +384,12 @@ impl Fold {
         }
     }
 
-    /// A token belongs to one principal.
+    /// A token belongs to one principal. A public key need not: every member could block a key by using it first.
     fn check_token(&self, principal: &str, token: Option<Digest>) -> Result<(), Refusal> {
         let mut others = self.space.principals.iter().filter(|(name, _)| ***name != *principal);
         let is_used =
             |row: &Principal| row.token == token || row.former.as_ref().map(|former| former.token) == token;
-        if token.is_some() && others.any(|(_, row)| is_used(row)) {
+        if token.is_some() && self.council().is_none() && others.any(|(_, row)| is_used(row)) {
             return Err(refusal::conflict(
                 "this token already belongs to another principal; create a new one",
             ));

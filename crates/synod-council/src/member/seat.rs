@@ -106,7 +106,7 @@ impl Seat {
         if let Some(decided) = self.answers.kept(&id) {
             return drop(caller.send(Ok(decided)));
         }
-        let admitted = match fold.waiting(&request.principal, request.nonce) {
+        let admitted = match fold.waiting(&request.principal, request.nonce, &request.request.bytes) {
             Some(ticket) => Ok(self.answers.park(ticket, id, request.spec)),
             None if self.state.pool.has(&id) => Ok(()),
             None => judge::admit(fold, &request, time(fold)).map_err(explain).and_then(|()| {

@@ -86,7 +86,9 @@ impl Server {
         let shown = stream.get_ref().1.peer_certificates().and_then(|shown| net::key_of(shown.first()?));
         let key = shown.ok_or(io::ErrorKind::InvalidData)?;
         let ((mut from, to), (frames, mut outgoing)) = (tokio::io::split(stream), mpsc::channel::<Frame>(16));
-        if !self.is_member(&key) && self.handle.principal(&key).is_none() {
+        let (_, name) = timeout(net::HANDSHAKE, net::read(&mut from, 200)).await??;
+        let principal = Arc::<str>::from(String::from_utf8_lossy(&name));
+        if !self.is_member(&key) && !self.handle.is_token_of(&principal, &key) {
             let _ = frames.try_send((0, Bytes::from_static(b"it does not know this key")));
             drop(frames);
             net::write(to, &mut outgoing).await?;
@@ -105,7 +107,7 @@ impl Server {
             let (mut from, open, mut calls) =
                 (BufReader::new(from), Arc::new(Semaphore::new(OPEN_BYTES)), JoinSet::new());
             loop {
-                let (number, bytes) = net::read(&mut from).await?;
+                let (number, bytes) = net::read(&mut from, net::FRAME_MAX).await?;
                 let permit = open.clone().acquire_many_owned(bytes.len().max(CALL_BYTES) as u32).await;
                 let permit = permit.map_err(io::Error::other)?;
                 while calls.try_join_next().is_some() {}
@@ -114,7 +116,7 @@ impl Server {
                         self.pass(Input::Peer(key, message, permit))
                     }
                     call if number > 0 => drop(calls.spawn(self.clone().call(
-                        key,
+                        (principal.clone(), key),
                         (number, bytes),
                         call.ok(),
                         frames.clone(),
@@ -143,7 +145,7 @@ impl Server {
 
     async fn call(
         self: Arc<Self>,
-        key: Key,
+        (principal, key): (Arc<str>, Key),
         (number, bytes): Frame,
         call: Option<Call>,
         to: mpsc::Sender<Frame>,
@@ -155,7 +157,9 @@ impl Server {
             Some(call) => match conduct.invent(call) {
                 None => conduct.answer(
                     call,
-                    self.answer(&key, call).await.unwrap_or_else(|(trouble, why)| Said::Cannot(trouble, why)),
+                    self.answer(principal, &key, call)
+                        .await
+                        .unwrap_or_else(|(trouble, why)| Said::Cannot(trouble, why)),
                 ),
                 invented => invented,
             },
@@ -165,15 +169,16 @@ impl Server {
         }
     }
 
-    async fn answer(&self, key: &Key, call: &Call) -> Result<Said, Cannot> {
+    async fn answer(&self, principal: Arc<str>, key: &Key, call: &Call) -> Result<Said, Cannot> {
         if *call == Call::Status && self.is_member(key) {
             return Ok(self.status());
         }
         if self.handle.index().0 == 0 {
             return Err(not_now("it has no entry yet"));
         }
-        let principal =
-            self.handle.principal(key).ok_or((Trouble::Stranger, "it does not know this key".to_owned()))?;
+        if !self.handle.is_token_of(&principal, key) {
+            return Err((Trouble::Stranger, "it does not know this key".to_owned()));
+        }
         match call {
             Call::Submit(request) => self.submit(request.clone()).await,
             Call::Ask(query, min_index, at) => self.ask(principal, query.clone(), *min_index, *at).await,

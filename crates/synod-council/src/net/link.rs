@@ -43,11 +43,13 @@ impl Link {
     pub fn new(runtime: &Handle, space: &SpaceId, identity: &Identity, member: Member) -> Link {
         let ((states, state), address) = (watch::channel(None), member.address.clone());
         let connector = tls::connector(space, identity, member.key);
+        let name = Bytes::from(identity.card.name.clone());
         let task = runtime.spawn(async move {
             let mut pause = AGAIN.0;
             loop {
                 let mut opened = None;
                 let broken = connection(&connector, &address, |open| {
+                    let _ = open.frames.try_send((0, name.clone()));
                     states.send_replace(Some(Ok(opened.insert(open).clone())));
                 });
                 let broken = broken.await.unwrap_or_else(|error| (Trouble::NotNow, explain(&error)));
@@ -120,7 +122,7 @@ async fn connection(
     let reading = async {
         let mut from = BufReader::new(from);
         loop {
-            match super::read(&mut from).await? {
+            match super::read(&mut from, super::FRAME_MAX).await? {
                 (0, why) if why.is_empty() => {}
                 (0, why) => {
                     return Ok((

@@ -15,8 +15,6 @@ use serde_json::{Value, json};
 use std::cell::{Cell, RefCell};
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
-use synod_core::entry::Request;
-use synod_core::{catalogue, json};
 use synod_council::call::Said;
 use synod_council::client::Client;
 use synod_council::member::evidence;
@@ -169,11 +167,8 @@ async fn ask_both(
 }
 
 fn balance_of(account: &str) -> Result<Vec<u8>> {
-    let (spec, mut query) =
-        (catalogue::find("ledger", "balance").ok_or("no such query")?, Request::default());
     let fields = json!({"ledger": LEDGER, "account": account}).to_string();
-    json::encode(spec, &fields, &mut query, &mut |_| [0; 16]).map_err(|why| why.text)?;
-    Ok(query.bytes)
+    Ok(synod_council::request::query("ledger.balance", &fields).map_err(|why| why.text)?)
 }
 
 /// Counts again from ada's log, once that has all that the real client was told.

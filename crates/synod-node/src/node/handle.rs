@@ -128,6 +128,12 @@ impl Handle {
         self.shared.rights().holder(token_hash, self.shared.source.wall_ms()).cloned()
     }
 
+    /// Whether this is the token of a principal; in a council, its key.
+    pub fn is_token_of(&self, principal: &str, token: &[u8; 32]) -> bool {
+        let now = Millis(self.shared.source.wall_ms());
+        self.shared.rights().by_name.get(principal).is_some_and(|rights| rights.has_token(token, now))
+    }
+
     /// Whether a token may read a name of a machine now.
     pub(crate) fn may_read(&self, token_hash: &[u8; 32], machine: &str, name: &str) -> bool {
         let rights = self.shared.rights();

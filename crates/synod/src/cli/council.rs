@@ -9,7 +9,8 @@ mod setup;
 #[cfg(feature = "bft")]
 mod status;
 
-use super::args::{option, word};
+use super::args::{flag, option, word};
+use super::exit::Failure;
 use clap::{Arg, Command};
 
 #[cfg(feature = "bft")]
@@ -35,31 +36,32 @@ pub fn command() -> Command {
             "NAME",
             "The member",
         )))
-        .subcommand(
-            sub("space", "Give a command for admins: set, grant, revoke or upgrade").args([
-                word("verb", "COMMAND", "A command of `synod space`")
-                    .value_parser(["set", "grant", "revoke", "upgrade"]),
-                word("fields", "JSON", "Its fields, such as '{\"principal\":\"heron\"}'"),
-            ]),
-        );
+        .subcommand(sub("command", "Give a command of `space` or `fleet` as an admin").args([
+            word(
+                "command",
+                "COMMAND",
+                "Such as space.set, space.grant, space.revoke, space.upgrade or fleet.resume",
+            ),
+            word("fields", "JSON", "Its fields, such as '{\"principal\":\"heron\"}'"),
+        ]));
     sub("council", "Share a space with owners who do not trust each other (preview)")
         .subcommand_required(true)
         .arg_required_else_help(true)
         .after_help("Each of four or more owners runs `init`, sends the card to the others, runs `join` with their cards, and then `synod serve`.")
         .subcommand(sub("init", "Create the key of this machine, and print its card").args([
-            word("name", "NAME", "The name of the owner or agent"),
+            word("name", "NAME", "The name of an owner, or OWNER/AGENT for an agent"),
             option("address", "HOST:PORT", "For an owner: where members and agents reach its node"),
         ]))
         .subcommand(sub("join", "Found a council with the other owners' cards, or join one with an invitation").arg(
             word("cards", "CARD", "The cards of all other founders, or one invitation").num_args(1..),
         ))
         .subcommand(sub("status", "Show the members, how far each is, and evidence of lies"))
-        .subcommand(sub("admit", "Let an agent on another machine use the council, and print its invitation").arg(card()))
+        .subcommand(sub("admit", "Let an agent on another machine use the council, and print its invitation").args([card(), flag("replace", "Replace the key of an agent with this name")]))
         .subcommand(sub("invite", "Print the invitation for an admitted agent or a new member"))
         .subcommand(propose)
         .subcommand(sub("sign", "Sign a motion; with the last signature, it is carried out").args([
             word("motion", "MOTION", "The text that the previous owner's command printed"),
-            super::args::flag("yes", "Sign without asking"),
+            flag("yes", "Sign without asking"),
         ]))
         .subcommand(sub("receipt", "Print the receipt of a command that this machine's proxy has sent").arg(
             word("index", "INDEX", "The `index` of its reply").value_parser(clap::value_parser!(u64)),
@@ -67,6 +69,23 @@ pub fn command() -> Command {
         .subcommand(sub("verify", "Check a receipt, or this member's whole log").arg(
             Arg::new("file").value_name("FILE").help("A receipt; `-` reads standard input"),
         ))
+}
+
+/// Refuses commands for the files of an ordinary node in the data directory of a council.
+pub fn check(data: &std::path::Path, command: &str) -> Result<(), Failure> {
+    let instead = match command {
+        "cluster" => "its members are its replicas already; see `synod council status`",
+        "backup" | "restore" | "repair" => {
+            "the other members have the log; keep a copy of council.key, and see docs/councils.md for a lost disk"
+        }
+        "redact" => "its members keep and check the whole log",
+        "audit" => "`synod log show` on a member lists all requests",
+        _ => return Ok(()),
+    };
+    match data.join("council.key").exists() {
+        true => Err(Failure::usage(format!("`synod {command}` is not for a council: {instead}"))),
+        false => Ok(()),
+    }
 }
 
 /// What the default build does instead.

@@ -151,9 +151,11 @@ impl Place {
         Ok(me["principal"].as_str().unwrap_or_default().to_owned())
     }
 
-    /// The spaces in the data directory, by name.
+    /// The spaces in the data directory, by name; in that of a council's member, those of its replica.
     pub fn spaces(&self) -> Vec<(String, PathBuf)> {
-        let entries = std::fs::read_dir(self.options.data_dir().join("spaces")).into_iter().flatten();
+        let data = self.options.data_dir();
+        let data = if data.join("council.key").exists() { data.join("replica") } else { data };
+        let entries = std::fs::read_dir(data.join("spaces")).into_iter().flatten();
         let dirs = entries.flatten().map(|entry| (entry.file_name(), entry.path()));
         let dirs = dirs.filter(|(_, path)| path.is_dir());
         let mut spaces: Vec<_> =

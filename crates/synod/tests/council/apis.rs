@@ -66,7 +66,7 @@ fn waits_are_answered_in_order_and_end_with_their_connection() {
         council.start(name, "serve");
         council.level(4);
     }
-    council.json("bo", "mail send heron hello");
+    council.json("bo", "mail send ada/heron hello");
     line_with(&mut first, r#""body":"hello""#);
     waits(&council, 0);
     let timeout =
@@ -108,11 +108,17 @@ fn reads_streams_and_request_keys_work_as_on_one_node() {
     std::fs::write(council.dir.path().join("file"), "bytes").unwrap();
     council.fails("ada", "blob put file", "it does not store blobs");
 
-    let ballot =
-        council.json("ada", "ballot open --question ship --voters ada,bo,cy --rule all")["ballot"].clone();
-    for name in ["ada", "bo", "cy"] {
-        council.json(name, &format!("agent key {name}"));
-    }
+    let seat = |name| {
+        format!(
+            r#"--seats {{"voter":"{name}","key":{}}}"#,
+            council.json(name, &format!("agent key {name}"))["key"]
+        )
+    };
+    let open = format!(
+        "ballot open release ship --signed --rule unanimous {}",
+        ["ada", "bo", "cy"].map(seat).join(" ")
+    );
+    let ballot = council.json("ada", &open)["ballot"].clone();
     council.level(4);
     for name in ["ada", "bo", "cy"] {
         council.json(name, &format!("ballot cast {ballot} yes --sign"));
@@ -125,7 +131,7 @@ fn reads_streams_and_request_keys_work_as_on_one_node() {
 fn a_language_model_works_through_the_proxy() {
     let mut council = Council::running();
     council.admit("heron");
-    council.json("ada", "ledger transfer credits heron 5");
+    council.json("ada", "ledger transfer credits ada/heron 5");
     council.json("bo", "queue push work translate");
     let git = std::process::Command::new("git").args(["init", "-q"]).arg(council.dir.path()).status();
     assert!(git.unwrap().success());

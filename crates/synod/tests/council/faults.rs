@@ -14,7 +14,7 @@ use tokio::runtime::Runtime;
 fn every_acknowledged_transfer_counts_once_while_members_are_killed() {
     let (mut council, runtime) = (Council::running(), Runtime::new().unwrap());
     council.admit("heron");
-    council.decide("issue credits heron 1000000", &OWNERS[..3]);
+    council.decide("issue credits ada/heron 1000000", &OWNERS[..3]);
     let (paid, is_over) = (Arc::new(AtomicU64::new(0)), Arc::new(AtomicBool::new(false)));
     let pay = |_| {
         let (space, paid, is_over) = (council.space("heron"), paid.clone(), is_over.clone());

@@ -6,9 +6,9 @@ use super::rig::{Council, OWNERS, address, until};
 fn four_owners_and_an_agent_trade_and_keep_receipts() {
     let mut council = Council::running();
     council.admit("heron");
-    let paid = council.json("ada", "ledger transfer credits heron 30 --memo wages");
+    let paid = council.json("ada", "ledger transfer credits ada/heron 30 --memo wages");
     assert_eq!(paid["balance"], 970);
-    council.fails("heron", "ledger transfer credits bo 31", "`heron` has 30");
+    council.fails("heron", "ledger transfer credits bo 31", "`ada/heron` has 30");
     council.fails("heron", "ledger transfer credits bo 1 --as ada", "denied");
     council.fails("ada", "ledger issue credits ada 1", "synod council propose");
     let index = &council.json("heron", "ledger transfer credits bo 30")["index"];
@@ -17,7 +17,8 @@ fn four_owners_and_an_agent_trade_and_keep_receipts() {
     let receipt = council.run("heron", &format!("council receipt {index}")).out;
     council.level(4);
     assert_eq!(council.json("cy", "council verify")["index"], *index);
-    council.json("cy", &format!("log verify --data {}", council.data("cy/replica").display()));
+    assert_eq!(council.json("cy", "log verify")["index"], *index);
+    council.fails("cy", "cluster init --address 127.0.0.1:1", "is not for a council");
     OWNERS.iter().for_each(|name| council.kill(name));
     let verify = |text: &str| {
         std::fs::write(council.dir.path().join("receipt"), text).unwrap();
@@ -28,7 +29,7 @@ fn four_owners_and_an_agent_trade_and_keep_receipts() {
         proven.exit == 0
             && proven
                 .out
-                .contains(r#"heron sent ledger.transfer {"ledger":"credits","to":"bo","amount":30}"#),
+                .contains(r#"ada/heron sent ledger.transfer {"ledger":"credits","to":"bo","amount":30}"#),
         "{proven:?}"
     );
     let mut twice: serde_json::Value = serde_json::from_str(&receipt).unwrap();
@@ -48,11 +49,11 @@ fn four_owners_and_an_agent_trade_and_keep_receipts() {
 #[test]
 fn mistakes_in_setting_up_are_explained() {
     let mut council = Council::found();
-    council.fails("ada", "council init ada", "has a key already");
-    council.fails("new", "council init a/b", "invalid name");
+    council.fails("ada", "council init ada/x", "has a key already");
+    council.fails("new", "council init a//b", "invalid name");
     council.fails("new", "council init eve --address eve", "name a host and a port");
     council.fails("new", "council status", "synod council init");
-    let (eve, stranger) = (council.card("eve", "eve"), council.json("heron", "council init heron"));
+    let (eve, stranger) = (council.card("eve", "eve"), council.json("heron", "council init ada/heron"));
     council.fails("eve", "serve --http 127.0.0.1:0", "synod council join");
     council.fails("eve", &format!("council join {}", &eve[..eve.len() - 1]), "is not a card");
     council.fails("eve", &format!("council join {eve}"), "4 to 31 members, not 1");
@@ -74,6 +75,19 @@ fn mistakes_in_setting_up_are_explained() {
         r#"ledger.issue {"ledger":"credits","to":"bo","amount":5}"#,
     );
     assert_eq!(council.json("ada", &format!("council sign --yes {motion}"))["missing"], 2);
+    council.fails("ada", r#"council propose command space.upgrade {"to":60}"#, "would stop its node");
+    let admit = format!("council admit {}", stranger["card"].as_str().unwrap());
+    council.fails("bo", &admit, "begins with `bo/`");
+    council.json("ada", &admit);
+    council.level(3);
+    council.fails("ada", &admit, "--replace");
+    until("the key to be known", || (council.run("heron", "kv put k 1").exit == 0).then_some(()));
+    for pause in ["pause", "pause --agent ada", "pause --credential members"] {
+        council.fails("bo", pause, "may pause only itself");
+    }
+    council.decide("command fleet.pause {}", &OWNERS[..3]);
+    council.level(3);
+    council.fails("bo", "kv put k 2", "paused");
     council.fails("ada", "council propose remove dan", "4 to 31 members, not 3");
 
     // Dan copies a wrong card. That can be corrected until his node has taken part in a council.
@@ -102,6 +116,20 @@ fn members_are_added_replaced_and_removed_while_an_agent_works() {
         council.json(machine, &format!("council join {}", added["invitation"].as_str().unwrap()));
         council.start(machine, "serve");
     };
+    // Dan has seen a card, and uses its name and key first.
+    let squatted = council.card("fay", "fay");
+    council.json("dan", "kv put k 1 --as fay");
+    council.json("dan", &format!("council admit dan/junk/{}", squatted.rsplit_once('/').unwrap().1));
+    let shown = council.run("ada", &format!("council propose add {squatted}")).err;
+    assert_eq!(shown.trim(), format!("motion: change the members\n  add    {squatted}"));
+    let added = council.decide(&format!("add {squatted}"), &OWNERS[..3]);
+    council.json("fay", &format!("council join {}", added["invitation"].as_str().unwrap()));
+    council.start("fay", "serve");
+    assert_eq!(council.json("fay", "space me")["principal"], "fay");
+    council.fails("dan", "kv put k 2 --as fay", "belongs to another principal");
+    assert!(council.decide("remove fay", &OWNERS)["index"].is_u64());
+    council.kill("fay");
+
     add(&mut council, "eve", "eve", &["ada", "bo", "cy"]);
     council.level(5);
 
@@ -111,7 +139,7 @@ fn members_are_added_replaced_and_removed_while_an_agent_works() {
     council.fails("dan", "serve --http 127.0.0.1:0", "are lost");
     add(&mut council, "dan-2", "dan", &["ada", "bo", "cy", "eve"]);
     council.level(5);
-    assert_eq!(council.json("dan-2", "ledger transfer credits heron 7")["balance"], 0);
+    assert_eq!(council.json("dan-2", "ledger transfer credits ada/heron 7")["balance"], 0);
     council.fails("dan", "council invite", "does not know this key");
 
     council.decide("remove bo", &["ada", "cy", "eve", "dan-2"]);

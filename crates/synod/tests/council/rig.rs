@@ -139,7 +139,7 @@ impl Council {
 
     /// Admits an agent of ada with a machine of its own, and starts its proxy.
     pub fn admit(&mut self, name: &str) {
-        let card = self.json(name, &format!("council init {name}"));
+        let card = self.json(name, &format!("council init ada/{name}"));
         let admitted = self.json("ada", &format!("council admit {}", card["card"].as_str().unwrap()));
         self.json(name, &format!("council join {}", admitted["invitation"].as_str().unwrap()));
         self.start(name, "proxy");

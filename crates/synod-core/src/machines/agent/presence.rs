@@ -4,6 +4,7 @@ use super::{Activity, Agent, Agents, Met, Presence};
 use crate::ids::{Millis, Serial};
 use crate::machine::{Caller, Out};
 use crate::machines::check_new;
+use crate::reaction::Reaction;
 use crate::refusal::{self, Refusal};
 use crate::settings::Settings;
 
@@ -250,6 +251,18 @@ impl Agents {
             }
         }
         Ok(agent)
+    }
+
+    /// Takes the agent of this name, if there is one, from a principal that has no right to the name.
+    pub(crate) fn reassign(&mut self, name: &str, principal: &str, out: &mut Out) {
+        let Some(agent) = self.named(name).filter(|_| self.principal_of(name) != Some(principal)) else {
+            return;
+        };
+        self.end_sessions(agent, "revoked", out);
+        out.react(Reaction::Recalled { agent });
+        if let Some(row) = self.tables.agents.edit(agent) {
+            (row.principal, row.parent) = (principal.into(), None);
+        }
     }
 
     /// Counts a waiting request of this session. The session stays alive without commands until the wait ends.

@@ -30,10 +30,10 @@ fn command(roll: &Roll, verb: &str, matches: &ArgMatches) -> Result<(String, Val
             let fields = json!({"ledger": matches.text("ledger"), "to": matches.text("to"), "amount": matches.number("amount")});
             return Ok(("ledger.issue".to_owned(), fields));
         }
-        "space" => {
+        "command" => {
             let fields = serde_json::from_str(matches.text("fields"))
                 .map_err(|error| format!("the fields are not JSON: {error}"))?;
-            return Ok((format!("space.{}", matches.text("verb")), fields));
+            return Ok((matches.text("command").to_owned(), fields));
         }
         "add" => {
             let new = matches.text("card").parse::<Card>()?.member()?;
@@ -53,7 +53,12 @@ fn command(roll: &Roll, verb: &str, matches: &ArgMatches) -> Result<(String, Val
 pub(super) async fn sign(place: &Place, client: &Client, matches: &ArgMatches) -> Result<Exit, Failure> {
     let roll = present(client).await?;
     let motion = Motion::read(&roll, matches.text("motion")).map_err(Failure::usage)?;
-    note(format!("{}\nsigned by {}", describe(&roll, &motion), motion.signers(&roll).join(", ")));
+    note(format!(
+        "{}\nsigned by {}; expires in {}",
+        describe(&roll, &motion),
+        motion.signers(&roll).join(", "),
+        synod_core::span::about(motion.0.until.since(synod_council::now()))
+    ));
     if !matches.is("yes") && !is_confirmed()? {
         return Err(Failure::refused("not signed"));
     }
@@ -99,7 +104,7 @@ fn describe(roll: &Roll, Motion(checked): &Motion) -> String {
     if checked.spec.verb != "members" {
         return harmless(&format!("motion: {} {}", checked.spec.name(), checked.fields));
     }
-    let fields = synod_core::json::exact(&checked.fields);
+    let fields = serde_json::from_str::<Value>(&checked.fields).unwrap_or_default();
     let card = |name: &str, address: &str, key: &[u8; 32]| {
         format!("{}@{}/{}", name.escape_debug(), address.escape_debug(), did_key(key))
     };

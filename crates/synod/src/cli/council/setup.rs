@@ -35,7 +35,15 @@ pub fn run(place: &Place, verb: &str, matches: &ArgMatches) -> Result<Exit, Fail
             "verify" => status::verify(place, home, matches.word("file")),
             "propose" => motions::propose(place, client, matches).await,
             "sign" => motions::sign(place, client, matches).await,
-            "admit" => admit(place, client, &matches.text("card").parse().map_err(Failure::usage)?).await,
+            "admit" => {
+                admit(
+                    place,
+                    client,
+                    &matches.text("card").parse().map_err(Failure::usage)?,
+                    matches.is("replace"),
+                )
+                .await
+            }
             _ => invite(place, "on the other machine, run:", &present(client).await?),
         }
     })
@@ -71,7 +79,7 @@ fn init(place: &Place, matches: &ArgMatches) -> Result<Exit, Failure> {
     if !place.json {
         note(match card.address {
             Some(_) => "send this card to the other owners, then run `synod council join` with theirs:",
-            None => "send this card to an owner, who runs `synod council admit` with it:",
+            None => "send this card to the owner, who runs `synod council admit` with it:",
         });
     }
     place.say(json!({"card": card.to_string()}), &card)
@@ -107,19 +115,35 @@ fn join(place: &Place, words: &[String]) -> Result<Exit, Failure> {
     place.say(json!({"council": roll.fingerprint(), "members": names}), text)
 }
 
-async fn admit(place: &Place, client: &Client, card: &Card) -> Result<Exit, Failure> {
+async fn admit(place: &Place, client: &Client, card: &Card, is_replacement: bool) -> Result<Exit, Failure> {
     if card.address.is_some() {
         return Err(Failure::usage(
             "this is the card of an owner; make it a member with `synod council propose add CARD`",
         ));
     }
     let (roll, name) = (present(client).await?, &client.identity.card.name);
+    if !is_replacement && has_key(client, &card.name).await? {
+        return Err(Failure::refused(format!(
+            "`{}` has a key already; choose another name, or pass --replace to give its account to the new key",
+            card.name
+        )));
+    }
     let envelope = Envelope { principal: name, agent: name, ..Envelope::default() };
     let fields = json!({"agent": card.name, "token": hex(&card.key)}).to_string();
     let request =
         request::encode(&envelope, "space.enroll", &fields).map_err(|why| Failure::usage(why.text))?;
     submit(client, client.sign(&request, nonce())).await?;
     invite(place, &format!("admitted {}; on its machine, run:", card.name), &roll)
+}
+
+/// Whether an agent is a principal of its own.
+async fn has_key(client: &Client, name: &str) -> Result<bool, Failure> {
+    let query = request::query("agent.show", &json!({"agent": name}).to_string())
+        .map_err(|why| Failure::usage(why.text))?;
+    let said = client.ask(&query, 0, None).await.map_err(|no| Failure::fault(no.text))?.said;
+    let principal =
+        |reply: &str| serde_json::from_str::<Value>(reply).unwrap_or_default()["principal"].take();
+    Ok(matches!(said, Said::Replied(it) if principal(it.reply.get()) == name))
 }
 
 pub(super) fn invite(place: &Place, what: &str, roll: &Roll) -> Result<Exit, Failure> {
@@ -134,7 +158,7 @@ pub(super) async fn present(client: &Client) -> Result<Roll, Failure> {
 /// Has a signed request carried out.
 pub(super) async fn submit(client: &Client, request: Request) -> Result<Value, Failure> {
     match client.submit(request, PATIENCE).await.map(|agreed| agreed.said) {
-        Ok(Said::Replied(Replied { reply, .. })) => Ok(synod_core::json::exact(reply.get())),
+        Ok(Said::Replied(Replied { reply, .. })) => Ok(serde_json::from_str(reply.get()).unwrap_or_default()),
         Ok(Said::Refused(refused)) => Err(Failure::refused(format!("{}: {}", refused.code, refused.detail))),
         Ok(_) => Err(Failure::fault("the council gave no outcome; see `synod council status`")),
         Err(no) => Err(Failure::fault(no.text)),
