@@ -22,6 +22,7 @@ pub fn check(root: &Path) -> Result<usize, String> {
     let tree =
         ["tree", "--workspace", "--all-features", "--target", "all", "--edges", "all", "--prefix", "none"];
     let output = cargo(&tree)
+        .current_dir(root)
         .args(["--format", "{p}\t{l}"])
         .output()
         .map_err(|error| format!("cargo tree: {error}"))?;

@@ -65,6 +65,12 @@ const VERBS: &[Verb] = &[
         run: verbs::sdk::run,
     },
     Verb {
+        name: "chain",
+        args: "",
+        about: "Check and test synod-chain and its contracts against a local chain. Needs Node.js 20 with npm, and curl.",
+        run: verbs::chain::run,
+    },
+    Verb {
         name: "console",
         args: "[screenshots|measure]",
         about: "Test the web console in a browser, take its screenshots, or measure it on a large space. Needs Node.js 20, Chromium and its driver.",

@@ -1,6 +1,7 @@
 //! The commands, one file each.
 
 pub mod bench;
+pub mod chain;
 pub mod check;
 pub mod console;
 pub mod docs;

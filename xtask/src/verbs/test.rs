@@ -1,13 +1,13 @@
 //! `test`: runs all checks and tests. The last line is `N passed, N failed`.
 //!
 //! ```text
-//!   tidy · licences ─▶ all tests (nextest or cargo test) ─▶ doc tests ─▶ examples ─▶ SDKs ─▶ console ─▶ packages ─▶ --long: 10 million messages
+//!   tidy · licences ─▶ all tests (nextest or cargo test) ─▶ doc tests ─▶ examples ─▶ SDKs ─▶ console ─▶ chain ─▶ packages ─▶ --long: 10 million messages
 //! ```
 //!
 //! Goldenscripts, the guide, the reference pages and the logs of old formats are checked by tests of their crates.
 //! Fast steps run first. A failure does not stop the steps after it, so that one run finds all failures.
 
-use super::{bench, check, console, example, package, sdk};
+use super::{bench, chain, check, console, example, package, sdk};
 use crate::run::{Outcome, Tally, cargo, counted, has, spoken};
 use std::process::Command;
 use std::time::Instant;
@@ -39,6 +39,7 @@ pub fn run(args: &[String]) -> Outcome {
     }
     tally += timed("SDKs", || sdk::tests(long));
     tally += timed("console", console::tests);
+    tally += timed("chain", chain::tests);
     tally += timed("packages", || one(package::pack("debug")));
     if long {
         tally += one(bench::run(&["messages".into(), "--check".into()]));

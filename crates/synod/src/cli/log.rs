@@ -10,6 +10,7 @@
 //! `show`, `verify` and `export` need no node. They read the directory, also of a running node, without writing or locking, and fold the entries again.
 //! Their output follows from the log alone, and not from the event log next to it.
 
+mod anchors;
 mod reader;
 pub(super) mod replay;
 pub(super) mod request;
@@ -69,6 +70,7 @@ pub fn command() -> Command {
             Command::new("verify")
                 .about("Replay the log and check frames, hash chains, payload hashes and outcomes")
                 .arg(&log)
+                .arg(option("anchors", "FILE", "Also compare with the digests that `synod-chain anchors` printed; `-` reads standard input"))
                 .arg(flag("quiet", "Print only errors")),
         )
         .subcommand(

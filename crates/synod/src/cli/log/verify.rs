@@ -7,12 +7,13 @@
 //! | payloads | `blake3(salt ‖ bytes)` of each against the hash in its command; erased ones are counted |
 //! | outcomes | entries contain a digest of the outcomes their writer had seen; the replay must produce the same |
 //!
-//! This does not prove that the log is complete or the original one. For that, compare the two digests with copies that were kept elsewhere.
+//! This does not prove that the log is complete or the original one. For that, compare the two digests with copies that were kept elsewhere, such as [anchors](super::anchors) on a chain.
 
 use super::super::args::Typed;
 use super::super::exit::{Exit, Failure};
 use super::super::place::Place;
 use super::super::show::{paint::Paint, time};
+use super::anchors::Anchors;
 use super::replay::Replay;
 use clap::ArgMatches;
 use serde_json::json;
@@ -49,9 +50,12 @@ pub fn run(place: &Place, matches: &ArgMatches, dir: &Path) -> Result<Exit, Fail
     let since = Instant::now();
     let (mut replay, mut count) = (Replay::open(dir)?, Count::default());
     let has_files = super::has_parts(dir);
+    let mut anchors = matches.word("anchors").map(|file| Anchors::read(file, &replay.fold)).transpose()?;
     while let Some(step) = replay.log.next()? {
         one(&mut replay, &step, has_files, &mut count)?;
+        anchors.iter_mut().try_for_each(|anchors| anchors.compare(&replay.fold))?;
     }
+    let anchors = anchors.map(|anchors| anchors.end(&replay.fold)).transpose()?;
     let took = since.elapsed().as_millis() as u64;
     if matches.is("quiet") && !place.json {
         return Ok(Exit::Done);
@@ -64,7 +68,7 @@ pub fn run(place: &Place, matches: &ArgMatches, dir: &Path) -> Result<Exit, Fail
         "entries": count.entries, "ignored": count.ignored, "requests": count.requests, "void": count.void,
         "payloads": count.payloads, "redacted": count.redacted, "outside": count.outside, "digests_compared": count.compared,
         "index": fold.index().0, "epoch": fold.epoch().0, "chain": chain, "outcomes": outcomes, "torn": torn,
-        "took_ms": took,
+        "anchors": anchors.as_ref().map(|(json, _)| json), "took_ms": took,
     });
     let begin = match replay.base {
         0 => "the beginning".to_owned(),
@@ -83,6 +87,7 @@ pub fn run(place: &Place, matches: &ArgMatches, dir: &Path) -> Result<Exit, Fail
     ];
     let parts = format!("{outside} parts of artefacts are not in the log; `synod doctor` checks their files");
     lines.extend((outside > 0).then_some(("parts", parts)));
+    lines.extend(anchors.map(|(_, text)| ("anchors", text)));
     let cut = "a crash cut the last write before it was acknowledged";
     lines.extend(torn.map(|torn| ("tail", format!("incomplete in {torn}: {cut}"))));
     let mut text: String =

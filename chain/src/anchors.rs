@@ -1,0 +1,108 @@
+//! Anchors: the digests of a space's log at an index, as events on the chain.
+//!
+//! They prove that the log was not rewritten since. They do not prove that it was complete or true.
+
+use crate::contracts::{self, Anchors, Decisions};
+use crate::journal::Job;
+use crate::rpc::Rpc;
+use crate::{Error, Result};
+use alloy::hex;
+use alloy::primitives::{Address, B256, Bytes, U64};
+use alloy::sol_types::{SolCall, SolEvent};
+use serde::{Deserialize, Serialize};
+use serde_json::json;
+use synod_client::Space;
+
+/// Providers limit the blocks of one search.
+const BLOCKS_MAX: u64 = 2_000;
+
+/// The transaction that anchors a space as it is now, or as of an index or `@` and a time in milliseconds.
+pub async fn job(space: &Space, rpc: &Rpc, contract: Address, at: Option<&str>) -> Result<(u64, Job)> {
+    #[derive(Deserialize)]
+    struct Shown {
+        id: String,
+        index: u64,
+        chain: B256,
+        outcomes: B256,
+    }
+    let shown = space.request("space", "show").body("{}").at(at).send().await?;
+    let Shown { id, index, chain, outcomes } =
+        serde_json::from_str(&shown).map_err(|_| Error::NotNow("the node shows no digests".to_owned()))?;
+    let to = rpc.read(contract, &Decisions::anchorsCall {}, "latest").await?;
+    let data =
+        Anchors::anchorCall { space: contracts::space(&id), index, chain, outcomes }.abi_encode().into();
+    Ok((index, Job { id: format!("anchor {index} of {id} at {to}"), to: Some(to), data, until: None }))
+}
+
+/// An anchor as `synod log verify --anchors` reads it **[format]**.
+#[derive(Clone, Debug, Serialize)]
+pub struct Anchor {
+    /// The ID of the space.
+    pub space: String,
+    /// The index.
+    pub index: u64,
+    /// The hash chain of the log there, in hexadecimal.
+    pub chain: String,
+    /// The digest of its outcomes.
+    pub outcomes: String,
+    /// The accounts that have anchored exactly this.
+    pub by: Vec<Address>,
+    /// The first block that has it.
+    pub block: u64,
+}
+
+#[derive(Deserialize)]
+#[serde(rename_all = "camelCase")]
+struct Log {
+    topics: Vec<B256>,
+    data: Bytes,
+    block_number: U64,
+}
+
+/// The anchors of a space by these accounts, by index. `progress` gets the blocks that are searched, and all.
+pub async fn read(
+    rpc: &Rpc,
+    contract: Address,
+    id: &str,
+    by: &[Address],
+    mut progress: impl FnMut(u64, u64),
+) -> Result<Vec<Anchor>> {
+    let address = rpc.read(contract, &Decisions::anchorsCall {}, "latest").await?;
+    let (first, last) = (
+        rpc.read(contract, &Decisions::bornCall {}, "latest").await?,
+        rpc.block("latest").await?.number.to::<u64>(),
+    );
+    let topics = json!([
+        Anchors::Anchored::SIGNATURE_HASH,
+        by.iter().map(Address::into_word).collect::<Vec<_>>(),
+        contracts::space(id)
+    ]);
+    let mut anchors: Vec<Anchor> = Vec::new();
+    for from in (first..=last).step_by(BLOCKS_MAX as usize) {
+        let to = last.min(from + BLOCKS_MAX - 1);
+        let filter = json!({"address": address, "topics": topics, "fromBlock": U64::from(from), "toBlock": U64::from(to)});
+        for log in rpc.call::<Vec<Log>>("eth_getLogs", json!([filter])).await? {
+            let event = Anchors::Anchored::decode_raw_log(&log.topics, &log.data)
+                .map_err(|_| Error::NotNow("an event has an unknown form".to_owned()))?;
+            let (index, chain, outcomes) =
+                (event.index, hex::encode(event.chain), hex::encode(event.outcomes));
+            match anchors
+                .iter_mut()
+                .rfind(|it| (it.index, &it.chain, &it.outcomes) == (index, &chain, &outcomes))
+            {
+                Some(same) => same.by.push(event.by),
+                None => anchors.push(Anchor {
+                    space: id.to_owned(),
+                    index,
+                    chain,
+                    outcomes,
+                    by: vec![event.by],
+                    block: log.block_number.to(),
+                }),
+            }
+        }
+        progress(to - first, last - first);
+    }
+    anchors.sort_by_key(|anchor| anchor.index);
+    Ok(anchors)
+}

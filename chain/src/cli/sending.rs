@@ -1,0 +1,167 @@
+//! The commands that pay for transactions, and the reading of anchors.
+
+use super::deciding::{about, roster, shown};
+use super::{Paying, Place, Seats};
+use alloy::primitives::{Address, keccak256};
+use serde_json::{Value, json};
+use std::time::{Duration, Instant};
+use synod_chain::contracts::Roster;
+use synod_chain::journal::{Job, Journal};
+use synod_chain::proposal::Ballot;
+use synod_chain::sender::{Limits, Sender};
+use synod_chain::worker::{self, alone};
+use synod_chain::{Error, Result, ether, keys, votes};
+
+type Fields = Vec<(&'static str, Value)>;
+
+async fn sender(place: &Place, paying: &Paying) -> Result<Sender> {
+    let (rpc, key) = (place.rpc()?, keys::load(&place.data(), place.agent()?)?);
+    let Paying { dry_run, fee_max, day_max, confirmations, poll_ms } = *paying;
+    let (chain, limits) = (
+        rpc.chain().await?,
+        Limits { fee_max, day_max, confirmations, poll: Duration::from_millis(poll_ms) },
+    );
+    let journal = Journal::open(&place.data(), chain, key.address(), dry_run)?;
+    Ok(Sender { rpc, chain, key, journal, limits })
+}
+
+/// Shows what a job would cost, and what would keep it waiting.
+async fn dry_run(place: &Place, sender: &Sender, job: &Job, mut fields: Fields) -> Result {
+    let estimate = sender.estimate(job).await?;
+    let waits = sender.afford(&estimate).await.err().map(|why| why.to_string());
+    fields.extend([
+        ("gas", estimate.gas.into()),
+        ("cost", format!("about {}, at most {}", ether(estimate.likely), ether(estimate.most)).into()),
+        ("paid_by", sender.account().to_string().into()),
+        ("warning", waits.into()),
+        ("sent", "nothing: this was a dry run".into()),
+    ]);
+    place.say(&fields)
+}
+
+fn with_outcome(mut fields: Fields, outcome: &Value) -> Fields {
+    fields.extend(
+        ["executed", "transaction", "block", "gas", "cost"].map(|name| (name, outcome[name].clone())),
+    );
+    fields.retain(|(_, value)| !value.is_null());
+    fields
+}
+
+pub async fn deploy(place: &Place, seats: &Seats, paying: &Paying) -> Result {
+    let (space, mut sender) = (place.space()?, sender(place, paying).await?);
+    let roster = roster(&space, seats).await?;
+    let data = roster.deployment();
+    let job =
+        Job { id: format!("deploy ({})", &keccak256(&data).to_string()[..18]), to: None, data, until: None };
+    if paying.dry_run {
+        return dry_run(place, &sender, &job, shown(&roster)?.into()).await;
+    }
+    let receipt =
+        alone(&space, place.agent()?, &mut sender, async |_, sender| sender.send(&job).await).await?;
+    let contract = receipt.contract_address.unwrap_or_default();
+    // A development chain that was started again has forgotten what the journal remembers.
+    Roster::read(&sender.rpc, contract).await.map_err(|error| {
+        Error::Refused(format!("{error}; if the chain was reset, remove {}", sender.journal.path.display()))
+    })?;
+    let noted = place.deployed(sender.chain);
+    place.say(&with_outcome(
+        [&[("contract", contract.to_string().into())], &shown(&roster)?[..]].concat(),
+        &worker::outcome(&receipt),
+    ))?;
+    std::fs::write(&noted, format!("{contract}\n"))
+        .map_err(|error| Error::NotNow(format!("cannot write {}: {error}", noted.display())))
+}
+
+pub async fn execute(place: &Place, number: u64, paying: &Paying) -> Result {
+    let (space, mut sender) = (place.space()?, sender(place, paying).await?);
+    let contract = place.contract(&sender.rpc).await?;
+    let ballot = Ballot::read(&space, &sender.rpc, number).await?;
+    if paying.dry_run {
+        let (job, signers) = worker::job(&space, &sender, &ballot).await?;
+        return dry_run(place, &sender, &job, [about(&ballot)?, vec![("signers", signers.into())]].concat())
+            .await;
+    }
+    let executed = alone(&space, place.agent()?, &mut sender, async |agent, sender| {
+        worker::execute(agent, sender, contract, number).await
+    });
+    place.say(&with_outcome(vec![("call", ballot.proposal.describe()?.into())], &executed.await?))
+}
+
+pub async fn send(place: &Place, anchor_every: Option<u64>, paying: &Paying) -> Result {
+    let (space, mut sender) = (place.space()?, sender(place, paying).await?);
+    let contract = place.contract(&sender.rpc).await?;
+    Roster::read(&sender.rpc, contract).await?;
+    if paying.dry_run {
+        return look_at_queue(place, paying).await;
+    }
+    alone(&space, place.agent()?, &mut sender, async |agent, sender| {
+        eprintln!(
+            "sending for {contract} on chain {}, paid by {}; press Ctrl-C to stop",
+            sender.chain,
+            sender.account()
+        );
+        worker::serve(agent, sender, contract, anchor_every).await
+    })
+    .await
+}
+
+/// A dry run of each task that waits.
+async fn look_at_queue(place: &Place, paying: &Paying) -> Result {
+    let (space, mut tasks) = (place.space()?, Vec::new());
+    for state in ["leased", "ready", "waiting"] {
+        match space.call("queue", "list", &json!({"queue": votes::QUEUE, "state": state})).await {
+            Err(error) if error.is("not_found") => {}
+            page => tasks.extend(page?["tasks"].as_array().cloned().unwrap_or_default()),
+        }
+    }
+    for task in &tasks {
+        let name = task["body"]["ballot"].as_str().unwrap_or("?");
+        let shown = async { execute(place, votes::named(&space, name).await?, paying).await }.await;
+        shown.unwrap_or_else(|why| eprintln!("task {}: {why}", task["task"]));
+    }
+    eprintln!("tasks in the queue `{}`: {}", votes::QUEUE, tasks.len());
+    Ok(())
+}
+
+pub async fn anchor(place: &Place, at: Option<u64>, paying: &Paying) -> Result {
+    let (space, mut sender) = (place.space()?, sender(place, paying).await?);
+    let (contract, at) = (place.contract(&sender.rpc).await?, at.map(|index| index.to_string()));
+    let (index, job) = synod_chain::anchors::job(&space, &sender.rpc, contract, at.as_deref()).await?;
+    if paying.dry_run {
+        return dry_run(place, &sender, &job, vec![("index", index.into())]).await;
+    }
+    let receipt =
+        alone(&space, place.agent()?, &mut sender, async |_, sender| sender.send(&job).await).await?;
+    place.say(&with_outcome(vec![("index", index.into())], &worker::outcome(&receipt)))
+}
+
+pub async fn anchors(place: &Place, mut by: Vec<Address>, agreed: usize, id: Option<String>) -> Result {
+    if by.is_empty() {
+        let name = place.agent().map_err(|_| {
+            Error::Usage("any account can anchor; name those that you believe with --by".to_owned())
+        })?;
+        by.push(keys::load(&place.data(), name)?.address());
+    }
+    let id = match id {
+        Some(id) => id,
+        None => place.space()?.ballot().space_id().await?,
+    };
+    let (rpc, mut told) = (place.rpc()?, Instant::now());
+    let progress = |done, all| {
+        if told.elapsed() > Duration::from_secs(2) {
+            eprintln!("searched {done} of {all} blocks");
+            told = Instant::now();
+        }
+    };
+    let mut anchors =
+        synod_chain::anchors::read(&rpc, place.contract(&rpc).await?, &id, &by, progress).await?;
+    anchors.retain(|anchor| anchor.by.len() >= agreed);
+    anchors.iter().for_each(|anchor| println!("{}", json!(anchor)));
+    if anchors.is_empty() {
+        Err(Error::Refused(
+            "these accounts have no anchors of this space; write one with `synod-chain anchor`".to_owned(),
+        ))
+    } else {
+        Ok(())
+    }
+}

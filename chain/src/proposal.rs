@@ -1,0 +1,148 @@
+//! The call that a ballot is about **[format]**. It is the ballot's `value`, so that voters read it and the terms cover it.
+//!
+//! The bytes of a call are made from its function and arguments, so what is shown cannot differ from what is signed.
+
+use crate::contracts::{self, Decision, Roster};
+use crate::rpc::Rpc;
+use crate::{Error, Result, ether, harmless};
+use alloy::dyn_abi::{JsonAbiExt, Specifier};
+use alloy::json_abi::Function;
+use alloy::primitives::{Address, B256, Bytes, U256};
+use serde::{Deserialize, Serialize};
+use synod_client::Space;
+use synod_core::vote::Terms;
+
+/// See the [module](self).
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Proposal {
+    /// The ID of the chain.
+    pub chain: u64,
+    /// The contract `Decisions` that makes the call.
+    pub contract: Address,
+    /// The version of its seats.
+    pub seats: u64,
+    /// The last second in which the call may be made.
+    pub until: u64,
+    /// The account that is called.
+    pub to: Address,
+    /// The amount that it gets from the contract, in decimal.
+    pub wei: String,
+    /// A function such as `transfer(address,uint256)`, and then its arguments; or the bytes of a call; or nothing.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub call: Vec<String>,
+}
+
+impl Proposal {
+    fn amount(&self) -> Result<U256> {
+        U256::from_str_radix(&self.wei, 10)
+            .map_err(|_| Error::Refused("the amount is not a number of wei".to_owned()))
+    }
+
+    /// The bytes of the call.
+    pub fn data(&self) -> Result<Bytes> {
+        let wrong = |why: &dyn std::fmt::Display| {
+            Error::Usage(format!(
+                "invalid call: {}; write it like 'transfer(address,uint256)' 0x… 5",
+                harmless(&why.to_string())
+            ))
+        };
+        let (function, args) = match &self.call[..] {
+            [] => return Ok(Bytes::new()),
+            [bytes] if bytes.starts_with("0x") => return bytes.parse().map_err(|why| wrong(&why)),
+            [function, args @ ..] => (Function::parse(function).map_err(|why| wrong(&why))?, args),
+        };
+        if function.inputs.len() != args.len() {
+            return Err(wrong(&format!(
+                "{} takes {} arguments, not {}",
+                function.name,
+                function.inputs.len(),
+                args.len()
+            )));
+        }
+        let values = function.inputs.iter().zip(args).map(|(input, arg)| input.resolve()?.coerce_str(arg));
+        let data = values
+            .collect::<std::result::Result<Vec<_>, _>>()
+            .and_then(|values| function.abi_encode_input(&values));
+        data.map(Bytes::from).map_err(|why| wrong(&why))
+    }
+
+    /// The call for people.
+    pub fn describe(&self) -> Result<String> {
+        let (amount, to) = (self.amount()?, self.to);
+        Ok(match (harmless(&self.call.join(" ")), amount.is_zero()) {
+            (call, _) if call.is_empty() => format!("pay {} to {to}", ether(amount)),
+            (call, true) => format!("call {to}: {call}"),
+            (call, false) => format!("call {to} with {}: {call}", ether(amount)),
+        })
+    }
+}
+
+/// A ballot whose terms are those of its contract.
+#[derive(Clone, Debug)]
+pub struct Ballot {
+    /// The terms, checked against their digest.
+    pub terms: Terms,
+    /// What it is about.
+    pub proposal: Proposal,
+    /// The same as the contract takes it.
+    pub decision: Decision,
+}
+
+impl Ballot {
+    /// Reads a ballot about a call on this chain.
+    pub async fn read(space: &Space, rpc: &Rpc, ballot: u64) -> Result<Ballot> {
+        let terms = space.ballot().terms(ballot).await?;
+        let proposal =
+            serde_json::from_str::<Proposal>(terms.value.as_deref().unwrap_or_default()).map_err(|_| {
+                Error::Refused(format!(
+                    "ballot {ballot} is not about a call; open one with `synod-chain propose`"
+                ))
+            })?;
+        let chain = rpc.chain().await?;
+        if proposal.chain != chain {
+            return Err(Error::NotNow(format!(
+                "ballot {ballot} is for chain {}, and this is chain {chain}; check $SYNOD_CHAIN_RPC",
+                proposal.chain
+            )));
+        }
+        let decision = Decision {
+            space: contracts::space(&space.ballot().space_id().await?),
+            ballot,
+            terms: terms.digest().into(),
+            until: proposal.until,
+            seats: proposal.seats,
+            to: proposal.to,
+            value: proposal.amount()?,
+            data: proposal.data()?,
+        };
+        Ok(Ballot { terms, proposal, decision })
+    }
+
+    /// What its voters sign.
+    pub fn digest(&self) -> B256 {
+        contracts::digest(self.proposal.chain, self.proposal.contract, &self.decision)
+    }
+
+    /// The seats of its contract. Fails unless the ballot is decided by exactly the signatures that the contract accepts.
+    pub async fn roster(&self, rpc: &Rpc) -> Result<Roster> {
+        let (roster, terms) = (Roster::read(rpc, self.proposal.contract).await?, &self.terms);
+        let mut seats: Vec<_> = roster.seats.iter().map(|seat| (&*seat.voter, seat.weight)).collect();
+        seats.sort_unstable();
+        let why = match () {
+            () if roster.version != self.proposal.seats => "the seats have changed since it was opened",
+            () if !terms.electorate.iter().map(|it| (&*it.voter, it.weight)).eq(seats) => {
+                "its voters or weights are not the seats of the contract"
+            }
+            () if (terms.rule, terms.k) != (roster.rule, roster.k) => "its rule is not that of the contract",
+            () if terms.changes || !terms.options.iter().map(|it| &**it).eq(["yes", "no"]) => {
+                "it needs the options yes and no, and final votes"
+            }
+            () => return Ok(roster),
+        };
+        Err(Error::Refused(format!(
+            "ballot {} cannot be executed: {why}; open another with `synod-chain propose`",
+            terms.ballot
+        )))
+    }
+}

@@ -1,0 +1,6 @@
+//! Tests against `anvil` and a real node. `cargo xtask chain` installs the first, and names the second in `$SYNOD`.
+
+mod contracts;
+mod deciding;
+mod rig;
+mod sending;

@@ -1,0 +1,256 @@
+//! A local chain, a node, and the programs that use them.
+
+use alloy::primitives::{Address, Bytes, U256};
+use serde::de::DeserializeOwned;
+use serde_json::{Value, json};
+use std::fs::File;
+use std::path::{Path, PathBuf};
+use std::process::{Child, Command, Output, Stdio};
+use std::time::{Duration, Instant};
+use synod_chain::rpc::{Receipt, Rpc};
+
+pub const VOTERS: [&str; 4] = ["heron", "wren", "robin", "magpie"];
+pub const PAYEE: &str = "0x000000000000000000000000000000000000beef";
+/// The first account of anvil, which signs for it.
+pub const RICH: &str = "0xf39fd6e51aad88f6f4ce6ab8827279cfffb92266";
+/// The options of a sender in tests.
+pub const FAST: &str = "--as sender --poll-ms 10 --confirmations 2";
+
+/// A process that ends with the test.
+pub struct Process(pub Child);
+
+impl Drop for Process {
+    fn drop(&mut self) {
+        let _ = self.0.kill();
+        let _ = self.0.wait();
+    }
+}
+
+/// Repeats `look` until it finds something.
+#[track_caller]
+pub fn until<T>(what: &str, mut look: impl FnMut() -> Option<T>) -> T {
+    let begun = Instant::now();
+    loop {
+        if let Some(found) = look() {
+            return found;
+        }
+        assert!(begun.elapsed() < Duration::from_secs(60), "waited in vain for {what}");
+        std::thread::sleep(Duration::from_millis(10));
+    }
+}
+
+/// The program itself: the script that npm puts before it would not pass SIGKILL on.
+pub fn anvil() -> PathBuf {
+    let packages = Path::new(env!("CARGO_MANIFEST_DIR")).join("node_modules/@foundry-rs").read_dir();
+    let mut programs =
+        packages.into_iter().flatten().flatten().map(|package| package.path().join("bin/anvil"));
+    programs.find(|program| program.is_file()).expect("anvil is missing; run `cargo xtask chain`")
+}
+
+pub fn synod() -> PathBuf {
+    std::env::var_os("SYNOD").expect("$SYNOD is not set; run `cargo xtask chain`").into()
+}
+
+fn spawn(command: &mut Command, log: &Path) -> Process {
+    let log = File::options().create(true).append(true).open(log).unwrap();
+    Process(command.stdin(Stdio::null()).stdout(log.try_clone().unwrap()).stderr(log).spawn().unwrap())
+}
+
+/// A chain that puts each transaction into a block at once, until it is told otherwise.
+pub struct Chain {
+    pub address: String,
+    pub rpc: Rpc,
+    pub runtime: tokio::runtime::Runtime,
+    _process: Process,
+    pub dir: tempfile::TempDir,
+}
+
+impl Chain {
+    pub fn start() -> Chain {
+        let dir = tempfile::tempdir().unwrap();
+        let log = dir.path().join("anvil.log");
+        let process = spawn(
+            Command::new(anvil()).args(["--host", "127.0.0.1", "--port", "0"]).env("HOME", dir.path()),
+            &log,
+        );
+        let address = until("anvil", || {
+            Some(
+                std::fs::read_to_string(&log)
+                    .ok()?
+                    .split_once("Listening on ")?
+                    .1
+                    .split_once('\n')?
+                    .0
+                    .to_owned(),
+            )
+        });
+        let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
+        Chain {
+            rpc: Rpc::new(&format!("http://{address}")).unwrap(),
+            address,
+            runtime,
+            _process: process,
+            dir,
+        }
+    }
+
+    pub fn try_call<T: DeserializeOwned>(&self, method: &str, params: Value) -> synod_chain::Result<T> {
+        self.runtime.block_on(self.rpc.call(method, params))
+    }
+
+    #[track_caller]
+    pub fn call(&self, method: &str, params: Value) -> Value {
+        self.try_call(method, params).unwrap()
+    }
+
+    /// Sends a transaction from the rich account, or says why the contract refuses it.
+    pub fn send(&self, to: Option<Address>, data: impl Into<Bytes>) -> Result<Receipt, String> {
+        let call = json!({"from": RICH, "to": to, "data": data.into()});
+        self.try_call::<Value>("eth_call", json!([call, "latest"])).map_err(|why| why.to_string())?;
+        let hash = self.call("eth_sendTransaction", json!([call]));
+        Ok(until("the receipt", || {
+            self.try_call::<Option<Receipt>>("eth_getTransactionReceipt", json!([hash])).unwrap()
+        }))
+    }
+
+    pub fn target(&self) -> Address {
+        let code = alloy::hex::decode(include_str!("../../contracts/Target.hex").trim()).unwrap();
+        self.send(None, code).unwrap().contract_address.unwrap()
+    }
+
+    pub fn fund(&self, account: &str) {
+        self.call("anvil_setBalance", json!([account, "0x8ac7230489e80000"]));
+    }
+
+    pub fn balance(&self, account: &str) -> U256 {
+        self.runtime.block_on(self.rpc.balance(account.parse().unwrap())).unwrap()
+    }
+
+    pub fn nonce(&self, account: &str) -> u64 {
+        self.runtime.block_on(self.rpc.nonce(account.parse().unwrap(), "latest")).unwrap()
+    }
+
+    pub fn mine(&self) {
+        self.call("evm_mine", json!([]));
+    }
+}
+
+/// Four registered voters with their contract, and a sender with funds.
+pub struct World {
+    _node: Process,
+    pub chain: Chain,
+    pub contract: String,
+    pub sender: String,
+}
+
+impl World {
+    pub fn new() -> World {
+        let chain = Chain::start();
+        let (data, log) = (chain.dir.path().join("node"), chain.dir.path().join("node.log"));
+        let node =
+            spawn(Command::new(synod()).args(["serve", "--http", "127.0.0.1:0", "--data"]).arg(data), &log);
+        until("the node", || std::fs::read_to_string(&log).ok()?.contains("ready at").then_some(()));
+        let mut world = World { _node: node, chain, contract: String::new(), sender: String::new() };
+        // A sender whose task waits is paused by the node, here only briefly.
+        world.json("synod space set rest_ms 300");
+        VOTERS.iter().for_each(|name| drop(world.json(&format!("register --as {name}"))));
+        let text = |value: &Value| value.as_str().unwrap().to_owned();
+        world.sender = text(&world.json("key --as sender")["account"]);
+        world.chain.fund(&world.sender);
+        let deploy =
+            "deploy heron wren robin magpie --rule byzantine --as sender --poll-ms 10 --confirmations 0";
+        world.contract = text(&world.json(deploy)["contract"]);
+        world.chain.fund(&world.contract);
+        world
+    }
+
+    pub fn path(&self, name: &str) -> PathBuf {
+        self.chain.dir.path().join(name)
+    }
+
+    /// `synod …`, or else a command of `synod-chain`.
+    pub fn command(&self, line: &str) -> Command {
+        let (program, line) = line
+            .strip_prefix("synod ")
+            .map_or((env!("CARGO_BIN_EXE_synod-chain").into(), line), |line| (synod(), line));
+        let mut command = Command::new(program);
+        command.args(line.split_whitespace()).current_dir(self.chain.dir.path()).env_clear();
+        command
+            .env("SYNOD_DATA", self.path("node"))
+            .env("SYNOD_CHAIN_RPC", format!("http://{}", self.chain.address));
+        command
+    }
+
+    pub fn run(&self, line: &str) -> (i32, String) {
+        let Output { status, stdout, stderr } = self.command(line).output().unwrap();
+        (status.code().unwrap(), String::from_utf8([stdout, stderr].concat()).unwrap())
+    }
+
+    #[track_caller]
+    pub fn json(&self, line: &str) -> Value {
+        let done = self.command(&format!("{line} --json")).output().unwrap();
+        assert!(done.status.success(), "{line}: {done:?}");
+        serde_json::from_slice(&done.stdout).unwrap()
+    }
+
+    #[track_caller]
+    pub fn fails(&self, line: &str, text: &str) {
+        let (exit, said) = self.run(line);
+        assert!(exit != 0 && said.contains(text), "{line}: {exit} {said}");
+    }
+
+    /// Proposes, and has three voters agree.
+    pub fn decide(&self, proposal: &str) -> u64 {
+        let ballot = self.json(&format!("propose {proposal} --as heron"))["ballot"].as_u64().unwrap();
+        VOTERS[..3].iter().for_each(|name| drop(self.json(&format!("vote {ballot} yes --as {name}"))));
+        ballot
+    }
+
+    /// Starts `synod-chain send`.
+    pub fn sends(&self, more: &str) -> Process {
+        spawn(&mut self.command(&format!("send {FAST} {more}")), &self.path("sender.log"))
+    }
+
+    /// The newest task.
+    pub fn task(&self) -> Value {
+        let of = |state| {
+            self.json(&format!("synod queue list chain --state {state}"))["tasks"]
+                .as_array()
+                .cloned()
+                .unwrap()
+        };
+        let tasks = ["waiting", "ready", "leased", "done", "dead"].into_iter().flat_map(of);
+        let newest = tasks.filter_map(|task| task["task"].as_u64()).max();
+        newest.map_or(Value::Null, |task| self.json(&format!("synod queue show {task}")))
+    }
+
+    /// Makes blocks until the newest task has this text, and returns it.
+    #[track_caller]
+    pub fn mines_until(&self, text: &str) -> Value {
+        until(text, || {
+            self.chain.mine();
+            Some(self.task()).filter(|task| task.to_string().contains(text))
+        })
+    }
+
+    /// The transactions of the open job in the sender's journal.
+    pub fn attempts(&self) -> Vec<Value> {
+        let journal = self.path(&format!("node/chain/31337-{}.json", self.sender[2..].to_lowercase()));
+        let journal: Value = serde_json::from_slice(&std::fs::read(journal).unwrap()).unwrap();
+        journal["open"][1].as_array().cloned().unwrap_or_default()
+    }
+
+    /// Waits until the chain has the newest transaction of the sender, and returns its hash.
+    pub fn sent(&self) -> Value {
+        let is_known = |hash: &Value| !self.chain.call("eth_getTransactionByHash", json!([hash])).is_null();
+        until("a transaction", || Some(self.attempts().pop()?["hash"].take()).filter(is_known))
+    }
+}
+
+impl Drop for World {
+    fn drop(&mut self) {
+        if std::thread::panicking() {
+            eprintln!("{}", std::fs::read_to_string(self.path("sender.log")).unwrap_or_default());
+        }
+    }
+}
