@@ -183,8 +183,10 @@ impl PendingReplies {
     /// A reply with a grant was dropped before it was delivered.
     pub fn unwritten(&mut self, absent: Absent) {
         let ticket = absent.ticket.0;
-        if let Some(grant) = self.grants.get(&ticket) {
-            if grant.written.load(SeqCst) || grant.guards.load(SeqCst) > 0 {
+        if absent.key.is_some() {
+            // A grant that is unknown is from an earlier term, and another leader may have delivered it since.
+            let is_lost = |grant: &Arc<Grant>| !grant.written.load(SeqCst) && grant.guards.load(SeqCst) == 0;
+            if !self.grants.get(&ticket).is_some_and(is_lost) {
                 return;
             }
             self.grants.remove(&ticket);
@@ -215,9 +217,9 @@ impl PendingReplies {
         }
         if self.grants.len() > self.grants_swept {
             // A delivered grant must be remembered while another copy of its answer may still be in flight.
-            let kept = |grant: &Grant| grant.guards.load(SeqCst) > 0;
+            let kept = |grant: &Grant| grant.guards.load(SeqCst) > 0 || !grant.written.load(SeqCst);
             let room = self.grants.len() < WRITTEN_MAX;
-            self.grants.retain(|_, grant| kept(grant) || (room && grant.written.load(SeqCst)));
+            self.grants.retain(|_, grant| room || kept(grant));
             self.grants_swept = (self.grants.len() * 2).max(1024);
         }
     }
@@ -268,18 +270,23 @@ impl PendingReplies {
         holes: Vec<Hole>,
         grants: bool,
     ) -> Ready {
-        let guard =
-            (grants && gives_back(waiter.spec, waiter.key.is_some())).then(|| self.guard(&waiter, ticket));
+        let is_repeated = matches!(outcome, Outcome::Repeated { .. });
+        let is_guarded = grants && gives_back(waiter.spec, waiter.key.is_some());
+        let guard = is_guarded.then(|| self.guard(waiter.absent(ticket), is_repeated));
         let settled = Settled { index, time: found.time(), outcome, guard };
         Ready(waiter.answer, Ok(settled), holes)
     }
 
-    fn guard(&mut self, waiter: &Waiter, ticket: Index) -> Guard {
-        let absent = waiter.absent(ticket);
-        if waiter.key.is_none() {
+    fn guard(&mut self, absent: Absent, is_repeated: bool) -> Guard {
+        if absent.key.is_none() {
             return Guard::new(&Arc::default(), &self.channel, absent);
         }
-        Guard::new(self.grants.entry(ticket.0).or_default(), &self.channel, absent)
+        // In a cluster, the first reply may get lost while the repetition is in flight: cancel its withdrawal.
+        let pending = is_repeated.then(|| self.absent.iter().position(|lost| lost.ticket == absent.ticket));
+        let was_lost = pending.flatten().map(|at| self.absent.remove(at)).is_some();
+        // Otherwise, an earlier leader gave the first reply, which the caller may have.
+        let unknown = || Arc::new(Grant { written: (is_repeated && !was_lost).into(), ..Grant::default() });
+        Guard::new(self.grants.entry(absent.ticket.0).or_insert_with(unknown), &self.channel, absent)
     }
 }
 
@@ -380,4 +387,23 @@ pub(super) fn close_with(json: &mut String, members: impl IntoIterator<Item = (&
         synod_core::json::number(value, synod_core::json::key(name, json));
     }
     json.push('}');
+}
+
+#[test]
+fn a_grant_is_taken_back_only_if_no_copy_of_its_reply_can_have_arrived() {
+    let absent = || Absent { ticket: Index(7), agent: "wren".into(), key: Some("claim".into()) };
+    let new = || PendingReplies::new(LoopChannel { to: tokio::sync::mpsc::unbounded_channel().0, space: 0 });
+    let lose = |replies: &mut PendingReplies, is_repeated| {
+        drop(replies.guard(absent(), is_repeated));
+        replies.unwritten(absent());
+        replies.absent.len()
+    };
+    let mut replies = new();
+    assert_eq!((lose(&mut replies, false), lose(&mut replies, true)), (1, 1));
+    replies.guard(absent(), true).written();
+    assert!(!replies.has_absent(), "the repetition has arrived");
+    assert_eq!(lose(&mut new(), true), 0, "an earlier leader gave the first reply");
+    let mut later = new();
+    later.unwritten(absent());
+    assert!(!later.has_absent(), "the reply is from an earlier term");
 }
