@@ -70,7 +70,7 @@ pub enum Command {
     Propose(Proposed),
     /// Show the call of a ballot, and who has signed it
     Show { ballot: u64 },
-    /// Vote; a yes also signs the call, and cannot be taken back
+    /// Vote; a yes signs the call that `show` has shown, and cannot be taken back
     Vote {
         ballot: u64,
         #[arg(value_parser = ["yes", "no"])]
@@ -87,6 +87,14 @@ pub enum Command {
     /// Execute one decided ballot
     Execute {
         ballot: u64,
+        #[command(flatten)]
+        paying: Paying,
+    },
+    /// Execute a decision from the files of its voters, without the node
+    Submit {
+        /// The files that `vote` wrote
+        #[arg(required = true, value_name = "FILE")]
+        votes: Vec<PathBuf>,
         #[command(flatten)]
         paying: Paying,
     },
@@ -148,7 +156,7 @@ pub enum Proposed {
 
 #[derive(Args)]
 pub struct Terms {
-    /// The question of the ballot; default: the call
+    /// More text for the question of the ballot, which begins with the call
     #[arg(long)]
     question: Option<String>,
     /// How long it can be voted on and executed
@@ -202,6 +210,7 @@ pub async fn run(place: &Place, command: Command) -> Result {
         Command::Deploy { seats, paying } => sending::deploy(place, &seats, &paying).await,
         Command::Send { anchor_every, paying } => sending::send(place, anchor_every, &paying).await,
         Command::Execute { ballot, paying } => sending::execute(place, ballot, &paying).await,
+        Command::Submit { votes, paying } => sending::submit(place, &votes, &paying).await,
         Command::Anchor { at, paying } => sending::anchor(place, at, &paying).await,
         Command::Anchors { by, agreed, space_id } => sending::anchors(place, by, agreed, space_id).await,
     }
@@ -297,7 +306,7 @@ fn seconds(text: &str) -> std::result::Result<u64, &'static str> {
     let seconds = units
         .iter()
         .find_map(|(unit, seconds)| text.strip_suffix(unit)?.parse::<u64>().ok()?.checked_mul(*seconds));
-    seconds.filter(|it| (1..=7_776_000).contains(it)).ok_or("give a time from 1s to 90d, such as 30m or 7d")
+    seconds.filter(|it| (1..=2_592_000).contains(it)).ok_or("give a time from 1s to 30d, such as 30m or 7d")
 }
 
 fn rule(text: &str) -> std::result::Result<Rule, &'static str> {

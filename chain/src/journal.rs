@@ -96,6 +96,11 @@ impl Journal {
         Ok(Journal { path, state, _lock: lock })
     }
 
+    /// The receipt of a job that has succeeded.
+    pub fn finished(&self, id: &str) -> Option<&Receipt> {
+        self.state.finished.iter().rfind(|(finished, _)| finished == id).map(|(_, receipt)| receipt)
+    }
+
     /// The fees of the last 24 hours, without the open job.
     pub fn spent(&self) -> U256 {
         self.state.spent.iter().filter(|(at, _)| at + DAY > now()).map(|(_, wei)| *wei).sum()

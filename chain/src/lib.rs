@@ -2,20 +2,21 @@
 //!
 //! ```text
 //!   propose ─▶ ballot ◀─ vote: ballot.cast + a signature for the chain, in one transaction
-//!                │ decided: a task in the queue `chain`
+//!                │ decided: a task in the queue of the contract
 //!                ▼
 //!              sender ─▶ Decisions.execute(decision, signatures) ─▶ the call
 //! ```
 //!
 //! The contract checks the signatures itself, so neither the node nor the sender has to be trusted.
 //!
-//! Modules: [`proposal`] the call in a ballot · [`votes`] voters and their signatures · [`worker`] tasks of the queue ·
+//! Modules: [`proposal`] the call in a ballot · [`votes`] voters and their signatures · [`kept`] their own copies · [`worker`] tasks of the queue ·
 //! [`sender`] one transaction from signing to finality · [`journal`] what it must remember · [`anchors`] digests of the log ·
 //! [`contracts`], [`rpc`], [`keys`].
 
 pub mod anchors;
 pub mod contracts;
 pub mod journal;
+pub mod kept;
 pub mod keys;
 pub mod proposal;
 pub mod rpc;

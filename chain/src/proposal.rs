@@ -2,13 +2,15 @@
 //!
 //! The bytes of a call are made from its function and arguments, so what is shown cannot differ from what is signed.
 
-use crate::contracts::{self, Decision, Roster};
+use crate::contracts::{self, Decision, Decisions, Roster};
 use crate::rpc::Rpc;
 use crate::{Error, Result, ether, harmless};
 use alloy::dyn_abi::{JsonAbiExt, Specifier};
 use alloy::json_abi::Function;
 use alloy::primitives::{Address, B256, Bytes, U256};
+use alloy::sol_types::SolCall;
 use serde::{Deserialize, Serialize};
+use std::collections::BTreeSet;
 use synod_client::Space;
 use synod_core::vote::Terms;
 
@@ -67,10 +69,32 @@ impl Proposal {
         data.map(Bytes::from).map_err(|why| wrong(&why))
     }
 
+    /// The call as the contract takes it, for a ballot with these terms.
+    pub fn decision(&self, space: B256, ballot: u64, terms: B256) -> Result<Decision> {
+        let Proposal { until, seats, to, .. } = *self;
+        Ok(Decision { space, ballot, terms, until, seats, to, value: self.amount()?, data: self.data()? })
+    }
+
+    /// Fails unless the call is that of this contract. Voters have one key for all contracts.
+    pub fn check_contract(&self, contract: Address) -> Result {
+        let why = || {
+            format!(
+                "the ballot is for the contract {}; if you mean that, give it as --contract",
+                self.contract
+            )
+        };
+        if self.contract == contract { Ok(()) } else { Err(Error::Refused(why())) }
+    }
+
     /// The call for people.
     pub fn describe(&self) -> Result<String> {
         let (amount, to) = (self.amount()?, self.to);
-        Ok(match (harmless(&self.call.join(" ")), amount.is_zero()) {
+        // An argument must not look like two, or like none.
+        let is_plain =
+            |word: &str| !word.is_empty() && word.chars().all(|c| c.is_ascii_graphic() && c != '"');
+        let words =
+            self.call.iter().map(|word| if is_plain(word) { word.clone() } else { format!("{word:?}") });
+        Ok(match (harmless(&words.collect::<Vec<_>>().join(" ")), amount.is_zero()) {
             (call, _) if call.is_empty() => format!("pay {} to {to}", ether(amount)),
             (call, true) => format!("call {to}: {call}"),
             (call, false) => format!("call {to} with {}: {call}", ether(amount)),
@@ -106,16 +130,8 @@ impl Ballot {
                 proposal.chain
             )));
         }
-        let decision = Decision {
-            space: contracts::space(&space.ballot().space_id().await?),
-            ballot,
-            terms: terms.digest().into(),
-            until: proposal.until,
-            seats: proposal.seats,
-            to: proposal.to,
-            value: proposal.amount()?,
-            data: proposal.data()?,
-        };
+        let id = contracts::space(&space.ballot().space_id().await?);
+        let decision = proposal.decision(id, ballot, terms.digest().into())?;
         Ok(Ballot { terms, proposal, decision })
     }
 
@@ -129,7 +145,12 @@ impl Ballot {
         let (roster, terms) = (Roster::read(rpc, self.proposal.contract).await?, &self.terms);
         let mut seats: Vec<_> = roster.seats.iter().map(|seat| (&*seat.voter, seat.weight)).collect();
         seats.sort_unstable();
+        let next = Decisions::seatCall::abi_decode(&self.decision.data).map_or(Vec::new(), |call| call.next);
+        let names: BTreeSet<_> = next.iter().map(|seat| &seat.voter).collect();
         let why = match () {
+            () if self.proposal.to == self.proposal.contract && names.len() < next.len() => {
+                "it gives two seats the same name, so no later ballot would fit them"
+            }
             () if roster.version != self.proposal.seats => "the seats have changed since it was opened",
             () if !terms.electorate.iter().map(|it| (&*it.voter, it.weight)).eq(seats) => {
                 "its voters or weights are not the seats of the contract"

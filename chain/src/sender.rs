@@ -165,13 +165,7 @@ impl Sender {
                 tokio::time::sleep(self.limits.poll).await;
             }
         }
-        Ok(self
-            .journal
-            .state
-            .finished
-            .iter()
-            .rfind(|(finished, _)| finished == id)
-            .map(|(_, receipt)| receipt.clone()))
+        Ok(self.journal.finished(id).cloned())
     }
 
     /// Sends a job, unless it has succeeded before, and waits until it is final. After an error, call it again.
@@ -316,7 +310,10 @@ impl Sender {
         let fee = fee.min(max).max(raised(last.fees.0)).max(tip);
         self.check_fee(fee.max(U256::from(head.base_fee_per_gas)), max)?;
         let attempt = Attempt { gas, fees: (fee, tip), block: head.number.to(), cancels, ..last.clone() };
-        self.check_cost(attempt.cost()).await?;
+        // After a gap, a transaction with the earlier, higher nonce may be paid for as well.
+        let earlier = self.journal.state.open.iter().flat_map(|(_, attempts)| attempts);
+        let other = earlier.filter(|it| it.nonce != last.nonce).map(Attempt::cost).max();
+        self.check_cost(attempt.cost() + other.unwrap_or_default()).await?;
         self.sign(job, attempt).map(|()| true)
     }
 }

@@ -13,8 +13,10 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use synod_client::{Ask, Key, Space};
 
-/// The queue of decided ballots.
-pub const QUEUE: &str = "chain";
+/// The queue of the decided ballots of a contract.
+pub fn queue(chain: u64, contract: Address) -> String {
+    format!("chain-{chain}-{}", &format!("{contract:x}")[..12])
+}
 
 /// The public keys of a voter.
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -103,11 +105,19 @@ pub async fn seats(space: &Space, given: &[String]) -> Result<Vec<Seat>> {
 pub async fn propose(space: &Space, roster: &Roster, proposal: &Proposal, question: &str) -> Result<u64> {
     let mut seats = Vec::new();
     for Seat { account, weight, voter } in &roster.seats {
-        seats.push(json!({"voter": voter, "weight": weight, "key": registered(space, voter, Some(*account)).await?.key}));
+        let key = match registered(space, voter, Some(*account)).await {
+            // A missing voter must not block the others. The secret of this key is dropped.
+            Err(Error::Refused(why)) => {
+                eprintln!("warning: {why}; it cannot vote in this ballot");
+                Key::generate()?.did()
+            }
+            found => found?.key,
+        };
+        seats.push(json!({"voter": voter, "weight": weight, "key": key}));
     }
     // The number of a ballot is not known before it is open, so its task finds it by a name that no other has.
     let name = format!("chain-{}", &PrivateKeySigner::random().address().to_string().to_lowercase()[2..14]);
-    let task = json!({"queue.push": {"queue": QUEUE, "body": {"ballot": name}, "attempts_max": 10_000, "backoff_ms": 0}});
+    let task = json!({"queue.push": {"queue": queue(proposal.chain, proposal.contract), "body": {"ballot": name}, "attempts_max": 10_000, "backoff_ms": 0}});
     let deadline_ms = proposal.until.saturating_sub(now()).clamp(1, 7_776_000) * 1_000;
     let ask = Ask::new(&name, question)
         .value(&json!(proposal).to_string())
@@ -137,7 +147,7 @@ pub async fn named(space: &Space, name: &str) -> Result<u64> {
     }
 }
 
-/// Votes, and returns the state of the ballot. A yes comes with the signature for the chain.
+/// Votes, and returns the state of the ballot. A yes comes with the signature for the chain, which `keep` gets first.
 ///
 /// After the ballot was decided for the call, a yes only adds that signature.
 pub async fn vote(
@@ -146,6 +156,7 @@ pub async fn vote(
     roster: &Roster,
     (name, account, key): (&str, &PrivateKeySigner, &Key),
     is_yes: bool,
+    keep: impl FnOnce(Bytes) -> Result,
 ) -> Result<String> {
     let (number, agent) = (ballot.terms.ballot, space.agent(name));
     if !roster.seats.iter().any(|seat| seat.voter == name && seat.account == account.address()) {
@@ -154,7 +165,8 @@ pub async fn vote(
             account.address()
         )));
     }
-    let put = json!({"key": format!("chain/{number}/{name}"), "value": signed(account.sign_hash_sync(&ballot.digest()))?});
+    let signature = signed(account.sign_hash_sync(&ballot.digest()))?;
+    let put = json!({"key": format!("chain/{number}/{name}"), "value": signature});
     let cast = agent.ballot().signed(number, if is_yes { "yes" } else { "no" }, name, key).await?;
     if cast["terms"] != synod_core::vote::hex(&ballot.terms.digest()) {
         return Err(Error::NotNow(format!("ballot {number} has just begun another round; look at it again")));
@@ -174,11 +186,12 @@ pub async fn vote(
             return Err(Error::Refused(format!("ballot {number} is {state}, and takes no more votes")));
         }
     };
+    is_yes.then(|| keep(signature)).transpose()?;
     transaction.send().await?;
     Ok(agent.ballot().decision(number, 0).await?.state)
 }
 
-/// The seats that have a valid signature in the space, heaviest first.
+/// The seats that have a valid signature in the space.
 pub async fn signatures<'r>(
     space: &Space,
     ballot: &Ballot,
@@ -188,20 +201,21 @@ pub async fn signatures<'r>(
     for seat in &roster.seats {
         // Older values too: another agent may have written over a signature.
         let values = versions(space, &format!("chain/{}/{}", ballot.terms.ballot, seat.voter)).await?;
-        let mut all = values
-            .iter()
-            .filter_map(|it| it["value"].as_str()?.parse::<Signature>().ok().map(Signature::normalized_s));
-        found.extend(
-            all.find(|it| it.recover_address_from_prehash(&digest).is_ok_and(|by| by == seat.account))
-                .map(|it| (seat, it)),
-        );
+        let all: Vec<Signature> = values.iter().filter_map(|it| it["value"].as_str()?.parse().ok()).collect();
+        found.extend(signature_of(seat, digest, &all).map(|it| (seat, it)));
     }
-    found.sort_by_key(|(seat, _)| std::cmp::Reverse(seat.weight));
     Ok(found)
 }
 
-/// The first of these signatures that have the needed weight, in the order that the contract wants; `None` if all are too few.
-pub fn enough<'r>(signatures: &[(&'r Seat, Signature)], needed: u64) -> Option<(Vec<&'r Seat>, Bytes)> {
+/// The one of these signatures that a seat has made of a digest.
+pub fn signature_of(seat: &Seat, digest: B256, signatures: &[Signature]) -> Option<Signature> {
+    let mut all = signatures.iter().map(|it| it.normalized_s());
+    all.find(|it| it.recover_address_from_prehash(&digest).is_ok_and(|by| by == seat.account))
+}
+
+/// The heaviest of these signatures that have the needed weight, in the order that the contract wants; `None` if all are too few.
+pub fn enough(mut signatures: Vec<(&Seat, Signature)>, needed: u64) -> Option<(Vec<&Seat>, Bytes)> {
+    signatures.sort_by_key(|(seat, _)| std::cmp::Reverse(seat.weight));
     let mut weights = signatures.iter().scan(0, |sum, (seat, _)| {
         *sum += seat.weight;
         Some(*sum)

@@ -1,4 +1,4 @@
-//! Executes decided ballots: one by its number, or all that the queue `chain` brings.
+//! Executes decided ballots: one by its number, or all that the queue of the contract brings.
 //!
 //! A task is finished when its block is final. A task that has to wait fails with the reason, and is tried again.
 
@@ -8,7 +8,7 @@ use crate::proposal::Ballot;
 use crate::rpc::Receipt;
 use crate::sender::Sender;
 use crate::{Error, Result, anchors, now, votes};
-use alloy::primitives::{Address, keccak256};
+use alloy::primitives::{Address, B256, keccak256};
 use alloy::sol_types::{SolCall, SolError, SolInterface};
 use serde_json::{Value, json};
 use std::time::Duration;
@@ -19,8 +19,9 @@ const RETRY_POLLS: u32 = 10;
 /// How long the session of a sender outlives it.
 const SESSION_MS: u64 = 30_000;
 
-fn id(ballot: &Ballot) -> String {
-    format!("ballot {} ({})", ballot.terms.ballot, &ballot.digest().to_string()[..18])
+/// The name of a decision in the journal.
+pub fn id(ballot: u64, digest: B256) -> String {
+    format!("ballot {ballot} ({})", &digest.to_string()[..18])
 }
 
 /// The transaction that executes a ballot, and the voters whose signatures it has.
@@ -40,11 +41,16 @@ pub async fn job(space: &Space, sender: &Sender, ballot: &Ballot) -> Result<(Job
         return Err(Error::Reverted(Decisions::Late {}.abi_encode().into()));
     }
     let roster = ballot.roster(&sender.rpc).await?;
-    let (signers, signatures) = votes::enough(&votes::signatures(space, ballot, &roster).await?, roster.needed()?).ok_or_else(|| {
+    let (signers, signatures) = votes::enough(votes::signatures(space, ballot, &roster).await?, roster.needed()?).ok_or_else(|| {
         Error::NotNow(format!("waits for signatures: too few of ballot {number} are valid; a voter adds its own with `synod-chain vote {number} yes`"))
     })?;
     let data = Decisions::executeCall { decision: decision.clone(), signatures }.abi_encode().into();
-    let job = Job { id: id(ballot), to: Some(proposal.contract), data, until: Some(proposal.until) };
+    let job = Job {
+        id: id(number, ballot.digest()),
+        to: Some(proposal.contract),
+        data,
+        until: Some(proposal.until),
+    };
     Ok((job, signers.into_iter().map(|seat| seat.voter.clone()).collect()))
 }
 
@@ -62,15 +68,10 @@ pub fn outcome(receipt: &Receipt) -> Value {
 /// Executes a ballot of this contract, and returns when that is final.
 pub async fn execute(space: &Space, sender: &mut Sender, contract: Address, number: u64) -> Result<Value> {
     let ballot = Ballot::read(space, &sender.rpc, number).await?;
-    if ballot.proposal.contract != contract {
-        // Any agent can open a ballot, and another contract could use up the sender's money.
-        return Err(Error::Refused(format!(
-            "ballot {number} is for the contract {}; execute it with that as --contract",
-            ballot.proposal.contract
-        )));
-    }
+    // Any agent can open a ballot, and another contract could use up the sender's money.
+    ballot.proposal.check_contract(contract)?;
     let sent = async {
-        match sender.resume(&id(&ballot)).await? {
+        match sender.resume(&id(number, ballot.digest())).await? {
             Some(receipt) => Ok(receipt),
             None => sender.send(&job(space, sender, &ballot).await?.0).await,
         }
@@ -163,6 +164,7 @@ pub async fn serve(
     anchor_every: Option<u64>,
 ) -> Result {
     let (mut anchored, retry) = (0, sender.limits.poll * RETRY_POLLS);
+    let queue = votes::queue(sender.chain, contract);
     loop {
         let due = anchor_every.map(|every| now() / every * every).filter(|due| *due > anchored);
         if let Some(due) = due {
@@ -173,8 +175,7 @@ pub async fn serve(
             }
         }
         let wait_ms = if anchor_every.is_some() { retry.as_millis() as u64 } else { 60_000 };
-        let claimed =
-            agent.queue().claim(votes::QUEUE, Claim { wait_ms, session: true, ..Claim::default() }).await;
+        let claimed = agent.queue().claim(&queue, Claim { wait_ms, session: true, ..Claim::default() }).await;
         // The node pauses a worker whose tasks fail again and again, as waiting ones do.
         let paused = |error: synod_client::Error| {
             if error.is("held") { Error::NotNow(error.to_string()) } else { error.into() }
@@ -203,7 +204,10 @@ pub async fn serve(
                     fields["reason"] = error.to_string().chars().take(240).collect::<String>().into();
                     (fields["fatal"], fields["retry_ms"]) = (
                         (!matches!(error, Error::NotNow(_))).into(),
-                        (retry.as_millis() as u64 * task.attempt.min(30)).into(),
+                        // The second term makes 10,000 attempts last longer than any decision.
+                        (retry.as_millis() as u64 * task.attempt.min(30))
+                            .max(task.attempt.pow(2) / 100)
+                            .into(),
                     );
                 }
             }
@@ -217,7 +221,8 @@ async fn anchor(space: &Space, sender: &mut Sender, contract: Address, at: u64) 
     let (index, job) = anchors::job(space, &sender.rpc, contract, Some(&format!("@{}", at * 1_000))).await?;
     match sender.send(&job).await {
         Ok(receipt) => eprintln!("anchored index {index} {}", outcome(&receipt)),
-        Err(Error::Reverted(bytes)) if Anchors::Old::abi_decode(&bytes).is_ok() => {}
+        Err(Error::Reverted(bytes))
+            if Anchors::Old::abi_decode(&bytes).is_ok_and(|old| old.have == index) => {}
         Err(error) => return Err(error),
     }
     Ok(())

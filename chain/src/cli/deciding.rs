@@ -4,6 +4,7 @@ use super::{Place, Proposed, Seats};
 use alloy::primitives::U256;
 use serde_json::{Value, json};
 use synod_chain::contracts::Roster;
+use synod_chain::kept::Kept;
 use synod_chain::proposal::{Ballot, Proposal};
 use synod_chain::{Error, Result, ether, keys, votes};
 use synod_client::{Key, Space};
@@ -44,8 +45,15 @@ pub async fn seats(place: &Place) -> Result {
     let contract = place.contract(&rpc).await?;
     let (roster, balance) = (Roster::read(&rpc, contract).await?, ether(rpc.balance(contract).await?));
     place.say(
-        &[&[("contract", contract.to_string().into()), ("balance", balance.into())], &shown(&roster)?[..]]
-            .concat(),
+        &[
+            &[
+                ("contract", contract.to_string().into()),
+                ("balance", balance.into()),
+                ("queue", votes::queue(rpc.chain().await?, contract).into()),
+            ],
+            &shown(&roster)?[..],
+        ]
+        .concat(),
     )
 }
 
@@ -91,8 +99,8 @@ pub async fn propose(place: &Place, proposed: Proposed) -> Result {
         )));
     }
     let space = place.agent().map_or(space.clone(), |name| (*space.agent(name)).clone());
-    let question =
-        terms.question.unwrap_or_else(|| format!("{}?", described.chars().take(900).collect::<String>()));
+    let question = format!("{described}? {}", terms.question.unwrap_or_default());
+    let question: String = question.trim_end().chars().take(900).collect();
     let ballot = votes::propose(&space, &roster, &proposal, &question).await?;
     place.say(&[("ballot", ballot.into()), ("call", described.into())])
 }
@@ -129,23 +137,23 @@ pub async fn show(place: &Place, number: u64) -> Result {
             ]
         }
     };
-    place.say(&[about(&ballot)?, more].concat())
+    place.say(&[about(&ballot)?, more].concat())?;
+    Kept::of(&place.data(), &place.space, number).show(&ballot)
 }
 
 pub async fn vote(place: &Place, number: u64, is_yes: bool) -> Result {
     let (space, rpc, data, name) = (place.space()?, place.rpc()?, place.data(), place.agent()?);
     let (ballot, account) = (Ballot::read(&space, &rpc, number).await?, keys::load(&data, name)?);
-    let state = votes::vote(
-        &space,
-        &ballot,
-        &ballot.roster(&rpc).await?,
-        (name, &account, &Key::of(&data, name)?),
-        is_yes,
-    )
-    .await?;
+    ballot.proposal.check_contract(place.contract(&rpc).await?)?;
+    let (roster, kept) = (ballot.roster(&rpc).await?, Kept::of(&data, &place.space, number));
+    is_yes.then(|| kept.check_shown(&ballot)).transpose()?;
+    let keep = |signature| kept.vote(name, &ballot, signature);
+    let state =
+        votes::vote(&space, &ballot, &roster, (name, &account, &Key::of(&data, name)?), is_yes, keep).await?;
     place.say(&[
         ("call", ballot.proposal.describe()?.into()),
         ("vote", if is_yes { "yes" } else { "no" }.into()),
         ("state", state.into()),
+        ("kept_in", is_yes.then(|| kept.vote_file(name).display().to_string()).into()),
     ])
 }

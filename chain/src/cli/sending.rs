@@ -4,13 +4,14 @@ use super::deciding::{about, roster, shown};
 use super::{Paying, Place, Seats};
 use alloy::primitives::{Address, keccak256};
 use serde_json::{Value, json};
+use std::path::PathBuf;
 use std::time::{Duration, Instant};
 use synod_chain::contracts::Roster;
 use synod_chain::journal::{Job, Journal};
 use synod_chain::proposal::Ballot;
 use synod_chain::sender::{Limits, Sender};
 use synod_chain::worker::{self, alone};
-use synod_chain::{Error, Result, ether, keys, votes};
+use synod_chain::{Error, Result, ether, kept, keys, votes};
 
 type Fields = Vec<(&'static str, Value)>;
 
@@ -51,21 +52,34 @@ pub async fn deploy(place: &Place, seats: &Seats, paying: &Paying) -> Result {
     let (space, mut sender) = (place.space()?, sender(place, paying).await?);
     let roster = roster(&space, seats).await?;
     let data = roster.deployment();
-    let job =
+    let mut job =
         Job { id: format!("deploy ({})", &keccak256(&data).to_string()[..18]), to: None, data, until: None };
+    // A repetition finds the earlier contract, unless that has other seats by now.
+    let mut note = None;
+    while let Some(earlier) = sender.journal.finished(&job.id).and_then(|receipt| receipt.contract_address) {
+        // A development chain that was started again has forgotten what the journal remembers.
+        let now = Roster::read(&sender.rpc, earlier).await.map_err(|error| {
+            Error::Refused(format!(
+                "{error}; if the chain was reset, remove {}",
+                sender.journal.path.display()
+            ))
+        })?;
+        if now.version == 1 {
+            note = Some("this account has deployed it earlier, with the same seats");
+            break;
+        }
+        job.id = format!("deploy after {earlier}");
+    }
     if paying.dry_run {
         return dry_run(place, &sender, &job, shown(&roster)?.into()).await;
     }
     let receipt =
         alone(&space, place.agent()?, &mut sender, async |_, sender| sender.send(&job).await).await?;
     let contract = receipt.contract_address.unwrap_or_default();
-    // A development chain that was started again has forgotten what the journal remembers.
-    Roster::read(&sender.rpc, contract).await.map_err(|error| {
-        Error::Refused(format!("{error}; if the chain was reset, remove {}", sender.journal.path.display()))
-    })?;
+    let roster = Roster::read(&sender.rpc, contract).await?;
     let noted = place.deployed(sender.chain);
     place.say(&with_outcome(
-        [&[("contract", contract.to_string().into())], &shown(&roster)?[..]].concat(),
+        [&[("contract", contract.to_string().into()), ("note", note.into())], &shown(&roster)?[..]].concat(),
         &worker::outcome(&receipt),
     ))?;
     std::fs::write(&noted, format!("{contract}\n"))
@@ -77,6 +91,7 @@ pub async fn execute(place: &Place, number: u64, paying: &Paying) -> Result {
     let contract = place.contract(&sender.rpc).await?;
     let ballot = Ballot::read(&space, &sender.rpc, number).await?;
     if paying.dry_run {
+        ballot.proposal.check_contract(contract)?;
         let (job, signers) = worker::job(&space, &sender, &ballot).await?;
         return dry_run(place, &sender, &job, [about(&ballot)?, vec![("signers", signers.into())]].concat())
             .await;
@@ -87,12 +102,23 @@ pub async fn execute(place: &Place, number: u64, paying: &Paying) -> Result {
     place.say(&with_outcome(vec![("call", ballot.proposal.describe()?.into())], &executed.await?))
 }
 
+pub async fn submit(place: &Place, files: &[PathBuf], paying: &Paying) -> Result {
+    let mut sender = sender(place, paying).await?;
+    let (job, proposal, signers) = kept::job(&sender.rpc, files).await?;
+    proposal.check_contract(place.contract(&sender.rpc).await?)?;
+    let fields = vec![("call", proposal.describe()?.into()), ("signers", signers.into())];
+    if paying.dry_run {
+        return dry_run(place, &sender, &job, fields).await;
+    }
+    place.say(&with_outcome(fields, &worker::outcome(&sender.send(&job).await?)))
+}
+
 pub async fn send(place: &Place, anchor_every: Option<u64>, paying: &Paying) -> Result {
     let (space, mut sender) = (place.space()?, sender(place, paying).await?);
     let contract = place.contract(&sender.rpc).await?;
     Roster::read(&sender.rpc, contract).await?;
     if paying.dry_run {
-        return look_at_queue(place, paying).await;
+        return look_at_queue(place, &votes::queue(sender.chain, contract), paying).await;
     }
     alone(&space, place.agent()?, &mut sender, async |agent, sender| {
         eprintln!(
@@ -106,10 +132,10 @@ pub async fn send(place: &Place, anchor_every: Option<u64>, paying: &Paying) -> 
 }
 
 /// A dry run of each task that waits.
-async fn look_at_queue(place: &Place, paying: &Paying) -> Result {
+async fn look_at_queue(place: &Place, queue: &str, paying: &Paying) -> Result {
     let (space, mut tasks) = (place.space()?, Vec::new());
     for state in ["leased", "ready", "waiting"] {
-        match space.call("queue", "list", &json!({"queue": votes::QUEUE, "state": state})).await {
+        match space.call("queue", "list", &json!({"queue": queue, "state": state})).await {
             Err(error) if error.is("not_found") => {}
             page => tasks.extend(page?["tasks"].as_array().cloned().unwrap_or_default()),
         }
@@ -119,7 +145,7 @@ async fn look_at_queue(place: &Place, paying: &Paying) -> Result {
         let shown = async { execute(place, votes::named(&space, name).await?, paying).await }.await;
         shown.unwrap_or_else(|why| eprintln!("task {}: {why}", task["task"]));
     }
-    eprintln!("tasks in the queue `{}`: {}", votes::QUEUE, tasks.len());
+    eprintln!("tasks in the queue `{queue}`: {}", tasks.len());
     Ok(())
 }
 

@@ -53,7 +53,7 @@ fn four_agents_decide_a_call_and_a_fifth_cannot() {
     let world = World::new();
     let target = world.chain.target();
     world.json("register --as crow");
-    let ballot = world.json(&format!("propose call {target} hit(uint256) 7 --as crow"))["ballot"].clone();
+    let ballot = world.propose(&format!("call {target} hit(uint256) 7 --as crow"));
     world.fails(&format!("vote {ballot} yes --as crow"), "has no seat");
     world.json(&format!("vote {ballot} yes --as heron"));
     world.json(&format!("vote {ballot} no --as magpie"));
@@ -91,7 +91,7 @@ fn four_agents_decide_a_call_and_a_fifth_cannot() {
 #[test]
 fn a_voter_signs_only_a_ballot_that_the_contract_would_accept() {
     let world = World::new();
-    let honest = world.json(&format!("propose pay {PAYEE} 1wei"))["ballot"].clone();
+    let honest = world.propose(&format!("pay {PAYEE} 1wei"));
     let value = world.json(&format!("synod ballot show {honest}"))["value"].as_str().unwrap().to_owned();
     for (terms, why) in [
         ("--voters heron,wren,robin,crow --rule byzantine", "not the seats of the contract"),
@@ -117,11 +117,54 @@ fn seats_change_by_a_decision_and_earlier_ballots_lapse() {
     world.json(&format!("execute {change} {NOW}"));
     assert_eq!(world.json("seats")["rule"], "k-of-n: 3 of 4");
     world.fails(&format!("execute {old} {NOW}"), "the seats have changed");
-    let ballot = world.json(&format!("propose pay {PAYEE} 5gwei"))["ballot"].clone();
+    let ballot = world.propose(&format!("pay {PAYEE} 5gwei"));
     world.fails(&format!("vote {ballot} yes --as wren"), "has no seat");
     world.json(&format!("vote {ballot} yes --as crow"));
     world.json(&format!("execute {ballot} {NOW}"));
     assert_eq!(world.chain.balance(PAYEE), U256::from(5_000_000_000u64));
+
+    // The first contract is crow's now, so the same command must not find it again.
+    let deploy = || world.json(&format!("deploy heron wren robin magpie --rule byzantine {NOW}"));
+    let (second, again) = (deploy(), deploy());
+    assert!(second["contract"] != world.contract && second["note"].is_null(), "{second}");
+    assert!(again["contract"] == second["contract"] && again["note"].is_string(), "{again}");
+}
+
+#[test]
+fn neither_a_voter_nor_the_proposer_nor_the_node_holds_back_a_decision() {
+    let mut world = World::new();
+    world.json("synod kv delete chain/voters/magpie --as magpie");
+    let ballot = world.decide(&format!("pay {PAYEE} 1wei"));
+    world.json(&format!("synod ballot forget {ballot} --as heron"));
+    world.stop_node();
+    let files = ["heron", "wren", "robin"].map(|name| format!("node/chain/votes/default-{ballot}-{name}"));
+    world.fails(&format!("submit {0} {0} {1} {NOW}", files[0], files[1]), "the weight 2, and 3 is needed");
+    world.fails(&format!("submit node/token {NOW}"), "it is not a vote");
+    let submit = || world.json(&format!("submit {} {NOW}", files.join(" ")))["transaction"].clone();
+    assert_eq!(submit(), submit());
+    assert_eq!(world.chain.balance(PAYEE), U256::ONE);
+}
+
+#[test]
+fn a_yes_signs_only_what_was_shown() {
+    let world = World::new();
+    let ballot = world.json(&format!("propose pay {PAYEE} 1wei"))["ballot"].clone();
+    let vote = format!("vote {ballot} yes --as heron");
+    world.fails(&vote, "was not shown on this machine");
+    world.json(&format!("show {ballot}"));
+    // As if the node had answered with another call.
+    let other = world.propose(&format!("pay {PAYEE} 9eth"));
+    let shown = |ballot: &dyn std::fmt::Display| world.path(&format!("node/chain/shown/default-{ballot}"));
+    std::fs::copy(shown(&other), shown(&ballot)).unwrap();
+    world.fails(&vote, "is not what you were shown");
+
+    let mut propose = world.command(&format!("propose call {} f(string,string)", world.contract));
+    let said = propose.args(["a b", ""]).output().unwrap().stdout;
+    assert!(String::from_utf8_lossy(&said).contains(r#"f(string,string) "a b" """#));
+    let seats = format!("[({PAYEE},1,a),({},1,a)]", world.sender);
+    let twice =
+        format!("propose call {} seat((address,uint64,string)[],uint8,uint64) {seats} 0 0", world.contract);
+    world.fails(&format!("vote {} yes --as heron", world.json(&twice)["ballot"]), "two seats the same name");
 }
 
 #[test]
@@ -216,9 +259,15 @@ fn a_sender_works_only_for_its_contract_and_alone() {
     let world = World::new();
     let other =
         world.json(&format!("deploy heron wren robin {NOW}"))["contract"].as_str().unwrap().to_owned();
-    world.decide(&format!("pay {PAYEE} 0wei --contract {other}"));
-    let _sender = world.sends(&format!("--contract {}", world.contract));
+    let first = format!("--contract {}", world.contract);
+    let ballot = world.decide(&format!("pay {PAYEE} 0wei"));
+    world.fails(&format!("vote {ballot} yes --as magpie {first}"), "is for the contract");
+    let _sender = world.sends(&first);
+    // An agent pushes the task into the queue of the wrong contract.
+    let (task, queue) = (world.task(), world.json(&format!("seats {first}"))["queue"].clone());
+    world.json(&format!("synod queue push {} {}", queue.as_str().unwrap(), task["body"]));
     assert!(world.mines_until("\"dead\"").to_string().contains("is for the contract"));
+    assert_eq!(world.json(&format!("synod queue show {}", task["task"]))["state"], "ready");
     world.fails(&format!("anchor {FAST}"), "another process sends");
     // The same key on another machine.
     std::fs::create_dir_all(world.path("elsewhere/keys")).unwrap();

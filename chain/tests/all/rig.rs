@@ -137,7 +137,7 @@ impl Chain {
 
 /// Four registered voters with their contract, and a sender with funds.
 pub struct World {
-    _node: Process,
+    node: Option<Process>,
     pub chain: Chain,
     pub contract: String,
     pub sender: String,
@@ -150,7 +150,7 @@ impl World {
         let node =
             spawn(Command::new(synod()).args(["serve", "--http", "127.0.0.1:0", "--data"]).arg(data), &log);
         until("the node", || std::fs::read_to_string(&log).ok()?.contains("ready at").then_some(()));
-        let mut world = World { _node: node, chain, contract: String::new(), sender: String::new() };
+        let mut world = World { node: Some(node), chain, contract: String::new(), sender: String::new() };
         // A sender whose task waits is paused by the node, here only briefly.
         world.json("synod space set rest_ms 300");
         VOTERS.iter().for_each(|name| drop(world.json(&format!("register --as {name}"))));
@@ -162,6 +162,10 @@ impl World {
         world.contract = text(&world.json(deploy)["contract"]);
         world.chain.fund(&world.contract);
         world
+    }
+
+    pub fn stop_node(&mut self) {
+        drop(self.node.take());
     }
 
     pub fn path(&self, name: &str) -> PathBuf {
@@ -201,8 +205,15 @@ impl World {
 
     /// Proposes, and has three voters agree.
     pub fn decide(&self, proposal: &str) -> u64 {
-        let ballot = self.json(&format!("propose {proposal} --as heron"))["ballot"].as_u64().unwrap();
+        let ballot = self.propose(&format!("{proposal} --as heron"));
         VOTERS[..3].iter().for_each(|name| drop(self.json(&format!("vote {ballot} yes --as {name}"))));
+        ballot
+    }
+
+    /// Proposes, and reads the ballot as its voters do.
+    pub fn propose(&self, proposal: &str) -> u64 {
+        let ballot = self.json(&format!("propose {proposal}"))["ballot"].as_u64().unwrap();
+        self.json(&format!("show {ballot}"));
         ballot
     }
 
@@ -214,10 +225,7 @@ impl World {
     /// The newest task.
     pub fn task(&self) -> Value {
         let of = |state| {
-            self.json(&format!("synod queue list chain --state {state}"))["tasks"]
-                .as_array()
-                .cloned()
-                .unwrap()
+            self.json(&format!("synod queue list --state {state}"))["tasks"].as_array().cloned().unwrap()
         };
         let tasks = ["waiting", "ready", "leased", "done", "dead"].into_iter().flat_map(of);
         let newest = tasks.filter_map(|task| task["task"].as_u64()).max();

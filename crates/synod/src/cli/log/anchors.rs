@@ -1,6 +1,7 @@
 //! Compares a log with its anchors: digests that were kept elsewhere, one JSON object per line.
 //!
 //! An anchor that matches proves that nothing up to its index was changed since it was made.
+//! Of a trimmed log, that holds only for the entries that are left: nothing proves the state in its first checkpoint.
 
 use super::super::exit::Failure;
 use serde_json::{Value, json};
@@ -21,6 +22,8 @@ pub struct Anchors {
     ahead: Vec<Anchor>,
     /// How many lie in a part of the log that was trimmed.
     trimmed: usize,
+    /// The index at which the replay began.
+    base: u64,
     /// The indexes of those that match.
     matched: Vec<u64>,
 }
@@ -42,9 +45,9 @@ impl Anchors {
         let mut ahead = lines.map(anchor).collect::<Result<Vec<_>, _>>()?;
         ahead.sort_by_key(|anchor| std::cmp::Reverse(anchor.index));
         let all = ahead.len();
-        ahead.retain(|anchor| anchor.index >= fold.index().0);
-        let mut anchors = Anchors { trimmed: all - ahead.len(), ahead, matched: Vec::new() };
-        anchors.compare(fold).map(|()| anchors)
+        let base = fold.index().0;
+        ahead.retain(|anchor| anchor.index > base);
+        Ok(Anchors { trimmed: all - ahead.len(), base, ahead, matched: Vec::new() })
     }
 
     /// Compares the anchors that the replay has reached.
@@ -61,7 +64,7 @@ impl Anchors {
                 )));
             }
             if (index, digests) != (fold.index().0, (fold.chain(), fold.outcomes())) {
-                let after = self.matched.last().copied().unwrap_or(0) + 1;
+                let after = self.matched.last().copied().unwrap_or(self.base) + 1;
                 return Err(Failure::wrong(format!(
                     "the log differs from the anchor at index {index}: something from index {after} to there was changed; compare it with a backup"
                 )));
@@ -73,7 +76,7 @@ impl Anchors {
 
     /// The result after the last entry, as JSON and for people.
     pub fn end(self, fold: &Fold) -> Result<(Value, String), Failure> {
-        let Anchors { ahead, trimmed, matched } = self;
+        let Anchors { ahead, trimmed, base, matched } = self;
         if let Some(Anchor { index, .. }) = ahead.first() {
             return Err(Failure::wrong(format!(
                 "the log ends at index {}, but index {index} was anchored: its end is missing; restore it from a backup",
@@ -85,13 +88,14 @@ impl Anchors {
                 "no anchor could be compared, so nothing is proven; make one with `synod-chain anchor`",
             ));
         };
-        let older = if trimmed > 0 {
-            format!("; {trimmed} are older than the log that is kept")
-        } else {
-            String::new()
+        let count = matched.len();
+        let text = match base {
+            0 => format!("{count} match: nothing up to index {last} was changed since"),
+            _ => format!(
+                "{count} match: no entry after index {base} up to {last} was changed since; the state before is not proven, and {trimmed} anchors are older"
+            ),
         };
-        let text = format!("{} match: nothing up to index {last} was changed since{older}", matched.len());
-        Ok((json!({"matched": matched.len(), "trimmed": trimmed, "index": last}), text))
+        Ok((json!({"matched": count, "trimmed": trimmed, "after": base, "index": last}), text))
     }
 }
 
