@@ -1,4 +1,5 @@
 //! Measures a cluster of three nodes on this machine, in turns with three nodes of etcd and of NATS JetStream if these are installed.
+//! A build with the feature `nats` also measures three nodes whose order that JetStream decides.
 //!
 //! Each client sends a durable write of 256 bytes, waits for its answer, and sends the next one. Clients are spread over the nodes.
 //! Synod and etcd are used over HTTP with JSON, JetStream over the protocol of NATS. Every node flushes before it counts towards a majority.
@@ -33,26 +34,16 @@ pub fn measure(bench: &mut Bench) -> Result {
     bench.progress("three nodes of each system");
     let dir = bench.path("cluster");
     let nodes = cluster(&dir, NODES, &[])?;
-    let call = |verb: &'static str, fields: fn(usize) -> Value| -> Connect<'_> {
-        let nodes = &nodes;
-        Box::new(move |index| {
-            let mut client = nodes[index % NODES].client(&format!("client-{index}"))?;
-            let body = fields(index).to_string();
-            Ok(Box::new(move || client.call(verb, &body).map(drop)))
-        })
-    };
+    let put = |index| json!({"key": format!("k{index}"), "value": "x".repeat(BYTES)});
+    let (mut others, mut over_nats) = (Vec::new(), Vec::new());
     let mut systems: Vec<(&str, Connect<'_>)> = vec![
-        (
-            "synod kv.put",
-            call("kv/put", |index| json!({"key": format!("k{index}"), "value": "x".repeat(BYTES)})),
-        ),
+        ("synod kv.put", call(&nodes, "kv/put", put)),
         (
             "synod topic.publish",
-            call("topic/publish", |_| json!({"topic": "news", "body": "x".repeat(BYTES)})),
+            call(&nodes, "topic/publish", |_| json!({"topic": "news", "body": "x".repeat(BYTES)})),
         ),
     ];
     nodes[0].client("owner")?.call("topic/create", json!({"topic": "news"}))?;
-    let mut others = Vec::new();
     if is_installed("etcd") {
         let (processes, urls) = etcd(&dir)?;
         others.push(processes);
@@ -66,6 +57,13 @@ pub fn measure(bench: &mut Bench) -> Result {
             Ok(Box::new(move || nats.ask("bench.news", &body).map(drop)))
         };
         systems.push(("JetStream publish", Box::new(connect)));
+        match with_nats(&dir, urls) {
+            Ok(started) => {
+                over_nats.extend(started);
+                systems.push(("synod kv.put with NATS", call(&over_nats, "kv/put", put)));
+            }
+            Err(_) => eprintln!("nodes with --log did not start; they need a build with the feature `nats`"),
+        }
     }
     bench.part("cluster: durable writes of 256 bytes to three nodes on this machine, which share its disk");
     for clients in [1, 64, 256] {
@@ -102,7 +100,24 @@ pub fn measure(bench: &mut Bench) -> Result {
         }
     }
     drop(systems);
-    nodes.into_iter().try_for_each(Served::stop)
+    nodes.into_iter().chain(over_nats).try_for_each(Served::stop)
+}
+
+fn call<'n>(nodes: &'n [Served], verb: &'static str, fields: fn(usize) -> Value) -> Connect<'n> {
+    Box::new(move |index| {
+        let mut client = nodes[index % NODES].client(&format!("client-{index}"))?;
+        let body = fields(index).to_string();
+        Ok(Box::new(move || client.call(verb, &body).map(drop)))
+    })
+}
+
+/// Nodes of Synod whose order these servers decide.
+fn with_nats(dir: &Path, servers: [SocketAddr; NODES]) -> Result<Vec<Served>> {
+    let url = format!("nats://{}", servers.map(|server| server.to_string()).join(","));
+    let start = |(nth, member): (usize, &SocketAddr)| {
+        Served::with(dir.join(format!("with-nats-{nth}")), &["--log", &url, "--address", &member.to_string()])
+    };
+    free()?.iter().enumerate().map(start).collect()
 }
 
 /// Addresses on which nothing listens now.

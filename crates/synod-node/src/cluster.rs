@@ -1,4 +1,4 @@
-//! A cluster: several nodes with the same spaces. Each space has a Raft group of its own.
+//! A cluster: several nodes with the same spaces. Each space has a Raft group of its own, unless an [`Orderer`] decides.
 //!
 //! ```text
 //!   DATA/cluster.json         who this node is: number, address, certificate, key
@@ -19,18 +19,21 @@ mod invitation;
 mod join;
 mod liveness;
 mod members;
+mod orderer;
 mod peers;
+mod raft;
 mod renewal;
 
 pub use identity::Identity;
 pub use invitation::Invitation;
 pub use join::{is_joining, join};
 pub(crate) use members::Change;
+pub use orderer::{Orderer, Start, enter};
 pub(crate) use peers::{Lease, Peers};
 
 use crate::node::clock::SharedClock;
 use crate::node::logs::Logs;
-use crate::node::{Config, Seal, StartError, chance, salvage};
+use crate::node::{Config, Seal, StartError, chance};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::future::Future;
@@ -39,7 +42,7 @@ use std::path::Path;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 use synod_log::Log;
-use synod_raft::{Engine, Journal, Member, MemberStatus, Options, Status, Timing, Wake};
+use synod_raft::{Group, Member, MemberStatus, Options, Status, Timing, Wake};
 use tokio::runtime::Runtime;
 use tokio::sync::watch;
 
@@ -48,12 +51,16 @@ const SEED: &str = "journal.seed";
 /// How long another member may take to answer a question.
 const ASKED: Duration = Duration::from_secs(1);
 
+/// By space: the group, and where the log was when it began.
+type Groups = BTreeMap<String, (Arc<dyn Group>, u64)>;
+
 /// This node as a member of its cluster.
 pub(crate) struct Cluster {
     pub identity: Identity,
     pub peers: Arc<Peers>,
-    /// By space: the group, and where the log was when it began.
-    groups: Mutex<BTreeMap<String, (Arc<Engine>, u64)>>,
+    /// Decides the order instead of Raft.
+    pub orderer: Option<Arc<dyn Orderer>>,
+    groups: Mutex<Groups>,
     /// A space was copied again: the copy is used after a restart.
     pub renewed: watch::Sender<bool>,
     /// Why the last attempt to copy a space failed.
@@ -122,7 +129,12 @@ impl Cluster {
             let what = "joining the cluster was interrupted; run the same `synod cluster join` again";
             return Err(failed(io::Error::other(what)));
         }
-        renewal::adopt(data, logs).map_err(StartError::io("replace a space in", data))?;
+        if identity.log.is_some() != config.orderer.is_some() {
+            let what = "NATS decides the order of this node's cluster; start it with a build that has the feature `nats`";
+            return Err(failed(io::Error::other(what)));
+        }
+        renewal::adopt(data, config.orderer.is_none().then_some(logs))
+            .map_err(StartError::io("replace a space in", data))?;
         let peers = Arc::new(Peers::new(&identity).map_err(failed)?);
         let mut runtime = tokio::runtime::Builder::new_multi_thread();
         let runtime = runtime.worker_threads(2).thread_name("raft").enable_all().build();
@@ -132,6 +144,7 @@ impl Cluster {
         let cluster = Arc::new(Cluster {
             identity,
             peers,
+            orderer: config.orderer.clone(),
             groups: Mutex::default(),
             renewed,
             uncopied: Mutex::default(),
@@ -148,7 +161,7 @@ impl Cluster {
         Ok(Some(cluster))
     }
 
-    fn groups(&self) -> MutexGuard<'_, BTreeMap<String, (Arc<Engine>, u64)>> {
+    fn groups(&self) -> MutexGuard<'_, Groups> {
         self.groups.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
@@ -165,74 +178,34 @@ impl Cluster {
     }
 
     /// Starts the group of a space whose log is open. Returns it with its base.
-    pub fn start(&self, opening: Opening<'_>, log: &dyn Log) -> Result<(Arc<Engine>, u64), StartError> {
-        let Opening { name, dir, logs, founder, clock, wake, on_fatal } = opening;
-        let failed = |error| StartError::io("start", dir.join("journal"))(error);
-        let fault = |fault| StartError::Fold { space: name.to_owned(), what: salvage::in_journal(&fault) };
+    pub fn start(&self, opening: Opening<'_>, log: &dyn Log) -> Result<(Arc<dyn Group>, u64), StartError> {
+        let Opening { name, dir, founder, .. } = opening;
         let begun = begun(dir, log.tail().0, founder).map_err(StartError::io("write", dir))?;
-        let (journal, writer) =
-            Journal::open(logs.open(&dir.join("journal")).map_err(fault)?, wake.clone()).map_err(fault)?;
-        let (space, on_fault) = (name.to_owned(), on_fatal.clone());
-        let write = move || {
-            if let Err(fault) = writer.run() {
-                on_fault(&format!("space `{space}`: {fault}"));
-            }
-        };
-        std::thread::Builder::new().name("journal".to_owned()).spawn(write).map_err(failed)?;
-        let (seed, is_new) = (dir.join(SEED), journal.is_empty());
-        // A copy of the space, whose place the journal does not know yet.
-        let given = std::fs::read(&seed).ok().filter(|given| !journal.has(given));
-        let taken = log.tail().0.saturating_sub(begun.base);
-        let is_known = |taken: u64| journal.knows(taken - 1);
-        let why = match taken {
-            0 => None,
-            _ if is_new && given.is_none() => Some("its journal is missing, so this node could vote twice"),
-            _ if !is_new && given.is_none() && !is_known(taken) => {
-                Some("its log was changed outside of the cluster")
-            }
-            _ => None,
-        };
-        if let Some(why) = why {
-            let what = format!(
-                "{why}; remove this machine from the cluster, then join again with an empty data directory"
-            );
-            return Err(StartError::Fold { space: name.to_owned(), what });
-        }
+        let seed = chance::bytes().map_err(StartError::io("read", "/dev/urandom"))?;
         let options = Options {
             id: self.identity.id,
-            seed: u64::from_le_bytes(chance::bytes().map_err(failed)?) >> 1,
-            taken,
+            seed: u64::from_le_bytes(seed) >> 1,
+            taken: log.tail().0.saturating_sub(begun.base),
             timing: Timing::default(),
             network: Arc::new(peers::Space { peers: self.peers.clone(), name: name.to_owned() }),
-            clock,
-            wake,
+            clock: opening.clock.clone(),
+            wake: opening.wake.clone(),
         };
-        let members = (is_new && given.is_none() && begun.founder).then(|| self.voters());
-        let started = self.wait(async move {
-            if let Some(given) = given {
-                journal.begin(&given).await?;
+        let given = std::fs::read(dir.join(SEED)).ok();
+        let group = match &self.orderer {
+            None => self.start_raft(opening, options, given, begun.founder)?,
+            Some(orderer) => {
+                let (journal, on_fatal) = (dir.join("journal"), opening.on_fatal);
+                let start = Start { space: name, journal, base: begun.base, given, options, on_fatal };
+                let refused =
+                    |error: io::Error| StartError::Fold { space: name.to_owned(), what: error.to_string() };
+                orderer.start(start).map_err(refused)?
             }
-            let engine = Engine::start(options, journal).await?;
-            if let Some(members) = members {
-                engine.begin(members).await?;
-            }
-            io::Result::Ok(engine)
-        });
-        let engine = Arc::new(started.and_then(|started| started).map_err(failed)?);
+        };
         // The journal exists now. If it is ever lost, it must not begin again.
-        let _ = std::fs::remove_file(&seed);
-        self.groups().insert(name.to_owned(), (engine.clone(), begun.base));
-        let (space, group, ended) = (name.to_owned(), Arc::downgrade(&engine), engine.ended());
-        self.runtime.spawn(async move {
-            ended.await;
-            let Some(group) = group.upgrade() else { return };
-            if let Some(why) = group.failure().await {
-                on_fatal(&format!(
-                    "space `{space}`: the protocol of the cluster has ended ({why}), probably because a member came back with an older disk; if this happens again, remove this machine and join again with an empty directory"
-                ));
-            }
-        });
-        Ok((engine, begun.base))
+        let _ = std::fs::remove_file(dir.join(SEED));
+        self.groups().insert(name.to_owned(), (group.clone(), begun.base));
+        Ok((group, begun.base))
     }
 
     /// All members of the cluster, as the groups of this node know them.
@@ -265,11 +238,11 @@ impl Cluster {
     }
 
     /// The group of a space.
-    pub fn group(&self, space: &str) -> Option<Arc<Engine>> {
+    pub fn group(&self, space: &str) -> Option<Arc<dyn Group>> {
         self.groups().get(space).map(|(group, _)| group.clone())
     }
 
-    fn all(&self) -> Vec<(String, Arc<Engine>)> {
+    fn all(&self) -> Vec<(String, Arc<dyn Group>)> {
         self.groups().iter().map(|(name, (group, _))| (name.clone(), group.clone())).collect()
     }
 
@@ -288,6 +261,12 @@ impl Cluster {
         let leader = status.leader.filter(|leader| *leader != self.identity.id);
         let found = leader.and_then(|leader| status.members.into_iter().find(|member| member.id == leader));
         found.map_or(Leader::Unknown, |found| Leader::There(found.member))
+    }
+
+    /// Says that a space has no leader, and why.
+    pub fn leaderless(&self, space: &str) -> String {
+        let why = self.group(space).map_or_else(|| "this node stops".to_owned(), |group| group.obstacle());
+        format!("the cluster has no leader, because {why}")
     }
 
     /// Whether a certificate belongs to a member.
@@ -337,14 +316,17 @@ impl Cluster {
     /// What keeps the groups of this node from working, for operators.
     pub fn trouble(&self) -> Option<String> {
         let groups = self.all();
-        let count = |is: fn(&Engine) -> bool| groups.iter().filter(|(_, group)| is(group)).count();
-        if count(Engine::is_cramped) > 0 {
+        let count = |is: fn(&dyn Group) -> bool| groups.iter().filter(|(_, group)| is(&**group)).count();
+        if count(|group| group.is_cramped()) > 0 {
             return Some("disk: the disk of this machine is full; free space there".to_owned());
         }
-        match (count(Engine::is_behind), count(|group| group.status().leader.is_none())) {
-            (0, 0) => None,
-            (0, lost) => Some(format!(
-                "cluster: {lost} spaces have no leader, because a majority of the machines is missing; see `synod cluster status`"
+        let lost: Vec<_> = groups.iter().filter(|(_, group)| group.status().leader.is_none()).collect();
+        match (count(|group| group.is_behind()), &lost[..]) {
+            (0, []) => None,
+            (0, [(_, first), ..]) => Some(format!(
+                "cluster: {} spaces have no leader, because {}; see `synod cluster status`",
+                lost.len(),
+                first.obstacle()
             )),
             (late, _) => {
                 let uncopied = self.uncopied.lock().unwrap_or_else(PoisonError::into_inner);

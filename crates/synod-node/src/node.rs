@@ -145,6 +145,8 @@ pub struct Config {
     pub logs: Arc<dyn Logs>,
     /// Decides the order of entries instead of this node or its cluster. Default: none.
     pub sequencer: Option<OpenSequencer>,
+    /// Decides the order of entries in the cluster instead of Raft, after [`cluster::enter`]. Default: none.
+    pub orderer: Option<Arc<dyn cluster::Orderer>>,
     /// Makes the node a proxy for [`Config::space`], which these nodes keep. Default: none.
     pub remote: Option<Arc<dyn Remote>>,
     /// The source of time. Default: the system clock.
@@ -171,6 +173,7 @@ impl Config {
             repair_after: Duration::from_secs(300),
             logs: Arc::new(logs::Disk::default()),
             sequencer: None,
+            orderer: None,
             remote: None,
             source: Arc::new(clock::System),
             on_fatal: Arc::new(|what| {
@@ -260,6 +263,8 @@ impl Node {
             waiting: Mutex::new(Some(Vec::new())),
         };
         let mut names = node.home.spaces()?;
+        // If it fails, a request for such a space asks again.
+        names.extend(node.config.orderer.iter().flat_map(|orderer| orderer.spaces()).flatten());
         if names.is_empty() {
             names.push(node.config.space.clone());
         }

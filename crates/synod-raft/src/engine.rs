@@ -1,11 +1,13 @@
 //! The engine: openraft, its journal, and the calls for the loop of a space.
 
+use crate::group::{Decided, Group, MemberStatus, Status};
 use crate::journal::Journal;
 use crate::machine::{Machine, Queue};
 use crate::network::{Connections, Network, Request, reply};
 use crate::notes::Note;
 use crate::types::{LogId, Member, Payload, Proposal, Types};
 use crate::{Clock, Wake, codec};
+use async_trait::async_trait;
 use openraft::errors::{ChangeMembershipError, ClientWriteError, Fatal, RaftError};
 use openraft::raft::AppendEntriesResponse;
 use openraft::raft::responder::Responder;
@@ -59,15 +61,6 @@ pub struct Options {
     pub clock: Arc<dyn Clock>,
     /// Wakes the loop of the space.
     pub wake: Wake,
-}
-
-/// A decided entry.
-#[derive(Debug)]
-pub struct Decided {
-    /// Its place in the order of the cluster, from 0 without gaps.
-    pub index: u64,
-    /// `None` if it is only about the cluster itself.
-    pub entry: Option<synod_log::Entry>,
 }
 
 /// Whether this member leads, as its loop sees it.
@@ -196,21 +189,57 @@ impl Engine {
         })
     }
 
-    /// The number of the current leadership of this member; a new one each time that it begins to lead. `None` if it does not lead.
-    pub fn leads(&self) -> Option<u64> {
+    /// Begins a cluster with these members. Only a member without entries can do that.
+    pub async fn begin(&self, members: BTreeMap<u64, Member>) -> io::Result<()> {
+        seeded(self.seed, self.raft.initialize(members)).await.map_err(io::Error::other)
+    }
+
+    /// Changes the members. Only one change can be under way, so this waits for the one before.
+    async fn in_turn<T, F>(&self, change: impl Fn() -> F) -> io::Result<()>
+    where
+        F: Future<Output = Result<T, RaftError<Types, ClientWriteError<Types>>>>,
+    {
+        let mut tries = 0;
+        loop {
+            match seeded(self.seed, change()).await {
+                Err(RaftError::APIError(ClientWriteError::ChangeMembershipError(
+                    ChangeMembershipError::InProgress(_),
+                ))) if tries < 200 => tries += 1,
+                changed => return changed.map(drop).map_err(io::Error::other),
+            }
+            tokio::time::sleep(Duration::from_millis(50)).await;
+        }
+    }
+
+    /// Resolves when the protocol has ended, for whatever reason.
+    pub fn ended(&self) -> impl Future<Output = ()> + Send + use<> {
+        let mut metrics = self.raft.metrics();
+        async move { while metrics.changed().await.is_ok() {} }
+    }
+
+    /// Why the protocol has ended by itself; `None` if it runs, or was stopped.
+    pub async fn failure(&self) -> Option<String> {
+        match self.raft.is_initialized().await {
+            Ok(_) | Err(Fatal::Stopped) => None,
+            Err(fatal) => Some(fatal.to_string()),
+        }
+    }
+}
+
+#[async_trait]
+impl Group for Engine {
+    fn leads(&self) -> Option<u64> {
         Some(self.leading.number.load(SeqCst)).filter(|number| *number > 0)
     }
 
-    /// Proposes an entry. It is decided unless this leadership ends.
-    pub fn propose(&self, entry: Vec<u8>) {
+    fn propose(&self, entry: Vec<u8>) {
         let receipt = Receipt { leading: self.leading.clone(), wake: self.wake.clone(), is_committed: false };
         let proposed = self.raft.client_write_ff(Proposal(entry.into()), Some(receipt));
         // The channel has room for thousands, and a loop proposes one entry at a time: this never waits.
         let _ = futures_util::FutureExt::now_or_never(proposed);
     }
 
-    /// The next decided entry. It is durable on this member and on a majority.
-    pub fn next(&self) -> Option<Decided> {
+    fn next(&self) -> Option<Decided> {
         let mut queue = held(&self.queue);
         queue.entries.front().filter(|entry| self.journal.state().has_flushed(&entry.log_id))?;
         let entry = queue.entries.pop_front()?;
@@ -223,48 +252,40 @@ impl Engine {
         Some(Decided { index, entry })
     }
 
-    /// Corrects how many entries the space has taken, if there was no room for the last one.
-    pub fn took(&self, taken: u64) {
+    fn took(&self, taken: u64) {
         held(&self.queue).taken = taken;
     }
 
-    /// Whether [`Engine::next`] or [`Engine::passed`] has something new.
-    pub fn has_news(&self) -> bool {
+    fn has_news(&self) -> bool {
         let queue = held(&self.queue);
         let ready =
             queue.entries.front().is_some_and(|entry| self.journal.state().has_flushed(&entry.log_id));
         ready || held(&self.barriers.confirmed).is_some_and(|(_, needs)| needs <= queue.taken)
     }
 
-    /// Tells the engine that the space's log has all entries before this index durably.
-    pub fn stored(&self, before: u64) {
+    fn stored(&self, before: u64) {
         held(&self.queue).stored = before;
     }
 
-    /// Tells the engine whether the space's log lacks room.
-    pub fn cramp(&self, is_cramped: bool) {
+    fn cramp(&self, is_cramped: bool) {
         self.is_cramped.store(is_cramped, SeqCst);
     }
 
-    /// Makes the loop of the space look at its log again.
-    pub fn nudge(&self) {
+    fn nudge(&self) {
         (self.wake)();
     }
 
-    /// Whether the disk of this member is full. Another one should lead.
-    pub fn is_cramped(&self) -> bool {
+    fn is_cramped(&self) -> bool {
         self.is_cramped.load(SeqCst) || self.journal.state().is_full()
     }
 
-    /// Starts a barrier for queries and returns its number.
-    pub fn barrier(&self) -> u64 {
+    fn barrier(&self) -> u64 {
         let number = self.barriers.started.fetch_add(1, SeqCst) + 1;
         self.barriers.asked.notify_one();
         number
     }
 
-    /// The newest barrier that has passed: this member led when it started, and everything decided before is taken.
-    pub fn passed(&self) -> u64 {
+    fn passed(&self) -> u64 {
         let taken = held(&self.queue).taken;
         if let Some((number, _)) = held(&self.barriers.confirmed).take_if(|(_, needs)| *needs <= taken) {
             self.barriers.passed.store(number, SeqCst);
@@ -272,24 +293,20 @@ impl Engine {
         self.barriers.passed.load(SeqCst)
     }
 
-    /// How many entries the space has taken.
-    pub fn taken(&self) -> u64 {
+    fn taken(&self) -> u64 {
         held(&self.queue).taken
     }
 
-    /// How many entries are decided, after making sure that this member still leads. An error if it does not.
-    pub async fn reached(&self) -> io::Result<u64> {
+    async fn reached(&self) -> io::Result<u64> {
         let confirmed = seeded(self.seed, self.raft.get_read_linearizer(ReadPolicy::ReadIndex)).await;
         Ok(confirmed.map_err(io::Error::other)?.read_log_id().index() + 1)
     }
 
-    /// The journal of this member.
-    pub fn journal(&self) -> &Journal {
-        &self.journal
+    fn journal(&self) -> Option<Journal> {
+        Some(self.journal.clone())
     }
 
-    /// Handles a message of another member and returns the reply.
-    pub async fn handle(&self, message: &[u8]) -> io::Result<Vec<u8>> {
+    async fn handle(&self, message: &[u8]) -> io::Result<Vec<u8>> {
         let request = Request::decode(message).ok_or_else(|| io::Error::other("the message is malformed"))?;
         seeded(self.seed, async {
             Ok(match request {
@@ -333,93 +350,30 @@ impl Engine {
         })
         .await
     }
-}
 
-/// Members and what the leader knows of them.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Status {
-    /// The number of this member.
-    pub id: u64,
-    /// The newest term that it knows.
-    pub term: u64,
-    /// The leader as this member knows it.
-    pub leader: Option<u64>,
-    /// How many entries this member has.
-    pub entries: u64,
-    /// All members, by number.
-    pub members: Vec<MemberStatus>,
-    /// The disk of this member is full.
-    pub is_full: bool,
-    /// A change of the voters has begun: until it ends, a majority of the old and of the new ones is needed.
-    pub is_changing: bool,
-}
-
-/// A member as another one sees it.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct MemberStatus {
-    /// Its number.
-    pub id: u64,
-    /// Its address and certificate.
-    pub member: Member,
-    /// Whether it votes. A new member votes once it has caught up.
-    pub votes: bool,
-    /// How many entries it has; known to the leader only.
-    pub entries: Option<u64>,
-    /// When it last answered, in milliseconds ago; known to the leader only.
-    pub heard_ms: Option<u64>,
-}
-
-impl Engine {
-    /// Begins a cluster with these members. Only a member without entries can do that.
-    pub async fn begin(&self, members: BTreeMap<u64, Member>) -> io::Result<()> {
-        seeded(self.seed, self.raft.initialize(members)).await.map_err(io::Error::other)
-    }
-
-    /// Adds a member that gets all entries, but does not vote yet.
-    pub async fn learn(&self, id: u64, member: Member) -> io::Result<()> {
+    async fn learn(&self, id: u64, member: Member) -> io::Result<()> {
         self.in_turn(|| self.raft.add_learner(id, member.clone(), false)).await
     }
 
-    /// Replaces the description of a member.
-    pub async fn describe(&self, id: u64, member: Member) -> io::Result<()> {
+    async fn describe(&self, id: u64, member: Member) -> io::Result<()> {
         let change = ChangeMembers::SetNodes(BTreeMap::from([(id, member)]));
         self.in_turn(|| self.raft.change_membership(change.clone(), true)).await
     }
 
-    /// Changes the members. Only one change can be under way, so this waits for the one before.
-    async fn in_turn<T, F>(&self, change: impl Fn() -> F) -> io::Result<()>
-    where
-        F: Future<Output = Result<T, RaftError<Types, ClientWriteError<Types>>>>,
-    {
-        let mut tries = 0;
-        loop {
-            match seeded(self.seed, change()).await {
-                Err(RaftError::APIError(ClientWriteError::ChangeMembershipError(
-                    ChangeMembershipError::InProgress(_),
-                ))) if tries < 200 => tries += 1,
-                changed => return changed.map(drop).map_err(io::Error::other),
-            }
-            tokio::time::sleep(Duration::from_millis(50)).await;
-        }
-    }
-
-    /// Lets a member vote.
-    pub async fn promote(&self, id: u64) -> io::Result<()> {
+    async fn promote(&self, id: u64) -> io::Result<()> {
         let add = ChangeMembers::AddVoterIds(BTreeSet::from([id]));
         let added = seeded(self.seed, self.raft.change_membership(add, true)).await;
         added.map(drop).map_err(io::Error::other)
     }
 
-    /// Ends a change of the voters that an earlier leader began.
-    pub async fn finish_change(&self) -> io::Result<()> {
+    async fn finish_change(&self) -> io::Result<()> {
         let same = ChangeMembers::AddVoterIds(BTreeSet::new());
         // An interrupted removal must not leave the removed member as a learner.
         let ended = seeded(self.seed, self.raft.change_membership(same, false)).await;
         ended.map(drop).map_err(io::Error::other)
     }
 
-    /// What a new member's journal needs if the member has a copy of all entries before this index; `None` if it is too old.
-    pub fn seed(&self, before: u64) -> Option<Vec<u8>> {
+    fn seed(&self, before: u64) -> Option<Vec<u8>> {
         let Some(last) = before.checked_sub(1) else {
             return Some(Note::Kept(None, Default::default()).encode());
         };
@@ -427,8 +381,7 @@ impl Engine {
         Some(Note::Kept(Some(last), members).encode())
     }
 
-    /// Removes a member. A leader that removes itself gives the leadership away first.
-    pub async fn remove(&self, id: u64) -> io::Result<()> {
+    async fn remove(&self, id: u64) -> io::Result<()> {
         let votes = self.status().members.iter().any(|member| member.id == id && member.votes);
         let change = match votes {
             true => ChangeMembers::RemoveVoters(BTreeSet::from([id])),
@@ -437,18 +390,15 @@ impl Engine {
         self.in_turn(|| self.raft.change_membership(change.clone(), false)).await
     }
 
-    /// Gives the leadership to another member.
-    pub async fn transfer(&self, to: u64) -> io::Result<()> {
+    async fn transfer(&self, to: u64) -> io::Result<()> {
         seeded(self.seed, self.raft.trigger().transfer_leader(to)).await.map_err(io::Error::other)
     }
 
-    /// Whether this member lacks entries that the leader no longer has in its journal. It needs a copy of the space.
-    pub fn is_behind(&self) -> bool {
+    fn is_behind(&self) -> bool {
         self.is_behind.load(SeqCst)
     }
 
-    /// The members, as this one knows them.
-    pub fn status(&self) -> Status {
+    fn status(&self) -> Status {
         let metrics = self.raft.metrics().borrow_watched().clone();
         let members = metrics.membership_config.membership();
         let voters: BTreeSet<u64> = members.voter_ids().collect();
@@ -480,24 +430,13 @@ impl Engine {
         }
     }
 
-    /// Resolves when the protocol has ended, for whatever reason.
-    pub fn ended(&self) -> impl Future<Output = ()> + Send + use<> {
-        let mut metrics = self.raft.metrics();
-        async move { while metrics.changed().await.is_ok() {} }
-    }
-
-    /// Why the protocol has ended by itself; `None` if it runs, or was stopped.
-    pub async fn failure(&self) -> Option<String> {
-        match self.raft.is_initialized().await {
-            Ok(_) | Err(Fatal::Stopped) => None,
-            Err(fatal) => Some(fatal.to_string()),
-        }
-    }
-
-    /// Stops the member. The others notice after the election timeout.
-    pub async fn stop(&self) {
+    async fn stop(&self) {
         self.tasks.iter().for_each(JoinHandle::abort);
         let _ = self.raft.shutdown().await;
+    }
+
+    fn obstacle(&self) -> String {
+        "a majority of its nodes is missing".to_owned()
     }
 }
 

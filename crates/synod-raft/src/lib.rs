@@ -12,13 +12,15 @@
 
 mod codec;
 mod engine;
+mod group;
 mod journal;
 mod machine;
 mod network;
 mod notes;
 mod types;
 
-pub use engine::{Decided, Engine, MemberStatus, Options, Status, Timing};
+pub use engine::{Engine, Options, Timing};
+pub use group::{Decided, Group, MemberStatus, Status};
 pub use journal::{Journal, Writer};
 pub use network::{Network, Sent};
 pub use types::Member;

@@ -46,6 +46,7 @@ mod land;
 mod list;
 mod log;
 mod mcp;
+mod nats;
 mod open;
 mod pages;
 mod pending;

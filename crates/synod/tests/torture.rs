@@ -26,6 +26,8 @@ mod herd;
 mod hosts;
 #[path = "torture/idle.rs"]
 mod idle;
+#[path = "torture/jetstream.rs"]
+mod jetstream;
 #[path = "torture/keepers.rs"]
 mod keepers;
 #[path = "torture/kill_loop.rs"]
@@ -40,6 +42,8 @@ mod letters_judge;
 mod long_stop;
 #[path = "torture/members.rs"]
 mod members;
+#[path = "torture/nats.rs"]
+mod nats;
 #[path = "torture/old_disks.rs"]
 mod old_disks;
 #[path = "torture/overnight.rs"]

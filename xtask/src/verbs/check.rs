@@ -8,7 +8,7 @@ pub fn run(_: &[String]) -> Outcome {
     licences(&[])?;
     run::run(&mut cargo(&["fmt", "--all", "--check"]))?;
     run::run(&mut cargo(&["clippy", "--workspace", "--all-targets", "--quiet", "--", "-D", "warnings"]))?;
-    // The tests ask for the feature `bft`, so the line above does not see the default build.
+    // The tests ask for all features, so the line above does not see the default build.
     run::run(&mut cargo(&["clippy", "--package", "synod", "--quiet", "--", "-D", "warnings"]))?;
     println!("no problems found");
     Ok(())

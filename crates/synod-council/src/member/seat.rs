@@ -107,7 +107,10 @@ impl Seat {
             return drop(caller.send(Ok(decided)));
         }
         let admitted = match fold.waiting(&request.principal, request.nonce, &request.request.bytes) {
-            Some(ticket) => Ok(self.answers.park(ticket, id, request.spec)),
+            Some(ticket) => {
+                self.answers.park(ticket, id, request.spec);
+                Ok(())
+            }
             None if self.state.pool.has(&id) => Ok(()),
             None => judge::admit(fold, &request, time(fold)).map_err(explain).and_then(|()| {
                 self.state

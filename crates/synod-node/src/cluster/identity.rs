@@ -21,6 +21,9 @@ pub struct Identity {
     /// It joined to store artefacts, without a vote.
     #[serde(default)]
     pub keeper: bool,
+    /// How to reach the [`Orderer`](super::Orderer) of the cluster, possibly with a password; `None` with Raft.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub log: Option<serde_json::Value>,
 }
 
 impl Identity {
@@ -35,6 +38,7 @@ impl Identity {
             certificate: crate::node::chance::hex(made.cert.der()),
             key: crate::node::chance::hex(&made.signing_key.serialize_der()),
             keeper: false,
+            log: None,
         })
     }
 

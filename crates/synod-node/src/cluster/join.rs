@@ -43,12 +43,7 @@ pub fn join(
         move_in(&dir, data)?;
         return Ok(identity);
     }
-    let mut identity = match Identity::read(&dir)?.filter(|identity| identity.address == address) {
-        Some(identity) => identity,
-        None => Identity::create(address)?,
-    };
-    identity.keeper = keeper;
-    identity.write(&dir)?;
+    let identity = candidate(&dir, address, keeper)?;
     let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(1).enable_all().build()?;
     let mut member = Remote {
         runtime: runtime.handle().clone(),
@@ -66,8 +61,19 @@ pub fn join(
     Ok(identity)
 }
 
+/// The identity of a node that joins: the same at each attempt with this address.
+pub(super) fn candidate(dir: &Path, address: &str, keeper: bool) -> io::Result<Identity> {
+    let mut identity = match Identity::read(dir)?.filter(|identity| identity.address == address) {
+        Some(identity) => identity,
+        None => Identity::create(address)?,
+    };
+    identity.keeper = keeper;
+    identity.write(dir)?;
+    Ok(identity)
+}
+
 /// Moves the copy to its place. Until that has ended, [`super::Cluster::open`] refuses the directory.
-fn move_in(dir: &Path, data: &Path) -> io::Result<()> {
+pub(super) fn move_in(dir: &Path, data: &Path) -> io::Result<()> {
     let spaces = dir.join("data/spaces");
     if spaces.exists() {
         for entry in fs::read_dir(dir.join("data"))? {

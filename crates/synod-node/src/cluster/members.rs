@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::sync::{PoisonError, Weak};
 use std::time::{Duration, Instant};
-use synod_raft::{Engine, Member, MemberStatus, Status};
+use synod_raft::{Group, Member, MemberStatus, Status};
 
 /// How often learners are looked at.
 const LOOK: Duration = Duration::from_millis(500);
@@ -60,10 +60,13 @@ pub(super) async fn maintain(cluster: Weak<Cluster>) {
 impl Cluster {
     /// Applies a change to all groups, by way of their leaders. Returns the first error.
     pub async fn change(&self, change: &Change) -> io::Result<()> {
+        if self.orderer.is_some() && !matches!(change, Change::Transfer { .. }) {
+            return self.change_list(change).await;
+        }
         let mut changed = Ok(());
         for (space, group) in self.all() {
             let one = match self.leader(&space) {
-                Leader::Here => apply(&group, change).await,
+                Leader::Here => apply(&*group, change).await,
                 Leader::There(leader) => {
                     let change = serde_json::to_vec(change)?;
                     self.peers.post(&leader, &format!("/peer/change/{space}"), change).await.map(drop)
@@ -75,10 +78,23 @@ impl Cluster {
         changed
     }
 
+    /// An orderer has one list for all spaces, which needs no leader and no majority.
+    async fn change_list(&self, change: &Change) -> io::Result<()> {
+        let (_, group) = self.all().pop().ok_or(io::ErrorKind::NotConnected)?;
+        let Change::Remove { id } = change else { return apply(&*group, change).await };
+        let left: Vec<_> = group.status().members.into_iter().filter(|member| member.id != *id).collect();
+        if !left.is_empty() && !left.iter().any(|member| member.votes && self.silence(member.id) < HAND_OVER)
+        {
+            let why = "no other machine that can lead answers; first start one, or remove the others";
+            return Err(io::Error::other(format!("member {id} is still needed: {why}")));
+        }
+        group.remove(*id).await
+    }
+
     /// Applies a change that another member sent to one group, which this node leads.
     pub async fn change_one(&self, space: &str, change: &[u8]) -> io::Result<()> {
         let group = self.group(space).ok_or(io::ErrorKind::NotFound)?;
-        apply(&group, &serde_json::from_slice(change)?).await
+        apply(&*group, &serde_json::from_slice(change)?).await
     }
 
     /// Lets new members vote that have caught up, or records that they are keepers.
@@ -95,7 +111,7 @@ impl Cluster {
             let about = self.about(member, &name).await;
             // It is tried again if it fails.
             if about["keeper"] == true {
-                let _ = describe(&group, *id, |member| member.is_keeper = true).await;
+                let _ = describe(&*group, *id, |member| member.is_keeper = true).await;
             } else if !about.is_null() {
                 let _ = group.promote(*id).await;
             }
@@ -178,7 +194,7 @@ impl Cluster {
             if group.leads().is_none() {
                 continue;
             }
-            for next in successors(&group) {
+            for next in successors(&*group) {
                 if self.about(&next.member, &name).await["full"] == false {
                     // It is tried again if it fails.
                     let _ = group.transfer(next.id).await;
@@ -194,7 +210,7 @@ impl Cluster {
             self.all().into_iter().map(|(_, group)| group).filter(|group| group.leads().is_some()).collect();
         let _ = self.wait(async move {
             let all = led.into_iter().map(|group| async move {
-                let Some(next) = successors(&group).into_iter().next() else { return };
+                let Some(next) = successors(&*group).into_iter().next() else { return };
                 let _ = group.transfer(next.id).await;
                 let status = group.status();
                 while group.status().leader == Some(status.id) {
@@ -206,7 +222,7 @@ impl Cluster {
     }
 }
 
-async fn apply(group: &Engine, change: &Change) -> io::Result<()> {
+async fn apply(group: &dyn Group, change: &Change) -> io::Result<()> {
     match change {
         Change::Add { id, address, certificate } => {
             group
@@ -246,7 +262,7 @@ async fn apply(group: &Engine, change: &Change) -> io::Result<()> {
 }
 
 /// Changes the description of a member, if the group has it.
-async fn describe(group: &Engine, id: u64, edit: impl FnOnce(&mut Member)) -> io::Result<()> {
+async fn describe(group: &dyn Group, id: u64, edit: impl FnOnce(&mut Member)) -> io::Result<()> {
     let Some(mut known) = group.status().members.into_iter().find(|known| known.id == id) else {
         return Ok(());
     };
@@ -263,7 +279,7 @@ fn can_spare(leader: &Status, id: u64) -> bool {
 }
 
 /// The members that could lead instead of this one, those with the most entries first.
-fn successors(group: &Engine) -> Vec<MemberStatus> {
+fn successors(group: &dyn Group) -> Vec<MemberStatus> {
     let heard = |member: &MemberStatus| member.votes && member.heard_ms.is_some_and(|ms| ms < 500);
     let Status { id, members, .. } = group.status();
     let mut others: Vec<_> = members.into_iter().filter(heard).filter(|member| member.id != id).collect();

@@ -60,7 +60,9 @@ fn copy(cluster: &Arc<Cluster>, space: &str, dir: &Path) -> io::Result<()> {
 }
 
 /// Replaces spaces by finished copies. Called before the spaces are opened; it may be interrupted anywhere.
-pub(super) fn adopt(data: &Path, logs: &dyn Logs) -> io::Result<()> {
+///
+/// `logs` opens the journals of Raft. Without Raft, a member has no vote, and can always continue from the copy.
+pub(super) fn adopt(data: &Path, logs: Option<&dyn Logs>) -> io::Result<()> {
     let renewals = match fs::read_dir(data.join(FOLDER)) {
         Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(()),
         renewals => renewals?,
@@ -74,7 +76,7 @@ pub(super) fn adopt(data: &Path, logs: &dyn Logs) -> io::Result<()> {
         if !ready.exists() {
             continue;
         }
-        if !is_decided && !is_behind(&journal, &ready.join(SEED), logs)? {
+        if !is_decided && !logs.map_or(Ok(true), |logs| is_behind(&journal, &ready.join(SEED), logs))? {
             // Not needed any more. Under another name, it is not looked at again while it is being removed.
             let unused = dir.join("unused");
             wipe_all(&unused)?;

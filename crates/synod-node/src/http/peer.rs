@@ -4,7 +4,7 @@
 //!   client ──▶ follower ── the same request ──▶ leader's port for members ──▶ answer
 //!                 ├── no leader: waits for one
 //!                 └── events, artefacts, past state: answered here, once this node has what the leader had acknowledged
-//!   /peer/raft/{space}            POST, a message of Raft; members only
+//!   /peer/raft/{space}            POST, a message to the group of a space; members only
 //!   /peer/seed/{space}/{before}   GET, what a copy of a space needs to follow; members, or with an invitation
 //!   /peer/copy                    GET, like /copy; members, or with an invitation
 //!   /peer/change/{space}          POST, changes the members of a group; members only
@@ -148,7 +148,10 @@ impl Server {
         }
         if cluster.group(space).is_none() {
             self.check_token(&guard::token(&parts.headers)?)?;
-            return Ok(self.find(cluster, space).await.map(|leader| (&**space, leader)));
+            let leader = self.find(cluster, space).await;
+            if leader.is_some() || !self.open_missed(cluster, space).await? {
+                return Ok(leader.map(|leader| (&**space, leader)));
+            }
         }
         if is_local(route, parts) {
             return self.keep_up(cluster, space).await.map(|()| None);
@@ -159,9 +162,7 @@ impl Server {
                 Leader::Here => return Ok(None),
                 Leader::There(member) => return Ok(Some((space, member))),
                 Leader::Unknown if since.elapsed() > PATIENCE => {
-                    return Err(unavailable(
-                        "the cluster has no leader, because a majority of its nodes is missing",
-                    ));
+                    return Err(unavailable(cluster.leaderless(space)));
                 }
                 Leader::Unknown => tokio::time::sleep(LOOK).await,
             }
@@ -178,6 +179,17 @@ impl Server {
         let leader = said.into_iter().find_map(|status| others.get(&status["leader"].as_u64()?));
         let voters = others.values().filter(|other| other.votes && cluster.is_keeper());
         leader.or_else(|| voters.min_by_key(|voter| cluster.silence(voter.id))).map(|one| one.member.clone())
+    }
+
+    /// Opens a space that only absent members have. With Raft, such a space has no majority.
+    async fn open_missed(&self, cluster: &Cluster, space: &str) -> Result<bool, No> {
+        let Some(orderer) = cluster.orderer.clone() else { return Ok(false) };
+        let (node, name) = (self.node.clone(), space.to_owned());
+        let opened = blocking(move || match orderer.spaces()?.contains(&name) {
+            true => node.create(&name).map(|_| true).map_err(|error| std::io::Error::other(error.brief())),
+            false => Ok(false),
+        });
+        opened.await.ok_or_else(|| unavailable("the node is stopping"))?.map_err(unavailable)
     }
 
     /// Waits until this node has folded everything that was acknowledged before.
@@ -373,11 +385,17 @@ impl Server {
                 Leader::There(leader) => cluster.about(&leader, &name).await,
                 _ => Value::Null,
             };
-            spaces.insert(name, if asked.is_null() { shown(&status) } else { asked });
+            let mut group = if asked.is_null() { shown(&status) } else { asked };
+            if group["leader"].is_null() {
+                group["why"] = cluster.group(&name).map(|group| group.obstacle()).into();
+            }
+            spaces.insert(name, group);
         }
         let artefacts = parts::reports(&self.node, cluster).await;
-        let Identity { id, address, .. } = &cluster.identity;
-        json!({"id": id, "address": address, "spaces": spaces, "artefacts": artefacts}).to_string()
+        let Identity { id, address, log, .. } = &cluster.identity;
+        let order = if log.is_some() { "nats" } else { "raft" };
+        json!({"id": id, "address": address, "order": order, "spaces": spaces, "artefacts": artefacts})
+            .to_string()
     }
 
     /// Answers `POST /cluster`: removes or drains a member, or gives it the leadership.
@@ -433,7 +451,7 @@ impl Server {
         }
     }
 
-    /// Handles a message of Raft. The first one for an unknown space creates it.
+    /// Handles a message to a group. The first one for an unknown space creates it.
     async fn message(&self, cluster: &Arc<Cluster>, space: &str, message: &[u8]) -> Result<Vec<u8>, No> {
         if cluster.group(space).is_none() {
             let (node, name) = (self.node.clone(), space.to_owned());

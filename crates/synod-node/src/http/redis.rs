@@ -75,10 +75,7 @@ impl Server {
                     Ok(()) => return,
                     Err(_) => "TRYAGAIN the leader of the space does not answer".to_owned(),
                 },
-                Leader::Unknown => {
-                    "CLUSTERDOWN the cluster has no leader, because a majority of its nodes is missing"
-                        .to_owned()
-                }
+                Leader::Unknown => format!("CLUSTERDOWN {}", cluster.leaderless(space)),
             },
         };
         let _ = io.write_all(format!("-{why}\r\n").as_bytes()).await;

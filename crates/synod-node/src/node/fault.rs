@@ -131,7 +131,7 @@ pub enum StartError {
 
 impl StartError {
     /// The reason without paths, for callers of the API.
-    pub(super) fn brief(&self) -> &'static str {
+    pub(crate) fn brief(&self) -> &'static str {
         match self {
             StartError::Log { source: synod_log::Fault::Damaged { .. }, .. } => "its log is damaged",
             StartError::Fold { .. } => "its files do not belong together, or it cannot be folded",

@@ -1,4 +1,4 @@
-//! The sequencer of a cluster: a majority of members decides, by Raft.
+//! The sequencer of a cluster: a majority of members decides, by Raft, or the servers of NATS do.
 //!
 //! ```text
 //!   loop ── propose ──▶ engine ──▶ journals of all members ──▶ a majority has flushed: decided
@@ -19,14 +19,14 @@ use synod_core::fold::FOLD_VERSION;
 use synod_core::fold::Fold;
 use synod_core::ids::{Epoch, Index, Millis};
 use synod_log::{Class, Delivered, Fault, Log, Position};
-use synod_raft::{Decided, Engine, Journal};
+use synod_raft::{Decided, Group, Journal};
 
 /// The log is flushed after this many bytes; after a pause, the space does it.
 const FLUSH: usize = 1 << 20;
 
 /// One member's sequencer. See the [module](self).
 pub(super) struct Quorum {
-    engine: Arc<Engine>,
+    engine: Arc<dyn Group>,
     base: u64,
     clock: Arc<SharedClock>,
     /// A decided entry for which the disk had no room.
@@ -38,7 +38,7 @@ pub(super) struct Quorum {
 }
 
 impl Quorum {
-    pub fn new(engine: Arc<Engine>, base: u64, clock: Arc<SharedClock>) -> Quorum {
+    pub fn new(engine: Arc<dyn Group>, base: u64, clock: Arc<SharedClock>) -> Quorum {
         Quorum { engine, base, clock, held_up: VecDeque::new(), unflushed: 0, is_shared: false }
     }
 }
@@ -145,6 +145,6 @@ impl Sequencer for Quorum {
     }
 
     fn journal(&self) -> Option<Journal> {
-        Some(self.engine.journal().clone())
+        self.engine.journal()
     }
 }

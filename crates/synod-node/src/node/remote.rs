@@ -68,12 +68,15 @@ pub struct Page {
     pub is_last: bool,
 }
 
+/// Held by the request whose turn it is.
+type Turn = tokio::sync::Mutex<()>;
+
 /// A [`Remote`], and the runtime of its tasks.
 pub(super) struct Proxy {
     remote: Arc<dyn Remote>,
     runtime: tokio::runtime::Handle,
     /// A lock for each agent and request key in use.
-    turns: Mutex<HashMap<(String, String), Weak<tokio::sync::Mutex<()>>>>,
+    turns: Mutex<HashMap<(String, String), Weak<Turn>>>,
 }
 
 /// Makes `shared` a space that `remote` keeps, for callers with this token.

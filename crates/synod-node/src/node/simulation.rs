@@ -44,7 +44,7 @@ use std::time::Duration;
 use synod_log::logs::disk::Viewer;
 use synod_log::logs::disk::simulated::{SimulatedDisk, Survival};
 use synod_log::{DiskLog, Log, Options};
-use synod_raft::{Engine, Journal, Member, Timing, Writer};
+use synod_raft::{Engine, Group as _, Journal, Member, Timing, Writer};
 use tokio::runtime::Runtime;
 
 /// The start time of the simulation.

@@ -72,7 +72,7 @@ pub fn command() -> Command {
 }
 
 /// Checks an address for other machines.
-fn reachable(text: &str) -> Result<String, &'static str> {
+pub(super) fn reachable(text: &str) -> Result<String, &'static str> {
     let whole = |(host, port): &(&str, &str)| {
         let host = !host.is_empty() && (host.ends_with(']') || !host.contains(':'));
         host && port.parse::<u16>().is_ok_and(|port| port != 0)
@@ -99,6 +99,11 @@ fn invite(data: &Path) -> Result<Invitation, Failure> {
     let identity = Identity::read(data)?.ok_or_else(|| {
         Failure::refused(format!("the node in {} runs alone; begin with: synod cluster init", data.display()))
     })?;
+    if identity.log.is_some() {
+        return Err(Failure::refused(
+            "with NATS, a machine needs no invitation; start it with `synod serve --log URL --address HOST:PORT`",
+        ));
+    }
     Ok(Invitation::create(data, &identity)?)
 }
 
@@ -160,22 +165,31 @@ fn leaves(place: &Place, data: &Path, matches: &ArgMatches) -> Result<Exit, Fail
     leave(data)?;
     drop(held);
     let began = begin(place, matches)?;
-    let with = if lacking > 0 {
-        format!("without {lacking} parts of artefacts")
-    } else {
-        "with all data".to_owned()
+    let with = match lacking {
+        Some(0) => "with all data".to_owned(),
+        Some(lacking) => format!("without {lacking} parts of artefacts"),
+        None => "with the data of this machine".to_owned(),
     };
     place.say(json!({"left": identity.id, "lacking": lacking}), format!("left the cluster {with}; {began}"))
 }
 
-/// Fetches the parts of artefacts that only other machines have, and returns how many are still missing.
-fn gather(data: &Path, may_lack: bool) -> Result<usize, Failure> {
-    let mut opened = Node::open(Config::new(data));
+/// Fetches the parts of artefacts that only other machines have, and returns how many are still missing, if that is known.
+fn gather(data: &Path, may_lack: bool) -> Result<Option<usize>, Failure> {
+    let mut config = Config::new(data);
+    match super::nats::reopen(&mut config) {
+        Err(_) if may_lack => return Ok(None),
+        Err(why) => {
+            let next = "to leave without the artefacts of other machines, add --incomplete";
+            return Err(Failure { text: format!("{}; {next}", why.text), ..why });
+        }
+        Ok(()) => {}
+    }
+    let mut opened = Node::open(config.clone());
     // The stopped node holds its journals until its last thread has ended.
     for _ in 0..100 {
         if opened.as_ref().is_err_and(|error| error.to_string().contains("is in use by")) {
             std::thread::sleep(std::time::Duration::from_millis(50));
-            opened = Node::open(Config::new(data));
+            opened = Node::open(config.clone());
         }
     }
     let node = opened.map_err(|error| Failure::fault(error.to_string()))?;
@@ -184,7 +198,7 @@ fn gather(data: &Path, may_lack: bool) -> Result<usize, Failure> {
             "could not fetch {} parts of artefacts ({first}); run `synod cluster leave --removed` again, with --incomplete to do without them",
             errors.len()
         ))),
-        errors => Ok(errors.len()),
+        errors => Ok(Some(errors.len())),
     }
 }
 
@@ -226,10 +240,13 @@ pub async fn status(place: &Place) -> Result<Exit, Failure> {
                 && member["entries"].as_u64().is_some_and(|has| has + NEAR >= newest)
         };
         let alive = members.iter().filter(is_current).count();
-        let spare = alive.saturating_sub(voters / 2 + 1);
+        // The servers of NATS form the majority, so one node is enough.
+        let spare = alive.saturating_sub(if about["order"] == "nats" { 1 } else { voters / 2 + 1 });
         let machines = if spare == 1 { "machine" } else { "machines" };
         lines.push(match (group["leader"].is_null(), is_told) {
-            (true, _) => format!("space {name}: no leader; a majority of the machines is missing"),
+            (true, _) => {
+                format!("space {name}: no leader; {}", group["why"].as_str().unwrap_or("no majority"))
+            }
             (false, false) => format!("space {name}: its leader does not answer; try again in a second"),
             (false, true) => format!("space {name}: you can lose {spare} {machines}"),
         });

@@ -51,6 +51,7 @@ pub fn command() -> Command {
         .arg(flag("push-to-private", "Allow webhook endpoints on this machine and in private networks; every agent that may set an endpoint can then reach them"))
         .arg(flag("keeper", "After `synod cluster join --no-start`: only add room for artefacts, and never vote; the cluster remembers it"))
         .arg(option("repair-after", "SPAN", "In a cluster: how long a machine may be silent before its artefacts get new copies; default: 5m"))
+        .args(super::nats::args())
         .arg(option("council", "ADDR", "In a council: the listen address for members and agents; default: the address on this node's card"))
         .arg(flag("parts-in-log", "For `synod bench`: a cluster leaves artefacts in its log").hide(true))
         .arg(flag("detached", "Run in a separate session, so that signals from the terminal do not reach the node"))
@@ -77,7 +78,7 @@ pub fn run(matches: &ArgMatches, is_proxy: bool) -> Result<Exit, Failure> {
     let data = matches.word("data").map_or_else(synod_client::data_dir, PathBuf::from);
     let addr = address(matches.text("http"), PORT)?;
     let redis = matches.word("redis").map(|word| address(word, REDIS_PORT)).transpose()?;
-    if matches.is("keeper") && Identity::read(&data)?.is_none() {
+    if matches.is("keeper") && matches.word("log").is_none() && Identity::read(&data)?.is_none() {
         return Err(Failure::usage(
             "a keeper belongs to a cluster; run `synod cluster invite` on a member, then the command that it prints here, with --keeper",
         ));
@@ -112,6 +113,9 @@ pub fn run(matches: &ArgMatches, is_proxy: bool) -> Result<Exit, Failure> {
     let threads = std::thread::available_parallelism().map_or(2, |n| n.get()).clamp(2, THREADS_MAX);
     let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(threads).enable_all().build();
     let runtime = runtime.map_err(|error| Failure::fault(format!("cannot start threads: {error}")))?;
+    if !is_proxy {
+        super::nats::attach(&mut config, matches)?;
+    }
     let _member = super::council::attach(&mut config, &runtime, matches, is_proxy)?;
     let node = Arc::new(Node::open(config).map_err(start_error)?);
     for restart in node.restarts().iter().filter(|restart| restart.requests > 0 || restart.checkpoint > 0) {

@@ -270,37 +270,43 @@ fn spaces_that_are_created_during_a_join_have_all_members() {
 fn a_member_that_missed_too_much_copies_the_space_by_itself() {
     isolated(|| {
         let dir = tempfile::tempdir().unwrap();
-        let mut cluster = Cluster::start(dir.path());
-        let mut client = Client::new(&cluster.dirs[0], "heron");
-        let late = (cluster.leader().unwrap() + 1) % 3;
-        cluster.nodes[late].take().unwrap().kill();
-        // More than the others keep for a member that is away.
-        let body = "x".repeat(1_000_000);
-        for n in 0..90 {
-            client
-                .surely("kv/put", &format!("{n}"), &json!({"key": format!("k{}", n % 7), "value": body}))
-                .yes();
-        }
-        client.surely("queue/push", "last", &json!({"queue": "q", "body": "last"})).yes();
-        cluster.nodes[late] = Some(Process::start(&cluster.dirs[late]));
-        let address = find(&cluster.dirs[late]).unwrap().0;
-        until("a member that has caught up", || cluster.is_whole().then_some(()));
-        let mut client = Client::new(&cluster.dirs[late], "wren");
-        until("all entries", || {
-            let stats = client.exchange("GET", "/v1/default/queue/stats?queue=q&stale=ok", &[], "").ok()?;
-            (stats.status == 200 && stats.number("pushed") == 2).then_some(())
-        });
-        assert_eq!(find(&cluster.dirs[late]).unwrap().0, address);
-        until("no rest of the copy", || (!cluster.dirs[late].join("renewals").exists()).then_some(()));
-        // It votes and leads like any other.
-        let id = told(&cluster.dirs[late], &["cluster", "status"])["id"].to_string();
-        told(&cluster.dirs[0], &["cluster", "transfer", &id]);
-        until("a new leader", || (cluster.leader() == Some(late)).then_some(()));
-        client.surely("queue/push", "after", &json!({"queue": "q", "body": "after"})).yes();
-        assert_eq!(client.ask("queue/stats?queue=q").number("pushed"), 3);
-        cluster.nodes.into_iter().flatten().for_each(|node| assert!(node.stop().success()));
-        cluster.dirs.iter().for_each(|dir| drop(verify_clean(dir)));
+        misses_too_much(Cluster::start(dir.path()));
     });
+}
+
+pub fn misses_too_much(mut cluster: Cluster) {
+    let mut client = Client::new(&cluster.dirs[0], "heron");
+    let late = (cluster.leader().unwrap() + 1) % 3;
+    cluster.nodes[late].take().unwrap().kill();
+    // More than the others keep for a member that is away.
+    let body = "x".repeat(1_000_000);
+    for n in 0..90 {
+        client.surely("kv/put", &format!("{n}"), &json!({"key": format!("k{}", n % 7), "value": body})).yes();
+    }
+    client.surely("queue/push", "last", &json!({"queue": "q", "body": "last"})).yes();
+    if let Some(nats) = &cluster.nats {
+        until("a short stream", || {
+            nats.info()?["state"]["bytes"].as_u64().filter(|bytes| *bytes <= 64 << 20)
+        });
+    }
+    cluster.nodes[late] = Some(Process::start(&cluster.dirs[late]));
+    let address = find(&cluster.dirs[late]).unwrap().0;
+    until("a member that has caught up", || cluster.is_whole().then_some(()));
+    let mut client = Client::new(&cluster.dirs[late], "wren");
+    until("all entries", || {
+        let stats = client.exchange("GET", "/v1/default/queue/stats?queue=q&stale=ok", &[], "").ok()?;
+        (stats.status == 200 && stats.number("pushed") == 2).then_some(())
+    });
+    assert_eq!(find(&cluster.dirs[late]).unwrap().0, address);
+    until("no rest of the copy", || (!cluster.dirs[late].join("renewals").exists()).then_some(()));
+    // It votes and leads like any other.
+    let id = told(&cluster.dirs[late], &["cluster", "status"])["id"].to_string();
+    told(&cluster.dirs[0], &["cluster", "transfer", &id]);
+    until("a new leader", || (cluster.leader() == Some(late)).then_some(()));
+    client.surely("queue/push", "after", &json!({"queue": "q", "body": "after"})).yes();
+    assert_eq!(client.ask("queue/stats?queue=q").number("pushed"), 3);
+    cluster.nodes.into_iter().flatten().for_each(|node| assert!(node.stop().success()));
+    cluster.dirs.iter().for_each(|dir| drop(verify_clean(dir)));
 }
 
 #[test]

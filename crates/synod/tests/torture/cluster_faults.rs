@@ -1,4 +1,5 @@
 //! Three machines under mixed load, of which one fails every few seconds, each time in another way.
+//! The same run has Raft, and then three servers of NATS, which fail as well.
 //!
 //! ```text
 //!   agents ── tasks, locks, keys, messages, events ──▶ any node
@@ -28,7 +29,7 @@ const JUMP: i64 = 3_600;
 enum Fault {
     /// The leader gets SIGKILL.
     Killed,
-    /// Both followers get SIGKILL, and start again once the leader knows that it is alone.
+    /// Both followers get SIGKILL, and start again once the leader knows that it is alone; with NATS, it works alone.
     Alone,
     /// The leader gets SIGSTOP, and wakes up later.
     Stopped,
@@ -48,7 +49,25 @@ enum Fault {
     Ahead,
     /// The leader's clock jumps an hour back.
     Back,
+    /// The NATS server that leads the stream gets SIGKILL.
+    ServerKilled,
+    /// It gets SIGSTOP.
+    ServerStopped,
+    /// It is unplugged.
+    ServerUnplugged,
+    /// Its disk is lost, and it starts with an empty one.
+    ServerWiped,
+    /// All servers get SIGKILL, and start again.
+    ServersKilled,
 }
+
+const SERVER_FAULTS: [Fault; 5] = [
+    Fault::ServerKilled,
+    Fault::ServerStopped,
+    Fault::ServerUnplugged,
+    Fault::ServerWiped,
+    Fault::ServersKilled,
+];
 
 const FAULTS: [Fault; 11] = [
     Fault::Killed,
@@ -209,9 +228,12 @@ impl Cluster {
             }
             Fault::Alone => {
                 [next, last].into_iter().for_each(|nth| self.kill(nth));
-                until("a leader without followers", || {
-                    self.group(leader).filter(|group| group["leader"].is_null())
-                });
+                let is_down = || self.group(leader).filter(|group| group["leader"].is_null());
+                if self.nats.is_some() {
+                    go_on()
+                } else {
+                    drop(until("a leader without followers", is_down))
+                }
                 [next, last].into_iter().for_each(|nth| self.run(nth));
                 go_on();
             }
@@ -232,8 +254,7 @@ impl Cluster {
                 std::fs::remove_dir_all(&self.dirs[leader]).unwrap();
                 go_on();
                 told(&self.dirs[next], &["cluster", "remove", &id]);
-                let invited = told(&self.dirs[next], &["cluster", "invite"]);
-                self.join(leader, invited["invitation"].as_str().unwrap());
+                self.add(leader, next);
             }
             Fault::Full => {
                 let ballast = hosts().fill_disk(leader);
@@ -255,83 +276,121 @@ impl Cluster {
                 go_on();
                 hosts().set_clock(leader, 0);
             }
+            _ => self.suffer_in_nats(fault, go_on),
         }
         links.iter().for_each(|(from, to)| self.hosts.as_ref().unwrap().mend(*from, *to));
+    }
+
+    fn suffer_in_nats(&mut self, fault: Fault, go_on: impl Fn()) {
+        let (nats, hosts) = (self.nats.as_mut().unwrap(), self.hosts.as_ref().unwrap());
+        let leader = nats.leader();
+        match fault {
+            Fault::ServerStopped => {
+                nats.signal(leader, Signal::STOP);
+                go_on();
+                nats.signal(leader, Signal::CONT);
+            }
+            Fault::ServerUnplugged => {
+                hosts.plug(3 + leader, false);
+                go_on();
+                hosts.plug(3 + leader, true);
+            }
+            Fault::ServersKilled => {
+                (0..3).for_each(|nth| nats.kill(nth));
+                (0..3).for_each(|nth| nats.run(nth));
+                go_on();
+            }
+            _ => {
+                nats.kill(leader);
+                if fault == Fault::ServerWiped {
+                    std::fs::remove_dir_all(nats.store(leader)).unwrap();
+                }
+                go_on();
+                nats.run(leader);
+            }
+        }
+        nats.leader();
     }
 }
 
 #[test]
 fn three_machines_keep_every_promise_whatever_happens_to_one_of_them() {
-    isolated(|| {
-        let lasts = Duration::from_secs(if is_long() { 600 } else { 60 });
-        let dir = tempfile::tempdir().unwrap();
-        let mut cluster = Cluster::on_hosts(dir.path());
-        let known = Known::default();
-        let service = Service { begun: Instant::now(), last: AtomicU64::new(0), pause: AtomicU64::new(0) };
-        let mut client = Anywhere::new(&cluster.dirs, "owner");
-        client.surely("topic/create", "create", &json!({"topic": "news"})).yes();
-        // It must outlive every jump of a clock.
-        let held = json!({"names": ["held"], "ttl_ms": 1_800_000});
-        let held = client.surely("lock/acquire", "held", &held).yes();
-        let mut time = |key: &str| {
-            let put = client.surely("kv/put", key, &json!({"key": "time", "value": 0})).yes();
-            let path = format!("/v1/default/kv/get?key=time&min_index={}", put["index"]);
-            let read = client.until_answered("the time", |client| client.exchange("GET", &path, &[], ""));
-            (read.number("time") as i64, Instant::now())
-        };
-        let begun = time("begin");
-        let mut pauses = BTreeMap::<Fault, Vec<u64>>::new();
-        std::thread::scope(|scope| {
-            for name in AGENTS {
-                let (dirs, known) = (cluster.dirs.clone(), &known);
-                scope.spawn(move || work(&dirs, name, known));
-            }
-            for dir in cluster.dirs.clone() {
-                let (service, known) = (&service, &known);
-                let reads = dir.clone();
-                scope.spawn(move || read(&reads, known));
-                scope.spawn(move || probe(&dir, service, &known.over));
-            }
-            let _over = crate::cluster::Until(&known.over);
-            for fault in FAULTS.into_iter().cycle() {
-                if service.begun.elapsed() > lasts && pauses.len() == FAULTS.len() {
-                    break;
-                }
-                let goal = known.answers.load(SeqCst) + 100;
-                let works = |goal: u64| (known.answers.load(SeqCst) >= goal).then_some(());
-                until("work before a fault", || works(goal));
-                service.pause.store(0, SeqCst);
-                cluster.suffer(fault, &known, || {
-                    let (goal, since) = (known.answers.load(SeqCst) + 100, Instant::now());
-                    // Some faults have no effect before an election is due.
-                    until(&format!("work that goes on: {fault:?}"), || {
-                        works(goal).filter(|()| since.elapsed() > Duration::from_secs(1))
-                    });
-                });
-                until(&format!("three machines that are well: {fault:?}"), || {
-                    cluster.is_whole().then_some(())
-                });
-                pauses.entry(fault).or_default().push(service.pause.load(SeqCst) / 1_000);
-            }
-        });
-        let ended = time("end");
-        let drift = (ended.0 - begun.0) - (ended.1 - begun.1).as_millis() as i64;
-        assert!(drift.abs() < 2_000, "the time of the space has drifted by {drift} ms");
-        let renew = json!({"lock": held["lock"], "fence": held["fence"]});
-        client.surely("lock/release", "release", &renew).yes();
-        records_are_whole(&mut client, &known);
-        let (reads, writes) = judge(&known.registers.lock().unwrap());
-        for node in cluster.nodes.iter_mut().flat_map(Option::take) {
-            assert!(node.stop().success());
+    isolated(|| run(false));
+}
+
+#[test]
+fn they_do_so_with_nats_whatever_happens_to_one_of_its_servers() {
+    isolated(|| run(true));
+}
+
+fn run(with_nats: bool) {
+    let faults = [&FAULTS[..], if with_nats { &SERVER_FAULTS } else { &[] }].concat();
+    let lasts = Duration::from_secs(if is_long() { 600 } else { 60 });
+    let dir = tempfile::tempdir().unwrap();
+    let mut cluster = Cluster::on_hosts(dir.path(), with_nats);
+    let known = Known::default();
+    let service = Service { begun: Instant::now(), last: AtomicU64::new(0), pause: AtomicU64::new(0) };
+    let mut client = Anywhere::new(&cluster.dirs, "owner");
+    client.surely("topic/create", "create", &json!({"topic": "news"})).yes();
+    // It must outlive every jump of a clock.
+    let held = json!({"names": ["held"], "ttl_ms": 1_800_000});
+    let held = client.surely("lock/acquire", "held", &held).yes();
+    let mut time = |key: &str| {
+        let put = client.surely("kv/put", key, &json!({"key": "time", "value": 0})).yes();
+        let path = format!("/v1/default/kv/get?key=time&min_index={}", put["index"]);
+        let read = client.until_answered("the time", |client| client.exchange("GET", &path, &[], ""));
+        (read.number("time") as i64, Instant::now())
+    };
+    let begun = time("begin");
+    let mut pauses = BTreeMap::<Fault, Vec<u64>>::new();
+    std::thread::scope(|scope| {
+        for name in AGENTS {
+            let (dirs, known) = (cluster.dirs.clone(), &known);
+            scope.spawn(move || work(&dirs, name, known));
         }
-        agrees(&cluster.dirs, &known.ledger);
-        for (fault, pauses) in &mut pauses {
-            pauses.sort_unstable();
-            println!("{fault:?}: no answers for up to {pauses:?} ms");
+        for dir in cluster.dirs.clone() {
+            let (service, known) = (&service, &known);
+            let reads = dir.clone();
+            scope.spawn(move || read(&reads, known));
+            scope.spawn(move || probe(&dir, service, &known.over));
         }
-        println!("the time of the space has drifted by {drift} ms");
-        println!("{} answers, {reads} reads and {writes} writes of registers", known.answers.load(SeqCst));
+        let _over = crate::cluster::Until(&known.over);
+        for fault in faults.iter().copied().cycle() {
+            if service.begun.elapsed() > lasts && pauses.len() == faults.len() {
+                break;
+            }
+            let goal = known.answers.load(SeqCst) + 100;
+            let works = |goal: u64| (known.answers.load(SeqCst) >= goal).then_some(());
+            until("work before a fault", || works(goal));
+            service.pause.store(0, SeqCst);
+            cluster.suffer(fault, &known, || {
+                let (goal, since) = (known.answers.load(SeqCst) + 100, Instant::now());
+                // Some faults have no effect before an election is due.
+                until(&format!("work that goes on: {fault:?}"), || {
+                    works(goal).filter(|()| since.elapsed() > Duration::from_secs(1))
+                });
+            });
+            until(&format!("three machines that are well: {fault:?}"), || cluster.is_whole().then_some(()));
+            pauses.entry(fault).or_default().push(service.pause.load(SeqCst) / 1_000);
+        }
     });
+    let ended = time("end");
+    let drift = (ended.0 - begun.0) - (ended.1 - begun.1).as_millis() as i64;
+    assert!(drift.abs() < 2_000, "the time of the space has drifted by {drift} ms");
+    let renew = json!({"lock": held["lock"], "fence": held["fence"]});
+    client.surely("lock/release", "release", &renew).yes();
+    records_are_whole(&mut client, &known);
+    let (reads, writes) = judge(&known.registers.lock().unwrap());
+    for node in cluster.nodes.iter_mut().flat_map(Option::take) {
+        assert!(node.stop().success());
+    }
+    agrees(&cluster.dirs, &known.ledger);
+    for (fault, pauses) in &mut pauses {
+        pauses.sort_unstable();
+        println!("{fault:?}: no answers for up to {pauses:?} ms");
+    }
+    println!("the time of the space has drifted by {drift} ms");
+    println!("{} answers, {reads} reads and {writes} writes of registers", known.answers.load(SeqCst));
 }
 
 /// Checks that each message and event is at its place, and nothing else.

@@ -2,6 +2,7 @@
 
 use crate::client::{Answer, Client, until};
 use crate::hosts::Hosts;
+use crate::jetstream::Servers;
 use crate::process::{Process, output, synod};
 use serde_json::{Value, json};
 use std::net::TcpListener;
@@ -17,6 +18,8 @@ pub struct Cluster {
     pub nodes: Vec<Option<Process>>,
     /// The machine of each node; `None` if they share one.
     pub hosts: Option<Hosts>,
+    /// Decides the order instead of Raft.
+    pub nats: Option<Servers>,
 }
 
 /// An address on which nothing listens now.
@@ -34,28 +37,35 @@ pub fn told(data: &Path, words: &[&str]) -> Value {
 impl Cluster {
     /// Begins with one node that has data, and adds the others.
     pub fn start(dir: &Path) -> Cluster {
-        Cluster::of(["a", "b", "c"].map(|name| dir.join(name)).into(), None)
+        Cluster::with(dir, None)
     }
 
-    /// The same with a machine for each node.
-    pub fn on_hosts(dir: &Path) -> Cluster {
-        let hosts = Hosts::start(dir, 3);
-        Cluster::of((0..3).map(|nth| hosts.disk(nth).join("data")).collect(), Some(hosts))
+    /// The same, with NATS if it is given.
+    pub fn with(dir: &Path, nats: Option<Servers>) -> Cluster {
+        Cluster::of(["a", "b", "c"].map(|name| dir.join(name)).into(), None, nats)
     }
 
-    fn of(dirs: Vec<PathBuf>, hosts: Option<Hosts>) -> Cluster {
-        let mut cluster = Cluster { dirs, nodes: vec![None, None, None], hosts };
+    /// The same with a machine for each node, and for each of three servers of NATS.
+    pub fn on_hosts(dir: &Path, with_nats: bool) -> Cluster {
+        let hosts = Hosts::start(dir, if with_nats { 6 } else { 3 });
+        let nats = with_nats.then(|| Servers::on_hosts(&hosts, 3..6));
+        Cluster::of((0..3).map(|nth| hosts.disk(nth).join("data")).collect(), Some(hosts), nats)
+    }
+
+    fn of(dirs: Vec<PathBuf>, hosts: Option<Hosts>, nats: Option<Servers>) -> Cluster {
+        let mut cluster = Cluster { dirs, nodes: vec![None, None, None], hosts, nats };
         cluster.run(0);
         Client::new(&cluster.dirs[0], "heron")
             .surely("queue/push", "before", &json!({"queue": "q", "body": 0}))
             .yes();
         assert!(cluster.nodes[0].take().unwrap().stop().success());
-        let begun =
+        if cluster.nats.is_some() {
+            cluster.enter(0);
+        } else {
             told(&cluster.dirs[0], &["cluster", "init", "--no-start", "--address", &cluster.address(0)]);
-        cluster.run(0);
-        for nth in [1, 2] {
-            cluster.join(nth, begun["invitation"].as_str().unwrap());
+            cluster.run(0);
         }
+        [1, 2].into_iter().for_each(|nth| cluster.add(nth, 0));
         until("three voters", || cluster.is_whole().then_some(()));
         cluster
     }
@@ -67,15 +77,31 @@ impl Cluster {
 
     /// Starts a node.
     pub fn run(&mut self, nth: usize) {
-        let dir = &self.dirs[nth];
-        self.nodes[nth] = Some(match &self.hosts {
-            None => Process::start(dir),
-            Some(hosts) => {
-                let http = format!("{}:7171", Hosts::address(nth));
-                let serve = synod(dir, &["serve", "--insecure-http", "--http", &http]);
-                Process::run(hosts.on(nth, &serve), dir)
-            }
-        });
+        self.serve(nth, &[]);
+    }
+
+    fn serve(&mut self, nth: usize, more: &[&str]) {
+        let (dir, on_host) = (&self.dirs[nth], format!("{}:7171", Hosts::address(nth)));
+        let serve = |words: &[&str]| synod(dir, &[words, more].concat());
+        let serve = match &self.hosts {
+            None => serve(&["serve", "--http", "127.0.0.1:0"]),
+            Some(hosts) => hosts.on(nth, &serve(&["serve", "--insecure-http", "--http", &on_host])),
+        };
+        self.nodes[nth] = Some(Process::run(serve, dir));
+    }
+
+    /// Starts a node with NATS for the first time.
+    fn enter(&mut self, nth: usize) {
+        self.serve(nth, &["--log", &self.nats.as_ref().unwrap().url(), "--address", &self.address(nth)]);
+    }
+
+    /// Makes the empty directory of a node a member, with the help of a running one.
+    pub fn add(&mut self, nth: usize, member: usize) {
+        if self.nats.is_some() {
+            return self.enter(nth);
+        }
+        let invited = told(&self.dirs[member], &["cluster", "invite"]);
+        self.join(nth, invited["invitation"].as_str().unwrap());
     }
 
     /// Makes the empty directory of a node a member, and starts it.

@@ -4,7 +4,7 @@ use super::chance::Chance;
 use std::io;
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
-use synod_raft::{Engine, Member, Network, Sent};
+use synod_raft::{Engine, Group as _, Member, Network, Sent};
 use tokio::sync::oneshot;
 
 /// A message on its way.
