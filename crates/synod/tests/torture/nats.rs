@@ -171,6 +171,7 @@ fn the_stream_keeps_an_entry_until_all_members_have_stored_it() {
         let before = span(&cluster).1;
         until("a purge", || (span(&cluster).0 >= before).then_some(()));
         cluster.kill(away);
+        let before = span(&cluster).1;
         let pushed = client.surely("queue/push", "secret", &json!({"queue": "q", "body": secret})).yes();
         client
             .surely("space/redact", "redact", &json!({"index": pushed["index"], "reason": "it leaked"}))
