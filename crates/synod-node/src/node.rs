@@ -265,6 +265,8 @@ impl Node {
         let mut names = node.home.spaces()?;
         // If it fails, a request for such a space asks again.
         names.extend(node.config.orderer.iter().flat_map(|orderer| orderer.spaces()).flatten());
+        names.sort_unstable();
+        names.dedup();
         if names.is_empty() {
             names.push(node.config.space.clone());
         }
