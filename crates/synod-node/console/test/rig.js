@@ -216,6 +216,7 @@ export async function fill(call) {
   await call("doc/create", { doc: "notes" });
   await call("text/write", { text: "plan.md", content: "Ship on Friday.\n" });
   await call("kv/put", { key: "plan/step", value: 3 });
+  await call("ledger/issue", { ledger: "credits", to: "heron", amount: 100 });
   const named = {
     queue: "work",
     agent: "heron",
@@ -227,6 +228,7 @@ export async function fill(call) {
     election: "planner",
     doc: "notes",
     text: "plan.md",
+    ledger: "credits",
     key: "plan/step",
   };
   return { things: { task, lock, ballot, message, auction, item, job, ...named }, asked: asked.task, dead: dead.task };
