@@ -23,7 +23,7 @@ def arguments(client: Client, later: AsyncClient) -> None:
 
 
 async def correct(client: Client, later: AsyncClient) -> None:
-    await later.blob.store("text")  # type: ignore[arg-type]
+    await later.blob.store(17)  # type: ignore[arg-type]
     with client.join("heron", capabilities=["rust"]) as heron, heron.lock.hold("src/**", ttl_ms=5) as lock:
         print(lock.fence, lock.lost)
     async with later.with_options(patience=3).join("heron") as wren, wren.lock.hold(["src/**"], wait_ms=5) as lock:

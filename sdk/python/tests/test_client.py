@@ -2,6 +2,7 @@
 
 import asyncio
 import datetime
+import io
 import multiprocessing
 import signal
 import subprocess
@@ -299,6 +300,14 @@ def test_blobs_of_any_length(client: Client) -> None:
     for content in (b"", b"x", b"long" * 3_000_000):
         stored = client.blob.store(content)
         assert (stored.size, client.blob.load(stored.blob)) == (len(content), content)
+
+
+def test_a_blob_takes_text_and_refuses_what_has_no_bytes(client: Client) -> None:
+    assert client.blob.load(client.blob.store("hello ü").blob) == "hello ü".encode()
+    wrong: Any
+    for wrong in (io.StringIO("text"), Path("file"), 17):
+        with pytest.raises(TypeError, match="a blob takes"):
+            client.blob.store(wrong)
 
 
 def test_a_blob_from_a_pipe_is_whole(client: Client) -> None:

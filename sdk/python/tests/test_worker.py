@@ -63,6 +63,21 @@ def test_a_result_a_failure_and_a_question(client: Client) -> None:
     assert "_work.py" not in failed.history[0].reason, "the traceback begins in the function"
 
 
+def test_a_function_may_finish_its_task_in_a_transaction(client: Client, caplog: pytest.LogCaptureFixture) -> None:
+    def handle(task: Task) -> None:
+        with task.client.txn() as txn:
+            txn.queue.finish(task.id, task.fence, result="own")
+            txn.kv.increment("paid")
+
+    worker = Worker("work", handle, client=client)
+    thread = start(worker)
+    ended = [client.queue.await_(client.queue.push("work").task, wait_ms=20_000).result for _ in range(2)]
+    worker.stop()
+    thread.join(10)
+    assert (ended, client.kv.get("paid").value) == (["own", "own"], 2)
+    assert "lost" not in caplog.text
+
+
 def test_workers_carry_out_the_stages_of_a_pipeline(client: Client) -> None:
     stages: Any = [{"name": "split", "fan_out": True}, {"name": "read"}, {"name": "vote", "gather": "split"}]
     client.pipeline.define("review", stages=stages)

@@ -3,7 +3,7 @@
 import { type Key, vote } from "./ballot.js";
 import type { Synod } from "./client.js";
 import type { DocCopy } from "./doc.js";
-import { Refusal } from "./errors.js";
+import { Refusal, SetupError } from "./errors.js";
 import { endable } from "./events.js";
 import type { Payload } from "./handle.js";
 import { fromApi } from "./names.js";
@@ -156,13 +156,23 @@ export class Journal extends journal.Journal<Synod> {
   }
 }
 
+type Chunk = Uint8Array | string;
+type Content = Chunk | AsyncIterable<Chunk>;
+
+function bytesOf(chunk: Chunk): Uint8Array {
+  if (typeof chunk === "string") return new TextEncoder().encode(chunk);
+  if (chunk instanceof Uint8Array) return chunk;
+  throw new SetupError(`a blob takes a Uint8Array, a string or a stream of them, not ${Object.prototype.toString.call(chunk)}`);
+}
+
 export class Blob extends blob.Blob<Synod> {
-  /** Stores bytes of any length. The reply has the name of the blob, which payloads can mention. */
-  async store(content: Uint8Array | AsyncIterable<Uint8Array>, options: blob.BeginOptions = {}): Promise<blob.SealReply> {
+  /** Stores bytes of any length; text is stored as UTF-8. The reply has the name of the blob, which payloads can mention. */
+  async store(content: Content, options: blob.BeginOptions = {}): Promise<blob.SealReply> {
+    const chunks = typeof content === "object" && Symbol.asyncIterator in content ? content : [bytesOf(content)];
     const begun = await this.begin(options);
     const size = Math.max(1, Math.floor(PIECE / begun.partBytes)) * begun.partBytes;
     let offset = 0;
-    for await (const { piece, isLast } of pieces(content, size)) {
+    for await (const { piece, isLast } of pieces(chunks, size)) {
       const headers = { "upload-offset": `${offset}`, "upload-complete": isLast ? "?1" : "?0" };
       const sent = this.caller.bytes("PATCH", `blob/upload/${begun.upload}`, headers, piece).catch((error: unknown) => {
         // The answer to an earlier try was lost: the node already has this piece.
@@ -183,9 +193,10 @@ export class Blob extends blob.Blob<Synod> {
 }
 
 /** Cuts content into pieces of this size; the last one may be shorter. */
-async function* pieces(content: Uint8Array | AsyncIterable<Uint8Array>, size: number): AsyncGenerator<{ piece: Uint8Array; isLast: boolean }> {
+async function* pieces(chunks: Iterable<Chunk> | AsyncIterable<Chunk>, size: number): AsyncGenerator<{ piece: Uint8Array; isLast: boolean }> {
   let rest = new Uint8Array();
-  for await (const chunk of content instanceof Uint8Array ? [content] : content) {
+  for await (const given of chunks) {
+    const chunk = bytesOf(given);
     const all = new Uint8Array(rest.length + chunk.length);
     all.set(rest);
     all.set(chunk, rest.length);

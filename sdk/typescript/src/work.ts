@@ -74,9 +74,16 @@ export function tasks(queue: string): Source<ClaimTask, Task> {
       return new Task(agent.withOptions({ parent: claimed.task, ...trace }), queue, claimed, signal);
     },
     extend: (client, { id, fence }, leaseMs) => client.queue.extend(id, fence, { leaseMs }),
-    async finish({ client, id, fence }, result, usage, leaseMs) {
+    async finish({ client, id, fence, attempt }, result, usage, leaseMs) {
       const then = leaseMs === undefined ? {} : { thenClaim: 1, leaseMs };
-      return (await client.queue.finish(id, fence, { result, usage, ...then })).tasks;
+      try {
+        return (await client.queue.finish(id, fence, { result, usage, ...then })).tasks;
+      } catch (error) {
+        // The handler may have finished the task itself, in a transaction.
+        const now = error instanceof StaleError ? await client.queue.show(id).catch(() => undefined) : undefined;
+        if (now?.state === "done" && now.attempts === attempt) return [];
+        throw error;
+      }
     },
     fail: (client, { id, fence }, failure) => client.queue.fail(id, fence, failure),
     release: (client, task) => task.putAside((txn) => void txn.queue.release(task.id, task.fence), client),

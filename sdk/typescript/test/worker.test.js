@@ -57,6 +57,35 @@ test("a result, a failure and a question", async () => {
   assert.deepEqual(errors, ["FatalError: it cannot be done"]);
 });
 
+test("a handler may finish its task in a transaction", async () => {
+  const synod = connect("own-finish");
+  const stop = new AbortController();
+  /** @type {unknown[]} */
+  const errors = [];
+  const options = { signal: stop.signal, onError: (/** @type {unknown} */ error) => errors.push(error) };
+  const work = synod.queue.work("work", async (task) => {
+    const txn = task.client.txn();
+    void txn.queue.finish(task.id, task.fence, { result: "own" });
+    await txn.commit();
+  }, options);
+  const { task } = await synod.queue.push("work", 1);
+  assert.equal((await synod.queue.await(task, { waitMs: 20_000 })).result, "own");
+  stop.abort();
+  await work;
+  assert.deepEqual(errors, []);
+});
+
+test("a blob takes text, and refuses what has no bytes", async () => {
+  const { blob } = connect("blobs");
+  const lines = async function* () {
+    yield* ["hello ", new Uint8Array([49]), "23 ü"];
+  };
+  for (const content of ["hello 123 ü", lines()]) {
+    assert.equal(new TextDecoder().decode(await blob.load((await blob.store(content)).blob)), "hello 123 ü");
+  }
+  for (const wrong of /** @type {any[]} */ ([[1, 2], new Uint16Array(2), 17])) await assert.rejects(blob.store(wrong), /a blob takes/);
+});
+
 test("workers carry out the stages of a pipeline", async (context) => {
   const warn = context.mock.fn();
   const synod = new Synod({ data: node.data, space: "stages", logger: { ...console, warn } });

@@ -118,7 +118,8 @@ export async function search(view) {
   );
   /** @param {string} kind @param {Row[]} rows @param {string} columns */
   const matches = (kind, rows, columns) => {
-    const found = rows.filter(has);
+    // Only in payloads do numbers count: every row has times and counters.
+    const found = rows.filter((row) => has([row, [row.body, row.value, row.result].map((own) => JSON.stringify(own))]));
     const isCut = rows.length >= SEARCHED * 1000;
     return (
       (found.length > 0 || isCut) &&

@@ -187,7 +187,9 @@ test("every page works now and in the past, at both widths and in both colours, 
 
 test("search finds numbers, names and texts, and lists and histories have pages", async () => {
   const { call, go, things } = await enter("search");
+  await call("kv/put", { key: "newest", value: { order: 48213 } });
   for (const [text, found] of [
+    ["48213", "Keys (1)"],
     [things.task, `Task ${things.task}:`],
     ["hero", "Agents (1)"],
     ["LOGIN TEST", "Tasks (1)"],

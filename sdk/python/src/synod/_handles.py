@@ -186,10 +186,13 @@ class Blob(blob.Blob):
     """The commands and queries of `blob`."""
 
     def store(
-        self, content: bytes | IO[bytes], *, media_type: str | None = None, name: str | None = None
+        self, content: bytes | str | IO[bytes], *, media_type: str | None = None, name: str | None = None
     ) -> blob.SealReply:
-        """Store bytes or a file of any length. The reply has its name, which payloads can mention."""
-        source = io.BytesIO(content) if isinstance(content, bytes) else content
+        """Store bytes, text as UTF-8, or a file of any length. The reply has its name, which payloads can mention."""
+        content = content.encode() if isinstance(content, str) else content
+        source = io.BytesIO(content) if isinstance(content, (bytes, bytearray, memoryview)) else content
+        if isinstance(source, io.TextIOBase) or not hasattr(source, "read"):
+            raise TypeError(f"a blob takes bytes, text or a file opened with 'rb', not {type(source).__name__}")
         begun = self.begin(media_type=media_type, name=name)
         size, offset = PIECE // begun.part_bytes * begun.part_bytes or begun.part_bytes, 0
         while True:

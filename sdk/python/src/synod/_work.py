@@ -73,7 +73,14 @@ class _Queue:
 
     def finish(self, task: Held, result: Any, usage: Any, lease_ms: int | None) -> Sequence[Any]:
         more: Any = {"then_claim": 1, "lease_ms": lease_ms} if lease_ms else {}
-        return task._client.queue.finish(task.id, task.fence, result=result, usage=usage, **more).tasks
+        try:
+            return task._client.queue.finish(task.id, task.fence, result=result, usage=usage, **more).tasks
+        except StaleError:
+            with suppress(SynodError):  # The function may have finished the task itself, in a transaction.
+                now = task._client.queue.show(task.id)
+                if (now.state, now.attempts) == ("done", task.attempt):
+                    return ()
+            raise
 
     def fail(self, task: Held, reason: str, fatal: bool, usage: Any) -> None:
         task._client.queue.fail(task.id, task.fence, reason=reason, fatal=fatal, usage=usage)
