@@ -25,6 +25,16 @@ pub fn word(name: &'static str, value: &'static str, about: &'static str) -> Arg
     Arg::new(name).value_name(value).required(true).help(about)
 }
 
+/// Checks an address for other machines.
+pub fn reachable(text: &str) -> Result<String, &'static str> {
+    let whole = |(host, port): &(&str, &str)| {
+        let host = !host.is_empty() && (host.ends_with(']') || !host.contains(':'));
+        host && port.parse::<u16>().is_ok_and(|port| port != 0)
+    };
+    let parts = text.rsplit_once(':').filter(whole);
+    parts.map(|_| text.to_owned()).ok_or("name a host and a port, for example 10.0.0.1:7172")
+}
+
 /// A program and its arguments, after `--`.
 pub fn program(about: &'static str) -> Arg {
     Arg::new("cmd").value_name("CMD").num_args(1..).last(true).help(about)

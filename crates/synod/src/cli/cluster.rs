@@ -2,7 +2,7 @@
 //!
 //! `init` and `join` write into the data directory of a stopped node; the node is a member from its next start on.
 
-use super::args::{Typed, flag, option, word};
+use super::args::{Typed, flag, option, reachable, word};
 use super::exit::{Exit, Failure};
 use super::place::Place;
 use super::show::{Progress, paint::Paint, table::Table};
@@ -69,16 +69,6 @@ pub fn command() -> Command {
             Command::new("status")
                 .about("Show the members, the leader, how many machines may fail, and their artefacts"),
         )
-}
-
-/// Checks an address for other machines.
-pub(super) fn reachable(text: &str) -> Result<String, &'static str> {
-    let whole = |(host, port): &(&str, &str)| {
-        let host = !host.is_empty() && (host.ends_with(']') || !host.contains(':'));
-        host && port.parse::<u16>().is_ok_and(|port| port != 0)
-    };
-    let parts = text.rsplit_once(':').filter(whole);
-    parts.map(|_| text.to_owned()).ok_or("name a host and a port, for example 10.0.0.1:7172")
 }
 
 /// Runs one of the commands that read or write the data directory.
@@ -202,10 +192,14 @@ fn gather(data: &Path, may_lack: bool) -> Result<Option<usize>, Failure> {
     }
 }
 
-/// Changes the members through a running node: `remove` or `transfer`.
+/// Changes the members through a running node: `drain`, `remove` or `transfer`.
 pub async fn change(place: &Place, verb: &str, matches: &ArgMatches) -> Result<Exit, Failure> {
-    let id = matches.number("member").unwrap_or_default();
-    place.synod()?.post("/cluster", &json!({verb: {"id": id}})).await?;
+    if verb == "drain" {
+        copies::drain(place, matches).await?;
+    } else {
+        let id = matches.number("member").unwrap_or_default();
+        place.synod()?.post("/cluster", &json!({verb: {"id": id}})).await?;
+    }
     status(place).await
 }
 

@@ -148,7 +148,7 @@ pub fn table(members: &[Value], paint: Paint) -> Option<String> {
 }
 
 /// Marks a member as draining, and waits until the others have its parts.
-pub async fn drain(place: &Place, matches: &ArgMatches) -> Result<Exit, Failure> {
+pub async fn drain(place: &Place, matches: &ArgMatches) -> Result<(), Failure> {
     let (synod, id) = (place.synod()?, matches.number("member").unwrap_or_default());
     let about = cluster(&synod).await?;
     let (own, others): (Vec<&Value>, Vec<&Value>) =
@@ -177,5 +177,5 @@ pub async fn drain(place: &Place, matches: &ArgMatches) -> Result<Exit, Failure>
         });
         tokio::time::sleep(LOOK).await;
     }
-    super::cluster::status(place).await
+    Ok(())
 }

@@ -180,7 +180,7 @@ fn print_members(place: &Place, said: &Value) -> Result<Exit, Failure> {
 
 /// A new name for a copy, from the time and the process ID.
 fn new_name() -> String {
-    let now = std::time::SystemTime::now().duration_since(std::time::UNIX_EPOCH).unwrap_or_default();
+    let now = std::time::UNIX_EPOCH.elapsed().unwrap_or_default();
     let seed = format!("{} {}", now.as_nanos(), std::process::id());
     format!("copy-{}", &blake3::hash(seed.as_bytes()).to_hex()[..10])
 }

@@ -2,10 +2,9 @@
 //!
 //! Every build has the options, and only one with the feature `nats` can follow them.
 
-use super::args::{Typed, option};
+use super::args::{Typed, option, reachable};
 use super::exit::Failure;
-use super::serve::say;
-use super::show::Progress;
+use super::show::{Progress, say};
 use clap::{Arg, ArgMatches};
 use serde_json::{Value, json};
 use std::io::ErrorKind;
@@ -25,7 +24,7 @@ pub fn args() -> [Arg; 7] {
             "Let NATS JetStream decide the order in a cluster: nats://HOST:PORT,…[/NAME]; the data directory remembers it",
         ),
         with("address", "HOST:PORT", "At the first start with --log: where the other nodes reach this one")
-            .value_parser(super::cluster::reachable),
+            .value_parser(reachable),
         with(
             "nats-monitor",
             "URLS",

@@ -7,9 +7,9 @@
 use super::args::{Typed, flag, option};
 use super::exit::{Exit, Failure};
 use super::process::stop_signal;
-use super::show::paint::Paint;
+use super::show::{paint::Paint, say};
 use clap::{ArgAction, ArgMatches, Command};
-use std::io::{IsTerminal, Write};
+use std::io::IsTerminal;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr, ToSocketAddrs};
 use std::os::unix::process::CommandExt;
 use std::path::PathBuf;
@@ -296,12 +296,6 @@ fn address(word: &str, default: u16) -> Result<SocketAddr, Failure> {
     found.ok_or_else(|| {
         Failure::usage(format!("invalid listen address `{word}`; give one such as 127.0.0.1:7171 or :0"))
     })
-}
-
-/// Prints a line on standard output and ignores errors.
-pub(super) fn say(line: &str) {
-    let mut out = std::io::stdout().lock();
-    let _ = writeln!(out, "{line}").and_then(|()| out.flush());
 }
 
 #[cfg(test)]

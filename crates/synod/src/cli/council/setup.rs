@@ -4,7 +4,7 @@ use super::{motions, status};
 use crate::cli::args::Typed;
 use crate::cli::exit::{Exit, Failure};
 use crate::cli::place::Place;
-use crate::cli::show::note;
+use crate::cli::show::{note, say};
 use clap::ArgMatches;
 use serde_json::{Value, json};
 use std::sync::Arc;
@@ -64,12 +64,12 @@ pub fn attach(
     config.remote = Some(Arc::new(Proxy::new(home.clone())));
     let (name, council) = (&home.identity.card.name, home.roll.fingerprint());
     if is_proxy || home.identity.card.address.is_none() {
-        crate::cli::serve::say(&format!("proxy of {name} for the council {council}"));
+        say(&format!("proxy of {name} for the council {council}"));
         return Ok(None);
     }
     let running = member::start(runtime.handle(), &home, matches.word("council"), Arc::new(Honest))
         .map_err(Failure::fault)?;
-    crate::cli::serve::say(&format!("member {name} of the council {council}, at {}", running.address));
+    say(&format!("member {name} of the council {council}, at {}", running.address));
     Ok(Some(running))
 }
 

@@ -27,6 +27,7 @@ use synod_core::entry::{Entry, Envelope, Payload, Value};
 use synod_core::fold::Applied;
 use synod_core::history::Recorded;
 use synod_core::record::{Field, Held, Kind};
+use synod_core::vote::hex;
 use synod_log::Delivered;
 
 /// Counters for the report.
@@ -233,10 +234,6 @@ impl Check {
         }
         Ok(())
     }
-}
-
-fn hex(bytes: &[u8]) -> String {
-    bytes.iter().map(|byte| format!("{byte:02x}")).collect()
 }
 
 #[cfg(test)]
