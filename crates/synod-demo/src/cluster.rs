@@ -69,11 +69,11 @@ pub async fn run(options: Options) -> Result<bool> {
     let agents: Vec<_> = AGENTS.map(|name| tokio::spawn(work(space.clone(), name, ledger.clone()))).into();
     let (mut progress, mut pauses) = (Progress::new(), Vec::new());
     while pauses.len() < options.kills as usize {
-        cluster.watch(PAUSE).await?;
+        cluster.watch(PAUSE).await;
         let Some(leader) = cluster.leader else { continue };
         ledger.slowest.store(0, SeqCst);
         cluster.processes.kill(NODES[leader], false)?;
-        cluster.watch(DEAD).await?;
+        cluster.watch(DEAD).await;
         cluster.serve(leader)?;
         pauses.push(ledger.slowest.load(SeqCst));
         let killed = (
@@ -85,7 +85,7 @@ pub async fn run(options: Options) -> Result<bool> {
         let done = ("tasks", ledger.finished.load(SeqCst), None, String::new());
         progress.show(&[killed, done], true);
     }
-    cluster.watch(DEAD).await?;
+    cluster.watch(DEAD).await;
     ledger.over.store(true, SeqCst);
     for agent in agents {
         agent.await??;
@@ -205,13 +205,12 @@ impl Cluster {
     }
 
     /// Observes the leader for a while.
-    async fn watch(&mut self, time: Duration) -> Result {
+    async fn watch(&mut self, time: Duration) {
         let begun = Instant::now();
         while begun.elapsed() < time {
             self.look().await;
             tokio::time::sleep(LOOK).await;
         }
-        Ok(())
     }
 
     /// Waits until the nodes are in this state.

@@ -229,6 +229,16 @@ impl Supervisor {
     }
 }
 
+/// The command for a process that ends with this one. Its output is appended to `log`.
+pub fn part_command(part: &str, folder: &Path, config: &Value, log: &Path) -> io::Result<Command> {
+    let log = OpenOptions::new().create(true).append(true).open(log)?;
+    let mut command = Command::new(crate::own_program());
+    command.args(["demo-part", part]).arg(folder).arg(config.to_string());
+    command.env("SYNOD_DEMO_PARENT", std::process::id().to_string());
+    command.stdin(Stdio::null()).stdout(log.try_clone()?).stderr(log);
+    Ok(command)
+}
+
 /// The file with the output of a process.
 fn log(folder: &Path, name: &str) -> PathBuf {
     folder.join("logs").join(format!("{name}.log"))
@@ -242,17 +252,8 @@ impl Drop for Supervisor {
 
 impl Process {
     fn spawn(&mut self, folder: &Path, dir: &Path) -> io::Result<()> {
-        let log = OpenOptions::new().create(true).append(true).open(log(folder, &self.name))?;
-        let child = Command::new(crate::own_program())
-            .args(["demo-part", self.part])
-            .arg(folder)
-            .arg(self.config.to_string())
-            .env("SYNOD_DEMO_PARENT", std::process::id().to_string())
-            .current_dir(dir)
-            .stdin(Stdio::null())
-            .stdout(log.try_clone()?)
-            .stderr(log)
-            .spawn()?;
+        let mut command = part_command(self.part, folder, &self.config, &log(folder, &self.name))?;
+        let child = command.current_dir(dir).spawn()?;
         (self.child, self.crashed) = (Some(child), None);
         Ok(())
     }

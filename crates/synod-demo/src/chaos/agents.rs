@@ -8,10 +8,10 @@
 //!
 //! Each command has a process group of its own, so that a fault reaches the processes that it started, too.
 
-use std::fs::{File, OpenOptions};
+use std::fs::File;
 use std::io::{self, Read, Seek, SeekFrom};
 use std::path::{Path, PathBuf};
-use std::process::{ExitStatus, Stdio};
+use std::process::ExitStatus;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
@@ -23,6 +23,7 @@ use tokio::time::{sleep, timeout};
 
 use super::plan::Fault;
 use super::proxy::Link;
+use crate::process::part_command;
 
 /// The pause before a process that ended with an error starts again; doubles up to `PAUSE_MAX`.
 const PAUSE: Duration = Duration::from_millis(200);
@@ -128,16 +129,13 @@ fn group(child: &Child) -> Option<Pid> {
 impl Agent {
     fn spawn(&self, link: &Link) -> io::Result<Child> {
         link.starts(&self.name);
-        let log: File = OpenOptions::new().create(true).append(true).open(&self.log)?;
         // A process of the demos that becomes the program, so that it ends with this one.
-        let mut command = Command::new(crate::own_program());
-        command.args(["demo-part", "agent", "."]).arg(serde_json::json!(self.command).to_string());
-        command.env("SYNOD_DEMO_PARENT", std::process::id().to_string());
+        let config = serde_json::json!(self.command);
+        let mut command = Command::from(part_command("agent", Path::new("."), &config, &self.log)?);
         command.envs(self.env.iter().map(|(name, value)| (name, value)));
         // They would lead to the node without the proxy.
         command.env_remove("SYNOD_DATA").env_remove("SYNOD_CA");
-        command.stdin(Stdio::null()).stdout(log.try_clone()?).stderr(log).process_group(0).kill_on_drop(true);
-        command.spawn()
+        command.process_group(0).kill_on_drop(true).spawn()
     }
 
     /// Looks after the process until the orders end.
@@ -168,11 +166,10 @@ impl Agent {
             }
             tokio::select! {
                 status = running.wait() => {
+                    send(group, Signal::KILL);
                     if status.as_ref().is_ok_and(ExitStatus::success) {
-                        send(group, Signal::KILL);
                         return tell.send_modify(|life| (life.is_finished, life.group) = (true, None));
                     }
-                    send(group, Signal::KILL);
                     tell.send_modify(|life| {
                         life.group = None;
                         life.errors += 1;

@@ -1,14 +1,15 @@
 //! A node of the rehearsal's own, which can be killed.
 
-use std::fs::{self, OpenOptions};
+use std::fs;
 use std::path::{Path, PathBuf};
-use std::process::Stdio;
 use std::time::Duration;
 
+use serde_json::json;
 use synod_client::{Options, Synod};
 use tokio::process::{Child, Command};
 use tokio::time::sleep;
 
+use crate::process::part_command;
 use crate::{Result, node};
 
 /// A node in a folder.
@@ -57,10 +58,6 @@ impl OwnNode {
 
 /// Starts the node as a process of the demos, which ends with this one.
 fn spawn(folder: &Path) -> Result<Child> {
-    let log = OpenOptions::new().create(true).append(true).open(folder.join("logs/node.log"))?;
-    let mut serve = Command::new(crate::own_program());
-    serve.args(["demo-part", "node"]).arg(folder).arg(r#"{"private":true}"#);
-    serve.env("SYNOD_DEMO_PARENT", std::process::id().to_string());
-    serve.stdin(Stdio::null()).stdout(log.try_clone()?).stderr(log).kill_on_drop(true);
-    Ok(serve.spawn()?)
+    let serve = part_command("node", folder, &json!({"private": true}), &folder.join("logs/node.log"))?;
+    Ok(Command::from(serve).kill_on_drop(true).spawn()?)
 }
