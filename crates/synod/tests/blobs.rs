@@ -2,16 +2,10 @@
 //!
 //! `SYNOD_LONG=1` sends a gigabyte instead of 64 MiB; what the node may take in memory stays the same.
 
-// Both are made for more than is needed here.
-#[allow(dead_code)]
-#[path = "torture/client.rs"]
-mod client;
-#[allow(dead_code)]
-#[path = "torture/process.rs"]
-mod process;
+mod common;
 
-use client::{LONG, until};
-use process::{Process, is_long, output, output_within, synod, turn, verify_clean};
+use crate::common::process::{Process, output, output_within, synod, verify_clean};
+use crate::common::{LONG, is_long, turn, until};
 use serde_json::{Value, json};
 use std::fs::File;
 use std::io::{Read, Write};

@@ -1,5 +1,6 @@
 //! Aggregates of the SDK: many writers on one, a node that dies under them, and every decision applied once.
 
+use crate::common::block;
 use crate::house::House;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
@@ -7,7 +8,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering::SeqCst};
 use std::time::Duration;
-use synod_client::{Aggregate, Error, Expect, Fault, HeldState, NewEvent, Options, Space, Synod, Undecided};
+use synod_client::{Aggregate, Error, Expect, Fault, HeldState, NewEvent, Space, Undecided};
 
 const WRITERS: u64 = 8;
 const DECISIONS: u64 = 25;
@@ -60,15 +61,6 @@ fn deposit(amount: u64, movement: &str) -> Vec<Moved> {
     vec![Moved::Deposited { amount, movement: movement.to_owned() }]
 }
 
-fn space(house: &House, patience: Duration) -> Space {
-    let options = Options { data: Some(house.path().to_owned()), patience, ..Options::default() };
-    Synod::connect(options).unwrap().space("default")
-}
-
-fn block<T>(work: impl Future<Output = T>) -> T {
-    tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build().unwrap().block_on(work)
-}
-
 /// What a writer knows of its movements.
 #[derive(Default)]
 struct Known {
@@ -115,8 +107,9 @@ async fn write(space: Space, writer: u64) -> Known {
 
 fn judge(house: &House, all: &[Known]) {
     let applied: u64 = all.iter().map(|known| known.applied.len() as u64).sum();
-    let held: HeldState<Account> =
-        block(async { space(house, Duration::from_secs(10)).aggregate("account-1").load().await.unwrap() });
+    let held: HeldState<Account> = block(async {
+        house.space_within(Duration::from_secs(10)).aggregate("account-1").load().await.unwrap()
+    });
     assert!(held.state.seen.values().all(|times| *times == 1), "no movement twice: {:?}", held.state.seen);
     for known in all {
         assert!(known.applied.iter().all(|movement| held.state.seen.contains_key(movement)), "none is lost");
@@ -146,7 +139,7 @@ fn many_writers_decide_on_one_aggregate_and_each_decision_is_applied_once() {
     let house = House::open();
     let all = block(async {
         let writers: Vec<_> = (0..WRITERS)
-            .map(|writer| tokio::spawn(write(space(&house, Duration::from_secs(20)), writer)))
+            .map(|writer| tokio::spawn(write(house.space_within(Duration::from_secs(20)), writer)))
             .collect();
         let mut all = Vec::new();
         for writer in writers {
@@ -170,7 +163,7 @@ fn a_node_that_dies_under_the_writers_loses_and_doubles_no_decision() {
     let all = block(async {
         // Short of patience: lost answers come to the surface instead of being waited out.
         let writers: Vec<_> = (0..4)
-            .map(|writer| tokio::spawn(write(space(&house, Duration::from_millis(5)), writer)))
+            .map(|writer| tokio::spawn(write(house.space_within(Duration::from_millis(5)), writer)))
             .collect();
         let killed = done.clone();
         let killer = tokio::task::spawn_blocking(move || {
@@ -200,7 +193,7 @@ fn a_node_that_dies_under_the_writers_loses_and_doubles_no_decision() {
 #[test]
 fn an_aggregate_sees_truncation_deletion_and_a_second_life() {
     let house = House::open();
-    let heron = space(&house, Duration::from_secs(10)).agent("heron");
+    let heron = house.space_within(Duration::from_secs(10)).agent("heron");
     block(async {
         let account = heron.aggregate("account-2");
         assert_eq!(account.load::<Account>().await.unwrap().revision, None);
@@ -221,7 +214,7 @@ fn an_aggregate_sees_truncation_deletion_and_a_second_life() {
         assert_eq!(account.load::<Account>().await.unwrap().state, Account::default());
         let again = account.decide(|_: &Account| Ok::<_, Overdrawn>(vec![Moved::Closed])).await.unwrap();
         assert_eq!(again.appended.unwrap().first, 25, "numbering goes on");
-        // Whoever held the former life is brought to the new one.
+        // A state that was loaded from the former journal is replaced by that of the new one.
         account.catch_up(&mut held).await.unwrap();
         assert_eq!(held.state, Account { closed: true, ..Account::default() });
         let other = NewEvent::new("Unheard", json!(1));
@@ -258,7 +251,7 @@ fn an_order_is_debugged_on_the_command_line() {
 #[test]
 fn a_reader_at_the_end_waits_for_the_next_event() {
     let house = House::open();
-    let space = space(&house, Duration::from_secs(10));
+    let space = house.space_within(Duration::from_secs(10));
     block(async {
         let (heron, wren) = (space.agent("heron"), space.agent("wren"));
         let event = |n: u64| [NewEvent::new("Counted", json!(n))];
@@ -290,7 +283,7 @@ fn a_reader_at_the_end_waits_for_the_next_event() {
 fn a_follower_catches_up_and_lives_along_without_a_gap_or_a_repeat() {
     const EACH: u64 = 300;
     let mut house = House::open();
-    let space = space(&house, Duration::from_secs(20));
+    let space = house.space_within(Duration::from_secs(20));
     block(async {
         let first = [NewEvent::new("Begun", json!(0))];
         space.agent("heron").journal().append("order-0", &first, Expect::None).await.unwrap();

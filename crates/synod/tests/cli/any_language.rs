@@ -42,14 +42,12 @@ fn the_page_shows_the_clients_as_they_are() {
 /// Runs a client behind a [`Proxy`] and compares what it printed and what the node did.
 fn check(program: &str, client: &str) {
     let house = House::open();
-    let read = |file: &str| std::fs::read_to_string(house.path().join(file)).unwrap();
-    let about: serde_json::Value = serde_json::from_str(&read("node.json")).unwrap();
-    let node = about["http"].as_str().unwrap().trim_start_matches("http://").parse().unwrap();
+    let node = house.address().parse().unwrap();
     let proxy = Proxy { node, seen: Arc::default() };
     let output = Command::new(program)
         .arg(repository().join("examples/any-language").join(client))
         .env("SYNOD_URL", format!("http://{}", proxy.clone().start()))
-        .env("SYNOD_TOKEN", read("token").trim())
+        .env("SYNOD_TOKEN", house.token())
         .stdin(Stdio::null())
         .output()
         .unwrap_or_else(|error| panic!("cannot run {program}: {error}; install it"));

@@ -1,22 +1,15 @@
-//! Backups of a node at work: nothing acknowledged is missing, nothing redacted is found, and whoever has seen more than a restored node is told.
+//! Backups of a running node: they have every acknowledged write and no redacted payload, and a client that is ahead of a restored node gets an error.
 
-use crate::house::{House, Running, files, until};
+use crate::common::child::{Running, Said};
+use crate::common::{block, files};
+use crate::house::{House, until};
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
 use std::io::{BufRead, BufReader};
 use std::path::Path;
 use std::process::Stdio;
 use std::sync::{Arc, Mutex};
-use synod_client::{Options, Space, Synod};
-
-fn space(house: &House) -> Space {
-    let options = Options { data: Some(house.path().to_owned()), ..Options::default() };
-    Synod::connect(options).unwrap().space("default")
-}
-
-fn block<T>(work: impl Future<Output = T>) -> T {
-    tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build().unwrap().block_on(work)
-}
+use synod_client::Space;
 
 /// Whether any file below `dir` holds these bytes.
 fn holds(dir: &Path, text: &str) -> bool {
@@ -52,7 +45,7 @@ struct Ledger {
     redacted: Vec<(u64, String)>,
 }
 
-/// Writes, confides secrets and has them redacted, until it is told to stop.
+/// Writes values and secrets, and redacts the secrets, until it is stopped.
 async fn work(space: Space, who: String, ledger: Arc<Mutex<Ledger>>) {
     for n in 0.. {
         let key = format!("{who}.{n}");
@@ -80,7 +73,7 @@ fn a_backup_taken_during_work_holds_every_write_before_it_and_nothing_redacted()
     let dir = away.path().join("copy");
     let copy = dir.to_str().unwrap();
     block(async {
-        let space = space(&house);
+        let space = house.space();
         for round in 1..=3 {
             let start = |who| tokio::spawn(work(space.clone(), format!("{round}-{who}"), ledger.clone()));
             let workers: Vec<_> = (0..3).map(start).collect();
@@ -108,7 +101,7 @@ fn a_backup_taken_during_work_holds_every_write_before_it_and_nothing_redacted()
 
 /// The keys that a node does not have.
 async fn missing(house: &House, keys: &[String]) -> Vec<String> {
-    let (space, mut lost) = (space(house), Vec::new());
+    let (space, mut lost) = (house.space(), Vec::new());
     for key in keys {
         if space.call("kv", "get", &json!({"key": key})).await.is_err() {
             lost.push(key.clone());
@@ -270,7 +263,7 @@ fn whoever_has_seen_more_than_a_restored_node_is_told() {
     );
     let [one, several, revision, category, all, index] = &seen[..] else { panic!("{seen:?}") };
     let ask = |late: bool| {
-        let lost = |said: crate::house::Said, what: &str| {
+        let lost = |said: Said, what: &str| {
             assert!(
                 said.exit == 3 && said.err.contains("restored from an older"),
                 "{what}, {late}: {said:?}"
@@ -281,7 +274,7 @@ fn whoever_has_seen_more_than_a_restored_node_is_told() {
         lost(house.run(&["journal", "category", "order", "--after", category]), "category");
         lost(house.run(&["journal", "all", "--after", all]), "all");
         block(async {
-            let space = space(&house);
+            let space = house.space();
             let id = format!("{index}.0");
             let error = space.events(Some(&id), &[]).next().await.unwrap_err();
             assert!(error.is("gone"), "events, {late}: {error}");

@@ -1,6 +1,7 @@
 //! Programs that bid, and do what they won.
 
-use crate::house::{House, Running, until};
+use crate::common::child::Running;
+use crate::house::{House, until};
 use serde_json::{Value, json};
 use std::time::{Instant, SystemTime, UNIX_EPOCH};
 
@@ -39,12 +40,11 @@ fn a_program_says_what_it_costs_and_another_does_what_was_won() {
     let house = House::open();
     let price = r#"task=$(cat); case "$task" in *guten*) echo "{\"cost\":7,\"time_ms\":90,\"attributes\":{\"quality\":3},\"note\":\"$SYNOD_BY\"}";; esac"#;
     let work = r#"echo "{\"saw\":$(cat),\"price\":$SYNOD_PRICE,\"fence\":$SYNOD_FENCE}""#;
-    let wren = house
-        .command(&["bid", "--as", "wren", "--capability", "german", "--market", "words", "--awards", "1"])
-        .args(["--work", work, "--", "sh", "-c", price])
-        .spawn()
-        .unwrap();
-    let mut wren = Running(wren);
+    let mut wren = Running::start(
+        house
+            .command(&["bid", "--as", "wren", "--capability", "german", "--market", "words", "--awards", "1"])
+            .args(["--work", work, "--", "sh", "-c", price]),
+    );
     until("wren is there", || attends(&house, "wren"));
     let auction = ask(
         &house,

@@ -1,8 +1,8 @@
 //! `synod chaos` finds what careless agents do wrong, leaves careful ones alone, and touches no other space.
 
-use super::house::{House, Said};
+use crate::common::child::{Said, search_path};
+use crate::house::House;
 use serde_json::Value;
-use std::path::Path;
 
 /// Counts under a lock, but writes without looking whether it still has it.
 const LOCK: &str = r#"while true; do
@@ -27,8 +27,7 @@ done"#;
 /// A rehearsal with a shell script as its agent.
 fn chaos(house: &House, words: &[&str], script: &str) -> Said {
     let mut command = house.command(&[&["chaos", "--json"], words, &["--", "sh", "-c", script]].concat());
-    let dir = Path::new(env!("CARGO_BIN_EXE_synod")).parent().unwrap().display();
-    Said::from(command.env("PATH", format!("{dir}:{}", std::env::var("PATH").unwrap())).output().unwrap())
+    Said::from(command.env("PATH", search_path()).output().unwrap())
 }
 
 fn rules(said: &Said) -> (i32, Vec<String>) {

@@ -1,6 +1,8 @@
 //! Files that are missing, damaged or from another time: the node says what is lost before it goes on without it.
 
-use crate::house::{House, Said, until};
+use crate::common::child::Said;
+use crate::common::copy_all;
+use crate::house::{House, until};
 use serde_json::Value;
 use std::fs;
 use std::os::unix::fs::PermissionsExt;
@@ -20,17 +22,6 @@ fn put(house: &House, prefix: &str, keys: usize, bytes: usize) {
     for from in (0..keys).step_by(4) {
         let said = house.fed(&["txn", "-"], commands(from).as_bytes());
         assert_eq!(said.exit, 0, "{said:?}");
-    }
-}
-
-fn copy_all(from: &Path, to: &Path) {
-    fs::create_dir_all(to).unwrap();
-    for entry in fs::read_dir(from).unwrap().map(Result::unwrap) {
-        let (path, target) = (entry.path(), to.join(entry.file_name()));
-        match path.is_dir() {
-            true => copy_all(&path, &target),
-            false => drop(fs::copy(&path, &target).unwrap()),
-        }
     }
 }
 
@@ -198,7 +189,7 @@ fn one_damaged_space_leaves_the_others_served() {
     assert!(refused.exit != 0 && refused.err.contains("`default` is not served"), "{refused:?}");
     let examined = house.run(&["doctor"]);
     assert!(examined.exit == 5 && examined.out.contains("synod repair log"), "{examined:?}");
-    // Nobody serves it, so it can be repaired while the others are.
+    // The node does not serve it, so it can be repaired while the other spaces run.
     let gave_up = give_up(&house);
     let kept = PathBuf::from(gave_up["kept_in"].as_str().unwrap()).join(last.file_name().unwrap());
     assert!(fs::read(kept).unwrap() == bytes, "the damaged file is kept as it was");
@@ -225,7 +216,7 @@ fn a_lost_owner_token_is_replaced_with_one_command() {
     let hash = blake3::hash(b"another token").to_hex().to_string();
     house.json(&["space", "grant", "owner", "admin", "--token", &hash]);
     assert_eq!(house.stop(), Some(0));
-    // The node starts with a token file that proves nobody, and says so.
+    // The node starts with a token file that matches no principal, and reports that.
     house.start();
     let said = house.run(&["doctor"]);
     assert!(said.out.contains("synod repair token"), "{said:?}");

@@ -1,19 +1,11 @@
 //! Docs from outside: parallel writers, copies in files, and the SDK's copies, against a real node.
 
+use crate::common::block;
 use crate::house::House;
 use serde_json::{Value, json};
 use std::io::{BufRead, BufReader};
 use std::process::Stdio;
-use synod_client::{DocCopy, DocFile, Docs, Options, Rule, Space, Synod};
-
-fn space(house: &House) -> Space {
-    let options = Options { data: Some(house.path().to_owned()), ..Options::default() };
-    Synod::connect(options).unwrap().space("default")
-}
-
-fn block<T>(work: impl Future<Output = T>) -> T {
-    tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build().unwrap().block_on(work)
-}
+use synod_client::{DocCopy, DocFile, Docs, Rule};
 
 #[test]
 fn parallel_writers_lose_nothing() {
@@ -25,7 +17,7 @@ fn parallel_writers_lose_nothing() {
         "--rules",
         r#"[{"key":"tokens","rule":"sum"},{"key":"done","rule":"set"},{"key":"best","rule":"max"}]"#,
     ]);
-    let space = space(&house);
+    let space = house.space();
     block(async {
         let writers: Vec<_> = (0..8u64)
             .map(|writer| {
@@ -69,7 +61,7 @@ fn copies_in_files_are_edited_without_a_node_and_merge_late() {
     let none = house.run(&["doc", "copy", "trap", "none.copy", "--as", "wren"]);
     assert!(none.err.contains("no doc `trap`"), "{none:?}");
     house.kill();
-    // Nobody is there to ask.
+    // The node is down.
     assert_eq!(house.json(&["doc", "edit", "heron.copy", "spent", "5"])["value"], 15);
     assert_eq!(
         house.json(&["doc", "edit", "heron.copy", "seen", "the tower"])["value"],
@@ -108,7 +100,7 @@ fn copies_in_files_are_edited_without_a_node_and_merge_late() {
 #[test]
 fn a_copy_from_a_backup_is_found_out_and_an_answer_that_was_lost_is_not() {
     let house = House::open();
-    let space = space(&house);
+    let space = house.space();
     block(async {
         let heron = space.agent("heron");
         heron.doc().create("d", Rule::Sum, &[]).await.unwrap();
@@ -148,7 +140,7 @@ fn a_copy_from_a_backup_is_found_out_and_an_answer_that_was_lost_is_not() {
 #[test]
 fn the_rules_of_the_node_hold_and_a_clock_that_is_ahead_is_refused() {
     let house = House::open();
-    let space = space(&house);
+    let space = house.space();
     block(async {
         let heron = space.agent("heron");
         let mut copy = DocCopy::new("d", "heron@laptop").unwrap();
@@ -194,7 +186,7 @@ fn the_rules_of_the_node_hold_and_a_clock_that_is_ahead_is_refused() {
 #[test]
 fn a_long_copy_goes_in_parts_all_or_nothing_and_asks_with_a_long_question() {
     let house = House::open();
-    let space = space(&house);
+    let space = house.space();
     block(async {
         let heron = space.agent("heron");
         let mut copy = DocCopy::new("d", "heron@laptop").unwrap();
@@ -271,7 +263,7 @@ fn edits_of_one_file_by_many_processes_at_once_all_count_and_syncs_lose_none() {
     assert_eq!(node["values"][0]["value"].as_array().unwrap().len(), 12, "{node}");
     assert_eq!(copy["pending"], 0);
     // The copy, and no locks of those that are done.
-    let left: Vec<_> = crate::house::files(house.path()).into_iter().filter(|path| is_about(path)).collect();
+    let left: Vec<_> = crate::common::files(house.path()).into_iter().filter(|path| is_about(path)).collect();
     assert_eq!(left.len(), 1, "{left:?}");
 }
 
@@ -297,7 +289,7 @@ fn a_sync_waits_for_the_one_before_it_and_edits_do_not() {
         said.read_line(&mut waits).unwrap();
         assert_eq!(waits, "waiting for another sync of y.copy; edits are still possible\n");
         assert!(second.try_wait().unwrap().is_none(), "it waits");
-        let space = space(&house);
+        let space = house.space();
         let synced = turn.sync(space.agent("heron").doc()).await.unwrap();
         assert_eq!(synced.sent, 1);
         assert!(second.wait().unwrap().success());

@@ -1,13 +1,13 @@
 //! `synod text`: a person takes part with an editor, here a script.
 
+use crate::common::child::{bin_dir, git};
 use crate::house::House;
 use std::path::Path;
 
 /// A program for `$EDITOR`. `synod` in it is the tested program.
 fn editor(house: &House, script: &str) -> String {
     let file = house.path().join("editor.sh");
-    let synod = Path::new(env!("CARGO_BIN_EXE_synod")).parent().unwrap();
-    std::fs::write(&file, format!("set -e\nPATH={}:$PATH\n{script}", synod.display())).unwrap();
+    std::fs::write(&file, format!("set -e\nPATH={}:$PATH\n{script}", bin_dir().display())).unwrap();
     format!("sh {}", file.display())
 }
 
@@ -47,9 +47,7 @@ fn a_person_edits_a_text_while_an_agent_edits_it_too() {
 fn what_was_typed_is_kept_if_the_node_is_gone() {
     let mut house = House::open();
     house.json(&["text", "write", "t", "--content", "one"]);
-    let pid = std::fs::read_to_string(house.path().join("node.json")).unwrap();
-    let pid: serde_json::Value = serde_json::from_str(&pid).unwrap();
-    let script = format!("kill -9 {}\necho two > \"$1\"", pid["pid"]);
+    let script = format!("kill -9 {}\necho two > \"$1\"", house.about()["pid"]);
     let mut edit = house.command(&["text", "edit", "t", "--patience", "100ms"]);
     let out = edit.env("VISUAL", editor(&house, &script)).output().unwrap();
     let said = String::from_utf8_lossy(&out.stderr).into_owned();
@@ -78,14 +76,7 @@ fn an_edited_file_is_never_lost_or_mixed() {
     let house = House::open();
     let (docs, file) = (house.path().join("docs"), house.path().join("docs/plan.md"));
     std::fs::create_dir(&docs).unwrap();
-    assert!(
-        std::process::Command::new("git")
-            .args(["init", "--quiet"])
-            .current_dir(house.path())
-            .status()
-            .unwrap()
-            .success()
-    );
+    git(house.path(), &["init", "--quiet"]);
     let edit = |script: &str| {
         let mut edit = house.command(&["text", "edit", "plan.md", "--space", "default"]);
         edit.current_dir(&docs).env("VISUAL", editor(&house, script)).output().unwrap()

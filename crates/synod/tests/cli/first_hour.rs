@@ -1,6 +1,7 @@
 //! Commands of the first hour, before any queue or topic exists.
 
-use crate::house::{House, Running, until};
+use crate::common::child::{Running, git};
+use crate::house::{House, until};
 use serde_json::json;
 use std::io::{BufRead, BufReader, Read};
 use std::process::{Child, Stdio};
@@ -154,12 +155,7 @@ fn too_long_a_body_is_told_the_limit_and_the_way() {
 #[test]
 fn a_data_directory_in_a_repository_stays_out_of_commits() {
     let house = House::open();
-    let git = |words: &[&str]| {
-        let said = std::process::Command::new("git").args(words).current_dir(house.path()).output().unwrap();
-        assert!(said.status.success(), "{said:?}");
-        String::from_utf8(said.stdout).unwrap()
-    };
-    git(&["init", "-q"]);
+    git(house.path(), &["init", "-q"]);
     assert!(house.path().join("token").exists());
-    assert_eq!(git(&["status", "--porcelain"]), "");
+    assert_eq!(git(house.path(), &["status", "--porcelain"]), "");
 }

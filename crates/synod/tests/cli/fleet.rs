@@ -1,6 +1,7 @@
 //! Limits that hold without anybody watching, as the people who set them see it.
 
-use crate::house::{House, Said};
+use crate::common::child::{SYNOD, Said};
+use crate::house::House;
 use serde_json::{Value, json};
 use std::process::Stdio;
 
@@ -19,10 +20,8 @@ impl<'h> Bot<'h> {
     }
 
     fn run(&self, words: &[&str]) -> Said {
-        let about = std::fs::read_to_string(self.house.path().join("node.json")).unwrap();
-        let about: Value = serde_json::from_str(&about).unwrap();
         let mut command = self.house.command(&[words, &["--json", "--patience=2s"]].concat());
-        command.env("SYNOD_URL", about["http"].as_str().unwrap()).env("SYNOD_TOKEN", &self.token);
+        command.env("SYNOD_URL", self.house.url()).env("SYNOD_TOKEN", &self.token);
         Said::from(command.stdin(Stdio::null()).output().unwrap())
     }
 
@@ -195,8 +194,7 @@ fn a_trace_leads_from_the_push_to_what_the_worker_did() {
     let house = House::open();
     let mut push = house.command(&["queue", "push", "q", "1", "--json"]);
     assert!(push.env("TRACEPARENT", TRACE).stdin(Stdio::null()).output().unwrap().status.success());
-    let synod = env!("CARGO_BIN_EXE_synod");
-    let work = format!("{synod} kv put done \"$TRACEPARENT\" >&2");
+    let work = format!("{SYNOD} kv put done \"$TRACEPARENT\" >&2");
     let said = house.run(&["work", "q", "--drain", "--", "sh", "-c", &work]);
     assert_eq!(said.exit, 0, "{said:?}");
     assert_eq!(house.json(&["kv", "get", "done"])["value"], TRACE);
@@ -219,9 +217,7 @@ fn metrics_count_tasks_and_money_for_who_may_read_them() {
     let task = house.json(&["queue", "claim", "q", "--as", "heron"])["tasks"][0].clone();
     let (task, fence) = (task["task"].to_string(), task["fence"].to_string());
     house.json(&["queue", "fail", &task, &fence, "--fatal", "--usage", r#"{"cost":7}"#, "--as", "heron"]);
-    let about: Value =
-        serde_json::from_slice(&std::fs::read(house.path().join("node.json")).unwrap()).unwrap();
-    let url = format!("{}/metrics", about["http"].as_str().unwrap());
+    let url = format!("{}/metrics", house.url());
     let token = std::fs::read_to_string(house.path().join("token")).unwrap();
     let get = |more: &[&str]| {
         let output = std::process::Command::new("curl").args(["-s", &url]).args(more).output().unwrap();

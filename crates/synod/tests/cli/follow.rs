@@ -1,30 +1,18 @@
 //! `synod topic subscribe`, `synod journal subscribe`, and the SDK's subscriptions under them: through the death of the node, without a gap or a repeat.
 
+use crate::common::block;
 use crate::house::House;
 use serde_json::json;
 use std::io::{BufRead, BufReader};
 use std::process::Stdio;
 use std::time::Duration;
-use synod_client::{Expect, NewEvent, Options, Space, Synod, Which};
-
-fn space(house: &House) -> Space {
-    let options = Options {
-        data: Some(house.path().to_owned()),
-        patience: Duration::from_secs(20),
-        ..Options::default()
-    };
-    Synod::connect(options).unwrap().space("default")
-}
-
-fn block<T>(work: impl Future<Output = T>) -> T {
-    tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build().unwrap().block_on(work)
-}
+use synod_client::{Expect, NewEvent, Which};
 
 #[test]
 fn a_subscription_outlives_its_node() {
     const EACH: u64 = 150;
     let mut house = House::open();
-    let space = space(&house);
+    let space = house.space_within(Duration::from_secs(20));
     block(async {
         let first = [NewEvent::new("Begun", json!(0))];
         space.journal().append("order-0", &first, Expect::None).await.unwrap();

@@ -1,6 +1,7 @@
 //! A secret that stands in a message, a task, a topic, a journal or a value is named as a person knows it, shown, and erased: no file of the data directory holds it any more, and the log is as sound as before.
 
-use crate::house::{House, files, until};
+use crate::common::files;
+use crate::house::{House, until};
 use serde_json::{Value, json};
 
 /// What is to go, each in a thing of its own.
@@ -16,14 +17,14 @@ const SECRETS: [&str; 9] = [
     "value-secret-97",
 ];
 
-/// What stands beside it, in the same requests where that can be, and stays.
+/// Data that must survive, in the same requests as the secrets where possible.
 const KEPT: [&str; 5] = ["mail-kept", "task-kept", "topic-kept", "journal-kept", "value-kept"];
 
 /// Which of these words stand in some file of the house, and in which kinds of files: by their endings, or names.
 fn found(house: &House, words: &[&'static str]) -> Vec<(&'static str, String)> {
     let mut found = Vec::new();
     for path in files(house.path()) {
-        // One that went meanwhile holds nothing.
+        // A file may have been deleted in the meantime.
         let Ok(bytes) = std::fs::read(&path) else { continue };
         let text = dense(&bytes);
         let kind = path.extension().or(path.file_name()).unwrap().to_string_lossy().into_owned();
@@ -162,7 +163,7 @@ fn what_is_named_as_a_person_knows_it_is_nowhere_on_the_disk() {
     assert_eq!(done["erased"].as_array().map(Vec::len), Some(2), "both values: {done}");
     is_forgotten(&house, "at once");
 
-    // Whoever reads is told, and what stands beside it is read as before.
+    // Reads report the redaction; the other data is unchanged.
     assert_eq!(house.json(&["mail", "show", &mail])["body_redacted"], true);
     let read = house.json(&["topic", "read", "t"]);
     assert_eq!(read["messages"][2]["body_redacted"], true, "{read}");
@@ -176,7 +177,7 @@ fn what_is_named_as_a_person_knows_it_is_nowhere_on_the_disk() {
     assert!(!last.to_string().contains(SECRETS[6]), "{last}");
     assert_eq!(house.json(&["kv", "get", "k"])["value_redacted"], true);
 
-    // The log is written anew around it, checkpoints are made, the node dies and comes back.
+    // The log is rewritten without it, checkpoints are made, and the node is killed and restarted.
     said(&house, &["topic", "configure", "noise", "--max-count", "1"]);
     grow(&house);
     grow(&house);

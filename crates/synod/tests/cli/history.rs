@@ -1,6 +1,7 @@
 //! What happened, from the log itself.
 
-use crate::house::{House, Running, Said};
+use crate::common::child::{Running, Said};
+use crate::house::House;
 use serde_json::Value;
 use std::io::{BufRead, BufReader};
 use std::path::PathBuf;
@@ -88,12 +89,11 @@ fn requests_are_shown_with_what_came_of_them() {
 fn events_are_followed_over_the_death_of_the_node() {
     let mut house = House::open();
     house.json(&["queue", "push", "q", "1"]);
-    let tail = house
-        .command(&["log", "tail", "--from", "start", "--event", "pushed", "--count", "3", "--json"])
-        .stdout(Stdio::piped())
-        .spawn()
-        .unwrap();
-    let mut tail = Running(tail);
+    let mut tail = Running::start(
+        house
+            .command(&["log", "tail", "--from", "start", "--event", "pushed", "--count", "3", "--json"])
+            .stdout(Stdio::piped()),
+    );
     let mut lines = BufReader::new(tail.0.stdout.take().unwrap()).lines();
     let mut next = || -> Value { serde_json::from_str(&lines.next().unwrap().unwrap()).unwrap() };
     let first = next();

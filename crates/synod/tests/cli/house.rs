@@ -1,18 +1,20 @@
 //! The real binary against a real node on a free port, in a directory of its own.
 
+use crate::common::child::{Running, SYNOD, Said, clean_command};
+use crate::common::{self, about, token};
+use rustix::process::Pid;
 use serde_json::Value;
 use std::io::Write;
-use std::path::{Path, PathBuf};
-use std::process::{Child, Command, Output, Stdio};
-use std::time::{Duration, Instant};
+use std::path::Path;
+use std::process::{Command, Stdio};
+use std::time::Duration;
+use synod_client::{Options, Space, Synod};
 use tempfile::TempDir;
 
-/// How long anything may take before a test gives up.
-pub const LONG: Duration = Duration::from_secs(30);
-
 pub struct House {
+    // First, so that the node ends before its directory is removed.
+    node: Option<Running>,
     pub dir: TempDir,
-    node: Option<Child>,
 }
 
 impl House {
@@ -29,50 +31,71 @@ impl House {
     }
 
     pub fn start(&mut self) {
-        let node = self.command(&["serve", "--http", ":0"]).stdout(Stdio::null()).spawn().unwrap();
-        let pid = node.id();
+        let node = Running::start(self.command(&["serve", "--http", ":0"]).stdout(Stdio::null()));
+        until("the node announces its address", || self.about()["pid"] == node.id());
         self.node = Some(node);
-        until("the node says where it is", || {
-            let text = std::fs::read_to_string(self.path().join("node.json")).unwrap_or_default();
-            let about: Value = serde_json::from_str(&text).unwrap_or_default();
-            about["pid"].as_u64() == Some(pid.into())
-        });
     }
 
     /// Kills the node with SIGKILL.
     pub fn kill(&mut self) {
-        if let Some(mut node) = self.node.take() {
-            node.kill().unwrap();
-            node.wait().unwrap();
-        }
+        self.node = None;
     }
 
     /// Ends the node with SIGTERM and gives its exit status.
     pub fn stop(&mut self) -> Option<i32> {
-        let mut node = self.node.take().unwrap();
-        terminate(&node);
-        node.wait().unwrap().code()
+        self.node.take().unwrap().stop()
     }
 
     pub fn path(&self) -> &Path {
         self.dir.path()
     }
 
-    /// The binary in this house, deaf to the environment it is tested in.
+    /// The node's `node.json`; null if there is none.
+    pub fn about(&self) -> Value {
+        about(self.path())
+    }
+
+    /// `http://HOST:PORT` of the node.
+    pub fn url(&self) -> String {
+        self.about()["http"].as_str().unwrap().to_owned()
+    }
+
+    /// `HOST:PORT` of the node.
+    pub fn address(&self) -> String {
+        self.url().trim_start_matches("http://").to_owned()
+    }
+
+    /// The process id in `node.json`.
+    pub fn pid(&self) -> Option<Pid> {
+        Pid::from_raw(self.about()["pid"].as_i64()? as i32)
+    }
+
+    /// The owner's token.
+    pub fn token(&self) -> String {
+        token(self.path()).unwrap()
+    }
+
+    /// The SDK, connected to the space `default`.
+    pub fn space(&self) -> Space {
+        self.space_within(Options::default().patience)
+    }
+
+    /// The same with another time for which calls wait for a node that is down.
+    pub fn space_within(&self, patience: Duration) -> Space {
+        let options = Options { data: Some(self.path().to_owned()), patience, ..Options::default() };
+        Synod::connect(options).unwrap().space("default")
+    }
+
+    /// The binary in this directory, without inherited settings.
     pub fn command(&self, words: &[&str]) -> Command {
-        let mut command = Command::new(env!("CARGO_BIN_EXE_synod"));
-        for name in ["SYNOD_URL", "SYNOD_TOKEN", "SYNOD_AGENT", "SYNOD_SPACE"] {
-            command.env_remove(name);
-        }
+        let mut command = clean_command(SYNOD);
         command.args(words).env("SYNOD_DATA", self.path()).current_dir(self.path());
         command
     }
 
-    /// Starts it and goes on; what it says is not read.
+    /// Starts the binary in the background and discards its output.
     pub fn spawn(&self, words: &[&str]) -> Running {
-        let quiet =
-            self.command(words).stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null()).spawn();
-        Running(quiet.unwrap())
+        Running::start(self.command(words).stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null()))
     }
 
     pub fn run(&self, words: &[&str]) -> Said {
@@ -113,75 +136,7 @@ impl House {
     }
 }
 
-/// `$PATH` with this build's `synod` first.
-pub fn path() -> String {
-    let synod = Path::new(env!("CARGO_BIN_EXE_synod")).parent().unwrap();
-    format!("{}:{}", synod.display(), std::env::var("PATH").unwrap())
-}
-
-/// A process that does not outlive its test.
-pub struct Running(pub Child);
-
-impl Running {
-    /// Ends it with SIGTERM and gives its exit status.
-    pub fn stop(mut self) -> Option<i32> {
-        terminate(&self.0);
-        self.0.wait().unwrap().code()
-    }
-}
-
-impl Drop for Running {
-    fn drop(&mut self) {
-        let _ = self.0.kill();
-        let _ = self.0.wait();
-    }
-}
-
-impl Drop for House {
-    fn drop(&mut self) {
-        self.kill();
-    }
-}
-
-/// What a run said.
-#[derive(Debug)]
-pub struct Said {
-    pub exit: i32,
-    pub out: String,
-    pub err: String,
-}
-
-impl From<Output> for Said {
-    fn from(output: Output) -> Said {
-        Said {
-            exit: output.status.code().unwrap_or(-1),
-            out: String::from_utf8_lossy(&output.stdout).into_owned(),
-            err: String::from_utf8_lossy(&output.stderr).into_owned(),
-        }
-    }
-}
-
-/// Sends SIGTERM.
-pub fn terminate(child: &Child) {
-    let pid = rustix::process::Pid::from_raw(child.id() as i32).unwrap();
-    rustix::process::kill_process(pid, rustix::process::Signal::TERM).unwrap();
-}
-
-/// Every file below a folder.
-pub fn files(dir: &Path) -> Vec<PathBuf> {
-    let mut found = Vec::new();
-    for entry in std::fs::read_dir(dir).into_iter().flatten() {
-        let path = entry.unwrap().path();
-        if path.is_dir() { found.extend(files(&path)) } else { found.push(path) }
-    }
-    found
-}
-
-/// Waits until something holds.
+/// Waits until a condition holds.
 pub fn until(what: &str, mut holds: impl FnMut() -> bool) {
-    let since = Instant::now();
-    while !holds() {
-        assert!(since.elapsed() < LONG, "waited in vain until {what}");
-        std::thread::sleep(Duration::from_millis(5));
-    }
+    common::until(what, || holds().then_some(()));
 }

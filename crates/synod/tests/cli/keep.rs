@@ -1,6 +1,7 @@
 //! `synod keep`: agents are shell scripts, which write what they saw to files.
 
-use crate::house::{self, House, Running, until};
+use crate::common::child::{Running, search_path};
+use crate::house::{House, until};
 use serde_json::Value;
 use std::fs;
 use std::process::Stdio;
@@ -12,7 +13,7 @@ const STAY: &str = r#"echo $$ >> pids; exec sleep 100"#;
 
 fn keep(house: &House, options: &str, script: &str) -> Running {
     let mut keep = house.command(&["keep"]);
-    keep.args(options.split(' ')).env("PATH", house::path()).stdin(Stdio::null());
+    keep.args(options.split(' ')).env("PATH", search_path()).stdin(Stdio::null());
     if !script.is_empty() {
         keep.args(["--", "sh", "-c", script]);
     }
@@ -90,7 +91,7 @@ fn a_token_with_prefixes_is_not_slowed_down() {
     (0..8).for_each(|n| drop(house.ask(&format!("mail send wren {n}"))));
     let mut keeper = house.command(&["keep", "wren", "--", "sh", "-c", READ]);
     let _keeper = Running(
-        keeper.env("PATH", house::path()).env("SYNOD_TOKEN", &house.lines("own")[0]).spawn().unwrap(),
+        keeper.env("PATH", search_path()).env("SYNOD_TOKEN", &house.lines("own")[0]).spawn().unwrap(),
     );
     sleeps(&house, "wren", "nothing waits");
 }

@@ -1,6 +1,7 @@
 //! `synod land`, with real repositories.
 
-use crate::house::{self, House, Running, Said, until};
+use crate::common::child::{Running, Said, search_path};
+use crate::house::{House, until};
 use serde_json::Value;
 use std::process::{Command, Stdio};
 
@@ -23,7 +24,7 @@ impl Shop {
         let (mut shell, home) = (Command::new("sh"), self.0.path());
         shell.args(["-ec", script]).current_dir(home.join("default")).stdin(Stdio::null()).env_clear();
         shell
-            .env("PATH", house::path())
+            .env("PATH", search_path())
             .env("HOME", home)
             .env("SYNOD_DATA", home)
             .env("SYNOD_SPACE", "default");

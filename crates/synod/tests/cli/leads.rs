@@ -1,6 +1,7 @@
 //! Programs that run while they lead.
 
-use crate::house::{House, Running, until};
+use crate::common::child::{Running, SYNOD};
+use crate::house::{House, until};
 use std::io::{BufRead, BufReader, Read};
 use std::process::{Command, Stdio};
 
@@ -13,9 +14,8 @@ fn leader(house: &House, election: &str) -> Option<String> {
 fn a_program_runs_while_it_leads_and_what_it_writes_late_is_refused() {
     let house = House::open();
     let program = r#"echo "$SYNOD_IF_TERM $SYNOD_TERM $SYNOD_AGENT"; synod=$0; "$synod" election observe nightly --json; exec "$synod" kv put k 1 --if-term "$SYNOD_IF_TERM""#;
-    let binary = env!("CARGO_BIN_EXE_synod");
     let lead = ["run", "--leader", "nightly", "--value", "here", "--name", "heron", "--"];
-    let said = house.run(&[&lead[..], &["sh", "-c", program, binary]].concat());
+    let said = house.run(&[&lead[..], &["sh", "-c", program, SYNOD]].concat());
     assert_eq!(said.exit, 0, "{said:?}");
     let mut lines = said.out.lines();
     let first: Vec<&str> = lines.next().unwrap().split(' ').collect();
@@ -48,25 +48,9 @@ fn one_at_a_time_leads_and_the_next_begins_when_it_ends() {
     until("heron leads", || leader(&house, "nightly").as_deref() == Some("heron"));
     let at_once = house.run(&["run", "--leader", "nightly", "--wait", "0", "--", "true"]);
     assert!(at_once.exit == 124 && at_once.err.contains("heron"), "{at_once:?}");
-    let second = house
-        .command(&[
-            "run",
-            "--leader",
-            "nightly",
-            "--name",
-            "wren",
-            "--lock",
-            "out/",
-            "--",
-            "sh",
-            "-c",
-            "echo $SYNOD_IF_LOCK",
-        ])
-        .stdout(Stdio::piped())
-        .stderr(Stdio::piped())
-        .spawn()
-        .unwrap();
-    let mut second = Running(second);
+    let mut second = house.command(&["run", "--leader", "nightly", "--name", "wren", "--lock", "out/", "--"]);
+    second.args(["sh", "-c", "echo $SYNOD_IF_LOCK"]).stdout(Stdio::piped()).stderr(Stdio::piped());
+    let mut second = Running::start(&mut second);
     let mut says = BufReader::new(second.0.stderr.take().unwrap()).lines();
     assert!(says.next().unwrap().unwrap().contains("`heron` leads `nightly`"));
     until("wren stands in line", || house.json(&["election", "observe", "nightly"])["candidates"] == 1);
@@ -84,13 +68,12 @@ fn one_at_a_time_leads_and_the_next_begins_when_it_ends() {
 fn a_lost_lead_ends_the_program() {
     let house = House::open();
     for how in [&["depose", "nightly", "--reason", "it is needed elsewhere"][..], &["transfer", "nightly"]] {
-        let run = house
-            .command(&["run", "--leader", "nightly", "--name", "heron", "--", "sh", "-c", "sleep 60"])
-            .stdin(Stdio::null())
-            .stderr(Stdio::piped())
-            .spawn()
-            .unwrap();
-        let mut run = Running(run);
+        let mut run = Running::start(
+            house
+                .command(&["run", "--leader", "nightly", "--name", "heron", "--", "sh", "-c", "sleep 60"])
+                .stdin(Stdio::null())
+                .stderr(Stdio::piped()),
+        );
         until("heron leads", || leader(&house, "nightly").as_deref() == Some("heron"));
         let observed = house.json(&["election", "observe", "nightly"]);
         let (said, next) = if how[0] == "depose" {

@@ -1,6 +1,7 @@
 //! Programs that run under a lock, and mail to people.
 
-use crate::house::{House, Running, Said, terminate, until};
+use crate::common::child::{Running, SYNOD, Said, git, terminate};
+use crate::house::{House, until};
 use serde_json::json;
 use std::io::{BufRead, BufReader};
 use std::path::Path;
@@ -19,9 +20,8 @@ fn gone(house: &House, name: &str) -> bool {
 fn a_program_runs_under_its_lock_and_passes_on_its_end() {
     let house = House::open();
     let program = r#"echo "$SYNOD_IF_LOCK $SYNOD_FENCE $SYNOD_AGENT"; synod=$0; exec "$synod" kv put k 1 --if-lock "$SYNOD_IF_LOCK""#;
-    let binary = env!("CARGO_BIN_EXE_synod");
-    let said = house
-        .run(&["run", "--lock", "src/**", "docs/", "--name", "heron", "--", "sh", "-c", program, binary]);
+    let said =
+        house.run(&["run", "--lock", "src/**", "docs/", "--name", "heron", "--", "sh", "-c", program, SYNOD]);
     assert_eq!(said.exit, 0, "{said:?}");
     let first: Vec<&str> = said.out.lines().next().unwrap().split(' ').collect();
     assert_eq!(first[0], format!("src/**@{}", first[1]), "{said:?}");
@@ -50,13 +50,12 @@ fn who_waits_says_behind_whom_and_runs_next() {
     assert!(at_once.exit == 124 && at_once.err.contains("heron"), "{at_once:?}");
     let in_time = house.run(&["run", "--lock", "src/a", "--wait", "200ms", "--", "true"]);
     assert!(in_time.exit == 124 && in_time.err.contains("held"), "{in_time:?}");
-    let second = house
-        .command(&["run", "--lock", "src/a", "--name", "wren", "--", "sh", "-c", "echo mine"])
-        .stdout(Stdio::piped())
-        .stderr(Stdio::piped())
-        .spawn()
-        .unwrap();
-    let mut second = Running(second);
+    let mut second = Running::start(
+        house
+            .command(&["run", "--lock", "src/a", "--name", "wren", "--", "sh", "-c", "echo mine"])
+            .stdout(Stdio::piped())
+            .stderr(Stdio::piped()),
+    );
     let mut says = BufReader::new(second.0.stderr.take().unwrap()).lines();
     assert!(says.next().unwrap().unwrap().contains("heron"));
     until("the board says so", || {
@@ -85,13 +84,12 @@ fn who_waits_says_behind_whom_and_runs_next() {
 fn a_lost_lock_ends_the_whole_process_group() {
     let house = House::open();
     let program = "trap '' TERM; sh -c 'echo $$ > inner; sleep 60' & echo $$ > outer; wait; sleep 60";
-    let run = house
-        .command(&["run", "--lock", "src/**", "--name", "heron", "--", "sh", "-c", program])
-        .stdin(Stdio::null())
-        .stderr(Stdio::piped())
-        .spawn()
-        .unwrap();
-    let run = Running(run);
+    let run = Running::start(
+        house
+            .command(&["run", "--lock", "src/**", "--name", "heron", "--", "sh", "-c", program])
+            .stdin(Stdio::null())
+            .stderr(Stdio::piped()),
+    );
     until("the program runs", || ["inner", "outer"].iter().all(|name| house.path().join(name).exists()));
     let lock = house.json(&["lock", "list"])["locks"][0]["lock"].to_string();
     house.json(&["lock", "break", &lock, "--reason", "it is needed elsewhere"]);
@@ -165,15 +163,6 @@ fn signals_are_passed_on_and_a_killed_run_lets_go() {
 #[test]
 fn names_are_relative_to_the_root_from_every_directory_and_worktree() {
     let house = House::open();
-    let git = |dir: &Path, words: &[&str]| {
-        let done = Command::new("git")
-            .args(["-c", "user.name=a", "-c", "user.email=a@example.org"])
-            .args(words)
-            .current_dir(dir)
-            .output()
-            .unwrap();
-        assert!(done.status.success(), "{done:?}");
-    };
     let main = house.path().join("project");
     std::fs::create_dir_all(main.join("src/auth")).unwrap();
     git(&main, &["init", "-q"]);

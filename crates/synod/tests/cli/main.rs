@@ -1,5 +1,7 @@
 //! The command line from outside: the real binary, a real node, nothing else.
 
+#[path = "../common/mod.rs"]
+mod common;
 mod house;
 
 mod aggregate;

@@ -1,6 +1,7 @@
 //! A node in little memory: it refuses before the system ends it, and comes back with all that it took.
 
-use crate::house::{House, Running, Said, until};
+use crate::common::child::{Running, SYNOD, Said};
+use crate::house::{House, until};
 use serde_json::{Value, json};
 use std::process::{Command, Stdio};
 
@@ -11,7 +12,7 @@ fn start(house: &House) -> Running {
     let _ = std::fs::remove_file(house.path().join("node.json"));
     let serve = format!("ulimit -d {LIMIT_KIB} && exec \"$0\" serve --http :0");
     let mut command = Command::new("sh");
-    command.args(["-c", &serve, env!("CARGO_BIN_EXE_synod")]).env("SYNOD_DATA", house.path());
+    command.args(["-c", &serve, SYNOD]).env("SYNOD_DATA", house.path());
     let node = Running(command.stdout(Stdio::null()).spawn().unwrap());
     until("the node says where it is", || house.path().join("node.json").exists());
     node

@@ -1,7 +1,7 @@
 //! A node that stands still: a paused container, a machine that swaps or sleeps.
 
 use crate::house::{House, until};
-use rustix::process::{Pid, Signal, kill_process};
+use rustix::process::{Signal, kill_process};
 use serde_json::json;
 use std::time::Duration;
 
@@ -14,9 +14,7 @@ fn a_paused_node_takes_nothing_from_holders_and_ticks_again() {
     let task = house.json(&["queue", "claim", "work", "--lease-ms", "1500"])["tasks"][0].clone();
     let lock = house.json(&["lock", "acquire", "a", "--ttl-ms", "1500"]);
     house.json(&["schedule", "set", "s", "--every-ms", "1000", "--commands", TICK]);
-    let node: serde_json::Value =
-        serde_json::from_slice(&std::fs::read(house.path().join("node.json")).unwrap()).unwrap();
-    let pid = Pid::from_raw(node["pid"].as_i64().unwrap() as i32).unwrap();
+    let pid = house.pid().unwrap();
     kill_process(pid, Signal::STOP).unwrap();
     // Longer than both leases: the length of the pause is what is tested.
     std::thread::sleep(Duration::from_secs(4));

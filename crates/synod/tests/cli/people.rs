@@ -1,6 +1,7 @@
 //! What people see of a fleet, what waits for them, and how they answer.
 
-use crate::house::{House, Running, Said, until};
+use crate::common::child::{Running, Said};
+use crate::house::{House, until};
 use serde_json::{Value, json};
 use std::io::{BufRead, BufReader};
 use std::process::Stdio;
@@ -74,12 +75,9 @@ fn questions_come_as_they_are_asked_and_each_is_announced_once() {
     let mut house = House::open();
     let first = ask(&house, "heron", "one?", "");
     let notify = r#"echo "$SYNOD_TASK $SYNOD_FROM $SYNOD_QUESTION" >> told; cat >> told"#;
-    let watch = house
-        .command(&["inbox", "--watch", "--json", "--notify", notify])
-        .stdout(Stdio::piped())
-        .spawn()
-        .unwrap();
-    let mut watch = Running(watch);
+    let mut watch = Running::start(
+        house.command(&["inbox", "--watch", "--json", "--notify", notify]).stdout(Stdio::piped()),
+    );
     let mut lines = BufReader::new(watch.0.stdout.take().unwrap()).lines();
     let mut next = || -> Value { serde_json::from_str(&lines.next().unwrap().unwrap()).unwrap() };
     assert_eq!(next()["task"].to_string(), first);

@@ -1,6 +1,8 @@
 //! Pipelines from the command line: files, workers, the way of an item, and what is left of all that when processes are killed.
 
-use crate::house::{House, Running, until};
+use crate::common::child::Running;
+use crate::common::is_long;
+use crate::house::{House, until};
 use serde_json::{Value, json};
 
 const REVIEW: &str = r#"
@@ -40,7 +42,7 @@ fn start(house: &House, body: &str) -> String {
     house.json(&["pipeline", "start", "review", body])["item"].to_string()
 }
 
-/// Hands on as many numbers as it is told, one a line.
+/// Outputs the requested count of numbers, one per line.
 const SPLIT: &str = "n=$(cat); seq 1 $n";
 const READ: &str = r#"n=$(cat); echo "{\"read\":$n,\"job\":$SYNOD_JOB}""#;
 /// Hands on what it is given.
@@ -161,10 +163,10 @@ fn who_drains_what_is_paused_is_told() {
     assert!(queue.exit == 0 && queue.err.contains("queue `q` is paused"), "{queue:?}");
 }
 
-/// Kills whatever there is, again and again: the node, and workers of every stage. Each output is there exactly once, and whoever gathers got all.
+/// Kills the node and the workers of every stage repeatedly. Each output exists exactly once, and the gathering stage gets all of them.
 #[test]
 fn outputs_are_there_exactly_once_whatever_is_killed() {
-    let long = std::env::var_os("SYNOD_LONG").is_some();
+    let long = is_long();
     let (items, kills) = if long { (200, 100) } else { (24, 12) };
     let mut house = review();
     let mut dice = 0x2545_f491_4f6c_dd1du64;

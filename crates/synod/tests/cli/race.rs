@@ -1,11 +1,12 @@
-//! Many processes campaign for one election while they are killed and paused: at every index there is one leader at the most, and whoever was paused and wakes up late is refused.
+//! Many processes campaign for one election while they are killed and paused: every index has at most one leader, and a paused leader that wakes up late is refused.
 
-use crate::house::{House, Running, until};
+use crate::common::child::Running;
+use crate::common::{block, is_long, next_random};
+use crate::house::{House, until};
 use rustix::process::{Pid, Signal, kill_process_group};
 use std::os::unix::process::CommandExt;
 use std::process::Stdio;
 use std::time::{Duration, Instant};
-use synod_client::{Options, Synod};
 
 /// Stands for the election, and while it leads says so in a topic, only under its term. It never steps down, and does not look whether it still leads.
 const CANDIDATE: &str = r#"
@@ -50,7 +51,7 @@ impl Drop for Candidate {
 
 #[test]
 fn one_of_many_leads_at_any_index_while_processes_are_killed_and_paused() {
-    let long = std::env::var_os("SYNOD_LONG").is_some();
+    let long = is_long();
     let (many, span) = if long { (64, Duration::from_secs(120)) } else { (16, Duration::from_secs(10)) };
     let house = House::open();
     let mut candidates: Vec<Candidate> = (0..many).map(|name| Candidate::start(&house, name)).collect();
@@ -64,7 +65,7 @@ fn one_of_many_leads_at_any_index_while_processes_are_killed_and_paused() {
     // A slow machine needs longer for enough faults.
     while begun.elapsed() < span || kills < 6 || pauses < 12 {
         assert!(begun.elapsed() < span * 20, "only {kills} killed and {pauses} paused");
-        chance = chance.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
+        chance = next_random(chance);
         let dice = chance >> 33;
         // Mostly the leader, else anybody.
         let whom = leader().filter(|_| dice % 4 > 0).unwrap_or(dice as usize / 4 % many);
@@ -101,12 +102,10 @@ fn one_of_many_leads_at_any_index_while_processes_are_killed_and_paused() {
     assert!(terms > 5 && said > 5, "{terms} terms, {said} messages");
 }
 
-/// Goes through the trail: terms do not overlap, and every message came under the term that was in force at its index. How many there were of both.
+/// Checks the event log: terms do not overlap, and every message was sent under the current term. Returns both counts.
 fn judge(house: &House) -> (usize, usize) {
-    let options = Options { data: Some(house.path().to_owned()), ..Options::default() };
-    let space = Synod::connect(options).unwrap().space("default");
-    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
-    runtime.block_on(async {
+    let space = house.space();
+    block(async {
         let (mut leads, mut newest, mut terms) = (None, 0, 0);
         let mut under = Vec::new();
         let mut events = space.events(Some("0"), &[]);

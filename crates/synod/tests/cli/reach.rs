@@ -1,8 +1,9 @@
 //! Which node is spoken to, with which token, and for how long.
 
-use crate::house::{House, LONG, Said, until};
-use rustix::process::{Pid, Signal, kill_process};
-use serde_json::Value;
+use crate::common::LONG;
+use crate::common::child::Said;
+use crate::house::{House, until};
+use rustix::process::{Signal, kill_process};
 use std::io::{Read, Write};
 use std::net::{TcpListener, TcpStream};
 use std::sync::mpsc::{Receiver, channel};
@@ -30,10 +31,6 @@ fn stranger(answer: &'static str) -> (String, Receiver<String>) {
         }
     });
     (base, heard)
-}
-
-fn node(house: &House) -> Value {
-    serde_json::from_str(&std::fs::read_to_string(house.path().join("node.json")).unwrap()).unwrap()
 }
 
 #[test]
@@ -65,7 +62,7 @@ fn a_found_token_goes_to_its_own_node_alone() {
     assert_ne!(Said::from(said.unwrap()).exit, 0);
     assert!(heard.recv_timeout(LONG).unwrap().contains("Bearer given"));
     // The directory's own node gets the token of the directory.
-    let own = node(&house)["http"].as_str().unwrap().to_owned();
+    let own = house.url();
     let said = Said::from(house.command(&["space", "me"]).env("SYNOD_URL", own).output().unwrap());
     assert_eq!(said.exit, 0, "{said:?}");
 }
@@ -106,7 +103,7 @@ fn patience_ends_a_call_to_a_server_that_takes_it_and_stays_silent() {
 fn patience_ends_a_call_to_a_node_that_is_stopped() {
     let house = House::open();
     house.json(&["kv", "put", "k", "1"]);
-    let pid = Pid::from_raw(node(&house)["pid"].as_i64().unwrap() as i32).unwrap();
+    let pid = house.pid().unwrap();
     kill_process(pid, Signal::STOP).unwrap();
     let begun = Instant::now();
     let said = house.run(&["kv", "get", "k", "--patience", "1s"]);

@@ -1,6 +1,7 @@
-//! A secret that is redacted is in no file of the data directory, whatever happens meanwhile; and what a directory is written in can be asked and renewed.
+//! A secret that is redacted is in no file of the data directory, even after a crash. The format of a directory can be shown and upgraded.
 
-use crate::house::{House, files, until};
+use crate::common::files;
+use crate::house::{House, until};
 use serde_json::Value;
 use std::path::PathBuf;
 
@@ -31,7 +32,7 @@ fn confided(secret: &str) -> House {
 fn a_text_is_found_and_erased_wherever_the_log_holds_it() {
     let mut house = confided("sk-live-4711");
     assert!(!holding(&house, "sk-live-4711").is_empty());
-    // Nobody is there to say yes.
+    // There is no terminal to confirm it.
     let asked = house.run(&["redact", "--containing", "sk-live-4711", "--reason", "it leaked"]);
     assert_eq!(asked.exit, 2, "{asked:?}");
     for word in ["queue.push", "kv.put", "mail.send", "sk-live-4711", "--yes"] {

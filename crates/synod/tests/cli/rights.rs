@@ -1,6 +1,7 @@
 //! Who may do what, as users meet it: agents with tokens of their own.
 
-use crate::house::{House, Said};
+use crate::common::child::Said;
+use crate::house::House;
 use serde_json::{Value, json};
 use std::process::Stdio;
 
@@ -11,10 +12,8 @@ fn token(house: &House, agent: &str) -> String {
 
 /// Runs a command under a token.
 fn with(house: &House, token: &str, words: &[&str]) -> Said {
-    let about = std::fs::read_to_string(house.path().join("node.json")).unwrap();
-    let about: Value = serde_json::from_str(&about).unwrap();
     let mut command = house.command(&[words, &["--json"]].concat());
-    command.env("SYNOD_URL", about["http"].as_str().unwrap()).env("SYNOD_TOKEN", token);
+    command.env("SYNOD_URL", house.url()).env("SYNOD_TOKEN", token);
     Said::from(command.stdin(Stdio::null()).output().unwrap())
 }
 
@@ -41,14 +40,14 @@ fn what_is_asked_of_people_is_answered_by_people_and_says_by_whom() {
             assert!(said.exit != 0 && said.err.contains("may not answer"), "{who}: {said:?}");
         }
     }
-    // The owner answers without any set-up, and the next holder is told who it was.
+    // The owner answers without any set-up, and the next holder sees who answered.
     house.json(&["answer", &task, "no"]);
     let next = json_of(&with(&house, &wren, &["queue", "claim", "q"]))["tasks"][0].clone();
     assert_eq!(
         (&next["answer"], &next["answered_by"], &next["answered_as"]),
         (&json!("no"), &json!("owner"), &json!("owner"))
     );
-    // Somebody whom the owner lets answer does, but not what was asked in its own name.
+    // A principal with the right to answer can answer, except for its own questions.
     house.json(&["space", "grant", "ada", "agent", "--answers"]);
     let task = ask("and the index?");
     json_of(&with(&house, &ada, &["answer", &task, "yes"]));

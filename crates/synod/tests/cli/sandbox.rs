@@ -1,12 +1,13 @@
 //! `synod doctor` where something is really out of reach: no network, a token that may not be read, a directory that may not be written.
 
-use crate::house::{House, Said};
+use crate::common::child::Said;
+use crate::house::House;
 use std::fs;
 use std::os::unix::fs::PermissionsExt;
 use std::os::unix::process::CommandExt;
 use std::process::{Command, Stdio};
 
-/// Somebody without rights; only root can become another.
+/// A user without rights; only root can switch to it.
 const NOBODY: u32 = 65_534;
 
 fn mode(path: &std::path::Path, mode: u32) {

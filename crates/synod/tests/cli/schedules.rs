@@ -1,9 +1,10 @@
 //! Schedules from the command line and the SDK, and their ticks while nodes are killed.
 
+use crate::common::{block, is_long, next_random};
 use crate::house::{House, until};
 use serde_json::{Value, json};
 use std::time::{Duration, Instant};
-use synod_client::{Options, Synod, When};
+use synod_client::When;
 
 #[test]
 fn a_command_line_becomes_a_schedule_and_shows_its_next_ticks() {
@@ -61,8 +62,7 @@ fn a_command_line_becomes_a_schedule_and_shows_its_next_ticks() {
 #[test]
 fn schedules_with_types() {
     let house = House::open();
-    let options = Options { data: Some(house.path().to_owned()), ..Options::default() };
-    let space = Synod::connect(options).unwrap().space("default");
+    let space = house.space();
     block(async {
         let heron = space.agent("heron");
         let schedule = heron.schedule();
@@ -147,7 +147,7 @@ struct Story {
 /// A tick a second for twenty seconds, or for five minutes with `SYNOD_LONG`, while the node is killed with SIGKILL again and again, and stays dead for up to three seconds.
 #[test]
 fn every_tick_is_fired_once_or_as_its_policy_says_while_nodes_are_killed() {
-    let long = std::env::var_os("SYNOD_LONG").is_some();
+    let long = is_long();
     let span = Duration::from_secs(if long { 300 } else { 20 });
     let mut house = House::open();
     let set = |house: &House, name: &str, words: &[&str]| {
@@ -163,14 +163,14 @@ fn every_tick_is_fired_once_or_as_its_policy_says_while_nodes_are_killed() {
     while begun.elapsed() < span || kills < 4 {
         let fired =
             |house: &House| house.json(&["schedule", "show", "all"])["fired"].as_u64().unwrap_or_default();
-        chance = chance.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
+        chance = next_random(chance);
         let enough = fired(&house) + 1 + (chance >> 40) % 3;
         until("it ticks", || fired(&house) >= enough);
         // Not right after a tick, but anywhere between two.
         std::thread::sleep(Duration::from_millis((chance >> 33) % 1_000));
         house.kill();
         kills += 1;
-        // For how long nobody lives.
+        // The time for which the node is down.
         std::thread::sleep(Duration::from_millis((chance >> 20) % 3_000));
         house.start();
     }
@@ -221,10 +221,9 @@ fn every_tick_is_fired_once_or_as_its_policy_says_while_nodes_are_killed() {
     assert!(known >= between && known <= between + 4, "{between} ticks and {known} are known of");
 }
 
-/// Reads the trail from its beginning to where the schedule was deleted.
+/// Reads the event log from its beginning to where the schedule was deleted.
 fn story(house: &House, name: &str) -> Story {
-    let options = Options { data: Some(house.path().to_owned()), ..Options::default() };
-    let space = Synod::connect(options).unwrap().space("default");
+    let space = house.space();
     block(async {
         let mut story = Story::default();
         let mut events = space.events(Some("0"), &[]);
@@ -244,10 +243,6 @@ fn story(house: &House, name: &str) -> Story {
             }
         }
     })
-}
-
-fn block<T>(work: impl Future<Output = T>) -> T {
-    tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap().block_on(work)
 }
 
 /// A CloudEvent has its fields where the story looks for them.

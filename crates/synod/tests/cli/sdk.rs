@@ -1,24 +1,16 @@
 //! The SDK against a node that dies.
 
+use crate::common::block;
 use crate::house::House;
-use serde_json::{Value, json};
+use serde_json::json;
 use std::net::TcpListener;
 use std::time::Duration;
 use synod_client::{Acquire, Ask, Campaign, Claim, Offer, Options, Synod, Take, Terms};
 
-fn client(house: &House) -> Synod {
-    let options = Options { data: Some(house.path().to_owned()), ..Options::default() };
-    Synod::connect(options).unwrap()
-}
-
-fn block<T>(work: impl Future<Output = T>) -> T {
-    tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build().unwrap().block_on(work)
-}
-
 #[test]
 fn calls_ride_out_the_death_of_the_node_and_happen_once() {
     let mut house = House::open();
-    let space = client(&house).space("default");
+    let space = house.space();
     block(async {
         let pusher = tokio::spawn(async move {
             for n in 0..60 {
@@ -43,10 +35,8 @@ fn calls_ride_out_the_death_of_the_node_and_happen_once() {
 fn after_a_call_that_is_sent_only_once_the_next_one_uses_the_next_address() {
     let house = House::open();
     let lost = TcpListener::bind("127.0.0.1:0").unwrap();
-    let about: Value =
-        serde_json::from_slice(&std::fs::read(house.path().join("node.json")).unwrap()).unwrap();
-    let url = format!("http://{},{}", lost.local_addr().unwrap(), about["http"].as_str().unwrap());
-    let token = std::fs::read_to_string(house.path().join("token")).unwrap().trim().to_owned();
+    let url = format!("http://{},{}", lost.local_addr().unwrap(), house.url());
+    let token = house.token();
     let closing = std::thread::spawn(move || drop(lost.accept()));
     let once = Options { url: Some(url), token: Some(token), patience: Duration::ZERO, ..Options::default() };
     let heron = Synod::connect(once).unwrap().space("default").agent("heron");
@@ -60,7 +50,7 @@ fn after_a_call_that_is_sent_only_once_the_next_one_uses_the_next_address() {
 #[test]
 fn a_lease_tells_when_it_is_lost() {
     let house = House::open();
-    let space = client(&house).space("default");
+    let space = house.space();
     block(async {
         let heron = space.agent("heron");
         let pushed = heron.queue().push("q", &json!({"n": 1})).await.unwrap();
@@ -81,7 +71,7 @@ fn a_lease_tells_when_it_is_lost() {
 #[test]
 fn a_held_lock_is_kept_and_tells_when_it_is_lost() {
     let house = House::open();
-    let space = client(&house).space("default");
+    let space = house.space();
     block(async {
         let (heron, wren) = (space.agent("heron"), space.agent("wren"));
         let terms = Acquire { ttl_ms: 1_000, note: Some("the big move".into()), ..Acquire::default() };
@@ -91,7 +81,7 @@ fn a_held_lock_is_kept_and_tells_when_it_is_lost() {
         let held = heron.lock().keep(lock);
         let refused = wren.lock().acquire(&["src/a.rs"], &Acquire::default()).await.unwrap_err();
         assert!(refused.is("held") && refused.to_string().contains("the big move"), "{refused}");
-        // Longer than it was acquired for: whoever stands in line is not granted it meanwhile.
+        // Longer than its TTL: the lock is renewed, so the waiting agent does not get it.
         let patient = Acquire { wait_ms: 2_500, ..Acquire::default() };
         let refused = wren.lock().acquire(&["src/a.rs"], &patient).await.unwrap_err();
         assert!(refused.is("held") && !held.is_stale(), "{refused}");
@@ -109,7 +99,7 @@ fn a_held_lock_is_kept_and_tells_when_it_is_lost() {
 #[test]
 fn a_lead_is_kept_and_observed_and_tells_when_it_is_lost() {
     let house = House::open();
-    let space = client(&house).space("default");
+    let space = house.space();
     block(async {
         let (heron, wren) = (space.agent("heron"), space.agent("wren"));
         let election = "nightly-job";
@@ -118,7 +108,7 @@ fn a_lead_is_kept_and_observed_and_tells_when_it_is_lost() {
         let led = heron.election().campaign(election, &short).await.unwrap();
         let term = led.term;
         let lead = heron.election().keep(led);
-        // Longer than it was stood for: whoever stands in line does not lead meanwhile.
+        // Longer than its TTL: the term is renewed, so the next candidate does not lead.
         let patient = Campaign { wait_ms: 2_500, ..Campaign::default() };
         let refused = wren.election().campaign(election, &patient).await.unwrap_err();
         assert!(refused.is("held") && refused.to_string().contains("here") && !lead.is_stale(), "{refused}");
@@ -143,7 +133,7 @@ fn a_lead_is_kept_and_observed_and_tells_when_it_is_lost() {
         assert_eq!((&*seen.agent, seen.term), ("robin", elected.term));
         tokio::time::timeout(Duration::from_secs(5), lead.stale()).await.unwrap();
         assert!(lead.resign().await.unwrap_err().is("stale"));
-        // What only the leader may do is refused to whoever led before.
+        // A former leader fails the guard of its term.
         let put = |agent: synod_client::Agent, term| async move {
             agent.request("kv", "put").body(r#"{"key":"k","value":1}"#).if_term(election, term).send().await
         };
@@ -156,7 +146,7 @@ fn a_lead_is_kept_and_observed_and_tells_when_it_is_lost() {
 #[test]
 fn pipelines_with_types() {
     let house = House::open();
-    let space = client(&house).space("default");
+    let space = house.space();
     block(async {
         let (heron, wren) = (space.agent("heron"), space.agent("wren"));
         let stages = json!([{"name": "split", "fan_out": true}, {"name": "read"}, {"name": "vote", "gather": "split"}]);
@@ -205,7 +195,7 @@ fn pipelines_with_types() {
 #[test]
 fn what_was_won_is_kept_and_tells_when_it_is_lost() {
     let house = House::open();
-    let space = client(&house).space("default");
+    let space = house.space();
     block(async {
         let (heron, wren, robin) = (space.agent("heron"), space.agent("wren"), space.agent("robin"));
         let terms = Terms {
@@ -227,14 +217,14 @@ fn what_was_won_is_kept_and_tells_when_it_is_lost() {
         let bid = wren.auction().bid(asked.auction, &offer).await.unwrap();
         let seen = heron.auction().review(asked.auction, None).await.unwrap();
         assert_eq!(seen["bids"][0]["cost"], 7);
-        // The last answer decides it, and whoever waits hears of it.
+        // The last answer decides it, and the waiting call returns.
         let (told, ()) = tokio::join!(async { wren.auction().attend(None, 20_000).await.unwrap() }, async {
             let other = Offer { cost: 8, ..Offer::default() };
             robin.auction().bid(asked.auction, &other).await.unwrap();
         });
         assert_eq!((told.awards[0].bid, told.awards[0].price), (bid, 7));
         let work = wren.auction().keep(told.awards.into_iter().next().unwrap());
-        // Longer than its lease: nobody else is given it meanwhile.
+        // Longer than its lease, which is renewed, so no other agent gets it.
         let still = robin.auction().attend(None, 2_500).await.unwrap();
         assert!(still.awards.is_empty() && !work.is_stale());
         work.fail("no ink").await.unwrap();
@@ -251,7 +241,7 @@ fn what_was_won_is_kept_and_tells_when_it_is_lost() {
 #[test]
 fn waiting_transactions_and_conditions() {
     let house = House::open();
-    let space = client(&house).space("default");
+    let space = house.space();
     block(async {
         let other = space.clone();
         let waiter = tokio::spawn(async move {
@@ -284,7 +274,7 @@ fn waiting_transactions_and_conditions() {
 #[test]
 fn a_ballot_is_opened_cast_awaited_closed_and_called_off() {
     let house = House::open();
-    let space = client(&house).space("default");
+    let space = house.space();
     block(async {
         let (heron, wren) = (space.agent("heron"), space.agent("wren"));
         let push = json!({"queue.push": {"queue": "release", "body": "1.4"}});
@@ -293,7 +283,7 @@ fn a_ballot_is_opened_cast_awaited_closed_and_called_off() {
         let ballot = heron.ballot().open(&ask.clone().then("yes", [push])).await.unwrap();
         assert!(heron.ballot().cast(ballot, "yes").await.unwrap().counted);
         assert_eq!(wren.ballot().decision(ballot, 0).await.unwrap().state, "open");
-        // Whoever waits hears of it in the entry that decides.
+        // The deciding entry also answers the waiting call.
         let (decision, cast) =
             tokio::join!(async { heron.ballot().decision(ballot, 20_000).await.unwrap() }, async {
                 wren.ballot().cast(ballot, "yes").await.unwrap()

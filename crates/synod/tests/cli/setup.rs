@@ -1,6 +1,7 @@
 //! A coding agent's configuration: shown, written, found in place, taken out.
 
-use crate::house::{House, Said};
+use crate::common::child::{Said, bin_dir, git_command, run, search_path};
+use crate::house::House;
 use serde_json::Value;
 use std::collections::BTreeMap;
 use std::fs;
@@ -28,21 +29,13 @@ impl Yard {
     }
 
     fn git(&self, words: &[&str]) {
-        let mut command = Command::new("git");
-        for (name, _) in std::env::vars_os().filter(|(name, _)| name.to_string_lossy().starts_with("GIT_")) {
-            command.env_remove(name);
-        }
-        let command = command.args(words).current_dir(&self.root);
-        let said = command.env("GIT_CONFIG_NOSYSTEM", "1").env("HOME", self.house.path()).output().unwrap();
-        assert!(said.status.success(), "git {words:?}: {}", String::from_utf8_lossy(&said.stderr));
+        run(git_command(&self.root).args(words).env("HOME", self.house.path()));
     }
 
     /// With this build's `synod` on the path, so that files name it and not where it was built.
     fn setup(&self, words: &[&str]) -> Said {
-        let synod = Path::new(env!("CARGO_BIN_EXE_synod")).parent().unwrap();
-        let path = format!("{}:{}", synod.display(), std::env::var("PATH").unwrap());
         let mut command = self.house.command(&[&["setup"], words].concat());
-        command.current_dir(&self.root).env("PATH", path).env("HOME", self.house.path());
+        command.current_dir(&self.root).env("PATH", search_path()).env("HOME", self.house.path());
         Said::from(command.env("GIT_CONFIG_NOSYSTEM", "1").output().unwrap())
     }
 
@@ -238,12 +231,10 @@ fn links_stay_links_and_modes_stay() {
 #[test]
 fn a_hook_that_is_there_goes_on_working() {
     let run = |yard: &Yard| {
-        let synod = Path::new(env!("CARGO_BIN_EXE_synod")).parent().unwrap();
-        let path = format!("{}:{}", synod.display(), std::env::var("PATH").unwrap());
         let said = Command::new(yard.root.join(".git/hooks/pre-commit"))
             .arg("a word")
             .current_dir(&yard.root)
-            .env("PATH", path)
+            .env("PATH", search_path())
             .env("SYNOD_DATA", yard.house.path())
             .output();
         Said::from(said.unwrap())
@@ -341,7 +332,7 @@ fn what_leads_out_of_the_repository_is_not_written_unless_asked_for() {
         lead(&yard);
         let there = || {
             // Which space belongs to the repository is noted by every command.
-            let files = crate::house::files(yard.house.path()).into_iter();
+            let files = crate::common::files(yard.house.path()).into_iter();
             let files = files.filter(|path| !path.to_string_lossy().contains("/repositories."));
             files.map(|path| (fs::read(&path).ok(), path)).collect::<std::collections::BTreeSet<_>>()
         };
@@ -458,7 +449,7 @@ fn a_clone_without_the_program_is_not_disturbed_by_any_hook() {
         let said = shell(&yard.root);
         assert_eq!((said.exit, said.out.as_str(), said.err.as_str()), (0, "", ""), "{file}: {line}");
         // With the program, and without a node, it stops nothing either.
-        let said = shell(Path::new(env!("CARGO_BIN_EXE_synod")).parent().unwrap());
+        let said = shell(bin_dir());
         assert_eq!((said.exit, said.err.as_str()), (0, ""), "{file}: {line}");
     }
 }

@@ -1,12 +1,13 @@
 //! `top` at a terminal of its own: single keys, its size, and the terminal as it was afterwards.
 
-use crate::house::{House, Running, until};
+use crate::common::child::Running;
+use crate::house::{House, until};
 use rustix::pty::{OpenptFlags, grantpt, openpt, ptsname, unlockpt};
 use rustix::termios::{LocalModes, Winsize, tcgetattr, tcsetwinsize};
 use std::fs::File;
 use std::io::{Read, Write};
 use std::os::fd::OwnedFd;
-use std::process::Stdio;
+use std::process::{Command, Stdio};
 use std::sync::{Arc, Mutex};
 
 /// A terminal of 80 columns and 24 lines: its far end, this one, and what was drawn.
@@ -40,6 +41,11 @@ impl Terminal {
         self.far.try_clone().unwrap().into()
     }
 
+    /// Starts a program at this terminal.
+    fn run(&self, command: &mut Command) -> Running {
+        Running::start(command.stdin(self.stdio()).stdout(self.stdio()).stderr(self.stdio()))
+    }
+
     fn type_in(&self, keys: &str) {
         self.drawn.lock().unwrap().clear();
         File::from(self.near.try_clone().unwrap()).write_all(keys.as_bytes()).unwrap();
@@ -60,15 +66,7 @@ fn top_reacts_to_single_keys_and_gives_the_terminal_back() {
     house.json(&["queue", "push", "q", r#"{"title":"mend the login"}"#]);
     house.json(&["queue", "claim", "q", "--lease-ms", "10m", "--as", "heron"]);
     let terminal = Terminal::open();
-    let top = house
-        .command(&["top"])
-        .env("TERM", "xterm")
-        .stdin(terminal.stdio())
-        .stdout(terminal.stdio())
-        .stderr(terminal.stdio())
-        .spawn()
-        .unwrap();
-    let mut top = Running(top);
+    let mut top = terminal.run(house.command(&["top"]).env("TERM", "xterm"));
     terminal.shows("mend the login");
     assert!(!terminal.echoes(), "keys come one by one");
     // What happens is seen without a key.
@@ -86,15 +84,9 @@ fn top_reacts_to_single_keys_and_gives_the_terminal_back() {
     assert_eq!(top.0.wait().unwrap().code(), Some(0));
     assert!(terminal.echoes(), "the terminal is as it was");
     terminal.shows("\u{1b}[?1049l");
-    let top = house
-        .command(&["top"])
-        .stdin(terminal.stdio())
-        .stdout(terminal.stdio())
-        .stderr(terminal.stdio())
-        .spawn()
-        .unwrap();
+    let top = terminal.run(&mut house.command(&["top"]));
     until("it is open", || !terminal.echoes());
-    assert_eq!(Running(top).stop(), Some(0), "SIGTERM ends it in order");
+    assert_eq!(top.stop(), Some(0), "SIGTERM ends it in order");
     assert!(terminal.echoes());
 }
 
@@ -110,16 +102,12 @@ fn top_starts_a_node_where_none_runs_and_stop_ends_it() {
     let house = House::empty();
     let terminal = Terminal::open();
     let relative = house.path().file_name().unwrap().to_str().unwrap();
-    let top = house
-        .command(&["top", "--space", "default", "--data", relative])
-        .current_dir(house.path().parent().unwrap())
-        .env("TERM", "xterm")
-        .stdin(terminal.stdio())
-        .stdout(terminal.stdio())
-        .stderr(terminal.stdio())
-        .spawn()
-        .unwrap();
-    let mut top = Running(top);
+    let mut top = terminal.run(
+        house
+            .command(&["top", "--space", "default", "--data", relative])
+            .current_dir(house.path().parent().unwrap())
+            .env("TERM", "xterm"),
+    );
     terminal.shows("started a node");
     until("it is open", || !terminal.echoes());
     terminal.type_in("q");

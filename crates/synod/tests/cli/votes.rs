@@ -1,6 +1,7 @@
 //! Ballots from outside: signed votes, certificates that a stranger verifies, and decisions that act once however often the node is killed.
 
-use crate::house::{House, Running, Said, until};
+use crate::common::child::{Running, SYNOD, Said};
+use crate::house::{House, until};
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
 use std::process::{Command, Stdio};
@@ -56,7 +57,7 @@ impl Flock {
         let elsewhere = tempfile::tempdir().unwrap();
         let file = elsewhere.path().join("certificate.json");
         std::fs::write(&file, certificate).unwrap();
-        let mut command = Command::new(env!("CARGO_BIN_EXE_synod"));
+        let mut command = Command::new(SYNOD);
         command
             .env_clear()
             .current_dir(elsewhere.path())
@@ -70,7 +71,7 @@ fn text(value: &Value) -> String {
     value.as_str().unwrap_or_default().to_owned()
 }
 
-/// The same certificate with something changed, its own digest made anew by whoever changed it.
+/// The same certificate with a change, and with its digest recomputed.
 fn forged(certificate: &str, change: impl FnOnce(&mut Value)) -> String {
     let mut whole: Value = serde_json::from_str(certificate).unwrap();
     change(&mut whole);
@@ -203,7 +204,7 @@ fn a_certificate_holds_without_a_node_and_no_forged_one_does() {
         let bad = flock.verify(forged(&certificate, change), &[]);
         assert!(bad.exit == 5 && bad.err.contains(said), "{what}: {bad:?}");
     }
-    // Whoever changes a sign and no digest is found out by that alone, wherever it stands.
+    // A changed character is detected anywhere in the file if the digest is not recomputed.
     for (from, to, said) in [
         ("\"index\":", "\"index\":1", "the digest does not match"),
         ("\"domain\"", " \"domain\"", "the certificate is not in canonical form"),
@@ -335,7 +336,7 @@ fn what_follows_is_carried_out_once_however_often_the_node_is_killed() {
         for voter in &mut voters {
             voter.0.wait().unwrap();
         }
-        // Whoever lost the answer asks again: the same vote is the same vote.
+        // A voter that lost the answer repeats the vote, which counts once.
         for ballot in pair {
             for bird in BIRDS {
                 let said = flock.sign(bird, ballot, "yes");

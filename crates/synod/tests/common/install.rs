@@ -1,5 +1,6 @@
 //! Packages from npm and PyPI for tests, installed once into the target directory.
 
+use super::child::run;
 use std::fs::{self, File};
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -71,12 +72,4 @@ pub fn installed(home: &Path, list: &str, what: &str, install: impl FnOnce()) {
 pub fn need(program: &str, word: &str, sentence: &str) {
     let found = Command::new(program).arg(word).output();
     assert!(found.is_ok_and(|found| found.status.success()), "`{program}` does not run: {sentence}");
-}
-
-/// Runs it, and fails with what it said.
-pub fn run(command: &mut Command) -> String {
-    let output = command.output().unwrap_or_else(|error| panic!("{command:?}: {error}"));
-    let (out, err) = (String::from_utf8_lossy(&output.stdout), String::from_utf8_lossy(&output.stderr));
-    assert!(output.status.success(), "{command:?}: {}\n{out}\n{err}", output.status);
-    out.into_owned()
 }

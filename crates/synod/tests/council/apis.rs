@@ -1,6 +1,7 @@
 //! Existing clients through a proxy: waits, events, payloads in the log, past state, signed votes and MCP.
 
 use super::rig::{Council, until};
+use crate::common::child::git;
 use serde_json::{Value, json};
 use std::io::{BufRead, BufReader, Write};
 use std::net::TcpStream;
@@ -133,8 +134,7 @@ fn a_language_model_works_through_the_proxy() {
     council.admit("heron");
     council.json("ada", "ledger transfer credits ada/heron 5");
     council.json("bo", "queue push work translate");
-    let git = std::process::Command::new("git").args(["init", "-q"]).arg(council.dir.path()).status();
-    assert!(git.unwrap().success());
+    git(council.dir.path(), &["init", "-q"]);
     let mut mcp = council
         .command("heron", "mcp --tools pay")
         .stdin(Stdio::piped())

@@ -1,11 +1,12 @@
 //! The machines of a council, each a data directory, and their processes.
 
+use crate::common::child::{Running, SYNOD, Said};
 use serde_json::Value;
 use std::collections::HashMap;
 use std::fs::File;
 use std::net::TcpListener;
 use std::path::PathBuf;
-use std::process::{Child, Command, Stdio};
+use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
 use synod_client::{Options, Space, Synod};
 
@@ -14,15 +15,7 @@ pub const PATIENCE: Duration = Duration::from_secs(90);
 
 pub struct Council {
     pub dir: tempfile::TempDir,
-    processes: HashMap<String, Child>,
-}
-
-/// What a command printed.
-#[derive(Debug)]
-pub struct Ran {
-    pub exit: i32,
-    pub out: String,
-    pub err: String,
+    processes: HashMap<String, Running>,
 }
 
 /// Repeats `look` until it finds something.
@@ -76,16 +69,14 @@ impl Council {
     }
 
     pub fn command(&self, machine: &str, line: &str) -> Command {
-        let mut command = Command::new(env!("CARGO_BIN_EXE_synod"));
+        let mut command = Command::new(SYNOD);
         command.args(line.split_whitespace()).current_dir(self.dir.path()).stdin(Stdio::null());
         command.env_clear().env("HOME", self.dir.path()).env("SYNOD_DATA", self.data(machine));
         command
     }
 
-    pub fn run(&self, machine: &str, line: &str) -> Ran {
-        let done = self.command(machine, line).output().unwrap();
-        let text = |bytes| String::from_utf8(bytes).unwrap();
-        Ran { exit: done.status.code().unwrap(), out: text(done.stdout), err: text(done.stderr) }
+    pub fn run(&self, machine: &str, line: &str) -> Said {
+        Said::from(self.command(machine, line).output().unwrap())
     }
 
     /// Runs a command that must succeed.
@@ -101,7 +92,7 @@ impl Council {
     pub fn fails(&self, machine: &str, line: &str, text: &str) {
         let ran = self.run(machine, line);
         assert!(
-            ran.exit != 0 && (ran.err.contains(text) || ran.out.contains(text)),
+            ran.exit > 0 && (ran.err.contains(text) || ran.out.contains(text)),
             "{machine}: {line}: {ran:?}"
         );
     }
@@ -120,7 +111,7 @@ impl Council {
         let path = self.dir.path().join(format!("{machine}.log"));
         let log = File::create(&path).unwrap();
         let mut command = self.command(machine, &format!("{how} --http 127.0.0.1:0"));
-        let child = command.stdout(log.try_clone().unwrap()).stderr(log).spawn().unwrap();
+        let child = Running::start(command.stdout(log.try_clone().unwrap()).stderr(log));
         let child = self.processes.entry(machine.to_owned()).insert_entry(child).into_mut();
         until("the node", || {
             let said = std::fs::read_to_string(&path).unwrap();
@@ -133,8 +124,7 @@ impl Council {
     pub fn kill(&mut self, machine: &str) {
         let mut child = self.processes.remove(machine).unwrap();
         assert!(child.try_wait().unwrap().is_none(), "{machine} has ended by itself");
-        child.kill().unwrap();
-        child.wait().unwrap();
+        child.end();
     }
 
     /// Admits an agent of ada with a machine of its own, and starts its proxy.
@@ -165,8 +155,7 @@ impl Council {
 impl Drop for Council {
     fn drop(&mut self) {
         for (machine, child) in &mut self.processes {
-            let _ = child.kill();
-            let _ = child.wait();
+            child.end();
             if std::thread::panicking() {
                 let said = std::fs::read_to_string(self.dir.path().join(format!("{machine}.log")));
                 eprintln!("{machine}: {}", said.unwrap_or_default());

@@ -1,5 +1,7 @@
 //! Test fixture: a temporary folder with a repository, in which `synod demo` runs.
 
+use crate::common::child::{SYNOD, git_command, run};
+use crate::common::process::synod;
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output, Stdio};
@@ -70,18 +72,8 @@ impl Fixture {
     }
 
     pub fn git(&self, words: &[&str]) -> String {
-        let who = ["-c", "user.name=a", "-c", "user.email=a@example.com", "-c", "commit.gpgsign=false"];
-        let done = Command::new("git")
-            .env("GIT_AUTHOR_DATE", "2024-01-01T00:00:00Z")
-            .env("GIT_COMMITTER_DATE", "2024-01-01T00:00:00Z")
-            .arg("-C")
-            .arg(self.repository())
-            .args(who)
-            .args(words)
-            .output()
-            .unwrap();
-        assert!(done.status.success(), "git {words:?}: {}", String::from_utf8_lossy(&done.stderr));
-        String::from_utf8(done.stdout).unwrap()
+        let dates = ["GIT_AUTHOR_DATE", "GIT_COMMITTER_DATE"].map(|name| (name, "2024-01-01T00:00:00Z"));
+        run(git_command(&self.repository()).envs(dates).args(words))
     }
 
     /// `synod demo` on this repository, with further arguments.
@@ -91,7 +83,7 @@ impl Fixture {
 
     /// `synod demo` on another repository.
     pub fn command_on(&self, repository: &Path, words: &[&str]) -> Command {
-        let mut command = Command::new(env!("CARGO_BIN_EXE_synod"));
+        let mut command = Command::new(SYNOD);
         command.arg("demo").arg("--repo").arg(repository).arg("--out").arg(self.out());
         command.args(words).current_dir(&self.0).stdin(Stdio::null());
         command
@@ -99,6 +91,11 @@ impl Fixture {
 
     pub fn demo(&self, words: &[&str]) -> Output {
         self.command(words).output().unwrap()
+    }
+
+    /// Asserts that the log of the run is intact.
+    pub fn verify_log(&self) {
+        run(&mut synod(&self.out().join("node"), &["log", "verify", "--space", "default"]));
     }
 
     pub fn summary(&self) -> Value {

@@ -1,23 +1,18 @@
 //! `synod demo fleet` with few tasks. Each run is checked by the demo's own oracle, and again here.
 
 use std::fs;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::process::{Command, Output, Stdio};
 
 use serde_json::{Value, json};
 
+use crate::common::child::{SYNOD, git};
 use crate::fixture::{Fixture, printed};
 
 fn fleet(fixture: &Fixture, words: &[&str]) -> Output {
-    let mut command = Command::new(env!("CARGO_BIN_EXE_synod"));
+    let mut command = Command::new(SYNOD);
     command.args(["demo", "fleet", "--pace-ms", "120", "--out"]).arg(fixture.out()).args(words);
     command.current_dir(fixture.dir()).stdin(Stdio::null()).output().unwrap()
-}
-
-fn git(dir: &Path, words: &[&str]) -> String {
-    let done = Command::new("git").arg("-C").arg(dir).args(words).output().unwrap();
-    assert!(done.status.success(), "git {words:?}: {}", String::from_utf8_lossy(&done.stderr));
-    String::from_utf8(done.stdout).unwrap()
 }
 
 fn repository(fixture: &Fixture) -> PathBuf {
@@ -91,12 +86,7 @@ fn no_edit_is_lost_when_the_node_is_killed_too() {
     let output = fleet(&fixture, &["--tasks", "16", "--agents", "4", "--seed", "5", "--kill-node"]);
     let summary = check(&fixture, &output, 16);
     assert!(summary["restart_ms"].as_u64().is_some(), "{summary}");
-    let verify = Command::new(env!("CARGO_BIN_EXE_synod"))
-        .args(["log", "verify", "--space", "default", "--data"])
-        .arg(fixture.out().join("node"))
-        .output()
-        .unwrap();
-    assert!(verify.status.success(), "{}", printed(&verify));
+    fixture.verify_log();
 }
 
 #[test]

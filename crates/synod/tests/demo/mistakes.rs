@@ -2,6 +2,7 @@
 
 use std::fs;
 
+use crate::common::child::git;
 use crate::fixture::{Fixture, printed};
 
 fn check(fixture: &Fixture, words: &[&str], sentence: &str) {
@@ -53,12 +54,7 @@ fn a_shallow_clone_works_and_is_reported() {
     let fixture = Fixture::with_history("shallow");
     let origin = format!("file://{}", fixture.repository().display());
     let clone = fixture.dir().join("clone");
-    let made = std::process::Command::new("git")
-        .args(["clone", "-q", "--depth", "5", &origin])
-        .arg(&clone)
-        .status()
-        .unwrap();
-    assert!(made.success());
+    git(fixture.dir(), &["clone", "-q", "--depth", "5", &origin, "clone"]);
     let output = fixture.command_on(&clone, &[]).output().unwrap();
     assert!(output.status.success(), "{}", printed(&output));
     assert!(printed(&output).contains("shallow clone"), "{}", printed(&output));

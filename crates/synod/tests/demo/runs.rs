@@ -7,6 +7,7 @@ use std::time::{Duration, Instant};
 
 use serde_json::{Value, json};
 
+use crate::common::child::SYNOD;
 use crate::fixture::{Fixture, printed};
 
 /// Checks the result of a run, for any kills.
@@ -47,7 +48,7 @@ fn a_run_without_kills_is_correct_and_its_folder_can_be_reused() {
 fn it_works_outside_of_a_repository_and_its_files_are_ignored_by_git() {
     let fixture = Fixture::new("anywhere");
     let here = |words: &[&str]| {
-        let mut command = Command::new(env!("CARGO_BIN_EXE_synod"));
+        let mut command = Command::new(SYNOD);
         command.args(words).current_dir(fixture.repository()).stdin(Stdio::null()).output().unwrap()
     };
     let output = here(&["demo"]);
@@ -79,12 +80,7 @@ fn the_graph_is_correct_after_kills_of_every_role() {
     let timeline = fs::read_to_string(fixture.out().join("timeline.svg")).unwrap();
     let kills: u64 = summary["kills"].as_object().unwrap().values().filter_map(Value::as_u64).sum();
     assert_eq!(timeline.matches("killed at").count() as u64, kills);
-    let verify = Command::new(env!("CARGO_BIN_EXE_synod"))
-        .args(["log", "verify", "--space", "default", "--data"])
-        .arg(fixture.out().join("node"))
-        .output()
-        .unwrap();
-    assert!(verify.status.success(), "{}", printed(&verify));
+    fixture.verify_log();
 }
 
 #[test]

@@ -4,10 +4,11 @@
 //! An agent works in the worktree of its name, where there is one.
 //! A handle in what is typed (`2@9`) stands for the one that this agent was given last for the same number.
 
+use crate::common::child::{Running, SYNOD};
 use std::collections::BTreeMap;
 use std::io::{BufRead, BufReader, Write};
 use std::path::Path;
-use std::process::{Child, ChildStdin, ChildStdout, Command, Stdio};
+use std::process::{ChildStdin, ChildStdout, Command, Stdio};
 
 use serde_json::{Value, json};
 
@@ -16,7 +17,7 @@ use serde_json::{Value, json};
 pub struct Agents(BTreeMap<String, Agent>);
 
 struct Agent {
-    child: Child,
+    _child: Running,
     input: ChildStdin,
     output: BufReader<ChildStdout>,
     last: u64,
@@ -41,12 +42,12 @@ impl Agents {
 
 impl Agent {
     fn start(name: &str, start: impl FnOnce(&mut Command)) -> Agent {
-        let mut command = Command::new(env!("CARGO_BIN_EXE_synod"));
+        let mut command = Command::new(SYNOD);
         start(&mut command);
         let mut child =
-            command.args(["mcp", "--as", name]).stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().unwrap();
+            Running::start(command.args(["mcp", "--as", name]).stdin(Stdio::piped()).stdout(Stdio::piped()));
         let (input, output) = (child.stdin.take().unwrap(), BufReader::new(child.stdout.take().unwrap()));
-        let mut agent = Agent { child, input, output, last: 0, handles: Vec::new() };
+        let mut agent = Agent { _child: child, input, output, last: 0, handles: Vec::new() };
         let client = json!({ "name": "guide", "version": "1" });
         agent.ask(
             "initialize",
@@ -87,13 +88,6 @@ impl Agent {
                 return answer["result"].clone();
             }
         }
-    }
-}
-
-impl Drop for Agent {
-    fn drop(&mut self) {
-        let _ = self.child.kill();
-        let _ = self.child.wait();
     }
 }
 

@@ -1,15 +1,8 @@
 //! `first`: the first result, and what happens to the other commands.
 
 use crate::house::House;
-use crate::wire::Wire;
-use serde_json::Value;
+use crate::wire::{Wire, call};
 use std::time::{Duration, Instant};
-
-fn call(house: &House, path: &str, body: &str) -> Value {
-    let response = Wire::open(house.addr).send(house.post(path, body)).response();
-    assert_eq!(response.status, 200, "{path}: {}", response.body);
-    response.json()
-}
 
 const CLAIM_BOTH: &str = r#"{"commands":[{"queue.claim":{"queue":"a","wait_ms":30000}},{"queue.claim":{"queue":"b","wait_ms":30000}}]}"#;
 

@@ -2,7 +2,7 @@
 
 use crate::house::House;
 use crate::subscribe::{Event, next, slowly, stream};
-use crate::wire::Wire;
+use crate::wire::{Wire, json_reply};
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
 
@@ -11,10 +11,7 @@ fn subscribe(house: &House, words: &str, more: &str) -> Wire {
 }
 
 fn call(wire: &mut Wire, house: &House, verb: &str, body: &Value) -> Value {
-    let response =
-        wire.send(house.post(&format!("/v1/default/journal/{verb}"), &body.to_string())).response();
-    assert_eq!(response.status, 200, "{}", response.body);
-    response.json()
+    json_reply(wire, house.post(&format!("/v1/default/journal/{verb}"), &body.to_string()))
 }
 
 /// Appends numbered events.

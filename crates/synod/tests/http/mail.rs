@@ -1,15 +1,13 @@
 //! Mail over HTTP: answered by the sending request, and never lost with a connection.
 
 use crate::house::House;
-use crate::wire::Wire;
+use crate::wire::{Wire, json_reply};
 use serde_json::Value;
 use std::time::{Duration, Instant};
 
 /// Sends a successful command of `agent`.
 fn say(house: &House, agent: &str, verb: &str, body: &str) -> Value {
-    let response = Wire::open(house.addr).send(post(house, agent, verb, None, body)).response();
-    assert_eq!(response.status, 200, "{agent} {verb} {body}: {}", response.body);
-    response.json()
+    json_reply(&mut Wire::open(house.addr), post(house, agent, verb, None, body))
 }
 
 fn post(house: &House, agent: &str, verb: &str, key: Option<&str>, body: &str) -> String {

@@ -1,23 +1,18 @@
 //! Wire formats that must not change.
 
 use crate::house::House;
-use crate::wire::Wire;
+use crate::wire::{Wire, json_reply};
 use serde_json::{Value, json};
-
-fn call(wire: &mut Wire, request: String) -> Value {
-    let response = wire.send(request).response();
-    assert_eq!(response.status, 200, "{}", response.body);
-    response.json()
-}
 
 #[test]
 fn the_queue_from_push_to_done() {
     let house = House::open();
     let mut wire = Wire::open(house.addr);
-    let pushed = call(&mut wire, house.post("/v1/default/queue/push", r#"{"queue":"q","body":{"n":1}}"#));
+    let pushed =
+        json_reply(&mut wire, house.post("/v1/default/queue/push", r#"{"queue":"q","body":{"n":1}}"#));
     assert_eq!(pushed["state"], "ready");
     let (task, index) = (pushed["task"].as_u64().unwrap(), pushed["index"].as_u64().unwrap());
-    let claimed = call(
+    let claimed = json_reply(
         &mut wire,
         house.post("/v1/default/queue/claim", r#"{"queue":"q","max":1,"lease_ms":30000,"wait_ms":1000}"#),
     );
@@ -28,10 +23,10 @@ fn the_queue_from_push_to_done() {
     assert!(claimed["index"].as_u64().unwrap() > index);
     let fence = granted["fence"].as_u64().unwrap();
     let body = format!(r#"{{"task":{task},"fence":{fence},"result":{{}}}}"#);
-    let finished = call(&mut wire, house.post("/v1/default/queue/finish", &body));
+    let finished = json_reply(&mut wire, house.post("/v1/default/queue/finish", &body));
     assert_eq!(finished["state"], "done");
     assert!(finished["index"].is_u64());
-    let stats = call(&mut wire, house.get("/v1/default/queue/stats?queue=q"));
+    let stats = json_reply(&mut wire, house.get("/v1/default/queue/stats?queue=q"));
     for (name, count) in [
         ("ready", 0),
         ("leased", 0),
@@ -45,14 +40,15 @@ fn the_queue_from_push_to_done() {
         assert_eq!(stats[name], count, "{name}");
     }
     // A query may be posted as well.
-    assert_eq!(call(&mut wire, house.post("/v1/default/queue/stats", r#"{"queue":"q"}"#))["done"], 1);
+    assert_eq!(json_reply(&mut wire, house.post("/v1/default/queue/stats", r#"{"queue":"q"}"#))["done"], 1);
 }
 
 #[test]
 fn an_empty_claim_succeeds_without_tasks() {
     let house = House::open();
     let mut wire = Wire::open(house.addr);
-    let claimed = call(&mut wire, house.post("/v1/default/queue/claim", r#"{"queue":"empty","wait_ms":50}"#));
+    let claimed =
+        json_reply(&mut wire, house.post("/v1/default/queue/claim", r#"{"queue":"empty","wait_ms":50}"#));
     assert_eq!(claimed["tasks"], json!([]));
 }
 
@@ -60,11 +56,11 @@ fn an_empty_claim_succeeds_without_tasks() {
 fn a_value_changes_only_if_its_revision_matches() {
     let house = House::open();
     let mut wire = Wire::open(house.addr);
-    let put = call(&mut wire, house.post("/v1/default/kv/put", r#"{"key":"k","value":1}"#));
+    let put = json_reply(&mut wire, house.post("/v1/default/kv/put", r#"{"key":"k","value":1}"#));
     let revision = put["revision"].as_u64().unwrap();
     assert!(put["index"].is_u64());
     let body = format!(r#"{{"key":"k","value":2,"if_revision":{revision}}}"#);
-    assert_eq!(call(&mut wire, house.post("/v1/default/kv/put", &body))["revision"], revision + 1);
+    assert_eq!(json_reply(&mut wire, house.post("/v1/default/kv/put", &body))["revision"], revision + 1);
     let response = wire.send(house.post("/v1/default/kv/put", &body)).response();
     let problem = response.json();
     assert_eq!((response.status, &problem["code"]), (409, &"conflict".into()));
@@ -76,13 +72,13 @@ fn a_value_changes_only_if_its_revision_matches() {
 fn a_transaction_replies_to_each_of_its_commands() {
     let house = House::open();
     let mut wire = Wire::open(house.addr);
-    call(&mut wire, house.post("/v1/default/queue/push", r#"{"queue":"in","body":1}"#));
-    let claimed = call(&mut wire, house.post("/v1/default/queue/claim", r#"{"queue":"in"}"#));
+    json_reply(&mut wire, house.post("/v1/default/queue/push", r#"{"queue":"in","body":1}"#));
+    let claimed = json_reply(&mut wire, house.post("/v1/default/queue/claim", r#"{"queue":"in"}"#));
     let (task, fence) = (&claimed["tasks"][0]["task"], &claimed["tasks"][0]["fence"]);
     let body = format!(
         r#"{{"commands":[{{"queue.finish":{{"task":{task},"fence":{fence}}}}},{{"queue.push":{{"queue":"out","body":2}}}}]}}"#
     );
-    let done = call(&mut wire, house.post("/v1/default/txn", &body));
+    let done = json_reply(&mut wire, house.post("/v1/default/txn", &body));
     assert_eq!(done["replies"][0]["state"], "done");
     assert_eq!(done["replies"][1]["state"], "ready");
     assert!(done["index"].is_u64());
@@ -107,7 +103,7 @@ fn a_request_key_executes_once() {
     }
     let other = wire.send(keyed(r#"{"queue":"other"}"#, "idempotency-key: k1")).response();
     assert_eq!((other.status, &other.json()["code"]), (409, &"conflict".into()));
-    let stats = call(&mut wire, house.get("/v1/default/queue/stats?queue=q"));
+    let stats = json_reply(&mut wire, house.get("/v1/default/queue/stats?queue=q"));
     assert_eq!(stats["pushed"], 2);
 }
 
@@ -115,15 +111,15 @@ fn a_request_key_executes_once() {
 fn agents_are_named_by_header_or_parameter() {
     let house = House::open();
     let mut wire = Wire::open(house.addr);
-    let joined = call(&mut wire, house.post("/v1/default/agent/join?as=heron", "{}"));
+    let joined = json_reply(&mut wire, house.post("/v1/default/agent/join?as=heron", "{}"));
     let handle = joined["handle"].as_str().unwrap().to_owned();
     assert!(handle.starts_with("heron@"));
-    call(&mut wire, house.post("/v1/default/queue/push", r#"{"queue":"q"}"#));
+    json_reply(&mut wire, house.post("/v1/default/queue/push", r#"{"queue":"q"}"#));
     let head = house.head("POST", "/v1/default/queue/claim");
     let body = r#"{"queue":"q","session":true}"#;
     let claim = format!("{head}synod-agent: {handle}\r\ncontent-length: {}\r\n\r\n{body}", body.len());
-    let task = call(&mut wire, claim)["tasks"][0]["task"].clone();
-    let shown = call(&mut wire, house.get(&format!("/v1/default/queue/show?task={task}&pretty")));
+    let task = json_reply(&mut wire, claim)["tasks"][0]["task"].clone();
+    let shown = json_reply(&mut wire, house.get(&format!("/v1/default/queue/show?task={task}&pretty")));
     assert_eq!(shown["holder"], "heron");
 }
 

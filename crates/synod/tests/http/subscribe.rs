@@ -1,7 +1,7 @@
 //! Subscriptions: existing and new records, without gaps or repeats.
 
 use crate::house::House;
-use crate::wire::Wire;
+use crate::wire::{Wire, json_reply};
 use serde_json::Value;
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 
@@ -45,9 +45,7 @@ pub fn stream(house: &House, machine: &str, words: &str, more: &str) -> Wire {
 }
 
 fn call(wire: &mut Wire, house: &House, verb: &str, body: &str) -> Value {
-    let response = wire.send(house.post(&format!("/v1/default/topic/{verb}"), body)).response();
-    assert_eq!(response.status, 200, "{}", response.body);
-    response.json()
+    json_reply(wire, house.post(&format!("/v1/default/topic/{verb}"), body))
 }
 
 fn publish(wire: &mut Wire, house: &House, topic: &str, n: u64) -> Value {

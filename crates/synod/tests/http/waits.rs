@@ -1,14 +1,8 @@
 //! Waiting requests, and callers that disconnect while they wait.
 
 use crate::house::House;
-use crate::wire::Wire;
+use crate::wire::{Wire, call};
 use std::time::{Duration, Instant};
-
-fn call(house: &House, path: &str, body: &str) -> serde_json::Value {
-    let response = Wire::open(house.addr).send(house.post(path, body)).response();
-    assert_eq!(response.status, 200, "{path}: {}", response.body);
-    response.json()
-}
 
 #[test]
 fn a_task_goes_to_a_connected_worker() {

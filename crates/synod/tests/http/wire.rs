@@ -1,6 +1,7 @@
 //! A client at the level of bytes, which checks every response against the OpenAPI document.
 
 use crate::described;
+use crate::house::House;
 use std::collections::VecDeque;
 use std::io::{Read, Write};
 use std::net::{SocketAddr, TcpStream};
@@ -115,4 +116,16 @@ impl Wire {
     pub fn closed(&mut self) -> bool {
         self.read.is_empty() && !self.more()
     }
+}
+
+/// Sends a request that must succeed, and returns its JSON.
+pub fn json_reply(wire: &mut Wire, request: String) -> serde_json::Value {
+    let response = wire.send(&request).response();
+    assert_eq!(response.status, 200, "{}: {}", request.lines().next().unwrap_or_default(), response.body);
+    response.json()
+}
+
+/// The same for a `POST` on a new connection.
+pub fn call(house: &House, path: &str, body: &str) -> serde_json::Value {
+    json_reply(&mut Wire::open(house.addr), house.post(path, body))
 }

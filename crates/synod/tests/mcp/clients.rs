@@ -1,7 +1,8 @@
 //! Official clients call every tool and get its errors, in both protocol versions and over both transports.
 
+use crate::common::child::{self, SYNOD};
 use crate::house::House;
-use crate::{install, kit};
+use crate::kit;
 use serde_json::{Value, json};
 use std::path::Path;
 use std::process::Command;
@@ -92,20 +93,18 @@ fn walk(house: &House, client: &str, transport: &str, era: &str, run: impl FnOnc
         "--as",
         "asker",
     ]);
-    let about: Value =
-        serde_json::from_str(&std::fs::read_to_string(house.path().join("node.json")).unwrap()).unwrap();
-    let base = about["http"].as_str().unwrap();
+    let base = house.url();
     let config = json!({
         "me": me, "transport": transport, "era": era, "tools": TOOLS,
         "by_argument": transport == "http",
-        "command": env!("CARGO_BIN_EXE_synod"), "args": ["mcp", "--tools", "work,share,flow,decide", "--no-start"],
+        "command": SYNOD, "args": ["mcp", "--tools", "work,share,flow,decide", "--no-start"],
         "env": {"SYNOD_DATA": house.path(), "SYNOD_TOKEN": token, "PATH": std::env::var("PATH").unwrap_or_default()},
         "cwd": house.path(),
         "url": format!("{base}/mcp?tools=work,share,flow,decide"), "headers": {"Authorization": format!("Bearer {token}")},
     });
     let path = house.path().join(format!("{me}.json"));
     std::fs::write(&path, config.to_string()).unwrap();
-    let said = install::run(&mut run(&path));
+    let said = child::run(&mut run(&path));
     let done: Value = serde_json::from_str(said.trim()).unwrap_or_else(|error| panic!("{error}: {said}"));
     assert_eq!(done["tools"], TOOLS.len(), "{done}");
 }

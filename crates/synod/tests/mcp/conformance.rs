@@ -6,6 +6,7 @@
 //!
 //! Long profile only: it installs a node of its own.
 
+use crate::common::child::Running;
 use crate::house::House;
 use crate::kit;
 use http_body_util::BodyExt;
@@ -14,11 +15,10 @@ use hyper::header::{AUTHORIZATION, HeaderValue};
 use hyper::service::service_fn;
 use hyper::{Request, Response};
 use hyper_util::rt::TokioIo;
-use serde_json::Value;
 use std::collections::BTreeMap;
 use std::io::{BufRead, BufReader};
 use std::path::Path;
-use std::process::{Child, Command, Stdio};
+use std::process::{Command, Stdio};
 use tokio::net::{TcpListener, TcpStream};
 
 /// Against the node's own `/mcp`: everything that does not ask for tools of its own.
@@ -84,14 +84,10 @@ fn every_scenario_that_applies_passes() {
         return;
     }
     let house = House::open();
-    let about = std::fs::read_to_string(house.path().join("node.json")).unwrap();
-    let about: Value = serde_json::from_str(&about).unwrap();
-    let token = std::fs::read_to_string(house.path().join("token")).unwrap();
-    let node = with_token(about["http"].as_str().unwrap().trim_start_matches("http://"), token.trim());
+    let node = with_token(&house.address(), &house.token());
     let mut fixture = Fixture::start();
     let (own, other) = (outcomes(&node), outcomes(&fixture.url));
-    fixture.child.kill().unwrap();
-    fixture.child.wait().unwrap();
+    fixture.child.end();
     let mut table = String::from(HEAD);
     let mut wrong = Vec::new();
     for (name, counts) in &own {
@@ -150,7 +146,7 @@ fn outcomes(url: &str) -> BTreeMap<String, (u32, u32)> {
 
 /// The fixture server, in a process of its own.
 struct Fixture {
-    child: Child,
+    child: Running,
     url: String,
 }
 
@@ -158,17 +154,10 @@ impl Fixture {
     fn start() -> Fixture {
         let words = ["run", "--quiet", "--package", "synod-mcp", "--example", "fixture"];
         let mut cargo = Command::new(std::env::var_os("CARGO").unwrap_or("cargo".into()));
-        let mut child = cargo.args(words).stdout(Stdio::piped()).spawn().unwrap();
+        let mut child = Running::start(cargo.args(words).stdout(Stdio::piped()));
         let mut url = String::new();
         BufReader::new(child.stdout.take().unwrap()).read_line(&mut url).unwrap();
         Fixture { child, url: url.trim().to_owned() }
-    }
-}
-
-impl Drop for Fixture {
-    fn drop(&mut self) {
-        let _ = self.child.kill();
-        let _ = self.child.wait();
     }
 }
 

@@ -1,9 +1,10 @@
 //! Killed clients, proxies and nodes, with the time until others can continue.
 
-use crate::house::{House, LONG, until};
+use crate::common::LONG;
+use crate::house::{House, until};
 use crate::wire::Proxy;
 use rustix::process::{Pid, Signal, kill_process};
-use serde_json::{Value, json};
+use serde_json::json;
 use std::time::{Duration, Instant};
 
 /// The life of a session without a heartbeat, plus an eighth for the precision of the node, plus 3 s.
@@ -159,9 +160,7 @@ struct Node(Pid);
 
 impl Node {
     fn of(house: &House) -> Node {
-        let text = std::fs::read_to_string(house.path().join("node.json")).unwrap_or_default();
-        let about: Value = serde_json::from_str(&text).unwrap_or_default();
-        Node(Pid::from_raw(about["pid"].as_i64().expect("a node") as i32).unwrap())
+        Node(house.pid().expect("a node"))
     }
 }
 
@@ -173,14 +172,8 @@ impl Drop for Node {
 
 /// The node after the one that has just been killed.
 fn until_another(house: &House) -> Node {
-    let killed = Node::of(house);
-    let old = killed.0;
-    std::mem::forget(killed);
-    until("another node answers", || {
-        let text = std::fs::read_to_string(house.path().join("node.json")).unwrap_or_default();
-        let about: Value = serde_json::from_str(&text).unwrap_or_default();
-        about["pid"].as_i64().is_some_and(|pid| pid != i64::from(old.as_raw_nonzero().get()))
-    });
+    let old = house.pid().expect("a node");
+    until("another node answers", || house.pid().is_some_and(|pid| pid != old));
     Node::of(house)
 }
 

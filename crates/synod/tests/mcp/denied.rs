@@ -8,8 +8,6 @@ use std::process::Stdio;
 #[test]
 fn a_refused_join_is_not_repeated() {
     let house = House::open();
-    let about: Value =
-        serde_json::from_str(&std::fs::read_to_string(house.path().join("node.json")).unwrap()).unwrap();
     // Others have had names of this client before.
     for name in ["old-one-1", "old-one-2", "old-one-3"] {
         house.json(&["agent", "join", name]);
@@ -22,7 +20,7 @@ fn a_refused_join_is_not_repeated() {
         let before = index();
         let mut client = house
             .command(&["mcp", "--no-start"])
-            .env("SYNOD_URL", about["http"].as_str().unwrap())
+            .env("SYNOD_URL", house.url())
             .env("SYNOD_TOKEN", &token)
             .stdin(Stdio::piped())
             .stdout(Stdio::piped())

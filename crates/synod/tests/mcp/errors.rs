@@ -13,7 +13,7 @@ use crate::bed::send;
 use crate::den::{Den, LATE, Relay, WRAPPED};
 use crate::house::{House, until};
 use crate::voice::{self, Client, Heard, Voice, Way};
-use serde_json::{Value, json};
+use serde_json::json;
 use std::collections::BTreeSet;
 use synod::node::Fault;
 use synod_core::refusal::Code;
@@ -230,11 +230,9 @@ fn stands_still(scene: &mut Scene) -> Heard {
 /// Kills a node during a call; returns the result of that call and of the next one.
 fn killed(client: Client) -> (Heard, Heard) {
     let mut house = House::open();
-    let read = |name: &str| std::fs::read_to_string(house.path().join(name)).unwrap();
-    let about: Value = serde_json::from_str(&read("node.json")).unwrap();
-    let (base, token) = (about["http"].as_str().unwrap(), read("token"));
+    let (base, token) = (&house.url(), &house.token());
     let env = vec![("SYNOD_DATA", house.path().display().to_string())];
-    let way = Way { words: &["--as", "heron"], env, base, token: token.trim(), dir: house.path() };
+    let way = Way { words: &["--as", "heron"], env, base, token, dir: house.path() };
     let mut voice = Voice::open(client, &way).unwrap();
     let joined = voice.data("join", json!({"name": "heron"}));
     if !client.is_stdio() {

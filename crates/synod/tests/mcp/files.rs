@@ -1,16 +1,16 @@
 //! File names, and the space that follows from the folder.
 
+use crate::common::child::{SYNOD, git};
 use crate::house::{House, until};
 use crate::wire::Proxy;
 use serde_json::json;
 use std::fs;
 use std::path::{Path, PathBuf};
-use std::process::Command;
 use std::time::Duration;
 
 fn repository(at: &Path) -> PathBuf {
     fs::create_dir_all(at.join("team")).unwrap();
-    assert!(Command::new("git").args(["init", "-q"]).arg(at).status().unwrap().success());
+    git(at, &["init", "-q"]);
     fs::write(at.join("team/report.md"), "one\ntwo\nthree\n").unwrap();
     at.to_owned()
 }
@@ -89,8 +89,7 @@ fn clones_share_a_space_and_unrelated_repositories_do_not() {
     let root = |name: &str| repository(&house.path().join(name).join("api"));
     let (shop, bank, mirror) = (root("shop"), root("bank"), root("mirror"));
     for of in [&bank, &mirror] {
-        let url = ["remote", "add", "origin", "https://git.example/bank/api.git"];
-        assert!(Command::new("git").arg("-C").arg(of).args(url).status().unwrap().success());
+        git(of, &["remote", "add", "origin", "https://git.example/bank/api.git"]);
     }
     let space = |at: &Path| Proxy::open_in(&house, at, &[]).data("join", json!({}))["space"].clone();
     let (one, two, three) = (space(&shop), space(&bank), space(&mirror));
@@ -138,15 +137,11 @@ fn an_idle_agent_writes_nothing_and_keeps_its_session() {
 fn a_node_is_started_again_after_the_program_was_replaced() {
     let house = House::empty();
     let (program, newer) = (house.path().join("synod"), house.path().join("newer"));
-    fs::copy(env!("CARGO_BIN_EXE_synod"), &program).unwrap();
+    fs::copy(SYNOD, &program).unwrap();
     fs::copy(&program, &newer).unwrap();
     let mut heron = Proxy::running(&program, &house);
     heron.data("join", json!({}));
-    let pid = || {
-        let about = fs::read(house.path().join("node.json")).unwrap_or_default();
-        let about: serde_json::Value = serde_json::from_slice(&about).unwrap_or_default();
-        about["pid"].as_i64().and_then(|pid| rustix::process::Pid::from_raw(pid as i32))
-    };
+    let pid = || house.pid();
     let first = pid().unwrap();
     fs::rename(&newer, &program).unwrap();
     rustix::process::kill_process(first, rustix::process::Signal::KILL).unwrap();

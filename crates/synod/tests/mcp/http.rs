@@ -34,15 +34,12 @@ impl Visit {
     }
 
     fn send(house: &House, method: &str, query: &str, headers: &str, body: &str) -> Visit {
-        let read = |name: &str| std::fs::read_to_string(house.path().join(name)).unwrap();
-        let about: Value = serde_json::from_str(&read("node.json")).unwrap();
-        let address = about["http"].as_str().unwrap().trim_start_matches("http://").to_owned();
+        let address = house.address();
         let mut socket = TcpStream::connect(&address).unwrap();
-        let token = read("token");
         write!(
             socket,
             "{method} /mcp{query} HTTP/1.1\r\nHost: {address}\r\nAuthorization: Bearer {}\r\nContent-Type: application/json\r\nAccept: application/json, text/event-stream\r\nConnection: close\r\n{headers}Content-Length: {}\r\n\r\n{body}",
-            token.trim(),
+            house.token(),
             body.len()
         )
         .unwrap();
@@ -121,13 +118,11 @@ fn token_origin_and_size_are_checked() {
         ("Origin: http://evil.example\r\n", 403),
         ("Content-Length: 99999999\r\n", 413),
     ] {
-        let read = |name: &str| std::fs::read_to_string(house.path().join(name)).unwrap();
-        let about: Value = serde_json::from_str(&read("node.json")).unwrap();
-        let address = about["http"].as_str().unwrap().trim_start_matches("http://").to_owned();
+        let address = house.address();
         let mut socket = TcpStream::connect(&address).unwrap();
         let token = match headers.starts_with("Authorization") {
             true => String::new(),
-            false => format!("Authorization: Bearer {}\r\n", read("token").trim()),
+            false => format!("Authorization: Bearer {}\r\n", house.token()),
         };
         let length = match headers.starts_with("Content-Length") {
             true => String::new(),
@@ -232,11 +227,9 @@ fn ending_a_session_releases_its_task() {
     assert_eq!(house.json(&["agent", "show", "old-one-1"])["state"], "here");
     let end = Visit::post(&house, "", "", &json!({}));
     drop(end);
-    let read = |name: &str| std::fs::read_to_string(house.path().join(name)).unwrap();
-    let about: Value = serde_json::from_str(&read("node.json")).unwrap();
-    let address = about["http"].as_str().unwrap().trim_start_matches("http://").to_owned();
+    let address = house.address();
     let mut socket = TcpStream::connect(&address).unwrap();
-    write!(socket, "DELETE /mcp HTTP/1.1\r\nHost: {address}\r\nAuthorization: Bearer {}\r\nConnection: close\r\n{own}\r\n", read("token").trim()).unwrap();
+    write!(socket, "DELETE /mcp HTTP/1.1\r\nHost: {address}\r\nAuthorization: Bearer {}\r\nConnection: close\r\n{own}\r\n", house.token()).unwrap();
     let (status, _) = Visit { socket }.answer();
     assert!((200..300).contains(&status), "{status}");
     until("it has left", || house.json(&["agent", "show", "old-one-1"])["state"] == "left");
@@ -246,10 +239,8 @@ fn ending_a_session_releases_its_task() {
 #[test]
 fn a_session_belongs_to_its_owner() {
     let house = House::open();
-    let read = |name: &str| std::fs::read_to_string(house.path().join(name)).unwrap();
-    let about: Value = serde_json::from_str(&read("node.json")).unwrap();
-    let address = about["http"].as_str().unwrap().trim_start_matches("http://").to_owned();
-    let own = read("token").trim().to_owned();
+    let address = house.address();
+    let own = house.token();
     let foreign = "token-of-wren".to_owned();
     house.json(&["space", "enroll", "wren", &blake3::hash(foreign.as_bytes()).to_hex()]);
     let send = |method: &str, token: &str, headers: &str, body: &str| {

@@ -1,6 +1,7 @@
 //! Official clients, installed once into the target directory from the lists in `clients/`.
 
-use crate::install::{self, installed, need, run, written};
+use crate::common::child::run;
+use crate::common::install::{self, installed, need, written};
 use std::path::PathBuf;
 use std::process::Command;
 

@@ -1,6 +1,7 @@
 //! The tool `land`, and the agent's own queue.
 
-use crate::house::{House, Running};
+use crate::common::child::Running;
+use crate::house::House;
 use crate::wire::Proxy;
 use serde_json::json;
 use std::process::Command;

@@ -2,6 +2,7 @@
 
 use crate::house::{House, until};
 use crate::wire::Proxy;
+use rustix::process::{Pid, Signal, kill_process};
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
 
@@ -17,7 +18,7 @@ fn five_clients_start_one_node_and_get_five_names() {
         assert!(!told.error, "{}", told.text);
         names.insert(told.data["agent"].as_str().unwrap().to_owned());
     }
-    let node = node(&house);
+    let node = Node(house.pid().unwrap());
     let expected: BTreeSet<String> = (1..=5).map(|n| format!("test-client-{n}")).collect();
     assert_eq!(names, expected);
     let log = std::fs::read_to_string(house.path().join("serve.log")).unwrap();
@@ -31,19 +32,12 @@ fn five_clients_start_one_node_and_get_five_names() {
     until("the session files are removed", || count() == 0);
 }
 
-/// The node that a proxy started; it goes with the test.
-fn node(house: &House) -> Node {
-    let text = std::fs::read_to_string(house.path().join("node.json")).unwrap();
-    let about: Value = serde_json::from_str(&text).unwrap();
-    Node(about["pid"].as_u64().unwrap() as i32)
-}
-
-struct Node(i32);
+/// The node that a proxy started; it is stopped when this is dropped.
+struct Node(Pid);
 
 impl Drop for Node {
     fn drop(&mut self) {
-        let pid = rustix::process::Pid::from_raw(self.0).unwrap();
-        let _ = rustix::process::kill_process(pid, rustix::process::Signal::TERM);
+        let _ = kill_process(self.0, Signal::TERM);
     }
 }
 

@@ -1,18 +1,14 @@
 //! An official client that makes the calls it gets, one by one or in parallel.
 
 use crate::calls;
+use crate::common::child::{Running, SYNOD};
 use crate::kit;
+use crate::lines::Lines;
 use crate::wire::Told;
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
-use std::io::{BufRead, BufReader, Write};
 use std::path::Path;
-use std::process::{Child, ChildStdin, Command, Stdio};
-use std::sync::mpsc::{Receiver, channel};
-use std::time::{Duration, Instant};
-
-/// How long an answer may take: the longest wait of a tool, and a client's own patience after it.
-const ANSWER: Duration = Duration::from_secs(75);
+use std::process::{Command, Stdio};
 
 /// An official client, a protocol version and a transport.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -60,11 +56,8 @@ pub struct Way<'w> {
 
 /// A running client.
 pub struct Voice {
-    child: Child,
-    input: Option<ChildStdin>,
-    lines: Receiver<Value>,
-    came: BTreeMap<u64, Value>,
-    next: u64,
+    lines: Lines,
+    _child: Running,
     /// Sent as `as` with every call but `join`, where calls stand for themselves.
     pub handle: Option<String>,
 }
@@ -73,14 +66,14 @@ pub struct Voice {
 pub type Heard = Result<Told, String>;
 
 impl Voice {
-    /// Starts the client and lets it connect; what it throws at that, if it does.
+    /// Starts the client and connects it. The error is the exception that the client threw.
     pub fn open(client: Client, way: &Way<'_>) -> Result<Voice, String> {
         let mut env: BTreeMap<&str, String> = way.env.iter().cloned().collect();
         env.insert("PATH", std::env::var("PATH").unwrap_or_default());
         let args = [&["mcp", "--tools", "work,share,flow", "--no-start"], way.words].concat();
         let config = json!({
             "talks": true, "transport": client.transport, "era": client.era,
-            "command": env!("CARGO_BIN_EXE_synod"),
+            "command": SYNOD,
             "args": args, "env": env, "cwd": way.dir,
             "url": format!("{}/mcp?tools=work,share,flow", way.base),
             "headers": {"Authorization": format!("Bearer {}", way.token)},
@@ -94,19 +87,9 @@ impl Voice {
         };
         let home = if client.script.ends_with(".py") { kit::scripts() } else { kit::node() };
         command.arg(home.join(client.script)).arg(path);
-        let mut child = command.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().unwrap();
-        let (input, output) = (child.stdin.take(), child.stdout.take().unwrap());
-        let (tell, lines) = channel();
-        std::thread::spawn(move || {
-            for line in BufReader::new(output).lines().map_while(Result::ok) {
-                let line = serde_json::from_str(&line).unwrap_or_else(|error| panic!("{error}: {line}"));
-                if tell.send(line).is_err() {
-                    return;
-                }
-            }
-        });
-        let mut voice = Voice { child, input, lines, came: BTreeMap::new(), next: 0, handle: None };
-        match voice.answer(0)["thrown"].as_str() {
+        let mut child = Running::start(command.stdin(Stdio::piped()).stdout(Stdio::piped()));
+        let mut voice = Voice { lines: Lines::of(&mut child), _child: child, handle: None };
+        match voice.lines.answer(0)["thrown"].as_str() {
             Some(thrown) => Err(thrown.to_owned()),
             None => Ok(voice),
         }
@@ -114,31 +97,17 @@ impl Voice {
 
     /// Starts a call; the number identifies its result.
     pub fn begin(&mut self, tool: &str, mut args: Value) -> u64 {
-        self.next += 1;
+        let id = self.lines.next_id();
         if let Some(handle) = self.handle.as_deref().filter(|_| tool != "join" && args["as"].is_null()) {
             args["as"] = handle.into();
         }
-        let line = json!({"id": self.next, "tool": tool, "args": args});
-        let input = self.input.as_mut().expect("the input is open");
-        writeln!(input, "{line}").and_then(|()| input.flush()).unwrap();
-        self.next
-    }
-
-    fn answer(&mut self, id: u64) -> Value {
-        let until = Instant::now() + ANSWER;
-        loop {
-            if let Some(answer) = self.came.remove(&id) {
-                return answer;
-            }
-            let left = until.saturating_duration_since(Instant::now());
-            let line = self.lines.recv_timeout(left).expect("an answer in time");
-            self.came.insert(line["id"].as_u64().unwrap(), line);
-        }
+        self.lines.write(&json!({"id": id, "tool": tool, "args": args}).to_string());
+        id
     }
 
     /// The result of a call that was started before.
     pub fn heard(&mut self, id: u64) -> Heard {
-        let answer = self.answer(id);
+        let answer = self.lines.answer(id);
         match answer["thrown"].as_str() {
             Some(thrown) => Err(thrown.to_owned()),
             None => {
@@ -160,13 +129,5 @@ impl Voice {
         let told = self.call(tool, args).unwrap();
         assert!(!told.error, "{tool}: {}", told.text);
         told.data
-    }
-}
-
-impl Drop for Voice {
-    fn drop(&mut self) {
-        self.input = None;
-        let _ = self.child.kill();
-        let _ = self.child.wait();
     }
 }

@@ -1,26 +1,18 @@
 //! A minimal client, for timing and for messages that official clients hide.
 
 use crate::calls;
+use crate::common::child::{Running, clean_command};
 use crate::house::House;
+use crate::lines::Lines;
 use serde_json::{Value, json};
-use std::collections::BTreeMap;
-use std::io::{BufRead, BufReader, Write};
 use std::path::Path;
-use std::process::{Child, ChildStdin, Command, Stdio};
-use std::sync::mpsc::{Receiver, channel};
-use std::time::{Duration, Instant};
+use std::process::{Command, Stdio};
 use synod_mcp::tools::Group;
-
-/// How long an answer may take: the longest wait of a tool, and a restart.
-const ANSWER: Duration = Duration::from_secs(70);
 
 /// A `synod mcp` process.
 pub struct Proxy {
-    pub child: Child,
-    input: Option<ChildStdin>,
-    lines: Receiver<Value>,
-    came: BTreeMap<u64, Value>,
-    next: u64,
+    lines: Lines,
+    pub child: Running,
     groups: Vec<Group>,
 }
 
@@ -56,57 +48,32 @@ impl Proxy {
 
     /// One that runs this copy of the program.
     pub fn running(program: &Path, house: &House) -> Proxy {
-        let mut command = Command::new(program);
+        let mut command = clean_command(program);
         command.args(["mcp", "--as", "heron"]).env("SYNOD_DATA", house.path()).current_dir(house.path());
-        for name in ["SYNOD_URL", "SYNOD_TOKEN", "SYNOD_AGENT", "SYNOD_SPACE"] {
-            command.env_remove(name);
-        }
         let mut proxy = Proxy::of(command, &[]);
         proxy.greet();
         proxy
     }
 
     fn of(mut command: Command, words: &[&str]) -> Proxy {
-        let mut child = command.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().unwrap();
-        let (input, output) = (child.stdin.take(), child.stdout.take().unwrap());
-        let (tell, lines) = channel();
-        std::thread::spawn(move || {
-            for line in BufReader::new(output).lines().map_while(Result::ok) {
-                let message = serde_json::from_str(&line).unwrap_or_else(|error| panic!("{error}: {line}"));
-                if tell.send(message).is_err() {
-                    return;
-                }
-            }
-        });
-        Proxy { child, input, lines, came: BTreeMap::new(), next: 0, groups: calls::groups(words) }
+        let mut child = Running::start(command.stdin(Stdio::piped()).stdout(Stdio::piped()));
+        Proxy { lines: Lines::of(&mut child), child, groups: calls::groups(words) }
     }
 
     pub fn write(&mut self, message: &Value) {
-        let input = self.input.as_mut().expect("the input is open");
-        writeln!(input, "{}", synod_core::json::write(message)).and_then(|()| input.flush()).unwrap();
+        self.lines.write(&synod_core::json::write(message));
     }
 
     /// Sends a request; its number identifies the response.
     pub fn send(&mut self, method: &str, params: Value) -> u64 {
-        self.next += 1;
-        let id = self.next;
+        let id = self.lines.next_id();
         self.write(&json!({"jsonrpc": "2.0", "id": id, "method": method, "params": params}));
         id
     }
 
     /// The answer to a request.
     pub fn answer(&mut self, id: u64) -> Value {
-        let until = Instant::now() + ANSWER;
-        loop {
-            if let Some(answer) = self.came.remove(&id) {
-                return answer;
-            }
-            let left = until.saturating_duration_since(Instant::now());
-            let message = self.lines.recv_timeout(left).expect("an answer in time");
-            if let Some(id) = message["id"].as_u64() {
-                self.came.insert(id, message);
-            }
-        }
+        self.lines.answer(id)
     }
 
     pub fn ask(&mut self, method: &str, params: Value) -> Value {
@@ -119,7 +86,7 @@ impl Proxy {
         self.send("tools/call", json!({"name": tool, "arguments": args}))
     }
 
-    /// What a tool answered that was begun before.
+    /// The result of a call that was started before.
     pub fn told(&mut self, id: u64) -> Told {
         let answer = self.answer(id);
         let result = &answer["result"];
@@ -141,22 +108,13 @@ impl Proxy {
         told.data
     }
 
-    /// Closes its standard input, as a client does that goes.
+    /// Closes its standard input, as a client does when it exits.
     pub fn close(&mut self) {
-        self.input = None;
+        self.lines.close();
     }
 
     /// SIGKILL.
     pub fn kill(mut self) {
-        self.child.kill().unwrap();
-        self.child.wait().unwrap();
-    }
-}
-
-impl Drop for Proxy {
-    fn drop(&mut self) {
-        self.input = None;
-        let _ = self.child.kill();
-        let _ = self.child.wait();
+        self.child.end();
     }
 }

@@ -1,6 +1,7 @@
 //! Projections compared with independently computed sums: during appends, after restarts, truncation and deletion, and as of earlier indexes.
 
 use super::bed::*;
+use crate::common::next_random;
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
 use synod::node::{AskError, At};
@@ -107,7 +108,7 @@ fn compare(bed: &Bed, story: &Story) {
 
 /// Reproducible pseudo-random numbers.
 fn chance(n: &mut u64) -> u64 {
-    *n = n.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
+    *n = next_random(*n);
     *n >> 33
 }
 

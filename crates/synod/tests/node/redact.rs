@@ -1,6 +1,7 @@
 //! Redacted data is removed from all files, before and after checkpoints, restarts and faults, and the log still folds.
 
 use super::bed::*;
+use crate::common::{files, until_within};
 use std::path::Path;
 use synod_core::fold::Fold;
 use synod_core::ids::Index;
@@ -9,16 +10,6 @@ use synod_log::{Position, Read};
 
 const SECRETS: [&str; 4] =
     ["the-secret-of-the-task", "the-secret-value", "the-secret-letter", "the-secret-result"];
-
-/// Every file below a directory.
-pub fn files(dir: &Path) -> Vec<std::path::PathBuf> {
-    let mut found = Vec::new();
-    for entry in std::fs::read_dir(dir).unwrap() {
-        let path = entry.unwrap().path();
-        if path.is_dir() { found.extend(files(&path)) } else { found.push(path) }
-    }
-    found
-}
 
 /// The files below a directory that contain this text.
 pub fn holding(dir: &Path, bytes: &str) -> Vec<String> {
@@ -86,11 +77,7 @@ fn redact(bed: &Bed, index: u64) {
 
 /// Checks a condition repeatedly with pauses, because the work is done by a thread with low priority.
 pub fn patiently(mut so: impl FnMut() -> bool) {
-    let begun = std::time::Instant::now();
-    while !so() {
-        assert!(begun.elapsed() < LONG * 6, "timeout");
-        std::thread::sleep(std::time::Duration::from_millis(5));
-    }
+    until_within(LONG * 6, "background work", || so().then_some(()));
 }
 
 fn erased(bed: &Bed) {

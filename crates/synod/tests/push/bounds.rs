@@ -1,6 +1,6 @@
 //! Deliveries are limited, and no principal uses up all slots, even with many endpoints that hang.
 
-use crate::client::until;
+use crate::common::until;
 use crate::endpoint::{Does, Endpoint};
 use crate::inside::{Inside, Table};
 use serde_json::json;

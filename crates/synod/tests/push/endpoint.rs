@@ -1,6 +1,6 @@
 //! A scripted server: one action per request. It records every request.
 
-use crate::client::until;
+use crate::common::until;
 use std::collections::VecDeque;
 use std::io::{Read, Write};
 use std::net::{SocketAddr, TcpListener, TcpStream};

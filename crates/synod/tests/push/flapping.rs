@@ -1,6 +1,6 @@
 //! An endpoint with all kinds of errors: no message is lost or reordered, and the circuit breaker pauses deliveries.
 
-use crate::client::until;
+use crate::common::until;
 use crate::endpoint::{Does, Endpoint};
 use crate::judge::{check_breaker, check_signatures};
 use crate::node::Node;

@@ -1,6 +1,7 @@
 //! The node with its webhook sender in the test process, for options that the command line does not have, such as few slots or a table of names.
 
-use crate::client::{Client, bytes, find, response, until};
+use crate::common::client::{Client, bytes, find, response};
+use crate::common::until;
 use serde_json::{Value, json};
 use std::future::Future;
 use std::io::{self, Read, Write};

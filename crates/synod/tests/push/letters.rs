@@ -1,6 +1,6 @@
 //! Messages that are given up, repeated after a crash of the node, or kept because the endpoint is gone; and changes of secrets.
 
-use crate::client::until;
+use crate::common::{files, until};
 use crate::endpoint::{Does, Endpoint};
 use crate::judge::{check_breaker, check_signatures, is_signed};
 use crate::node::Node;
@@ -186,11 +186,6 @@ fn old_and_renewed_secrets_both_sign_and_are_stored_sealed() {
     let key = node.data().join("seal.key");
     let mode = std::os::unix::fs::PermissionsExt::mode(&std::fs::metadata(&key).unwrap().permissions());
     assert_eq!(mode & 0o777, 0o600);
-}
-
-fn files(dir: &std::path::Path) -> Vec<std::path::PathBuf> {
-    let entries = std::fs::read_dir(dir).unwrap().map(|entry| entry.unwrap().path());
-    entries.flat_map(|path| if path.is_dir() { files(&path) } else { vec![path] }).collect()
 }
 
 #[test]

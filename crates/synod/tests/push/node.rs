@@ -1,16 +1,14 @@
 //! The node as a separate process, and its events.
 
-use crate::client::{Client, LONG, find, until};
+use crate::common::client::{Client, find};
+use crate::common::process::{Process, synod};
+use crate::common::{LONG, turn, until};
 use serde_json::{Value, json};
 use std::io::{BufRead, BufReader, Read, Write};
 use std::net::TcpStream;
 use std::path::Path;
-use std::process::{Child, Command, Stdio};
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::sync::MutexGuard;
 use tempfile::TempDir;
-
-/// One test at a time, because they measure time.
-static TURN: Mutex<()> = Mutex::new(());
 
 /// Short time limits, so that all states of an endpoint fit into a second.
 pub const QUICK: &[(&str, u64)] = &[
@@ -25,8 +23,8 @@ pub const QUICK: &[(&str, u64)] = &[
 
 /// A node in its own process and directory.
 pub struct Node {
+    process: Option<Process>,
     pub dir: TempDir,
-    child: Option<Child>,
     words: &'static [&'static str],
     env: Vec<(&'static str, String)>,
     _turn: MutexGuard<'static, ()>,
@@ -41,45 +39,27 @@ impl Node {
     }
 
     pub fn with(words: &'static [&'static str], env: Vec<(&'static str, String)>) -> Node {
-        let turn = TURN.lock().unwrap_or_else(PoisonError::into_inner);
+        let turn = turn();
         let dir = tempfile::tempdir().unwrap();
-        let mut node = Node { dir, child: None, words, env, _turn: turn };
+        let mut node = Node { process: None, dir, words, env, _turn: turn };
         node.start();
         node
     }
 
     pub fn start(&mut self) {
-        let mut command = Command::new(env!("CARGO_BIN_EXE_synod"));
-        for name in ["SYNOD_URL", "SYNOD_TOKEN", "SYNOD_DATA", "SYNOD_SPACE", "SYNOD_AGENT"] {
-            command.env_remove(name);
-        }
-        command.args(["serve", "--http", "127.0.0.1:0", "--data"]).arg(self.data()).args(self.words);
-        command.envs(self.env.iter().map(|(name, value)| (name, value)));
-        let child = command.stdin(Stdio::null()).stdout(Stdio::null()).spawn().unwrap();
-        let pid = format!("\"pid\":{}", child.id());
-        self.child = Some(child);
-        let data = self.data().to_owned();
-        until("a node that answers", || {
-            let about = std::fs::read_to_string(data.join("node.json")).ok()?;
-            let is_its = about.contains(&pid);
-            is_its.then(|| self.client("starter").exchange("GET", "/readyz", &[], "").ok()).flatten()
-        });
+        let mut command = synod(self.data(), &["serve", "--http", "127.0.0.1:0"]);
+        command.args(self.words).envs(self.env.iter().map(|(name, value)| (name, value)));
+        self.process = Some(Process::run(command, self.data()));
     }
 
     /// Kills the node with SIGKILL.
     pub fn kill(&mut self) {
-        if let Some(mut child) = self.child.take() {
-            child.kill().unwrap();
-            child.wait().unwrap();
-        }
+        self.process = None;
     }
 
     /// Stops the node with SIGTERM and waits for its end.
     pub fn stop(&mut self) {
-        let mut child = self.child.take().unwrap();
-        let pid = rustix::process::Pid::from_child(&child);
-        rustix::process::kill_process(pid, rustix::process::Signal::TERM).unwrap();
-        let status = until("the node's end", || child.try_wait().unwrap());
+        let status = self.process.take().unwrap().stop();
         assert!(status.success(), "{status}");
     }
 
@@ -159,12 +139,6 @@ impl Node {
                 events.push((name, event["data"].clone()));
             }
         }
-    }
-}
-
-impl Drop for Node {
-    fn drop(&mut self) {
-        self.kill();
     }
 }
 

@@ -1,7 +1,7 @@
 //! Faults of the node itself: they count neither as attempts nor for the circuit breaker, and the status reports them.
 
 use crate::authority::Authority;
-use crate::client::until;
+use crate::common::until;
 use crate::endpoint::Endpoint;
 use crate::inside::Inside;
 use crate::node::Node;

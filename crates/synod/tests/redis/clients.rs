@@ -1,6 +1,7 @@
 //! Unmodified clients of Redis get the same results from Synod as from Redis.
 
-use crate::install;
+use crate::common::child::run;
+use crate::common::install;
 use crate::servers::Server;
 use std::path::PathBuf;
 use std::process::Command;
@@ -34,7 +35,7 @@ fn compare(lines: usize, program: impl Fn(&str, &str) -> String) {
 #[test]
 fn redis_py() {
     let (python, script) = (install::python(&scripts()), scripts().join("client.py"));
-    compare(11, |url, protocol| install::run(Command::new(&python).arg(&script).args([url, protocol])));
+    compare(11, |url, protocol| run(Command::new(&python).arg(&script).args([url, protocol])));
 }
 
 #[test]
@@ -42,7 +43,7 @@ fn node_redis_ioredis_and_lock_libraries() {
     let home = scripts();
     install::node(&home);
     compare(9, |url, protocol| {
-        install::run(Command::new("node").args(["client.mjs", url, protocol]).current_dir(&home))
+        run(Command::new("node").args(["client.mjs", url, protocol]).current_dir(&home))
     });
 }
 
@@ -50,11 +51,11 @@ fn node_redis_ioredis_and_lock_libraries() {
 fn redis_cli() {
     compare(8, |url, protocol| {
         let lines = ["DEL h", "HSET h f v", "HGET h f", "HMGET h f", "--scan", "GET h", "LPOP none"];
-        let run = |line: &str| {
+        let ask = |line: &str| {
             let mut cli = Command::new("redis-cli");
             cli.args(["--no-raw", "-u", url, &format!("-{protocol}")]).args(line.split(' '));
-            install::run(&mut cli)
+            run(&mut cli)
         };
-        lines.map(run).concat() + &run("PING")
+        lines.map(ask).concat() + &ask("PING")
     });
 }

@@ -1,5 +1,6 @@
 //! The same commands go to Synod and to Redis 7.0, and get the same replies.
 
+use crate::common::is_long;
 use crate::random::Random;
 use crate::servers::Server;
 use crate::wire::{Client, Resp, bytes};
@@ -95,8 +96,7 @@ impl Pair {
 #[test]
 fn random_sequences_of_every_command_get_the_replies_of_redis() {
     let mut servers = [Server::synod(&[]), Server::redis()];
-    let (seeds, mut succeeded) =
-        (if std::env::var_os("SYNOD_LONG").is_some() { 1_000 } else { 40 }, BTreeSet::new());
+    let (seeds, mut succeeded) = (if is_long() { 1_000 } else { 40 }, BTreeSet::new());
     for seed in 0..seeds {
         let (mut random, mut story) = (Random::new(seed), vec![format!("seed {seed}")]);
         // Two connections, so that one changes what the other watches.

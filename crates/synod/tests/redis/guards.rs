@@ -1,6 +1,7 @@
 //! Bad input, rights and TLS.
 
-use crate::servers::{Server, until};
+use crate::common::until;
+use crate::servers::Server;
 use crate::wire::{Client, bytes};
 use std::process::Command;
 use std::sync::{Arc, mpsc};

@@ -1,6 +1,7 @@
 //! What Redis does not have: Synod's commands, the event log, redaction, and `redis-check`.
 
-use crate::servers::{Server, until};
+use crate::common::until;
+use crate::servers::Server;
 use crate::wire::bytes;
 use serde_json::Value;
 use synod_core::catalogue;

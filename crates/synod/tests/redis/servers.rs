@@ -1,26 +1,15 @@
 //! A node with its Redis port, and a real Redis.
 
+use crate::common::child::{Running, SYNOD};
+use crate::common::until;
 use crate::wire::{Client, find};
 use serde_json::Value;
-use std::process::{Child, Command, Output, Stdio};
-use std::time::{Duration, Instant};
+use std::process::{Command, Output, Stdio};
 use tempfile::TempDir;
-
-/// Polls until the result is there.
-pub fn until<T>(what: &str, mut look: impl FnMut() -> Option<T>) -> T {
-    let begun = Instant::now();
-    loop {
-        if let Some(found) = look() {
-            return found;
-        }
-        assert!(begun.elapsed() < Duration::from_secs(30), "it never came: {what}");
-        std::thread::park_timeout(Duration::from_millis(5));
-    }
-}
 
 /// A server process, killed when it is dropped.
 pub struct Server {
-    child: Child,
+    child: Running,
     pub dir: TempDir,
     pub address: String,
     /// The password.
@@ -28,15 +17,15 @@ pub struct Server {
 }
 
 fn synod(dir: &TempDir, words: &[&str]) -> Command {
-    let mut command = Command::new(env!("CARGO_BIN_EXE_synod"));
+    let mut command = Command::new(SYNOD);
     command.args(words).args(["--space", "default", "--data"]).arg(dir.path()).stdin(Stdio::null());
     command
 }
 
-fn serve(dir: &TempDir, options: &[&str]) -> (Child, (String, String)) {
+fn serve(dir: &TempDir, options: &[&str]) -> (Running, (String, String)) {
     let _ = std::fs::remove_file(dir.path().join("node.json"));
     let words = [&["serve", "--http", "127.0.0.1:0", "--redis", "127.0.0.1:0"], options].concat();
-    let child = synod(dir, &words).stdout(Stdio::null()).spawn().unwrap();
+    let child = Running::start(synod(dir, &words).stdout(Stdio::null()));
     (child, until("a node", || find(dir.path())))
 }
 
@@ -52,19 +41,9 @@ impl Server {
         let port =
             std::net::TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap().port().to_string();
         let mut redis = Command::new("redis-server");
-        redis.args([
-            "--bind",
-            "127.0.0.1",
-            "--port",
-            &port,
-            "--save",
-            "",
-            "--databases",
-            "1",
-            "--requirepass",
-            &token,
-        ]);
-        let child = redis.current_dir(&dir).stdout(Stdio::null()).spawn().expect("redis-server is installed");
+        redis.args(["--bind", "127.0.0.1", "--port", &port, "--save", "", "--databases", "1"]);
+        redis.args(["--requirepass", &token]).current_dir(&dir).stdout(Stdio::null());
+        let child = Running(redis.spawn().expect("redis-server is installed"));
         let server = Server { child, dir, address: format!("127.0.0.1:{port}"), token };
         until("Redis", || Client::connect(&server.address).ok());
         server
@@ -72,8 +51,7 @@ impl Server {
 
     /// Kills the node, and starts it again.
     pub fn restart(&mut self) {
-        self.child.kill().unwrap();
-        self.child.wait().unwrap();
+        self.child.end();
         (self.child, (self.address, _)) = serve(&self.dir, &[]);
     }
 
@@ -108,12 +86,5 @@ impl Server {
                 || said.contains(&format!("\"parked\":{count},")))
             .then_some(())
         });
-    }
-}
-
-impl Drop for Server {
-    fn drop(&mut self) {
-        let _ = self.child.kill();
-        let _ = self.child.wait();
     }
 }

@@ -1,6 +1,7 @@
 //! Commands that block, and keys that expire: the same stories with Synod and with Redis.
 
-use crate::servers::{Server, until};
+use crate::common::until;
+use crate::servers::Server;
 
 fn on_both(story: fn(&Server)) {
     story(&Server::redis());

@@ -3,6 +3,7 @@
 // The torture tests use a part of it.
 #![allow(dead_code)]
 
+use crate::common::{about, token};
 use std::io::{self, BufRead, BufReader, Read, Write};
 use std::net::TcpStream;
 use std::path::Path;
@@ -36,10 +37,8 @@ pub fn bytes(words: &[impl AsRef<[u8]>]) -> Vec<u8> {
 
 /// The address of the Redis port of the node in a data directory, and its token.
 pub fn find(data: &Path) -> Option<(String, String)> {
-    let about: serde_json::Value =
-        serde_json::from_slice(&std::fs::read(data.join("node.json")).ok()?).ok()?;
-    let address = about["redis"].as_str()?.split_once("://")?.1.to_owned();
-    Some((address, std::fs::read_to_string(data.join("token")).ok()?.trim().to_owned()))
+    let address = about(data)["redis"].as_str()?.split_once("://")?.1.to_owned();
+    Some((address, token(data)?))
 }
 
 impl Client {

@@ -1,23 +1,20 @@
 //! `synod serve` with a certificate, and other commands that use it.
 
 use crate::authority::{Authority, DAY, files, place};
+use crate::common::LONG;
+use crate::common::child::{Running, SYNOD, clean_command};
 use rustix::process::{Pid, Signal, kill_process};
 use serde_json::{Value, json};
 use std::io::{BufRead, BufReader, Read, Write};
 use std::net::TcpStream;
 use std::path::Path;
-use std::process::{Child, Command, Output, Stdio};
+use std::process::{Command, Output, Stdio};
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
-const LONG: Duration = Duration::from_secs(30);
-
 /// A `synod` command without inherited settings.
 fn synod(words: &[&str]) -> Command {
-    let mut command = Command::new(env!("CARGO_BIN_EXE_synod"));
-    for name in ["SYNOD_URL", "SYNOD_CA", "SYNOD_TOKEN", "SYNOD_DATA", "SYNOD_SPACE", "SYNOD_AGENT"] {
-        command.env_remove(name);
-    }
+    let mut command = clean_command(SYNOD);
     // Do not use the repository in which the tests run.
     command.args(words).env("SYNOD_SPACE", "default").stdin(Stdio::null());
     command
@@ -25,9 +22,9 @@ fn synod(words: &[&str]) -> Command {
 
 /// A node in its own process, with data and certificate in one directory. Killed on drop.
 struct Node {
+    child: Running,
     dir: tempfile::TempDir,
     authority: Authority,
-    child: Child,
     said: Arc<Mutex<String>>,
     addr: String,
 }
@@ -37,10 +34,8 @@ impl Node {
         let (dir, authority) = (tempfile::tempdir().unwrap(), Authority::new());
         let tls = authority.sign(&["localhost"], good_for).put(dir.path());
         authority.file(dir.path());
-        let mut child = serve(dir.path(), &tls.certificate, &tls.key).spawn().unwrap();
-        let said = Arc::<Mutex<String>>::default();
-        listen(child.stdout.take().unwrap(), said.clone());
-        listen(child.stderr.take().unwrap(), said.clone());
+        let mut child = Running::start(&mut serve(dir.path(), &tls.certificate, &tls.key));
+        let said = child.listen();
         let mut node = Node { dir, authority, child, said, addr: String::new() };
         let ready = node.until("ready at https://");
         let addr = ready.split("https://").nth(1).unwrap().split(' ').next().unwrap();
@@ -76,13 +71,6 @@ impl Node {
     }
 }
 
-impl Drop for Node {
-    fn drop(&mut self) {
-        let _ = self.child.kill();
-        let _ = self.child.wait();
-    }
-}
-
 fn serve(data: &Path, certificate: &Path, key: &Path) -> Command {
     let mut command = synod(&["serve", "--http", "127.0.0.1:0", "--data"]);
     command.arg(data).arg("--tls-cert").arg(certificate).arg("--tls-key").arg(key);
@@ -99,14 +87,6 @@ fn ended(mut command: Command) -> Output {
     }
     let _ = child.kill();
     child.wait_with_output().unwrap()
-}
-
-fn listen(from: impl Read + Send + 'static, said: Arc<Mutex<String>>) {
-    std::thread::spawn(move || {
-        for line in BufReader::new(from).lines().map_while(Result::ok) {
-            said.lock().unwrap().push_str(&format!("{line}\n"));
-        }
-    });
 }
 
 fn out(output: &Output) -> Value {
@@ -169,8 +149,7 @@ fn a_new_token_is_printed_with_its_usage_for_tls() {
     let mut shell = Command::new("sh");
     let asked =
         shell.arg("-c").arg(format!("{line}; \"$SYNOD\" space me --json")).current_dir(node.dir.path());
-    let asked =
-        asked.env("SYNOD", env!("CARGO_BIN_EXE_synod")).env("SYNOD_SPACE", "default").output().unwrap();
+    let asked = asked.env("SYNOD", SYNOD).env("SYNOD_SPACE", "default").output().unwrap();
     assert_eq!(out(&asked)["principal"], "magpie", "{said}");
     assert!(said.contains("SYNOD_CA=FILE instead of SYNOD_DATA"), "{said}");
 }

@@ -1,11 +1,12 @@
 //! Artefacts on many nodes: every acknowledged blob can be read back, whatever happens to one node after the other.
 
-use crate::client::{Client, until, until_within};
 use crate::cluster::{Until, holds};
+use crate::common::client::Client;
+use crate::common::process::{Process, output, output_within, synod, verify_clean};
+use crate::common::{until, until_within};
 use crate::hosts::isolated;
 use crate::keepers::{Nodes, PARTS, REPAIR, content, download, name, reads, upload};
 use crate::members::{Anywhere, told};
-use crate::process::{Process, output, output_within, synod, verify_clean};
 use serde_json::json;
 use std::fs;
 use std::path::{Path, PathBuf};

@@ -13,8 +13,9 @@
 //! Every follower must get every message at its offset, once, in the same order as all others.
 //! In the second test two writers repeatedly append at the same expected revision: exactly one wins, and the other gets the current revision.
 
-use crate::client::{Client, LONG, bytes, find};
-use crate::process::{Process, is_long, turn, verify_clean};
+use crate::common::client::{Client, bytes, find};
+use crate::common::process::{Process, verify_clean};
+use crate::common::{LONG, is_long, turn};
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
 use std::io::{BufRead, BufReader, Write};

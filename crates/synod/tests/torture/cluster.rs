@@ -3,10 +3,11 @@
 //! Every request has a key and is repeated on another node until it is answered. So the result must be exact:
 //! each push exists once, each increment counts once, and a lock never has two holders.
 
-use crate::client::{Client, bytes, find, until};
+use crate::common::client::{Client, bytes, find};
+use crate::common::process::{Process, output, synod, verify_clean};
+use crate::common::{is_long, until};
 use crate::hosts::isolated;
 use crate::members::{Anywhere, Cluster, free_address, told};
-use crate::process::{Process, is_long, output, synod, verify_clean};
 use rustix::process::{Pid, Signal, kill_process};
 use serde_json::{Value, json};
 use std::io::{BufRead, BufReader, Write};
@@ -413,7 +414,7 @@ fn a_stream_of_events_goes_on_when_the_leader_dies() {
         let mut streams = ["events?machine=journal&from=start", "journal/subscribe?journal=j&from=start"]
             .map(|path| {
                 let mut socket = TcpStream::connect(address).unwrap();
-                socket.set_read_timeout(Some(crate::client::LONG)).unwrap();
+                socket.set_read_timeout(Some(crate::common::LONG)).unwrap();
                 socket.write_all(&bytes(&token, "GET", &format!("/v1/default/{path}"), &[], "")).unwrap();
                 let lines = BufReader::new(socket).lines().map(Result::unwrap);
                 lines.filter(|line| line.starts_with("data: "))

@@ -7,11 +7,12 @@
 //!   the end: what agents were told ── compared with ── the log of each machine
 //! ```
 
-use crate::client::{Answer, Client, until};
+use crate::common::client::{Answer, Client};
+use crate::common::process::verify_clean;
+use crate::common::{is_long, until};
 use crate::hosts::isolated;
 use crate::ledger::{Ledger, Verdict, export};
 use crate::members::{Anywhere, Cluster, told};
-use crate::process::{is_long, verify_clean};
 use crate::registers::{Operation, judge};
 use rustix::process::{Pid, Signal, kill_process};
 use serde_json::{Value, json};

@@ -1,7 +1,8 @@
 //! Access to the node: the token file, the lock file, and a wrong token.
 
-use crate::client::{bytes, find, response};
-use crate::process::{Process, output, synod, turn};
+use crate::common::client::{bytes, find, response};
+use crate::common::process::{Process, output, synod};
+use crate::common::turn;
 use std::io::{Read, Write};
 use std::net::TcpStream;
 use std::os::unix::fs::PermissionsExt;

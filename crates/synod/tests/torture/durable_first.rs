@@ -3,53 +3,23 @@
 //! The test holds the disk's flushes, which is possible only with the node as a library.
 //! So it starts itself again as a child process that runs this node.
 
-use crate::client::{LONG, until};
-use crate::process::{Process, ended, turn};
+use crate::bed::{self, Scripted, ready};
+use crate::common::process::{Process, ended};
+use crate::common::{LONG, turn, until};
 use serde_json::{Value, json};
 use std::io::{BufRead, BufReader, Write};
 use std::path::Path;
 use std::process::{Child, ChildStdout, Command, Stdio};
 use std::sync::Arc;
-use synod::node::logs::{Disk, Logs, View};
-use synod::node::{Config, Cursor, FATAL, Handle, Node, Outcome, Pending, Submission};
-use synod_core::catalogue::{self, Class};
-use synod_core::entry::{Envelope, Request};
-use synod_log::{Fault, Faulty, Log, Script};
+use synod::node::{Config, Cursor, FATAL, Handle, Node, Outcome, Pending};
+use synod_core::entry::Request;
 
 /// Environment variable that makes a test a child process, with its data directory.
 const CHILD: &str = "SYNOD_TORTURE_CHILD";
 
-/// Disk logs that follow a script.
-#[derive(Clone, Default)]
-struct Scripted {
-    script: Script,
-    disk: Disk,
-}
-
-impl std::fmt::Debug for Scripted {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.write_str("Scripted")
-    }
-}
-
-impl Logs for Scripted {
-    fn open(&self, dir: &Path) -> Result<Box<dyn Log>, Fault> {
-        Ok(Box::new(Faulty::new(self.disk.open(dir)?, self.script.clone())))
-    }
-    fn view(&self, dir: &Path) -> Result<Box<dyn View>, Fault> {
-        self.disk.view(dir)
-    }
-}
-
 /// Submits a command.
 fn send(space: &Handle, command: &str, body: &str) -> Pending {
-    let (machine, verb) = command.split_once('.').unwrap();
-    let spec = catalogue::find(machine, verb).unwrap();
-    let envelope = Envelope { principal: "owner", agent: "heron", ..Envelope::default() };
-    let mut request = Request::new(&envelope);
-    synod_core::json::encode(spec, body, &mut request, &mut space.salts("heron", None)).unwrap();
-    let class = if spec.class == Class::Normal { Class::Normal } else { Class::Reserved };
-    space.submit(Submission { request, class, agent: "heron".to_owned(), key: None, deadline: None, spec })
+    bed::send(space, "heron", None, command, body)
 }
 
 /// Prints an answer to standard output.
@@ -124,23 +94,18 @@ fn wait_at_the_gate(data: &Path) {
     logs.script.close_gate();
     let mut push = send(&space, "queue.push", r#"{"queue":"q","body":2}"#);
     logs.script.wait_for_sync();
-    let spec = catalogue::find("queue", "stats").unwrap();
+    let spec = bed::spec("queue.stats");
     let mut query = Request::default();
     synod_core::json::encode(spec, r#"{"queue":"q"}"#, &mut query, &mut |_| [0; 16]).unwrap();
     let mut asked = space.ask("owner", query.bytes, spec, None);
     tell(&json!({
-        "reply": is_ready(&mut push),
-        "answer": is_ready(&mut asked),
+        "reply": ready(&mut push).is_some(),
+        "answer": ready(&mut asked).is_some(),
         "event": listener.try_next().unwrap().is_some(),
     }));
     loop {
         std::thread::park();
     }
-}
-
-fn is_ready<F: Future + Unpin>(future: &mut F) -> bool {
-    let mut cx = std::task::Context::from_waker(std::task::Waker::noop());
-    std::pin::Pin::new(future).poll(&mut cx).is_ready()
 }
 
 #[test]

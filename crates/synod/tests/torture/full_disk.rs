@@ -1,7 +1,8 @@
 //! A full disk: new work is refused, leased tasks can be finished, and service resumes by itself.
 
-use crate::client::{Answer, Client, until};
-use crate::process::{Process, turn, verify_clean};
+use crate::common::client::{Answer, Client};
+use crate::common::process::{Process, verify_clean};
+use crate::common::{turn, until};
 use serde_json::json;
 use std::fs;
 use std::path::{Path, PathBuf};

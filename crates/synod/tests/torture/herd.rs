@@ -1,7 +1,8 @@
 //! A thousand waiting claims over a thousand connections: their order, the number of log entries, and lost connections.
 
-use crate::client::{Client, bytes, find, response, until};
-use crate::process::{Process, turn};
+use crate::common::client::{Client, bytes, find, response};
+use crate::common::process::Process;
+use crate::common::{turn, until};
 use serde_json::{Value, json};
 use std::io::{ErrorKind, Read, Write};
 use std::net::TcpStream;

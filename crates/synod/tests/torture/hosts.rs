@@ -9,7 +9,7 @@
 //! No packet leaves the namespaces, also if a node is gone and others still try its address.
 //! It needs `unshare`, `nsenter` and `ip` of Linux, but no rights: the test is root only in a namespace of users.
 
-use crate::process::turn;
+use crate::common::turn;
 use std::fs;
 use std::io::{ErrorKind, Write};
 use std::path::{Path, PathBuf};

@@ -1,7 +1,8 @@
 //! An idle node does nothing.
 
-use crate::client::{bytes, find};
-use crate::process::{Process, turn};
+use crate::common::client::{bytes, find};
+use crate::common::process::Process;
+use crate::common::turn;
 use serde_json::json;
 use std::io::Write;
 use std::net::TcpStream;
@@ -29,7 +30,7 @@ fn a_hundred_idle_agents_with_waits_write_at_most_an_entry_a_second() {
             .unwrap();
         waiting.push(socket);
     }
-    crate::client::until("all of them waiting", || {
+    crate::common::until("all of them waiting", || {
         (asker.ask("space/show").number("parked") == AGENTS as u64).then_some(())
     });
     let before = asker.metric("entries_total");

@@ -1,6 +1,7 @@
 //! Real servers of NATS: `$NATS_SERVER`, or the one that `cargo xtask test` installs.
 
-use crate::client::until;
+use crate::common::child::Running;
+use crate::common::until;
 use crate::hosts::Hosts;
 use crate::members::free_address;
 use rustix::process::{Pid, Signal, kill_process};
@@ -10,7 +11,7 @@ use std::io::{BufRead, BufReader, Write};
 use std::net::TcpStream;
 use std::ops::Range;
 use std::path::{Path, PathBuf};
-use std::process::{Child, Command, Stdio};
+use std::process::{Command, Stdio};
 use std::time::Duration;
 
 /// The stream of the space `default`.
@@ -24,7 +25,7 @@ struct Server {
     address: String,
     monitor: String,
     command: Command,
-    child: Option<Child>,
+    child: Option<Running>,
 }
 
 impl Servers {
@@ -92,7 +93,7 @@ impl Servers {
 
     pub fn run(&mut self, nth: usize) {
         let server = &mut self.0[nth];
-        server.child = Some(server.command.stdin(Stdio::null()).spawn().unwrap());
+        server.child = Some(Running::start(server.command.stdin(Stdio::null())));
         until("a server of NATS", || TcpStream::connect(&server.address).ok());
     }
 
@@ -101,10 +102,7 @@ impl Servers {
     }
 
     pub fn kill(&mut self, nth: usize) {
-        if let Some(mut child) = self.0[nth].child.take() {
-            let _ = child.kill();
-            let _ = child.wait();
-        }
+        self.0[nth].child = None;
     }
 
     /// Sends a request to the first server.

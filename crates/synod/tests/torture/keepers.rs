@@ -1,8 +1,9 @@
 //! A cluster of any size with artefacts, and what its files contain.
 
-use crate::client::{Client, until, until_within};
+use crate::common::client::Client;
+use crate::common::process::{Process, synod};
+use crate::common::{until, until_within};
 use crate::members::{Anywhere, free_address, told};
-use crate::process::{Process, synod};
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};

@@ -3,9 +3,11 @@
 //! Every request has a request key and is repeated until it is answered.
 //! So the result must be exact: each push exists once, each increment counts once, each task is finished once.
 
-use crate::client::{Client, bytes, find, response, until};
+use crate::actor::{on, send_and_leave};
+use crate::common::client::{Client, bytes, find, response};
+use crate::common::process::{Process, verify_clean};
+use crate::common::{is_long, next_random, turn, until};
 use crate::ledger::{Ledger, Verdict, export};
-use crate::process::{Process, is_long, turn, verify_clean};
 use serde_json::{Value, json};
 use std::io::{Read, Write};
 use std::net::TcpStream;
@@ -54,7 +56,7 @@ fn nothing_acknowledged_is_lost_however_often_the_node_is_killed() {
     let mut chance = 0x5eed_u64;
     let mut slowest = Duration::ZERO;
     for round in 1..=rounds {
-        chance = chance.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
+        chance = next_random(chance);
         let goal = stage.ledger.acks() + 40 + (chance >> 33) % 200;
         until("work that goes on", || (stage.ledger.acks() >= goal).then_some(()));
         // Answers received by now were sent before the kill.
@@ -159,11 +161,6 @@ fn stop_in_between(data: &Path, stage: &Stage) {
     assert_eq!(verify_clean(data)["torn"], Value::Null);
 }
 
-fn on(stage: &Arc<Stage>, run: impl FnOnce(&Stage) + Send + 'static) -> JoinHandle<()> {
-    let stage = stage.clone();
-    std::thread::spawn(move || run(&stage))
-}
-
 /// Pushes tasks and increments a counter, each with its own request key.
 fn push(stage: &Stage, agent: &str) {
     let mut client = Client::new(&stage.data, agent);
@@ -226,13 +223,8 @@ fn finish(stage: &Stage, client: &mut Client, queue: &str, task: u64, fence: u64
 /// Claims tasks and disconnects before the answer.
 fn haunt(stage: &Stage) {
     while !stage.over.load(Relaxed) {
-        let visit = |(addr, token): (std::net::SocketAddr, String)| {
-            let mut socket = TcpStream::connect(addr).ok()?;
-            let claim = r#"{"queue":"work","lease_ms":200,"wait_ms":60000}"#;
-            let agent = [("synod-agent", "ghost")];
-            socket.write_all(&bytes(&token, "POST", "/v1/default/queue/claim", &agent, claim)).ok()
-        };
-        let _ = find(&stage.data).and_then(visit);
+        let claim = r#"{"queue":"work","lease_ms":200,"wait_ms":60000}"#;
+        send_and_leave(&stage.data, "ghost", "queue/claim", claim);
         std::thread::park_timeout(Duration::from_millis(20));
     }
 }

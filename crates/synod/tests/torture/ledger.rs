@@ -1,6 +1,6 @@
 //! Records the answers that agents received, and checks them against the log afterwards, with no code of the queue.
 
-use crate::process::{output, synod};
+use crate::common::process::exported;
 use serde_json::Value;
 use std::collections::{BTreeMap, HashMap};
 use std::path::Path;
@@ -66,11 +66,8 @@ pub type Happened = (String, String, Value);
 
 /// All events, from `synod log export`.
 pub fn export(data: &Path) -> Vec<Happened> {
-    let output = output(synod(data, &["log", "export", "--space", "default"]));
-    assert!(output.status.success(), "log export: {}", String::from_utf8_lossy(&output.stderr));
-    let lines = String::from_utf8(output.stdout).unwrap();
-    let requests = lines.lines().map(|line| serde_json::from_str::<Value>(line).unwrap());
-    requests
+    exported(data)
+        .into_iter()
         .flat_map(|request| request["events"].as_array().cloned().unwrap_or_default())
         .map(|event| {
             let word = |name: &str| event[name].as_str().unwrap_or_default().to_owned();

@@ -13,17 +13,16 @@
 //! no message is lost or read twice, the order within a mailbox is kept,
 //! and no message is delivered again before its lease or its reader's session has ended.
 
-use crate::client::{Client, bytes, find, until};
+use crate::actor::{Actor, on, role, send_and_leave};
+use crate::common::client::Client;
+use crate::common::process::{Process, verify_clean};
+use crate::common::{is_long, turn, until};
 use crate::ledger::export;
-use crate::letters_judge::{Judge, Step, Word, steps};
-use crate::process::{Process, is_long, turn, verify_clean};
+use crate::letters_judge::{Judge, Word, steps};
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};
-use std::fs::File;
 use std::io::Write;
-use std::net::TcpStream;
-use std::path::{Path, PathBuf};
-use std::process::{Child, Command, Stdio};
+use std::path::PathBuf;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::Relaxed};
 use std::sync::{Arc, Mutex};
 use std::thread::JoinHandle;
@@ -37,9 +36,6 @@ const LEASE_MS: u64 = 150;
 const READING: Duration = Duration::from_millis(2);
 /// The largest number of unread messages.
 const AHEAD_MAX: u64 = 60;
-/// Environment variables of a reader: the node's data directory, and its file, which is named after the reader.
-const DATA: &str = "SYNOD_TEST_READER_DATA";
-const FILE: &str = "SYNOD_TEST_READER_FILE";
 
 /// State that the threads share.
 struct Stage {
@@ -127,14 +123,6 @@ fn mail_is_neither_lost_nor_overtaken_nor_read_twice_whoever_is_killed() {
     println!("{rounds} kills of the node, {killed} of readers: {seen:?}");
 }
 
-fn on<T: Send + 'static>(
-    stage: &Arc<Stage>,
-    run: impl FnOnce(&Stage) -> T + Send + 'static,
-) -> JoinHandle<T> {
-    let stage = stage.clone();
-    std::thread::spawn(move || run(&stage))
-}
-
 /// Sends to every mailbox in turn, each message with its own request key, and slowly enough for readers that die.
 fn write(stage: &Stage, sender: usize) {
     let mut client = Client::new(&stage.data, SENDERS[sender]);
@@ -161,35 +149,31 @@ fn haunt(stage: &Stage) {
         if stage.over.load(Relaxed) {
             return;
         }
-        let visit = |(addr, token): (std::net::SocketAddr, String)| {
-            let mut socket = TcpStream::connect(addr).ok()?;
-            let receive = format!(r#"{{"max":2,"lease_ms":{LEASE_MS},"wait_ms":60000}}"#);
-            let agent = [("synod-agent", BOXES[n % BOXES.len()])];
-            socket.write_all(&bytes(&token, "POST", "/v1/default/mail/receive", &agent, &receive)).ok()
-        };
-        let _ = find(&stage.data).and_then(visit);
+        let receive = format!(r#"{{"max":2,"lease_ms":{LEASE_MS},"wait_ms":60000}}"#);
+        send_and_leave(&stage.data, BOXES[n % BOXES.len()], "mail/receive", &receive);
         std::thread::park_timeout(Duration::from_millis(20));
     }
 }
 
 /// Keeps six readers running, and kills each at its chosen step. Returns the number of kills.
 fn hunt(stage: &Stage) -> u64 {
-    let places = BOXES.iter().flat_map(|agent| [(agent, 0), (agent, 1)]);
-    let mut readers: Vec<Reader> = places.map(|(agent, nth)| Reader::start(stage, agent, nth, 0)).collect();
+    let places = BOXES.into_iter().flat_map(|agent| [(agent, 0), (agent, 1)]);
+    let start = |(agent, nth)| Actor::start("letters::reader", &stage.data, &stage.hands, agent, nth);
+    let mut readers: Vec<Actor> = places.map(start).collect();
     let (mut killed, mut read) = (0, BTreeSet::new());
     while !stage.over.load(Relaxed) {
         for reader in &mut readers {
             let is_alive = reader.child.try_wait().unwrap().is_none();
-            let is_over = !is_alive || reader.is_due(&steps(&reader.file));
+            let is_over = !is_alive || is_due(reader);
             if is_over {
-                reader.end();
+                reader.child.end();
             }
             // Check again: it may have gone one step further before it died.
             let said = steps(&reader.file).into_iter().filter(|step| step.word == Word::Ack);
             read.extend(said.map(|step| step.message));
             if is_over {
                 killed += u64::from(is_alive);
-                *reader = Reader::start(stage, reader.agent, reader.nth, reader.life + 1);
+                reader.restart();
             }
         }
         stage.read.store(read.len() as u64, Relaxed);
@@ -198,56 +182,23 @@ fn hunt(stage: &Stage) -> u64 {
     killed
 }
 
-/// A reader process. Killed by its process id when it is dropped.
-struct Reader {
-    agent: &'static str,
-    nth: usize,
-    life: u64,
-    /// The lines of its file.
-    file: PathBuf,
-    child: Child,
-}
-
-impl Reader {
-    fn start(stage: &Stage, agent: &'static str, nth: usize, life: u64) -> Reader {
-        let file = stage.hands.join(format!("{agent} {nth} {life}"));
-        let mut command = Command::new(std::env::current_exe().unwrap());
-        command.args(["--exact", "letters::reader", "--ignored"]).env(DATA, &stage.data).env(FILE, &file);
-        command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null());
-        Reader { agent, nth, life, file, child: command.spawn().unwrap() }
-    }
-
-    /// Whether it has reached the step at which it is to die; each process has another one.
-    fn is_due(&self, steps: &[Step]) -> bool {
-        let fate = self.life * 7 + self.nth as u64 * 3 + self.agent.len() as u64;
-        let word = [Word::Asks, Word::Got, Word::Ack, Word::Acked][fate as usize % 4];
-        let got = steps.iter().filter(|step| step.word == Word::Got).count() as u64;
-        got >= fate % 9 && steps.last().is_some_and(|last| last.word == word)
-    }
-
-    fn end(&mut self) {
-        let _ = self.child.kill();
-        let _ = self.child.wait();
-    }
-}
-
-impl Drop for Reader {
-    fn drop(&mut self) {
-        self.end();
-    }
+/// Whether a reader has reached the step at which it is killed.
+fn is_due(reader: &Actor) -> bool {
+    let (fate, steps) = (reader.fate(), steps(&reader.file));
+    let word = [Word::Asks, Word::Got, Word::Ack, Word::Acked][fate as usize % 4];
+    let got = steps.iter().filter(|step| step.word == Word::Got).count() as u64;
+    got >= fate % 9 && steps.last().is_some_and(|last| last.word == word)
 }
 
 /// The reader process: reads its mailbox until its session ends or it is killed. Does nothing without its environment variables.
 #[test]
 #[ignore = "is started by the test of mail, once for each life of a reader"]
 fn reader() {
-    let (Ok(data), Ok(file)) = (std::env::var(DATA), std::env::var(FILE)) else { return };
-    let name = Path::new(&file).file_name().unwrap().to_str().unwrap().to_owned();
+    let Some((data, name, mut file)) = role() else { return };
     let [agent, nth, life] = name.split(' ').collect::<Vec<_>>()[..] else { panic!("{name}") };
-    let mut file = File::create_new(&file).unwrap();
     // One write per line, before the step is made: a SIGKILL cannot undo it.
     let mut note = |line: String| file.write_all(format!("{line}\n").as_bytes()).unwrap();
-    let mut client = Client::new(Path::new(&data), agent);
+    let mut client = Client::new(&data, agent);
     // The same instance as the previous process, so messages that were bound to its session return now.
     let instance = json!({"instance": format!("reader-{nth}"), "ttl_ms": 5_000});
     let joined = client.surely("agent/join", &format!("join-{nth}-{life}"), &instance);

@@ -1,7 +1,8 @@
 //! The node is stopped for more than twice the length of every lease, and its workers keep their tasks.
 
-use crate::client::{Client, until};
-use crate::process::{Process, turn};
+use crate::common::client::Client;
+use crate::common::process::Process;
+use crate::common::{turn, until};
 use serde_json::json;
 use std::path::PathBuf;
 use std::sync::Arc;

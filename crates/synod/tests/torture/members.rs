@@ -1,9 +1,10 @@
 //! A cluster of three nodes, and clients that use any of them.
 
-use crate::client::{Answer, Client, until};
+use crate::common::client::{Answer, Client};
+use crate::common::process::{Process, output, synod};
+use crate::common::until;
 use crate::hosts::Hosts;
 use crate::jetstream::Servers;
-use crate::process::{Process, output, synod};
 use serde_json::{Value, json};
 use std::net::TcpListener;
 use std::path::{Path, PathBuf};
@@ -164,7 +165,7 @@ impl Anywhere {
 
     /// Waits long for each node, for requests that take long.
     pub fn patient(mut self) -> Anywhere {
-        self.clients.iter_mut().for_each(|client| client.patience = crate::client::LONG / 2);
+        self.clients.iter_mut().for_each(|client| client.patience = crate::common::LONG / 2);
         self
     }
 

@@ -1,11 +1,12 @@
 //! Clusters whose order NATS decides. Their fault run is in `cluster_faults`.
 
-use crate::client::{Client, until};
 use crate::cluster::{holds, misses_too_much};
+use crate::common::client::Client;
+use crate::common::process::{Process, output, synod, verify_clean};
+use crate::common::until;
 use crate::hosts::isolated;
 use crate::jetstream::{STREAM, Servers};
 use crate::members::{Cluster, free_address, told};
-use crate::process::{Process, output, synod, verify_clean};
 use rustix::process::{Pid, Signal, kill_process};
 use serde_json::{Value, json};
 use std::fs;

@@ -1,10 +1,10 @@
 //! Members of a cluster whose disks are older than what they have confirmed, or damaged.
 
-use crate::client::{Client, LONG, until};
+use crate::common::client::Client;
+use crate::common::process::{output, output_within, synod};
+use crate::common::{LONG, copy_all, until};
 use crate::hosts::isolated;
 use crate::members::Cluster;
-use crate::process::{output, output_within, synod};
-use crate::torn::copy_all;
 use serde_json::json;
 
 #[test]

@@ -2,14 +2,16 @@
 //!
 //! The agents are shell scripts. They and the tests write down what they saw, which is compared with the node and with git at the end.
 
-use crate::client::{Client, until_within};
+use crate::common::child::{Running, run, search_path};
+use crate::common::client::Client;
+use crate::common::process::Process;
+use crate::common::{is_long, until_within};
 use crate::hosts::isolated;
-use crate::process::{Process, is_long};
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::{Path, PathBuf};
-use std::process::{Child, Command, Stdio};
+use std::process::{Command, Stdio};
 use std::time::Duration;
 
 /// The time limit of each step.
@@ -57,7 +59,7 @@ const LANDER: &str =
 struct Night {
     home: PathBuf,
     node: Option<Process>,
-    keeper: Option<Child>,
+    keeper: Option<Running>,
     client: Client,
 }
 
@@ -75,31 +77,26 @@ impl Night {
     }
 
     fn shell(&self, script: &str) -> Command {
-        let synod = Path::new(env!("CARGO_BIN_EXE_synod")).parent().unwrap().display();
         let mut shell = Command::new("sh");
         shell.args(["-ec", script]).current_dir(&self.home).stdin(Stdio::null()).env_clear();
-        shell.env("PATH", format!("{synod}:{}", std::env::var("PATH").unwrap())).env("HOME", &self.home);
+        shell.env("PATH", search_path()).env("HOME", &self.home);
         shell.env("SYNOD_DATA", self.home.join("node")).env("SYNOD_SPACE", "default");
         shell
     }
 
     /// The lines that a script prints.
     fn sh(&self, script: &str) -> BTreeSet<String> {
-        let output = self.shell(script).output().unwrap();
-        assert!(output.status.success(), "{script}: {output:?}");
-        String::from_utf8(output.stdout).unwrap().lines().map(str::to_owned).collect()
+        run(&mut self.shell(script)).lines().map(str::to_owned).collect()
     }
 
     fn restart_keeper(&mut self) {
         self.kill_keeper();
         self.keeper =
-            Some(self.shell("exec synod keep fleet.toml --patience 20s >> log 2>&1").spawn().unwrap());
+            Some(Running::start(&mut self.shell("exec synod keep fleet.toml --patience 20s >> log 2>&1")));
     }
 
     fn kill_keeper(&mut self) {
-        if let Some(mut keeper) = self.keeper.take() {
-            let _ = (keeper.kill(), keeper.wait());
-        }
+        self.keeper = None;
     }
 
     fn restart_node(&mut self) {

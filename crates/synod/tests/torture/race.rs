@@ -10,15 +10,17 @@
 //! A worker is a process of this test program, which runs one test that otherwise does nothing.
 //! The check shares no code with the state machines: it tests overlap by trying all files, and reads the holders from the log.
 
-use crate::client::{Client, until};
-use crate::process::{Process, is_long, output, synod, turn, verify_clean};
+use crate::common::child::Running;
+use crate::common::client::Client;
+use crate::common::process::{Process, exported, verify_clean};
+use crate::common::{is_long, next_random, turn, until};
 use crate::race_judge::judge;
 use rustix::process::{Pid, Signal, kill_process};
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
 use std::io::{BufRead, BufReader, Write};
 use std::path::Path;
-use std::process::{Child, Command, Stdio};
+use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
 
 const RACERS: usize = 64;
@@ -45,7 +47,7 @@ struct Dice(u64);
 
 impl Dice {
     fn roll(&mut self, sides: u64) -> u64 {
-        self.0 = self.0.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
+        self.0 = next_random(self.0);
         (self.0 >> 33) % sides
     }
 }
@@ -92,7 +94,7 @@ fn of_sixty_four_racers_never_two_hold_the_same() {
     drop(field);
     assert!(node.stop().success());
     verify_clean(dir.path());
-    let seen = judge(&export(dir.path()));
+    let seen = judge(&exported(dir.path()));
     println!("{RACERS} racers for {raced:.0?}, {kills} killed, {stops} stopped: {seen:?}");
     assert!(seen.tasks > 50 && seen.locks > 20 && seen.waited > 20 && seen.writes > 20, "{seen:?}");
     assert!(
@@ -137,14 +139,14 @@ fn this(test: &str, data: &Path, name: &str) -> Command {
 }
 
 struct Racer {
-    child: Child,
+    child: Running,
     asleep: Option<Instant>,
 }
 
 impl Racer {
     fn start(data: &Path, n: usize, nth: u64) -> Racer {
         let mut racer = this("race::racer", data, &format!("racer-{n} {nth}"));
-        let child = racer.stdin(Stdio::null()).stdout(Stdio::null()).spawn().unwrap();
+        let child = Running::start(racer.stdin(Stdio::null()).stdout(Stdio::null()));
         Racer { child, asleep: None }
     }
 
@@ -162,13 +164,6 @@ impl Racer {
     }
 }
 
-impl Drop for Racer {
-    fn drop(&mut self) {
-        let _ = self.child.kill();
-        let _ = self.child.wait();
-    }
-}
-
 #[test]
 fn who_is_stopped_while_it_holds_and_wakes_late_is_refused_by_its_fence() {
     let _turn = turn();
@@ -176,11 +171,8 @@ fn who_is_stopped_while_it_holds_and_wakes_late_is_refused_by_its_fence() {
     let node = Process::start(dir.path());
     let mut other = node.client("other");
     other.surely("queue/push", "p", &json!({"queue": "q", "backoff_ms": 0})).yes();
-    let mut child = this("race::sleeper", dir.path(), "sleeper")
-        .stdin(Stdio::piped())
-        .stdout(Stdio::piped())
-        .spawn()
-        .unwrap();
+    let mut command = this("race::sleeper", dir.path(), "sleeper");
+    let mut child = Running::start(command.stdin(Stdio::piped()).stdout(Stdio::piped()));
     let (mut to, from) = (child.stdin.take().unwrap(), BufReader::new(child.stdout.take().unwrap()));
     let sleeper = Racer { child, asleep: None };
     let mut lines = from.lines().map_while(Result::ok).filter(|line| line.starts_with("sleeper: "));
@@ -319,14 +311,6 @@ impl Runner<'_> {
     fn dawdle(&mut self) {
         std::thread::park_timeout(Duration::from_millis(self.dice.roll(20)));
     }
-}
-
-/// All requests in the log, from `synod log export`.
-fn export(data: &Path) -> Vec<Value> {
-    let output = output(synod(data, &["log", "export", "--space", "default"]));
-    assert!(output.status.success(), "log export: {}", String::from_utf8_lossy(&output.stderr));
-    let lines = String::from_utf8(output.stdout).unwrap();
-    lines.lines().map(|line| serde_json::from_str(line).unwrap()).collect()
 }
 
 /// Waits until a session has ended, and returns how long it took until others had its leases.

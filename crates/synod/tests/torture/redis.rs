@@ -1,9 +1,9 @@
 //! Clients of the Redis port on every member of a cluster whose leader is killed.
 
-use crate::client::until;
+use crate::common::process::{Process, synod, verify_clean};
+use crate::common::until;
 use crate::hosts::isolated;
 use crate::members::Cluster;
-use crate::process::{Process, synod, verify_clean};
 use crate::wire::{Client, find};
 use std::path::Path;
 

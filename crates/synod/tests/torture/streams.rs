@@ -21,16 +21,16 @@
 //! The long profile kills the node 30 times, each time after 400 more messages and events, which members handle one by one.
 //! It takes about 5.5 min in a debug build on two busy cores, and ends when every group has read everything.
 
-use crate::client::{Client, until};
+use crate::actor::{Actor, on, role};
+use crate::common::client::Client;
+use crate::common::process::{Process, verify_clean};
+use crate::common::{is_long, turn, until};
 use crate::ledger::export;
-use crate::process::{Process, is_long, turn, verify_clean};
 use crate::streams_judge::{Groups, Topic};
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
-use std::fs::File;
 use std::io::Write;
 use std::path::{Path, PathBuf};
-use std::process::{Child, Command, Stdio};
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::Relaxed};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
@@ -42,9 +42,6 @@ const CUSTOMERS: [&str; 3] = ["ada", "bo", "cy"];
 const MEMBERS: [(&str, usize); 2] = [("tally", 4), ("print", 2)];
 /// The largest number of published messages that some group has not acknowledged yet.
 const AHEAD_MAX: u64 = 80;
-/// Environment variables of a member: the node's data directory, and its file, which is named after the member.
-const DATA: &str = "SYNOD_TEST_MEMBER_DATA";
-const FILE: &str = "SYNOD_TEST_MEMBER_FILE";
 
 /// The answers to publishers and writers: the place of each record, by (writer, number).
 type Told = Mutex<BTreeMap<(usize, u64), (String, u64)>>;
@@ -141,14 +138,6 @@ fn streams_have_no_gap_no_repeat_and_no_disorder_whoever_is_killed() {
     );
 }
 
-fn on<T: Send + 'static>(
-    stage: &Arc<Stage>,
-    run: impl FnOnce(&Stage) -> T + Send + 'static,
-) -> std::thread::JoinHandle<T> {
-    let stage = stage.clone();
-    std::thread::spawn(move || run(&stage))
-}
-
 /// Publishes to the topics in turn, each message with its own request key.
 fn publish(stage: &Stage, who: usize) {
     let mut client = Client::new(&stage.data, &format!("publisher-{who}"));
@@ -217,73 +206,41 @@ fn look_at_lag(stage: &Stage) {
 /// Keeps the members running, and kills each at its chosen step. Returns the number of kills.
 fn hunt(stage: &Stage) -> u64 {
     let places = MEMBERS.iter().flat_map(|(group, members)| (0..*members).map(move |nth| (*group, nth)));
-    let mut members: Vec<Member> = places.map(|(group, nth)| Member::start(stage, group, nth, 0)).collect();
+    let start = |(group, nth)| Actor::start("streams::member", &stage.data, &stage.hands, group, nth);
+    let mut members: Vec<Actor> = places.map(start).collect();
     let mut killed = 0;
     while !stage.over.load(Relaxed) {
         for member in &mut members {
             let is_alive = member.child.try_wait().unwrap().is_none();
-            if is_alive && !member.is_due() {
+            if is_alive && !is_due(member) {
                 continue;
             }
-            member.end();
+            member.child.end();
             killed += u64::from(is_alive);
-            *member = Member::start(stage, member.group, member.nth, member.life + 1);
+            member.restart();
         }
         std::thread::park_timeout(Duration::from_millis(1));
     }
     killed
 }
 
-/// A member process. Killed by its process id when it is dropped.
-struct Member {
-    group: &'static str,
-    nth: usize,
-    life: u64,
-    file: PathBuf,
-    child: Child,
-}
-
-impl Member {
-    fn start(stage: &Stage, group: &'static str, nth: usize, life: u64) -> Member {
-        let file = stage.hands.join(format!("{group} {nth} {life}"));
-        let mut command = Command::new(std::env::current_exe().unwrap());
-        command.args(["--exact", "streams::member", "--ignored"]).env(DATA, &stage.data).env(FILE, &file);
-        command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null());
-        Member { group, nth, life, file, child: command.spawn().unwrap() }
-    }
-
-    /// Whether it has reached the step at which it is to die; each process has another one.
-    fn is_due(&self) -> bool {
-        let fate = self.life * 7 + self.nth as u64 * 3 + self.group.len() as u64;
-        let step = ["asks", "got", "done"][fate as usize % 3];
-        let text = std::fs::read_to_string(&self.file).unwrap_or_default();
-        let got = text.lines().filter(|line| line.starts_with("got")).count() as u64;
-        got > 5 + fate % 40 && text.lines().next_back().is_some_and(|last| last.starts_with(step))
-    }
-
-    fn end(&mut self) {
-        let _ = self.child.kill();
-        let _ = self.child.wait();
-    }
-}
-
-impl Drop for Member {
-    fn drop(&mut self) {
-        self.end();
-    }
+/// Whether a member has reached the step at which it is killed.
+fn is_due(member: &Actor) -> bool {
+    let step = ["asks", "got", "done"][member.fate() as usize % 3];
+    let text = std::fs::read_to_string(&member.file).unwrap_or_default();
+    let got = text.lines().filter(|line| line.starts_with("got")).count() as u64;
+    got > 5 + member.fate() % 40 && text.lines().next_back().is_some_and(|last| last.starts_with(step))
 }
 
 /// The member process: handles messages of its group until its session ends or it is killed. Does nothing without its environment variables.
 #[test]
 #[ignore = "is started by the test of streams, once for each life of a member"]
 fn member() {
-    let (Ok(data), Ok(file)) = (std::env::var(DATA), std::env::var(FILE)) else { return };
-    let name = Path::new(&file).file_name().unwrap().to_str().unwrap().to_owned();
+    let Some((data, name, mut file)) = role() else { return };
     let [group, nth, life] = name.split(' ').collect::<Vec<_>>()[..] else { panic!("{name}") };
-    let mut file = File::create_new(&file).unwrap();
     // One write per line, before the step is made: a SIGKILL cannot undo it.
     let mut note = |line: String| file.write_all(format!("{line}\n").as_bytes()).unwrap();
-    let mut client = Client::new(Path::new(&data), &format!("{group}-{nth}"));
+    let mut client = Client::new(&data, &format!("{group}-{nth}"));
     // The same instance as the previous process, so messages that were bound to its session return now.
     let instance = json!({"instance": "member", "ttl_ms": 5_000});
     let joined = client.surely("agent/join", &format!("agent-{life}"), &instance);

@@ -1,6 +1,6 @@
 //! Checks topics and the log of their groups, with no code of the state machine.
 
-use crate::client::Client;
+use crate::common::client::Client;
 use crate::ledger::Happened;
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};

@@ -2,8 +2,8 @@
 //!
 //! The offsets in the file come from `docs/disk-format.md`, not from the code under test.
 
-use crate::client::until;
-use crate::process::{Process, output, synod, turn, verify, verify_clean};
+use crate::common::process::{Process, output, synod, verify, verify_clean};
+use crate::common::{copy_all, turn, until};
 use serde_json::json;
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -75,18 +75,6 @@ fn changed(data: &Path, name: &str, change: impl FnOnce(&mut Vec<u8>)) -> PathBu
     change(&mut bytes);
     fs::write(&path, bytes).unwrap();
     copy
-}
-
-pub fn copy_all(from: &Path, to: &Path) {
-    fs::create_dir_all(to).unwrap();
-    for entry in fs::read_dir(from).unwrap().map(Result::unwrap) {
-        let (path, target) = (entry.path(), to.join(entry.file_name()));
-        if path.is_dir() {
-            copy_all(&path, &target);
-        } else {
-            fs::copy(&path, &target).unwrap();
-        }
-    }
 }
 
 #[test]

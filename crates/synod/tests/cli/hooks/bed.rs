@@ -1,10 +1,11 @@
 //! A repository with a worktree for each of two agents, and a seat for each.
 
-use crate::house::{House, Said};
+use crate::common::child::{Said, git_command, search_path};
+use crate::house::House;
 use serde_json::{Value, json};
 use std::fs;
 use std::path::{Path, PathBuf};
-use std::process::{Command, Stdio};
+use std::process::Stdio;
 use synod_client::repository::Repository;
 use synod_client::seat::{Seat, Taken};
 
@@ -117,26 +118,14 @@ impl Bed {
         self.hook(dir, &[&["pre-edit"], words].concat(), &event)
     }
 
-    /// Git, with this build's `synod` on the path and nobody's configuration.
+    /// Git, with this build's `synod` on the path and without the user's configuration.
     pub fn try_git(&self, dir: &Path, words: &[&str]) -> Said {
-        let mut command = Command::new("git");
-        for (name, _) in std::env::vars_os().filter(|(name, _)| name.to_string_lossy().starts_with("GIT_")) {
-            command.env_remove(name);
-        }
-        for name in ["SYNOD_URL", "SYNOD_TOKEN", "SYNOD_AGENT", "SYNOD_SPACE"] {
-            command.env_remove(name);
-        }
-        let said = command
-            .args(["-c", "user.name=heron", "-c", "user.email=heron@localhost"])
-            .args(words)
-            .current_dir(dir)
-            .env("PATH", crate::house::path())
-            .env("GIT_CONFIG_NOSYSTEM", "1")
+        let mut command = git_command(dir);
+        command
+            .env("PATH", search_path())
             .env("HOME", self.house.path())
-            .env("SYNOD_DATA", self.house.path())
-            .stdin(Stdio::null())
-            .output();
-        Said::from(said.unwrap())
+            .env("SYNOD_DATA", self.house.path());
+        Said::from(command.args(words).stdin(Stdio::null()).output().unwrap())
     }
 
     pub fn git(&self, dir: &Path, words: &[&str]) -> Said {

@@ -1,6 +1,7 @@
 //! A client with several repositories open, and one that runs the hooks of another.
 
 use super::bed::Bed;
+use crate::common::child::SYNOD;
 use serde_json::{Value, json};
 use std::fs;
 use std::path::Path;
@@ -90,7 +91,7 @@ fn the_plugin_keeps_locks_in_both_lines_of_opencode() {
     let run = |line: &str, path: &Path| -> Value {
         let mut node = std::process::Command::new("node");
         node.args([&driver, &plugin]).arg(line).arg(&bed.side).current_dir(&elsewhere);
-        node.env("SYNOD_DATA", bed.house.path()).env("PATH", path).env("SYNOD", env!("CARGO_BIN_EXE_synod"));
+        node.env("SYNOD_DATA", bed.house.path()).env("PATH", path).env("SYNOD", SYNOD);
         let said = node.output().unwrap();
         serde_json::from_slice(&said.stdout).unwrap_or_else(|error| panic!("{line}: {error}: {said:?}"))
     };

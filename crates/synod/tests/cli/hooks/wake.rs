@@ -1,7 +1,9 @@
 //! Waking idle sessions, with the commands that `setup` writes.
 
 use super::bed::Bed;
-use crate::house::{Running, files, until};
+use crate::common::child::{Running, search_path};
+use crate::common::files;
+use crate::house::until;
 use serde_json::{Value, json};
 use std::fs;
 use std::io::Read;
@@ -19,7 +21,7 @@ fn set_up(bed: &Bed, client: &str, file: &str) -> Vec<u8> {
 fn shell(bed: &Bed, line: &str, folder: &str, event: &Value, env: &[(&str, &str)]) -> Running {
     let mut shell = Command::new("/bin/sh");
     shell.args(["-c", line]).current_dir(bed.side.join(folder)).env_clear();
-    shell.env("PATH", format!("{}:{}", bed.house.path().display(), crate::house::path()));
+    shell.env("PATH", format!("{}:{}", bed.house.path().display(), search_path()));
     shell.env("SYNOD_DATA", bed.house.path()).env("CLAUDE_CODE_SESSION_ID", "chat").envs(env.iter().copied());
     let mut child = shell.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().unwrap();
     serde_json::to_writer(child.stdin.take().unwrap(), event).unwrap();

@@ -1,32 +1,11 @@
 //! A small blocking HTTP client with one persistent connection, which reconnects when needed.
 
+use super::{LONG, about, token, until};
 use serde_json::Value;
 use std::io::{Error, ErrorKind, Read, Result, Write};
 use std::net::{SocketAddr, TcpStream};
 use std::path::{Path, PathBuf};
-use std::time::{Duration, Instant};
-
-/// The time limit for any answer.
-pub const LONG: Duration = Duration::from_secs(30);
-/// The interval for polling.
-const LOOK: Duration = Duration::from_millis(5);
-
-/// Polls until the result is there; fails with `what` after [`LONG`].
-pub fn until<T>(what: &str, look: impl FnMut() -> Option<T>) -> T {
-    until_within(LONG, what, look)
-}
-
-/// Polls with another time limit.
-pub fn until_within<T>(patience: Duration, what: &str, mut look: impl FnMut() -> Option<T>) -> T {
-    let begun = Instant::now();
-    loop {
-        if let Some(found) = look() {
-            return found;
-        }
-        assert!(begun.elapsed() < patience, "it never came: {what}");
-        std::thread::park_timeout(LOOK);
-    }
-}
+use std::time::Duration;
 
 /// A status and a JSON body.
 #[derive(Clone, Debug)]
@@ -62,9 +41,8 @@ impl Answer {
 
 /// The current address of the node of this data directory, and its owner's token.
 pub fn find(data: &Path) -> Option<(SocketAddr, String)> {
-    let about: Value = serde_json::from_str(&std::fs::read_to_string(data.join("node.json")).ok()?).ok()?;
-    let addr = about["http"].as_str()?.strip_prefix("http://")?.parse().ok()?;
-    Some((addr, std::fs::read_to_string(data.join("token")).ok()?.trim().to_owned()))
+    let addr = about(data)["http"].as_str()?.strip_prefix("http://")?.parse().ok()?;
+    Some((addr, token(data)?))
 }
 
 /// The bytes of a request.

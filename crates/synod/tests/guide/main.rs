@@ -13,13 +13,15 @@
 //! Numbers are compared as numbers and not as these numbers, spaces as one space, and `…` at the end of a line stands for the rest of it.
 //! `UPDATE_GOLDENFILES=1` (that is `cargo xtask golden`) writes what comes out into the page.
 
-#[path = "guide/agents.rs"]
 mod agents;
+#[path = "../common/mod.rs"]
+mod common;
 
 use self::agents::Agents;
+use crate::common::child::{Running, search_path};
 use std::io::{BufRead, BufReader, Read, Write};
 use std::path::{Path, PathBuf};
-use std::process::{Child, ChildStdin, ChildStdout, Command, Stdio};
+use std::process::{ChildStdin, ChildStdout, Command, Stdio};
 use std::time::{Duration, Instant};
 
 /// How long anything may take.
@@ -299,22 +301,16 @@ impl House {
 
 /// One `sh`, with this build's `synod` in its path.
 struct Shell {
-    child: Child,
     input: Option<ChildStdin>,
+    child: Running,
     output: BufReader<ChildStdout>,
 }
 
 impl Shell {
     fn start(home: &Path) -> Shell {
-        let built = Path::new(env!("CARGO_BIN_EXE_synod")).parent().unwrap();
-        let path = format!("{}:{}", built.display(), std::env::var("PATH").unwrap_or_default());
-        let mut child = own(&mut Command::new("sh"), home)
-            .current_dir(home)
-            .env("PATH", path)
-            .stdin(Stdio::piped())
-            .stdout(Stdio::piped())
-            .spawn()
-            .unwrap();
+        let mut sh = Command::new("sh");
+        own(&mut sh, home).current_dir(home).env("PATH", search_path());
+        let mut child = Running::start(sh.stdin(Stdio::piped()).stdout(Stdio::piped()));
         let output = BufReader::new(child.stdout.take().unwrap());
         let input = child.stdin.take();
         let mut shell = Shell { child, input, output };
@@ -356,14 +352,6 @@ fn own<'c>(command: &'c mut Command, home: &Path) -> &'c mut Command {
         command.env_remove(name);
     }
     command.env("HOME", home).env("GIT_CEILING_DIRECTORIES", home)
-}
-
-impl Drop for Shell {
-    fn drop(&mut self) {
-        self.input = None;
-        let _ = self.child.kill();
-        let _ = self.child.wait();
-    }
 }
 
 fn read(text: &str) -> Vec<Piece> {

@@ -2,18 +2,14 @@
 //!
 //! Modules: `authority` (signs certificates), `wire` (a raw TLS client), `speaks` (accepted and refused clients), `renewal` (new certificate files while connections are open), `slow` (stalled handshakes), `binary` (`synod serve`, the command line, the MCP proxy, `synod doctor`).
 
-#[path = "tls/authority.rs"]
 mod authority;
-#[path = "tls/binary.rs"]
 mod binary;
-#[path = "http/house.rs"]
+#[path = "../common/mod.rs"]
+mod common;
+#[path = "../http/house.rs"]
 #[allow(dead_code, reason = "shared with the HTTP tests, which use all of it")]
 mod house;
-#[path = "tls/renewal.rs"]
 mod renewal;
-#[path = "tls/slow.rs"]
 mod slow;
-#[path = "tls/speaks.rs"]
 mod speaks;
-#[path = "tls/wire.rs"]
 mod wire;

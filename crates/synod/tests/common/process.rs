@@ -1,34 +1,19 @@
 //! Runs `synod serve` as a process that can be killed, stopped and restarted.
 
-use crate::client::{Client, LONG, until, until_within};
-use rustix::process::{Pid, Signal, kill_process};
+use super::child::{Running, SYNOD, clean_command, terminate};
+use super::client::Client;
+use super::{LONG, about, until, until_within};
 use serde_json::Value;
-use std::io::{BufRead, BufReader, Read};
+use std::io::Read;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, ExitStatus, Output, Stdio};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex};
 use std::thread::JoinHandle;
 use std::time::{Duration, Instant};
 
-/// Lets one test run at a time, because each needs the whole machine and measures time.
-static TURN: Mutex<()> = Mutex::new(());
-
-/// Waits until no other test is running.
-pub fn turn() -> MutexGuard<'static, ()> {
-    TURN.lock().unwrap_or_else(PoisonError::into_inner)
-}
-
-/// Whether the long profile is on.
-pub fn is_long() -> bool {
-    std::env::var_os("SYNOD_LONG").is_some()
-}
-
 /// A `synod` command with these arguments and this data directory, without the caller's environment.
 pub fn synod(data: &Path, words: &[&str]) -> Command {
-    let mut command = Command::new(env!("CARGO_BIN_EXE_synod"));
-    for name in ["SYNOD_URL", "SYNOD_TOKEN", "SYNOD_DATA", "SYNOD_SPACE", "SYNOD_AGENT"] {
-        command.env_remove(name);
-    }
+    let mut command = clean_command(SYNOD);
     command.args(words).arg("--data").arg(data).stdin(Stdio::null());
     command
 }
@@ -71,7 +56,7 @@ pub fn verify_clean(data: &Path) -> Value {
 /// A node in its own process. Killed when it is dropped.
 pub struct Process {
     pub data: PathBuf,
-    child: Child,
+    child: Running,
     /// Its output so far.
     said: Arc<Mutex<String>>,
     /// The time from its start to its first answer.
@@ -93,17 +78,14 @@ impl Process {
     pub fn run(mut serve: Command, data: &Path) -> Process {
         let begun = Instant::now();
         let mut child =
-            serve.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap();
-        let said = Arc::new(Mutex::new(String::new()));
-        listen(child.stdout.take().unwrap(), said.clone());
-        listen(child.stderr.take().unwrap(), said.clone());
+            Running::start(serve.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::piped()));
+        let said = child.listen();
         let mut process = Process { data: data.to_owned(), child, said, ready_after: Duration::ZERO };
         until("a node that answers", || {
             if let Some(status) = process.child.try_wait().unwrap() {
                 panic!("the node did not start: {status}: {}", process.said());
             }
-            let is_its = std::fs::read_to_string(data.join("node.json"))
-                .is_ok_and(|text| text.contains(&format!("\"pid\":{}", process.child.id())));
+            let is_its = about(data)["pid"] == process.child.id();
             is_its.then(|| process.client("starter").exchange("GET", "/readyz", &[], "").ok()).flatten()
         });
         process.ready_after = begun.elapsed();
@@ -113,13 +95,12 @@ impl Process {
     /// Starts a node and kills it so early that its recovery may not be complete.
     pub fn stillborn(data: &Path, after: Duration) {
         let mut serve = synod(data, &["serve", "--http", "127.0.0.1:0"]);
-        let mut child = serve.stdout(Stdio::null()).stderr(Stdio::null()).spawn().unwrap();
+        let mut child = Running::start(serve.stdout(Stdio::null()).stderr(Stdio::null()));
         let begun = Instant::now();
         while let Some(left) = after.checked_sub(begun.elapsed()) {
             std::thread::park_timeout(left);
         }
-        child.kill().unwrap();
-        child.wait().unwrap();
+        child.end();
     }
 
     pub fn client(&self, agent: &str) -> Client {
@@ -143,13 +124,12 @@ impl Process {
 
     /// Sends SIGKILL and waits for its end.
     pub fn kill(mut self) {
-        self.child.kill().unwrap();
-        self.child.wait().unwrap();
+        self.child.end();
     }
 
     /// Sends SIGTERM and returns how it ended.
     pub fn stop(self) -> ExitStatus {
-        kill_process(Pid::from_child(&self.child), Signal::TERM).unwrap();
+        terminate(&self.child);
         self.exited()
     }
 
@@ -161,8 +141,7 @@ impl Process {
 
 impl Drop for Process {
     fn drop(&mut self) {
-        let _ = self.child.kill();
-        let _ = self.child.wait();
+        self.child.end();
         if std::thread::panicking() {
             eprintln!("the node said:\n{}", self.said());
         }
@@ -182,12 +161,10 @@ pub fn ended(child: &mut Child, patience: Duration) -> ExitStatus {
     status
 }
 
-fn listen(from: impl Read + Send + 'static, said: Arc<Mutex<String>>) {
-    std::thread::spawn(move || {
-        for line in BufReader::new(from).lines().map_while(Result::ok) {
-            let mut said = said.lock().unwrap();
-            said.push_str(&line);
-            said.push('\n');
-        }
-    });
+/// All requests in a log that is not in use, from `synod log export`.
+pub fn exported(data: &Path) -> Vec<Value> {
+    let output = output(synod(data, &["log", "export", "--space", "default"]));
+    assert!(output.status.success(), "log export: {}", String::from_utf8_lossy(&output.stderr));
+    let lines = String::from_utf8(output.stdout).unwrap();
+    lines.lines().map(|line| serde_json::from_str(line).unwrap()).collect()
 }

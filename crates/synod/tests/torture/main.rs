@@ -1,0 +1,43 @@
+//! Torture tests: the real binary over real connections, killed, stopped, with a full disk, damaged files and crowds of clients.
+//!
+//! They check that every answer that a client received stays true, whatever happens to the node.
+//! The tests run one after another, because each needs the whole machine, and each has a time limit.
+//! `SYNOD_LONG=1` kills ten times as often.
+
+#[path = "../node/bed.rs"]
+#[allow(dead_code)]
+mod bed;
+#[path = "../common/mod.rs"]
+mod common;
+
+mod actor;
+mod artefacts;
+mod catch_up;
+mod cluster;
+mod cluster_faults;
+mod door_keys;
+mod durable_first;
+mod full_disk;
+mod herd;
+mod hosts;
+mod idle;
+mod jetstream;
+mod keepers;
+mod kill_loop;
+mod ledger;
+mod letters;
+mod letters_judge;
+mod long_stop;
+mod members;
+mod nats;
+mod old_disks;
+mod overnight;
+mod race;
+mod race_judge;
+mod redis;
+mod registers;
+mod streams;
+mod streams_judge;
+mod torn;
+#[path = "../redis/wire.rs"]
+mod wire;
