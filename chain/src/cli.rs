@@ -9,7 +9,7 @@ use clap::{Args, Parser, Subcommand};
 use serde_json::Value;
 use std::path::PathBuf;
 use synod_chain::rpc::Rpc;
-use synod_chain::{Error, Result};
+use synod_chain::{Error, Result, address};
 use synod_client::{Options, Space, Synod};
 use synod_core::vote::Rule;
 
@@ -265,24 +265,21 @@ impl Place {
         };
         let width = fields.iter().map(|(name, _)| name.len()).max().unwrap_or(0);
         if self.json {
-            println!("{}", Value::from_iter(fields.iter().cloned()));
+            print(Value::from_iter(fields.iter().cloned()));
             return Ok(());
         }
         for (name, value) in fields.iter().filter(|(_, value)| !value.is_null()) {
             let lines =
                 value.as_array().map_or_else(|| vec![plain(value)], |list| list.iter().map(plain).collect());
-            println!("{name:width$}  {}", lines.join(&format!("\n{:width$}  ", "")));
+            print(format!("{name:width$}  {}", lines.join(&format!("\n{:width$}  ", ""))));
         }
         Ok(())
     }
 }
 
-/// With capitals, an address has a checksum, which finds a mistyped digit.
-fn address(text: &str) -> std::result::Result<Address, &'static str> {
-    let address: Address = text.parse().map_err(|_| "an address is 0x and 40 hexadecimal digits")?;
-    let is_right =
-        text == text.to_lowercase() || address.to_string().ends_with(text.trim_start_matches("0x"));
-    if is_right { Ok(address) } else { Err("its checksum is wrong, so a digit is mistyped; copy it again") }
+/// Prints a line. A reader that has left, as `head` does, is no error.
+fn print(line: impl std::fmt::Display) {
+    let _ = std::io::Write::write_all(&mut std::io::stdout(), format!("{line}\n").as_bytes());
 }
 
 /// A number without a unit could be off by a factor of 10^18.
@@ -296,7 +293,8 @@ fn amount(text: &str) -> std::result::Result<U256, &'static str> {
         _ => return Err("give a number and its unit, such as 0.5eth, 20gwei or 1000wei"),
     };
     let fits = number.split_once('.').is_none_or(|(_, fraction)| fraction.len() <= decimals)
-        && (1..=40).contains(&number.len());
+        && (1..=40).contains(&number.len())
+        && number != ".";
     let wei = parse_units(number, decimals as u8).ok().filter(|_| fits).map(|it| it.get_absolute());
     wei.filter(|wei| wei.bit_len() <= 128).ok_or("the number is not a whole number of wei below 2^128")
 }

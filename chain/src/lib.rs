@@ -81,3 +81,11 @@ pub fn harmless(text: &str) -> String {
     };
     text.chars().flat_map(|c| if is_hidden(c) { c.escape_unicode().collect() } else { vec![c] }).collect()
 }
+
+/// Reads an address. With capitals it has a checksum, which finds a mistyped digit.
+pub fn address(text: &str) -> std::result::Result<Address, &'static str> {
+    let address: Address = text.parse().map_err(|_| "an address is 0x and 40 hexadecimal digits")?;
+    let is_right =
+        text == text.to_lowercase() || address.to_string().ends_with(text.trim_start_matches("0x"));
+    if is_right { Ok(address) } else { Err("its checksum is wrong, so a digit is mistyped; copy it again") }
+}

@@ -62,6 +62,11 @@ impl Proposal {
                 args.len()
             )));
         }
+        // Also those in lists and tuples.
+        let words = args.iter().flat_map(|arg| arg.split(|c: char| !c.is_ascii_alphanumeric()));
+        for word in words.filter(|word| word.len() == 42 && word.parse::<Address>().is_ok()) {
+            crate::address(word).map_err(|why| Error::Usage(format!("{word}: {why}")))?;
+        }
         let values = function.inputs.iter().zip(args).map(|(input, arg)| input.resolve()?.coerce_str(arg));
         let data = values
             .collect::<std::result::Result<Vec<_>, _>>()

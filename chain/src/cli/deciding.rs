@@ -12,7 +12,7 @@ use synod_client::{Key, Space};
 pub fn key(place: &Place, import: bool) -> Result {
     let secret = import.then(|| std::io::read_to_string(std::io::stdin()).unwrap_or_default());
     let account = keys::create(&place.data(), place.agent()?, secret.as_deref())?.address().to_string();
-    println!("{}", if place.json { json!({"account": account}).to_string() } else { account });
+    super::print(if place.json { json!({"account": account}).to_string() } else { account });
     Ok(())
 }
 

@@ -182,7 +182,7 @@ pub async fn anchors(place: &Place, mut by: Vec<Address>, agreed: usize, id: Opt
     let mut anchors =
         synod_chain::anchors::read(&rpc, place.contract(&rpc).await?, &id, &by, progress).await?;
     anchors.retain(|anchor| anchor.by.len() >= agreed);
-    anchors.iter().for_each(|anchor| println!("{}", json!(anchor)));
+    anchors.iter().for_each(|anchor| super::print(json!(anchor)));
     if anchors.is_empty() {
         Err(Error::Refused(
             "these accounts have no anchors of this space; write one with `synod-chain anchor`".to_owned(),

@@ -172,7 +172,10 @@ fn mistakes_are_explained_and_secrets_stay_hidden() {
     let world = World::new();
     world.fails(&format!("propose pay {PAYEE} 1"), "its unit");
     world.fails(&format!("propose pay {PAYEE} 0.5wei"), "whole number");
-    world.fails("propose pay 0xF39Fd6e51aad88F6F4ce6aB8827279cffFb92266 1wei", "checksum");
+    world.fails(&format!("propose pay {PAYEE} .eth"), "whole number");
+    let mistyped = "0xF39Fd6e51aad88F6F4ce6aB8827279cffFb92266";
+    world.fails(&format!("propose pay {mistyped} 1wei"), "checksum");
+    world.fails(&format!("propose call {} pay(address[]) [{mistyped}]", world.contract), "checksum");
     world.fails(&format!("propose call {PAYEE} hit(uint256) 1"), "is not a contract");
     world.fails(&format!("propose call {} hit(uint256)", world.contract), "takes 1 arguments, not 0");
     world.fails(&format!("deploy heron crow {NOW}"), "`crow` has not registered");

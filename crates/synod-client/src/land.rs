@@ -1,6 +1,7 @@
 //! Submits a branch to `synod land`: a task in the queue `land` that names one commit.
 
 use crate::repository::Repository;
+use crate::{Error, Space};
 use serde_json::{Value, json};
 use std::path::Path;
 use std::process::{Command, Stdio};
@@ -25,8 +26,10 @@ const LISTED_MAX: usize = 20;
 /// Fails if the branch does not exist, or if it is checked out here with unfinished work.
 pub fn submission(worktree: &Path, branch: Option<&str>, owner: &str) -> Result<Value, String> {
     let git = |args: &[&str]| git(worktree, args);
-    let commit_of =
+    let named =
         |name: &str| git(&["rev-parse", "--verify", "--end-of-options", &format!("{name}^{{commit}}")]);
+    // Git prefers a tag of the same name.
+    let commit_of = |name: &str| named(&format!("refs/heads/{name}")).or_else(|_| named(name));
     let current = Some(git(&["branch", "--show-current"])?).filter(|name| !name.is_empty());
     let current = current.as_deref().unwrap_or("HEAD");
     let branch = branch.filter(|name| *name != "HEAD").unwrap_or(current);
@@ -58,6 +61,57 @@ pub fn submission(worktree: &Path, branch: Option<&str>, owner: &str) -> Result<
     let body = json!({"adds": adds, "branch": branch, "commit": commit, "owner": owner, "subject": subjects.first()});
     // Without a backoff, a branch keeps its place in the queue when its lander dies.
     Ok(json!({"queue": QUEUE, "body": body, "unique": commit, "backoff_ms": 0, "attempts_max": 100}))
+}
+
+/// Whether a branch with this name is used for one piece of work after the other.
+pub fn is_reused(branch: &str) -> bool {
+    branch == "HEAD" || branch.starts_with("agents/")
+}
+
+/// Cancels the open tasks of commits that a [`submission`] has amended or rebased away, and returns their numbers.
+pub async fn withdraw_rewritten(agent: &Space, worktree: &Path, push: &Value) -> Result<Vec<u64>, Error> {
+    let [branch, commit] = ["branch", "commit"].map(|name| push["body"][name].as_str().unwrap_or_default());
+    let (rewritten, mut withdrawn) = (rewritten(worktree, branch, commit), Vec::new());
+    // In the order in which a task passes them, so that none slips through.
+    for state in ["parked", "waiting", "ready", "leased"].iter().filter(|_| !rewritten.is_empty()) {
+        let list = json!({"queue": QUEUE, "state": state, "limit": 1000});
+        let listed = match agent.call("queue", "list", &list).await {
+            Err(error) if error.is("not_found") => break,
+            listed => listed?,
+        };
+        for task in listed["tasks"].as_array().into_iter().flatten() {
+            if task["body"]["branch"] == branch && rewritten.iter().any(|old| task["body"]["commit"] == **old)
+            {
+                let cancel = json!({"tasks": [task["task"]], "reason": "its branch was rewritten"});
+                match agent.call("queue", "cancel", &cancel).await {
+                    // It has ended in the meantime.
+                    Err(error) if error.is("conflict") => {}
+                    cancelled => withdrawn.extend(cancelled.map(|_| task["task"].as_u64())?),
+                }
+            }
+        }
+    }
+    Ok(withdrawn)
+}
+
+/// Submitted commits that a branch had since its present work began, and that its commit does not contain.
+fn rewritten(worktree: &Path, branch: &str, commit: &str) -> Vec<String> {
+    let name = if branch == "HEAD" { branch.to_owned() } else { format!("refs/heads/{branch}") };
+    let log =
+        git(worktree, &["reflog", "show", "--no-show-signature", "-n50", "--format=%H %gs", &name, "--"]);
+    let steps: Vec<_> =
+        log.iter().flat_map(|log| log.lines().filter_map(|line| line.split_once(' '))).collect();
+    let continues = |step: &str| {
+        step.starts_with("commit")
+            || step.starts_with("rebase")
+            || step.starts_with("reset") && !is_reused(branch)
+    };
+    let is_gone = |old: &&str| {
+        git(worktree, &["show-ref", "--verify", &format!("{SUBMITTED}{old}")]).is_ok()
+            && git(worktree, &["merge-base", "--is-ancestor", old, commit]).is_err()
+    };
+    let before = steps.windows(2).take_while(|pair| continues(pair[0].1)).map(|pair| pair[1].0);
+    before.filter(is_gone).map(str::to_owned).collect()
 }
 
 /// Untracked files count only if there is nothing else to land: then they were probably forgotten.

@@ -163,44 +163,54 @@ pub fn command() -> Command {
         .subcommands(machines)
 }
 
-/// The commands that do not belong to a machine, by group.
-fn own() -> [(&'static str, Vec<Command>); 8] {
+/// The commands that do not belong to a machine, by group, in the order in which people need them.
+fn own() -> [(&'static str, Vec<Command>); 7] {
     let demo =
         "Run a demo that kills processes while they work; `demo fleet`: eight agents in one repository";
     let (demo, bench) = (synod_demo::cli::command().about(demo), Command::new("bench"));
     [
         ("Get started", vec![serve::command(), stop::command(), demo]),
+        ("Workers", vec![work::command(), run::command(), bid::command()]),
         (
             "Coding agents",
             vec![setup::command(), keep::command(), land::command(), mcp::command(), hook::command()],
         ),
         (
-            "Inspect",
-            vec![
+            "Watch and steer agents",
+            [
                 open::command(),
                 status::command(),
                 top::command(),
                 why::command(),
-                log::command(),
-                audit::command(),
-            ],
+                inbox::command(),
+                answer::command(),
+            ]
+            .into_iter()
+            .chain(PAUSES.map(|verb| grammar::verb(grammar::spec("fleet", verb))))
+            .collect(),
         ),
-        ("Questions from agents", vec![inbox::command(), answer::command()]),
-        ("Stop agents", PAUSES.map(|verb| grammar::verb(grammar::spec("fleet", verb))).into()),
-        ("Workers", vec![work::command(), bid::command(), run::command(), chaos::command()]),
-        ("Data", vec![txn::command(), import::command(), export::command(), redis_check::command()]),
         (
-            "Maintenance",
+            "Operate a node",
             vec![
                 doctor::command(),
                 backup::command(),
                 restore::command(),
-                cluster::command(),
-                council::command(),
-                serve::proxy_command(),
+                log::command(),
+                audit::command(),
+                upgrade::command(),
                 repair::command(),
                 redact::command(),
-                upgrade::command(),
+            ],
+        ),
+        ("More than one machine", vec![cluster::command(), council::command(), serve::proxy_command()]),
+        (
+            "Other tools",
+            vec![
+                txn::command(),
+                import::command(),
+                export::command(),
+                redis_check::command(),
+                chaos::command(),
                 bench.about("Measure this node on this machine"),
             ],
         ),

@@ -90,6 +90,7 @@ fn is_text(file: &PathBuf) -> bool {
 async fn save(cx: &Cx, blob: &str, path: &str) -> Result<Reply, ToolError> {
     let file = file(cx, path)?;
     let refused = |error| ToolError::invalid(format!("cannot write {}: {error}", file.display()));
+    file.parent().map_or(Ok(()), std::fs::create_dir_all).map_err(refused)?;
     let mut sink = File::options().write(true).create_new(true).open(&file).map_err(refused)?;
     let saved = cx.member.space().await?.blob().get(blob, &mut sink, |_, _| {}).await;
     if saved.is_err() {

@@ -6,7 +6,7 @@ use crate::error::ToolError;
 use crate::quote::{short, text_of};
 use crate::reply::Reply;
 use serde_json::json;
-use synod_client::land::{QUEUE, submission};
+use synod_client::land::{QUEUE, submission, withdraw_rewritten};
 use synod_core::machines::space::OWN_QUEUE;
 
 pub(super) const TOOLS: [Tool; 1] = [Tool {
@@ -25,10 +25,11 @@ async fn land(cx: Cx, args: Args) -> Result<Reply, ToolError> {
         return Err(ToolError::invalid("this server does not run in a git repository")
             .then("ask a person to land your branch"));
     };
-    cx.member.agent(&cx.client).await?;
+    let agent = cx.member.agent(&cx.client).await?;
     let owner = cx.member.name().unwrap_or_default();
     let push = submission(repository.root(), args.text("branch").as_deref(), &owner)
-        .map_err(|why| ToolError::invalid(short(&why, 400)).then("call land again"))?;
+        .map_err(|why| ToolError::invalid(format!("{}, then call land again", short(&why, 400))))?;
+    withdraw_rewritten(&agent, repository.root(), &push).await?;
     let task = cx.call("queue", "push", push).await?["task"].take();
     cx.member.looked_in(&format!("{OWN_QUEUE}{owner}"));
     let wait_ms = args.number("wait_s").unwrap_or(0) * 1_000;
@@ -46,7 +47,9 @@ async fn land(cx: Cx, args: Args) -> Result<Reply, ToolError> {
             let lander = cx.ask("election", "observe", json!({"election": QUEUE})).await.unwrap_or_default();
             let waits = match ended["state"].as_str() {
                 Some("parked") => "; it waits for a person's yes",
-                _ if lander["leader"].is_null() => "; it waits until a person starts a lander",
+                _ if lander["leader"].is_null() => {
+                    "; it waits until a person starts a lander with `synod land --serve`"
+                }
                 _ => "",
             };
             (

@@ -2,6 +2,8 @@
 
 use super::{Group, READ_ONLY, Tool};
 
+const NAMES: &str = "check the names, or call ask to get them from a person";
+
 pub(super) const TOOLS: [Tool; 2] = [
     Tool {
         name: "pay",
@@ -14,7 +16,11 @@ pub(super) const TOOLS: [Tool; 2] = [
             outcome.reply(format!("paid {amount} to `{to}`; you have {} left", outcome["balance"]))
         },
         on_refusal: |_, error| {
-            error.then_if("conflict", "call pay with a smaller amount, or tell a person that you need more")
+            let next = match error.what.contains("request key") {
+                true => "call pay with a new key if this is another payment",
+                false => "call pay with a smaller amount, or tell a person that you need more",
+            };
+            error.then_if("conflict", next).then_if("not_found", format!("nothing was paid: {NAMES}"))
         },
         ..Tool::of(Group::Pay)
     },
@@ -29,6 +35,7 @@ pub(super) const TOOLS: [Tool; 2] = [
             let (account, ledger) = (outcome.sent("account"), outcome.sent("ledger"));
             outcome.reply(format!("`{account}` has {} in `{ledger}`", outcome["balance"]))
         },
+        on_refusal: |_, error| error.then_if("not_found", NAMES),
         ..Tool::of(Group::Pay)
     },
 ];

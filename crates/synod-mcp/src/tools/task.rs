@@ -8,6 +8,7 @@ use crate::member::list;
 use crate::quote::{payload, word};
 use crate::reply::Reply;
 use serde_json::{Value, json};
+use synod_core::machines::space::OWN_QUEUE;
 
 pub(super) const TOOLS: [Tool; 3] = [
     Tool {
@@ -153,7 +154,10 @@ fn stop(why: &str) -> String {
 async fn done(cx: Cx, args: Args) -> Result<Reply, ToolError> {
     let task = Handle::read("done", "task", &args.required("task"), &cx.member.tasks())?;
     let next = args.has("next");
-    let mut body = json!({"task": task.number, "fence": task.fence, "then_claim": next.then_some(1)});
+    // As in `next_work`, the member's own queue comes first.
+    let own = if next { cx.own_queue().await? } else { None };
+    let then_claim = (next && own.is_none()).then_some(1);
+    let mut body = json!({"task": task.number, "fence": task.fence, "then_claim": then_claim});
     for field in ["result", "usage"].into_iter().filter(|field| !args.given(field).is_null()) {
         body[field] = args.given(field).clone();
     }
@@ -165,16 +169,33 @@ async fn done(cx: Cx, args: Args) -> Result<Reply, ToolError> {
     if !next {
         return Ok(reply);
     }
-    let Some(grant) = finished["tasks"].get(0) else {
+    let (queue, claimed) = match finished["tasks"].get(0) {
+        Some(_) => ("the same queue".to_owned(), finished),
+        None => claim_elsewhere(&cx, task, own).await.unwrap_or_default(),
+    };
+    let Some(grant) = claimed["tasks"].get(0) else {
         let text = format!("{}; there is no next task: call wait {{\"seconds\":50}}", reply.text);
         return Ok(Reply { text, ..reply }.with("next", Value::Null));
     };
     let next = taken(&cx, grant);
     Ok(Reply::fit(|room| {
-        let next = rendered("the same queue", next, grant, room);
+        let next = rendered(&queue, next, grant, room);
         let text = format!("task {task} is done; next: {}", next.text);
         Reply { text, ..reply.clone() }.with("next", next.data)
     }))
+}
+
+/// Claims from the member's own queue, or from its usual one if the finished task was the last of its own.
+async fn claim_elsewhere(cx: &Cx, finished: Handle, own: Option<String>) -> Option<(String, Value)> {
+    let queue = match own {
+        Some(own) => own,
+        None => {
+            let shown = cx.ask("queue", "show", json!({"task": finished.number})).await.ok()?;
+            shown["queue"].as_str()?.starts_with(OWN_QUEUE).then(|| cx.member.wish.queue.clone())?
+        }
+    };
+    let claimed = cx.call("queue", "claim", json!({"queue": queue, "max": 1, "session": true})).await.ok()?;
+    Some((format!("`{queue}`"), claimed))
 }
 
 async fn fail(cx: Cx, args: Args) -> Result<Reply, ToolError> {

@@ -162,11 +162,15 @@ pub async fn drain(place: &Place, matches: &ArgMatches) -> Result<(), Failure> {
     let verb = if matches.is("undo") { "undrain" } else { "drain" };
     synod.post("/cluster", &json!({verb: {"id": id}})).await?;
     let mut progress = show::Progress::default();
-    while !matches.is("undo") && !matches.is("no-wait") {
+    // The table that follows shows a member as drained until that member has heard of the change.
+    let is_done = |member: &Value| match matches.is("undo") {
+        true => member["answers"] != true || member["draining"] != true && member["drained"] != true,
+        false => member["drained"] == true,
+    };
+    while !matches.is("no-wait") {
         let about = cluster(&synod).await?;
         let members = items(&about["artefacts"]);
-        let Some(member) = members.iter().find(|member| member["id"] == id && member["drained"] != true)
-        else {
+        let Some(member) = members.iter().find(|member| member["id"] == id && !is_done(member)) else {
             break;
         };
         progress.tell(|| match member["answers"] == true {

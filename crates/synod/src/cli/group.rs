@@ -64,7 +64,7 @@ impl Group {
         Ok(Group { program, watchdog })
     }
 
-    /// Sends SIGTERM to all processes, and SIGKILL when the program has ended or the grace period is over.
+    /// Sends SIGTERM to all processes, and SIGKILL when they have ended or the grace period is over.
     pub async fn end(mut self, grace: Duration) {
         if let Some(reach) = Reach::of(&self.watchdog, true) {
             reach.end(&mut self.program, grace).await;

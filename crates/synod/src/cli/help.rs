@@ -5,25 +5,25 @@ use super::{grammar, place};
 use clap::Command;
 use synod_core::catalogue::Spec;
 
-/// One line on each machine. A test fails for a machine without one.
+/// One line on each machine, in the order of the guide. A test fails for a machine without one.
 const ABOUT: &[(&str, &str)] = &[
     ("queue", "Work queues: push, claim, finish and retry tasks"),
-    ("kv", "Key-value state with revisions"),
     ("mail", "Messages between agents: send, receive, reply, dead letters"),
+    ("lock", "Fenced locks on names and paths, granted in order"),
+    ("kv", "Key-value state with revisions"),
+    ("agent", "Agents: join, leave, presence, capabilities"),
+    ("topic", "Publish and subscribe, with consumer groups"),
     ("journal", "Event streams: append at an expected revision, snapshots, projections"),
     ("blob", "Files stored by hash, kept while a payload refers to them"),
-    ("topic", "Publish and subscribe, with consumer groups"),
-    ("lock", "Fenced locks on names and paths, granted in order"),
-    ("auction", "Auctions for tasks: the best bid wins, the next best if it fails"),
-    ("election", "Leader election with fenced terms"),
+    ("text", "Texts that many agents edit at the same time, with versions and undo"),
     ("schedule", "Run commands by cron expression, at an interval or at a date"),
     ("pipeline", "Multi-stage workflows: define, start, take and finish jobs"),
+    ("election", "Leader election with fenced terms"),
+    ("auction", "Auctions for tasks: the best bid wins, the next best if it fails"),
     ("ballot", "Votes by a fixed electorate; the result can run commands"),
-    ("doc", "Documents that merge concurrent edits, by a rule for each key"),
-    ("text", "Texts that many agents edit at the same time, with versions and undo"),
     ("ledger", "Balances that only their owners can spend: issue, transfer, history"),
+    ("doc", "Documents that merge concurrent edits, by a rule for each key"),
     ("fleet", "Limits for a fleet: pauses, budgets, approvals, alerts"),
-    ("agent", "Agents: join, leave, presence, capabilities"),
     ("space", "Administration of the space: settings, rights, hash chains"),
 ];
 
@@ -56,26 +56,22 @@ pub fn hint(words: &[String]) -> Option<String> {
     ))
 }
 
-/// The page: the other commands by group, then the machines, then the global options.
+/// The page: how to start, the machines, the other commands by group, and the global options.
 pub fn page(own: &[(&str, Vec<Command>)], machines: &[Command]) -> String {
     let mut page = String::from(
-        "Synod coordinates agents: work queues, mail, topics, locks, elections and shared state over one durable log.\n\nUsage: synod COMMAND [ARGS] [--json] [--space NAME] [--as AGENT]\n",
+        "Synod coordinates agents: work queues, mail, topics, locks, elections and shared state over one durable log.\n\nUsage: synod COMMAND [ARGS] [--json] [--space NAME] [--as AGENT]\n\nExample\n  synod serve &\n  synod queue push greetings '{\"to\":\"wren\"}'\n  synod work greetings -- cat\n",
     );
     let line = |command: &Command| {
         let about = command.get_about().map(ToString::to_string).unwrap_or_default();
-        format!("  {:<8}  {about}\n", command.get_name())
+        format!("  {:<11}  {about}\n", command.get_name())
     };
-    for (group, commands) in own {
+    let mut machines = machines.to_vec();
+    machines.sort_by_key(|machine| ABOUT.iter().position(|(known, _)| *known == machine.get_name()));
+    let heading = "Coordination (`synod help queue` lists the commands of `queue`, `synod help queue push` describes one)";
+    for (group, commands) in own[..1].iter().chain([&(heading, machines)]).chain(&own[1..]) {
         page.push_str(&format!("\n{group}\n"));
         page.extend(commands.iter().map(line));
     }
-    page.push_str(
-        "\nCoordination (`synod help queue` lists the commands of `queue`, `synod help queue push` describes one)\n",
-    );
-    // In the order of `ABOUT`: `space` comes last, because few users need it.
-    let mut machines: Vec<&Command> = machines.iter().collect();
-    machines.sort_by_key(|machine| ABOUT.iter().position(|(known, _)| *known == machine.get_name()));
-    page.extend(machines.into_iter().map(line));
     page.push_str(&format!("\n{}\n", place::EVERYWHERE));
     for arg in place::args() {
         let value = arg.get_value_names().map_or(String::new(), |names| format!(" {}", names[0]));
@@ -86,9 +82,6 @@ pub fn page(own: &[(&str, Vec<Command>)], machines: &[Command]) -> String {
         "\nA payload is JSON or any text; `-` reads it from standard input, `@FILE` from a file.\n\nExit codes\n",
     );
     page.push_str(CODES);
-    page.push_str(
-        "\nExample\n  synod serve &\n  synod queue push greetings '{\"to\":\"wren\"}'\n  synod work greetings -- cat\n",
-    );
     page
 }
 
@@ -102,7 +95,7 @@ mod tests {
         let page = root.clone().render_help().to_string();
         for command in root.get_subcommands() {
             let name = command.get_name();
-            assert!(page.contains(&format!("\n  {name:<8} ")), "`{name}` is missing on the page of help");
+            assert!(page.contains(&format!("\n  {name:<11} ")), "`{name}` is missing on the page of help");
         }
         for machine in grammar::machines() {
             assert!(!about(machine.get_name()).is_empty(), "{} has no description", machine.get_name());

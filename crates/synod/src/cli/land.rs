@@ -28,7 +28,7 @@ use super::{show, start};
 use clap::{ArgMatches, Command};
 use serde_json::{Value, json};
 use std::time::Duration;
-use synod_client::land::submission;
+use synod_client::land::{submission, withdraw_rewritten};
 
 /// How long to wait for a node that went away.
 const PATIENCE: Duration = Duration::from_secs(3_600);
@@ -57,6 +57,9 @@ pub async fn run(place: &Place, matches: &ArgMatches) -> Result<Exit, Failure> {
         return land(Lander::new(place, git, name, true)?, None).await.map(|_| Exit::Done);
     }
     let push = submission(&git.dir, matches.word("branch"), &owner).map_err(Failure::usage)?;
+    for task in withdraw_rewritten(&space, &git.dir, &push).await? {
+        show::note(format!("task {task} is withdrawn, because its commit was rewritten"));
+    }
     let mut pushed = space.call("queue", "push", &push).await?;
     if pushed["existing"] == true && pushed["state"] == "waiting" {
         // It was postponed after an error: try it at once.

@@ -10,6 +10,9 @@ use tokio::process::Child;
 use tokio::signal::unix::{SignalKind, signal};
 use tokio::sync::watch;
 
+/// How often to look whether a process group has ended.
+const LOOK: Duration = Duration::from_millis(50);
+
 /// Which processes a signal reaches.
 #[derive(Clone, Copy, Debug)]
 pub enum Reach {
@@ -34,17 +37,34 @@ impl Reach {
         };
     }
 
-    /// Sends SIGTERM, and SIGKILL after the grace period. Processes of the group that outlive the program are killed too.
+    /// Sends SIGTERM, and SIGKILL after the grace period. The program may be a shell that ends at once, so its whole group gets that time.
     pub async fn end(self, child: &mut Child, grace: Duration) {
         self.send(Signal::TERM);
-        if tokio::time::timeout(grace, child.wait()).await.is_err() {
+        let ended = async {
+            let _ = child.wait().await;
+            while matches!(self, Reach::Group(leader) if has_members(leader)) {
+                tokio::time::sleep(LOOK).await;
+            }
+        };
+        if tokio::time::timeout(grace, ended).await.is_err() || matches!(self, Reach::Group(_)) {
             self.send(Signal::KILL);
             let _ = child.wait().await;
         }
-        if matches!(self, Reach::Group(_)) {
-            self.send(Signal::KILL);
-        }
     }
+}
+
+/// Whether a process group has living members besides its leader, which may be a watchdog. False without `/proc`.
+fn has_members(leader: Pid) -> bool {
+    let leader = leader.as_raw_nonzero().to_string();
+    let is_member = |stat: String| {
+        // After the name: state, parent, group.
+        let mut fields = stat.rsplit(") ").next().unwrap_or_default().split(' ');
+        fields.next() != Some("Z")
+            && fields.nth(1) == Some(&leader)
+            && stat.split(' ').next() != Some(&leader)
+    };
+    let processes = std::fs::read_dir("/proc").into_iter().flatten().flatten();
+    processes.filter_map(|process| std::fs::read_to_string(process.path().join("stat")).ok()).any(is_member)
 }
 
 /// A background task that can fail.

@@ -61,6 +61,9 @@ pub fn run(place: &Place, matches: &ArgMatches) -> Result<Exit, Failure> {
     }
     let missing = all.iter().filter(|(works, ..)| *works == "no").count();
     let verdict = match missing {
+        0 if all.iter().any(|(_, name, ..)| name.starts_with("eval")) => {
+            "no command is missing, but your programs run scripts, which this check cannot see; Synod knows only those of common lock libraries".to_owned()
+        }
         0 => "no command is missing; try it with: synod serve --redis 127.0.0.1:6380".to_owned(),
         _ => format!(
             "{missing} of {} would not work; some may come from scripts or monitoring",

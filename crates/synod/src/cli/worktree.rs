@@ -114,11 +114,13 @@ impl Git {
         )))
     }
 
-    /// Prepares the worktree of an agent, on the branch `agents/NAME`. It moves to the target unless it has work that was not submitted; returns whether it is free of such work.
-    pub async fn for_agent(&self, name: &str) -> Result<(PathBuf, bool), Failure> {
+    /// Prepares the worktree of an agent, on the branch `agents/NAME`. It moves to the target unless it has work that was not submitted.
+    ///
+    /// Returns its folder, and what the agent must know about its state.
+    pub async fn for_agent(&self, name: &str) -> Result<(PathBuf, String), Failure> {
         let (own, branch) = (self.sibling(name), format!("agents/{name}"));
-        let (_, target) = self.target().await?;
-        if self.commit(&branch).await.is_none() {
+        let (target_name, target) = self.target().await?;
+        if self.commit(&format!("refs/heads/{branch}")).await.is_none() {
             self.run(&["branch", &branch, &target]).await?;
         }
         if own.own_dir().is_none() {
@@ -127,13 +129,45 @@ impl Git {
             let _ = self.run(&["worktree", "remove", &dir]).await;
             self.run(&["worktree", "add", "--quiet", &dir, &branch]).await?;
         }
-        // Git refuses to switch during a rebase, or if it would overwrite a file.
-        let is_fresh = own.run(&["status", "--porcelain", "-uno", "--ignore-submodules"]).await?.is_empty()
+        let unfinished = format!(
+            "Your worktree has unfinished work of an earlier turn. Unless your task continues it, first commit it to a new branch, then run `git switch -C {branch} {target_name}`.\n"
+        );
+        if !(own.run(&["status", "--porcelain", "-uno", "--ignore-submodules"]).await?.is_empty()
             && own.is_submitted("HEAD", &target).await
-            && own.is_submitted(&branch, &target).await
-            && own.run(&["switch", "--quiet", "--no-overwrite-ignore", "-C", &branch, &target]).await.is_ok()
-            && own.run(&["ls-files", "--others", "--exclude-standard"]).await?.is_empty();
-        Ok((own.dir, is_fresh))
+            && own.is_submitted(&branch, &target).await)
+        {
+            return Ok((own.dir, unfinished));
+        }
+        let may_have_work = own.has_other_submodules().await;
+        // Git refuses during a rebase, if it would overwrite a file, or if a killed git has left its lock.
+        if let Err(failure) =
+            own.run(&["switch", "--quiet", "--no-overwrite-ignore", "-C", &branch, &target]).await
+        {
+            return Ok((
+                own.dir,
+                format!("{unfinished}That command has just failed with {}\n", failure.text),
+            ));
+        }
+        if !may_have_work && own.has_other_submodules().await {
+            let _ = own.run(&["submodule", "update", "--quiet", "--checkout", "--recursive"]).await;
+        }
+        let mut advice = String::new();
+        if !own.run(&["ls-files", "--others", "--exclude-standard"]).await?.is_empty() {
+            advice = unfinished;
+        }
+        if own.has_other_submodules().await {
+            advice.push_str("A submodule is at another commit than the branch names. Unless you mean that, run `git submodule update --recursive` before you commit.\n");
+        }
+        Ok((own.dir, advice))
+    }
+
+    /// Whether a submodule is at another commit than the index names, which `git add -A` would record.
+    async fn has_other_submodules(&self) -> bool {
+        self.dir.join(".gitmodules").exists()
+            && self
+                .run(&["submodule", "status"])
+                .await
+                .is_ok_and(|all| all.lines().any(|it| it.starts_with('+')))
     }
 
     async fn is_submitted(&self, name: &str, target: &str) -> bool {

@@ -198,3 +198,15 @@ fn a_long_running_agent_does_not_keep_others_from_a_task() {
     let _keeper = keep(&house, "fleet.toml", "");
     assert_eq!(has_lines(&house, "pids", 2).len(), 2);
 }
+
+#[test]
+#[cfg(target_os = "linux")]
+fn a_program_behind_a_shell_gets_time_to_end() {
+    let house = House::open();
+    let program = "trap 'sleep 0.3; echo > saved; exit' TERM; echo > started; while :; do sleep 0.02; done";
+    fs::write(house.path().join("program"), program).unwrap();
+    let keeper = keep(&house, "wren --restart", "sh program; true");
+    has_lines(&house, "started", 1);
+    keeper.stop();
+    assert_eq!(house.lines("saved").len(), 1);
+}

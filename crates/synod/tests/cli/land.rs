@@ -80,7 +80,9 @@ fn branches_land_in_order_and_a_failed_batch_is_split() {
     assert_eq!(shop.sh("git rev-parse d"), before, "the branch of its owner is not changed");
     let returned = shop.0.ask("queue claim for/bad --as bad")["tasks"][0]["body"].take();
     assert!(shop.sh(&format!("synod blob get {}", returned["log"])).ends_with("\nbad"), "{returned}");
-    assert_eq!(shop.sh("synod land d"), "`d` is already on `main`");
+    assert!(
+        shop.sh("synod land d").starts_with("nothing was merged: `d` has no commit that is new to `main`")
+    );
 }
 
 #[test]
@@ -252,4 +254,37 @@ fn an_error_of_git_is_reported_and_the_branch_can_land_when_it_is_corrected() {
     let said = shop.run("synod land wren");
     assert!(said.exit == 4 && said.err.contains("is postponed: git: "), "{said:?}");
     assert_eq!(shop.sh("git config commit.gpgSign false; synod land wren"), "`wren` has landed on `main`");
+}
+
+#[test]
+fn a_rewritten_commit_is_withdrawn_but_earlier_work_of_a_reused_branch_is_not() {
+    let shop = Shop::new();
+    let land = "git add -A; git commit -qm Work; synod land --no-wait";
+    shop.sh(&format!(
+        "git switch -qc agents/wren; touch b; {land}; git switch -qC agents/wren main; touch c secret; {land}"
+    ));
+    shop.sh("git rm -q secret; git commit -q --amend -m Mended; synod land");
+    assert_eq!(shop.sh("echo $(git ls-tree --name-only main)"), "a b c");
+}
+
+#[test]
+fn a_branch_is_landed_and_not_the_tag_of_its_name() {
+    let shop = Shop::new();
+    shop.sh("git tag fix; git switch -qc fix; touch b; git add b; git commit -qm Fix; synod land");
+    assert_eq!(shop.history(), "Begin Fix");
+}
+
+#[test]
+fn the_submodules_of_a_kept_agent_follow_the_target_and_a_lock_of_git_is_named() {
+    let shop = Shop::new();
+    shop.sh("git config --global protocol.file.allow always; git clone -q . ../lib; git submodule -q add ../lib; git commit -qm Lib");
+    let update = "cd ~/default/lib; git -c user.name=a -c user.email=a@localhost commit -qm New --allow-empty; git push -q origin HEAD:new; cd ..; git commit -qam Update";
+    let turn = format!(
+        "echo . $(git status --short) $(grep -o index.lock) >> ~/seen; case $(wc -l < ~/seen) in 1) git submodule -q update --init; {update};; 2) touch $(git rev-parse --git-dir)/index.lock;; esac"
+    );
+    let keep = format!("exec synod keep wren --worktree --restart --pause-max 1ms -- sh -c '{turn}'");
+    let keeper = Running(shop.command(&keep).spawn().unwrap());
+    until("three turns", || shop.0.lines("seen").len() >= 3);
+    keeper.stop();
+    assert_eq!(shop.0.lines("seen")[..3], [".", ".", ". index.lock"]);
 }

@@ -51,7 +51,7 @@ fn two_agents_and_a_queue() {
 
 #[test]
 fn pay() {
-    check("19-pay.md");
+    check("17-pay.md");
 }
 
 #[test]
@@ -76,27 +76,27 @@ fn people_and_a_fleet() {
 
 #[test]
 fn overnight() {
-    check("14-overnight.md");
+    check("07-overnight.md");
 }
 
 #[test]
 fn ten_agents() {
-    check("18-ten-agents.md");
+    check("06-ten-agents.md");
 }
 
 #[test]
 fn decide() {
-    check("11-decide.md");
+    check("16-decide.md");
 }
 
 #[test]
 fn lead() {
-    check("08-lead.md");
+    check("13-lead.md");
 }
 
 #[test]
 fn auction() {
-    check("10-auction.md");
+    check("15-auction.md");
 }
 
 #[test]
@@ -106,32 +106,32 @@ fn pipeline() {
 
 #[test]
 fn schedule() {
-    check("09-schedule.md");
+    check("11-schedule.md");
 }
 
 #[test]
 fn rehearse() {
-    check("16-rehearse.md");
+    check("14-rehearse.md");
 }
 
 #[test]
 fn edit() {
-    check("17-edit.md");
+    check("08-edit.md");
 }
 
 #[test]
 fn merge() {
-    check("13-merge.md");
+    check("18-merge.md");
 }
 
 #[test]
 fn publish() {
-    check("06-publish.md");
+    check("09-publish.md");
 }
 
 #[test]
 fn remember() {
-    check("07-remember.md");
+    check("10-remember.md");
 }
 
 /// A page in pieces: prose as it stands, and commands with what they print.

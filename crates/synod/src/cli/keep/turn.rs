@@ -36,14 +36,9 @@ pub async fn run(
     if plan.worktree {
         let _alone = PREPARING.lock().await;
         let git = Git { lock: Some(lock.clone()), ..Git::of(&folder).map_err(|failure| failure.text)? };
-        let (root, is_fresh) = git.for_agent(&label).await.map_err(|failure| failure.text)?;
+        let (root, state) = git.for_agent(&label).await.map_err(|failure| failure.text)?;
         folder = root.join(folder.strip_prefix(&git.dir).unwrap_or("".as_ref()));
-        if !is_fresh {
-            let (target, _) = git.target().await.map_err(|failure| failure.text)?;
-            advice = format!(
-                "Your worktree has unfinished work of an earlier turn. Unless your task continues it, first commit it to a new branch, then run `git switch -C agents/{label} {target}`.\n"
-            );
-        }
+        advice = state;
         if git.setting(synod_client::land::TEST).await.is_some() {
             advice.push_str("If a task changes files, commit them and call land {} before done.\n");
         }

@@ -15,7 +15,7 @@ use std::collections::BTreeSet;
 use std::rc::Rc;
 use std::time::{Duration, Instant};
 use synod_client::Error;
-use synod_client::land::QUEUE;
+use synod_client::land::{QUEUE, is_reused};
 use synod_core::machines::space::OWN_QUEUE;
 
 /// How often a blocked merge is tried, and running tests check that their branches are still wanted.
@@ -259,12 +259,12 @@ impl Rounds {
         settings: &Settings,
     ) -> Result<(), Failure> {
         for branch in batch {
-            // These names are used again for other work.
-            let is_reused = branch.name == "HEAD" || branch.name.starts_with("agents/");
             let is_obsolete = async |body: &Value| {
                 let commit = body["commit"].as_str().unwrap_or_default();
                 body["outcome"] == "broken"
-                    || !is_reused && body["branch"] == branch.name && body["owner"] == branch.owner
+                    || !is_reused(&branch.name)
+                        && body["branch"] == branch.name
+                        && body["owner"] == branch.owner
                     || is_hash(commit) && self.tree.repository.contains(&branch.commit, commit).await
             };
             if tip != settings.base {
@@ -272,8 +272,13 @@ impl Rounds {
                     returns::withdraw(&self.session, queue, &is_obsolete).await;
                 }
             }
-            let how = if tip == settings.base { "is already" } else { "has landed" };
-            let summary = format!("`{}` {how} on `{}`", branch.name, settings.target);
+            let (name, target) = (&branch.name, &settings.target);
+            let summary = match tip == settings.base {
+                true => format!(
+                    "nothing was merged: `{name}` has no commit that is new to `{target}`; to bring back a reverted change, revert the revert"
+                ),
+                false => format!("`{name}` has landed on `{target}`"),
+            };
             let result = json!({"outcome": "landed", "summary": summary, "commit": tip, "log": log});
             self.session.queue().finish(branch.task, branch.fence, &result).await?;
             self.log.print("landed", &summary);
