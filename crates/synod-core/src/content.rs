@@ -25,9 +25,9 @@
 
 use crate::codec::{Malformed, Reader, Wire};
 use crate::entry::{Digest, Payload};
+use crate::hex::{hex, unhex, unhex_bytes};
 use crate::record::{Kind, Typed};
 use blake3::hazmat::{HasherExt, Mode, max_subtree_len, merge_subtrees_non_root, merge_subtrees_root};
-use std::fmt::Write;
 
 /// The prefix of a name, before the digits.
 pub const SCHEME: &str = "blake3:";
@@ -46,34 +46,13 @@ pub const PART_MIN: u64 = 1_024;
 
 /// The name for a hash.
 pub fn name(hash: &Digest) -> Box<str> {
-    let mut name = String::with_capacity(SCHEME.len() + DIGITS);
-    name.push_str(SCHEME);
-    for byte in hash {
-        write!(name, "{byte:02x}").expect("writing to a string");
-    }
-    name.into()
+    [SCHEME, &hex(hash)].concat().into()
 }
 
 /// Parses a name: `blake3:HEX`, the same after `blob:`, or the digits alone.
 pub fn hash(name: &str) -> Option<Digest> {
     let name = name.strip_prefix("blob:").unwrap_or(name);
-    digits(name.strip_prefix(SCHEME).unwrap_or(name).as_bytes())
-}
-
-pub(crate) fn digits(text: &[u8]) -> Option<Digest> {
-    let nibble = |c: u8| match c {
-        b'0'..=b'9' => Some(c - b'0'),
-        b'a'..=b'f' => Some(c - b'a' + 10),
-        _ => None,
-    };
-    let mut hash = [0; 32];
-    if text.len() != DIGITS {
-        return None;
-    }
-    for (byte, pair) in hash.iter_mut().zip(text.chunks_exact(2)) {
-        *byte = nibble(pair[0])? << 4 | nibble(pair[1])?;
-    }
-    Some(hash)
+    unhex(name.strip_prefix(SCHEME).unwrap_or(name))
 }
 
 /// The form in which a hash is listed that a payload only names.
@@ -103,7 +82,7 @@ pub fn mentions(json: &str) -> Option<Vec<Digest>> {
     let bytes = json.as_bytes();
     for (at, _) in json.match_indices(SCHEME) {
         let end = at + SCHEME.len() + DIGITS;
-        let Some(hash) = bytes.get(at + SCHEME.len()..end).and_then(digits) else { continue };
+        let Some(hash) = bytes.get(at + SCHEME.len()..end).and_then(unhex_bytes) else { continue };
         let next = bytes.get(end).copied().unwrap_or_default();
         // A quotation mark after a backslash is inside a string.
         let before = json[..at].strip_suffix(MENTION).filter(|before| !before.ends_with('\\'));

@@ -47,6 +47,7 @@ pub mod effects;
 pub mod endpoint;
 pub mod entry;
 pub mod fold;
+mod hex;
 pub mod history;
 pub mod ids;
 pub mod json;

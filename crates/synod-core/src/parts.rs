@@ -6,6 +6,7 @@
 use crate::codec::{Reader, put_bytes};
 use crate::content;
 use crate::entry::{Detached, Digest, Request};
+use crate::hex::unhex;
 use crate::history::Recorded;
 use crate::ids::{Index, Millis};
 use std::fmt;
@@ -28,7 +29,7 @@ impl PartId {
     /// Reads a name.
     pub fn parse(name: &str) -> Option<PartId> {
         let (tree, offset) = name.split_once('-')?;
-        Some(PartId { tree: content::digits(tree.as_bytes())?, offset: offset.parse().ok()? })
+        Some(PartId { tree: unhex(tree)?, offset: offset.parse().ok()? })
     }
 }
 

@@ -20,6 +20,7 @@
 pub mod certificate;
 mod did;
 
+pub use crate::hex::{hex, unhex};
 pub use did::{did_key, public_key};
 
 use crate::choice;
@@ -223,30 +224,6 @@ impl Statement<'_> {
         });
         canonical(&signed).unwrap_or_default().into_bytes()
     }
-}
-
-/// Lower-case hexadecimal.
-pub fn hex(bytes: &[u8]) -> String {
-    const DIGITS: &[u8; 16] = b"0123456789abcdef";
-    bytes.iter().flat_map(|byte| [byte >> 4, byte & 15]).map(|digit| DIGITS[digit as usize] as char).collect()
-}
-
-/// Decodes lower-case hexadecimal of exactly `N` bytes; none for anything else.
-pub fn unhex<const N: usize>(text: &str) -> Option<[u8; N]> {
-    let digit = |c: u8| match c {
-        b'0'..=b'9' => Some(c - b'0'),
-        b'a'..=b'f' => Some(c - b'a' + 10),
-        _ => None,
-    };
-    let mut out = [0; N];
-    let (pairs, rest) = text.as_bytes().as_chunks::<2>();
-    if pairs.len() != N || !rest.is_empty() {
-        return None;
-    }
-    for (byte, [high, low]) in out.iter_mut().zip(pairs) {
-        *byte = digit(*high)? << 4 | digit(*low)?;
-    }
-    Some(out)
 }
 
 #[cfg(test)]

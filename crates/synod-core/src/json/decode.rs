@@ -5,6 +5,7 @@ use crate::catalogue;
 use crate::codec::{Malformed, Reader, Wire};
 use crate::entry::{JSON, Payload, RAW};
 use crate::fold::PayloadAlias;
+use crate::hex::hex;
 use crate::ids::{Index, Millis, Serial};
 use crate::reasons;
 use crate::record::{Field, Held, Kind};
@@ -218,8 +219,8 @@ impl<'b> Render<'b> {
             Kind::Integer => number(i64::get(from)?, out),
             Kind::Text => text(from.text()?, out),
             Kind::Json => out.push_str(from.text()?),
-            Kind::Bytes => hex(from.bytes()?, out),
-            Kind::Array(len) => hex(from.take(len)?, out),
+            Kind::Bytes => out.extend(["\"", &hex(from.bytes()?), "\""]),
+            Kind::Array(len) => out.extend(["\"", &hex(from.take(len)?), "\""]),
             Kind::Choice(words) => text(words.get(from.byte()? as usize).ok_or(Malformed("choice"))?, out),
             Kind::List(of) => {
                 out.push('[');
@@ -324,10 +325,4 @@ pub(super) fn text(s: &str, out: &mut String) {
         }
         false => out.push_str(&serde_json::to_string(s).unwrap_or_default()),
     }
-}
-
-fn hex(bytes: &[u8], out: &mut String) {
-    out.push('"');
-    bytes.iter().for_each(|byte| write!(out, "{byte:02x}").expect("writing to a string"));
-    out.push('"');
 }
