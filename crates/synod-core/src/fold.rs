@@ -343,7 +343,7 @@ impl Fold {
 
     /// The earliest deadline. When it has passed and no request arrives, the node appends a pulse.
     pub fn due(&self) -> Option<Millis> {
-        let parked = self.space.timers.first().map(|(at, _)| at);
+        let parked = self.space.timers.due();
         [parked, self.machines.due()].into_iter().flatten().min()
     }
 

@@ -78,6 +78,11 @@ impl Millis {
         Millis(self.0.saturating_add(span).min(NUMBER_MAX))
     }
 
+    /// A deadline as replies show it: zero if it never comes.
+    pub(crate) fn shown(self) -> Self {
+        if self.0 == NUMBER_MAX { Millis(0) } else { self }
+    }
+
     /// Milliseconds from `earlier` to this point; zero when `earlier` is later.
     pub fn since(self, earlier: Millis) -> u64 {
         self.0.saturating_sub(earlier.0)

@@ -51,7 +51,7 @@ pub use spending::Spent;
 pub use usage::{COUNTERS, Of, Usage, amount};
 pub(crate) use usage::{LostLease, Sums};
 
-/// Loads a machine. Apart from the others, because each one needs much of the stack.
+/// Loads a machine. Not inlined, because each machine needs a large stack frame.
 #[inline(never)]
 fn replace<'a, M>(
     machine: &mut M,
@@ -336,14 +336,20 @@ macro_rules! machines {
                 self.moved.clear();
             }
 
-            /// Updates the blobs with the mentions that bodies of all machines gained and lost since the last commit.
-            ///
-            /// With `strict`, a mention of a missing blob is refused.
-            pub(crate) fn refer(&mut self, now: Millis, strict: bool) -> Result<(), Refusal> {
+            /// Takes the mentions of blobs that changed and are not applied yet.
+            fn take_moved(&mut self) -> Vec<Moved> {
                 let mut moved = std::mem::take(&mut self.moved);
                 $(if self.concerns($tag) {
                     self.$field.tables.moved(&mut moved);
                 })*
+                moved
+            }
+
+            /// Updates the blobs with the mentions that bodies of all machines gained and lost since the last commit.
+            ///
+            /// With `strict`, a mention of a missing blob is refused.
+            pub(crate) fn refer(&mut self, now: Millis, strict: bool) -> Result<(), Refusal> {
+                let moved = self.take_moved();
                 if moved.is_empty() {
                     return Ok(());
                 }
@@ -361,10 +367,7 @@ macro_rules! machines {
             pub(crate) fn refer_before(&mut self, command: &Command<'_>, now: Millis) {
                 let Command::Blob(blob::Command::Delete(delete)) = command else { return };
                 let Some(hash) = crate::content::hash(delete.blob) else { return };
-                let mut moved = std::mem::take(&mut self.moved);
-                $(if self.concerns($tag) {
-                    self.$field.tables.moved(&mut moved);
-                })*
+                let moved = self.take_moved();
                 let (of_it, others): (Vec<Moved>, Vec<Moved>) = moved.into_iter().partition(|moved| moved.blob == hash);
                 self.moved = others;
                 if self.blob.has(&hash, now) && !of_it.is_empty() {

@@ -79,7 +79,30 @@ pub struct Moved {
     /// The blob's hash.
     pub blob: Digest,
     /// Whether it was added.
-    pub came: bool,
+    pub added: bool,
+}
+
+/// The mentions that a table gained and lost since they were last read, each with the length of its undo log after the change.
+#[derive(Debug, Default)]
+struct Moves(Vec<(usize, Moved)>);
+
+impl Moves {
+    #[inline]
+    fn record(&mut self, after: usize, blobs: &[Digest], added: bool) {
+        self.0.extend(blobs.iter().map(|&blob| (after, Moved { blob, added })));
+    }
+
+    fn undo_to(&mut self, mark: usize) {
+        self.0.truncate(self.0.partition_point(|(after, _)| *after <= mark));
+    }
+
+    #[inline]
+    fn drain_into(&mut self, moved: &mut Vec<Moved>) {
+        // Few payloads mention a blob, and this runs for each request.
+        if !self.0.is_empty() {
+            moved.extend(self.0.drain(..).map(|(_, moved)| moved));
+        }
+    }
 }
 
 /// Declares a struct of tables that marks, undoes, commits, saves and loads as one.

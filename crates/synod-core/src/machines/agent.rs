@@ -338,7 +338,7 @@ impl Hooks for Agents {
     }
 
     fn due(&self) -> Option<Millis> {
-        self.tables.timers.first().map(|(at, _)| at)
+        self.tables.timers.due()
     }
 
     fn unpark(&mut self, ticket: Index, why: Unpark, out: &mut Out) {

@@ -143,10 +143,8 @@ impl Hooks for Auctions {
     }
 
     fn due(&self) -> Option<Millis> {
-        let first = |timers: &Timers| timers.first().map(|(at, _)| at);
-        let tables = &self.tables;
-        let all = [first(&tables.timers), first(&tables.leases), first(&tables.keep)];
-        all.into_iter().flatten().min().filter(|_| *tables.still.get() == 0)
+        let Tables { timers, leases, keep, still, .. } = &self.tables;
+        [timers.due(), leases.due(), keep.due()].into_iter().flatten().min().filter(|_| *still.get() == 0)
     }
 
     fn unpark(&mut self, ticket: Index, why: Unpark, out: &mut Out) {

@@ -94,7 +94,7 @@ impl Hooks for Ballots {
     }
 
     fn due(&self) -> Option<Millis> {
-        self.tables.timers.first().map(|(at, _)| at)
+        self.tables.timers.due()
     }
 
     // An open ballot keeps its deadline, which voters have signed. An ended ballot is kept for as long as without the pause.

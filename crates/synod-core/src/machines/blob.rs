@@ -168,7 +168,7 @@ impl Hooks for Blobs {
     }
 
     fn due(&self) -> Option<Millis> {
-        self.tables.timers.first().map(|(at, _)| at)
+        self.tables.timers.due()
     }
 
     // Anything that had expired before the pause stays expired, even if it was not deleted yet.

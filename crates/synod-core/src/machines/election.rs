@@ -92,7 +92,7 @@ impl Hooks for Elections {
     }
 
     fn due(&self) -> Option<Millis> {
-        self.tables.timers.first().map(|(at, _)| at)
+        self.tables.timers.due()
     }
 
     fn unpark(&mut self, ticket: Index, why: Unpark, out: &mut Out) {
@@ -105,8 +105,7 @@ impl Hooks for Elections {
     }
 
     fn give_back(&mut self, agent: Serial, ticket: Index, _: Timestamp, out: &mut Out) {
-        let (first, last) = (Owner::first(agent), Owner::last(agent));
-        let led = self.tables.led_by.range((first, Serial(0))..=(last, Serial(u64::MAX)));
+        let led = self.tables.led_by.under(agent);
         let granted = |election_id: &Serial| {
             self.tables.leads.get(*election_id).is_some_and(|lead| lead.ticket == ticket)
         };

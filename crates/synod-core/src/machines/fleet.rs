@@ -112,7 +112,7 @@ impl Hooks for Fleet {
     }
 
     fn due(&self) -> Option<Millis> {
-        self.tables.midnight.first().map(|(at, _)| at)
+        self.tables.midnight.due()
     }
 
     fn react(&mut self, reaction: &Reaction, moment: Timestamp, _: &Settings, out: &mut Out) {

@@ -107,7 +107,7 @@ impl Hooks for Keys {
     }
 
     fn due(&self) -> Option<Millis> {
-        self.tables.timers.first().map(|(at, _)| at)
+        self.tables.timers.due()
     }
 
     fn react(&mut self, reaction: &Reaction, _: Timestamp, _: &Settings, out: &mut Out) {

@@ -110,7 +110,7 @@ impl Hooks for Locks {
     }
 
     fn due(&self) -> Option<Millis> {
-        self.tables.timers.first().map(|(at, _)| at)
+        self.tables.timers.due()
     }
 
     fn unpark(&mut self, ticket: Index, why: Unpark, out: &mut Out) {
@@ -182,8 +182,7 @@ impl Locks {
 
     /// The locks of an agent in all its sessions.
     fn locks_of_agent(&self, agent: Serial) -> impl Iterator<Item = Serial> + '_ {
-        let (first, last) = (Owner::first(agent), Owner::last(agent));
-        self.tables.hold_of.range((first, Serial(0))..=(last, Serial(u64::MAX))).map(|(_, lock)| lock)
+        self.tables.hold_of.under(agent).map(|(_, lock)| lock)
     }
 
     fn is_expired(&self, lock: Serial, now: Millis) -> bool {

@@ -174,7 +174,7 @@ impl Hooks for Mail {
     }
 
     fn due(&self) -> Option<Millis> {
-        let first = self.tables.timers.first().map(|(at, _)| at);
+        let first = self.tables.timers.due();
         let sweep = Some(*self.tables.sweep.get()).filter(|at| at.0 > 0);
         // A push is only due while a webhook sender waits.
         let waits = !self.tables.webhook_senders.is_empty();

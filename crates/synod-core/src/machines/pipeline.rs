@@ -49,7 +49,7 @@ pub use vocabulary::*;
 
 use crate::ids::{Fence, Index, Millis, Serial, Timestamp};
 use crate::machine::{Context, Hooks, Out, Room, Unpark, Verdict, View};
-use crate::machines::{LostLease, Of};
+use crate::machines::{LostLease, Of, passed};
 use crate::pauses::Gap;
 use crate::reaction::Reaction;
 use crate::refusal::{Refusal, not_found};
@@ -141,12 +141,17 @@ impl Hooks for Pipelines {
     }
 
     fn wake(&mut self, moment: Timestamp, settings: &Settings, budget: &mut u64, out: &mut Out) {
-        self.fall_due(moment, settings, budget, out);
+        while let Some(job) = passed(&self.tables.timers, moment.time, *budget) {
+            *budget -= 1;
+            self.fall_due_one(job, moment.time, settings, out);
+        }
+        while let Some(pipeline) = passed(&self.tables.keep, moment.time, *budget) {
+            self.forget_due(pipeline, moment.time, settings, budget, out);
+        }
     }
 
     fn due(&self) -> Option<Millis> {
-        let first = |timers: &Timers| timers.first().map(|(at, _)| at);
-        [first(&self.tables.timers), first(&self.tables.keep)].into_iter().flatten().min()
+        [self.tables.timers.due(), self.tables.keep.due()].into_iter().flatten().min()
     }
 
     fn unpark(&mut self, ticket: Index, why: Unpark, out: &mut Out) {

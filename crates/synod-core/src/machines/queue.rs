@@ -21,9 +21,10 @@
 //!
 //! Handled elsewhere: the meaning of a body (opaque here), the liveness of workers (`agent` reports ended sessions), retried pushes (request keys make every command idempotent).
 //!
-//! Modules, in the order of a task's life: `vocabulary`, `rows`, `push`, `origin` (limits for what tasks and credentials cause), `claim`, `hold` (commands of the holder), `life` (state transitions), `wake`, `manage` (commands for operators), `decide` (questions of guards), `ask`, `why`.
+//! Modules, in the order of a task's life: `vocabulary`, `rows`, `push`, `origin` (limits for what tasks and credentials cause), `claim`, `hold` (commands of the holder), `life` (state transitions), `wake`, `manage` (commands for operators), `decide` (questions of guards), `ask`, `why`, `check`.
 
 mod ask;
+mod check;
 mod claim;
 mod decide;
 mod hold;
@@ -40,7 +41,7 @@ pub use vocabulary::*;
 
 use crate::ids::{Fence, Index, Millis, Serial, Timestamp};
 use crate::machine::{Context, Hooks, Out, Room, Unpark, Verdict, View};
-use crate::machines::LostLease;
+use crate::machines::{LostLease, passed};
 use crate::pauses::Gap;
 use crate::reaction::Reaction;
 use crate::refusal::Refusal;
@@ -152,12 +153,17 @@ impl Hooks for Queues {
     }
 
     fn wake(&mut self, moment: Timestamp, settings: &Settings, budget: &mut u64, out: &mut Out) {
-        self.fall_due(moment, settings, budget, out);
+        while let Some(task) = passed(&self.tables.timers, moment.time, *budget) {
+            *budget -= 1;
+            self.fall_due_one(task, moment.time, settings, out);
+        }
+        while let Some(queue) = passed(&self.tables.keep, moment.time, *budget) {
+            self.forget_due(queue.0 as u32, moment.time, settings, budget, out);
+        }
     }
 
     fn due(&self) -> Option<Millis> {
-        let first = |timers: &Timers| timers.first().map(|(at, _)| at);
-        [first(&self.tables.timers), first(&self.tables.keep)].into_iter().flatten().min()
+        [self.tables.timers.due(), self.tables.keep.due()].into_iter().flatten().min()
     }
 
     fn unpark(&mut self, ticket: Index, why: Unpark, out: &mut Out) {
@@ -250,78 +256,5 @@ impl Queues {
     /// The tasks that an agent holds.
     fn held_by(&self, agent: Serial) -> Vec<Serial> {
         self.tables.held.under(agent).map(|(_, task)| task).collect()
-    }
-
-    fn check_tasks(&self) {
-        let tables = &self.tables;
-        let mut counts = std::collections::BTreeMap::<u32, [u64; 7]>::new();
-        for (id, row) in tables.tasks.iter() {
-            counts.entry(row.queue).or_default()[row.state as usize] += 1;
-            let ready = tables.ready.has(Place::new(row.queue, row.capability, row.rank(id)));
-            assert_eq!(ready, row.state == State::Ready, "task {id} is in the ready set while it is ready");
-            assert_eq!(
-                tables.leases.has(id),
-                row.state == State::Leased,
-                "task {id} has a lease while it is leased"
-            );
-            assert_eq!(
-                tables.waiting.has((row.queue, id)),
-                row.state == State::Waiting,
-                "task {id} is listed while it waits"
-            );
-            assert_eq!(
-                tables.ended.has((row.queue, row.at, id)),
-                row.state.ended(),
-                "task {id} is listed once it has ended"
-            );
-        }
-        assert_eq!(tables.leases.len(), tables.held.len(), "each lease has one holder");
-        for (agent, load) in tables.loads.iter() {
-            assert_eq!(self.held_by(agent).len(), *load as usize, "the leases of agent {agent} are counted");
-        }
-        for (queue, tally) in tables.tallies.iter() {
-            let mut live = counts.remove(&(queue.0 as u32)).unwrap_or_default();
-            for state in [State::Done, State::Dead, State::Cancelled] {
-                assert!(live[state as usize] <= tally.counts[state as usize], "kept tasks are counted");
-                live[state as usize] = tally.counts[state as usize];
-            }
-            assert_eq!(live, tally.counts, "queue {queue} counts its tasks");
-            assert_eq!(
-                tally.counts.iter().sum::<u64>(),
-                tally.pushed,
-                "the states of queue {queue} add up to the tasks pushed"
-            );
-        }
-        let bytes: u64 = [&tables.bodies, &tables.results, &tables.notes, &tables.answers]
-            .into_iter()
-            .flat_map(|bodies| bodies.iter().map(|(_, body)| body.size()))
-            .sum();
-        assert_eq!(bytes, *tables.bytes.get(), "bytes of bodies are counted");
-    }
-
-    fn check_lines(&self) {
-        let tables = &self.tables;
-        assert!(tables.touched.is_empty(), "every touched line was served");
-        for place in tables.lines.iter() {
-            let (queue, capability) = (place.queue(), place.capability());
-            let paused = tables.queues.get(Serial(queue as u64)).is_some_and(QueueRow::is_stopped);
-            let ready = tables.ready.first(Place::first(queue, capability), Place::last(queue, capability));
-            assert!(
-                paused || ready.is_none(),
-                "queue {queue} has a ready task and a waiting claim that could take it"
-            );
-        }
-        for ((queue, key), slots) in tables.slots.iter() {
-            let running = tables
-                .tasks
-                .iter()
-                .filter(|(id, row)| {
-                    row.queue == *queue
-                        && matches!(row.state, State::Ready | State::Leased)
-                        && tables.extras.get(*id).is_some_and(|extra| extra.concurrency.as_ref() == Some(key))
-                })
-                .count();
-            assert_eq!(running as u32, slots.running, "slots of `{key}` are counted");
-        }
     }
 }

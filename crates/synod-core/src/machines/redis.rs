@@ -187,11 +187,11 @@ impl Hooks for Keyspace {
 
     fn due(&self) -> Option<Millis> {
         let spent = self.tables.spent.iter().next().map(|(since, _)| since.plus(SPENT_MS));
-        spent.into_iter().chain(self.tables.timers.first().map(|(at, _)| at)).min()
+        spent.into_iter().chain(self.tables.timers.due()).min()
     }
 
     fn appointed(&self) -> Option<Millis> {
-        self.tables.timeouts.first().map(|(at, _)| at)
+        self.tables.timeouts.due()
     }
 
     fn unpark(&mut self, ticket: Index, why: Unpark, out: &mut Out) {

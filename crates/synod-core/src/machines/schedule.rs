@@ -89,7 +89,7 @@ impl Hooks for Schedules {
     }
 
     fn due(&self) -> Option<Millis> {
-        self.tables.timers.first().map(|(at, _)| at).filter(|_| *self.tables.still.get() == 0)
+        self.tables.timers.due().filter(|_| *self.tables.still.get() == 0)
     }
 
     fn react(&mut self, reaction: &Reaction, _: Timestamp, _: &Settings, _: &mut Out) {

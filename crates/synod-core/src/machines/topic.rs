@@ -42,7 +42,7 @@
 //!
 //! Not included: the meaning of a body; exactly-once delivery over a network (put the ack and its effect into one transaction); order between messages of different keys in a group; push to external addresses.
 //!
-//! Modules: `vocabulary`, `rows`, `names` (topics, patterns, cursors), `publish`, `discover` (which groups find new messages), `keep` (retention), `manage`, `read`, `group` (members and positions), `fetch`, `bound` (limit of unfinished messages), `hold` (commands of a message's holder), `life` (state transitions of a message in a group), `wake`, `ask`, `why`, `check`.
+//! Modules: `vocabulary`, `rows`, `names` (topics, patterns, cursors), `publish`, `discover` (which groups find new messages), `keep` (retention), `manage`, `read`, `group` (members and positions), `fetch`, `bound` (limit of unfinished messages), `hold` (commands of a message's holder), `life` (state transitions of a message in a group), `ask`, `why`, `check`.
 
 mod ask;
 mod bound;
@@ -59,7 +59,6 @@ mod publish;
 mod read;
 mod rows;
 mod vocabulary;
-mod wake;
 mod why;
 
 pub use vocabulary::*;
@@ -67,6 +66,7 @@ pub use vocabulary::*;
 use crate::codec::Wire;
 use crate::ids::{Fence, Index, Millis, Serial, Timestamp};
 use crate::machine::{Context, Hooks, Machine, Out, Room, Unpark, Verdict, View};
+use crate::machines::passed;
 use crate::pauses::{Gap, Pauses};
 use crate::reaction::Reaction;
 use crate::record::{Field, Record};
@@ -173,11 +173,23 @@ impl Hooks for Topics {
     }
 
     fn wake(&mut self, moment: Timestamp, settings: &Settings, budget: &mut u64, out: &mut Out) {
-        self.fall_due(moment, settings, budget, out);
+        let now = moment.time;
+        while let Some(what) = passed(&self.tables.timers, now, *budget) {
+            *budget -= 1;
+            match self.tables.held.get(what).map(|held| held.state) {
+                Some(State::Leased) => self.expire(what, "lease", now, settings, out),
+                Some(_) => self.make_ready(what),
+                None => {
+                    self.keep_bounds(what, moment, out);
+                    self.keep_age(what, moment, out);
+                    self.reset_timer(what, now);
+                }
+            }
+        }
     }
 
     fn due(&self) -> Option<Millis> {
-        self.tables.timers.first().map(|(at, _)| at)
+        self.tables.timers.due()
     }
 
     fn unpark(&mut self, ticket: Index, why: Unpark, out: &mut Out) {

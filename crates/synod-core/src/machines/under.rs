@@ -2,6 +2,8 @@
 //!
 //! Many tables have tuples as keys, such as (agent, task). [`Ordered::under`] and [`Map::under`] return all rows under the first parts of a key.
 
+use crate::ids::Serial;
+use crate::owner::Owner;
 use crate::tables::{Key, Map, Ordered, Word};
 
 /// The beginning of a key `K`.
@@ -34,6 +36,14 @@ impl<A: Copy, B: Copy, C: Copy, D: Word> Beginning<(A, B, C, D)> for (A, B, C) {
     }
 }
 
+/// An agent, in all its sessions.
+impl<B: Word> Beginning<(Owner, B)> for Serial {
+    #[inline]
+    fn ends(self) -> ((Owner, B), (Owner, B)) {
+        ((Owner::first(self), B::of(0)), (Owner::last(self), B::of(u64::MAX)))
+    }
+}
+
 impl<K: Key> Ordered<K> {
     /// Every key with this beginning, in order.
     #[inline]
@@ -48,6 +58,13 @@ impl<K: Key> Ordered<K> {
         let (first, last) = beginning.ends();
         self.first(first, last)
     }
+
+    /// Removes every key with this beginning.
+    pub(crate) fn del_under(&mut self, beginning: impl Beginning<K>) {
+        for key in self.under(beginning).collect::<Vec<K>>() {
+            self.del(key);
+        }
+    }
 }
 
 impl<K: Ord + Clone, V: Clone> Map<K, V> {
@@ -56,5 +73,12 @@ impl<K: Ord + Clone, V: Clone> Map<K, V> {
     pub(crate) fn under(&self, beginning: impl Beginning<K>) -> impl DoubleEndedIterator<Item = (&K, &V)> {
         let (first, last) = beginning.ends();
         self.range(first..=last)
+    }
+
+    /// Removes every row whose key has this beginning.
+    pub(crate) fn del_under(&mut self, beginning: impl Beginning<K>) {
+        for key in self.under(beginning).map(|(key, _)| key.clone()).collect::<Vec<K>>() {
+            self.del(&key);
+        }
     }
 }

@@ -4,7 +4,7 @@
 //! The canonical part contains only its origin and length; the bytes are in a separate section, so that erasing them does not change the hash of the state.
 //! The mentioned blobs are part of the canonical part, because an erased payload still keeps them.
 
-use super::{Journalled, Moved, Table};
+use super::{Journalled, Moved, Moves, Table};
 use crate::codec::{Malformed, Reader, Wire, put_bytes, put_varint};
 use crate::entry::{Digest, MENTIONING, Payload, blobs, put_blobs};
 use crate::ids::{Index, Serial};
@@ -93,8 +93,7 @@ pub struct Bodies {
     rows: Table<Body>,
     /// Total memory used by all bodies, in bytes. Derived.
     bytes: u64,
-    /// The blob mentions added and removed since they were last read, each with the length of the undo log after the change.
-    moved: Vec<(usize, Moved)>,
+    moves: Moves,
 }
 
 impl Bodies {
@@ -106,39 +105,34 @@ impl Bodies {
     /// Moves a body in.
     #[inline]
     pub fn put(&mut self, key: Serial, body: Body) {
-        let after = self.rows.undo_len() + 1;
-        let came = body.view().blobs.iter().map(|blob| (after, Moved { blob: *blob, came: true }));
-        self.moved.extend(came);
+        self.moves.record(self.rows.undo.len() + 1, body.view().blobs, true);
         self.bytes += body.0.len() as u64;
         self.rows.put(key, body);
-        self.went();
+        self.count_removed();
     }
 
     /// Removes the body of `key`, and returns whether it existed.
     pub fn del(&mut self, key: Serial) -> bool {
         let was = self.rows.del(key);
         if was {
-            self.went();
+            self.count_removed();
         }
         was
     }
 
     /// Changes the body of this key without the undo log, and updates the total size.
-    fn weighed<T>(&mut self, key: Serial, change: impl FnOnce(&mut Table<Body>) -> T) -> T {
+    fn change(&mut self, key: Serial, change: impl FnOnce(&mut Table<Body>)) {
         let size = |rows: &Table<Body>| rows.get(key).map_or(0, |body| body.0.len() as u64);
         let before = size(&self.rows);
-        let changed = change(&mut self.rows);
+        change(&mut self.rows);
         self.bytes = self.bytes + size(&self.rows) - before;
-        changed
     }
 
     /// Subtracts the size of the body that the last change removed, and records its mentions.
-    fn went(&mut self) {
-        let after = self.rows.undo_len();
-        let Some(old) = self.rows.last_undone() else { return };
+    fn count_removed(&mut self) {
+        let Some((_, Some(old))) = self.rows.undo.last() else { return };
         self.bytes -= old.0.len() as u64;
-        let gone = old.view().blobs.iter().map(|blob| (after, Moved { blob: *blob, came: false }));
-        self.moved.extend(gone);
+        self.moves.record(self.rows.undo.len(), old.view().blobs, false);
     }
 
     /// The number of bodies.
@@ -160,27 +154,23 @@ impl Bodies {
 impl Journalled for Bodies {
     #[inline]
     fn mark(&self) -> usize {
-        self.rows.undo_len()
+        self.rows.undo.len()
     }
     fn undo_to(&mut self, mark: usize) {
-        while let Some(key) = self.rows.last_key().filter(|_| self.rows.undo_len() > mark) {
-            let one = self.rows.undo_len() - 1;
-            self.weighed(key, |rows| rows.undo_rows(one));
+        while let Some(&(key, _)) = self.rows.undo.last().filter(|_| self.rows.undo.len() > mark) {
+            let one = self.rows.undo.len() - 1;
+            self.change(key, |rows| rows.undo_rows(one));
         }
-        let kept = self.moved.partition_point(|(after, _)| *after <= mark);
-        self.moved.truncate(kept);
+        self.moves.undo_to(mark);
     }
     #[inline]
     fn commit(&mut self) {
-        self.rows.forget();
-        self.moved.clear();
+        self.rows.undo.clear();
+        self.moves.0.clear();
     }
     #[inline]
     fn moved(&mut self, moved: &mut Vec<Moved>) {
-        // Few payloads mention a blob, and this runs for each request.
-        if !self.moved.is_empty() {
-            moved.extend(self.moved.drain(..).map(|(_, moved)| moved));
-        }
+        self.moves.drain_into(moved);
     }
     fn mentioned(&self, mentioned: &mut Vec<Digest>) {
         self.iter().for_each(|(_, body)| mentioned.extend_from_slice(body.view().blobs));
@@ -194,7 +184,7 @@ impl Journalled for Bodies {
         for key in &found {
             let erased = self.get(*key).map(|body| Body::build(&View { bytes: None, ..body.view() }));
             // Not in the undo log: its mentions stay, and nothing that is compared changes.
-            erased.into_iter().for_each(|body| self.weighed(*key, |rows| rows.restore(*key, body)));
+            erased.into_iter().for_each(|body| self.change(*key, |rows| drop(rows.set(*key, body))));
         }
         found.len() as u64
     }
@@ -239,7 +229,7 @@ impl Journalled for Bodies {
                 _ => return Err(Malformed("body flag")),
             };
             let body = Body::build(&View { index, ordinal, len, media, blobs, bytes });
-            loaded.weighed(key, |rows| rows.restore(key, body));
+            loaded.change(key, |rows| drop(rows.set(key, body)));
         }
         Ok(loaded)
     }

@@ -3,7 +3,7 @@
 //! A payload in memory lists its mentions itself ([`Bodies`](super::Bodies)); one that stayed in the log does not.
 //! Few payloads mention a blob, so this is a small map next to a long list.
 
-use super::{Journalled, Moved};
+use super::{Journalled, Moved, Moves};
 use crate::codec::{Malformed, Reader, Wire, put_varint};
 use crate::entry::{Digest, blobs, put_blobs};
 use crate::ids::Serial;
@@ -17,8 +17,7 @@ type Key = (Serial, u64);
 pub struct Mentions {
     rows: BTreeMap<Key, Box<[Digest]>>,
     undo: Vec<(Key, Option<Box<[Digest]>>)>,
-    /// The mentions added and removed since they were last read, each with the length of the undo log after the change.
-    moved: Vec<(usize, Moved)>,
+    moves: Moves,
 }
 
 impl Mentions {
@@ -29,7 +28,7 @@ impl Mentions {
         }
         let old = self.rows.insert((list, number), blobs.into());
         self.changed((list, number), old);
-        self.record_moved(blobs, true);
+        self.moves.record(self.undo.len(), blobs, true);
     }
 
     /// Removes the mentions of the payload with this number.
@@ -57,14 +56,8 @@ impl Mentions {
     }
 
     fn changed(&mut self, key: Key, old: Option<Box<[Digest]>>) {
-        let gone = old.clone().unwrap_or_default();
+        self.moves.record(self.undo.len() + 1, old.as_deref().unwrap_or_default(), false);
         self.undo.push((key, old));
-        self.record_moved(&gone, false);
-    }
-
-    fn record_moved(&mut self, blobs: &[Digest], came: bool) {
-        let after = self.undo.len();
-        self.moved.extend(blobs.iter().map(|blob| (after, Moved { blob: *blob, came })));
     }
 }
 
@@ -81,20 +74,16 @@ impl Journalled for Mentions {
                 None => drop(self.rows.remove(&key)),
             }
         }
-        let kept = self.moved.partition_point(|(after, _)| *after <= mark);
-        self.moved.truncate(kept);
+        self.moves.undo_to(mark);
     }
     #[inline]
     fn commit(&mut self) {
         self.undo.clear();
-        self.moved.clear();
+        self.moves.0.clear();
     }
     #[inline]
     fn moved(&mut self, moved: &mut Vec<Moved>) {
-        // Few payloads mention a blob, and this runs for each request.
-        if !self.moved.is_empty() {
-            moved.extend(self.moved.drain(..).map(|(_, moved)| moved));
-        }
+        self.moves.drain_into(moved);
     }
     fn mentioned(&self, mentioned: &mut Vec<Digest>) {
         self.rows.values().for_each(|blobs| mentioned.extend_from_slice(blobs));
@@ -164,7 +153,7 @@ mod tests {
             let read_moved = |mentions: &mut Mentions, reported: &mut BTreeMap<Digest, i64>| {
                 let mut moved = Vec::new();
                 mentions.moved(&mut moved);
-                moved.iter().for_each(|m| *reported.entry(m.blob).or_default() += if m.came { 1 } else { -1 });
+                moved.iter().for_each(|m| *reported.entry(m.blob).or_default() += if m.added { 1 } else { -1 });
             };
             for step in steps {
                 match step {

@@ -11,7 +11,7 @@ use crate::ids::Serial;
 pub struct Table<V> {
     directory: Directory,
     rows: Slab<V>,
-    undo: Vec<(Serial, Option<V>)>,
+    pub(super) undo: Vec<(Serial, Option<V>)>,
 }
 
 impl<V> Default for Table<V> {
@@ -51,13 +51,9 @@ impl<V> Table<V> {
 
     /// Removes the row of `key`, and returns whether it existed.
     pub fn del(&mut self, key: Serial) -> bool {
-        match self.unset(key) {
-            Some(old) => {
-                self.undo.push((key, Some(old)));
-                true
-            }
-            None => false,
-        }
+        let Some(old) = self.unset(key) else { return false };
+        self.undo.push((key, Some(old)));
+        true
     }
 
     /// Every row from `from` on, in key order.
@@ -70,7 +66,8 @@ impl<V> Table<V> {
         self.iter_from(Serial(0))
     }
 
-    fn set(&mut self, key: Serial, row: V) -> Option<V> {
+    /// Writes a row without the undo log, and returns the old one.
+    pub(super) fn set(&mut self, key: Serial, row: V) -> Option<V> {
         match self.directory.get(key).and_then(|slot| self.rows.get_mut(slot)) {
             Some(old) => Some(std::mem::replace(old, row)),
             None => {
@@ -96,6 +93,7 @@ impl<V: Clone> Table<V> {
 }
 
 impl<V> Table<V> {
+    /// Restores the previous rows since `mark`; also for rows that have no encoding.
     pub(super) fn undo_rows(&mut self, mark: usize) {
         while self.undo.len() > mark {
             let Some((key, old)) = self.undo.pop() else { return };
@@ -110,29 +108,6 @@ impl<V> Table<V> {
     pub(super) fn rows_weight(&self) -> u64 {
         (self.len() * (size_of::<Option<V>>() + size_of::<u32>())) as u64
     }
-
-    /// The key of the newest change in the undo log.
-    pub(super) fn last_key(&self) -> Option<Serial> {
-        self.undo.last().map(|(key, _)| *key)
-    }
-
-    pub(super) fn undo_len(&self) -> usize {
-        self.undo.len()
-    }
-
-    /// The previous value of the newest change.
-    pub(super) fn last_undone(&self) -> Option<&V> {
-        self.undo.last().and_then(|(_, old)| old.as_ref())
-    }
-
-    #[inline]
-    pub(super) fn forget(&mut self) {
-        self.undo.clear();
-    }
-
-    pub(super) fn restore(&mut self, key: Serial, row: V) {
-        self.set(key, row);
-    }
 }
 
 impl<V: for<'a> Wire<'a>> Journalled for Table<V> {
@@ -145,7 +120,7 @@ impl<V: for<'a> Wire<'a>> Journalled for Table<V> {
     }
     #[inline]
     fn commit(&mut self) {
-        self.forget();
+        self.undo.clear();
     }
     fn save(&self, state: &mut Vec<u8>, _: &mut Vec<u8>) {
         put_varint(state, self.len() as u64);
@@ -161,7 +136,7 @@ impl<V: for<'a> Wire<'a>> Journalled for Table<V> {
         let mut table = Table::default();
         for _ in 0..state.count()? {
             let key = Serial::get(state)?;
-            table.restore(key, V::get(state)?);
+            table.set(key, V::get(state)?);
         }
         Ok(table)
     }

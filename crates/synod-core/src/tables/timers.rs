@@ -36,6 +36,12 @@ impl Timers {
         self.heap.first().copied()
     }
 
+    /// The time of the earliest deadline.
+    #[inline]
+    pub fn due(&self) -> Option<Millis> {
+        self.first().map(|(at, _)| at)
+    }
+
     /// The deadline of `key`.
     pub fn get(&self, key: Serial) -> Option<Millis> {
         self.places.get(key).map(|place| self.heap[place as usize].0)
@@ -48,16 +54,21 @@ impl Timers {
         self.undo.push((key, old));
     }
 
+    /// Sets the deadline of `key`, or cancels it if there is no time.
+    #[inline]
+    pub fn set_or_del(&mut self, key: Serial, at: Option<Millis>) {
+        match at {
+            Some(at) => self.set(key, at),
+            None => drop(self.del(key)),
+        }
+    }
+
     /// Cancels the deadline of `key`, and returns whether it existed.
     #[inline]
     pub fn del(&mut self, key: Serial) -> bool {
-        match self.disarm(key) {
-            Some(old) => {
-                self.undo.push((key, Some(old)));
-                true
-            }
-            None => false,
-        }
+        let Some(old) = self.disarm(key) else { return false };
+        self.undo.push((key, Some(old)));
+        true
     }
 
     /// All deadlines before `limit`, in no particular order.

@@ -1,7 +1,6 @@
 //! Queries about auctions. None of them shows a sealed bid before the award; the agent that opened the auction reads those with the command `review`.
 
 use super::*;
-use crate::ids::NUMBER_MAX;
 use crate::machine::Scan;
 use crate::machines::{Pager, behind};
 use crate::record::BodyOf;
@@ -65,7 +64,6 @@ impl Auctions {
     /// A winning bid.
     pub(super) fn won(&self, bid: Serial) -> Option<AwardShown> {
         let (row, award) = (self.tables.bids.get(bid)?, self.tables.awards.get(bid)?);
-        let shown = |at: Millis| if at.0 == NUMBER_MAX { Millis(0) } else { at };
         Some(AwardShown {
             bid,
             agent: row.name.clone(),
@@ -77,8 +75,8 @@ impl Auctions {
             won_by: award.won_by,
             fence: award.fence,
             since: award.since,
-            until: shown(award.until),
-            deadline: shown(award.deadline),
+            until: award.until.shown(),
+            deadline: award.deadline.shown(),
             ended: award.ended,
             reason: award.reason.clone().unwrap_or_default(),
             result: self.tables.results.get(bid).map(|_| BodyOf(Serial(bid.0 | RESULT))),

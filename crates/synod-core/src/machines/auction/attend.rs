@@ -10,7 +10,6 @@
 
 use super::respond::Bidder;
 use super::*;
-use crate::ids::NUMBER_MAX;
 use crate::machine::{Caller, Done};
 use crate::machines::check_name;
 use crate::machines::space::PENDING_MAX;
@@ -172,7 +171,6 @@ impl Auctions {
     fn award_shown(&self, bid: Serial) -> Option<Award> {
         let (row, award) = (self.tables.bids.get(bid)?, self.tables.awards.get(bid)?);
         let terms = self.tables.terms.get(row.auction)?;
-        let shown = |at: Millis| if at.0 == NUMBER_MAX { Millis(0) } else { at };
         Some(Award {
             auction: row.auction,
             market: terms.name.clone(),
@@ -181,8 +179,8 @@ impl Auctions {
             fence: award.fence,
             cost: row.cost,
             price: award.price,
-            until: shown(award.until),
-            deadline: shown(award.deadline),
+            until: award.until.shown(),
+            deadline: award.deadline.shown(),
             task: self.task(row.auction),
         })
     }

@@ -46,9 +46,7 @@ impl Auctions {
         else {
             return;
         };
-        let (first, last) = (Serial(0), Serial(u64::MAX));
-        let bids: Vec<Serial> =
-            self.tables.bids_of.range((auction, first)..=(auction, last)).map(|(_, bid)| bid).collect();
+        let bids: Vec<Serial> = self.tables.bids_of.under(auction).map(|(_, bid)| bid).collect();
         for bid in bids {
             self.tables.bids_of.del((auction, bid));
             self.tables.bids.del(bid);
@@ -58,9 +56,7 @@ impl Auctions {
                 let_go(&mut self.tables.results, &mut self.tables.bytes, bid);
             }
         }
-        let answered: Vec<(Serial, Serial)> =
-            self.tables.answers.range((auction, first)..=(auction, last)).map(|(key, _)| *key).collect();
-        answered.into_iter().for_each(|key| _ = self.tables.answers.del(&key));
+        self.tables.answers.del_under(auction);
         let_go(&mut self.tables.tasks, &mut self.tables.bytes, auction);
         self.tables.places.del((terms.market, auction));
         self.tables.ended.del((status.ended, auction));

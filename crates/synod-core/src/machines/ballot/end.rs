@@ -120,11 +120,7 @@ impl Ballots {
     pub(super) fn let_go(&mut self, ballot: Serial, out: &mut Out) -> u64 {
         self.clear_votes(ballot);
         self.forget_following(ballot, None);
-        let following = self.tables.following.under(ballot);
-        let following: Vec<u64> = following.map(|((_, option), _)| *option).collect();
-        for option in following {
-            self.tables.following.del(&(ballot, option));
-        }
+        self.tables.following.del_under(ballot);
         let voters: Vec<Box<str>> = self.voters_of(ballot).map(|(voter, _)| voter.into()).collect();
         let seats = voters.len() as u64;
         for voter in voters {

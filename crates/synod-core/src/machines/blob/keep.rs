@@ -66,8 +66,8 @@ impl Blobs {
     /// With `strict`, a reference to a missing blob is refused. Without it, nothing can be refused any more, and no new references can occur.
     pub(crate) fn refer(&mut self, moved: &[Moved], now: Millis, strict: bool) -> Result<(), Refusal> {
         let mut net: BTreeMap<Digest, i64> = BTreeMap::new();
-        for Moved { blob, came } in moved {
-            *net.entry(*blob).or_default() += if *came { 1 } else { -1 };
+        for Moved { blob, added } in moved {
+            *net.entry(*blob).or_default() += if *added { 1 } else { -1 };
         }
         for (hash, change) in net.into_iter().filter(|(_, change)| *change != 0) {
             if let Some(range) = content::meant(&hash) {

@@ -117,10 +117,8 @@ impl Elections {
 
     /// Limits how much ends in one entry when the sessions of an agent end.
     fn check_quota(&self, owner: Owner, settings: &Settings) -> Result<(), Refusal> {
-        let (first, last) = (Owner::first(owner.agent), Owner::last(owner.agent));
-        let leads = self.tables.led_by.range((first, Serial(0))..=(last, Serial(u64::MAX))).map(drop);
-        let candidates_of =
-            self.tables.candidates_of.range((first, Index(0))..=(last, Index(u64::MAX))).map(drop);
+        let leads = self.tables.led_by.under(owner.agent).map(drop);
+        let candidates_of = self.tables.candidates_of.under(owner.agent).map(drop);
         let most = settings.leases_max as usize;
         if leads.chain(candidates_of).take(most).count() == most {
             return Err(exhausted(format!(

@@ -209,10 +209,7 @@ impl Keys {
                 (row.ttl_ms, row.session) = (ttl_ms, session);
             }
         }
-        match ttl_ms {
-            Some(ttl) => self.tables.timers.set(id, now.plus(ttl)),
-            None => drop(self.tables.timers.del(id)),
-        }
+        self.tables.timers.set_or_del(id, ttl_ms.map(|ttl| now.plus(ttl)));
     }
 
     /// Deletes older versions beyond `history_max`.

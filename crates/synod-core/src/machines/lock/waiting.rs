@@ -113,8 +113,7 @@ impl Locks {
 
     /// The waiting requests of an agent in all its sessions.
     pub(super) fn waits_of_agent(&self, agent: Serial) -> impl Iterator<Item = Index> + '_ {
-        let (first, last) = (Owner::first(agent), Owner::last(agent));
-        self.tables.wait_of.range((first, Index(0))..=(last, Index(u64::MAX))).map(|(_, ticket)| ticket)
+        self.tables.wait_of.under(agent).map(|(_, ticket)| ticket)
     }
 
     /// The lock that a waiting request wants.

@@ -1,7 +1,6 @@
 //! Queries about messages and mailboxes.
 
 use super::*;
-use crate::ids::NUMBER_MAX;
 use crate::machine::Machine as _;
 use crate::machines::space::PENDING_MAX;
 use crate::machines::{Pager, behind, named};
@@ -17,8 +16,7 @@ impl Mail {
         let lease = self.tables.leases.get(message);
         let extra = self.tables.extras.get(message).map(|extra| (**extra).clone()).unwrap_or_default();
         let at = match lease {
-            Some(lease) if lease.until.0 == NUMBER_MAX => Millis(0),
-            Some(lease) => lease.until,
+            Some(lease) => lease.until.shown(),
             None if row.state == State::Waiting && row.at <= now => Millis(0),
             None => row.at,
         };
@@ -71,8 +69,7 @@ impl Mail {
         if self.reader_of(of).is_some() || head.is_none_or(|head| head.at > now) {
             return Vec::new();
         }
-        let waiting = self.tables.waiting.range((of, Serial(0))..=(of, Serial(u64::MAX)));
-        waiting.rev().take(PENDING_MAX).map(|(_, message)| message).collect()
+        self.tables.waiting.under(of).rev().take(PENDING_MAX).map(|(_, message)| message).collect()
     }
 
     pub(super) fn inbox(&self, view: &View<'_>, inbox: &Inbox<'_>) -> Result<Listed, Refusal> {

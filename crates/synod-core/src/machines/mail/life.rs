@@ -72,10 +72,7 @@ impl Mail {
             }
             _ => None,
         };
-        match at {
-            Some(at) => self.tables.timers.set(message, at),
-            None => drop(self.tables.timers.del(message)),
-        }
+        self.tables.timers.set_or_del(message, at);
         self.update_ready(row.to);
     }
 

@@ -1,7 +1,6 @@
 //! Queries of pipelines, items and jobs, except `why`.
 
 use super::*;
-use crate::ids::NUMBER_MAX;
 use crate::machine::Machine as _;
 use crate::machines::{Pager, behind, named};
 use crate::record::BodyOf;
@@ -40,8 +39,7 @@ impl Pipelines {
         let stage = self.tables.stages.get(row.stage)?;
         let lease = self.tables.leases.get(job);
         let at = match (lease, row.state) {
-            (Some(lease), _) if lease.until.0 == NUMBER_MAX => Millis(0),
-            (Some(lease), _) => lease.until,
+            (Some(lease), _) => lease.until.shown(),
             (None, JobState::Ready | JobState::Gathering) => Millis(0),
             (None, _) => row.at,
         };

@@ -302,19 +302,11 @@ impl Pipelines {
             let Some(row) = self.tables.jobs.get(job).copied() else { continue };
             self.release_inputs(job);
             self.drop_outputs(job);
-            let range = (job, Fence(0))..=(job, Fence(u64::MAX));
-            let tried: Vec<(Serial, Fence)> =
-                self.tables.past_attempts.range(range).map(|(key, _)| *key).collect();
-            for key in &tried {
-                self.tables.past_attempts.del(key);
-            }
+            self.tables.past_attempts.del_under(job);
             self.tables.spots.del(&(row.spot, row.node));
             self.tables.jobs_of.del((item, job));
             self.tables.holders.del(job);
-            let lost: Vec<LostLease> = self.tables.lost.under(job).collect();
-            for lost in lost {
-                self.tables.lost.del(lost);
-            }
+            self.tables.lost.del_under(job);
             self.tables.jobs.del(job);
         }
         let_go(&mut self.tables.bodies, &mut self.tables.bytes, item);

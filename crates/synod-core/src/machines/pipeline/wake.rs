@@ -1,26 +1,10 @@
 //! Timers: ends of delays and leases, deletion of ended items.
 
 use super::*;
-use crate::machines::{forget_at, passed};
+use crate::machines::forget_at;
 
 impl Pipelines {
-    pub(super) fn fall_due(
-        &mut self,
-        moment: Timestamp,
-        settings: &Settings,
-        budget: &mut u64,
-        out: &mut Out,
-    ) {
-        while let Some(job) = passed(&self.tables.timers, moment.time, *budget) {
-            *budget -= 1;
-            self.fall_due_one(job, moment.time, settings, out);
-        }
-        while let Some(pipeline) = passed(&self.tables.keep, moment.time, *budget) {
-            self.forget_due(pipeline, moment.time, settings, budget, out);
-        }
-    }
-
-    fn fall_due_one(&mut self, job: Serial, now: Millis, settings: &Settings, out: &mut Out) {
+    pub(super) fn fall_due_one(&mut self, job: Serial, now: Millis, settings: &Settings, out: &mut Out) {
         match self.tables.leases.get(job) {
             Some(lease) if lease.until <= now => self.expire(job, "lease", now, settings, out),
             Some(_) => self.expire(job, "timeout", now, settings, out),
@@ -32,7 +16,7 @@ impl Pipelines {
     }
 
     /// Deletes items that ended long ago, as far as the budget allows. An item costs as much as it has jobs.
-    fn forget_due(
+    pub(super) fn forget_due(
         &mut self,
         pipeline: Serial,
         now: Millis,
@@ -57,10 +41,7 @@ impl Pipelines {
             *budget = budget.saturating_sub(jobs.max(1));
             items += 1;
         }
-        match next {
-            Some(at) => self.tables.keep.set(pipeline, at),
-            None => drop(self.tables.keep.del(pipeline)),
-        }
+        self.tables.keep.set_or_del(pipeline, next);
         if items > 0 {
             out.event(&ItemsForgotten { pipeline: self.pipeline_name(pipeline), items });
         }

@@ -1,7 +1,6 @@
 //! Queries of queues, except `why`.
 
 use super::*;
-use crate::ids::NUMBER_MAX;
 use crate::machine::Machine as _;
 use crate::machines::{Pager, behind, named};
 use crate::record::BodyOf;
@@ -29,8 +28,7 @@ impl Queues {
         let extra = tables.extras.get(task).map(|extra| (**extra).clone()).unwrap_or_default();
         let body = |bodies: &Bodies, mark: u64| bodies.get(task).map(|_| BodyOf(Serial(task.0 | mark)));
         let at = match lease {
-            Some(lease) if lease.until.0 == NUMBER_MAX => Millis(0),
-            Some(lease) => lease.until,
+            Some(lease) => lease.until.shown(),
             None if row.state == State::Ready => Millis(0),
             None => row.at,
         };

@@ -274,7 +274,7 @@ impl Queues {
         }
         let lease = *lease;
         self.arm_lease(task, &lease, StuckLimits::of(cx.settings));
-        if lease.until.0 == NUMBER_MAX { Millis(0) } else { lease.until }
+        lease.until.shown()
     }
 
     fn complete(&mut self, cx: &Context<'_>, task: Serial, result: Option<&Payload<'_>>, out: &mut Out) {

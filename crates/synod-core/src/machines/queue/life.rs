@@ -361,11 +361,7 @@ impl Queues {
         self.forget_origin(task);
         self.tables.extras.del(task);
         self.tables.doers.del(task);
-        let past_attempts: Vec<(Serial, Fence)> =
-            self.tables.past_attempts.under(task).map(|(key, _)| *key).collect();
-        for key in &past_attempts {
-            self.tables.past_attempts.del(key);
-        }
+        self.tables.past_attempts.del_under(task);
         let Tables { bodies, results, notes, answers, bytes, .. } = &mut self.tables;
         for of in [bodies, results, notes, answers] {
             let_go(of, bytes, task);

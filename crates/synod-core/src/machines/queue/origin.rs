@@ -157,10 +157,7 @@ impl Queues {
     /// Forgets where a deleted task came from, and its family with the last member.
     pub(super) fn forget_origin(&mut self, task: Serial) {
         self.tables.pushed_by.del(task);
-        let lost: Vec<LostLease> = self.tables.lost.under(task).collect();
-        for lost in lost {
-            self.tables.lost.del(lost);
-        }
+        self.tables.lost.del_under(task);
         let root = self.root_of(task);
         self.tables.origins.del(task);
         self.tables.kin.del((root, task));

@@ -1,26 +1,10 @@
 //! Timers: ends of delays and leases, stuck holders, deletion of ended tasks.
 
 use super::*;
-use crate::machines::{forget_at, passed};
+use crate::machines::forget_at;
 
 impl Queues {
-    pub(super) fn fall_due(
-        &mut self,
-        moment: Timestamp,
-        settings: &Settings,
-        budget: &mut u64,
-        out: &mut Out,
-    ) {
-        while let Some(task) = passed(&self.tables.timers, moment.time, *budget) {
-            *budget -= 1;
-            self.fall_due_one(task, moment.time, settings, out);
-        }
-        while let Some(queue) = passed(&self.tables.keep, moment.time, *budget) {
-            self.forget_due(queue.0 as u32, moment.time, settings, budget, out);
-        }
-    }
-
-    fn fall_due_one(&mut self, task: Serial, now: Millis, settings: &Settings, out: &mut Out) {
+    pub(super) fn fall_due_one(&mut self, task: Serial, now: Millis, settings: &Settings, out: &mut Out) {
         let Some(lease) = self.tables.leases.get(task).copied() else {
             self.tables.timers.del(task);
             if self.advance(task, now, out) == State::Ready {
@@ -92,7 +76,14 @@ impl Queues {
         out.event(&TaskExpired { task, agent: self.worker_name(lease.agent), state, why });
     }
 
-    fn forget_due(&mut self, queue: u32, now: Millis, settings: &Settings, budget: &mut u64, out: &mut Out) {
+    pub(super) fn forget_due(
+        &mut self,
+        queue: u32,
+        now: Millis,
+        settings: &Settings,
+        budget: &mut u64,
+        out: &mut Out,
+    ) {
         let key = Serial(queue as u64);
         let mut forgotten = 0;
         let oldest = |own: &Self| own.tables.ended.under(queue).next();
@@ -115,10 +106,7 @@ impl Queues {
             }
             forgotten += 1;
         }
-        match next {
-            Some(at) => self.tables.keep.set(key, at),
-            None => drop(self.tables.keep.del(key)),
-        }
+        self.tables.keep.set_or_del(key, next);
         if forgotten > 0 {
             out.event(&TasksForgotten { tasks: forgotten });
         }

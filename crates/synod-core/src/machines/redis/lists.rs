@@ -28,7 +28,7 @@ fn timeout(args: &Args<'_>, at: usize) -> Outcome<u64> {
 impl Keyspace {
     /// The elements of a list with their positions, from the left.
     pub(super) fn elements(&self, key: Serial) -> impl DoubleEndedIterator<Item = (u64, Item)> + '_ {
-        self.tables.elements.range((key, 0)..=(key, u64::MAX)).map(|((_, at), item)| (*at, *item))
+        self.tables.elements.under(key).map(|((_, at), item)| (*at, *item))
     }
 
     fn end(&self, key: Serial, is_left: bool) -> Option<(u64, Item)> {

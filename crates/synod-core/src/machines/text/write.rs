@@ -169,11 +169,7 @@ impl Texts {
         let Some(&id) = self.tables.names.get(delete.text) else {
             return out.reply(&Deleted { deleted: false });
         };
-        let all = (id, Serial(0))..=(id, Serial(u64::MAX));
-        let versions: Vec<(Serial, Serial)> = self.tables.versions.range(all).map(|(key, _)| *key).collect();
-        for key in versions {
-            self.tables.versions.del(&key);
-        }
+        self.tables.versions.del_under(id);
         let marks: Vec<_> = self.marks_of(id).map(|(name, _)| (id, name.clone())).collect();
         for key in marks {
             self.tables.marks.del(&key);
@@ -320,7 +316,7 @@ impl Texts {
             (version, text.versions + 1, text.history + row.bytes());
         // The oldest versions make room, but the newest one always stays.
         let mut oldest = Revision(0);
-        let kept = self.tables.versions.range((id, Serial(0))..=(id, Serial(u64::MAX)));
+        let kept = self.tables.versions.under(id);
         let mut dropped = Vec::new();
         for (key, old) in kept {
             oldest = Revision(key.1.0);

@@ -76,8 +76,7 @@ impl Topics {
                 "unfinished messages are counted"
             );
             assert_eq!(self.dead_of(group).count() as u64, counts.dead, "dead letters are counted");
-            let members = (group, Serial(0), Serial(0))..=(group, Serial(u64::MAX), Serial(u64::MAX));
-            assert_eq!(tables.members.range(members).count() as u64, counts.members, "members are counted");
+            assert_eq!(tables.members.under(group).count() as u64, counts.members, "members are counted");
         }
         for (group, ticket) in tables.lines.iter() {
             let waiter = tables.waiters.get(Serial(ticket)).expect("a listed ticket has a waiting request");

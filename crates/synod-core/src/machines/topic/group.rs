@@ -285,10 +285,10 @@ impl Topics {
         settings: &Settings,
         out: &mut Out,
     ) {
-        let hands = (agent, session, Serial(0))..=(agent, session, Serial(u64::MAX));
-        let rows: Vec<Serial> = self.tables.leased.range(hands.clone()).map(|(_, _, row)| row).collect();
+        let member = (agent, session);
+        let rows: Vec<Serial> = self.tables.leased.under(member).map(|(_, _, row)| row).collect();
         rows.into_iter().for_each(|row| self.expire(row, "session", now, settings, out));
-        let groups: Vec<Serial> = self.tables.memberships.range(hands).map(|(_, _, group)| group).collect();
+        let groups: Vec<Serial> = self.tables.memberships.under(member).map(|(_, _, group)| group).collect();
         groups
             .into_iter()
             .for_each(|group| self.remove_member(group, MemberId { agent, reader: session }, out));
