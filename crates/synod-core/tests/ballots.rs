@@ -5,12 +5,9 @@
 //! A ballot must be decided at most once, its decision must not change, and the commands that follow it must run exactly once.
 //! `SYNOD_LONG=1` runs ten thousand random lives.
 
-// Tests read scripts and the environment; the core itself may not.
-#![allow(clippy::disallowed_methods)]
-
 mod common;
 
-use crate::common::play::{games, text};
+use crate::common::play::{elements, games, text};
 use common::{OWNER, Who, World};
 use proptest::prelude::*;
 use serde_json::{Value, json};
@@ -125,7 +122,7 @@ fn actions() -> impl Strategy<Value = Vec<(u64, Action)>> {
 /// A ballot in the model.
 #[derive(Clone, Debug)]
 struct Ballot {
-    said: Opening,
+    opening: Opening,
     number: u64,
     round: u64,
     terms: String,
@@ -143,7 +140,7 @@ struct Ballot {
 
 impl Ballot {
     fn total(&self) -> u64 {
-        self.said.weights.iter().sum()
+        self.opening.weights.iter().sum()
     }
 
     /// The votes that count: one for each agent.
@@ -153,17 +150,21 @@ impl Ballot {
     }
 
     fn weight(&self, option: usize) -> u64 {
-        self.cast().iter().filter(|(_, (of, _))| *of == option).map(|(who, _)| self.said.weights[*who]).sum()
+        self.cast()
+            .iter()
+            .filter(|(_, (of, _))| *of == option)
+            .map(|(who, _)| self.opening.weights[*who])
+            .sum()
     }
 
     /// Whether this weight is enough under the rule.
     fn enough(&self, weight: u64) -> bool {
         let total = self.total();
-        match self.said.rule {
+        match self.opening.rule {
             0 => 2 * weight > total,
             1 => 3 * weight >= 2 * total,
             2 => weight == total,
-            3 => weight >= self.said.k,
+            3 => weight >= self.opening.k,
             _ => {
                 // Even if as many voters cheat as the rule tolerates, two quorums share an honest one.
                 let liars = (0..total).filter(|f| 3 * f < total).max().unwrap_or(0);
@@ -175,14 +176,15 @@ impl Ballot {
     /// Whether an option can still win with the votes that are missing.
     fn hopeless(&self) -> bool {
         let left: u64 =
-            (0..4).filter(|who| !self.cast().contains_key(who)).map(|who| self.said.weights[who]).sum();
-        !(0..self.said.options).any(|option| self.enough(self.weight(option) + left))
+            (0..4).filter(|who| !self.cast().contains_key(who)).map(|who| self.opening.weights[who]).sum();
+        !(0..self.opening.options).any(|option| self.enough(self.weight(option) + left))
     }
 
     /// Counts the votes at the end.
     fn count(&self) -> Option<usize> {
-        let most = (0..self.said.options).map(|option| self.weight(option)).max()?;
-        let best: Vec<usize> = (0..self.said.options).filter(|option| self.weight(*option) == most).collect();
+        let most = (0..self.opening.options).map(|option| self.weight(option)).max()?;
+        let best: Vec<usize> =
+            (0..self.opening.options).filter(|option| self.weight(*option) == most).collect();
         (self.enough(most) && best.len() == 1).then(|| best[0])
     }
 
@@ -193,40 +195,23 @@ impl Ballot {
 }
 
 #[derive(Default)]
-struct Both {
+struct Pair {
     world: World,
     ballots: Vec<Ballot>,
     /// How often the commands in `then` ran or were refused.
     followed: (u64, u64),
 }
 
-/// The result of a deferred transaction.
-type Came = Result<Value, Code>;
+/// What the model expects of a request.
+type Expected = Result<Value, Code>;
 
-impl Both {
-    fn new() -> Both {
-        let mut both = Both::default();
+impl Pair {
+    fn new() -> Pair {
+        let mut pair = Pair::default();
         for agent in AGENTS {
-            both.say(OWNER, OWNER, "space.grant", &json!({"principal": agent, "role": "agent"}))
-                .expect("granted");
+            pair.world.grant(agent);
         }
-        both
-    }
-
-    fn say(&mut self, principal: &str, agent: &str, name: &str, fields: &Value) -> Result<Value, Refusal> {
-        self.say_verified(principal, agent, name, fields, false)
-    }
-
-    fn say_verified(
-        &mut self,
-        principal: &str,
-        agent: &str,
-        name: &str,
-        fields: &Value,
-        verified: bool,
-    ) -> Result<Value, Refusal> {
-        let who = Who { principal, verified, ..Who::agent(agent) };
-        self.world.call(who, name, &fields.to_string())
+        pair
     }
 
     fn act(&mut self, span: u64, action: &Action) {
@@ -250,7 +235,7 @@ impl Both {
             Action::Pulse => {
                 self.world.pulse();
             }
-            Action::Open(said) => self.open(said, now),
+            Action::Open(opening) => self.open(opening, now),
             action => {
                 let index = self.ballot_of(action);
                 let Some(index) = index else {
@@ -258,9 +243,9 @@ impl Both {
                     return;
                 };
                 let ballot = self.ballots[index].clone();
-                let (came, expected) = self.tell(index, action, now);
-                let came = came.map_err(|no| no.code);
-                assert_eq!(came, expected, "{action:?} of {ballot:?}");
+                let (outcome, expected) = self.apply(index, action, now);
+                let outcome = outcome.map_err(|no| no.code);
+                assert_eq!(outcome, expected, "{action:?} of {ballot:?}");
             }
         }
         self.compare();
@@ -293,44 +278,44 @@ impl Both {
 
     fn win(&mut self, at: usize, won: usize, now: u64) {
         self.ballots[at].end("decided", Some(won), now);
-        match self.ballots[at].said.then.filter(|_| won == 0) {
+        match self.ballots[at].opening.then.filter(|_| won == 0) {
             Some(true) => self.followed.0 += 1,
             Some(false) => self.followed.1 += 1,
             None => {}
         }
     }
 
-    fn open(&mut self, said: &Opening, now: u64) {
+    fn open(&mut self, opening: &Opening, now: u64) {
         let key = |who: usize| vote::did_key(&[who as u8 + 1; 32]);
         let seat = |who: usize| {
-            let mut seat = json!({"voter": AGENTS[who], "weight": said.weights[who], "key": key(who)});
-            if who == 0 && said.only {
+            let mut seat = json!({"voter": AGENTS[who], "weight": opening.weights[who], "key": key(who)});
+            if who == 0 && opening.only {
                 seat["principal"] = AGENTS[0].into();
             }
             seat
         };
-        let seats: Vec<Value> = (0..4).filter(|who| said.weights[*who] > 0).map(seat).collect();
+        let seats: Vec<Value> = (0..4).filter(|who| opening.weights[*who] > 0).map(seat).collect();
         let rules = ["majority", "two-thirds", "unanimous", "k-of-n", "byzantine"];
         let mut fields = json!({
-            "name": "n", "question": "?", "options": OPTIONS[..said.options], "seats": seats, "rule": rules[said.rule],
-            "deadline_ms": said.deadline_ms, "changes": said.changes, "signed": said.signed, "shared_principals": said.shared,
+            "name": "n", "question": "?", "options": OPTIONS[..opening.options], "seats": seats, "rule": rules[opening.rule],
+            "deadline_ms": opening.deadline_ms, "changes": opening.changes, "signed": opening.signed, "shared_principals": opening.shared,
         });
-        if said.rule == 3 {
-            fields["k"] = said.k.into();
+        if opening.rule == 3 {
+            fields["k"] = opening.k.into();
         }
-        if let Some(may) = said.then {
+        if let Some(may) = opening.then {
             let add = json!({"kv.increment": {"key": "followed"}});
             let no = json!({"kv.check": {"key": "there is no such key"}});
             let commands = if may { json!([add]) } else { json!([add, no]) };
             fields["then"] = json!([{"choice": "a", "commands": commands}]);
         }
-        let total: u64 = said.weights.iter().sum();
+        let total: u64 = opening.weights.iter().sum();
         let ballot = Ballot {
-            said: said.clone(),
+            opening: opening.clone(),
             number: 0,
             round: 1,
             terms: String::new(),
-            deadline: now + said.deadline_ms,
+            deadline: now + opening.deadline_ms,
             votes: Vec::new(),
             liars: BTreeSet::new(),
             state: "open",
@@ -340,16 +325,16 @@ impl Both {
         };
         let needed = (1..=total).find(|weight| ballot.enough(*weight));
         let wrong = total == 0
-            || (said.signed && said.changes)
-            || (said.rule == 3 && said.k > total)
-            || (said.rule == 4 && total < 4)
-            || (said.signed && said.options > 1 && needed.is_some_and(|needed| 2 * needed <= total));
-        let came = self.say(AGENTS[said.who], AGENTS[said.who], "ballot.open", &fields);
-        match came {
-            Err(no) => assert!(wrong && no.code == Code::Invalid, "{no}: {said:?}"),
+            || (opening.signed && opening.changes)
+            || (opening.rule == 3 && opening.k > total)
+            || (opening.rule == 4 && total < 4)
+            || (opening.signed && opening.options > 1 && needed.is_some_and(|needed| 2 * needed <= total));
+        let outcome = self.by(opening.who, "ballot.open", &fields);
+        match outcome {
+            Err(no) => assert!(wrong && no.code == Code::Invalid, "{no}: {opening:?}"),
             Ok(opened) => {
-                assert!(!wrong, "{said:?}");
-                assert_eq!(opened["needed"].as_u64(), needed, "{said:?}");
+                assert!(!wrong, "{opening:?}");
+                assert_eq!(opened["needed"].as_u64(), needed, "{opening:?}");
                 let (number, terms) = (opened["ballot"].as_u64().unwrap(), text(&opened["terms"]));
                 self.ballots.push(Ballot { number, terms, ..ballot });
             }
@@ -357,7 +342,7 @@ impl Both {
     }
 
     /// Sends a request to both. Returns the result and what the model expects.
-    fn tell(&mut self, at: usize, action: &Action, now: u64) -> (Result<Value, Refusal>, Came) {
+    fn apply(&mut self, at: usize, action: &Action, now: u64) -> (Result<Value, Refusal>, Expected) {
         let number = self.ballots[at].number;
         let fields = json!({"ballot": number});
         match *action {
@@ -376,36 +361,32 @@ impl Both {
                     // Each request has a signature of its own.
                     fields["signature"] = format!("{:0128x}", self.world.fold.index().0).into();
                 }
-                let came = self.say_verified(
-                    principal,
-                    AGENTS[who],
-                    "ballot.cast",
-                    &fields,
-                    proof != Proof::Unverified,
-                );
-                (came, self.cast(at, who, principal, choice, proof, now))
+                let voter =
+                    Who { principal, verified: proof != Proof::Unverified, ..Who::agent(AGENTS[who]) };
+                let outcome = self.world.call(voter, "ballot.cast", fields);
+                (outcome, self.cast(at, who, principal, choice, proof, now))
             }
             Action::Close { who, .. } => {
-                let came = self.by(who, "ballot.close", &fields);
+                let outcome = self.by(who, "ballot.close", &fields);
                 let expected = self.may_end(at, who).map(|()| {
                     match self.ballots[at].count() {
                         Some(won) => self.win(at, won, now),
                         None => self.ballots[at].end("failed", None, now),
                     }
-                    self.ended(at)
+                    self.with_state(at, json!({}))
                 });
-                (came, expected)
+                (outcome, expected)
             }
             Action::Cancel { who, .. } => {
-                let came = self.by(who, "ballot.cancel", &fields);
+                let outcome = self.by(who, "ballot.cancel", &fields);
                 let expected = self.may_end(at, who).map(|()| {
                     self.ballots[at].end("cancelled", None, now);
-                    self.ended(at)
+                    self.with_state(at, json!({}))
                 });
-                (came, expected)
+                (outcome, expected)
             }
             Action::Again { who, deadline_ms, .. } => {
-                let came =
+                let outcome =
                     self.by(who, "ballot.again", &json!({"ballot": number, "deadline_ms": deadline_ms}));
                 let expected = self.own(at, who).and_then(|()| {
                     let ballot = &mut self.ballots[at];
@@ -414,17 +395,17 @@ impl Both {
                     }
                     (ballot.state, ballot.round, ballot.ended) = ("open", ballot.round + 1, 0);
                     ballot.deadline = now + deadline_ms;
-                    let opened = came.as_ref().expect("another round starts");
+                    let opened = outcome.as_ref().expect("another round starts");
                     assert_ne!(text(&opened["terms"]), ballot.terms, "another round has other terms");
                     ballot.terms = text(&opened["terms"]);
                     assert_eq!(opened["round"].as_u64(), Some(ballot.round));
                     Ok(opened.clone())
                 });
-                (came, expected)
+                (outcome, expected)
             }
             Action::Forget { who, .. } => {
-                let came = self.by(who, "ballot.forget", &fields);
-                let seats = self.ballots[at].said.weights.iter().filter(|weight| **weight > 0).count();
+                let outcome = self.by(who, "ballot.forget", &fields);
+                let seats = self.ballots[at].opening.weights.iter().filter(|weight| **weight > 0).count();
                 let expected = self.own(at, who).and_then(|()| {
                     if self.ballots[at].state == "open" {
                         return Err(Code::Conflict);
@@ -432,7 +413,7 @@ impl Both {
                     self.ballots.remove(at);
                     Ok(json!({"seats": seats}))
                 });
-                (came, expected)
+                (outcome, expected)
             }
             _ => unreachable!("about no ballot"),
         }
@@ -441,11 +422,11 @@ impl Both {
     /// The agent with number 4 is the admin.
     fn by(&mut self, who: usize, name: &str, fields: &Value) -> Result<Value, Refusal> {
         let who = AGENTS.get(who).copied().unwrap_or(OWNER);
-        self.say(who, who, name, fields)
+        self.world.call(Who { principal: who, ..Who::agent(who) }, name, fields)
     }
 
     fn own(&self, at: usize, who: usize) -> Result<(), Code> {
-        if who == 4 || who == self.ballots[at].said.who { Ok(()) } else { Err(Code::Denied) }
+        if who == 4 || who == self.ballots[at].opening.who { Ok(()) } else { Err(Code::Denied) }
     }
 
     fn may_end(&self, at: usize, who: usize) -> Result<(), Code> {
@@ -453,11 +434,7 @@ impl Both {
         if self.ballots[at].state == "open" { Ok(()) } else { Err(Code::Conflict) }
     }
 
-    fn ended(&self, at: usize) -> Value {
-        self.stands(at, json!({}))
-    }
-
-    fn stands(&self, at: usize, mut reply: Value) -> Value {
+    fn with_state(&self, at: usize, mut reply: Value) -> Value {
         let ballot = &self.ballots[at];
         reply["state"] = ballot.state.into();
         if let Some(choice) = ballot.choice {
@@ -474,13 +451,13 @@ impl Both {
         choice: usize,
         proof: Proof,
         now: u64,
-    ) -> Came {
+    ) -> Expected {
         let ballot = &mut self.ballots[at];
-        let said = ballot.said.clone();
-        if said.weights[who] == 0 || (who == 0 && said.only && principal != AGENTS[0]) {
+        let opening = ballot.opening.clone();
+        if opening.weights[who] == 0 || (who == 0 && opening.only && principal != AGENTS[0]) {
             return Err(Code::Denied);
         }
-        if choice >= said.options || said.signed != (proof != Proof::None) {
+        if choice >= opening.options || opening.signed != (proof != Proof::None) {
             return Err(Code::Invalid);
         }
         match proof {
@@ -492,11 +469,11 @@ impl Both {
         let mine = ballot.cast().get(&who).cloned();
         if let Some((before, _)) = &mine {
             if *before == choice {
-                return Ok(self.stands(at, json!({"counted": true, "again": true})));
+                return Ok(self.with_state(at, json!({"counted": true, "again": true})));
             }
-            if said.signed {
+            if opening.signed {
                 let known = !ballot.liars.insert((who, ballot.round));
-                return Ok(self.stands(at, json!({"counted": false, "again": known})));
+                return Ok(self.with_state(at, json!({"counted": false, "again": known})));
             }
         }
         match ballot.state {
@@ -505,61 +482,61 @@ impl Both {
             _ => return Err(Code::Conflict),
         }
         let other = |(of, (_, by)): (&usize, &(usize, String))| *of != who && by == principal;
-        if (mine.is_some() && !said.changes) || (!said.shared && ballot.cast().iter().any(other)) {
+        if (mine.is_some() && !opening.changes) || (!opening.shared && ballot.cast().iter().any(other)) {
             return Err(Code::Conflict);
         }
         ballot.votes.push((who, choice, principal.to_owned(), ballot.round));
-        if !said.changes {
-            let won = (0..said.options).find(|option| ballot.enough(ballot.weight(*option)));
+        if !opening.changes {
+            let won = (0..opening.options).find(|option| ballot.enough(ballot.weight(*option)));
             match won {
                 Some(won) => self.win(at, won, now),
                 None if self.ballots[at].hopeless() => self.ballots[at].end("failed", None, now),
                 None => {}
             }
         }
-        Ok(self.stands(at, json!({"counted": true, "again": false})))
+        Ok(self.with_state(at, json!({"counted": true, "again": false})))
     }
 
     /// Compares the whole state.
     fn compare(&self) {
-        let listed = self.world.asked("ballot.list", &json!({"limit": 1000}).to_string());
-        let listed: Vec<(u64, String)> = list(&listed["ballots"])
+        let listed = self.world.asked("ballot.list", json!({"limit": 1000}));
+        let listed: Vec<(u64, String)> = elements(&listed["ballots"])
             .map(|shown| (shown["ballot"].as_u64().unwrap(), text(&shown["state"])))
             .collect();
         let expected: Vec<(u64, String)> =
             self.ballots.iter().map(|ballot| (ballot.number, ballot.state.to_owned())).collect();
         assert_eq!(listed, expected, "all ballots with their states");
         for ballot in &self.ballots {
-            let shown = self.world.asked("ballot.show", &json!({"ballot": ballot.number}).to_string());
+            let shown = self.world.asked("ballot.show", json!({"ballot": ballot.number}));
             assert_eq!(shown.get("choice").map(text), ballot.choice.map(|choice| OPTIONS[choice].to_owned()));
             let weights: Vec<u64> =
-                list(&shown["options"]).map(|option| option["weight"].as_u64().unwrap()).collect();
-            let expected: Vec<u64> = (0..ballot.said.options).map(|option| ballot.weight(option)).collect();
+                elements(&shown["options"]).map(|option| option["weight"].as_u64().unwrap()).collect();
+            let expected: Vec<u64> =
+                (0..ballot.opening.options).map(|option| ballot.weight(option)).collect();
             assert_eq!(weights, expected, "the weights in {ballot:?}");
             assert_eq!(text(&shown["terms"]), ballot.terms);
             assert_eq!(shown["contradictions"].as_u64(), Some(ballot.liars.len() as u64));
-            let votes = self.world.asked("ballot.votes", &json!({"ballot": ballot.number}).to_string());
-            let votes: BTreeMap<String, String> = list(&votes["votes"])
+            let votes = self.world.asked("ballot.votes", json!({"ballot": ballot.number}));
+            let votes: BTreeMap<String, String> = elements(&votes["votes"])
                 .filter_map(|vote| Some((text(&vote["voter"]), text(vote.get("choice")?))))
                 .collect();
             let named = |(who, (choice, _)): (usize, (usize, String))| {
                 (AGENTS[who].to_owned(), OPTIONS[choice].to_owned())
             };
             assert_eq!(votes, ballot.cast().into_iter().map(named).collect(), "the votes of {ballot:?}");
-            let evidence = self.world.asked("ballot.evidence", &json!({"ballot": ballot.number}).to_string());
-            let liars: BTreeSet<(String, u64)> = list(&evidence["evidence"])
+            let evidence = self.world.asked("ballot.evidence", json!({"ballot": ballot.number}));
+            let liars: BTreeSet<(String, u64)> = elements(&evidence["evidence"])
                 .map(|pair| (text(&pair["voter"]), pair["round"].as_u64().unwrap()))
                 .collect();
             let expected =
                 ballot.liars.iter().map(|(who, round)| (AGENTS[*who].to_owned(), *round)).collect();
             assert_eq!(liars, expected, "contradicting votes in {ballot:?}");
-            let refused = list(&shown["then"]).filter(|then| then.get("refused").is_some()).count();
-            let expected = ballot.choice == Some(0) && ballot.said.then == Some(false);
+            let refused = elements(&shown["then"]).filter(|then| then.get("refused").is_some()).count();
+            let expected = ballot.choice == Some(0) && ballot.opening.then == Some(false);
             assert_eq!(refused > 0, expected, "refused commands of {ballot:?}");
         }
-        let counted = self.world.ask(OWNER, "kv.get", r#"{"key":"followed"}"#);
         let counted =
-            counted.map(|json| serde_json::from_str::<Value>(&json).unwrap()["value"].as_u64().unwrap());
+            self.world.query("kv.get", r#"{"key":"followed"}"#).map(|got| got["value"].as_u64().unwrap());
         assert_eq!(
             counted.unwrap_or(0),
             self.followed.0,
@@ -568,20 +545,16 @@ impl Both {
     }
 }
 
-fn list(value: &Value) -> impl Iterator<Item = &Value> {
-    value.as_array().into_iter().flatten()
-}
-
 proptest! {
     #![proptest_config(games(200))]
 
     /// Machine and model agree after every entry.
     #[test]
     fn ballots_do_what_the_model_says(actions in actions()) {
-        let mut both = Both::new();
+        let mut pair = Pair::new();
         for (span, action) in &actions {
-            both.act(*span, action);
+            pair.act(*span, action);
         }
-        both.world.check_replay();
+        pair.world.check_replay();
     }
 }

@@ -1,30 +1,11 @@
 //! An agent with rights to a few names cannot take memory or time from others, or read their data. Growth is measured in rows and bytes, never in time.
 
-// The shared helpers read the environment; the core itself may not.
-#![allow(clippy::disallowed_methods)]
-
 mod common;
 
+use crate::common::play::array;
 use common::{OWNER, Who, World};
 use serde_json::{Value, json};
 use synod_core::refusal::{Code, Refusal};
-
-fn try_call(world: &mut World, agent: &str, name: &str, body: Value) -> Result<Value, Refusal> {
-    world.call(Who::agent(agent), name, &body.to_string())
-}
-
-fn say(world: &mut World, name: &str, body: Value) -> Value {
-    try_call(world, "heron", name, body).unwrap_or_else(|no| panic!("{name}: {no}"))
-}
-
-fn ask(world: &World, name: &str, body: Value) -> Value {
-    let answer = world.ask(OWNER, name, &body.to_string()).unwrap_or_else(|no| panic!("{name}: {no}"));
-    serde_json::from_str(&answer).expect("answers are JSON")
-}
-
-fn set(world: &mut World, name: &str, value: u64) {
-    try_call(world, OWNER, "space.set", json!({"name": name, "value": value})).expect("a setting");
-}
 
 /// The size of a checkpoint, without what every space has.
 fn bytes(world: &World) -> usize {
@@ -37,7 +18,7 @@ fn bytes(world: &World) -> usize {
 
 fn append(world: &mut World, journal: &str, kinds: &[String]) -> Result<Value, Refusal> {
     let events: Vec<Value> = kinds.iter().map(|kind| json!({"type": kind, "data": 1})).collect();
-    try_call(world, "heron", "journal.append", json!({"journal": journal, "events": events}))
+    world.call(Who::agent("heron"), "journal.append", json!({"journal": journal, "events": events}))
 }
 
 /// Event types that no other journal has.
@@ -48,56 +29,56 @@ fn kinds(from: usize, count: usize) -> Vec<String> {
 #[test]
 fn types_of_one_category_leave_those_of_others_and_end_with_its_journals() {
     let mut world = World::new();
-    set(&mut world, "journal_category_types_max", 50);
+    world.set("journal_category_types_max", 50);
     append(&mut world, "wren-1", &kinds(0, 50)).unwrap();
     let no = append(&mut world, "wren-2", &kinds(50, 1)).unwrap_err();
     assert_eq!(no.code, Code::Exhausted, "{no}");
     append(&mut world, "wren-2", &kinds(7, 1)).expect("a known type does not count again");
     append(&mut world, "order-1", &kinds(100, 50)).expect("another category has its own");
-    say(&mut world, "journal.delete", json!({"journal": "wren-1"}));
+    world.run_as("heron", "journal.delete", json!({"journal": "wren-1"}));
     append(&mut world, "wren-2", &kinds(50, 1)).expect_err("the category still has a journal");
-    say(&mut world, "journal.delete", json!({"journal": "wren-2"}));
+    world.run_as("heron", "journal.delete", json!({"journal": "wren-2"}));
     append(&mut world, "wren-3", &kinds(200, 50)).expect("the last journal takes its types with it");
-    let some = ask(&world, "journal.category", json!({"category": "wren", "types": ["Type203"]}));
-    assert_eq!(some["events"].as_array().unwrap().len(), 1);
+    let some = world.asked("journal.category", json!({"category": "wren", "types": ["Type203"]}));
+    assert_eq!(array(&some["events"]).len(), 1);
     // There is also a limit for all categories together; deleting frees it.
-    set(&mut world, "journal_types_max", 100);
+    world.set("journal_types_max", 100);
     let no = append(&mut world, "robin-1", &kinds(0, 1)).unwrap_err();
     assert_eq!(no.code, Code::Exhausted, "{no}");
-    say(&mut world, "journal.delete", json!({"journal": "wren-3", "forever": true}));
+    world.run_as("heron", "journal.delete", json!({"journal": "wren-3", "forever": true}));
     append(&mut world, "robin-1", &kinds(0, 1)).unwrap();
 }
 
 #[test]
 fn deleted_names_take_no_room_from_journals_and_the_oldest_are_forgotten() {
     let mut world = World::new();
-    set(&mut world, "journals_max", 2);
-    set(&mut world, "journals_deleted_max", 3);
+    world.set("journals_max", 2);
+    world.set("journals_deleted_max", 3);
     append(&mut world, "keep", &kinds(0, 1)).unwrap();
     let mut before = 0;
     for n in 0..40 {
         let name = format!("short-{}", 10 + n);
         append(&mut world, &name, &kinds(n, 2)).expect("a deleted journal does not count");
-        say(&mut world, "journal.delete", json!({"journal": name, "forever": n % 2 == 0}));
+        world.run_as("heron", "journal.delete", json!({"journal": name, "forever": n % 2 == 0}));
         if n == 10 {
             before = bytes(&world);
         }
     }
     assert!(bytes(&world) < before + 40, "{} bytes grew to {}", before, bytes(&world));
-    let known = ask(&world, "journal.list", json!({"deleted": true}));
-    assert_eq!(known["journals"].as_array().unwrap().len(), 4, "{known}");
+    let known = world.asked("journal.list", json!({"deleted": true}));
+    assert_eq!(array(&known["journals"]).len(), 4, "{known}");
     // A remembered name continues its numbering; a forgotten one starts again.
     assert_eq!(append(&mut world, "short-49", &kinds(0, 1)).unwrap()["first"], 2);
-    say(&mut world, "journal.delete", json!({"journal": "short-49"}));
+    world.run_as("heron", "journal.delete", json!({"journal": "short-49"}));
     let over = append(&mut world, "short-48", &kinds(0, 1)).unwrap_err();
     assert_eq!(over.code, Code::Gone, "{over}");
     assert_eq!(append(&mut world, "short-10", &kinds(0, 1)).unwrap()["first"], 0);
     // A category is deleted with its last name.
-    set(&mut world, "journals_deleted_max", 0);
+    world.set("journals_deleted_max", 0);
     for name in ["short-10", "keep"] {
-        say(&mut world, "journal.delete", json!({"journal": name}));
+        world.run_as("heron", "journal.delete", json!({"journal": name}));
     }
-    assert_eq!(ask(&world, "journal.categories", json!({}))["categories"], json!([]));
+    assert_eq!(world.asked("journal.categories", json!({}))["categories"], json!([]));
 }
 
 #[test]
@@ -112,15 +93,15 @@ fn places_of_forgotten_events_are_given_back_behind_one_that_is_kept() {
         if n % 7 == 3 {
             append(&mut world, "x-keep", &kinds(0, 1)).unwrap();
         }
-        say(&mut world, "journal.delete", json!({"journal": "x-a"}));
+        world.run_as("heron", "journal.delete", json!({"journal": "x-a"}));
         if n >= 10 {
             (least, most) = (least.min(bytes(&world)), most.max(bytes(&world)));
         }
     }
     assert!(most < least + 3_000, "a state of {least} bytes grew to {most}");
-    let page = ask(&world, "journal.category", json!({"category": "x", "limit": 100}));
+    let page = world.asked("journal.category", json!({"category": "x", "limit": 100}));
     let numbers: Vec<u64> =
-        page["events"].as_array().unwrap().iter().map(|event| event["number"].as_u64().unwrap()).collect();
+        array(&page["events"]).iter().map(|event| event["number"].as_u64().unwrap()).collect();
     assert_eq!(numbers.len(), 10, "all that is kept comes with one page");
     // Each comes after three hundred events of every earlier round.
     let expected = (0..60).filter(|n| n % 7 == 3).zip(1..).map(|(round, nth)| (round + 1) * 300 + nth);
@@ -128,7 +109,7 @@ fn places_of_forgotten_events_are_given_back_behind_one_that_is_kept() {
 }
 
 fn publish(world: &mut World, topic: &str) {
-    say(world, "topic.publish", json!({"topic": topic, "body": 1}));
+    world.run_as("heron", "topic.publish", json!({"topic": topic, "body": 1}));
 }
 
 /// The bytes that publishing to new topics adds to the state, in a space with this number of groups that read all topics.
@@ -139,7 +120,7 @@ fn added_by_new_topics(groups: usize) -> usize {
     }
     for n in 0..groups {
         let from = ["start", "end"][n % 2];
-        say(&mut world, "topic.join", json!({"group": format!("g{n:03}"), "topic": ">", "from": from}));
+        world.run_as("heron", "topic.join", json!({"group": format!("g{n:03}"), "topic": ">", "from": from}));
     }
     let before = bytes(&world);
     for n in 0..40 {
@@ -163,41 +144,41 @@ fn a_group_over_a_pattern_comes_to_topics_where_it_finds_something() {
         publish(&mut world, &format!("t.{n}"));
     }
     for group in ["a", "b", "c"] {
-        say(&mut world, "topic.join", json!({"group": group, "topic": ">", "from": "end"}));
+        world.run_as("heron", "topic.join", json!({"group": group, "topic": ">", "from": "end"}));
     }
     // From its first fetch on, a group counts the messages that it skips.
-    say(&mut world, "topic.fetch", json!({"group": "a", "max": 100}));
+    world.run_as("heron", "topic.fetch", json!({"group": "a", "max": 100}));
     let before = bytes(&world);
-    let none = say(&mut world, "topic.fetch", json!({"group": "a", "max": 100}));
+    let none = world.run_as("heron", "topic.fetch", json!({"group": "a", "max": 100}));
     assert_eq!(none["messages"], json!([]));
     assert!(bytes(&world) <= before + 4, "a fetch without messages stores nothing");
     publish(&mut world, "t.3");
     publish(&mut world, "t.20");
     publish(&mut world, "t.21");
     // With room for two topics in one group, the rest is refused but not lost.
-    set(&mut world, "topic_pairs_max", 2);
-    let two = say(&mut world, "topic.fetch", json!({"group": "a", "max": 100}));
-    assert_eq!(two["messages"].as_array().unwrap().len(), 2);
+    world.set("topic_pairs_max", 2);
+    let two = world.run_as("heron", "topic.fetch", json!({"group": "a", "max": 100}));
+    assert_eq!(array(&two["messages"]).len(), 2);
     for group in ["a", "b"] {
-        let no = try_call(&mut world, "heron", "topic.fetch", json!({"group": group})).unwrap_err();
+        let no = world.call(Who::agent("heron"), "topic.fetch", json!({"group": group})).unwrap_err();
         assert_eq!(no.code, Code::Exhausted, "{no}");
     }
-    set(&mut world, "topic_pairs_max", 100);
-    let third = say(&mut world, "topic.fetch", json!({"group": "a", "max": 100}));
+    world.set("topic_pairs_max", 100);
+    let third = world.run_as("heron", "topic.fetch", json!({"group": "a", "max": 100}));
     assert_eq!(third["messages"][0]["topic"], "t.21");
-    let all = say(&mut world, "topic.fetch", json!({"group": "b", "max": 100}));
-    assert_eq!(all["messages"].as_array().unwrap().len(), 3);
-    assert_eq!(ask(&world, "topic.group", json!({"group": "b"}))["topics"].as_array().unwrap().len(), 22);
+    let all = world.run_as("heron", "topic.fetch", json!({"group": "b", "max": 100}));
+    assert_eq!(array(&all["messages"]).len(), 3);
+    assert_eq!(world.asked("topic.group", json!({"group": "b"}))["topics"].as_array().unwrap().len(), 22);
 }
 
 #[test]
 fn members_without_a_session_that_are_silent_for_long_give_way() {
     let mut world = World::new();
-    set(&mut world, "topic_members_max", 4);
+    world.set("topic_members_max", 4);
     publish(&mut world, "t");
-    say(&mut world, "topic.join", json!({"group": "g", "topic": "t"}));
+    world.run_as("heron", "topic.join", json!({"group": "g", "topic": "t"}));
     let fetch = |world: &mut World, agent: &str| {
-        try_call(world, agent, "topic.fetch", json!({"group": "g", "lease_ms": 86_400_000}))
+        world.call(Who::agent(agent), "topic.fetch", json!({"group": "g", "lease_ms": 86_400_000}))
     };
     // One member holds a message, so it is not removed.
     for agent in ["holds", "idle1", "idle2"] {
@@ -210,8 +191,8 @@ fn members_without_a_session_that_are_silent_for_long_give_way() {
     world.time += 2_000;
     fetch(&mut world, "late").expect("a member without requests for an hour is removed");
     let members = |world: &World| {
-        let group = ask(world, "topic.group", json!({"group": "g"}));
-        let members = group["members"].as_array().unwrap().iter();
+        let group = world.asked("topic.group", json!({"group": "g"}));
+        let members = array(&group["members"]).iter();
         members.map(|member| member["agent"].as_str().unwrap().to_string()).collect::<Vec<_>>()
     };
     let mut there = members(&world);
@@ -226,11 +207,10 @@ fn members_without_a_session_that_are_silent_for_long_give_way() {
 fn uploads_of_one_credential_leave_room_for_those_of_others() {
     let mut world = World::new();
     for principal in ["red", "blue"] {
-        let grant = json!({"principal": principal, "role": "agent"});
-        try_call(&mut world, OWNER, "space.grant", grant).unwrap();
+        world.grant(principal);
     }
-    set(&mut world, "uploads_each_max", 3);
-    set(&mut world, "uploads_max", 5);
+    world.set("uploads_each_max", 3);
+    world.set("uploads_max", 5);
     let begin = |world: &mut World, principal: &str| {
         let who = Who { principal, ..Who::agent(if principal == OWNER { "heron" } else { principal }) };
         world.call(who, "blob.begin", "{}").map(|begun| begun["upload"].as_u64().unwrap())
@@ -246,16 +226,20 @@ fn uploads_of_one_credential_leave_room_for_those_of_others() {
     assert!(no.code == Code::Exhausted && no.text.contains("5 unfinished uploads"), "{no}");
     // Aborted uploads no longer count.
     let who = Who { principal: "red", ..Who::agent("red") };
-    world.call(who, "blob.abort", &json!({"upload": first}).to_string()).unwrap();
+    world.call(who, "blob.abort", json!({"upload": first})).unwrap();
     begin(&mut world, "red").unwrap();
 }
 
 /// Starts an upload with this number of 1 KiB parts, and returns it.
 fn upload(world: &mut World, parts: usize, letter: &str) -> Value {
-    let upload = say(world, "blob.begin", json!({"part_bytes": 1_024}))["upload"].clone();
+    let upload = world.run_as("heron", "blob.begin", json!({"part_bytes": 1_024}))["upload"].clone();
     for n in 0..parts {
         let content = letter.repeat(1_024);
-        say(world, "blob.part", json!({"upload": upload, "offset": n * 1_024, "content": content}));
+        world.run_as(
+            "heron",
+            "blob.part",
+            json!({"upload": upload, "offset": n * 1_024, "content": content}),
+        );
     }
     upload
 }
@@ -265,34 +249,35 @@ fn short_parts_are_few_and_all_parts_are_counted() {
     let mut world = World::new();
     let long = upload(&mut world, 64, "x");
     let part = json!({"upload": long, "offset": 65_536, "content": "x"});
-    let no = try_call(&mut world, "heron", "blob.part", part).unwrap_err();
+    let no = world.call(Who::agent("heron"), "blob.part", part).unwrap_err();
     assert!(no.code == Code::Invalid && no.text.contains("parts of 1024 bytes"), "{no}");
     let wrong = format!("blake3:{}", "07".repeat(32));
-    let no = try_call(&mut world, "heron", "blob.seal", json!({"upload": long, "blob": wrong})).unwrap_err();
+    let no =
+        world.call(Who::agent("heron"), "blob.seal", json!({"upload": long, "blob": wrong})).unwrap_err();
     assert_eq!(no.code, Code::Conflict, "{no}");
-    let sealed = say(&mut world, "blob.seal", json!({"upload": long}));
+    let sealed = world.run_as("heron", "blob.seal", json!({"upload": long}));
     let hash = blake3::hash("x".repeat(65_536).as_bytes());
     assert_eq!(sealed["blob"], format!("blake3:{}", hash.to_hex()));
-    set(&mut world, "blob_parts_max", 66);
+    world.set("blob_parts_max", 66);
     let open = upload(&mut world, 2, "y");
     let part = json!({"upload": open, "offset": 2_048, "content": "z"});
-    let no = try_call(&mut world, "heron", "blob.part", part).unwrap_err();
+    let no = world.call(Who::agent("heron"), "blob.part", part).unwrap_err();
     assert!(no.code == Code::Exhausted && no.text.contains("66 parts"), "{no}");
-    let no = try_call(&mut world, "heron", "blob.put", json!({"content": "z"})).unwrap_err();
+    let no = world.call(Who::agent("heron"), "blob.put", json!({"content": "z"})).unwrap_err();
     assert_eq!(no.code, Code::Exhausted, "{no}");
-    say(&mut world, "blob.put", json!({"content": ""}));
+    world.run_as("heron", "blob.put", json!({"content": ""}));
 }
 
 #[test]
 fn uploads_that_lapse_together_end_one_after_the_other_by_their_parts() {
     let mut world = World::new();
-    set(&mut world, "blob_upload_ms", 1_000);
-    set(&mut world, "wake_max", 16);
+    world.set("blob_upload_ms", 1_000);
+    world.set("wake_max", 16);
     for n in 0..4 {
         upload(&mut world, 20, ["a", "b", "c", "d"][n]);
     }
     world.time += 10_000;
-    let parts = |world: &World| ask(world, "blob.usage", json!({}))["bytes"].as_u64().unwrap() / 1_024;
+    let parts = |world: &World| world.asked("blob.usage", json!({}))["bytes"].as_u64().unwrap() / 1_024;
     for left in [60, 40, 20, 0, 0] {
         world.pulse();
         assert_eq!(parts(&world), left, "each entry removes one upload, although it exceeds the budget");
@@ -303,14 +288,18 @@ fn uploads_that_lapse_together_end_one_after_the_other_by_their_parts() {
 fn whoever_is_confined_learns_nothing_of_what_others_call_things() {
     let mut world = World::new();
     let grant = json!({"principal": "red", "role": "agent", "prefixes": ["red-"]});
-    try_call(&mut world, OWNER, "space.grant", grant).unwrap();
+    world.run_as(OWNER, "space.grant", grant);
     append(&mut world, "payroll-1", &kinds(0, 1)).unwrap();
     append(&mut world, "red-1", &kinds(0, 1)).unwrap();
-    say(&mut world, "journal.project", json!({"name": "red-sum", "fold": "count", "category": "payroll"}));
-    say(&mut world, "journal.project", json!({"name": "red-own", "fold": "count", "category": "red-"}));
+    world.run_as(
+        "heron",
+        "journal.project",
+        json!({"name": "red-sum", "fold": "count", "category": "payroll"}),
+    );
+    world.run_as("heron", "journal.project", json!({"name": "red-own", "fold": "count", "category": "red-"}));
     publish(&mut world, "payroll");
     publish(&mut world, "red-news");
-    say(&mut world, "topic.join", json!({"group": "red-g", "topic": "payroll"}));
+    world.run_as("heron", "topic.join", json!({"group": "red-g", "topic": "payroll"}));
     let shown = world.ask("red", "journal.projections", r#"{"prefix":"red-"}"#).unwrap();
     assert!(shown.contains("red-own") && !shown.contains("red-sum") && !shown.contains("payroll"), "{shown}");
     let state = r#"{"journal":"red-1","projection":"red-sum"}"#;
@@ -332,17 +321,21 @@ fn whoever_is_confined_learns_nothing_of_what_others_call_things() {
 #[test]
 fn docs_may_fill_all_that_there_may_be_of_them() {
     let mut world = World::new();
-    set(&mut world, "docs_max_bytes", 4_096);
+    world.set("docs_max_bytes", 4_096);
     let write = |world: &mut World, doc: &str, length: usize| {
-        try_call(world, "heron", "doc.write", json!({"doc": doc, "key": "k", "value": "x".repeat(length)}))
+        world.call(
+            Who::agent("heron"),
+            "doc.write",
+            json!({"doc": doc, "key": "k", "value": "x".repeat(length)}),
+        )
     };
     let docs = [("a", 1_000), ("b", 1_000), ("c", 1_000), ("d", 1)];
     for (doc, length) in docs {
-        say(&mut world, "doc.create", json!({"doc": doc}));
+        world.run_as("heron", "doc.create", json!({"doc": doc}));
         write(&mut world, doc, length).unwrap();
     }
     let bytes =
-        |world: &World, doc: &str| ask(world, "doc.show", json!({"doc": doc}))["bytes"].as_u64().unwrap();
+        |world: &World, doc: &str| world.asked("doc.show", json!({"doc": doc}))["bytes"].as_u64().unwrap();
     let all = |world: &World| docs.iter().map(|(doc, _)| bytes(world, doc)).sum::<u64>();
     let fits = (4_096 - all(&world)) as usize + 1;
     let no = write(&mut world, "d", fits + 1).unwrap_err();
@@ -354,12 +347,11 @@ fn docs_may_fill_all_that_there_may_be_of_them() {
 #[test]
 fn what_a_schedule_carries_out_may_be_as_long_as_a_body() {
     let mut world = World::new();
-    set(&mut world, "body_max_bytes", 1_024);
+    world.set("body_max_bytes", 1_024);
     let schedule = |world: &mut World, length: usize| {
         let push = json!({"queue.push": {"queue": "q", "body": "x".repeat(length)}});
-        try_call(
-            world,
-            "heron",
+        world.call(
+            Who::agent("heron"),
             "schedule.set",
             json!({"schedule": "s", "every_ms": 1_000, "commands": [push]}),
         )

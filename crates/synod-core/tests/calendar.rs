@@ -1,8 +1,5 @@
 //! Tests the calendar: cron expressions against a simple search, skipped and repeated hours, and the digest that detects a change of the time zone data.
 
-// Tests read the environment; the core itself may not.
-#![allow(clippy::disallowed_methods)]
-
 use proptest::prelude::*;
 use synod_core::calendar::{Cron, Zone};
 use synod_core::ids::Millis;

@@ -13,9 +13,6 @@
 //!
 //! adds missing logs of the current version and generation, keeps every existing log, and records the bytes of states again, which a new checkpoint format changes; it fails if an old log has other outcomes.
 
-// Tests read files and the environment; the core itself may not.
-#![allow(clippy::disallowed_methods)]
-
 mod common;
 
 use common::life::{Life, Seed};

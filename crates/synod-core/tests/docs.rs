@@ -5,16 +5,13 @@
 //!
 //! `SYNOD_LONG=1` runs ten thousand random lives.
 
-// Tests read the environment; the core itself may not.
-#![allow(clippy::disallowed_methods)]
-
 mod common;
 #[path = "docs/copy.rs"]
 mod copy;
 
-use crate::common::play::games;
-use common::{OWNER, Who, World};
-use copy::{Copy, Dot, Entry, Sent, read, shown, text, value};
+use crate::common::play::{array, games, text};
+use common::{OWNER, World};
+use copy::{Copy, Dot, Entry, Sent, read, shown, value};
 use proptest::prelude::*;
 use proptest::strategy::ValueTree;
 use serde_json::{Value, json};
@@ -135,6 +132,9 @@ struct Away {
     was: Option<(u64, u64)>,
 }
 
+/// The name of a merged copy, the last edit of it that the node knew, and its newest edit.
+type Own<'a> = (&'a str, Option<(u64, u64)>, Option<(u64, u64)>);
+
 /// The doc in the model.
 #[derive(Clone, Debug, Default)]
 struct Doc {
@@ -146,27 +146,27 @@ struct Doc {
 }
 
 #[derive(Default)]
-struct Both {
+struct Pair {
     world: World,
     doc: Option<Doc>,
     away: [Away; COPIES.len()],
     put_aside: [Option<Away>; COPIES.len()],
     /// How often each command had which result.
-    came: BTreeMap<(String, Option<Code>), u64>,
+    counts: BTreeMap<(String, Option<Code>), u64>,
 }
 
-impl Both {
-    fn new() -> Both {
-        let mut both = Both::default();
-        both.say(OWNER, "space.set", &json!({"name": "doc_entries_max", "value": ENTRIES_MAX})).unwrap();
-        both.act(0, &Action::Create);
-        both
+impl Pair {
+    fn new() -> Pair {
+        let mut pair = Pair::default();
+        pair.say(OWNER, "space.set", &json!({"name": "doc_entries_max", "value": ENTRIES_MAX})).unwrap();
+        pair.act(0, &Action::Create);
+        pair
     }
 
     fn say(&mut self, who: &str, name: &str, json: &Value) -> Result<Value, Code> {
-        let said = self.world.call(Who::agent(who), name, &json.to_string()).map_err(|refusal| refusal.code);
-        *self.came.entry((name.to_owned(), said.as_ref().err().copied())).or_default() += 1;
-        said
+        let outcome = self.world.try_as(who, name, json);
+        *self.counts.entry((name.to_owned(), outcome.as_ref().err().copied())).or_default() += 1;
+        outcome
     }
 
     fn rule_of(rules: &BTreeMap<String, String>, key: &str) -> String {
@@ -194,9 +194,9 @@ impl Both {
                     self.doc.as_ref().map_or("last".into(), |doc| Self::rule_of(&doc.rules, KEYS[key].0));
                 let value = value(&rule, n);
                 let json = json!({"doc": "d", "key": KEYS[key].0, "value": value});
-                let said = self.say(AGENTS[who], "doc.write", &json);
+                let outcome = self.say(AGENTS[who], "doc.write", &json);
                 let expected = self.online(KEYS[key].0, Sent::This(value), now);
-                assert_eq!(said.map(|reply| reply["changed"] == json!(true)), expected);
+                assert_eq!(outcome.map(|reply| reply["changed"] == json!(true)), expected);
             }
             Action::Remove { who, key, value: n } => {
                 let rule =
@@ -207,13 +207,13 @@ impl Both {
                     }
                     None => (Sent::Nothing, json!({"doc": "d", "key": KEYS[key].0})),
                 };
-                let said = self.say(AGENTS[who], "doc.remove", &json);
+                let outcome = self.say(AGENTS[who], "doc.remove", &json);
                 let expected = self.online(KEYS[key].0, sent, now);
-                assert_eq!(said.map(|reply| reply["entries"].as_u64() > Some(0)), expected);
+                assert_eq!(outcome.map(|reply| reply["entries"].as_u64() > Some(0)), expected);
             }
             Action::Rule { key, rule } => {
                 let (key, rule) = (KEYS[key].0, KEYS[rule].1);
-                let said = self.say("heron", "doc.rule", &json!({"doc": "d", "key": key, "rule": rule}));
+                let outcome = self.say("heron", "doc.rule", &json!({"doc": "d", "key": key, "rule": rule}));
                 let expected = match &mut self.doc {
                     None => Err(Code::NotFound),
                     Some(doc) => {
@@ -230,7 +230,7 @@ impl Both {
                         }
                     }
                 };
-                assert_eq!(said.map(drop), expected);
+                assert_eq!(outcome.map(drop), expected);
             }
             Action::Edit { copy, key, value: n, clock } => {
                 let key = KEYS[key].0;
@@ -275,9 +275,9 @@ impl Both {
     }
 
     fn create(&mut self) {
-        let said_rules: Vec<Value> =
+        let rules: Vec<Value> =
             KEYS[..7].iter().map(|(key, rule)| json!({"key": key, "rule": rule})).collect();
-        let said = self.say("heron", "doc.create", &json!({"doc": "d", "rules": said_rules}));
+        let outcome = self.say("heron", "doc.create", &json!({"doc": "d", "rules": rules}));
         let expected = match &self.doc {
             None => Ok(false),
             Some(doc) if KEYS[..7].iter().all(|(key, rule)| Self::rule_of(&doc.rules, key) == *rule) => {
@@ -285,16 +285,19 @@ impl Both {
             }
             Some(_) => Err(Code::Conflict),
         };
-        assert_eq!(said.as_ref().map(|reply| reply["again"] == json!(true)).map_err(|code| *code), expected);
+        assert_eq!(
+            outcome.as_ref().map(|reply| reply["again"] == json!(true)).map_err(|code| *code),
+            expected
+        );
         if expected == Ok(false) {
             let rules = KEYS[..7].iter().map(|(key, rule)| ((*key).into(), (*rule).into())).collect();
-            self.doc = Some(Doc { id: said.unwrap()["id"].as_u64().unwrap(), rules, ..Doc::default() });
+            self.doc = Some(Doc { id: outcome.unwrap()["id"].as_u64().unwrap(), rules, ..Doc::default() });
         }
     }
 
     fn delete(&mut self) {
-        let said = self.say("heron", "doc.delete", &json!({"doc": "d"})).unwrap();
-        assert_eq!(said["deleted"], json!(self.doc.is_some()));
+        let outcome = self.say("heron", "doc.delete", &json!({"doc": "d"})).unwrap();
+        assert_eq!(outcome["deleted"], json!(self.doc.is_some()));
         self.doc = None;
     }
 
@@ -333,21 +336,20 @@ impl Both {
         let (away, actor) = (self.away[copy].clone(), COPIES[copy]);
         let tip = away.traces.last().map(|trace| (away.traces.len() as u64, *trace));
         let agent = actor.split('@').next().unwrap();
-        let came = self.bring(agent, &away.copy, away.id, Some((actor, away.was, tip)), false);
-        if came && heard {
+        let accepted = self.bring(agent, &away.copy, away.id, Some((actor, away.was, tip)), false);
+        if accepted && heard {
             self.away[copy].was = tip.or(away.was);
             self.away[copy].id = self.doc.as_ref().map(|doc| doc.id);
         }
     }
 
     /// Sends a copy to both. Returns whether it was accepted.
-    #[allow(clippy::type_complexity)]
     fn bring(
         &mut self,
         agent: &str,
         copy: &Copy,
         id: Option<u64>,
-        own: Option<(&str, Option<(u64, u64)>, Option<(u64, u64)>)>,
+        own: Option<Own<'_>>,
         relay: bool,
     ) -> bool {
         let mut json =
@@ -358,10 +360,10 @@ impl Both {
             json["was"] = was.map_or(Value::Null, tip);
             json["tip"] = is.map_or(Value::Null, tip);
         }
-        let said = self.say(agent, "doc.merge", &json);
+        let outcome = self.say(agent, "doc.merge", &json);
         let now = self.world.time;
         let expected = self.taken(agent, copy, id, own, relay, now);
-        match (&said, &expected) {
+        match (&outcome, &expected) {
             (Ok(reply), Ok(next)) => {
                 let before = &self.doc.as_ref().unwrap().copy.live;
                 let count = |from: &BTreeMap<Dot, Entry>, to: &BTreeMap<Dot, Entry>| {
@@ -370,7 +372,7 @@ impl Both {
                 let counts = [&reply["added"], &reply["removed"]].map(|n| n.as_u64().unwrap() as usize);
                 assert_eq!(counts, [count(&next.copy.live, before), count(before, &next.copy.live)]);
             }
-            _ => assert_eq!(said.clone().map(drop), expected.clone().map(drop), "{json}"),
+            _ => assert_eq!(outcome.clone().map(drop), expected.clone().map(drop), "{json}"),
         }
         expected.is_ok_and(|next| {
             self.doc = Some(next);
@@ -378,13 +380,12 @@ impl Both {
         })
     }
 
-    #[allow(clippy::type_complexity)]
     fn taken(
         &self,
         agent: &str,
         copy: &Copy,
         id: Option<u64>,
-        own: Option<(&str, Option<(u64, u64)>, Option<(u64, u64)>)>,
+        own: Option<Own<'_>>,
         relay: bool,
         now: u64,
     ) -> Result<Doc, Code> {
@@ -434,7 +435,7 @@ impl Both {
     fn pull(&mut self, copy: usize) {
         let (away, actor) = (self.away[copy].clone(), COPIES[copy]);
         let asked = json!({"doc": "d", "since": away.copy.spans(), "actor": actor, "id": away.id});
-        let answer = self.world.ask(OWNER, "doc.delta", &asked.to_string());
+        let answer = self.world.query("doc.delta", asked);
         let expected = match (&self.doc, away.id) {
             (None, None) => Err(Code::NotFound),
             (None, Some(_)) => Err(Code::Gone),
@@ -443,7 +444,6 @@ impl Both {
         };
         let doc = match (answer, expected) {
             (Ok(answer), Ok(doc)) => {
-                let answer: Value = serde_json::from_str(&answer).unwrap();
                 let lacks: BTreeSet<Dot> = away.copy.seen.difference(&doc.copy.seen).cloned().collect();
                 assert_eq!(answer["lacks"], json!(Copy { seen: lacks, ..Copy::default() }.spans()));
                 let tip = doc.tips.get(actor).map(|tip| json!({"n": tip.0, "trace": tip.1}));
@@ -456,7 +456,7 @@ impl Both {
                 doc
             }
             (answer, expected) => {
-                assert_eq!(answer.map(drop).map_err(|refusal| refusal.code), expected.map(drop));
+                assert_eq!(answer.map(drop), expected.map(drop));
                 // The name belongs to another doc now: start a new copy.
                 self.away[copy] = Away::default();
                 return;
@@ -476,14 +476,13 @@ impl Both {
 
     /// Compares seen edits and values.
     fn compare(&mut self) {
-        let shown = self.world.ask(OWNER, "doc.show", r#"{"doc":"d","limit":1000,"digest":true}"#);
+        let shown = self.world.query("doc.show", r#"{"doc":"d","limit":1000,"digest":true}"#);
         let Some(doc) = &mut self.doc else {
-            assert_eq!(shown.unwrap_err().code, Code::NotFound);
+            assert_eq!(shown.unwrap_err(), Code::NotFound);
             return;
         };
-        let shown: Value = serde_json::from_str(&shown.unwrap()).unwrap();
-        let whole = self.world.ask(OWNER, "doc.delta", r#"{"doc":"d"}"#).unwrap();
-        let whole: Value = serde_json::from_str(&whole).unwrap();
+        let shown = shown.unwrap();
+        let whole = self.world.asked("doc.delta", r#"{"doc":"d"}"#);
         let node = read(&whole);
         // The node's clock also remembers stamps of removed entries, so its stamps can be later than those of the model.
         for (dot, entry) in doc.copy.live.iter_mut().filter(|(dot, _)| dot.0 == "@") {
@@ -494,12 +493,8 @@ impl Both {
         assert_eq!(node.live, doc.copy.live, "live entries");
         assert_eq!(node.seen, doc.copy.seen, "seen edits");
         assert_eq!(shown["digest"], json!(doc.copy.digest()));
-        let rules: BTreeMap<String, String> = whole["rules"]
-            .as_array()
-            .unwrap()
-            .iter()
-            .map(|rule| (text(&rule["key"]), text(&rule["rule"])))
-            .collect();
+        let rules: BTreeMap<String, String> =
+            array(&whole["rules"]).iter().map(|rule| (text(&rule["key"]), text(&rule["rule"]))).collect();
         assert_eq!(rules, doc.rules);
         let keys: BTreeSet<String> =
             doc.rules.keys().cloned().chain(doc.copy.live.values().map(|entry| entry.key.clone())).collect();
@@ -522,11 +517,11 @@ proptest! {
     /// Machine and model agree after every entry.
     #[test]
     fn docs_do_what_the_model_says(actions in actions()) {
-        let mut both = Both::new();
+        let mut pair = Pair::new();
         for (span, action) in &actions {
-            both.act(*span, action);
+            pair.act(*span, action);
         }
-        both.world.check_replay();
+        pair.world.check_replay();
     }
 }
 
@@ -534,13 +529,13 @@ proptest! {
 #[test]
 fn lives_are_lively() {
     let mut runner = proptest::test_runner::TestRunner::deterministic();
-    let mut came: BTreeMap<(String, Option<Code>), u64> = BTreeMap::new();
+    let mut counts: BTreeMap<(String, Option<Code>), u64> = BTreeMap::new();
     for _ in 0..60 {
-        let mut both = Both::new();
+        let mut pair = Pair::new();
         for (span, action) in actions().new_tree(&mut runner).unwrap().current() {
-            both.act(span, &action);
+            pair.act(span, &action);
         }
-        both.came.into_iter().for_each(|(what, times)| *came.entry(what).or_default() += times);
+        pair.counts.into_iter().for_each(|(what, times)| *counts.entry(what).or_default() += times);
     }
     let write = ("doc.write", [Some(Code::Invalid), Some(Code::NotFound)]);
     let rule = ("doc.rule", [Some(Code::Conflict), None]);
@@ -548,10 +543,13 @@ fn lives_are_lively() {
     let more = ("doc.merge", [Some(Code::Gone), Some(Code::Conflict)]);
     for (name, codes) in [write, rule, merge, more] {
         for code in codes.into_iter().chain([None]) {
-            assert!(came.contains_key(&(name.to_owned(), code)), "{name} never returned {code:?}: {came:?}");
+            assert!(
+                counts.contains_key(&(name.to_owned(), code)),
+                "{name} never returned {code:?}: {counts:?}"
+            );
         }
     }
     let exhausted = |((_, code), _): (&(String, Option<Code>), &u64)| *code == Some(Code::Exhausted);
-    assert!(came.iter().any(exhausted), "no doc was ever full: {came:?}");
-    println!("{came:?}");
+    assert!(counts.iter().any(exhausted), "no doc was ever full: {counts:?}");
+    println!("{counts:?}");
 }

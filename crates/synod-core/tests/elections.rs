@@ -5,17 +5,14 @@
 //! Terms must rise, and a term must be valid only for its leader.
 //! `SYNOD_LONG=1` runs ten thousand random lives.
 
-// Tests read scripts and the environment; the core itself may not.
-#![allow(clippy::disallowed_methods)]
-
 mod common;
 
-use crate::common::play::{Handles, Restarts, agent, games, number, pick, text};
+use crate::common::play::{GRACE_MS, Handles, Restarts, agent, elements, games, handle, number, pick};
+use common::grants::{self, Outcome};
 use common::{Who, World, request};
 use proptest::prelude::*;
-use serde_json::Value;
+use serde_json::json;
 use std::collections::BTreeMap;
-use synod_core::effects::{Item, items};
 use synod_core::entry::Guard;
 use synod_core::ids::Fence;
 use synod_core::machine::Machine;
@@ -25,8 +22,6 @@ use synod_core::refusal::Code;
 const AGENTS: [&str; 3] = ["heron", "wren", "robin"];
 const NAMES: [&str; 3] = ["job", "report", "watch"];
 const LEASE_MS: u64 = 30_000;
-const GRACE_MS: u64 = 10_000;
-const DAY_MS: u64 = 86_400_000;
 
 #[derive(Clone, Debug)]
 enum Action {
@@ -113,15 +108,6 @@ struct Wait {
     key: String,
 }
 
-/// The result of a request.
-#[derive(Clone, Debug, PartialEq)]
-enum Came {
-    Elected,
-    Parked,
-    Refused(Code),
-    Fine,
-}
-
 /// The model.
 #[derive(Clone, Debug, Default)]
 struct Model {
@@ -129,13 +115,13 @@ struct Model {
     leads: Vec<Lead>,
     line: Vec<Wait>,
     detached: Vec<Wait>,
-    came: BTreeMap<u64, Came>,
+    outcomes: BTreeMap<u64, Outcome>,
     /// Previous leader and term of each name.
     last: BTreeMap<usize, (String, u64)>,
 }
 
 /// Whether two handles certainly belong to one process.
-fn one(a: &str, b: &str) -> bool {
+fn same_process(a: &str, b: &str) -> bool {
     a == b && a.contains('@')
 }
 
@@ -146,35 +132,35 @@ impl Model {
 
     fn elect(&mut self, wait: Wait, ticket: u64, now: u64) {
         assert!(self.leader(wait.name).is_none(), "an election has one leader");
-        self.came.insert(ticket, Came::Elected);
+        self.outcomes.insert(ticket, Outcome::Granted);
         let until = (!wait.bound).then_some(now + wait.ttl_ms);
         let Wait { name, who, ttl_ms, .. } = wait;
         self.leads.push(Lead { name, who, term: 0, ticket, ttl_ms, until });
     }
 
-    fn campaign(&mut self, wait: Wait, index: u64, now: u64) -> Came {
+    fn campaign(&mut self, wait: Wait, index: u64, now: u64) -> Outcome {
         if let Some(lead) =
-            self.leads.iter_mut().find(|lead| lead.name == wait.name && one(&lead.who, &wait.who))
+            self.leads.iter_mut().find(|lead| lead.name == wait.name && same_process(&lead.who, &wait.who))
         {
             // Without a given length, the term keeps its own.
             let span = if wait.bound || wait.key.ends_with("default") { lead.ttl_ms } else { wait.ttl_ms };
             lead.until = lead.until.map(|until| until.max(now + span));
-            return Came::Fine;
+            return Outcome::Fine;
         }
         let before = |other: &&Wait| other.name == wait.name && other.ticket < wait.ticket;
         if self.leader(wait.name).is_none() && !self.line.iter().any(|other| before(&other)) {
             self.elect(wait, index, now);
-            return Came::Elected;
+            return Outcome::Granted;
         }
         if wait.wait_ms == 0 {
-            return Came::Refused(Code::Held);
+            return Outcome::Refused(Code::Held);
         }
-        if self.line.iter().any(|other| other.name == wait.name && one(&other.who, &wait.who)) {
-            return Came::Refused(Code::Conflict);
+        if self.line.iter().any(|other| other.name == wait.name && same_process(&other.who, &wait.who)) {
+            return Outcome::Refused(Code::Conflict);
         }
         self.line.push(wait);
         self.line.sort_by_key(|wait| wait.ticket);
-        Came::Parked
+        Outcome::Parked
     }
 
     fn end(&mut self, which: impl Fn(&Lead) -> bool) {
@@ -186,7 +172,7 @@ impl Model {
 
     fn end_waits(&mut self, which: impl Fn(&Wait) -> bool) {
         for wait in self.line.iter().filter(|wait| which(wait)) {
-            self.came.insert(wait.ticket, Came::Refused(Code::Held));
+            self.outcomes.insert(wait.ticket, Outcome::Refused(Code::Held));
         }
         self.line.retain(|wait| !which(wait));
     }
@@ -216,16 +202,14 @@ impl Model {
                 .until
                 .map(|until| if until > was { until.max(now + lead.ttl_ms.min(grace)) } else { until });
         }
-        for wait in std::mem::take(&mut self.line) {
-            self.detached.push(Wait { until: now + GRACE_MS, ..wait });
-        }
+        self.detached.append(&mut self.line);
         self.detached.iter_mut().for_each(|wait| wait.until = now + GRACE_MS);
     }
 }
 
 /// The machine and the model.
 #[derive(Default)]
-struct Both {
+struct Pair {
     world: World,
     model: Model,
     handles: Handles,
@@ -233,12 +217,12 @@ struct Both {
     newest: u64,
 }
 
-impl Both {
+impl Pair {
     fn act(&mut self, span: u64, action: &Action) {
         let was = self.world.fold.time().0;
         self.world.time += span;
         let now = self.world.time;
-        self.model.came.clear();
+        self.model.outcomes.clear();
         if let Action::Restart = action {
             self.model.restart(was, now);
             self.world.restart();
@@ -248,21 +232,21 @@ impl Both {
         let index = self.world.fold.index().0 + 1;
         // A refusal undoes all changes.
         let before = self.model.clone();
-        let came = self.tell(action, index, now).unwrap_or_else(|| {
+        let outcome = self.apply(action, index, now).unwrap_or_else(|| {
             self.world.pulse();
-            Came::Fine
+            Outcome::Fine
         });
-        if let Came::Refused(_) = came {
+        if let Outcome::Refused(_) = outcome {
             self.model = before;
         } else {
             self.model.settle(now);
         }
-        self.model.came.insert(index, came);
+        self.model.outcomes.insert(index, outcome);
         self.compare();
     }
 
     /// Sends a request to both. Returns what the model expects; nothing if there is nothing to send.
-    fn tell(&mut self, action: &Action, index: u64, now: u64) -> Option<Came> {
+    fn apply(&mut self, action: &Action, index: u64, now: u64) -> Option<Outcome> {
         match *action {
             Action::Campaign { who, name, wait_ms, ttl_ms, session } => {
                 let who = self.handles.somebody(&AGENTS, who);
@@ -289,60 +273,58 @@ impl Both {
                 }
                 let wait = Wait { until: now + wait.wait_ms, ..wait };
                 self.send_campaign(&wait);
-                let came = self.model.campaign(wait.clone(), index, now);
-                if !matches!(came, Came::Refused(_)) {
+                let outcome = self.model.campaign(wait.clone(), index, now);
+                if !matches!(outcome, Outcome::Refused(_)) {
                     self.model.detached.retain(|lost| lost.ticket != wait.ticket);
                 }
-                Some(came)
+                Some(outcome)
             }
             Action::Renew { name, by, ttl_ms } => {
                 let (who, term, right) = self.speaker(name, by)?;
                 let json = format!(r#"{{"election":"{}","term":{term},"ttl_ms":{ttl_ms}}}"#, NAMES[name]);
                 self.world.send(Who::agent(&who), "election.renew", &json);
                 if !right {
-                    return Some(Came::Refused(Code::Stale));
+                    return Some(Outcome::Refused(Code::Stale));
                 }
                 let lead = self.model.leads.iter_mut().find(|lead| lead.name == name)?;
                 lead.until = lead.until.map(|until| until.max(now + ttl_ms));
-                Some(Came::Fine)
+                Some(Outcome::Fine)
             }
             Action::Resign { name, by } => {
                 let (who, term, right) = self.speaker(name, by)?;
                 let json = format!(r#"{{"election":"{}","term":{term}}}"#, NAMES[name]);
                 self.world.send(Who::agent(&who), "election.resign", &json);
                 if !right {
-                    return Some(Came::Refused(Code::Stale));
+                    return Some(Outcome::Refused(Code::Stale));
                 }
                 self.model.end(|lead| lead.name == name);
-                Some(Came::Fine)
+                Some(Outcome::Fine)
             }
             Action::Transfer { name, by, to } => {
                 let (who, term, right) = self.speaker(name, by)?;
                 let json = format!(r#"{{"election":"{}","term":{term},"to":"{}"}}"#, NAMES[name], AGENTS[to]);
                 self.world.send(Who::agent(&who), "election.transfer", &json);
                 if !right {
-                    return Some(Came::Refused(Code::Stale));
+                    return Some(Outcome::Refused(Code::Stale));
                 }
                 let named = |wait: &Wait| wait.name == name && agent(&wait.who) == AGENTS[to];
                 let Some(at) = self.model.line.iter().position(named) else {
-                    return Some(Came::Refused(Code::NotFound));
+                    return Some(Outcome::Refused(Code::NotFound));
                 };
                 self.model.end(|lead| lead.name == name);
                 let wait = self.model.line.remove(at);
                 let ticket = wait.ticket;
                 self.model.elect(wait, ticket, now);
-                Some(Came::Fine)
+                Some(Outcome::Fine)
             }
             Action::Swap { name } => {
                 let (who, term, _) = self.speaker(name, By::Leader)?;
-                let (name_said, json) = (NAMES[name], format!(r#""election":"{}""#, NAMES[name]));
-                let both = format!(
-                    r#"{{"commands":[{{"election.resign":{{"election":"{name_said}","term":{term}}}}},{{"election.campaign":{{{json}}}}}]}}"#
-                );
-                self.world.send(Who::agent(&who), "space.txn", &both);
+                let resign = json!({"election.resign": {"election": NAMES[name], "term": term}});
+                let campaign = json!({"election.campaign": {"election": NAMES[name]}});
+                self.world.send(Who::agent(&who), "space.txn", json!({"commands": [resign, campaign]}));
                 self.model.end(|lead| lead.name == name);
                 if self.model.line.iter().any(|wait| wait.name == name) {
-                    return Some(Came::Refused(Code::Held));
+                    return Some(Outcome::Refused(Code::Held));
                 }
                 let wait = Wait {
                     ticket: index,
@@ -355,7 +337,7 @@ impl Both {
                     key: String::new(),
                 };
                 self.model.elect(wait, index, now);
-                Some(Came::Fine)
+                Some(Outcome::Fine)
             }
             Action::Guarded { name, by } => {
                 let (who, term, right) = self.speaker(name, by)?;
@@ -363,45 +345,38 @@ impl Both {
                 let who = Who { guard: Some(guard), ..Who::agent(&who) };
                 let put = request(who, "kv.put", r#"{"key":"k","value":1}"#).expect("a request");
                 self.world.entry(&[put]);
-                Some(if right { Came::Fine } else { Came::Refused(Code::Stale) })
+                Some(if right { Outcome::Fine } else { Outcome::Refused(Code::Stale) })
             }
             Action::Depose { name } => {
                 let json = format!(r#"{{"election":"{}"}}"#, NAMES[name]);
                 self.world.send(Who::agent("owner"), "election.depose", &json);
                 if self.model.leader(name).is_none() {
-                    return Some(Came::Refused(Code::NotFound));
+                    return Some(Outcome::Refused(Code::NotFound));
                 }
                 self.model.end(|lead| lead.name == name);
-                Some(Came::Fine)
+                Some(Outcome::Fine)
             }
             Action::Join { agent } => {
-                let name = AGENTS[agent % AGENTS.len()];
-                let joined = self.world.send(
-                    Who::agent(name),
-                    "agent.join",
-                    &format!(r#"{{"name":"{name}","ttl_ms":{DAY_MS}}}"#),
-                );
-                self.handles.join(&joined);
-                Some(Came::Fine)
+                self.handles.join(&mut self.world, AGENTS[agent % AGENTS.len()], &[]);
+                Some(Outcome::Fine)
             }
             Action::Leave { who } => {
-                let handle = self.handles.leave(who)?;
-                self.world.send(Who::agent(&handle), "agent.leave", "{}");
+                let handle = self.handles.leave(&mut self.world, who)?;
                 self.model.end_waits(|wait| wait.who == handle);
                 self.model.end(|lead| lead.who == handle && lead.until.is_none());
-                Some(Came::Fine)
+                Some(Outcome::Fine)
             }
             Action::Withdraw { wait } => {
                 let wait = pick(&self.model.line, wait)?.clone();
                 self.world.withdraw(wait.ticket, &wait.who);
                 self.model.line.retain(|other| other.ticket != wait.ticket);
-                Some(Came::Fine)
+                Some(Outcome::Fine)
             }
             Action::GiveBack { name } => {
                 let lead = self.model.leader(name)?.clone();
                 self.world.withdraw(lead.ticket, &lead.who);
                 self.model.end(|other| other.ticket == lead.ticket && agent(&other.who) == agent(&lead.who));
-                Some(Came::Fine)
+                Some(Outcome::Fine)
             }
             Action::Pulse | Action::Restart => None,
         }
@@ -433,65 +408,24 @@ impl Both {
 
     /// Compares the results of this entry, and the whole state.
     fn compare(&mut self) {
-        let index = self.world.fold.index().0;
-        let mut came: BTreeMap<u64, Came> = BTreeMap::new();
-        let stream = self.world.fold.effects().stream.clone();
-        let mut elected = None;
-        for item in items(&stream) {
-            let (at, what) = match item.expect("a stream of our own reads") {
-                Item::Reply(at, _) => (at, Came::Fine),
-                Item::Refusal(at, code) => (at, Came::Refused(code)),
-                Item::Parked(at) => (at, Came::Parked),
-                Item::Answer(at, _) => (at, Came::Elected),
-                Item::Event(Elections::TAG, 1, record) => {
-                    elected = Some(self.announced(record));
-                    continue;
-                }
-                _ => continue,
-            };
-            // A term is announced right before its leader gets the answer.
-            if let Some(term) = elected.take() {
-                let fresh = |lead: &&mut Lead| lead.term == 0 && lead.ticket == at.0;
-                if let Some(lead) = self.model.leads.iter_mut().find(fresh) {
-                    lead.term = term;
-                }
+        let expected = std::mem::take(&mut self.model.outcomes);
+        for (ticket, grant) in
+            grants::compare(&self.world, expected, (Elections::TAG, "term"), &mut self.newest)
+        {
+            // The model cannot predict the number of a term.
+            if let Some(lead) =
+                self.model.leads.iter_mut().find(|lead| lead.term == 0 && lead.ticket == ticket)
+            {
+                lead.term = number(&grant["term"]);
             }
-            came.insert(at.0, what);
         }
-        let fine = |came: &Came| if *came == Came::Elected { Came::Fine } else { came.clone() };
-        let mut expected = std::mem::take(&mut self.model.came);
-        // A request that waits again keeps its old ticket, and is answered at its new index.
-        for what in [&mut came, &mut expected].into_iter().filter_map(|all| all.get_mut(&index)) {
-            *what = fine(what);
-        }
-        expected.entry(index).or_insert(Came::Fine);
-        came.entry(index).or_insert(Came::Fine);
-        assert_eq!(came, expected, "the result of each request");
         self.compare_state();
-    }
-
-    /// The number of the new term, which only the machine knows.
-    fn announced(&mut self, record: &[u8]) -> u64 {
-        let spec = synod_core::catalogue::event(Elections::TAG, 1).expect("leaders are announced");
-        let mut json = String::new();
-        synod_core::json::Render::new(&synod_core::json::NoBodies)
-            .object(spec.fields, record, &mut json)
-            .expect("an event reads");
-        let event: Value = serde_json::from_str(&json).expect("events are JSON");
-        let term = number(&event["term"]);
-        assert!(term > self.newest, "terms rise");
-        self.newest = term;
-        term
     }
 
     fn compare_state(&self) {
         let now = self.world.fold.time().0;
         for (at, name) in NAMES.iter().enumerate() {
-            let observed = self.world.asked("election.observe", &format!(r#"{{"election":"{name}"}}"#));
-            let handle = |shown: &Value| match shown["session"].as_u64() {
-                Some(session) => format!("{}@{session}", text(&shown["agent"])),
-                None => text(&shown["agent"]),
-            };
+            let observed = self.world.asked("election.observe", format!(r#"{{"election":"{name}"}}"#));
             let leader = observed
                 .get("leader")
                 .map(|leader| (handle(leader), number(&leader["term"]), number(&leader["until"])));
@@ -499,11 +433,8 @@ impl Both {
             let expected = lead.map(|lead| (lead.who.clone(), lead.term, lead.until.unwrap_or(0)));
             assert_eq!(leader, expected, "who leads `{name}`");
             let standing =
-                self.world.asked("election.candidates", &format!(r#"{{"election":"{name}","limit":1000}}"#));
-            let line: Vec<(u64, String)> = standing["candidates"]
-                .as_array()
-                .into_iter()
-                .flatten()
+                self.world.asked("election.candidates", format!(r#"{{"election":"{name}","limit":1000}}"#));
+            let line: Vec<(u64, String)> = elements(&standing["candidates"])
                 .map(|shown| (number(&shown["ticket"]), handle(shown)))
                 .collect();
             let waits = self.model.line.iter().filter(|wait| wait.name == at);
@@ -524,10 +455,10 @@ proptest! {
     /// Machine and model agree after every entry.
     #[test]
     fn elections_do_what_the_model_says(actions in actions()) {
-        let mut both = Both::default();
+        let mut pair = Pair::default();
         for (span, action) in &actions {
-            both.act(*span, action);
+            pair.act(*span, action);
         }
-        both.world.check_replay();
+        pair.world.check_replay();
     }
 }

@@ -22,9 +22,6 @@
 //! After every entry all invariants are checked; at the end the log is folded again and the results are compared.
 //! `UPDATE_GOLDENFILES=1` records the output.
 
-// Tests read scripts and the environment; the core itself may not.
-#![allow(clippy::disallowed_methods)]
-
 mod common;
 
 use common::{OWNER, Who, World, node, request, spec};

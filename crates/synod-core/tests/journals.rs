@@ -4,15 +4,12 @@
 //! After every entry they must agree on the events of each journal and category with their order and revisions, on refusals with the revision that they return, and on the payloads of the log that are still referenced.
 //! The test also checks that of several writers at one revision exactly one succeeds and the others get the current revision.
 
-// Tests read scripts and the environment; the core itself may not.
-#![allow(clippy::disallowed_methods)]
-
 mod common;
 #[path = "journals/model.rs"]
 mod model;
 
-use crate::common::play::games;
-use common::{OWNER, Who, World, request};
+use crate::common::play::{array, games, pick};
+use common::{Who, World, request};
 use model::{Event, Expect, Model, Outcome, Snapshot, Status};
 use proptest::prelude::*;
 use serde_json::{Value, json};
@@ -127,7 +124,7 @@ impl Pair {
                 self.append(events, expect);
             }
             Action::Repeat { which, expect } => {
-                let Some(events) = self.sent.get(which % self.sent.len().max(1)).cloned() else { return };
+                let Some(events) = pick(&self.sent, *which).cloned() else { return };
                 let expect = match self.model.events.iter().find(|event| event.data == events[0].data) {
                     // Usually with the same expectation as the first time.
                     Some(first) if expect % 3 > 0 => {
@@ -297,7 +294,7 @@ impl Pair {
             {"journal.append": Pair::body(&ours, Expect::Any)},
             {"journal.append": Pair::body(&theirs, expect)},
         ]});
-        let outcome = self.world.call(Who::agent(AGENTS[0]), "space.txn", &body.to_string());
+        let outcome = self.world.call(Who::agent(AGENTS[0]), "space.txn", &body);
         // If both are for one journal, the first append invalidates the expectation of the second.
         let over = [first, second].iter().any(|journal| self.model.statuses[*journal] == Status::Closed);
         if over || first == second {
@@ -321,7 +318,7 @@ impl Pair {
         if kind != "V" {
             body["type"] = kind.into();
         }
-        let outcome = self.world.call(Who::agent(AGENTS[0]), "journal.snapshot", &body.to_string());
+        let outcome = self.world.call(Who::agent(AGENTS[0]), "journal.snapshot", &body);
         let (oldest, index) = (self.model.oldest(journal), self.world.fold.index().0);
         match self.model.statuses[journal] {
             Status::Unknown => assert_eq!(outcome.unwrap_err().code, Code::NotFound),
@@ -343,7 +340,7 @@ impl Pair {
     fn truncate(&mut self, journal: usize, before: usize) {
         let next = self.model.next(journal);
         let before = before as u64 % (next + 2);
-        let body = json!({"journal": JOURNALS[journal], "before": before}).to_string();
+        let body = json!({"journal": JOURNALS[journal], "before": before});
         let outcome = self.world.call(Who::agent(AGENTS[0]), "journal.truncate", &body);
         match self.model.statuses[journal] {
             Status::Unknown => assert_eq!(outcome.unwrap_err().code, Code::NotFound),
@@ -361,7 +358,7 @@ impl Pair {
         let current = self.model.current(journal);
         let expected = expected.map(|n| n as u64 % (self.model.next(journal) + 1));
         let body = json!({"journal": JOURNALS[journal], "forever": forever, "expected_revision": expected});
-        let outcome = self.world.call(Who::agent(AGENTS[0]), "journal.delete", &body.to_string());
+        let outcome = self.world.call(Who::agent(AGENTS[0]), "journal.delete", &body);
         if expected.is_some() && expected != current {
             let refusal = outcome.unwrap_err();
             let newest = current.map_or(-1, |current| current as i64);
@@ -385,17 +382,12 @@ impl Pair {
         self.agree_on_payloads();
     }
 
-    fn ask(&self, verb: &str, body: Value) -> Result<Value, Code> {
-        let answer = self.world.ask(OWNER, verb, &body.to_string()).map_err(|refusal| refusal.code)?;
-        Ok(serde_json::from_str(&answer).unwrap())
-    }
-
     /// Reads all pages.
     fn pages(&self, verb: &str, mut body: Value, cursor: &str) -> Vec<Value> {
         let mut events = Vec::new();
         for _ in 0..1_000 {
-            let page = self.ask(verb, body.clone()).unwrap();
-            events.extend(page["events"].as_array().unwrap().iter().cloned());
+            let page = self.world.query(verb, body.clone()).unwrap();
+            events.extend(array(&page["events"]).iter().cloned());
             if page["waiting"] == true || page["next"].is_null() {
                 return events;
             }
@@ -421,7 +413,7 @@ impl Pair {
             let code =
                 if self.model.statuses[journal] == Status::Unknown { Code::NotFound } else { Code::Gone };
             for verb in ["journal.read", "journal.load", "journal.state"] {
-                assert_eq!(self.ask(verb, json!({"journal": name})).unwrap_err(), code);
+                assert_eq!(self.world.query(verb, json!({"journal": name})).unwrap_err(), code);
             }
             return;
         };
@@ -440,10 +432,10 @@ impl Pair {
         assert_eq!(some, read.iter().filter(|event| event["type"] != "T").cloned().collect::<Vec<_>>());
         let oldest = self.model.oldest(journal);
         if oldest > 0 {
-            let early = self.ask("journal.read", json!({"journal": name, "from": oldest - 1}));
+            let early = self.world.query("journal.read", json!({"journal": name, "from": oldest - 1}));
             assert_eq!(early.unwrap_err(), Code::Gone);
         }
-        let shown = self.ask("journal.show", json!({"journal": name})).unwrap();
+        let shown = self.world.query("journal.show", json!({"journal": name})).unwrap();
         assert_eq!(shown["revision"], self.model.next(journal) - 1);
         assert_eq!((&shown["oldest"], &shown["events"]), (&json!(oldest), &json!(kept.len())));
         assert_eq!(shown["bytes"], kept.iter().map(|event| event.len).sum::<u64>());
@@ -459,7 +451,7 @@ impl Pair {
         }
         let snapshot = self.model.snapshots_of((journal, kind)).into_iter().max_by_key(|of| of.revision);
         let from = snapshot.map_or(begins, |snapshot| snapshot.revision + 1);
-        let loaded = self.ask("journal.load", body);
+        let loaded = self.world.query("journal.load", body);
         if from < self.model.oldest(journal) {
             return assert_eq!(loaded.unwrap_err(), Code::Gone);
         }
@@ -472,7 +464,7 @@ impl Pair {
 
     fn agree_on_category(&self, category: &str, journals: &[usize]) {
         if journals.iter().all(|journal| self.model.statuses[*journal] == Status::Unknown) {
-            let none = self.ask("journal.category", json!({"category": category}));
+            let none = self.world.query("journal.category", json!({"category": category}));
             return assert_eq!(none.unwrap_err(), Code::NotFound);
         }
         let of = |event: &&Event| journals.contains(&event.journal);
@@ -490,7 +482,7 @@ impl Pair {
         bare.iter_mut().for_each(|event| drop(event.as_object_mut().unwrap().remove("number")));
         let body = json!({"pattern": format!("{category}*"), "limit": limit});
         assert_eq!(self.pages("journal.all", body, "after"), bare);
-        let page = self.ask("journal.category", json!({"category": category})).unwrap();
+        let page = self.world.query("journal.category", json!({"category": category})).unwrap();
         assert_eq!(page["removed"], all.len() - kept.len());
     }
 

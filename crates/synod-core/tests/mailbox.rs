@@ -11,9 +11,6 @@
 //!
 //! The model also checks that no message is lost, that two readers never hold mail of one mailbox, and that no message overtakes another.
 
-// Tests read scripts and the environment; the core itself may not.
-#![allow(clippy::disallowed_methods)]
-
 mod common;
 #[path = "mailbox/model.rs"]
 mod model;
@@ -22,12 +19,14 @@ mod push;
 #[path = "mailbox/webhooks.rs"]
 mod webhooks;
 
-use crate::common::play::games;
-use common::{OWNER, Who, World};
+use crate::common::play::{array, games, number, pick, pick_recent};
+use common::{OWNER, World};
 use model::{ATTEMPTS_MAX, Answer, Ask, Mail, Model, Waiter};
 use proptest::prelude::*;
 use serde_json::{Value, json};
-use synod_core::effects::{Item, items};
+use synod_core::codec::{Reader, Wire};
+use synod_core::effects::Item;
+use synod_core::machines::mail::MailSent;
 use synod_core::refusal::Code;
 use webhooks::{PushAction, push_actions};
 
@@ -106,8 +105,7 @@ impl Pair {
             ("push_rest_ms", push::REST_MS),
             ("push_timeout_ms", push::TIMEOUT_MS),
         ] {
-            let body = json!({"name": name, "value": value}).to_string();
-            world.call(Who::agent(OWNER), "space.set", &body).unwrap();
+            world.set(name, value);
         }
         let now = world.time;
         let mut pair = Pair {
@@ -126,17 +124,16 @@ impl Pair {
     }
 
     fn join(&mut self, reader: usize) {
-        let body = json!({"instance": format!("i{reader}"), "ttl_ms": 86_400_000}).to_string();
-        let joined = self.world.call(Who::agent(AGENTS[reader / 2]), "agent.join", &body).unwrap();
+        let joined = self.world.run_as(
+            AGENTS[reader / 2],
+            "agent.join",
+            json!({"instance": format!("i{reader}"), "ttl_ms": 86_400_000}),
+        );
         self.sessions[reader] = joined["session"].as_u64().unwrap();
     }
 
     fn handle(&self, reader: usize) -> String {
         format!("{}@{}", AGENTS[reader / 2], self.sessions[reader])
-    }
-
-    fn call(&mut self, agent: &str, name: &str, body: Value) -> Result<Value, Code> {
-        self.world.call(Who::agent(agent), name, &body.to_string()).map_err(|refusal| refusal.code)
     }
 
     fn step(&mut self, span: u64, action: &Action) {
@@ -162,7 +159,7 @@ impl Pair {
                 if let Some(ms) = expires_ms {
                     body["expires_ms"] = ms.into();
                 }
-                let sent = self.call(AGENTS[from], "mail.send", body).unwrap();
+                let sent = self.world.try_as(AGENTS[from], "mail.send", body).unwrap();
                 self.sent(&sent["message"], from, to, expires_ms.unwrap_or(EXPIRE_MS), None);
                 let unread = |mail: &&Mail| mail.to == to && ["waiting", "leased"].contains(&mail.state);
                 assert_eq!(sent["waiting"], self.model.mails.iter().filter(unread).count());
@@ -171,7 +168,7 @@ impl Pair {
                 let (agent, session) = (reader / 2, self.sessions[reader]);
                 self.model.mention(agent);
                 let body = json!({"max": max, "lease_ms": lease_ms, "wait_ms": wait_ms, "session": bound});
-                let reply = self.call(&self.handle(reader), "mail.receive", body).unwrap();
+                let reply = self.world.try_as(&self.handle(reader), "mail.receive", body).unwrap();
                 let ticket = self.world.fold.index().0;
                 self.tickets.push((agent, ticket));
                 let taken = self.model.take(agent, session, max, lease_ms, bound, ticket);
@@ -185,7 +182,8 @@ impl Pair {
             }
             Action::Ack { grant } => {
                 let Some((agent, id, fence)) = self.grant(grant) else { return self.pulse() };
-                let reply = self.call(AGENTS[agent], "mail.ack", json!({"message": id, "fence": fence}));
+                let reply =
+                    self.world.try_as(AGENTS[agent], "mail.ack", json!({"message": id, "fence": fence}));
                 if self.check_held(&reply, id, agent, fence) {
                     let mail = self.model.mail(id);
                     (mail.state, mail.lease) = ("read", None);
@@ -194,7 +192,7 @@ impl Pair {
             Action::Nack { grant, retry_ms } => {
                 let Some((agent, id, fence)) = self.grant(grant) else { return self.pulse() };
                 let body = json!({"message": id, "fence": fence, "retry_ms": retry_ms});
-                let reply = self.call(AGENTS[agent], "mail.nack", body);
+                let reply = self.world.try_as(AGENTS[agent], "mail.nack", body);
                 if self.check_held(&reply, id, agent, fence) {
                     self.model.comes_back(id, retry_ms);
                     assert_eq!(reply.unwrap()["state"], self.model.mail(id).state);
@@ -203,7 +201,7 @@ impl Pair {
             Action::Extend { grant, lease_ms } => {
                 let Some((agent, id, fence)) = self.grant(grant) else { return self.pulse() };
                 let body = json!({"message": id, "fence": fence, "lease_ms": lease_ms});
-                let reply = self.call(AGENTS[agent], "mail.extend", body);
+                let reply = self.world.try_as(AGENTS[agent], "mail.extend", body);
                 if self.check_held(&reply, id, agent, fence) {
                     let now = self.model.now;
                     let until = &mut self.model.mail(id).lease.as_mut().unwrap().until;
@@ -214,7 +212,7 @@ impl Pair {
             Action::Reply { grant, fenced } => self.reply(grant, fenced),
             Action::Request { reader, to, wait_ms } => {
                 let body = json!({"to": AGENTS[to], "body": 1, "wait_ms": wait_ms});
-                self.call(&self.handle(reader), "mail.request", body).unwrap();
+                self.world.try_as(&self.handle(reader), "mail.request", body).unwrap();
                 let ticket = self.world.fold.index().0;
                 self.tickets.push((reader / 2, ticket));
                 let message = self.newest_sent();
@@ -224,7 +222,7 @@ impl Pair {
             }
             Action::Cancel { message } => {
                 let Some((id, from, state)) = self.any(message) else { return self.pulse() };
-                let reply = self.call(AGENTS[from], "mail.cancel", json!({"message": id}));
+                let reply = self.world.try_as(AGENTS[from], "mail.cancel", json!({"message": id}));
                 match state {
                     "waiting" => {
                         assert_eq!(reply.unwrap()["state"], "cancelled");
@@ -237,7 +235,7 @@ impl Pair {
             }
             Action::Retry { message } => {
                 let Some((id, _, state)) = self.any(message) else { return self.pulse() };
-                let reply = self.call(OWNER, "mail.retry", json!({"messages": [id]})).unwrap();
+                let reply = self.world.try_as(OWNER, "mail.retry", json!({"messages": [id]})).unwrap();
                 let dead = state == "dead";
                 assert_eq!(reply[if dead { "messages" } else { "kept" }][0], id);
                 if dead {
@@ -280,7 +278,7 @@ impl Pair {
         if fenced {
             body["fence"] = fence.into();
         }
-        let reply = self.call(AGENTS[agent], "mail.reply", body);
+        let reply = self.world.try_as(AGENTS[agent], "mail.reply", body);
         let asked = self.model.mail(id).clone();
         if fenced && !self.check_held(&reply, id, agent, fence) {
             return;
@@ -342,25 +340,18 @@ impl Pair {
     }
 
     fn grant(&self, at: usize) -> Option<(usize, u64, u64)> {
-        // Prefer the newest leases, with an old one from time to time.
-        let back = if at.is_multiple_of(4) { at / 4 } else { at / 4 % 3 };
-        self.grants.get(self.grants.len().checked_sub(1 + back % self.grants.len().max(1))?).copied()
+        pick_recent(&self.grants, at, 3).copied()
     }
 
     fn any(&self, at: usize) -> Option<(u64, usize, &'static str)> {
-        let mail = self.model.mails.get(at % self.model.mails.len().max(1))?;
+        let mail = pick(&self.model.mails, at)?;
         Some((mail.id, mail.from, mail.state))
     }
 
     /// The message of the newest `sent`.
     fn newest_sent(&self) -> u64 {
-        let stream = &self.world.fold.effects().stream;
-        let sent = items(stream).filter_map(|item| match item.unwrap() {
-            Item::Event(4, 1, record) => {
-                let sent: synod_core::machines::mail::MailSent<'_> =
-                    synod_core::codec::Wire::get(&mut synod_core::codec::Reader::new(record)).unwrap();
-                Some(sent.message.0)
-            }
+        let sent = self.world.items().filter_map(|item| match item {
+            Item::Event(4, 1, record) => Some(MailSent::get(&mut Reader::new(record)).unwrap().message.0),
             _ => None,
         });
         sent.last().expect("something was sent")
@@ -372,42 +363,41 @@ impl Pair {
         fence
     }
 
-    /// Checks that an answer has the messages that the model expects, in order.
-    fn compare_mail(&mut self, expected: &[(u64, u32)], answer: &Value) {
-        let messages = answer["messages"].as_array().unwrap().clone();
-        let found: Vec<(u64, u32)> = messages
-            .iter()
-            .map(|message| {
-                (message["message"].as_u64().unwrap(), message["attempt"].as_u64().unwrap() as u32)
-            })
-            .collect();
-        assert_eq!(found, expected);
-        for message in &messages {
-            let fence = self.new_fence(message);
-            let mail = self.model.mail(message["message"].as_u64().unwrap());
-            let to = mail.to;
-            if let Some(lease) = mail.lease.as_mut() {
+    /// Checks that an answer has the messages that the model expects, in order, and returns their leases: (message, fence).
+    fn compare_leases(&mut self, expected: &[(u64, u32)], answer: &Value) -> Vec<(u64, u64)> {
+        let (messages, mut leases) = (array(&answer["messages"]), Vec::new());
+        let attempt = |message: &Value| (number(&message["message"]), number(&message["attempt"]) as u32);
+        assert_eq!(messages.iter().map(attempt).collect::<Vec<_>>(), expected);
+        for message in messages {
+            let (id, fence) = (number(&message["message"]), self.new_fence(message));
+            if let Some(lease) = self.model.mail(id).lease.as_mut() {
                 lease.fence = fence;
             }
-            self.grants.push((to, message["message"].as_u64().unwrap(), fence));
+            leases.push((id, fence));
+        }
+        leases
+    }
+
+    /// Checks the messages that a reader got.
+    fn compare_mail(&mut self, expected: &[(u64, u32)], answer: &Value) {
+        for (id, fence) in self.compare_leases(expected, answer) {
+            self.grants.push((self.model.mail(id).to, id, fence));
         }
     }
 
     /// Compares the answers to waiting requests, all messages and all counts.
     fn agree(&mut self) {
-        let stream = self.world.fold.effects().stream.clone();
         let mut answers = std::mem::take(&mut self.model.answers);
-        for item in items(&stream) {
-            let Item::Answer(ticket, record) = item.unwrap() else { continue };
-            match answers.remove(&ticket.0).unwrap_or_else(|| panic!("unexpected answer to #{ticket}")) {
+        for (ticket, record) in self.world.answers() {
+            match answers.remove(&ticket).unwrap_or_else(|| panic!("unexpected answer to #{ticket}")) {
                 Answer::Mail(expected) => {
-                    let json = self.world.shown(common::spec("mail.receive"), record);
-                    self.compare_mail(&expected, &serde_json::from_str(&json).unwrap());
+                    self.compare_mail(&expected, &self.world.decode("mail.receive", &record))
                 }
-                Answer::Carried(expected) => self.compare_carried(&expected, record),
+                Answer::Carried(expected) => {
+                    self.compare_pushes(&expected, &self.world.decode("mail.carry", &record))
+                }
                 Answer::Reply { message, state, reply } => {
-                    let json = self.world.shown(common::spec("mail.request"), record);
-                    let answer: Value = serde_json::from_str(&json).unwrap();
+                    let answer = self.world.decode("mail.request", &record);
                     assert_eq!(
                         (answer["message"].as_u64(), &answer["state"]),
                         (Some(message), &json!(state))
@@ -428,10 +418,7 @@ impl Pair {
     }
 
     fn agree_on_box(&mut self, agent: usize, name: &str) {
-        let ask = |verb: &str, body: Value| -> Value {
-            serde_json::from_str(&self.world.ask(OWNER, verb, &body.to_string()).unwrap()).unwrap()
-        };
-        let history = ask("mail.history", json!({"agent": name, "limit": 1000}));
+        let history = self.world.asked("mail.history", json!({"agent": name, "limit": 1000}));
         let mut shown = history["messages"].as_array().unwrap().clone();
         shown.reverse();
         let mine = |mail: &&Mail| mail.to == agent || mail.from == agent;
@@ -446,23 +433,19 @@ impl Pair {
             let session = lease.map(|lease| lease.session).filter(|session| *session != push::WEBHOOK_SENDER);
             assert_eq!(shown["session"].as_u64(), session);
             assert_eq!(shown["reply_to"].as_u64(), mail.reply_to);
-            assert_eq!(
-                shown["history"].as_array().unwrap().len() as u32,
-                mail.reasons,
-                "all reasons are kept"
-            );
+            assert_eq!(array(&shown["history"]).len() as u32, mail.reasons, "all reasons are kept");
             match mail.state {
                 "leased" => assert_eq!(shown["at"], lease.unwrap().until.unwrap_or(0)),
                 "waiting" if mail.at > self.model.now => assert_eq!(shown["at"], mail.at),
                 _ => {}
             }
         }
-        let inbox = ask("mail.inbox", json!({"agent": name, "limit": 1000}));
+        let inbox = self.world.asked("mail.inbox", json!({"agent": name, "limit": 1000}));
         let unread = mails.iter().filter(|l| l.to == agent && ["waiting", "leased"].contains(&l.state));
         let found: Vec<u64> =
-            inbox["messages"].as_array().unwrap().iter().map(|m| m["message"].as_u64().unwrap()).collect();
+            array(&inbox["messages"]).iter().map(|m| m["message"].as_u64().unwrap()).collect();
         assert_eq!(found, unread.map(|mail| mail.id).collect::<Vec<_>>(), "the mailbox in order");
-        let boxes = ask("mail.boxes", json!({"prefix": name}));
+        let boxes = self.world.asked("mail.boxes", json!({"prefix": name}));
         let Some(shown) = boxes["boxes"].get(0) else { return assert!(mails.is_empty()) };
         let mut sum = 0;
         for (word, state) in [

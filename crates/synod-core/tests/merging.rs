@@ -5,9 +5,6 @@
 //!
 //! `SYNOD_LONG=1` runs ten thousand histories.
 
-// Tests read the environment; the core itself may not.
-#![allow(clippy::disallowed_methods)]
-
 use proptest::prelude::*;
 use std::collections::BTreeSet;
 use synod_core::ids::Millis;

@@ -5,16 +5,12 @@
 //! The model covers push with priority, delay, attempts and backoff; claims with and without waiting; finish, fail, release, extend, cancel, retry, pause and withdrawal; expired leases; and the pause after repeated failures.
 //! It does not cover concurrency keys, dependencies, capabilities and sessions: the golden scripts do.
 
-// Tests read scripts and the environment; the core itself may not.
-#![allow(clippy::disallowed_methods)]
-
 mod common;
 
-use crate::common::play::games;
-use common::{OWNER, Who, World, spec};
+use crate::common::play::{array, games, pick_recent};
+use common::{OWNER, World};
 use proptest::prelude::*;
 use serde_json::Value;
-use synod_core::effects::{Item, items};
 use synod_core::refusal::Code;
 
 const AGENTS: [&str; 3] = ["heron", "wren", "robin"];
@@ -221,10 +217,10 @@ impl Pair {
         let mut world = World::new();
         // Creates the queue and the agents.
         for agent in AGENTS {
-            world.call(Who::agent(agent), "agent.heartbeat", "{}").unwrap();
+            world.run_as(agent, "agent.heartbeat", "{}");
         }
-        world.call(Who::agent(OWNER), "queue.push", r#"{"queue":"q","priority":0}"#).unwrap();
-        let stats: Value = serde_json::from_str(&world.ask(OWNER, "queue.list", "{}").unwrap()).unwrap();
+        world.run_as(OWNER, "queue.push", r#"{"queue":"q","priority":0}"#);
+        let stats = world.asked("queue.list", "{}");
         let id = stats["tasks"][0]["task"].as_u64().unwrap();
         let mut model = Model { now: world.time, ..Model::default() };
         model.tasks.push(Task {
@@ -250,7 +246,7 @@ impl Pair {
                 let json = format!(
                     r#"{{"queue":"q","priority":{priority},"delay_ms":{delay_ms},"attempts_max":{attempts_max},"backoff_ms":{backoff_ms}}}"#
                 );
-                let reply = self.call(OWNER, "queue.push", &json).unwrap();
+                let reply = self.world.try_as(OWNER, "queue.push", &json).unwrap();
                 let (now, state) = (self.model.now, if delay_ms == 0 { "ready" } else { "waiting" });
                 assert_eq!(reply["state"], state);
                 self.model.tasks.push(Task {
@@ -267,7 +263,7 @@ impl Pair {
             Action::Claim { agent, max, lease_ms, wait_ms } => {
                 let json =
                     format!(r#"{{"queue":"q","max":{max},"lease_ms":{lease_ms},"wait_ms":{wait_ms}}}"#);
-                let reply = self.call(AGENTS[agent], "queue.claim", &json);
+                let reply = self.world.try_as(AGENTS[agent], "queue.claim", &json);
                 if self.model.paused_until[agent] > self.model.now {
                     assert_eq!(reply.unwrap_err(), Code::Held);
                 } else {
@@ -288,7 +284,7 @@ impl Pair {
                     n => format!(r#","then_claim":{n}"#),
                 };
                 let json = format!(r#"{{"task":{id},"fence":{fence}{next}}}"#);
-                let reply = self.call(AGENTS[agent], "queue.finish", &json);
+                let reply = self.world.try_as(AGENTS[agent], "queue.finish", &json);
                 if self.model.holds(id, agent, fence) {
                     let span = self.model.task(id).lease.take().unwrap().span;
                     self.model.task(id).state = "done";
@@ -303,7 +299,7 @@ impl Pair {
                 let Some((agent, id, fence)) = self.grant(lease) else { return self.pulse() };
                 let retry = retry_ms.map(|ms| format!(r#","retry_ms":{ms}"#)).unwrap_or_default();
                 let json = format!(r#"{{"task":{id},"fence":{fence},"fatal":{fatal}{retry}}}"#);
-                let reply = self.call(AGENTS[agent], "queue.fail", &json);
+                let reply = self.world.try_as(AGENTS[agent], "queue.fail", &json);
                 if self.model.holds(id, agent, fence) {
                     self.model.attempt_over(id, fatal, retry_ms);
                     assert_eq!(reply.unwrap()["state"], self.model.task(id).state);
@@ -314,7 +310,7 @@ impl Pair {
             Action::Release { lease } => {
                 let Some((agent, id, fence)) = self.grant(lease) else { return self.pulse() };
                 let json = format!(r#"{{"task":{id},"fence":{fence}}}"#);
-                let reply = self.call(AGENTS[agent], "queue.release", &json);
+                let reply = self.world.try_as(AGENTS[agent], "queue.release", &json);
                 if self.model.holds(id, agent, fence) {
                     assert_eq!(reply.unwrap()["state"], "ready");
                     let task = self.model.task(id);
@@ -327,7 +323,7 @@ impl Pair {
             Action::Extend { lease, lease_ms } => {
                 let Some((agent, id, fence)) = self.grant(lease) else { return self.pulse() };
                 let json = format!(r#"{{"task":{id},"fence":{fence},"lease_ms":{lease_ms}}}"#);
-                let reply = self.call(AGENTS[agent], "queue.extend", &json);
+                let reply = self.world.try_as(AGENTS[agent], "queue.extend", &json);
                 if self.model.holds(id, agent, fence) {
                     let now = self.model.now;
                     let lease = self.model.task(id).lease.as_mut().unwrap();
@@ -339,7 +335,8 @@ impl Pair {
             }
             Action::Cancel { task } => {
                 let id = self.any_task(task);
-                let reply = self.call(OWNER, "queue.cancel", &format!(r#"{{"tasks":[{id}]}}"#)).unwrap();
+                let reply =
+                    self.world.try_as(OWNER, "queue.cancel", format!(r#"{{"tasks":[{id}]}}"#)).unwrap();
                 let task = self.model.task(id);
                 let ended = matches!(task.state, "done" | "dead" | "cancelled");
                 assert_eq!(reply[if ended { "ended" } else { "tasks" }][0], id);
@@ -349,7 +346,8 @@ impl Pair {
             }
             Action::Retry { task } => {
                 let id = self.any_task(task);
-                let reply = self.call(OWNER, "queue.retry", &format!(r#"{{"tasks":[{id}]}}"#)).unwrap();
+                let reply =
+                    self.world.try_as(OWNER, "queue.retry", format!(r#"{{"tasks":[{id}]}}"#)).unwrap();
                 let task = self.model.task(id);
                 let again = matches!(task.state, "dead" | "cancelled");
                 assert_eq!(reply[if again { "tasks" } else { "kept" }][0], id);
@@ -359,7 +357,7 @@ impl Pair {
             }
             Action::Pause { paused } => {
                 let name = if paused { "queue.pause" } else { "queue.resume" };
-                self.call(OWNER, name, r#"{"queue":"q"}"#).unwrap();
+                self.world.try_as(OWNER, name, r#"{"queue":"q"}"#).unwrap();
                 self.model.paused = paused;
             }
             Action::Withdraw { waiter } => {
@@ -380,14 +378,8 @@ impl Pair {
         self.agree();
     }
 
-    fn call(&mut self, agent: &str, name: &str, json: &str) -> Result<Value, Code> {
-        self.world.call(Who::agent(agent), name, json).map_err(|refusal| refusal.code)
-    }
-
     fn grant(&self, at: usize) -> Option<(usize, u64, u64)> {
-        // Prefer the newest leases, with an old one from time to time.
-        let back = if at.is_multiple_of(4) { at / 4 } else { at / 4 % 3 };
-        self.grants.get(self.grants.len().checked_sub(1 + back % self.grants.len().max(1))?).copied()
+        pick_recent(&self.grants, at, 3).copied()
     }
 
     fn any_task(&self, at: usize) -> u64 {
@@ -415,16 +407,7 @@ impl Pair {
 
     /// Compares the answers to waiting claims, all tasks and all counts.
     fn agree(&mut self) {
-        let stream = self.world.fold.effects().stream.clone();
-        let answers: Vec<(u64, Value)> = items(&stream)
-            .filter_map(|item| match item.unwrap() {
-                Item::Answer(ticket, record) => {
-                    let json = self.world.shown(spec("queue.claim"), record);
-                    Some((ticket.0, serde_json::from_str(&json).unwrap()))
-                }
-                _ => None,
-            })
-            .collect();
+        let answers = self.world.answers();
         let expected = std::mem::take(&mut self.model.expected);
         let tickets: Vec<u64> = answers.iter().map(|(ticket, _)| *ticket).collect();
         assert_eq!(
@@ -435,15 +418,14 @@ impl Pair {
         // Fences rise only in the order of the grants: those made by `wake` come before those in the reply.
         self.fence = 0;
         for ((_, tasks), (_, answer)) in expected.iter().zip(&answers) {
-            self.compare_grants(tasks, answer);
+            self.compare_grants(tasks, &self.world.decode("queue.claim", answer));
         }
         self.fence = self.grants.iter().map(|(_, _, fence)| *fence).max().unwrap_or(0);
         let mut after = 0;
         let mut shown = Vec::new();
         loop {
-            let page = self.world.ask(OWNER, "queue.list", &format!(r#"{{"after":{after}}}"#)).unwrap();
-            let page: Value = serde_json::from_str(&page).unwrap();
-            shown.extend(page["tasks"].as_array().unwrap().iter().cloned());
+            let page = self.world.asked("queue.list", format!(r#"{{"after":{after}}}"#));
+            shown.extend(array(&page["tasks"]).iter().cloned());
             let Some(next) = page["next"].as_u64() else { break };
             after = next;
         }
@@ -462,8 +444,7 @@ impl Pair {
             }
         }
         assert_eq!(self.world.fold.parked(), self.model.waiting.len());
-        let stats: Value =
-            serde_json::from_str(&self.world.ask(OWNER, "queue.stats", r#"{"queue":"q"}"#).unwrap()).unwrap();
+        let stats = self.world.asked("queue.stats", r#"{"queue":"q"}"#);
         for state in ["ready", "leased", "waiting", "parked", "done", "dead", "cancelled"] {
             let count = self.model.tasks.iter().filter(|task| task.state == state).count();
             assert_eq!(stats[state], count, "{state}");

@@ -2,9 +2,6 @@
 //!
 //! `SYNOD_LONG=1` runs ten thousand cases of each.
 
-// Tests read scripts and the environment; the core itself may not.
-#![allow(clippy::disallowed_methods)]
-
 mod common;
 
 use crate::common::play::games;
@@ -416,7 +413,7 @@ fn erasing_a_payload_changes_neither_chains_nor_outcomes() {
         ("kv.delete", r#"{"key":"k"}"#),
         ("queue.purge", r#"{"queue":"q","ended":true}"#),
     ] {
-        life.world.call(Who::agent("heron"), name, json).unwrap();
+        life.world.run_as("heron", name, json);
     }
     let mut redacted = Fold::new();
     for bytes in &life.world.log {
@@ -442,7 +439,7 @@ fn an_agent_that_a_refused_request_minted_is_not_remembered() {
     let wren = Who::agent("wren");
     // The refusal undoes the creation of the agent, and its number goes to another one.
     life.world.call(wren, "kv.check", r#"{"key":"k"}"#).unwrap_err();
-    life.world.call(Who::agent("heron"), "kv.put", r#"{"key":"k","value":1}"#).unwrap();
+    life.world.run_as("heron", "kv.put", r#"{"key":"k","value":1}"#);
     life.world.call(wren, "kv.check", r#"{"key":"nothing"}"#).unwrap_err();
     life.world.call(wren, "kv.put", r#"{"key":"k","value":2}"#).unwrap();
     let shown = life.world.ask(OWNER, "kv.get", r#"{"key":"k"}"#).unwrap();
@@ -463,7 +460,7 @@ fn one_push_is_granted_to_the_first_of_a_thousand_waiting_claims() {
     life.world.entry(&claims);
     assert_eq!(life.world.fold.parked(), 1_000);
     let first = life.world.fold.effects().first;
-    life.world.call(Who::agent("heron"), "queue.push", r#"{"queue":"q"}"#).unwrap();
+    life.world.run_as("heron", "queue.push", r#"{"queue":"q"}"#);
     let stream = life.world.fold.effects().stream.clone();
     let answered: Vec<Index> = items(&stream)
         .filter_map(|item| match item.unwrap() {
@@ -478,7 +475,7 @@ fn one_push_is_granted_to_the_first_of_a_thousand_waiting_claims() {
         .collect();
     life.world.entry(&[node(&space::Command::Withdraw(space::Withdraw { callers }))]);
     assert_eq!(life.world.fold.parked(), 499);
-    life.world.call(Who::agent("heron"), "queue.push", r#"{"queue":"q"}"#).unwrap();
+    life.world.run_as("heron", "queue.push", r#"{"queue":"q"}"#);
     let stats = life.world.ask(OWNER, "queue.list", r#"{"queue":"q","holder":"a501"}"#).unwrap();
     assert!(stats.contains(r#""state":"leased""#), "{stats}");
 }

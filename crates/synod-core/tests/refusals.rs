@@ -308,7 +308,7 @@ impl Stage {
             ("text_max_bytes", 1_024),
         ] {
             let json = format!(r#"{{"name":"{name}","value":{value}}}"#);
-            stage.world.call(Who::agent(OWNER), "space.set", &json).unwrap();
+            stage.world.run_as(OWNER, "space.set", &json);
         }
         stage
     }
@@ -322,7 +322,7 @@ impl Stage {
             };
             let all: Vec<String> = (hundred * 100..hundred * 100 + 100).map(one).collect();
             let json = format!(r#"{{"commands":[{}]}}"#, all.join(","));
-            stage.world.call(Who::agent("heron"), "space.txn", &json).unwrap();
+            stage.world.run_as("heron", "space.txn", &json);
         }
         stage
     }

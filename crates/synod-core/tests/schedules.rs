@@ -3,21 +3,16 @@
 //! Lives contain jumps of time, new epochs, small budgets, and schedules that are set again, paused or run by hand. In every life each planned run is carried out exactly once or as its policy says, its commands take effect or are refused with a reason, and planned times rise.
 //! `SYNOD_LONG=1` tries ten thousand lives.
 
-// Tests read scripts and the environment; the core itself may not.
-#![allow(clippy::disallowed_methods)]
-
 mod common;
 #[path = "schedules/model.rs"]
 mod model;
 
-use crate::common::play::games;
-use common::{OWNER, Who, World, request};
+use crate::common::play::{array, elements, games, number};
+use common::{OWNER, Who, World, event, parse};
 use model::{Model, Plan, Timing};
 use proptest::prelude::*;
 use serde_json::{Value, json};
-use synod_core::catalogue;
-use synod_core::effects::{Item, items};
-use synod_core::json::{NoBodies, Render};
+use synod_core::effects::Item;
 
 const NAMES: [&str; 3] = ["alpha", "beta", "gamma"];
 const EXPRESSIONS: [&str; 10] = [
@@ -136,22 +131,22 @@ fn actions() -> impl Strategy<Value = Vec<(u64, Action)>> {
 }
 
 /// The machine and the model, given the same commands.
-struct Both {
+struct Pair {
     world: World,
     model: Model,
     /// The last `set` of each name, to be repeated.
-    said: [Option<(bool, String, Plan)>; 3],
+    last_sets: [Option<(bool, Value, Plan)>; 3],
     red: bool,
 }
 
-impl Both {
-    fn new() -> Both {
+impl Pair {
+    fn new() -> Pair {
         let model = Model::new();
-        let mut both = Both { world: World::new(), model, said: Default::default(), red: true };
-        both.say(OWNER, "heron", "space.set", &json!({"name": "schedule_missed_max", "value": 20}));
-        both.say(OWNER, "heron", "space.grant", &json!({"principal": "red", "role": "agent"}));
-        both.say(OWNER, "heron", "space.set", &json!({"name": "schedule_keep_ms", "value": KEEP_MS}));
-        both
+        let mut pair = Pair { world: World::new(), model, last_sets: Default::default(), red: true };
+        pair.say(OWNER, "heron", "space.set", &json!({"name": "schedule_missed_max", "value": 20}));
+        pair.say(OWNER, "heron", "space.grant", &json!({"principal": "red", "role": "agent"}));
+        pair.say(OWNER, "heron", "space.set", &json!({"name": "schedule_keep_ms", "value": KEEP_MS}));
+        pair
     }
 
     fn act(&mut self, span: u64, action: &Action) {
@@ -182,7 +177,7 @@ impl Both {
                 if self.model.forgets(now) {
                     self.act(0, &Action::Drain);
                 }
-                self.tell(action, now);
+                self.apply(action, now);
             }
         }
     }
@@ -192,7 +187,7 @@ impl Both {
         self.hear(|_, _| {});
     }
 
-    fn tell(&mut self, action: &Action, now: u64) {
+    fn apply(&mut self, action: &Action, now: u64) {
         let owner = |name: &str, fields: Value| (OWNER, name.to_owned(), fields);
         let (principal, verb, fields) = match action {
             Action::Set { name, red, gated, missed, late_ms, timing, start, end } => {
@@ -200,8 +195,8 @@ impl Both {
                 return self.set(*name, *red, *gated, MISSED[*missed], *late_ms, timing, (start, end), now);
             }
             Action::Again { name } => {
-                let Some((red, fields, plan)) = self.said[*name].clone() else { return };
-                return self.set_said(*name, red, fields, plan, now);
+                let Some((red, fields, plan)) = self.last_sets[*name].clone() else { return };
+                return self.send_set(*name, red, fields, plan);
             }
             Action::Pause { name } => owner("schedule.pause", json!({"schedule": NAMES[*name]})),
             Action::Resume { name } => owner("schedule.resume", json!({"schedule": NAMES[*name]})),
@@ -218,32 +213,31 @@ impl Both {
             Action::Restart | Action::SaveLoad | Action::Drain | Action::Pulse => return,
         };
         let yes = self.say(principal, "heron", &verb, &fields);
-        let (model, red) = (action.clone(), &mut self.red);
         if let Action::Red { may } = action {
-            *red = *may;
+            self.red = *may;
         }
-        let red = *red;
-        self.hear(move |told, now| {
-            told.red = red;
-            if matches!(model, Action::Red { may: false }) {
-                told.revoked();
+        let red = self.red;
+        self.hear(move |model, now| {
+            model.red = red;
+            if matches!(action, Action::Red { may: false }) {
+                model.revoked();
             }
-            let expected = match model {
-                Action::Pause { name } => told.pause(NAMES[name]),
-                Action::Resume { name } => told.resume(NAMES[name], now),
-                Action::Delete { name } => told.delete(NAMES[name]),
-                Action::Fire { name } => told.fire(NAMES[name]),
+            let expected = match *action {
+                Action::Pause { name } => model.pause(NAMES[name]),
+                Action::Resume { name } => model.resume(NAMES[name], now),
+                Action::Delete { name } => model.delete(NAMES[name]),
+                Action::Fire { name } => model.fire(NAMES[name]),
                 Action::Gate { open } => {
-                    told.gate = open;
+                    model.gate = open;
                     yes
                 }
                 Action::Most { ticks } => {
-                    told.most = ticks;
+                    model.most = ticks;
                     true
                 }
                 _ => yes,
             };
-            assert_eq!(yes, expected, "whether {model:?} succeeds");
+            assert_eq!(yes, expected, "whether {action:?} succeeds");
         });
     }
 
@@ -299,44 +293,35 @@ impl Both {
             red,
             lost: false,
         };
-        self.set_said(name, red, fields.to_string(), plan, now);
+        self.send_set(name, red, fields, plan);
     }
 
-    fn set_said(&mut self, name: usize, red: bool, fields: String, plan: Plan, _: u64) {
+    fn send_set(&mut self, name: usize, red: bool, fields: Value, plan: Plan) {
         let (principal, agent) = if red { ("red", "fox") } else { (OWNER, "heron") };
-        let fields: Value = serde_json::from_str(&fields).expect("fields");
         let yes = self.say(principal, agent, "schedule.set", &fields);
         let known = !red || self.red;
         let said = plan.clone();
-        self.hear(|told, now| {
-            let expected = known && told.set(NAMES[name], said, now);
+        self.hear(|model, now| {
+            let expected = known && model.set(NAMES[name], said, now);
             assert_eq!(yes, expected, "whether {fields} is set");
         });
         if yes {
-            self.said[name] = Some((red, fields.to_string(), plan));
+            self.last_sets[name] = Some((red, fields, plan));
         }
     }
 
     /// Sends a request in an entry of its own; returns whether it succeeded.
     fn say(&mut self, principal: &'static str, agent: &str, verb: &str, fields: &Value) -> bool {
-        let who = Who { principal, ..Who::agent(agent) };
-        let request =
-            request(who, verb, &fields.to_string()).unwrap_or_else(|no| panic!("{verb} {fields}: {no}"));
-        self.world.entry(&[request]);
-        let effects = self.world.fold.effects();
-        !effects.refusals.iter().any(|(at, _)| *at == self.world.fold.index())
+        self.world.send(Who { principal, ..Who::agent(agent) }, verb, fields);
+        self.world.refused().is_none()
     }
 
     /// The events of the newest entry, in order.
     fn events(&self) -> Vec<(String, Value)> {
-        let stream = &self.world.fold.effects().stream;
-        let events = items(stream).filter_map(|item| match item.expect("a stream of our own reads") {
+        let events = self.world.items().filter_map(|item| match item {
             Item::Event(machine, tag, record) => {
-                let spec = catalogue::event(machine, tag).expect("every event has a spec");
-                let mut text = String::new();
-                Render::new(&NoBodies).object(spec.fields, record, &mut text).expect("an event reads");
-                let fields = serde_json::from_str(&text).expect("events are JSON");
-                Some((format!("{}.{}", spec.machine, spec.name), fields))
+                let (name, fields) = event(machine, tag, record);
+                Some((name, parse(&fields)))
             }
             _ => None,
         });
@@ -365,9 +350,7 @@ impl Both {
     fn compare(&mut self) {
         let now = self.world.time;
         let list = self.world.asked("schedule.list", "{}");
-        let shown: Vec<Value> = list["schedules"].as_array().cloned().unwrap_or_default();
-        let shown: Vec<(String, String, Option<u64>, u64, u64)> = shown
-            .iter()
+        let shown: Vec<(String, String, Option<u64>, u64, u64)> = elements(&list["schedules"])
             .map(|shown| {
                 let text = |key: &str| shown[key].as_str().unwrap_or_default().to_owned();
                 let number = |key: &str| shown[key].as_u64().unwrap_or_default();
@@ -377,12 +360,8 @@ impl Both {
         self.model.forget(now, &shown.iter().map(|shown| shown.0.clone()).collect::<Vec<_>>());
         assert_eq!(shown, self.model.shown(), "the state of all schedules");
         for name in NAMES {
-            let count = match self.world.ask(OWNER, "kv.get", &format!(r#"{{"key":"{name}"}}"#)) {
-                Ok(got) => {
-                    serde_json::from_str::<Value>(&got).expect("JSON")["value"].as_u64().unwrap_or_default()
-                }
-                Err(_) => 0,
-            };
+            let count =
+                self.world.query("kv.get", json!({"key": name})).map_or(0, |got| number(&got["value"]));
             assert_eq!(
                 count,
                 self.model.counts.get(name).copied().unwrap_or(0),
@@ -398,12 +377,12 @@ proptest! {
     /// Machine and model agree after every entry.
     #[test]
     fn schedules_do_what_the_model_says(actions in actions()) {
-        let mut both = Both::new();
+        let mut pair = Pair::new();
         for (span, action) in &actions {
-            both.act(*span, action);
+            pair.act(*span, action);
         }
-        both.act(0, &Action::Drain);
-        both.world.check_replay();
+        pair.act(0, &Action::Drain);
+        pair.world.check_replay();
     }
 }
 
@@ -413,7 +392,7 @@ fn an_upgrade_moves_no_tick_until_the_schedule_is_set_again() {
     let set = r#"{"schedule":"odd","cron":"0 0 */2 * MON","commands":[{"kv.increment":{"key":"runs"}}]}"#;
     let next = |world: &World| {
         let shown = world.asked("schedule.show", r#"{"schedule":"odd","count":3}"#);
-        let next = shown["next"].as_array().expect("a list").iter();
+        let next = array(&shown["next"]).iter();
         next.map(|tick| tick["local"].as_str().expect("a local time")[..14].to_owned()).collect::<Vec<_>>()
     };
     world.send(Who::agent("heron"), "schedule.set", set);

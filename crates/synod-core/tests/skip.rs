@@ -1,8 +1,5 @@
 //! A request that the operators agreed to skip is void, and the rest of the log is unaffected.
 
-// The shared helpers read the environment; the core itself may not.
-#![allow(clippy::disallowed_methods)]
-
 mod common;
 
 use synod_core::fold::Fold;

@@ -2,12 +2,9 @@
 //!
 //! Every inserted character is used once, so that the test can follow each one through all versions.
 
-// Tests read the environment; the core itself may not.
-#![allow(clippy::disallowed_methods)]
-
 mod common;
 
-use common::play::{games, number, pick, text};
+use common::play::{array, games, number, pick, text};
 use common::{Who, World, request};
 use proptest::prelude::*;
 use serde_json::{Value, json};
@@ -105,11 +102,7 @@ impl Game {
     fn new() -> Game {
         let mut world = World::new();
         let content: String = ('a'..='p').collect();
-        let created = world.call(
-            Who::agent("heron"),
-            "text.write",
-            &json!({"text": "t", "content": content}).to_string(),
-        );
+        let created = world.call(Who::agent("heron"), "text.write", json!({"text": "t", "content": content}));
         let version = number(&created.unwrap()["version"]);
         let writer = || Writer { copy: Draft::new(&content, version), own: None, edits: 0 };
         let writers = (0..AGENTS.len()).map(|_| writer()).collect();
@@ -147,7 +140,7 @@ impl Game {
                 let versions: Vec<u64> = self.versions.keys().copied().collect();
                 let Some(&version) = pick(&versions, version) else { return };
                 let before = self.text();
-                let asked = json!({"text": "t", "version": version}).to_string();
+                let asked = json!({"text": "t", "version": version});
                 let undone = self.world.call(Who::agent(AGENTS[who]), "text.undo", &asked);
                 let (_, added) = &self.versions[&version];
                 let is_whole = added.iter().all(|c| before.contains(*c))
@@ -173,8 +166,8 @@ impl Game {
                 let now: Vec<char> = self.text().chars().collect();
                 let from = (at as usize).min(now.len());
                 let to = (from + length as usize).min(now.len());
-                let asked = json!({"text": "t", "mark": "m", "from": from, "to": to}).to_string();
-                self.world.call(Who::agent("owl"), "text.mark", &asked).unwrap();
+                let asked = json!({"text": "t", "mark": "m", "from": from, "to": to});
+                self.world.run_as("owl", "text.mark", &asked);
                 self.marked.0 = now[from..to].iter().copied().collect();
                 self.marked.1 = now.iter().copied().filter(|c| !self.marked.0.contains(c)).collect();
             }
@@ -192,7 +185,7 @@ impl Game {
         let Some(edit) = writer.copy.to_send().cloned() else { return };
         let key = format!("{who}.{}", writer.edits);
         let agent = Who { key: Some(&key), ..Who::agent(AGENTS[who]) };
-        let asked = json!({"text": "t", "base": base, "steps": steps(&edit)}).to_string();
+        let asked = json!({"text": "t", "base": base, "steps": steps(&edit)});
         let known = number(&self.world.asked("text.read", r#"{"text":"t"}"#)["version"]);
         let version = number(&self.world.call(agent, "text.apply", &asked).unwrap()["version"]);
         if !is_lost {
@@ -201,7 +194,7 @@ impl Game {
         if version <= known {
             return assert_eq!(self.text(), before, "an edit that is sent again is carried out once");
         }
-        let change = self.world.asked("text.changes", &json!({"text": "t", "since": known}).to_string());
+        let change = self.world.asked("text.changes", json!({"text": "t", "since": known}));
         let change = moved_characters(&change, &before);
         self.check_change(&before, &change.0, &change.1);
         self.versions.insert(version, change);
@@ -245,7 +238,7 @@ impl Game {
         if writer.copy.to_send().is_some() && writer.own.is_none() {
             return;
         }
-        let asked = json!({"text": "t", "since": writer.copy.version(), "limit": count}).to_string();
+        let asked = json!({"text": "t", "since": writer.copy.version(), "limit": count});
         for change in self.world.asked("text.changes", &asked)["changes"].as_array().unwrap() {
             let version = number(&change["version"]);
             let is_own = writer.own == Some(version);
@@ -282,9 +275,7 @@ fn pieces(text: &str, of: &BTreeSet<char>) -> usize {
 /// The characters that the newest version removed from a text, and those that it added.
 fn moved_characters(changes: &Value, before: &str) -> (BTreeSet<char>, BTreeSet<char>) {
     let (mut gone, mut come, mut rest) = (BTreeSet::new(), BTreeSet::new(), before.chars());
-    for step in
-        changes["changes"].as_array().unwrap().iter().flat_map(|change| change["steps"].as_array().unwrap())
-    {
+    for step in array(&changes["changes"]).iter().flat_map(|change| change["steps"].as_array().unwrap()) {
         come.extend(text(&step["insert"]).chars());
         rest.by_ref().take(number(&step["retain"]) as usize).for_each(drop);
         gone.extend(rest.by_ref().take(number(&step["delete"]) as usize));
@@ -309,15 +300,14 @@ proptest! {
 #[test]
 fn a_wide_edit_of_an_old_version_is_refused_instead_of_holding_up_the_space() {
     let mut world = World::new();
-    let mut call = |verb: &str, fields: Value| world.call(Who::agent("heron"), verb, &fields.to_string());
+    let mut call = |verb: &str, fields: Value| world.call(Who::agent("heron"), verb, &fields);
     let numbered = |word: &str| (0..15_000).map(|n| format!("{word} {n}\n")).collect::<String>();
     let base =
         call("text.write", json!({"text": "t", "content": numbered("old")})).unwrap()["version"].take();
     let wide = call("text.write", json!({"text": "t", "base": base, "content": numbered("new")})).unwrap()["version"].take();
     // In one entry, because a debug build checks the whole text after each.
     let (who, dot) = (|| Who::agent("heron"), json!({"text": "t", "base": wide, "steps": [{"insert": "."}]}));
-    world.entry(&[(); 250].map(|()| request(who(), "text.apply", &dot.to_string()).unwrap()));
-    let refusal =
-        world.call(who(), "text.undo", &json!({"text": "t", "version": wide}).to_string()).unwrap_err();
+    world.entry(&[(); 250].map(|()| request(who(), "text.apply", &dot).unwrap()));
+    let refusal = world.call(who(), "text.undo", json!({"text": "t", "version": wide})).unwrap_err();
     assert!(refusal.text.contains("edit its newest version"), "{refusal:?}");
 }

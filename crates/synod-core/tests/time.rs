@@ -1,8 +1,5 @@
 //! Tests pauses and wrong clocks: they delete nothing early, and no lease lasts forever.
 
-// Tests read scripts and the environment; the core itself may not.
-#![allow(clippy::disallowed_methods)]
-
 mod common;
 
 use common::life::{Dice, Life};
@@ -24,14 +21,14 @@ fn filled() -> World {
     world.send(heron, "kv.put", r#"{"key":"k","value":1,"ttl_ms":3600000}"#);
     world.send(heron, "queue.push", r#"{"queue":"q","body":1}"#);
     let task = world.send(heron, "queue.claim", r#"{"queue":"q"}"#)["tasks"][0].clone();
-    let finish = json!({"task": task["task"], "fence": task["fence"]}).to_string();
+    let finish = json!({"task": task["task"], "fence": task["fence"]});
     world.send(heron, "queue.finish", &finish);
     world.send(heron, "blob.put", r#"{"content":"text","keep_ms":3600000}"#);
     let soon = world.time + 1_000;
     world.send(
         heron,
         "schedule.set",
-        &format!(
+        format!(
             r#"{{"schedule":"s","once_at":{soon},"commands":[{{"kv.put":{{"key":"done","value":1}}}}]}}"#
         ),
     );
@@ -80,7 +77,7 @@ fn a_node_that_stood_still_gives_the_grace_of_a_restart() {
     let lock = world.send(Who::agent("heron"), "lock.acquire", r#"{"names":["a"],"ttl_ms":3000}"#);
     world.time += 8 * 3_600_000;
     world.entry(&[node(&space::Command::GoOn(space::GoOn { away_ms: 8 * 3_600_000 }))]);
-    let renew = json!({"lock": lock["lock"], "fence": lock["fence"], "ttl_ms": 3000}).to_string();
+    let renew = json!({"lock": lock["lock"], "fence": lock["fence"], "ttl_ms": 3000});
     world.send(Who::agent("heron"), "lock.renew", &renew);
     assert_eq!(there(&world), [1, 1, 2, 1, 1, 1]);
     world.check_replay();

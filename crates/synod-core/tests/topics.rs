@@ -4,9 +4,6 @@
 //! The model covers single and batch publishing, with and without keys; retention by count, bytes and age; groups over one topic and over a pattern; members with and without a session; fetches that return at once or wait; ack, nack with a delay, extend, claim, reset, leave; dead letters and their retry; topics that are deleted and created again; withdrawn requests, ended sessions and leases, restarts, quotas.
 //! Checked without the model: offsets have no gap, no message is leased twice, of each key one message at a time is delivered in order, and every message that was neither acknowledged nor deleted by retention is delivered again.
 
-// Tests read scripts and the environment; the core itself may not.
-#![allow(clippy::disallowed_methods)]
-
 #[path = "topics/actions.rs"]
 mod actions;
 #[path = "topics/agree.rs"]
@@ -17,8 +14,9 @@ mod model;
 #[path = "topics/stuck.rs"]
 mod stuck;
 
+use crate::common::play::{array, games, pick, pick_recent};
 use actions::{Action, Spot, actions};
-use common::{OWNER, Who, World};
+use common::{OWNER, World};
 use model::{ATTEMPTS_MAX, Given, HANDS_MAX, Model, PENDING_MAX, Waiter};
 use proptest::prelude::*;
 use serde_json::{Value, json};
@@ -67,8 +65,7 @@ impl Pair {
             ("topic_max_age_ms", 0),
             ("topic_max_bytes", 0),
         ] {
-            let body = json!({"name": name, "value": value}).to_string();
-            world.call(Who::agent(OWNER), "space.set", &body).unwrap();
+            world.set(name, value);
         }
         let now = world.time;
         let mut pair = Pair {
@@ -85,8 +82,8 @@ impl Pair {
     }
 
     fn join_space(&mut self, agent: usize) {
-        let body = json!({"instance": "i", "ttl_ms": 86_400_000}).to_string();
-        let joined = self.world.call(Who::agent(AGENTS[agent]), "agent.join", &body).unwrap();
+        let joined =
+            self.world.run_as(AGENTS[agent], "agent.join", json!({"instance": "i", "ttl_ms": 86_400_000}));
         self.sessions[agent] = joined["session"].as_u64().unwrap();
     }
 
@@ -101,10 +98,6 @@ impl Pair {
             (agent, 0) => AGENTS[agent].to_string(),
             (agent, session) => format!("{}@{session}", AGENTS[agent]),
         }
-    }
-
-    fn call(&mut self, agent: &str, name: &str, body: Value) -> Result<Value, Code> {
-        self.world.call(Who::agent(agent), name, &body.to_string()).map_err(|refusal| refusal.code)
     }
 
     fn step(&mut self, span: u64, action: &Action) {
@@ -130,7 +123,7 @@ impl Pair {
             Action::Create { topic, count, bytes, age } => {
                 let name = TOPICS[topic];
                 let body = json!({"topic": name, "max_count": count, "max_bytes": bytes, "max_age_ms": age});
-                let made = self.call(OWNER, "topic.create", body);
+                let made = self.world.try_as(OWNER, "topic.create", body);
                 if self.model.topics.contains_key(name) {
                     return assert_eq!(made.unwrap_err(), Code::Conflict);
                 }
@@ -142,7 +135,7 @@ impl Pair {
             Action::Configure { topic, count, age } => {
                 let name = TOPICS[topic];
                 let body = json!({"topic": name, "max_count": count, "max_age_ms": age});
-                let reply = self.call(OWNER, "topic.configure", body);
+                let reply = self.world.try_as(OWNER, "topic.configure", body);
                 let Some(topic) = self.model.topics.get_mut(name) else {
                     return assert_eq!(reply.unwrap_err(), Code::NotFound);
                 };
@@ -151,7 +144,7 @@ impl Pair {
                 self.model.keep(name);
             }
             Action::Delete { topic } => {
-                let reply = self.call(OWNER, "topic.delete", json!({"topic": TOPICS[topic]}));
+                let reply = self.world.try_as(OWNER, "topic.delete", json!({"topic": TOPICS[topic]}));
                 match self.model.delete_topic(TOPICS[topic]) {
                     Some(kept) => assert_eq!(reply.unwrap()["messages"], kept),
                     None => assert_eq!(reply.unwrap_err(), Code::NotFound),
@@ -163,8 +156,8 @@ impl Pair {
             }
             Action::Ack { grant } => {
                 let Some(grant) = self.grant(grant) else { return self.pulse() };
-                let reply = self.say(&grant, "topic.ack", json!({}));
-                if self.said_in_time(&reply, &grant) {
+                let reply = self.send_about(&grant, "topic.ack", json!({}));
+                if self.check_held(&reply, &grant) {
                     self.model.done(GROUPS[grant.group].0, &grant.topic, grant.offset);
                 }
             }
@@ -176,7 +169,7 @@ impl Pair {
                 let leases: Vec<Value> = all.iter().map(lease).collect();
                 let group = GROUPS[first.group].0;
                 let body = json!({"group": group, "messages": leases});
-                let reply = self.call(AGENTS[first.agent], "topic.ack_all", body);
+                let reply = self.world.try_as(AGENTS[first.agent], "topic.ack_all", body);
                 if !self.model.groups.contains_key(group) {
                     return assert_eq!(reply.unwrap_err(), Code::NotFound);
                 }
@@ -189,12 +182,12 @@ impl Pair {
                 }
                 let reply = reply.unwrap();
                 assert_eq!(reply["acked"], acked);
-                assert_eq!(reply["stale"].as_array().unwrap().len(), all.len() - acked);
+                assert_eq!(array(&reply["stale"]).len(), all.len() - acked);
             }
             Action::Nack { grant, retry_ms } => {
                 let Some(grant) = self.grant(grant) else { return self.pulse() };
-                let reply = self.say(&grant, "topic.nack", json!({"retry_ms": retry_ms}));
-                if self.said_in_time(&reply, &grant) {
+                let reply = self.send_about(&grant, "topic.nack", json!({"retry_ms": retry_ms}));
+                if self.check_held(&reply, &grant) {
                     let state =
                         self.model.comes_back(GROUPS[grant.group].0, &grant.topic, grant.offset, retry_ms);
                     assert_eq!(reply.unwrap()["state"], state);
@@ -202,8 +195,8 @@ impl Pair {
             }
             Action::Extend { grant, lease_ms } => {
                 let Some(grant) = self.grant(grant) else { return self.pulse() };
-                let reply = self.say(&grant, "topic.extend", json!({"lease_ms": lease_ms}));
-                if self.said_in_time(&reply, &grant) {
+                let reply = self.send_about(&grant, "topic.extend", json!({"lease_ms": lease_ms}));
+                if self.check_held(&reply, &grant) {
                     let now = self.model.now;
                     let open = self.model.open(GROUPS[grant.group].0, &grant.topic, grant.offset).unwrap();
                     let lease = open.lease.as_mut().unwrap();
@@ -215,7 +208,7 @@ impl Pair {
             Action::Claim { group, member, idle_ms, max } => {
                 let body =
                     json!({"group": GROUPS[group].0, "idle_ms": idle_ms, "max": max, "lease_ms": 2_000});
-                let reply = self.call(&self.handle(member), "topic.claim", body);
+                let reply = self.world.try_as(&self.handle(member), "topic.claim", body);
                 let (agent, session) = self.member(member);
                 let ticket = self.world.fold.index().0;
                 let given = self.model.claim(GROUPS[group].0, agent, session, idle_ms, max, 2_000, ticket);
@@ -223,7 +216,8 @@ impl Pair {
             }
             Action::Reset { group, place } => self.reset(group, place),
             Action::Leave { group, member } => {
-                let reply = self.call(&self.handle(member), "topic.leave", json!({"group": GROUPS[group].0}));
+                let reply =
+                    self.world.try_as(&self.handle(member), "topic.leave", json!({"group": GROUPS[group].0}));
                 let (agent, session) = self.member(member);
                 match self.model.leave_group(GROUPS[group].0, agent, session) {
                     Some(returned) => assert_eq!(reply.unwrap()["messages"], returned),
@@ -231,7 +225,7 @@ impl Pair {
                 }
             }
             Action::DeleteGroup { group } => {
-                let reply = self.call(OWNER, "topic.delete_group", json!({"group": GROUPS[group].0}));
+                let reply = self.world.try_as(OWNER, "topic.delete_group", json!({"group": GROUPS[group].0}));
                 match self.model.delete_group(GROUPS[group].0) {
                     Some(dead) => assert_eq!(reply.unwrap()["dead"], dead),
                     None => assert_eq!(reply.unwrap_err(), Code::NotFound),
@@ -271,8 +265,10 @@ impl Pair {
             key => json!({"body": 1, "key": format!("k{key}")}),
         };
         let messages: Vec<Value> = keys.iter().map(message).collect();
-        let reply =
-            self.call("owl", "topic.publish_all", json!({"topic": name, "messages": messages})).unwrap();
+        let reply = self
+            .world
+            .try_as("owl", "topic.publish_all", json!({"topic": name, "messages": messages}))
+            .unwrap();
         if !self.model.topics.contains_key(name) {
             self.make(name);
         }
@@ -283,10 +279,7 @@ impl Pair {
 
     /// Asks for the number of a new topic, which is part of cursors.
     fn make(&mut self, name: &str) {
-        let shown: Value = serde_json::from_str(
-            &self.world.ask(OWNER, "topic.show", &json!({"topic": name}).to_string()).unwrap(),
-        )
-        .unwrap();
+        let shown = self.world.asked("topic.show", json!({"topic": name}));
         self.model.make_topic(name, shown["id"].as_u64().unwrap());
     }
 
@@ -312,7 +305,7 @@ impl Pair {
             Some(since) => body["since"] = since.into(),
             None => body["from"] = from,
         }
-        let reply = self.call(&self.handle(member), "topic.join", body);
+        let reply = self.world.try_as(&self.handle(member), "topic.join", body);
         let (agent, session) = self.member(member);
         if !self.model.groups.contains_key(name) {
             if !wild && !self.model.topics.contains_key(reads) {
@@ -339,7 +332,7 @@ impl Pair {
     fn fetch(&mut self, group: usize, member: usize, max: usize, lease_ms: u64, wait_ms: u64) {
         let name = GROUPS[group].0;
         let body = json!({"group": name, "max": max, "lease_ms": lease_ms, "wait_ms": wait_ms});
-        let reply = self.call(&self.handle(member), "topic.fetch", body);
+        let reply = self.world.try_as(&self.handle(member), "topic.fetch", body);
         let (agent, session) = self.member(member);
         let ticket = self.world.fold.index().0;
         self.tickets.push((agent, ticket));
@@ -384,7 +377,7 @@ impl Pair {
             Some(since) => body["since"] = since.into(),
             None => body["to"] = to,
         }
-        let reply = self.call(OWNER, "topic.reset", body);
+        let reply = self.world.try_as(OWNER, "topic.reset", body);
         if !self.model.groups.contains_key(name) {
             return assert_eq!(reply.unwrap_err(), Code::NotFound);
         }
@@ -403,11 +396,11 @@ impl Pair {
 
     fn retry(&mut self, name: &str, which: usize) {
         let Some(group) = self.model.groups.get(name) else { return self.pulse() };
-        let Some(letter) = group.dead.get(which % group.dead.len().max(1)).cloned() else {
+        let Some(letter) = pick(&group.dead, which).cloned() else {
             return self.pulse();
         };
         let body = json!({"group": name, "messages": [{"topic": letter.topic, "offset": letter.offset}]});
-        let reply = self.call(OWNER, "topic.retry", body).unwrap();
+        let reply = self.world.try_as(OWNER, "topic.retry", body).unwrap();
         let again = self.model.retry(name, &letter.topic, letter.offset);
         assert_eq!(reply[if again { "messages" } else { "kept" }][0]["offset"], letter.offset);
     }
@@ -431,7 +424,7 @@ impl Pair {
         if key > 0 {
             body["key"] = format!("k{key}").into();
         }
-        let answer = self.world.ask(OWNER, "topic.read", &body.to_string()).map_err(|refusal| refusal.code);
+        let answer = self.world.query("topic.read", body);
         let from_model = match place {
             Spot::End => Some(((self.world.fold.index().0 + 1, 0), self.world.fold.index().0)),
             Spot::Back(_) if wild => cursor.as_deref().filter(|from| *from != "start").map(among),
@@ -446,10 +439,8 @@ impl Pair {
             Err(_) => return assert_eq!(answer.unwrap_err(), Code::NotFound),
             Ok(page) => page,
         };
-        let answer: Value = serde_json::from_str(&answer.unwrap()).unwrap();
-        let found: Vec<(String, u64)> = answer["messages"]
-            .as_array()
-            .unwrap()
+        let answer = answer.unwrap();
+        let found: Vec<(String, u64)> = array(&answer["messages"])
             .iter()
             .map(|found| {
                 assert_eq!(found["from"], "owl", "the publisher is shown");
@@ -495,16 +486,16 @@ impl Pair {
     }
 
     /// Sends a command about a message that an agent got.
-    fn say(&mut self, grant: &Grant, verb: &str, mut body: Value) -> Result<Value, Code> {
+    fn send_about(&mut self, grant: &Grant, verb: &str, mut body: Value) -> Result<Value, Code> {
         body["group"] = GROUPS[grant.group].0.into();
         body["topic"] = grant.topic.clone().into();
         body["offset"] = grant.offset.into();
         body["fence"] = grant.fence.into();
-        self.call(AGENTS[grant.agent], verb, body)
+        self.world.try_as(AGENTS[grant.agent], verb, body)
     }
 
     /// Compares the reply with the model: success, stale, or not found.
-    fn said_in_time(&mut self, reply: &Result<Value, Code>, grant: &Grant) -> bool {
+    fn check_held(&mut self, reply: &Result<Value, Code>, grant: &Grant) -> bool {
         let group = GROUPS[grant.group].0;
         let holds = self.model.holds(group, &grant.topic, grant.offset, grant.agent, grant.fence);
         match reply {
@@ -519,9 +510,7 @@ impl Pair {
     }
 
     fn grant(&self, at: usize) -> Option<Grant> {
-        // Mostly use new leases, and old ones now and then.
-        let back = if at.is_multiple_of(4) { at / 4 } else { at / 4 % 4 };
-        self.grants.get(self.grants.len().checked_sub(1 + back % self.grants.len().max(1))?).cloned()
+        pick_recent(&self.grants, at, 4).cloned()
     }
 
     /// Compares delivered messages with the model, and remembers their leases.
@@ -569,8 +558,7 @@ fn among(cursor: &str) -> Among {
 }
 
 fn config() -> ProptestConfig {
-    let cases = if std::env::var_os("SYNOD_LONG").is_some() { 10_000 } else { 64 };
-    ProptestConfig { cases, failure_persistence: None, max_shrink_iters: 4_000, ..ProptestConfig::default() }
+    ProptestConfig { max_shrink_iters: 4_000, ..games(64) }
 }
 
 proptest! {

@@ -6,14 +6,11 @@
 //!
 //! The model covers put, begin, part, seal, abort, delete, pin and unpin under two credentials; bodies of keys, tasks, journals and topics that are created, changed, expired and purged; transactions that combine both; timeouts of uploads and unreferenced blobs; and restarts.
 
-// Tests read scripts and the environment; the core itself may not.
-#![allow(clippy::disallowed_methods)]
-
 #[path = "../common/mod.rs"]
 mod common;
 mod model;
 
-use crate::common::play::games;
+use crate::common::play::{array, games, pick};
 use common::{OWNER, Who, World};
 use model::{Model, TEXTS, hash, text};
 use proptest::prelude::*;
@@ -155,14 +152,12 @@ impl Pair {
     fn new() -> Pair {
         let mut world = World::new();
         for (name, value) in [("history_max", 0), ("blob_upload_ms", model::PATIENCE_MS)] {
-            let body = json!({"name": name, "value": value}).to_string();
-            world.call(Who::agent(OWNER), "space.set", &body).unwrap();
+            world.set(name, value);
         }
         for (principal, _) in CALLERS {
-            let body = json!({"principal": principal, "role": "agent"}).to_string();
-            world.call(Who::agent(OWNER), "space.grant", &body).unwrap();
+            world.grant(principal);
         }
-        world.call(Who::agent(OWNER), "topic.create", r#"{"topic":"t","max_count":3}"#).unwrap();
+        world.run_as(OWNER, "topic.create", r#"{"topic":"t","max_count":3}"#);
         let now = world.time;
         let model = Model::new(now);
         Pair { world, model, written: BTreeMap::new(), uploads: Vec::new(), tasks: Vec::new() }
@@ -192,7 +187,7 @@ impl Pair {
     /// Sends a request, and records where its payloads were written.
     fn call(&mut self, who: usize, name: &str, body: Value, written: &[&[u8]]) -> Result<Value, Code> {
         let (principal, agent) = CALLERS[who];
-        let reply = self.world.call(Who { principal, ..Who::agent(agent) }, name, &body.to_string());
+        let reply = self.world.call(Who { principal, ..Who::agent(agent) }, name, &body);
         let index = self.world.fold.index().0;
         for (ordinal, bytes) in written.iter().enumerate() {
             self.written.insert((index, ordinal as u64), bytes.to_vec());
@@ -214,17 +209,18 @@ impl Pair {
             Action::Put { who, text: n, claim, keep_ms } => {
                 let mut body = json!({"content": text(*n), "keep_ms": keep_ms});
                 claim.iter().for_each(|claim| body["blob"] = hash(text(*claim)).into());
-                let told = self.model.put(text(*n), claim.map(text), *keep_ms);
+                let expected = self.model.put(text(*n), claim.map(text), *keep_ms);
                 let reply = self.call(*who, "blob.put", body, &[text(*n).as_bytes()]);
-                assert_eq!(reply.map(|reply| reply["fresh"] == true), told);
+                assert_eq!(reply.map(|reply| reply["fresh"] == true), expected);
             }
             Action::Begin { who, claim, size, keep_ms } => {
                 let mut body = json!({"part_bytes": PART, "keep_ms": keep_ms});
                 claim.iter().for_each(|claim| body["blob"] = hash(text(*claim)).into());
                 size.iter().for_each(|size| body["size"] = (*size).into());
                 let reply = self.call(*who, "blob.begin", body, &[]).unwrap();
-                let told = self.model.begin(*who, claim.map(text), *size, *keep_ms, reply["upload"].as_u64());
-                assert_eq!((reply["stored"] == true, reply["offset"].as_u64().unwrap()), told);
+                let expected =
+                    self.model.begin(*who, claim.map(text), *size, *keep_ms, reply["upload"].as_u64());
+                assert_eq!((reply["stored"] == true, reply["offset"].as_u64().unwrap()), expected);
                 self.uploads.extend(reply["upload"].as_u64());
                 self.uploads.dedup();
             }
@@ -250,32 +246,32 @@ impl Pair {
                 let upload = self.upload(*upload);
                 let mut body = json!({"upload": upload});
                 claim.iter().for_each(|claim| body["blob"] = hash(text(*claim)).into());
-                let told = self.model.seal(*who, upload, claim.map(text));
+                let expected = self.model.seal(*who, upload, claim.map(text));
                 let reply = self.call(*who, "blob.seal", body, &[]);
-                assert_eq!(reply.map(|reply| reply["fresh"] == true), told);
+                assert_eq!(reply.map(|reply| reply["fresh"] == true), expected);
             }
             Action::Abort { who, upload } => {
                 let upload = self.upload(*upload);
-                let told = self.model.abort(*who, upload);
+                let expected = self.model.abort(*who, upload);
                 let reply = self.call(*who, "blob.abort", json!({"upload": upload}), &[]);
-                assert_eq!(reply.map(|reply| reply["aborted"] == true), told);
+                assert_eq!(reply.map(|reply| reply["aborted"] == true), expected);
             }
             Action::Delete { text: n } => {
-                let told = self.model.delete(text(*n));
+                let expected = self.model.delete(text(*n));
                 let reply = self.call(0, "blob.delete", json!({"blob": hash(text(*n))}), &[]);
-                assert_eq!(reply.map(|reply| reply["deleted"] == true), told);
+                assert_eq!(reply.map(|reply| reply["deleted"] == true), expected);
             }
             Action::Pin { text: n, pinned } => {
                 let verb = if *pinned { "blob.pin" } else { "blob.unpin" };
-                let told = self.model.pin(text(*n), *pinned);
+                let expected = self.model.pin(text(*n), *pinned);
                 let reply = self.call(1, verb, json!({"blob": hash(text(*n))}), &[]);
-                assert_eq!(reply.map(|reply| reply["mentions"].as_u64().unwrap()), told);
+                assert_eq!(reply.map(|reply| reply["mentions"].as_u64().unwrap()), expected);
             }
             Action::Key { key, texts, ttl_ms } => {
                 let mut body = json!({"key": format!("k{key}"), "value": mentioning(texts)});
                 ttl_ms.iter().for_each(|ttl| body["ttl_ms"] = (*ttl).into());
-                let told = self.model.key(*key, texts, *ttl_ms);
-                assert_eq!(self.call(0, "kv.put", body, &[]).map(drop), told);
+                let expected = self.model.key(*key, texts, *ttl_ms);
+                assert_eq!(self.call(0, "kv.put", body, &[]).map(drop), expected);
             }
             Action::Forget { key } => {
                 self.call(0, "kv.delete", json!({"key": format!("k{key}")}), &[]).unwrap();
@@ -285,12 +281,12 @@ impl Pair {
                 let body = json!({"queue": "q", "body": mentioning(texts)});
                 let reply = self.call(1, "queue.push", body, &[]);
                 let task = reply.as_ref().ok().and_then(|reply| reply["task"].as_u64());
-                let told = self.model.push(texts, task.unwrap_or(0));
-                assert_eq!(reply.map(drop), told);
+                let expected = self.model.push(texts, task.unwrap_or(0));
+                assert_eq!(reply.map(drop), expected);
                 self.tasks.extend(task);
             }
             Action::Cancel { task } => {
-                let Some(task) = self.tasks.get(*task % self.tasks.len().max(1)).copied() else {
+                let Some(task) = pick(&self.tasks, *task).copied() else {
                     return self.pulse();
                 };
                 let _ = self.call(1, "queue.cancel", json!({"tasks": [task]}), &[]);
@@ -302,9 +298,9 @@ impl Pair {
             }
             Action::Append { texts } => {
                 let event = json!({"type": "seen", "data": mentioning(texts)});
-                let told = self.model.append(texts);
+                let expected = self.model.append(texts);
                 let reply = self.call(0, "journal.append", json!({"journal": "j", "events": [event]}), &[]);
-                assert_eq!(reply.map(|reply| reply["revision"].as_u64().unwrap()), told);
+                assert_eq!(reply.map(|reply| reply["revision"].as_u64().unwrap()), expected);
             }
             Action::Truncate { before } => {
                 let body = json!({"journal": "j", "before": before});
@@ -313,9 +309,9 @@ impl Pair {
                 }
             }
             Action::Publish { texts } => {
-                let told = self.model.publish(texts);
+                let expected = self.model.publish(texts);
                 let body = json!({"topic": "t", "body": mentioning(texts)});
-                assert_eq!(self.call(1, "topic.publish", body, &[]).map(drop), told);
+                assert_eq!(self.call(1, "topic.publish", body, &[]).map(drop), expected);
             }
             Action::Both { text: n, texts, late } => {
                 let put = json!({"blob.put": {"content": text(*n), "keep_ms": 2_000}});
@@ -324,9 +320,9 @@ impl Pair {
                     false => (vec![put, key], [text(*n).as_bytes(), b""]),
                     true => (vec![key, put], [b"".as_slice(), text(*n).as_bytes()]),
                 };
-                let told = self.model.both(text(*n), texts);
+                let expected = self.model.both(text(*n), texts);
                 let reply = self.call(0, "space.txn", json!({"commands": commands}), &written);
-                assert_eq!(reply.map(drop), told);
+                assert_eq!(reply.map(drop), expected);
             }
             Action::Pulse | Action::Restart => {}
         }
@@ -334,37 +330,31 @@ impl Pair {
 
     fn part(&mut self, who: usize, upload: u64, at: usize, bytes: &str) {
         let body = json!({"upload": upload, "offset": at, "content": bytes});
-        let told = self.model.part(who, upload, at, bytes);
+        let expected = self.model.part(who, upload, at, bytes);
         let reply = self.call(who, "blob.part", body, &[bytes.as_bytes()]);
-        assert_eq!(reply.map(|reply| reply["offset"].as_u64().unwrap()), told);
+        assert_eq!(reply.map(|reply| reply["offset"].as_u64().unwrap()), expected);
     }
 
     /// Compares the whole state and every byte.
     fn agree(&self) {
-        let ask = |name: &str, body: Value| -> Value {
-            let answer = self.world.ask(OWNER, name, &body.to_string()).expect("the owner may look");
-            serde_json::from_str(&answer).expect("answers are JSON")
-        };
-        let list = ask("blob.list", json!({"limit": 1_000}));
+        let list = self.world.asked("blob.list", json!({"limit": 1_000}));
         let mut shown: Vec<Value> = list["blobs"].as_array().unwrap().clone();
         for blob in &mut shown {
             let fields = blob.as_object_mut().unwrap();
             fields.retain(|name, _| !["since", "agent"].contains(&name.as_str()));
         }
         assert_eq!(shown, self.model.shown(), "blobs");
-        let uploads = ask("blob.uploads", json!({"limit": 1_000}));
-        let going: Vec<Value> = uploads["uploads"]
-            .as_array()
-            .unwrap()
+        let uploads = self.world.asked("blob.uploads", json!({"limit": 1_000}));
+        let going: Vec<Value> = array(&uploads["uploads"])
             .iter()
             .map(|upload| {
                 json!([upload["upload"], upload["offset"], upload["size"], upload["blob"], upload["until"]])
             })
             .collect();
         assert_eq!(going, self.model.going(), "uploads");
-        assert_eq!(ask("blob.usage", json!({}))["bytes"], self.model.bytes(), "bytes");
+        assert_eq!(self.world.asked("blob.usage", json!({}))["bytes"], self.model.bytes(), "bytes");
         for blob in &shown {
-            let parts = ask("blob.parts", json!({"blob": blob["blob"]}));
+            let parts = self.world.asked("blob.parts", json!({"blob": blob["blob"]}));
             let mut bytes = Vec::new();
             for part in parts["parts"].as_array().unwrap() {
                 assert_eq!(part["offset"], bytes.len(), "parts follow each other");

@@ -3,18 +3,15 @@
 //! No bid may win if a better one can.
 //! `SYNOD_LONG=1` runs ten thousand random lives.
 
-// Tests read scripts and the environment; the core itself may not.
-#![allow(clippy::disallowed_methods)]
-
 mod actions;
 #[path = "../common/mod.rs"]
 mod common;
 mod model;
 
-use crate::common::play::{Handles, games, number, pick, text};
+use crate::common::play::{Handles, agent, elements, games, number, pick, text};
 use actions::{AGENTS, Action, By, MARKETS, Verb, actions};
-use common::{Who, World, spec};
-use model::{Accepted, Auction, Bid, Came, DAY_MS, Model, Offer, Terms, Told, Wait, agent};
+use common::{Who, World};
+use model::{Accepted, Auction, Bid, Model, Offer, Outcome, Terms, Told, Wait};
 use proptest::prelude::*;
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
@@ -26,7 +23,7 @@ use synod_core::refusal::Code;
 
 /// The machine and the model.
 #[derive(Default)]
-struct Both {
+struct Pair {
     world: World,
     model: Model,
     handles: Handles,
@@ -34,12 +31,12 @@ struct Both {
     waits: BTreeSet<u64>,
 }
 
-impl Both {
+impl Pair {
     fn act(&mut self, span: u64, action: &Action) {
         let was = self.world.fold.time().0;
         self.world.time += span;
         let now = self.world.time;
-        (self.model.came, self.model.accepted) = Default::default();
+        (self.model.outcomes, self.model.accepted) = Default::default();
         if let Action::Restart = action {
             self.model.restart(was, now);
             self.world.restart();
@@ -49,27 +46,27 @@ impl Both {
         let index = self.world.fold.index().0 + 1;
         // A refusal undoes all changes.
         let before = self.model.clone();
-        let came = self.tell(action, index, now).unwrap_or_else(|| {
+        let outcome = self.apply(action, index, now).unwrap_or_else(|| {
             self.world.pulse();
-            Came::Fine
+            Outcome::Fine
         });
-        match came {
-            Came::Refused(_) => self.model = before,
+        match outcome {
+            Outcome::Refused(_) => self.model = before,
             _ => self.model.settle(),
         }
-        self.model.came.insert(index, came);
+        self.model.outcomes.insert(index, outcome);
         self.compare();
     }
 
     /// Sends a request to both. Returns what the model expects; nothing if there is nothing to send.
-    fn tell(&mut self, action: &Action, index: u64, now: u64) -> Option<Came> {
+    fn apply(&mut self, action: &Action, index: u64, now: u64) -> Option<Outcome> {
         match action {
             Action::Ask { who, terms } => {
                 let who = self.handles.somebody(&AGENTS, *who);
-                let reply = self.world.send(Who::agent(&who), "auction.ask", &ask(terms));
+                let reply = self.world.send(Who::agent(&who), "auction.ask", ask(terms));
                 let own = terms.invited.contains(&agent(&who));
                 if own {
-                    return Some(Came::Refused(Code::Invalid));
+                    return Some(Outcome::Refused(Code::Invalid));
                 }
                 let id = number(&reply["auction"]);
                 let (by, reply_by) = (agent(&who).to_owned(), now + terms.reply_ms);
@@ -86,7 +83,7 @@ impl Both {
                     answered: BTreeSet::new(),
                     shown: BTreeSet::new(),
                 });
-                Some(Came::Fine)
+                Some(Outcome::Fine)
             }
             Action::Answer { who, which, offer, unclear } => {
                 let (who, id) = (self.handles.somebody(&AGENTS, *who), self.some_auction(*which)?);
@@ -96,16 +93,16 @@ impl Both {
                     (None, true) => "auction.not_understood",
                 };
                 let more = offer.as_ref().map_or(String::new(), bid);
-                let reply = self.world.send(Who::agent(&who), verb, &format!(r#"{{"auction":{id}{more}}}"#));
-                let came = self.model.respond(&who, id, *offer, now);
-                if came == Came::Fine {
+                let reply = self.world.send(Who::agent(&who), verb, format!(r#"{{"auction":{id}{more}}}"#));
+                let outcome = self.model.respond(&who, id, *offer, now);
+                if outcome == Outcome::Fine {
                     let auction = self.model.at(id)?;
                     if offer.is_some() {
                         auction.bids.last_mut()?.id = number(&reply["bid"]);
                     }
                     self.model.close_if_answered(id, now);
                 }
-                Some(came)
+                Some(outcome)
             }
             Action::Attend { who, market, wait_ms } => {
                 let who = self.handles.somebody(&AGENTS, *who);
@@ -114,75 +111,71 @@ impl Both {
                 self.world.send(
                     Who::agent(&who),
                     "auction.attend",
-                    &format!(r#"{{"wait_ms":{wait_ms}{place}}}"#),
+                    format!(r#"{{"wait_ms":{wait_ms}{place}}}"#),
                 );
                 let told = self.model.attend(&who, *market, index);
                 if told != Told::default() || *wait_ms == 0 {
-                    return Some(Came::Told(told));
+                    return Some(Outcome::Told(told));
                 }
                 let until = now + wait_ms;
                 let able = self.model.able.contains(agent(&who));
                 self.model.line.push(Wait { ticket: index, who, market: *market, until, able });
-                Some(Came::Parked)
+                Some(Outcome::Parked)
             }
             Action::Award { which, by, bids } => self.award(*which, *by, *bids, now),
             Action::Iterate { which, by, reserve } => {
                 let id = self.some_auction(*which)?;
                 let who = self.initiator(id, *by);
                 let more = reserve.map_or(String::new(), |reserve| format!(r#","reserve":{reserve}"#));
-                self.world.send(Who::agent(&who), "auction.iterate", &format!(r#"{{"auction":{id}{more}}}"#));
+                self.world.send(Who::agent(&who), "auction.iterate", format!(r#"{{"auction":{id}{more}}}"#));
                 let auction = self.model.at(id)?;
                 if auction.by != agent(&who) {
-                    return Some(Came::Refused(Code::Denied));
+                    return Some(Outcome::Refused(Code::Denied));
                 }
                 if !["open", "closed"].contains(&auction.state) {
-                    return Some(Came::Refused(Code::Conflict));
+                    return Some(Outcome::Refused(Code::Conflict));
                 }
                 if auction.round >= auction.terms.rounds {
-                    return Some(Came::Refused(Code::Exhausted));
+                    return Some(Outcome::Refused(Code::Exhausted));
                 }
                 auction.terms.reserve = reserve.or(auction.terms.reserve);
                 self.model.iterate(id, now);
-                Some(Came::Fine)
+                Some(Outcome::Fine)
             }
             Action::Cancel { which, by } => {
                 let id = self.some_auction(*which)?;
                 let who = self.initiator(id, *by);
-                self.world.send(Who::agent(&who), "auction.cancel", &format!(r#"{{"auction":{id}}}"#));
+                self.world.send(Who::agent(&who), "auction.cancel", format!(r#"{{"auction":{id}}}"#));
                 let auction = self.model.at(id)?;
                 if auction.by != agent(&who) {
-                    return Some(Came::Refused(Code::Denied));
+                    return Some(Outcome::Refused(Code::Denied));
                 }
                 if auction.over() {
-                    return Some(Came::Refused(Code::Conflict));
+                    return Some(Outcome::Refused(Code::Conflict));
                 }
                 auction.end("cancelled");
-                Some(Came::Fine)
+                Some(Outcome::Fine)
             }
             Action::Work { which, by, verb } => self.work(*which, *by, *verb, now),
             Action::Join { agent, able } => {
                 let name = AGENTS[agent % AGENTS.len()];
                 let able = *able && name != "heron";
-                let more = if able { r#","capabilities":["fly"]"# } else { "" };
-                let json = format!(r#"{{"name":"{name}","ttl_ms":{DAY_MS}{more}}}"#);
-                let joined = self.world.send(Who::agent(name), "agent.join", &json);
-                self.handles.join(&joined);
+                self.handles.join(&mut self.world, name, if able { &["fly"] } else { &[] });
                 if able {
                     self.model.able.insert(name.to_owned());
                 }
-                Some(Came::Fine)
+                Some(Outcome::Fine)
             }
             Action::Leave { who } => {
-                let handle = self.handles.leave(*who)?;
-                self.world.send(Who::agent(&handle), "agent.leave", "{}");
+                let handle = self.handles.leave(&mut self.world, *who)?;
                 self.model.leave(&handle, now);
-                Some(Came::Fine)
+                Some(Outcome::Fine)
             }
             Action::Withdraw { wait } => {
                 let wait = pick(&self.model.line, *wait)?.clone();
                 self.world.withdraw(wait.ticket, &wait.who);
                 self.model.line.retain(|other| other.ticket != wait.ticket);
-                Some(Came::Fine)
+                Some(Outcome::Fine)
             }
             Action::GiveBack { which } => {
                 let all = self.model.auctions.iter().flat_map(|auction| &auction.bids);
@@ -198,13 +191,13 @@ impl Both {
                         won.told = None;
                     }
                 }
-                Some(Came::Fine)
+                Some(Outcome::Fine)
             }
             Action::Pulse | Action::Restart => None,
         }
     }
 
-    fn award(&mut self, which: usize, by: usize, dice: usize, now: u64) -> Option<Came> {
+    fn award(&mut self, which: usize, by: usize, dice: usize, now: u64) -> Option<Outcome> {
         let id = self.some_auction(which)?;
         let who = self.initiator(id, by);
         let auction = self.model.at(id)?;
@@ -217,39 +210,39 @@ impl Both {
         self.world.send(
             Who::agent(&who),
             "auction.award",
-            &format!(r#"{{"auction":{id},"bids":[{}]}}"#, list.join(",")),
+            format!(r#"{{"auction":{id},"bids":[{}]}}"#, list.join(",")),
         );
         let auction = self.model.at(id)?;
         if auction.by != agent(&who) {
-            return Some(Came::Refused(Code::Denied));
+            return Some(Outcome::Refused(Code::Denied));
         }
         let free = auction.terms.winners - auction.count("accepted") - auction.count("done");
         if auction.over() || free == 0 {
-            return Some(Came::Refused(Code::Conflict));
+            return Some(Outcome::Refused(Code::Conflict));
         }
         if named.is_empty() {
             if self.model.fill(id, now) == 0 {
                 self.model.proceed(id, now);
             }
-            return Some(Came::Fine);
+            return Some(Outcome::Fine);
         }
         if auction.terms.scoring == "second_price" || named.len() > free {
-            return Some(Came::Refused(Code::Invalid));
+            return Some(Outcome::Refused(Code::Invalid));
         }
         for bid in &named {
             let bid = auction.bids.iter().find(|other| other.id == *bid)?;
             if bid.state == "lapsed" || bid.valid_until.is_some_and(|until| until <= now) {
-                return Some(Came::Refused(Code::Expired));
+                return Some(Outcome::Refused(Code::Expired));
             }
             if bid.state != "standing" {
-                return Some(Came::Refused(Code::Conflict));
+                return Some(Outcome::Refused(Code::Conflict));
             }
         }
         self.model.choose(id, &named, now);
-        Some(Came::Fine)
+        Some(Outcome::Fine)
     }
 
-    fn work(&mut self, which: usize, by: By, verb: Verb, now: u64) -> Option<Came> {
+    fn work(&mut self, which: usize, by: By, verb: Verb, now: u64) -> Option<Outcome> {
         // The fence of an award made in this entry is not known yet.
         let won = |bid: &&Bid| bid.won.as_ref().is_some_and(|won| won.fence > 0);
         let working: Vec<(u64, u64)> = self
@@ -273,9 +266,9 @@ impl Both {
             Verb::Fail => ("auction.fail", String::new()),
         };
         let fence = of_it.won.as_ref()?.fence;
-        self.world.send(Who::agent(&who), name, &format!(r#"{{"auction":{id},"fence":{fence}{more}}}"#));
+        self.world.send(Who::agent(&who), name, format!(r#"{{"auction":{id},"fence":{fence}{more}}}"#));
         if of_it.state != "accepted" || agent(&who) != of_it.agent {
-            return Some(Came::Refused(Code::Stale));
+            return Some(Outcome::Refused(Code::Stale));
         }
         let bid = &mut self.model.at(id)?.bids[place];
         match verb {
@@ -289,7 +282,7 @@ impl Both {
             }
             Verb::Fail => self.model.lose(id, place, now),
         }
-        Some(Came::Fine)
+        Some(Outcome::Fine)
     }
 
     /// Usually one of the newest, sometimes one that does not exist.
@@ -308,15 +301,15 @@ impl Both {
 
     /// Compares the results of this entry, and the whole state.
     fn compare(&mut self) {
-        let mut came: BTreeMap<u64, Came> = BTreeMap::new();
+        let mut outcomes: BTreeMap<u64, Outcome> = BTreeMap::new();
         let mut accepted = Vec::new();
         let stream = self.world.fold.effects().stream.clone();
         for item in items(&stream) {
             let (at, what) = match item.expect("a stream of our own reads") {
                 Item::Reply(at, record) if self.waits.contains(&at.0) => (at, self.told(record)),
-                Item::Reply(at, _) => (at, Came::Fine),
-                Item::Refusal(at, code) => (at, Came::Refused(code)),
-                Item::Parked(at) => (at, Came::Parked),
+                Item::Reply(at, _) => (at, Outcome::Fine),
+                Item::Refusal(at, code) => (at, Outcome::Refused(code)),
+                Item::Parked(at) => (at, Outcome::Parked),
                 Item::Answer(at, record) => (at, self.told(record)),
                 Item::Event(Auctions::TAG, <auction::Accepted<'_> as Event>::TAG, record) => {
                     accepted.push(self.accepted(record));
@@ -324,26 +317,25 @@ impl Both {
                 }
                 _ => continue,
             };
-            came.insert(at.0, what);
+            outcomes.insert(at.0, what);
         }
         let index = self.world.fold.index().0;
-        came.entry(index).or_insert(Came::Fine);
-        let mut expected = std::mem::take(&mut self.model.came);
-        expected.entry(index).or_insert(Came::Fine);
-        assert_eq!(came, expected, "the result of each request");
+        outcomes.entry(index).or_insert(Outcome::Fine);
+        let mut expected = std::mem::take(&mut self.model.outcomes);
+        expected.entry(index).or_insert(Outcome::Fine);
+        assert_eq!(outcomes, expected, "the result of each request");
         assert_eq!(accepted, self.model.accepted, "winners, prices and deciding rules");
         for auction in &self.model.auctions {
             self.compare_auction(auction);
         }
     }
 
-    fn told(&self, record: &[u8]) -> Came {
-        let shown: Value =
-            serde_json::from_str(&self.world.shown(spec("auction.attend"), record)).expect("JSON");
+    fn told(&self, record: &[u8]) -> Outcome {
+        let shown = self.world.decode("auction.attend", record);
         let numbers = |of: &Value, field: &str| {
             of.as_array().into_iter().flatten().map(|one| number(&one[field])).collect::<Vec<u64>>()
         };
-        Came::Told(Told {
+        Outcome::Told(Told {
             asks: numbers(&shown["asks"], "auction"),
             awards: numbers(&shown["awards"], "bid"),
         })
@@ -360,7 +352,7 @@ impl Both {
     }
 
     fn compare_auction(&self, auction: &Auction) {
-        let shown = self.world.asked("auction.show", &format!(r#"{{"auction":{}}}"#, auction.id));
+        let shown = self.world.asked("auction.show", format!(r#"{{"auction":{}}}"#, auction.id));
         let now = self.world.fold.time().0;
         // An auction that is about to be decided counts as closed.
         let state = match auction.state {
@@ -375,7 +367,7 @@ impl Both {
         let expected = [auction.round, auction.reply_by, auction.award_by, standing, done];
         assert_eq!(numbers, expected, "round, reply_by, award_by, standing, done of {}", auction.id);
         let listed =
-            self.world.asked("auction.bids", &format!(r#"{{"auction":{},"limit":1000}}"#, auction.id));
+            self.world.asked("auction.bids", format!(r#"{{"auction":{},"limit":1000}}"#, auction.id));
         let bids = listed["bids"].as_array().cloned().unwrap_or_default();
         assert_eq!(bids.len(), auction.bids.len(), "the bids of {}", auction.id);
         for (bid, own) in bids.iter().zip(&auction.bids) {
@@ -390,10 +382,7 @@ impl Both {
             );
             assert_eq!(bid["score"].as_i64(), Some(own.score).filter(|_| open), "what bid {} shows", own.id);
         }
-        let won: BTreeMap<u64, (u64, u64, u64)> = shown["awards"]
-            .as_array()
-            .into_iter()
-            .flatten()
+        let won: BTreeMap<u64, (u64, u64, u64)> = elements(&shown["awards"])
             .filter(|award| text(&award["state"]) == "accepted")
             .map(|award| {
                 let field = |name: &str| number(&award[name]);
@@ -467,10 +456,10 @@ proptest! {
     /// Machine and model agree after every entry, and folding the log again gives the same winners.
     #[test]
     fn auctions_do_what_the_model_says(actions in actions()) {
-        let mut both = Both::default();
+        let mut pair = Pair::default();
         for (span, action) in &actions {
-            both.act(*span, action);
+            pair.act(*span, action);
         }
-        both.world.check_replay();
+        pair.world.check_replay();
     }
 }

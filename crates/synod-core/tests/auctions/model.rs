@@ -1,10 +1,9 @@
 //! A simple model of auctions: bids in plain lists, sorted again for every decision. It shares no code with the machine.
 
-use crate::common::play::Restarts;
+use crate::common::play::{Restarts, agent};
 use std::collections::{BTreeMap, BTreeSet};
 use synod_core::refusal::Code;
 
-pub const DAY_MS: u64 = 86_400_000;
 pub const LEASE_MS: u64 = 30_000;
 /// Maximum of awards and of auctions in an answer of `attend`.
 const SHOWN: usize = 10;
@@ -100,7 +99,7 @@ pub struct Told {
 
 /// The result of a request.
 #[derive(Clone, Debug, PartialEq)]
-pub enum Came {
+pub enum Outcome {
     Told(Told),
     Parked,
     Refused(Code),
@@ -120,15 +119,11 @@ pub struct Model {
     restarts: Restarts,
     pub auctions: Vec<Auction>,
     pub line: Vec<Wait>,
-    pub came: BTreeMap<u64, Came>,
+    pub outcomes: BTreeMap<u64, Outcome>,
     pub accepted: Vec<Accepted>,
     /// Agents with the capability.
     pub able: BTreeSet<String>,
     news: Vec<u64>,
-}
-
-pub fn agent(handle: &str) -> &str {
-    handle.split('@').next().unwrap_or(handle)
 }
 
 pub fn session(handle: &str) -> Option<String> {
@@ -274,15 +269,15 @@ impl Model {
     }
 
     /// Adds an answer, or returns why it is refused. A bid has no number yet.
-    pub fn respond(&mut self, who: &str, id: u64, offer: Option<Offer>, now: u64) -> Came {
+    pub fn respond(&mut self, who: &str, id: u64, offer: Option<Offer>, now: u64) -> Outcome {
         let able = self.able.contains(agent(who));
         let name = agent(who).to_owned();
-        let Some(auction) = self.at(id) else { return Came::Refused(Code::NotFound) };
+        let Some(auction) = self.at(id) else { return Outcome::Refused(Code::NotFound) };
         if auction.bars(who, able) {
-            return Came::Refused(Code::Denied);
+            return Outcome::Refused(Code::Denied);
         }
         if auction.state != "open" {
-            return Came::Refused(Code::Expired);
+            return Outcome::Refused(Code::Expired);
         }
         if let Some((round, bid)) = auction.answers.get(&name).copied() {
             let binds = |at: usize| {
@@ -291,8 +286,8 @@ impl Model {
                     || (bid.state == "standing" && bid.valid_until.is_none_or(|until| until > now))
             };
             match bid {
-                Some(at) if binds(at) => return Came::Refused(Code::Conflict),
-                None if round == auction.round => return Came::Refused(Code::Conflict),
+                Some(at) if binds(at) => return Outcome::Refused(Code::Conflict),
+                None if round == auction.round => return Outcome::Refused(Code::Conflict),
                 Some(at) if auction.bids[at].state == "standing" => auction.bids[at].state = "lapsed",
                 _ => {}
             }
@@ -306,7 +301,7 @@ impl Model {
             };
             let above = auction.terms.reserve.is_some_and(|reserve| offer.cost > reserve);
             let (Some(score), false) = (score, above || (bound && !who.contains('@'))) else {
-                return Came::Refused(Code::Invalid);
+                return Outcome::Refused(Code::Invalid);
             };
             auction.answers.insert(name.clone(), (auction.round, Some(auction.bids.len())));
             auction.bids.push(Bid {
@@ -324,7 +319,7 @@ impl Model {
             auction.answers.insert(name.clone(), (auction.round, None));
         }
         auction.answered.insert(name);
-        Came::Fine
+        Outcome::Fine
     }
 
     /// Closes bidding when all expected answers are in.
@@ -348,7 +343,7 @@ impl Model {
         self.line = line;
         let over: Vec<Wait> = over;
         for wait in over {
-            self.came.insert(wait.ticket, Came::Told(Told::default()));
+            self.outcomes.insert(wait.ticket, Outcome::Told(Told::default()));
         }
         while let Some((_, id)) = self.first_timer().filter(|(at, _)| *at <= now) {
             match self.at(id).map(|auction| auction.state) {
@@ -403,7 +398,7 @@ impl Model {
     /// Handles the end of a session.
     pub fn leave(&mut self, handle: &str, now: u64) {
         for wait in self.line.iter().filter(|wait| wait.who == handle) {
-            self.came.insert(wait.ticket, Came::Told(Told::default()));
+            self.outcomes.insert(wait.ticket, Outcome::Told(Told::default()));
         }
         self.line.retain(|wait| wait.who != handle);
         let mut bound: Vec<(u64, u64, usize)> = Vec::new();
@@ -473,7 +468,7 @@ impl Model {
             let Some(at) = self.line.iter().position(fits) else { continue };
             let wait = self.line.remove(at);
             self.tell(&[bid], wait.ticket);
-            self.came.insert(wait.ticket, Came::Told(Told { asks: Vec::new(), awards: vec![bid] }));
+            self.outcomes.insert(wait.ticket, Outcome::Told(Told { asks: Vec::new(), awards: vec![bid] }));
         }
         let mut news = std::mem::take(&mut self.news);
         news.sort_unstable();
@@ -489,7 +484,7 @@ impl Model {
             };
             for wait in self.line.iter().filter(|wait| may(wait)) {
                 let told = Told { asks: vec![id], awards: Vec::new() };
-                self.came.insert(wait.ticket, Came::Told(told));
+                self.outcomes.insert(wait.ticket, Outcome::Told(told));
             }
             let kept = self.line.iter().filter(|wait| !may(wait)).cloned().collect();
             self.line = kept;

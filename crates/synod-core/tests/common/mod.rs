@@ -2,11 +2,13 @@
 
 #![allow(dead_code)]
 
+pub mod grants;
 pub mod life;
 pub mod play;
 
+use serde_json::{Value, json};
 use std::collections::{BTreeMap, HashMap};
-use std::fmt::Write;
+use std::fmt::{Display, Write};
 use std::sync::LazyLock;
 use synod_core::catalogue::{self, Spec};
 use synod_core::codec::{Reader, Wire};
@@ -17,7 +19,7 @@ use synod_core::history::Recorded;
 use synod_core::ids::{Epoch, Index, Millis};
 use synod_core::json::{NoBodies, Render, encode, fill};
 use synod_core::machines::{Query, space};
-use synod_core::refusal::Refusal;
+use synod_core::refusal::{Code, Refusal};
 use synod_core::settings::Settings;
 
 /// The first admin of every space here.
@@ -40,6 +42,11 @@ impl<'a> Who<'a> {
     /// An agent of the owner.
     pub fn agent(agent: &'a str) -> Self {
         Who { principal: OWNER, agent, key: None, sequence: None, guard: None, verified: false }
+    }
+
+    /// The node itself.
+    pub fn node() -> Self {
+        Who { principal: "", ..Who::agent("") }
     }
 
     fn envelope(&self) -> Envelope<'a> {
@@ -145,34 +152,94 @@ impl World {
     }
 
     /// Sends one command in its own entry, and returns the reply as JSON or the refusal.
-    pub fn call(&mut self, who: Who<'_>, name: &str, json: &str) -> Result<serde_json::Value, Refusal> {
-        let request = request(who, name, json)?;
-        self.entry(&[request]);
-        let index = self.fold.index();
-        let effects = self.fold.effects();
+    pub fn call(&mut self, who: Who<'_>, name: &str, json: impl Display) -> Result<Value, Refusal> {
+        self.entry(&[request(who, name, json)?]);
         // A waiting request may be refused in the same entry.
-        if let Some((_, refusal)) = effects.refusals.iter().find(|(at, _)| *at == index) {
-            return Err(refusal.clone());
+        match self.refused() {
+            Some(refusal) => Err(refusal.clone()),
+            None => Ok(self.reply(name)),
         }
-        for item in items(&effects.stream) {
-            if let Item::Reply(at, record) = item.expect("a stream of our own reads")
-                && at == index
-            {
-                return Ok(serde_json::from_str(&self.shown(spec(name), record)).expect("replies are JSON"));
-            }
-        }
-        Ok(serde_json::Value::Null)
     }
 
-    /// A query's answer as JSON.
-    pub fn ask(&self, principal: &str, name: &str, json: &str) -> Result<String, Refusal> {
+    /// The same as an agent of the owner; of a refusal it returns only the code.
+    pub fn try_as(&mut self, agent: &str, name: &str, json: impl Display) -> Result<Value, Code> {
+        self.call(Who::agent(agent), name, json).map_err(|refusal| refusal.code)
+    }
+
+    /// The same for a command that must succeed.
+    pub fn run_as(&mut self, agent: &str, name: &str, json: impl Display) -> Value {
+        self.call(Who::agent(agent), name, json).unwrap_or_else(|no| panic!("{agent}: {name}: {no}"))
+    }
+
+    /// Sends one command in its own entry, and returns the reply as JSON; null if there is none.
+    pub fn send(&mut self, who: Who<'_>, name: &str, json: impl Display) -> Value {
+        self.entry(&[request(who, name, &json).unwrap_or_else(|no| panic!("{name} {json}: {no}"))]);
+        self.reply(name)
+    }
+
+    /// Changes a setting of the space.
+    pub fn set(&mut self, name: &str, value: u64) {
+        self.run_as(OWNER, "space.set", json!({"name": name, "value": value}));
+    }
+
+    /// Gives a principal the role `agent`.
+    pub fn grant(&mut self, principal: &str) {
+        self.run_as(OWNER, "space.grant", json!({"principal": principal, "role": "agent"}));
+    }
+
+    /// The refusal of the newest request.
+    pub fn refused(&self) -> Option<&Refusal> {
+        let refusals = &self.fold.effects().refusals;
+        refusals.iter().find(|(at, _)| *at == self.fold.index()).map(|(_, refusal)| refusal)
+    }
+
+    /// The reply to the newest request, which was the command `name`; null if there is none.
+    fn reply(&self, name: &str) -> Value {
+        let record = self.items().find_map(|item| match item {
+            Item::Reply(at, record) if at == self.fold.index() => Some(record),
+            _ => None,
+        });
+        record.map_or(Value::Null, |record| self.decode(name, record))
+    }
+
+    /// The effects of the newest entry, in order.
+    pub fn items(&self) -> impl Iterator<Item = Item<'_>> {
+        items(&self.fold.effects().stream).map(|item| item.expect("a stream of our own reads"))
+    }
+
+    /// The answers of the newest entry to waiting requests: their tickets and records.
+    pub fn answers(&self) -> Vec<(u64, Vec<u8>)> {
+        let answer = |item: Item<'_>| match item {
+            Item::Answer(ticket, record) => Some((ticket.0, record.to_vec())),
+            _ => None,
+        };
+        self.items().filter_map(answer).collect()
+    }
+
+    /// A reply to the command `name` as JSON.
+    pub fn decode(&self, name: &str, record: &[u8]) -> Value {
+        parse(&self.shown(spec(name), record))
+    }
+
+    /// A query's answer as JSON text.
+    pub fn ask(&self, principal: &str, name: &str, json: impl Display) -> Result<String, Refusal> {
         let spec = spec(name);
         let mut request = Request::default();
-        encode(spec, json, &mut request, &mut |_| [0; 16])?;
+        encode(spec, &json.to_string(), &mut request, &mut |_| [0; 16])?;
         let query = Query::get(&mut Reader::new(&request.bytes)).expect("an encoded query reads");
         let mut answer = Vec::new();
         self.fold.ask(principal, query, &mut answer)?;
         Ok(self.shown(spec, &answer))
+    }
+
+    /// The answer to a query by the owner, or the code of its refusal.
+    pub fn query(&self, name: &str, json: impl Display) -> Result<Value, Code> {
+        self.ask(OWNER, name, json).map(|answer| parse(&answer)).map_err(|refusal| refusal.code)
+    }
+
+    /// The same for a query that must succeed.
+    pub fn asked(&self, name: &str, json: impl Display) -> Value {
+        parse(&self.ask(OWNER, name, &json).unwrap_or_else(|no| panic!("{name} {json}: {no}")))
     }
 
     /// Records which commands the tickets of a new entry belong to.
@@ -180,27 +247,6 @@ impl World {
         for (n, spec) in specs.iter().enumerate() {
             self.tickets.insert(first.0 + n as u64, spec);
         }
-    }
-
-    /// The same for a query by the owner that must succeed.
-    pub fn asked(&self, name: &str, json: &str) -> serde_json::Value {
-        let answer = self.ask(OWNER, name, json).unwrap_or_else(|no| panic!("{name} {json}: {no}"));
-        serde_json::from_str(&answer).unwrap_or_else(|error| panic!("{name} answered {answer}: {error}"))
-    }
-
-    /// Sends one command in its own entry, and returns the reply as JSON; null if there is none.
-    pub fn send(&mut self, who: Who<'_>, name: &str, json: &str) -> serde_json::Value {
-        let request = request(who, name, json).unwrap_or_else(|no| panic!("{name} {json}: {no}"));
-        self.entry(&[request]);
-        let index = self.fold.index();
-        let mut replies = items(&self.fold.effects().stream).filter_map(|item| {
-            match item.expect("a stream of our own reads") {
-                Item::Reply(at, record) if at == index => Some(record),
-                _ => None,
-            }
-        });
-        let shown = replies.next().map(|record| self.shown(spec(name), record));
-        shown.map_or(serde_json::Value::Null, |json| serde_json::from_str(&json).expect("replies are JSON"))
     }
 
     /// Reports that the caller of the request with this ticket has disconnected.
@@ -213,8 +259,8 @@ impl World {
     pub fn effects(&self) -> String {
         let mut out = String::new();
         let effects = self.fold.effects();
-        for item in items(&effects.stream) {
-            match item.expect("a stream of our own reads") {
+        for item in self.items() {
+            match item {
                 Item::Reply(index, record) => match self.tickets.get(&index.0) {
                     Some(spec) => writeln!(out, "{}", self.shown(spec, record)),
                     None => Ok(()),
@@ -236,10 +282,8 @@ impl World {
                     writeln!(out, "answer to #{ticket}: {}", self.shown(spec, record))
                 }
                 Item::Event(machine, tag, record) => {
-                    let spec = catalogue::event(machine, tag).expect("every event has a spec");
-                    let mut json = String::new();
-                    Render::new(&NoBodies).object(spec.fields, record, &mut json).expect("an event reads");
-                    writeln!(out, "  {}.{} {json}", spec.machine, spec.name)
+                    let (name, json) = event(machine, tag, record);
+                    writeln!(out, "  {name} {json}")
                 }
             }
             .expect("writing to a string");
@@ -305,6 +349,19 @@ impl World {
     }
 }
 
+/// The name of an event, and its fields as JSON text.
+pub fn event(machine: u8, tag: u8, record: &[u8]) -> (String, String) {
+    let spec = catalogue::event(machine, tag).expect("every event has a spec");
+    let mut json = String::new();
+    Render::new(&NoBodies).object(spec.fields, record, &mut json).expect("an event reads");
+    (format!("{}.{}", spec.machine, spec.name), json)
+}
+
+/// Parses JSON that the space has written.
+pub fn parse(json: &str) -> Value {
+    serde_json::from_str(json).unwrap_or_else(|error| panic!("{json}: {error}"))
+}
+
 /// Folds a whole log.
 pub fn replay(log: &[Vec<u8>]) -> Result<Fold, Stop> {
     let mut fold = Fold::new();
@@ -323,21 +380,21 @@ pub fn spec(name: &str) -> &'static Spec {
 }
 
 /// Encodes a command as an API would.
-pub fn request(who: Who<'_>, name: &str, json: &str) -> Result<Request, Refusal> {
+pub fn request(who: Who<'_>, name: &str, json: impl Display) -> Result<Request, Refusal> {
     let mut request = Request::new(&who.envelope());
-    encode(spec(name), json, &mut request, &mut |n| [n as u8; 16])?;
+    encode(spec(name), &json.to_string(), &mut request, &mut |n| [n as u8; 16])?;
     Ok(request)
 }
 
 /// A command of the node itself.
 pub fn node(command: &space::Command<'_>) -> Request {
-    let mut request = Request::new(&Who { principal: "", ..Who::agent("") }.envelope());
+    let mut request = Request::new(&Who::node().envelope());
     command.put(&mut request.bytes);
     request
 }
 
 fn genesis() -> Request {
-    let mut request = Request::new(&Who { principal: "", ..Who::agent("") }.envelope());
+    let mut request = Request::new(&Who::node().envelope());
     // Genesis, with its one optional field.
     request.bytes.extend_from_slice(&[0, 1, 1]);
     ("00000000-test", "test").put(&mut request.bytes);
@@ -352,8 +409,8 @@ fn genesis() -> Request {
 /// The newest serial of the space.
 pub fn serial(fold: &Fold) -> u64 {
     let mut answer = Vec::new();
-    let query = synod_core::machines::Query::Space(space::Query::Show(space::Show { id: None }));
+    let query = Query::Space(space::Query::Show(space::Show { id: None }));
     fold.ask(OWNER, query, &mut answer).expect("the owner may look");
-    let shown = space::Shown::get(&mut synod_core::codec::Reader::new(&answer)).expect("an answer reads");
+    let shown = space::Shown::get(&mut Reader::new(&answer)).expect("an answer reads");
     shown.serial
 }

@@ -1,12 +1,13 @@
 //! Helpers for randomised tests: the number of cases, and reading of replies.
 
+use super::World;
 use proptest::prelude::ProptestConfig;
-use serde_json::Value;
+use serde_json::{Value, json};
 use synod_core::ids::Millis;
 use synod_core::pauses::{Gap, Pauses};
 
 /// The grace period for leases and waits after a restart, unless the space ran only briefly before.
-const GRACE_MS: u64 = 10_000;
+pub const GRACE_MS: u64 = 10_000;
 
 /// The number of cases of a property; ten thousand in the long profile.
 pub fn games(usually: u32) -> ProptestConfig {
@@ -46,6 +47,30 @@ pub fn text(value: &Value) -> String {
     value.as_str().unwrap_or_default().to_owned()
 }
 
+/// A list of a reply.
+pub fn array(value: &Value) -> &[Value] {
+    value.as_array().unwrap_or_else(|| panic!("{value} is not a list"))
+}
+
+/// The elements of a list in a reply; none if it is missing.
+pub fn elements(value: &Value) -> impl Iterator<Item = &Value> {
+    value.as_array().into_iter().flatten()
+}
+
+/// The handle in a reply with `agent` and, perhaps, `session`.
+pub fn handle(shown: &Value) -> String {
+    match shown["session"].as_u64() {
+        Some(session) => format!("{}@{session}", text(&shown["agent"])),
+        None => text(&shown["agent"]),
+    }
+}
+
+/// Usually one of the `newest` last items, and now and then an older one.
+pub fn pick_recent<T>(from: &[T], dice: usize, newest: usize) -> Option<&T> {
+    let back = if dice.is_multiple_of(4) { dice / 4 } else { dice / 4 % newest };
+    from.iter().nth_back(back % from.len().max(1))
+}
+
 /// An item chosen by a random number.
 pub fn pick<T>(from: &[T], dice: usize) -> Option<&T> {
     from.get(dice % from.len().max(1))
@@ -56,15 +81,20 @@ pub fn pick<T>(from: &[T], dice: usize) -> Option<&T> {
 pub struct Handles(Vec<String>);
 
 impl Handles {
-    /// Adds the session in this reply of `agent.join`.
-    pub fn join(&mut self, joined: &Value) {
-        self.0.push(text(&joined["handle"]));
+    /// Starts a session that lasts a day.
+    pub fn join(&mut self, world: &mut World, name: &str, capabilities: &[&str]) {
+        let mut join = json!({"name": name, "ttl_ms": 86_400_000});
+        if !capabilities.is_empty() {
+            join["capabilities"] = json!(capabilities);
+        }
+        self.0.push(text(&world.run_as(name, "agent.join", join)["handle"]));
     }
 
-    /// Removes a random session and returns its handle.
-    pub fn leave(&mut self, dice: usize) -> Option<String> {
+    /// Ends a random session and returns its handle.
+    pub fn leave(&mut self, world: &mut World, dice: usize) -> Option<String> {
         let handle = pick(&self.0, dice)?.clone();
         self.0.retain(|other| *other != handle);
+        world.run_as(&handle, "agent.leave", "{}");
         Some(handle)
     }
 

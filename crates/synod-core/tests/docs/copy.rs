@@ -1,5 +1,6 @@
 //! A copy of a doc in the model: the edits it has seen, and those that still count.
 
+use crate::common::play::text;
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};
 use synod_core::refusal::Code;
@@ -195,8 +196,4 @@ pub fn read(answer: &Value) -> Copy {
         copy.live.insert((text(&shown["actor"]), shown["n"].as_u64().unwrap()), entry);
     }
     copy
-}
-
-pub fn text(value: &Value) -> String {
-    value.as_str().unwrap_or_default().to_owned()
 }

@@ -4,24 +4,22 @@
 //! The test also checks that no two locks conflict and that there is no deadlock.
 //! `SYNOD_LONG=1` runs ten thousand cases.
 
-// Tests read scripts and the environment; the core itself may not.
-#![allow(clippy::disallowed_methods)]
-
 #[path = "../common/mod.rs"]
 mod common;
 mod model;
 
-use crate::common::play::{Handles, agent, games, number, pick, text};
+use crate::common::play::{Handles, agent, elements, games, handle, number, pick, text};
+use common::grants::{self, Outcome};
 use common::{Who, World, request};
-use model::{Hold, LEASE_MS, Model, NAMES, Outcome, Wait};
+use model::{Hold, LEASE_MS, Model, NAMES, Wait};
 use proptest::prelude::*;
 use serde_json::Value;
-use std::collections::BTreeMap;
-use synod_core::effects::{Item, items};
+use std::collections::{BTreeMap, BTreeSet};
+use synod_core::machine::Machine;
+use synod_core::machines::lock::Locks;
 use synod_core::refusal::Code;
 
 const AGENTS: [&str; 3] = ["heron", "wren", "robin"];
-const DAY_MS: u64 = 86_400_000;
 
 #[derive(Clone, Debug)]
 enum Action {
@@ -111,17 +109,11 @@ impl Pair {
             Action::Acquire { who, names, shared, wait_ms, ttl_ms, session } => {
                 let who = self.handles.somebody(&AGENTS, *who);
                 let bound = *session && who.contains('@');
-                let mut once = Vec::new();
-                names.iter().for_each(|name| {
-                    if !once.contains(name) {
-                        once.push(*name)
-                    }
-                });
                 self.requests += 1;
                 let wait = Wait {
                     ticket: index,
                     who,
-                    names: once,
+                    names: distinct(names),
                     shared: *shared,
                     bound,
                     ttl_ms: ttl_ms.filter(|_| !bound).unwrap_or(LEASE_MS),
@@ -165,16 +157,10 @@ impl Pair {
                 if !self.handles.know(&hold.who) {
                     return None;
                 }
-                let mut once = Vec::new();
-                names.iter().for_each(|name| {
-                    if !once.contains(name) {
-                        once.push(*name)
-                    }
-                });
                 let wait = Wait {
                     ticket: index,
                     who: hold.who.clone(),
-                    names: once,
+                    names: distinct(names),
                     shared: false,
                     bound: false,
                     ttl_ms: LEASE_MS,
@@ -197,29 +183,25 @@ impl Pair {
             }
             Action::Renew { lock, ttl_ms } => {
                 let hold = self.known_lock(*lock)?;
-                let by = if self.handles.know(&hold.who) { &hold.who } else { agent(&hold.who) };
+                let by = self.handles.alive(&hold.who);
                 let json = format!(r#"{{"lock":{},"fence":{},"ttl_ms":{ttl_ms}}}"#, hold.lock, hold.fence);
-                self.world.send(Who::agent(by), "lock.renew", &json);
+                self.world.send(Who::agent(&by), "lock.renew", &json);
                 let hold = self.model.holds.iter_mut().find(|other| other.lock == hold.lock)?;
                 hold.until = hold.until.map(|until| until.max(now + ttl_ms));
                 Some(Outcome::Fine)
             }
             Action::Break { lock } => {
                 let hold = self.known_lock(*lock)?;
-                self.world.send(Who::agent("owner"), "lock.break", &format!(r#"{{"lock":{}}}"#, hold.lock));
+                self.world.send(Who::agent("owner"), "lock.break", format!(r#"{{"lock":{}}}"#, hold.lock));
                 self.model.end(|other| other.lock == hold.lock);
                 Some(Outcome::Fine)
             }
             Action::Join { agent } => {
-                let name = AGENTS[agent % AGENTS.len()];
-                let json = format!(r#"{{"name":"{name}","ttl_ms":{DAY_MS}}}"#);
-                let joined = self.world.send(Who::agent(name), "agent.join", &json);
-                self.handles.join(&joined);
+                self.handles.join(&mut self.world, AGENTS[agent % AGENTS.len()], &[]);
                 Some(Outcome::Fine)
             }
             Action::Leave { who } => {
-                let handle = self.handles.leave(*who)?;
-                self.world.send(Who::agent(&handle), "agent.leave", "{}");
+                let handle = self.handles.leave(&mut self.world, *who)?;
                 self.model.end_waits(|wait| wait.who == handle);
                 self.model.end(|hold| hold.who == handle && hold.until.is_none());
                 Some(Outcome::Fine)
@@ -248,80 +230,31 @@ impl Pair {
 
     fn send_acquire(&mut self, wait: &Wait) {
         let who = Who { key: Some(&wait.key), ..Who::agent(&wait.who) };
-        self.world.send(who, "lock.acquire", &json_of(wait));
+        self.world.send(who, "lock.acquire", json_of(wait));
     }
 
     /// Compares the outcomes of this entry and the whole state.
     fn compare(&mut self) {
-        let index = self.world.fold.index().0;
-        let mut outcomes: BTreeMap<u64, Outcome> = BTreeMap::new();
-        let stream = self.world.fold.effects().stream.clone();
-        let mut granted = None;
-        for item in items(&stream) {
-            let (at, what) = match item.expect("the stream is valid") {
-                Item::Reply(at, _) => (at, Outcome::Fine),
-                Item::Refusal(at, code) => (at, Outcome::Refused(code)),
-                Item::Parked(at) => (at, Outcome::Parked),
-                Item::Answer(at, _) => (at, Outcome::Granted),
-                Item::Event(5, 1, record) => {
-                    granted = Some(self.announced(record));
-                    continue;
-                }
-                _ => continue,
-            };
-            // The event of a grant comes right before the reply.
-            if let Some((lock, fence)) = granted.take() {
-                self.set_numbers(at.0, lock, fence);
+        let expected = std::mem::take(&mut self.model.outcomes);
+        for (ticket, grant) in grants::compare(&self.world, expected, (Locks::TAG, "fence"), &mut self.newest)
+        {
+            // The model cannot predict the numbers of a lock. It may have ended within the same entry.
+            if let Some(hold) =
+                self.model.holds.iter_mut().find(|hold| hold.lock == 0 && hold.ticket == ticket)
+            {
+                (hold.lock, hold.fence) = (number(&grant["lock"]), number(&grant["fence"]));
             }
-            outcomes.insert(at.0, what);
         }
-        let fine =
-            |outcome: &Outcome| if *outcome == Outcome::Granted { Outcome::Fine } else { outcome.clone() };
-        let mut expected = std::mem::take(&mut self.model.outcomes);
-        // A retried request waits under its old ticket, but its outcome is reported at its new index.
-        for (at, what) in outcomes.iter_mut().chain(expected.iter_mut()).filter(|(at, _)| **at == index) {
-            let _ = at;
-            *what = fine(what);
-        }
-        expected.entry(index).or_insert(Outcome::Fine);
-        outcomes.entry(index).or_insert(Outcome::Fine);
-        assert_eq!(outcomes, expected, "outcomes of this entry");
         self.compare_state();
         self.model.check();
     }
 
-    /// The numbers of a granted lock, which the model cannot predict.
-    fn announced(&mut self, record: &[u8]) -> (u64, u64) {
-        let spec = synod_core::catalogue::event(5, 1).expect("the event exists");
-        let mut json = String::new();
-        synod_core::json::Render::new(&synod_core::json::NoBodies)
-            .object(spec.fields, record, &mut json)
-            .expect("the event is valid");
-        let event: Value = serde_json::from_str(&json).expect("events are JSON");
-        let (lock, fence) = (number(&event["lock"]), number(&event["fence"]));
-        assert!(fence > self.newest, "fences rise");
-        self.newest = fence;
-        (lock, fence)
-    }
-
-    /// Sets the numbers of the lock granted to `ticket`, unless it ended within the same entry.
-    fn set_numbers(&mut self, ticket: u64, lock: u64, fence: u64) {
-        let fresh = |hold: &&mut Hold| hold.lock == 0 && hold.ticket == ticket;
-        if let Some(hold) = self.model.holds.iter_mut().find(fresh) {
-            (hold.lock, hold.fence) = (lock, fence);
-        }
-    }
-
     fn compare_state(&self) {
         let listed = self.world.asked("lock.list", r#"{"limit":1000}"#);
-        let locks: BTreeMap<u64, (String, Vec<String>, bool, u64)> = array(&listed["locks"])
+        let locks: BTreeMap<u64, (String, Vec<String>, bool, u64)> = elements(&listed["locks"])
             .map(|lock| {
-                let handle = match lock["session"].as_u64() {
-                    Some(session) => format!("{}@{session}", text(&lock["agent"])),
-                    None => text(&lock["agent"]),
-                };
                 let shared = lock["shared"].as_bool().unwrap_or_default();
-                (number(&lock["lock"]), (handle, texts(&lock["names"]), shared, number(&lock["until"])))
+                (number(&lock["lock"]), (handle(lock), texts(&lock["names"]), shared, number(&lock["until"])))
             })
             .collect();
         let expected = self
@@ -336,9 +269,9 @@ impl Pair {
             .collect();
         assert_eq!(locks, expected, "all locks");
         let waiting = self.world.asked("lock.waits", r#"{"limit":1000}"#);
-        let waiting: Vec<(u64, String, Vec<String>, bool)> = array(&waiting["waits"])
+        let waiting: Vec<(u64, String, Vec<String>, bool)> = elements(&waiting["waits"])
             .map(|wait| {
-                assert!(array(&wait["behind"]).next().is_some(), "each waiting request is blocked");
+                assert!(elements(&wait["behind"]).next().is_some(), "each waiting request is blocked");
                 let shared = wait["shared"].as_bool().unwrap_or_default();
                 (number(&wait["ticket"]), text(&wait["agent"]), texts(&wait["names"]), shared)
             })
@@ -361,23 +294,25 @@ fn json_of(wait: &Wait) -> String {
     format!(r#"{{"names":{names:?},"shared":{},{end}{wait_ms}}}"#, wait.shared)
 }
 
+/// The names in their order, without repetitions.
+fn distinct(names: &[usize]) -> Vec<usize> {
+    let mut seen = BTreeSet::new();
+    names.iter().copied().filter(|name| seen.insert(*name)).collect()
+}
+
 fn spelled(names: &[usize]) -> Vec<String> {
     names.iter().map(|name| NAMES[*name].1.to_owned()).collect()
 }
 
-fn array(value: &Value) -> impl Iterator<Item = &Value> {
-    value.as_array().into_iter().flatten()
-}
-
 fn texts(value: &Value) -> Vec<String> {
-    array(value).map(text).collect()
+    elements(value).map(text).collect()
 }
 
 #[test]
 fn a_session_is_bound_to_so_many_locks_and_waits() {
     let mut world = World::new();
-    world.call(Who::agent("heron"), "lock.acquire", r#"{"names":["a"]}"#).unwrap();
-    let joined = world.call(Who::agent("wren"), "agent.join", "{}").unwrap();
+    world.run_as("heron", "lock.acquire", r#"{"names":["a"]}"#);
+    let joined = world.run_as("wren", "agent.join", "{}");
     let wren = Who::agent(joined["handle"].as_str().unwrap());
     let body = r#"{"names":["a"],"wait_ms":60000,"session":true}"#;
     let waits: Vec<_> = (0..1_024).map(|_| request(wren, "lock.acquire", body).unwrap()).collect();
@@ -399,12 +334,12 @@ fn an_agent_has_so_many_names_at_once() {
         format!(r#"{{"names":[{}],"ttl_ms":60000}}"#, names.join(","))
     };
     let locks: Vec<_> =
-        (0..64).map(|n| request(Who::agent("heron"), "lock.acquire", &names(n)).unwrap()).collect();
+        (0..64).map(|n| request(Who::agent("heron"), "lock.acquire", names(n)).unwrap()).collect();
     world.entry(&locks);
     let refusal = world.call(Who::agent("heron"), "lock.acquire", r#"{"names":["one"]}"#).unwrap_err();
     assert_eq!(refusal.code, Code::Exhausted);
     assert!(refusal.text.starts_with("you hold or wait for 4096 of at most 4096 names"), "{refusal}");
-    world.call(Who::agent("wren"), "lock.acquire", r#"{"names":["one"]}"#).unwrap();
+    world.run_as("wren", "lock.acquire", r#"{"names":["one"]}"#);
 }
 
 proptest! {

@@ -4,12 +4,12 @@
 //! It has no index and no watchers: after every change it checks all waiting requests in order and grants those without a conflict.
 //! It finds deadlocks by following all conflicts.
 
-use crate::common::play::Restarts;
+use crate::common::grants::Outcome;
+use crate::common::play::{GRACE_MS, Restarts};
 use std::collections::{BTreeMap, BTreeSet};
 use synod_core::refusal::Code;
 
 pub const LEASE_MS: u64 = 30_000;
-const GRACE_MS: u64 = 10_000;
 
 /// Names as sent, and in normalized form.
 pub const NAMES: [(&str, &str); 14] = [
@@ -56,15 +56,6 @@ pub struct Wait {
     pub wait_ms: u64,
     pub until: u64,
     pub key: String,
-}
-
-/// The outcome of a request.
-#[derive(Clone, Debug, PartialEq)]
-pub enum Outcome {
-    Granted,
-    Parked,
-    Refused(Code),
-    Fine,
 }
 
 /// The state of the model.
@@ -207,13 +198,11 @@ impl Model {
         if self.deadlocked(&who) { Outcome::Refused(Code::Held) } else { Outcome::Parked }
     }
 
-    pub fn end(&mut self, which: impl Fn(&Hold) -> bool) -> usize {
-        let before = self.holds.len();
+    pub fn end(&mut self, which: impl Fn(&Hold) -> bool) {
         // Only locks held under a session cover other requests.
         let lost = self.holds.iter().filter(|hold| which(hold) && same_process(&hold.who, &hold.who));
         self.changed_owners.extend(lost.map(|hold| hold.who.clone()));
         self.holds.retain(|hold| !which(hold));
-        before - self.holds.len()
     }
 
     pub fn end_waits(&mut self, which: impl Fn(&Wait) -> bool) {
@@ -259,9 +248,7 @@ impl Model {
                 .until
                 .map(|until| if until > was { until.max(now + hold.ttl_ms.min(grace)) } else { until });
         }
-        for wait in std::mem::take(&mut self.waiting) {
-            self.detached.push(Wait { until: now + GRACE_MS, ..wait });
-        }
+        self.detached.append(&mut self.waiting);
         // A second restart extends the time of requests that were detached before.
         self.detached.iter_mut().for_each(|wait| wait.until = now + GRACE_MS);
         self.settle(now);

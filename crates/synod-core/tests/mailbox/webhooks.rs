@@ -2,7 +2,8 @@
 
 use super::push::{Came, WebhookSender};
 use super::{AGENTS, Pair};
-use crate::common::{self, OWNER, Who};
+use crate::common::Who;
+use crate::common::play::pick_recent;
 use proptest::prelude::*;
 use serde_json::{Value, json};
 use synod_core::refusal::Code;
@@ -28,8 +29,7 @@ pub fn push_actions() -> impl Strategy<Value = PushAction> {
 
 impl Pair {
     fn node(&mut self, name: &str, body: Value) -> Result<Value, Code> {
-        let who = Who { principal: "", ..Who::agent("") };
-        self.world.call(who, name, &body.to_string()).map_err(|refusal| refusal.code)
+        self.world.call(Who::node(), name, body).map_err(|refusal| refusal.code)
     }
 
     pub fn push_action(&mut self, push_action: &PushAction) {
@@ -41,7 +41,7 @@ impl Pair {
             PushAction::Endpoint { agent, named } => {
                 let url = if named { "https://nest.example/" } else { "" };
                 let body = json!({"endpoint": url, "secret": "sealed_x"});
-                self.call(AGENTS[agent], "agent.endpoint", body).unwrap();
+                self.world.try_as(AGENTS[agent], "agent.endpoint", body).unwrap();
                 self.model.set_endpoint(agent, named);
             }
             PushAction::Carry { max, wait_ms } => {
@@ -57,10 +57,7 @@ impl Pair {
                 }
             }
             PushAction::Report { attempt, came, chance, retry_after } => {
-                // Prefer the newest pushes, with an old one from time to time.
-                let back = if attempt.is_multiple_of(4) { attempt / 4 } else { attempt / 4 % 2 };
-                let at = self.push_attempts.len().checked_sub(1 + back % self.push_attempts.len().max(1));
-                let Some(&(id, fence)) = at.and_then(|at| self.push_attempts.get(at)) else {
+                let Some(&(id, fence)) = pick_recent(&self.push_attempts, attempt, 2) else {
                     return self.pulse();
                 };
                 let word = ["delivered", "failed", "failed", "failed", "failed", "gone", "unsent"][came % 7];
@@ -83,34 +80,15 @@ impl Pair {
 
     /// Checks that the webhook sender got the messages that the model expects.
     pub fn compare_pushes(&mut self, expected: &[(u64, u32)], answer: &Value) {
-        let messages = answer["messages"].as_array().unwrap().clone();
-        let number = |message: &Value, field: &str| message[field].as_u64().unwrap();
-        let found: Vec<(u64, u32)> = messages
-            .iter()
-            .map(|message| (number(message, "message"), number(message, "attempt") as u32))
-            .collect();
-        assert_eq!(found, expected);
-        for message in &messages {
-            let (id, fence) = (number(message, "message"), self.new_fence(message));
-            if let Some(lease) = self.model.mail(id).lease.as_mut() {
-                lease.fence = fence;
-            }
-            self.push_attempts.push((id, fence));
-        }
+        let leases = self.compare_leases(expected, answer);
+        self.push_attempts.extend(leases);
     }
 
     /// Compares the state of an agent's endpoint.
     pub fn agree_on_endpoint(&self, agent: usize, name: &str) {
-        let shown = self.world.ask(OWNER, "agent.show", &json!({"agent": name}).to_string()).unwrap();
-        let shown: Value = serde_json::from_str(&shown).unwrap();
+        let shown = self.world.asked("agent.show", json!({"agent": name}));
         let Some(push) = &self.model.endpoints[agent] else { return assert!(shown.get("push").is_none()) };
         let found = (&shown["push"]["breaker"], &shown["push"]["failures"]);
         assert_eq!(found, (&json!(push.state), &json!(push.failures)), "the endpoint of {name}");
-    }
-
-    /// Compares the answer to a waiting webhook sender.
-    pub fn compare_carried(&mut self, expected: &[(u64, u32)], record: &[u8]) {
-        let json = self.world.shown(common::spec("mail.carry"), record);
-        self.compare_pushes(expected, &serde_json::from_str(&json).unwrap());
     }
 }

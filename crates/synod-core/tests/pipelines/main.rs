@@ -6,34 +6,29 @@
 //!
 //! `SYNOD_LONG=1` tries ten thousand lives.
 
-// Tests read scripts and the environment; the core itself may not.
-#![allow(clippy::disallowed_methods)]
-
 mod actions;
 #[path = "../common/mod.rs"]
 mod common;
 mod model;
 mod ways;
 
-use crate::common::play::{Handles, Restarts, agent, games, number, pick, text};
+use crate::common::play::{Handles, Restarts, agent, elements, games, number, pick, text};
 use actions::{Action, actions};
-use common::{Who, World, request, spec};
-use model::{At, End, Item as Piece, Lease, Model, Pipeline, Stage, State, Wait};
+use common::{Who, World};
+use model::{At, End, Item, Lease, Model, Pipeline, Stage, State, Wait};
 use proptest::prelude::*;
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};
-use synod_core::effects::{Item, items};
 use synod_core::refusal::Code;
 use ways::{stages_json, way_of};
 
 const AGENTS: [&str; 3] = ["heron", "wren", "robin"];
 const NAMES: [&str; 2] = ["press", "mill"];
 const LEASE_MS: u64 = 30_000;
-const DAY_MS: u64 = 86_400_000;
 
 /// The machine and the model, given the same commands.
 #[derive(Default)]
-struct Both {
+struct Pair {
     world: World,
     restarts: Restarts,
     model: Model,
@@ -43,7 +38,7 @@ struct Both {
     spent: Vec<(u64, u64, String)>,
 }
 
-impl Both {
+impl Pair {
     fn act(&mut self, span: u64, action: &Action) {
         self.world.time += span;
         let now = self.world.time;
@@ -56,7 +51,7 @@ impl Both {
         self.hear_answers(now);
         self.compare();
         let told = self.world.log.len();
-        self.tell(action, now);
+        self.apply(action, now);
         // Without a new entry, the newest one has been checked already.
         if self.world.log.len() > told {
             self.hear_answers(now);
@@ -81,20 +76,20 @@ impl Both {
         self.compare();
     }
 
-    fn tell(&mut self, action: &Action, now: u64) {
+    fn apply(&mut self, action: &Action, now: u64) {
         let index = self.world.fold.index().0 + 1;
         match action.clone() {
             Action::Define { name, way } => self.define(name, way_of(&way)),
             Action::Start { name } => {
                 self.values += 1;
                 let body = self.values;
-                let said = json!({"pipeline": NAMES[name], "body": body});
+                let fields = json!({"pipeline": NAMES[name], "body": body});
                 let Some(pipeline) = self.model.pipelines.get(&name) else {
-                    return self.refused("heron", "pipeline.start", &said, Code::NotFound);
+                    return self.refused("heron", "pipeline.start", &fields, Code::NotFound);
                 };
                 let (way, version) = (pipeline.way.clone(), pipeline.version);
-                let started = self.fine("heron", "pipeline.start", &said);
-                let mut item = Piece { pipeline: name, way, version, body, jobs: BTreeMap::new(), end: None };
+                let started = self.world.run_as("heron", "pipeline.start", &fields);
+                let mut item = Item { pipeline: name, way, version, body, jobs: BTreeMap::new(), end: None };
                 item.grow();
                 self.model.items.insert(number(&started["item"]), item);
             }
@@ -110,21 +105,21 @@ impl Both {
             Action::Stale { job } => {
                 let Some((job, fence, who)) = pick(&self.spent, job).cloned() else { return };
                 let who = self.handles.alive(&who);
-                let said = json!({"job": job, "fence": fence});
-                self.refused(&who, "pipeline.release", &said, Code::Stale);
+                let fields = json!({"job": job, "fence": fence});
+                self.refused(&who, "pipeline.release", &fields, Code::Stale);
             }
             Action::Fail { job, fatal } => {
                 let Some((item, at, number, lease)) = self.held(job) else { return };
                 self.let_go(number, &lease);
-                let said = json!({"job": number, "fence": lease.fence, "fatal": fatal, "reason": "no"});
-                self.fine(&self.handles.alive(&lease.who), "pipeline.fail", &said);
+                let fields = json!({"job": number, "fence": lease.fence, "fatal": fatal, "reason": "no"});
+                self.world.run_as(&self.handles.alive(&lease.who), "pipeline.fail", &fields);
                 self.model.fails(item, &at, fatal, now);
             }
             Action::Release { job } => {
                 let Some((item, at, number, lease)) = self.held(job) else { return };
                 self.let_go(number, &lease);
-                let said = json!({"job": number, "fence": lease.fence});
-                self.fine(&self.handles.alive(&lease.who), "pipeline.release", &said);
+                let fields = json!({"job": number, "fence": lease.fence});
+                self.world.run_as(&self.handles.alive(&lease.who), "pipeline.release", &fields);
                 self.give_back(item, &at);
             }
             Action::GiveBack { job } => {
@@ -146,8 +141,8 @@ impl Both {
             }
             Action::Extend { job, span_ms } => {
                 let Some((item, at, number, lease)) = self.held(job) else { return };
-                let said = json!({"job": number, "fence": lease.fence, "lease_ms": span_ms});
-                self.fine(&self.handles.alive(&lease.who), "pipeline.extend", &said);
+                let fields = json!({"job": number, "fence": lease.fence, "lease_ms": span_ms});
+                self.world.run_as(&self.handles.alive(&lease.who), "pipeline.extend", &fields);
                 if let State::Leased(lease) = &mut self.job(item, &at).state {
                     lease.until = lease.until.map(|until| until.max(now + span_ms));
                 }
@@ -160,34 +155,34 @@ impl Both {
                     .map(|(item, at, job)| (*item, at.clone(), job.number))
                     .collect();
                 let Some((item, at, number)) = pick(&dead_letters, dead).cloned() else { return };
-                let said = json!({"job": number});
+                let fields = json!({"job": number});
                 if self.model.items[&item].ended() {
-                    return self.refused("heron", "pipeline.skip", &said, Code::Conflict);
+                    return self.refused("heron", "pipeline.skip", &fields, Code::Conflict);
                 }
-                self.fine("heron", "pipeline.skip", &said);
+                self.world.run_as("heron", "pipeline.skip", &fields);
                 self.job(item, &at).state = State::Passed;
                 self.model.items.get_mut(&item).expect("an item").grow();
             }
             Action::Retry { item } => {
                 let numbers: Vec<u64> = self.model.items.keys().copied().collect();
                 let Some(&item) = pick(&numbers, item) else { return };
-                let said = self.fine("heron", "pipeline.retry", &json!({"items": [item]}));
+                let reply = self.world.run_as("heron", "pipeline.retry", json!({"items": [item]}));
                 let any = self.model.items.get_mut(&item).expect("an item").retry();
-                assert_eq!(said["items"] == json!([item]), any, "item {item} had something to retry");
+                assert_eq!(reply["items"] == json!([item]), any, "item {item} had something to retry");
             }
             Action::Cancel { item } => {
                 let numbers: Vec<u64> = self.model.items.keys().copied().collect();
                 let Some(&item) = pick(&numbers, item) else { return };
-                let said = self.fine("heron", "pipeline.cancel", &json!({"items": [item]}));
+                let reply = self.world.run_as("heron", "pipeline.cancel", json!({"items": [item]}));
                 let of = self.model.items.get_mut(&item).expect("an item");
-                assert_eq!(said["items"] == json!([item]), !of.ended(), "item {item} had not ended");
+                assert_eq!(reply["items"] == json!([item]), !of.ended(), "item {item} had not ended");
                 if !of.ended() {
                     of.call_off(End::Cancelled);
                 }
             }
             Action::Pause { name, stage, on } => {
                 let stage = stage.map(|at| format!("s{at}"));
-                let said = match &stage {
+                let fields = match &stage {
                     Some(stage) => json!({"pipeline": NAMES[name], "stage": stage}),
                     None => json!({"pipeline": NAMES[name]}),
                 };
@@ -198,19 +193,14 @@ impl Both {
                 });
                 match known {
                     Some(paused) => *paused = on,
-                    None => return self.refused("heron", verb, &said, Code::NotFound),
+                    None => return self.refused("heron", verb, &fields, Code::NotFound),
                 }
-                self.fine("heron", verb, &said);
+                self.world.run_as("heron", verb, &fields);
             }
-            Action::Join { agent } => {
-                let name = AGENTS[agent % AGENTS.len()];
-                let joined = self.fine(name, "agent.join", &json!({"name": name, "ttl_ms": DAY_MS}));
-                self.handles.join(&joined);
-            }
+            Action::Join { agent } => self.handles.join(&mut self.world, AGENTS[agent % AGENTS.len()], &[]),
             Action::Leave { who } => {
-                let Some(handle) = self.handles.leave(who) else { return };
+                let Some(handle) = self.handles.leave(&mut self.world, who) else { return };
                 self.model.line.retain(|wait| wait.who != handle);
-                self.fine(&handle, "agent.leave", &json!({}));
                 let bound =
                     self.leased().filter(|(_, _, lease)| lease.who == handle && lease.until.is_none());
                 let mut bound: Vec<(u64, u64, At)> = bound
@@ -235,8 +225,8 @@ impl Both {
     }
 
     fn define(&mut self, name: usize, way: Vec<Stage>) {
-        let said = json!({"pipeline": NAMES[name], "stages": stages_json(&way)});
-        let defined = self.fine("heron", "pipeline.define", &said);
+        let fields = json!({"pipeline": NAMES[name], "stages": stages_json(&way)});
+        let defined = self.world.run_as("heron", "pipeline.define", &fields);
         let items: Vec<Vec<Stage>> = self
             .model
             .items
@@ -265,19 +255,19 @@ impl Both {
     }
 
     fn take(&mut self, wait: Wait, wait_ms: u64, now: u64) {
-        let mut said = json!({
+        let mut fields = json!({
             "pipeline": NAMES[wait.pipeline], "max": wait.max, "wait_ms": wait_ms, "session": wait.bound,
         });
         if let Some(stage) = &wait.stage {
-            said["stage"] = json!(stage);
+            fields["stage"] = json!(stage);
         }
         let pipeline = self.model.pipelines.get(&wait.pipeline);
         let known =
             pipeline.is_some_and(|of| wait.stage.as_ref().is_none_or(|stage| of.stages.contains_key(stage)));
         if !known {
-            return self.refused(&wait.who, "pipeline.take", &said, Code::NotFound);
+            return self.refused(&wait.who, "pipeline.take", &fields, Code::NotFound);
         }
-        let taken = self.fine(&wait.who, "pipeline.take", &said);
+        let taken = self.world.run_as(&wait.who, "pipeline.take", &fields);
         if taken.is_null() {
             assert!(wait_ms > 0, "only a request with `wait_ms` waits");
             let left = self.model.available(wait.pipeline, wait.stage.as_deref());
@@ -295,16 +285,16 @@ impl Both {
         let count = if stage.fan_out { outputs as u64 } else { 1 };
         let made: Vec<u64> = (self.values + 1..=self.values + count).collect();
         self.values += count;
-        let mut said = json!({"job": job, "fence": lease.fence});
+        let mut fields = json!({"job": job, "fence": lease.fence});
         match stage.fan_out {
-            true => said["outputs"] = made.iter().map(|value| json!({"body": value})).collect(),
-            false => said["output"] = json!(made[0]),
+            true => fields["outputs"] = made.iter().map(|value| json!({"body": value})).collect(),
+            false => fields["output"] = json!(made[0]),
         }
         if then > 0 {
-            said["then_take"] = json!(then);
+            fields["then_take"] = json!(then);
         }
         self.let_go(job, &lease);
-        let finished = self.fine(&who, "pipeline.finish", &said);
+        let finished = self.world.run_as(&who, "pipeline.finish", &fields);
         self.job(item, &at).state = State::Done(made);
         let of = self.model.items.get_mut(&item).expect("an item");
         of.grow();
@@ -367,12 +357,9 @@ impl Both {
 
     /// The waiting requests served by the newest entry, in order.
     fn hear_answers(&mut self, now: u64) {
-        let stream = self.world.fold.effects().stream.clone();
-        for item in items(&stream) {
-            let Item::Answer(ticket, record) = item.expect("a stream of our own reads") else { continue };
-            let shown = self.world.shown(spec("pipeline.take"), record);
-            let taken: Value = serde_json::from_str(&shown).expect("replies are JSON");
-            let Some(at) = self.model.line.iter().position(|wait| wait.ticket == ticket.0) else {
+        for (ticket, record) in self.world.answers() {
+            let taken = self.world.decode("pipeline.take", &record);
+            let Some(at) = self.model.line.iter().position(|wait| wait.ticket == ticket) else {
                 assert_eq!(taken["jobs"], json!([]), "a request that no longer waits gets no job");
                 continue;
             };
@@ -399,7 +386,7 @@ impl Both {
 
     fn compare(&mut self) {
         for (name, pipeline) in self.model.pipelines.clone() {
-            let shown = self.world.asked("pipeline.stages", &json!({"pipeline": NAMES[name]}).to_string());
+            let shown = self.world.asked("pipeline.stages", json!({"pipeline": NAMES[name]}));
             let mut counts: BTreeMap<&str, u64> = BTreeMap::new();
             let items = self.model.items.values().filter(|item| item.pipeline == name);
             items.for_each(|item| *counts.entry(item.state()).or_default() += 1);
@@ -411,7 +398,7 @@ impl Both {
             }
             assert_eq!(number(&shown["items"]["started"]), started, "the states add up to the items started");
             let names: BTreeSet<String> =
-                shown["stages"].as_array().into_iter().flatten().map(|stage| text(&stage["stage"])).collect();
+                elements(&shown["stages"]).map(|stage| text(&stage["stage"])).collect();
             let known: BTreeSet<String> = pipeline.stages.keys().cloned().collect();
             assert_eq!(names, known, "the stages of `{}`", NAMES[name]);
         }
@@ -420,7 +407,7 @@ impl Both {
     }
 
     fn compare_item(&mut self, item: u64) {
-        let shown = self.world.asked("pipeline.show", &json!({"item": item, "limit": 1000}).to_string());
+        let shown = self.world.asked("pipeline.show", json!({"item": item, "limit": 1000}));
         let of = self.model.items[&item].clone();
         assert_eq!(text(&shown["state"]), of.state(), "the state of item {item}");
         assert_eq!(number(&shown["version"]), of.version, "the version of item {item}");
@@ -455,7 +442,7 @@ impl Both {
     }
 
     /// The place of a shown job in its item.
-    fn at(&self, item: u64, shown: &Value) -> (&Piece, At) {
+    fn at(&self, item: u64, shown: &Value) -> (&Item, At) {
         let of = &self.model.items[&item];
         let name = text(&shown["stage"]);
         let stage = of.way.iter().position(|stage| stage.name == name).expect("a stage of its way");
@@ -494,18 +481,10 @@ impl Both {
         job.attempts -= 1;
     }
 
-    fn fine(&mut self, who: &str, name: &str, said: &Value) -> Value {
-        let said = said.to_string();
-        self.world.call(Who::agent(who), name, &said).unwrap_or_else(|no| panic!("{name} {said}: {no}"))
-    }
-
-    fn refused(&mut self, who: &str, name: &str, said: &Value, code: Code) {
-        let asked = request(Who::agent(who), name, &said.to_string()).expect("a request");
-        let index = self.world.fold.index().next();
-        self.world.entry(&[asked]);
-        let refusals = &self.world.fold.effects().refusals;
-        let refusal = refusals.iter().find(|(at, _)| *at == index).map(|(_, refusal)| refusal.code);
-        assert_eq!(refusal, Some(code), "{name} {said} is refused");
+    fn refused(&mut self, who: &str, name: &str, fields: &Value, code: Code) {
+        self.world.send(Who::agent(who), name, fields);
+        let refusal = self.world.refused().map(|refusal| refusal.code);
+        assert_eq!(refusal, Some(code), "{name} {fields} is refused");
     }
 }
 
@@ -515,11 +494,11 @@ proptest! {
     /// Machine and model agree after every entry.
     #[test]
     fn pipelines_do_what_the_model_says((way, actions) in actions()) {
-        let mut both = Both::default();
-        both.define(0, way_of(&way));
+        let mut pair = Pair::default();
+        pair.define(0, way_of(&way));
         for (span, action) in &actions {
-            both.act(*span, action);
+            pair.act(*span, action);
         }
-        both.world.check_replay();
+        pair.world.check_replay();
     }
 }

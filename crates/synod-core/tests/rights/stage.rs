@@ -1,6 +1,6 @@
 //! A space with one of everything in `in/`, and again in `out/`.
 
-use crate::common::{OWNER, Who, World};
+use crate::common::{OWNER, World};
 use serde_json::Value;
 use synod_core::fold::Fold;
 
@@ -20,7 +20,7 @@ impl Stage {
         let mut world = World::new();
         let mut words = Vec::new();
         // A small window of request keys is faster to save and load.
-        say(&mut world, OWNER, "space.set", r#"{"name":"window_keys","value":16}"#);
+        world.run_as(OWNER, "space.set", r#"{"name":"window_keys","value":16}"#);
         for (principal, more) in [
             ("chief", r#""role":"admin","prefixes":["in/"]"#),
             ("hand", r#""role":"agent""#),
@@ -28,7 +28,7 @@ impl Stage {
             ("eye", r#""role":"reader""#),
             ("glass", r#""role":"reader","prefixes":["in/"]"#),
         ] {
-            say(&mut world, OWNER, "space.grant", &format!(r#"{{"principal":"{principal}",{more}}}"#));
+            world.run_as(OWNER, "space.grant", format!(r#"{{"principal":"{principal}",{more}}}"#));
         }
         for side in ["in", "out"] {
             words.push((side, fill_side(&mut world, side)));
@@ -53,17 +53,13 @@ impl Stage {
     }
 }
 
-fn say(world: &mut World, agent: &str, name: &str, json: &str) -> Value {
-    world.call(Who::agent(agent), name, json).unwrap_or_else(|no| panic!("{agent}: {name} {json}: {no}"))
-}
-
 /// Creates one of everything, and returns the numbers.
 fn fill_side(world: &mut World, side: &str) -> Vec<(&'static str, String)> {
     let body = if side == "out" { SECRET } else { "plain" };
     let mut words = Vec::new();
     let (ann, ben) = (format!("{side}/ann"), format!("{side}/ben"));
     let mut say = |agent: &str, name: &str, json: &str| {
-        say(world, agent, name, &json.replace('~', side).replace("BODY", body))
+        world.run_as(agent, name, json.replace('~', side).replace("BODY", body))
     };
     let mut note = |word: &'static str, value: &Value| words.push((word, value.to_string().replace('"', "")));
     say(OWNER, "space.grant", r#"{"principal":"~/pat","role":"agent","prefixes":["~/"]}"#);

@@ -1,26 +1,22 @@
 //! Compares machine and model after every entry: answers, topics, groups.
 
 use super::*;
-use synod_core::effects::{Item, items};
 
 impl Pair {
     /// Compares the answers to waiting requests, every topic, and every group.
     pub fn agree(&mut self) {
         let effects = self.world.fold.effects();
-        let stream = effects.stream.clone();
         let first = effects.first;
         let refused: Vec<u64> =
             effects.refusals.iter().map(|(ticket, _)| ticket.0).filter(|ticket| *ticket < first.0).collect();
         let mut told = std::mem::take(&mut self.model.told);
-        for item in items(&stream) {
-            let Item::Answer(ticket, record) = item.unwrap() else { continue };
-            let told = told.remove(&ticket.0).unwrap_or_else(|| panic!("unexpected answer to #{ticket}"));
+        for (ticket, record) in self.world.answers() {
+            let told = told.remove(&ticket).unwrap_or_else(|| panic!("unexpected answer to #{ticket}"));
             let given = told.given.unwrap_or_else(|| panic!("#{ticket} should be refused"));
-            let json = self.world.shown(common::spec("topic.fetch"), record);
-            let answer: Value = serde_json::from_str(&json).unwrap();
+            let answer = self.world.decode("topic.fetch", &record);
             let group = GROUPS.iter().position(|(name, _)| *name == told.group).unwrap();
             if self.model.groups.contains_key(GROUPS[group].0) {
-                self.compare(group, told.agent, ticket.0, &given, &answer);
+                self.compare(group, told.agent, ticket, &given, &answer);
             }
         }
         for ticket in refused {
@@ -33,13 +29,8 @@ impl Pair {
         GROUPS.iter().for_each(|(group, _)| self.agree_on_group(group));
     }
 
-    fn ask(&self, verb: &str, body: Value) -> Result<Value, Code> {
-        let answer = self.world.ask(OWNER, verb, &body.to_string()).map_err(|refusal| refusal.code)?;
-        Ok(serde_json::from_str(&answer).unwrap())
-    }
-
     fn agree_on_topic(&self, name: &str) {
-        let shown = self.ask("topic.show", json!({"topic": name}));
+        let shown = self.world.query("topic.show", json!({"topic": name}));
         let Some(topic) = self.model.topics.get(name) else {
             return assert_eq!(shown.unwrap_err(), Code::NotFound);
         };
@@ -53,15 +44,13 @@ impl Pair {
     }
 
     fn agree_on_group(&self, name: &str) {
-        let shown = self.ask("topic.group", json!({"group": name}));
+        let shown = self.world.query("topic.group", json!({"group": name}));
         let Some(group) = self.model.groups.get(name) else {
             return assert_eq!(shown.unwrap_err(), Code::NotFound);
         };
         let shown = shown.unwrap();
-        let pending = self.ask("topic.pending", json!({"group": name, "limit": 1000})).unwrap();
-        let found: Vec<(String, u64, String, u64, Option<u64>, usize)> = pending["messages"]
-            .as_array()
-            .unwrap()
+        let pending = self.world.query("topic.pending", json!({"group": name, "limit": 1000})).unwrap();
+        let found: Vec<(String, u64, String, u64, Option<u64>, usize)> = array(&pending["messages"])
             .iter()
             .map(|row| {
                 (
@@ -70,22 +59,20 @@ impl Pair {
                     row["state"].as_str().unwrap().to_string(),
                     row["attempts"].as_u64().unwrap(),
                     row["fence"].as_u64(),
-                    row["history"].as_array().unwrap().len(),
+                    array(&row["history"]).len(),
                 )
             })
             .collect();
         assert_eq!(found, self.model.pending(name), "the unfinished messages of {name}");
-        let dead = self.ask("topic.dead", json!({"group": name, "limit": 1000})).unwrap();
-        let found: Vec<(String, u64, u64)> = dead["messages"]
-            .as_array()
-            .unwrap()
+        let dead = self.world.query("topic.dead", json!({"group": name, "limit": 1000})).unwrap();
+        let found: Vec<(String, u64, u64)> = array(&dead["messages"])
             .iter()
             .map(|row| {
                 assert_eq!(row["from"], "owl", "a dead letter keeps its message");
                 (
                     row["topic"].as_str().unwrap_or("t.a").to_string(),
                     row["offset"].as_u64().unwrap(),
-                    row["history"].as_array().unwrap().len() as u64,
+                    array(&row["history"]).len() as u64,
                 )
             })
             .collect();
@@ -98,9 +85,7 @@ impl Pair {
         ] {
             assert_eq!(shown[word], number, "{word} of {name}");
         }
-        let members: Vec<(String, u64)> = shown["members"]
-            .as_array()
-            .unwrap()
+        let members: Vec<(String, u64)> = array(&shown["members"])
             .iter()
             .map(|member| {
                 (member["agent"].as_str().unwrap().to_string(), member["session"].as_u64().unwrap_or(0))

@@ -19,11 +19,7 @@ fn stuck(world: &mut World, behind: usize) {
 }
 
 fn say(world: &mut World, name: &str, body: Value) -> Result<Value, Refusal> {
-    world.call(Who::agent(OWNER), name, &body.to_string())
-}
-
-fn pending_max(world: &mut World, max: u64) {
-    say(world, "space.set", json!({"name": "topic_pending_max", "value": max})).unwrap();
+    world.call(Who::agent(OWNER), name, &body)
 }
 
 #[test]
@@ -41,12 +37,12 @@ fn a_key_that_is_put_back_does_not_stop_the_others() {
 #[test]
 fn too_many_behind_one_key_say_what_helps() {
     let mut world = World::new();
-    pending_max(&mut world, 2);
+    world.set("topic_pending_max", 2);
     stuck(&mut world, 250);
     let no = say(&mut world, "topic.fetch", json!({"group": "till"})).unwrap_err();
     assert_eq!(no.code, Code::Exhausted);
     assert!(no.text.contains("200 messages") && no.text.contains("topic_pending_max"), "{no:?}");
-    pending_max(&mut world, 3);
+    world.set("topic_pending_max", 3);
     let fetched = say(&mut world, "topic.fetch", json!({"group": "till"})).unwrap();
     assert_eq!(fetched["messages"][0]["offset"], 251, "the advice helps");
 }
