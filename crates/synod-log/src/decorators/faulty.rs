@@ -156,11 +156,6 @@ impl<L: Log> Faulty<L> {
         Faulty { inner, script, durable, poison: None }
     }
 
-    /// The inner log.
-    pub fn into_inner(self) -> L {
-        self.inner
-    }
-
     fn live(&self) -> Result<(), Fault> {
         self.poison.clone().map_or(Ok(()), Err)
     }

@@ -26,11 +26,6 @@ impl<A: Log, B: Log> Mirror<A, B> {
         mirror
     }
 
-    /// The two logs.
-    pub fn into_inner(self) -> (A, B) {
-        (self.first, self.second)
-    }
-
     fn live(&self) -> Result<(), Fault> {
         self.diverged.clone().map_or(Ok(()), Err)
     }

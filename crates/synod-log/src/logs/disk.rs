@@ -51,7 +51,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use self::files::LockError;
-use self::frame::{HEADER, Header, Kind};
+use self::frame::{HEADER, Kind};
 use self::reader::Reader;
 use self::segment::Segment;
 use self::spares::Spares;
@@ -143,11 +143,6 @@ impl DiskLog {
         &self.recovery
     }
 
-    /// The directory of the log.
-    pub fn dir(&self) -> &Path {
-        &self.dir
-    }
-
     /// Reads and checks all entries; returns their number, or the damage.
     pub fn verify(&mut self) -> Result<u64, Fault> {
         let mut next = self.oldest();
@@ -169,7 +164,7 @@ impl DiskLog {
                 self.sealed = end.sealed;
                 self.recovery = end.recovery;
             }
-            None => self.found()?,
+            None => self.create_first_segment()?,
         }
         if self.floor.is_none() {
             self.raise_floor(self.segments[0].head.seq)?;
@@ -178,8 +173,7 @@ impl DiskLog {
         Ok(())
     }
 
-    /// Creates the first segment of a new log.
-    fn found(&mut self) -> Result<(), Fault> {
+    fn create_first_segment(&mut self) -> Result<(), Fault> {
         let bytes = self.options.segment_min;
         let spare = match self.spares.take_largest(bytes).map_or_else(|| self.spares.make(bytes), Ok) {
             Ok(spare) => spare,
@@ -210,14 +204,11 @@ impl DiskLog {
         self.poison.clone().map_or(Ok(()), Err)
     }
 
-    /// Remembers a fatal fault, which every later call returns.
-    fn remember_fatal<T>(&mut self, result: Result<T, Fault>) -> Result<T, Fault> {
-        if let Err(fault) = &result
-            && fault.is_fatal()
-            && self.poison.is_none()
-        {
-            self.poison = Some(fault.clone());
-        }
+    /// Runs work unless the log has failed. Remembers a fatal fault, which every later call returns.
+    fn guarded<T>(&mut self, work: impl FnOnce(&mut DiskLog) -> Result<T, Fault>) -> Result<T, Fault> {
+        self.live()?;
+        let result = work(self);
+        self.poison = result.as_ref().err().filter(|fault| fault.is_fatal()).cloned();
         result
     }
 
@@ -226,37 +217,21 @@ impl DiskLog {
         if self.pending == 0 {
             return Ok(());
         }
-        let length = self.payload_bytes();
-        self.buffer.resize(frame::span(length), 0);
-        let header = Header {
-            kind: Kind::Frame,
-            first: self.durable + 1,
-            durable_through: self.durable,
-            count: self.pending,
-            length: length as u32,
-            payload_crc: crc32c::crc32c(&self.buffer[HEADER..]),
-        };
-        let written = self.write_frame(&header);
-        if written.is_ok() {
-            self.durable += u64::from(self.pending);
-            self.pending = 0;
-            self.buffer.truncate(HEADER);
-            self.buffer.shrink_to(BUFFER_KEPT);
-            self.unconfirmed = true;
-            self.look_ahead();
-        }
-        written
-    }
-
-    fn write_frame(&mut self, header: &Header) -> Result<(), Fault> {
         let last = self.segments.len() - 1;
         let segment = &mut self.segments[last];
-        self.buffer[..HEADER].copy_from_slice(&header.encode(segment.head.salt, segment.end));
+        let header =
+            frame::close(&mut self.buffer, self.durable, self.pending, segment.head.salt, segment.end);
         let written = segment.file.write_at(&self.buffer, segment.end);
         written.map_err(|error| Fault::io("write", &segment.path, error))?;
         segment.file.sync().map_err(|error| Fault::io("flush", &segment.path, error))?;
         segment.note(header.first, segment.end);
         segment.end += header.span();
+        self.durable += u64::from(self.pending);
+        self.pending = 0;
+        self.buffer.truncate(HEADER);
+        self.buffer.shrink_to(BUFFER_KEPT);
+        self.unconfirmed = true;
+        self.look_ahead();
         Ok(())
     }
 
@@ -300,8 +275,7 @@ impl DiskLog {
 impl Log for DiskLog {
     fn append(&mut self, entry: Vec<u8>, class: Class) -> Result<Position, Fault> {
         self.admit(entry.len())?;
-        let room = self.make_room(entry.len(), class);
-        self.remember_fatal(room)?;
+        self.guarded(|log| log.make_room(entry.len(), class))?;
         frame::push_entry(&mut self.buffer, &entry);
         self.pending += 1;
         self.output.push_back(Delivered { position: self.tail(), entry: Entry::from(entry) });
@@ -313,9 +287,7 @@ impl Log for DiskLog {
     }
 
     fn sync(&mut self) -> Result<(), Fault> {
-        self.live()?;
-        let result = self.flush();
-        self.remember_fatal(result)
+        self.guarded(Self::flush)
     }
 
     fn durable(&self) -> Position {
@@ -331,27 +303,19 @@ impl Log for DiskLog {
     }
 
     fn read(&mut self, from: Position, max_bytes: usize) -> Result<Read, Fault> {
-        self.live()?;
-        let result = self.read_from(from, max_bytes);
-        self.remember_fatal(result)
+        self.guarded(|log| log.read_from(from, max_bytes))
     }
 
     fn idle(&mut self) -> Result<(), Fault> {
-        self.live()?;
-        let result = self.confirm();
-        self.remember_fatal(result)
+        self.guarded(Self::confirm)
     }
 
     fn trim(&mut self, before: Position) -> Result<(), Fault> {
-        self.live()?;
-        let result = self.remove_before(before.0);
-        self.remember_fatal(result)
+        self.guarded(|log| log.remove_before(before.0))
     }
 
     fn seal(&mut self) -> Result<(), Fault> {
-        self.live()?;
-        let result = self.write_seal();
-        self.remember_fatal(result)
+        self.guarded(Self::write_seal)
     }
 
     fn close(&mut self) -> Result<(), Fault> {
@@ -361,12 +325,7 @@ impl Log for DiskLog {
     }
 
     fn turn(&mut self) -> Result<(), Fault> {
-        self.live()?;
-        if self.closed {
-            return Err(Fault::Closed);
-        }
-        let result = self.end_segment();
-        self.remember_fatal(result)
+        self.guarded(|log| if log.closed { Err(Fault::Closed) } else { log.end_segment() })
     }
 
     fn share(&mut self) -> Result<(), Fault> {
@@ -379,9 +338,7 @@ impl Log for DiskLog {
     }
 
     fn adopt(&mut self, draft: Draft) -> Result<Adopted, Fault> {
-        self.live()?;
-        let result = self.take_over(draft);
-        self.remember_fatal(result)
+        self.guarded(|log| log.take_over(draft))
     }
 
     fn shed(&mut self) -> Result<Waste, Fault> {

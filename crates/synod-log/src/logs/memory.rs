@@ -12,7 +12,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use crate::rewrite::{self, Edit, Pace};
 use crate::{Adopted, Class, Delivered, Draft, Entry, Fault, Log, Part, Position, Read, Rewriter, Waste};
 
-/// The largest entry by default: 16 MiB, as on disk.
+/// The largest entry: 16 MiB, as on disk by default.
 const ENTRY_MAX: usize = 16 << 20;
 
 /// The durable part of a [`MemoryLog`]. Clones share the same contents.
@@ -52,7 +52,6 @@ pub struct MemoryLog {
     pending: Vec<Entry>,
     /// Entries that were not delivered yet.
     output: VecDeque<Delivered>,
-    entry_max: usize,
     closed: bool,
 }
 
@@ -70,13 +69,7 @@ impl MemoryLog {
 
     /// Continues the log in this store.
     pub fn on(store: Store) -> MemoryLog {
-        MemoryLog { store, pending: Vec::new(), output: VecDeque::new(), entry_max: ENTRY_MAX, closed: false }
-    }
-
-    /// Sets the size limit of entries, in bytes. Default: 16 MiB.
-    pub fn with_entry_max(mut self, bytes: usize) -> MemoryLog {
-        self.entry_max = bytes;
-        self
+        MemoryLog { store, pending: Vec::new(), output: VecDeque::new(), closed: false }
     }
 }
 
@@ -88,8 +81,8 @@ impl Log for MemoryLog {
         if self.closed {
             return Err(Fault::Closed);
         }
-        if entry.len() > self.entry_max {
-            return Err(Fault::TooLarge { bytes: entry.len(), max: self.entry_max });
+        if entry.len() > ENTRY_MAX {
+            return Err(Fault::TooLarge { bytes: entry.len(), max: ENTRY_MAX });
         }
         let entry = Entry::from(entry);
         self.pending.push(entry.clone());
@@ -184,7 +177,7 @@ impl Log for MemoryLog {
     }
 
     fn entry_max(&self) -> usize {
-        self.entry_max
+        ENTRY_MAX
     }
 
     fn bytes(&self) -> u64 {

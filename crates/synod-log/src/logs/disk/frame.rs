@@ -124,6 +124,16 @@ pub fn push_entry(payload: &mut Vec<u8>, entry: &[u8]) {
     payload.extend_from_slice(entry);
 }
 
+/// Completes a frame for this salt and offset: `buffer` has room for the header, then the `count` entries after position `durable`.
+pub fn close(buffer: &mut Vec<u8>, durable: u64, count: u32, salt: u64, offset: u64) -> Header {
+    let length = buffer.len() - HEADER;
+    buffer.resize(span(length), 0);
+    let payload_crc = crc32c(&buffer[HEADER..]);
+    let header = Header { count, length: length as u32, payload_crc, ..Header::note(Kind::Frame, durable) };
+    buffer[..HEADER].copy_from_slice(&header.encode(salt, offset));
+    header
+}
+
 /// The ranges of the entries in a payload; `None` when lengths and count do not match it.
 pub fn entry_ranges(payload: &[u8], count: u32) -> Option<Vec<std::ops::Range<usize>>> {
     let mut ranges = Vec::with_capacity((count as usize).min(payload.len() / 4));

@@ -19,7 +19,7 @@ use std::path::{Path, PathBuf};
 
 use super::files::Files;
 use super::frame::{HEADER, Header, Kind};
-use super::segment::{self, Head, START, Segment};
+use super::segment::{self, START, Segment, missing};
 use super::spares::{self, Spare};
 use super::walk::{Step, Walker};
 use super::{floor, rewrite};
@@ -54,7 +54,8 @@ pub fn look(dir: &Path, files: &dyn Files) -> Result<Found, Fault> {
     for name in names {
         let path = dir.join(&name);
         if let Some(seq) = segment::seq_of(&name) {
-            found.segments.push(open_segment(files, path, seq)?);
+            let file = files.open(&path).map_err(|error| Fault::io("open", &path, error))?;
+            found.segments.push(Segment::open(path, file, seq)?);
         } else if let Some(seq) = floor::seq_of(&name) {
             found.floor = found.floor.max(Some(seq));
         } else if spares::number_of(&name).is_some() {
@@ -71,19 +72,6 @@ pub fn look(dir: &Path, files: &dyn Files) -> Result<Found, Fault> {
         (Some(floor), first) if first.is_none_or(|first| first.head.seq > floor) => Err(missing(dir, floor)),
         _ => Ok(found),
     }
-}
-
-fn missing(dir: &Path, seq: u64) -> Fault {
-    Fault::damaged(&dir.join(segment::name(seq)), 0, "the segment is missing")
-}
-
-fn open_segment(files: &dyn Files, path: PathBuf, seq: u64) -> Result<Segment, Fault> {
-    let file = files.open(&path).map_err(|error| Fault::io("open", &path, error))?;
-    let head = Head::read(&*file, &path)?;
-    if head.seq != seq {
-        return Err(Fault::damaged(&path, 0, format!("the segment's head has the number {}", head.seq)));
-    }
-    Ok(Segment::new(path, file, head))
 }
 
 fn open_spare(files: &dyn Files, path: PathBuf) -> Result<Option<Spare>, Fault> {

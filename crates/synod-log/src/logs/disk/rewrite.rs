@@ -26,7 +26,7 @@ use std::sync::Arc;
 use super::files::{File, Files};
 use super::frame::{self, HEADER, Header, Kind};
 use super::segment::{self, Head, START, Segment};
-use super::spares::{Spare, Spares};
+use super::spares::{Spare, Spares, write_zeros};
 use super::viewer::look;
 use super::walk::{Step, Walker};
 use super::{DiskLog, random};
@@ -55,13 +55,9 @@ struct Made {
     old_salt: u64,
 }
 
-fn closed() -> Fault {
-    Fault::Closed
-}
-
 impl Rewriter for DiskRewriter {
     fn parts(&mut self) -> Result<Vec<Part>, Fault> {
-        let _busy = self.spares.enter().ok_or_else(closed)?;
+        let _busy = self.spares.enter().ok_or(Fault::Closed)?;
         let segments = look(self.spares.dir(), &**self.spares.files(), Vec::new())?;
         let parts = segments.windows(2).map(|pair| Part {
             first: Position(pair[0].head.first),
@@ -74,7 +70,7 @@ impl Rewriter for DiskRewriter {
     }
 
     fn rewrite(&mut self, part: &Part, edit: Edit<'_>, pace: Pace<'_>) -> Result<Option<Draft>, Fault> {
-        let busy = self.spares.enter().ok_or_else(closed)?;
+        let busy = self.spares.enter().ok_or(Fault::Closed)?;
         let (dir, files) = (self.spares.dir(), self.spares.files());
         let segments = look(dir, &**files, Vec::new())?;
         let old = segments.into_iter().find(|segment| segment.head.salt == part.generation);
@@ -84,13 +80,10 @@ impl Rewriter for DiskRewriter {
             return Err(full(dir));
         }
         let mut writer = SegmentWriter::new(&**files, &path, &old.head)?;
-        match writer.copy(&old, part, edit, &mut |piece| {
-            pace(piece);
-            !busy.is_over()
-        }) {
+        match writer.copy(&old, part, edit, &mut |piece| busy.goes_on(pace, piece)) {
             Ok(true) => {}
             // The owner waits for us; the next opening removes the file.
-            Ok(false) if busy.is_over() => return Err(closed()),
+            Ok(false) if busy.is_over() => return Err(Fault::Closed),
             done => {
                 // Remove the failed draft; if this fails too, the next opening does it.
                 let _ = wipe_file(&**files, &path, &mut |_| true);
@@ -153,7 +146,7 @@ impl SegmentWriter {
             let record = match walker.step()? {
                 Step::Record(record) if record.header.first == next => record,
                 // The segment was trimmed and reused while it was read, or it is damaged.
-                _ if !still(old)? => return Ok(false),
+                _ if !is_unchanged(old)? => return Ok(false),
                 _ => {
                     let what = format!("no valid record for position {next}");
                     return Err(Fault::damaged(&old.path, walker.offset(), what));
@@ -187,18 +180,8 @@ impl SegmentWriter {
     }
 
     fn close_frame(&mut self) {
-        let length = self.frame.len() - HEADER;
-        self.frame.resize(frame::span(length), 0);
-        let header = Header {
-            kind: Kind::Frame,
-            first: self.first,
-            durable_through: self.first - 1,
-            count: self.count,
-            length: length as u32,
-            payload_crc: crc32c::crc32c(&self.frame[HEADER..]),
-        };
         let at = self.offset + self.piece.len() as u64;
-        self.frame[..HEADER].copy_from_slice(&header.encode(self.head.salt, at));
+        let header = frame::close(&mut self.frame, self.first - 1, self.count, self.head.salt, at);
         self.piece.extend_from_slice(&self.frame);
         self.frame.truncate(HEADER);
         self.first = header.next();
@@ -235,7 +218,7 @@ impl SegmentWriter {
 }
 
 /// Whether the file still contains this segment.
-fn still(segment: &Segment) -> Result<bool, Fault> {
+fn is_unchanged(segment: &Segment) -> Result<bool, Fault> {
     match Head::read(&*segment.file, &segment.path) {
         Ok(head) => Ok(head == segment.head),
         Err(Fault::Damaged { .. }) => Ok(false),
@@ -253,7 +236,7 @@ pub fn wipe_file(files: &dyn Files, path: &Path, go_on: &mut dyn FnMut(usize) ->
         Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(()),
         opened => opened.map_err(|error| Fault::io("open", path, error))?,
     };
-    if !wipe_bytes(&*file, 0, go_on).map_err(|error| Fault::io("overwrite", path, error))? {
+    if !wipe_bytes(&*file, go_on).map_err(|error| Fault::io("overwrite", path, error))? {
         return Ok(());
     }
     files.remove(path).map_err(|error| Fault::io("remove", path, error))?;
@@ -261,38 +244,24 @@ pub fn wipe_file(files: &dyn Files, path: &Path, go_on: &mut dyn FnMut(usize) ->
     files.sync_dir(dir).map_err(|error| Fault::io("flush", dir, error))
 }
 
-/// Overwrites a file with zeros from an offset on; false when `go_on` stopped it before the end.
-fn wipe_bytes(file: &dyn File, from: u64, go_on: &mut dyn FnMut(usize) -> bool) -> io::Result<bool> {
-    let (length, zeros) = (file.len()?, vec![0; PIECE]);
-    let mut at = from;
-    while at < length {
-        let piece = zeros.len().min((length - at) as usize);
-        file.write_at(&zeros[..piece], at)?;
-        file.sync()?;
-        at += piece as u64;
-        if !go_on(piece) {
-            return Ok(false);
-        }
-    }
-    Ok(true)
+/// Overwrites a file with zeros; false when `go_on` stopped it before the end.
+fn wipe_bytes(file: &dyn File, go_on: &mut dyn FnMut(usize) -> bool) -> io::Result<bool> {
+    write_zeros(file, file.len()?, go_on)
 }
 
 /// Waste that is a file in the log's directory.
 fn waste(spares: &Arc<Spares>, path: PathBuf) -> Waste {
     let spares = spares.clone();
     Waste::new(move |pace| {
-        let busy = spares.enter().ok_or_else(closed)?;
-        wipe_file(&**spares.files(), &path, &mut |piece| {
-            pace(piece);
-            !busy.is_over()
-        })
+        let busy = spares.enter().ok_or(Fault::Closed)?;
+        wipe_file(&**spares.files(), &path, &mut |piece| busy.goes_on(pace, piece))
     })
 }
 
 /// Waste that is an open file without a name. This may be its last handle, so wiping does not stop halfway.
 fn nameless(file: Arc<dyn File>, path: PathBuf) -> Waste {
     Waste::new(move |pace| {
-        let wiped = wipe_bytes(&*file, 0, &mut |piece| {
+        let wiped = wipe_bytes(&*file, &mut |piece| {
             pace(piece);
             true
         });
@@ -304,14 +273,11 @@ fn nameless(file: Arc<dyn File>, path: PathBuf) -> Waste {
 fn blank(spares: &Arc<Spares>, spare: Spare) -> Waste {
     let spares = spares.clone();
     Waste::new(move |pace| {
-        let busy = spares.enter().ok_or_else(closed)?;
+        let busy = spares.enter().ok_or(Fault::Closed)?;
         let files = spares.files();
         let failed = |error| Fault::io("overwrite", &spare.path, error);
         let file = files.open(&spare.path).map_err(failed)?;
-        let whole = wipe_bytes(&*file, 0, &mut |piece| {
-            pace(piece);
-            !busy.is_over()
-        });
+        let whole = wipe_bytes(&*file, &mut |piece| busy.goes_on(pace, piece));
         if whole.map_err(failed)? {
             spares.put(Spare { recycled: false, ..spare.clone() });
         }

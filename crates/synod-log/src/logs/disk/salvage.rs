@@ -137,20 +137,19 @@ impl Salvage {
     }
 
     fn missing(&mut self, seq: u64) {
-        let file = self.dir.join(segment::name(seq));
-        self.damage.push(Fault::damaged(&file, 0, "the segment is missing"));
+        self.damage.push(segment::missing(&self.dir, seq));
     }
 
-    /// Ends a run. With `because` the damage is in what follows; otherwise it is in this segment.
-    fn conclude(&mut self, before: Option<(Head, End)>, because: bool) {
+    /// Ends a run. With `is_next_damaged` the damage is in what follows; otherwise it is in this segment.
+    fn conclude(&mut self, before: Option<(Head, End)>, is_next_damaged: bool) {
         let Some((head, end)) = before else { return };
         let early = || {
             let what = format!("the segment ends before position {}", end.next);
             Fault::damaged(&self.dir.join(segment::name(head.seq)), end.offset, what)
         };
         match end.bad {
-            Some((fault, was_good)) if was_good || !because => self.damage.push(fault),
-            None if !because => self.damage.push(early()),
+            Some((fault, was_good)) if was_good || !is_next_damaged => self.damage.push(fault),
+            None if !is_next_damaged => self.damage.push(early()),
             _ => {}
         }
         self.cut(end.offset);
@@ -207,11 +206,7 @@ impl Salvage {
 
 fn open(path: &Path, seq: u64) -> Result<Segment, Fault> {
     let file = std::fs::File::open(path).map_err(|error| Fault::io("open", path, error))?;
-    let head = Head::read(&file, path)?;
-    match head.seq == seq {
-        true => Ok(Segment::new(path.to_owned(), Arc::new(file), head)),
-        false => Err(Fault::damaged(path, 0, format!("the segment's head has the number {}", head.seq))),
-    }
+    Segment::open(path.to_owned(), Arc::new(file), seq)
 }
 
 fn walk(segment: &Segment) -> Result<End, Fault> {

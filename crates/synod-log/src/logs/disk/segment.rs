@@ -114,6 +114,11 @@ pub fn seq_of(name: &str) -> Option<u64> {
     name.strip_suffix(".segment").filter(|digits| digits.len() >= 10)?.parse().ok()
 }
 
+/// The damage that a segment is missing.
+pub fn missing(dir: &Path, seq: u64) -> Fault {
+    Fault::damaged(&dir.join(name(seq)), 0, "the segment is missing")
+}
+
 /// An open segment.
 pub struct Segment {
     pub path: PathBuf,
@@ -128,6 +133,15 @@ pub struct Segment {
 impl Segment {
     pub fn new(path: PathBuf, file: Arc<dyn File>, head: Head) -> Segment {
         Segment { path, file, head, end: START, index: Vec::new() }
+    }
+
+    /// Reads the head of a file whose name has the number `seq`.
+    pub fn open(path: PathBuf, file: Arc<dyn File>, seq: u64) -> Result<Segment, Fault> {
+        let head = Head::read(&*file, &path)?;
+        if head.seq != seq {
+            return Err(Fault::damaged(&path, 0, format!("the segment's head has the number {}", head.seq)));
+        }
+        Ok(Segment::new(path, file, head))
     }
 
     /// Whether a record of this many bytes can be written, leaving the tail room.

@@ -20,7 +20,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
 
-use super::files::Files;
+use super::files::{File, Files};
 
 /// Zeros are written and flushed in pieces of this size, so that the log's own flushes do not wait long.
 const PIECE: usize = 1 << 20;
@@ -41,6 +41,12 @@ impl Busy<'_> {
     /// Whether the log is being dropped: stop as soon as possible.
     pub fn is_over(&self) -> bool {
         self.0.lock().closed
+    }
+
+    /// Calls `pace` after a piece was written, and returns whether the work may continue.
+    pub fn goes_on(&self, pace: &mut dyn FnMut(usize), piece: usize) -> bool {
+        pace(piece);
+        !self.is_over()
     }
 }
 
@@ -183,11 +189,7 @@ impl Spares {
         let Some(busy) = self.enter() else { return };
         // Filling ahead takes at most half of the free space, because the log's current needs come first.
         let modest = self.is_modest(bytes);
-        let mut go_on = |piece| {
-            pace(piece);
-            !busy.is_over()
-        };
-        let made = modest.then(|| self.fill(bytes, &mut go_on));
+        let made = modest.then(|| self.fill(bytes, &mut |piece| busy.goes_on(pace, piece)));
         let mut state = self.lock();
         state.ordered = false;
         // A failure is harmless: the log then makes smaller files itself, and reports when it cannot.
@@ -204,7 +206,10 @@ impl Spares {
     }
 
     fn fill(&self, bytes: u64, go_on: &mut dyn FnMut(usize) -> bool) -> io::Result<Spare> {
-        self.prepare(bytes, |path| self.fill_file(path, bytes, go_on))
+        self.prepare(bytes, |path| match write_zeros(&*self.files.create(path)?, bytes, go_on)? {
+            true => Ok(()),
+            false => Err(io::ErrorKind::Interrupted.into()),
+        })
     }
 
     /// Writes a file under a temporary name, then renames it to a spare.
@@ -227,22 +232,20 @@ impl Spares {
             }
         }
     }
+}
 
-    fn fill_file(&self, path: &Path, bytes: u64, go_on: &mut dyn FnMut(usize) -> bool) -> io::Result<()> {
-        let file = self.files.create(path)?;
-        let zeros = vec![0; PIECE.min(bytes as usize)];
-        let mut at = 0;
-        while at < bytes {
-            let piece = zeros.len().min((bytes - at) as usize);
-            file.write_at(&zeros[..piece], at)?;
-            file.sync()?;
-            at += piece as u64;
-            if !go_on(piece) {
-                return Err(io::ErrorKind::Interrupted.into());
-            }
+/// Writes and flushes so many zeros from the start of a file; false when `go_on` stopped it.
+pub fn write_zeros(file: &dyn File, bytes: u64, go_on: &mut dyn FnMut(usize) -> bool) -> io::Result<bool> {
+    let zeros = vec![0; PIECE.min(bytes as usize)];
+    for at in (0..bytes).step_by(PIECE) {
+        let piece = PIECE.min((bytes - at) as usize);
+        file.write_at(&zeros[..piece], at)?;
+        file.sync()?;
+        if !go_on(piece) {
+            return Ok(false);
         }
-        Ok(())
     }
+    Ok(true)
 }
 
 /// The file name of a spare.
