@@ -6,7 +6,7 @@ use crate::machine::{Machine, Queue};
 use crate::network::{Connections, Network, Request, reply};
 use crate::notes::Note;
 use crate::types::{LogId, Member, Payload, Proposal, Types};
-use crate::{Clock, Wake, codec};
+use crate::{Clock, Wake, codec, locked};
 use async_trait::async_trait;
 use openraft::errors::{ChangeMembershipError, ClientWriteError, Fatal, RaftError};
 use openraft::raft::AppendEntriesResponse;
@@ -19,7 +19,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::future::Future;
 use std::io;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::SeqCst};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 use tokio::sync::Notify;
 use tokio::task::JoinHandle;
@@ -28,7 +28,7 @@ use tokio::time::Instant;
 /// Bytes of entries that the journal keeps for members that are behind. A member further behind copies the space's files.
 const RETAIN: usize = 64 << 20;
 
-/// How often members and leaders make sure of each other.
+/// The intervals of heartbeats and elections.
 #[derive(Clone, Copy, Debug)]
 pub struct Timing {
     /// The leader sends a heartbeat at this interval, in milliseconds.
@@ -125,10 +125,6 @@ pub struct Engine {
 /// A leader that was silent for this long is probably gone, even if no other one can be elected.
 const SILENT: Duration = Duration::from_secs(3);
 
-fn held<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
-}
-
 fn config(timing: Timing) -> Config {
     Config {
         cluster_name: "synod".to_owned(),
@@ -153,8 +149,7 @@ impl Engine {
         let Options { id, seed, taken, timing, network, clock, wake } = options;
         journal.decided(taken);
         let queue = Arc::new(Mutex::new(Queue { taken, stored: taken, ..Queue::default() }));
-        let applied = taken.checked_sub(1).and_then(|last| journal.state().at(last));
-        let applied = applied.map(|(last, members)| (Some(last), members)).unwrap_or_default();
+        let applied = journal.state().before(taken);
         let machine = Machine { journal: journal.clone(), queue: queue.clone(), wake: wake.clone(), applied };
         let config = config(timing).validate().map_err(io::Error::other)?;
         let built =
@@ -240,7 +235,7 @@ impl Group for Engine {
     }
 
     fn next(&self) -> Option<Decided> {
-        let mut queue = held(&self.queue);
+        let mut queue = locked(&self.queue);
         queue.entries.front().filter(|entry| self.journal.state().has_flushed(&entry.log_id))?;
         let entry = queue.entries.pop_front()?;
         let index = entry.log_id.index();
@@ -253,18 +248,18 @@ impl Group for Engine {
     }
 
     fn took(&self, taken: u64) {
-        held(&self.queue).taken = taken;
+        locked(&self.queue).taken = taken;
     }
 
     fn has_news(&self) -> bool {
-        let queue = held(&self.queue);
+        let queue = locked(&self.queue);
         let ready =
             queue.entries.front().is_some_and(|entry| self.journal.state().has_flushed(&entry.log_id));
-        ready || held(&self.barriers.confirmed).is_some_and(|(_, needs)| needs <= queue.taken)
+        ready || locked(&self.barriers.confirmed).is_some_and(|(_, needs)| needs <= queue.taken)
     }
 
     fn stored(&self, before: u64) {
-        held(&self.queue).stored = before;
+        locked(&self.queue).stored = before;
     }
 
     fn cramp(&self, is_cramped: bool) {
@@ -286,15 +281,15 @@ impl Group for Engine {
     }
 
     fn passed(&self) -> u64 {
-        let taken = held(&self.queue).taken;
-        if let Some((number, _)) = held(&self.barriers.confirmed).take_if(|(_, needs)| *needs <= taken) {
+        let taken = locked(&self.queue).taken;
+        if let Some((number, _)) = locked(&self.barriers.confirmed).take_if(|(_, needs)| *needs <= taken) {
             self.barriers.passed.store(number, SeqCst);
         }
         self.barriers.passed.load(SeqCst)
     }
 
     fn taken(&self) -> u64 {
-        held(&self.queue).taken
+        locked(&self.queue).taken
     }
 
     async fn reached(&self) -> io::Result<u64> {
@@ -311,7 +306,7 @@ impl Group for Engine {
         seeded(self.seed, async {
             Ok(match request {
                 Request::Append(request, time) => {
-                    *held(&self.heard) = Instant::now();
+                    *locked(&self.heard) = Instant::now();
                     let has_entries = !request.entries.is_empty();
                     let reply = self.raft.append_entries(request).await.map_err(io::Error::other)?;
                     if let Some(time) =
@@ -339,7 +334,7 @@ impl Group for Engine {
                     Vec::new()
                 }
                 Request::Copy(_, last) => {
-                    let has = last.is_none_or(|last| held(&self.queue).taken > last.index());
+                    let has = last.is_none_or(|last| locked(&self.queue).taken > last.index());
                     self.is_behind.store(!has, SeqCst);
                     if !has {
                         return Err(io::Error::other("this member is too far behind"));
@@ -418,10 +413,10 @@ impl Group for Engine {
         Status {
             id: metrics.id,
             term: metrics.current_term,
-            // A leader that no majority answers is none, nor is one that has gone silent.
+            // No leader is reported if it has lost its majority, or has been silent for too long.
             leader: metrics.current_leader.filter(|leader| match *leader == metrics.id {
                 true => self.leads().is_some(),
-                false => held(&self.heard).elapsed() < SILENT,
+                false => locked(&self.heard).elapsed() < SILENT,
             }),
             entries: metrics.last_log_index.map_or(0, |last| last + 1),
             members: each.collect(),
@@ -492,7 +487,7 @@ impl Watch {
 
     /// Removes the older half of the journal, as far as the log of the space has it.
     async fn shorten(&self) {
-        let stored = held(&self.queue).stored;
+        let stored = locked(&self.queue).stored;
         let before = self.journal.state().newest(RETAIN / 2).min(stored);
         if let Some(last) = before.checked_sub(1) {
             // Errors mean that the engine stops.
@@ -509,7 +504,7 @@ async fn confirm(raft: Raft<Types, Machine>, barriers: Arc<Barriers>, wake: Wake
         let number = barriers.started.load(SeqCst);
         match raft.get_read_linearizer(ReadPolicy::ReadIndex).await {
             Ok(confirmed) => {
-                *held(&barriers.confirmed) = Some((number, confirmed.read_log_id().index() + 1));
+                *locked(&barriers.confirmed) = Some((number, confirmed.read_log_id().index() + 1));
                 wake();
             }
             // The leadership ends, or a majority answers again.

@@ -11,16 +11,16 @@
 //! - Memory and disk contain the same entries: those after `kept`.
 //! - An entry is not handed to the space before it is flushed here, so the space's log never has more than the journal.
 
-use crate::Wake;
 use crate::notes::Note;
 use crate::types::{Entry, LogId, Payload, Proposal, StoredMembership, Types, Vote};
+use crate::{Wake, locked};
 use openraft::storage::{IOFlushed, LogState, RaftLogStorage};
 use openraft::{LogIdOptionExt as _, RaftLogReader};
 use std::collections::VecDeque;
 use std::fmt::Debug;
 use std::io;
 use std::ops::{Bound, RangeBounds};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError, mpsc};
+use std::sync::{Arc, Mutex, MutexGuard, mpsc};
 use std::time::Duration;
 use synod_log::{Class, Fault, Log, Position, Read};
 use tokio::sync::oneshot;
@@ -116,6 +116,12 @@ impl State {
             Some(StoredMembership::new(Some(entry.log_id), members))
         });
         Some((log_id, changed.unwrap_or_else(|| self.kept.1.clone())))
+    }
+
+    /// The same for the entry before an index; no log ID and no members if there is none.
+    pub fn before(&self, index: u64) -> (Option<LogId>, StoredMembership) {
+        let last = index.checked_sub(1).and_then(|last| self.at(last));
+        last.map(|(last, members)| (Some(last), members)).unwrap_or_default()
     }
 
     /// Whether this entry is on the disk.
@@ -224,7 +230,7 @@ impl Journal {
 
     /// What the journal contains, in memory.
     pub fn state(&self) -> MutexGuard<'_, State> {
-        held(&self.state)
+        locked(&self.state)
     }
 
     /// Everything before this index is decided.
@@ -254,7 +260,7 @@ impl Journal {
 
     /// Whether the journal contains, or has removed, the last entry of a copy; `seed` is from [`crate::Engine::seed`].
     pub fn has(&self, seed: &[u8]) -> bool {
-        // Nothing can be taken from damaged bytes.
+        // A damaged seed is ignored.
         let Some(Note::Kept(last, _)) = Note::decode(seed) else { return true };
         let state = self.state();
         match last {
@@ -328,10 +334,6 @@ impl Journal {
     }
 }
 
-fn held(state: &Mutex<State>) -> MutexGuard<'_, State> {
-    state.lock().unwrap_or_else(PoisonError::into_inner)
-}
-
 fn unknown(position: Position) -> Fault {
     let what = format!("unknown note at position {position}; upgrade synod");
     Fault::io("read", "journal".as_ref(), io::Error::other(what))
@@ -390,7 +392,7 @@ impl Writer {
         }
         self.log.sync()?;
         {
-            let mut state = held(&self.state);
+            let mut state = locked(&self.state);
             // Entries may have been cut since they were written.
             state.flushed = last.max(state.flushed).min(state.last());
             state.is_full = written < self.waiting.len();

@@ -25,6 +25,8 @@ pub use journal::{Journal, Writer};
 pub use network::{Network, Sent};
 pub use types::Member;
 
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+
 /// The time of a space. A leader sends it with its messages, so that the next one can continue it.
 pub trait Clock: Send + Sync {
     /// The time in milliseconds, if this member leads.
@@ -34,4 +36,8 @@ pub trait Clock: Send + Sync {
 }
 
 /// Wakes the loop that uses an engine.
-pub type Wake = std::sync::Arc<dyn Fn() + Send + Sync>;
+pub type Wake = Arc<dyn Fn() + Send + Sync>;
+
+fn locked<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+}

@@ -1,16 +1,17 @@
-//! What openraft takes for the state machine: a queue of decided entries, which the space's loop takes into its log and folds.
+//! The state machine for openraft: a queue of decided entries, which the space's loop takes into its log and folds.
 //!
 //! Copies of a space are made from its files, outside of openraft.
 //! So a "snapshot" here is only the log ID up to which the space's log is durable: entries up to there can be removed from the journal.
 
 use crate::journal::Journal;
+use crate::locked;
 use crate::types::{Entry, LogId, StoredMembership, Types};
 use futures_util::{Stream, StreamExt as _};
 use openraft::RaftSnapshotBuilder;
 use openraft::storage::{EntryResponder, RaftStateMachine, Snapshot, SnapshotMeta};
 use std::collections::VecDeque;
 use std::io;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex};
 
 /// Decided entries that the space has not taken yet, and how far its log is durable.
 #[derive(Default)]
@@ -34,12 +35,8 @@ pub struct Machine {
 
 impl Machine {
     fn stored(&self) -> SnapshotOf {
-        let stored = self.queue.lock().unwrap_or_else(PoisonError::into_inner).stored;
-        let (last_log_id, last_membership) =
-            match stored.checked_sub(1).and_then(|last| self.journal.state().at(last)) {
-                Some((last, members)) => (Some(last), members),
-                None => (None, StoredMembership::default()),
-            };
+        let stored = locked(&self.queue).stored;
+        let (last_log_id, last_membership) = self.journal.state().before(stored);
         Snapshot { meta: SnapshotMeta { last_log_id, last_membership }, snapshot: () }
     }
 }
@@ -65,7 +62,7 @@ impl RaftStateMachine<Types> for Machine {
             if let Some(members) = openraft::entry::RaftEntry::get_membership(&entry) {
                 self.applied.1 = StoredMembership::new(Some(entry.log_id), members);
             }
-            self.queue.lock().unwrap_or_else(PoisonError::into_inner).entries.push_back(entry);
+            locked(&self.queue).entries.push_back(entry);
             if let Some(responder) = responder {
                 responder.send(());
             }
