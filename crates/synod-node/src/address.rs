@@ -99,7 +99,7 @@ pub fn outside(address: IpAddr) -> &'static str {
 }
 
 /// The unit for limiting concurrency: an address; for IPv6 its /64 prefix; for private addresses also the port.
-pub fn line(address: IpAddr, port: u16) -> String {
+pub fn slot_key(address: IpAddr, port: u16) -> String {
     match (kind(address), address) {
         (Kind::Public, IpAddr::V6(six)) => {
             let [a, b, c, d, ..] = six.segments();
@@ -217,7 +217,7 @@ mod tests {
 
     #[test]
     fn one_machine_is_one_unit() {
-        let of = |address: &str, port| line(address.parse().unwrap(), port);
+        let of = |address: &str, port| slot_key(address.parse().unwrap(), port);
         assert_eq!(of("1.1.1.1", 443), of("1.1.1.1", 8443));
         assert_ne!(of("1.1.1.1", 443), of("1.1.1.2", 443));
         assert_eq!(of("2606:4700::1", 443), of("2606:4700::ffff:0:2", 1));

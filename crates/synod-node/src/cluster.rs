@@ -31,19 +31,21 @@ pub(crate) use members::Change;
 pub use orderer::{Orderer, Start, enter};
 pub(crate) use peers::{Lease, Peers};
 
+use crate::files::{found, write_durably};
+use crate::mutex::locked;
 use crate::node::clock::SharedClock;
 use crate::node::logs::Logs;
 use crate::node::{Config, Seal, StartError, chance};
+use crate::task::{Threads, Work, thread};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::future::Future;
 use std::io;
 use std::path::Path;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 use synod_log::Log;
 use synod_raft::{Group, Member, MemberStatus, Options, Status, Timing, Wake};
-use tokio::runtime::Runtime;
 use tokio::sync::watch;
 
 /// The file in a joining node's space with the place of its copy in Raft's order.
@@ -72,22 +74,6 @@ pub(crate) struct Cluster {
     /// A member that is silent for this long is replaced as a holder of artefacts.
     pub repair_after: Duration,
     runtime: Threads,
-}
-
-/// The threads of the cluster. The last task that uses it may drop it, where a runtime must not wait.
-struct Threads(Option<Runtime>);
-
-impl std::ops::Deref for Threads {
-    type Target = Runtime;
-    fn deref(&self) -> &Runtime {
-        self.0.as_ref().expect("the threads exist until they are dropped")
-    }
-}
-
-impl Drop for Threads {
-    fn drop(&mut self) {
-        self.0.take().into_iter().for_each(Runtime::shutdown_background);
-    }
 }
 
 /// Where the leader of a space is.
@@ -138,8 +124,7 @@ impl Cluster {
         let peers = Arc::new(Peers::new(&identity).map_err(failed)?);
         let mut runtime = tokio::runtime::Builder::new_multi_thread();
         let runtime = runtime.worker_threads(2).thread_name("raft").enable_all().build();
-        let runtime = runtime.map_err(StartError::io("start", "the threads of the cluster"))?;
-        let runtime = Threads(Some(runtime));
+        let runtime = runtime.map_err(StartError::io("start", "the threads of the cluster"))?.into();
         let renewed = watch::Sender::new(false);
         let cluster = Arc::new(Cluster {
             identity,
@@ -155,25 +140,21 @@ impl Cluster {
         });
         let (weak, data) = (Arc::downgrade(&cluster), data.to_owned());
         let watch = move || renewal::watch(&weak, &data);
-        std::thread::Builder::new().name("renewal".to_owned()).spawn(watch).map_err(failed)?;
+        thread("renewal", Box::new(watch)).map_err(failed)?;
         cluster.spawn(members::maintain(Arc::downgrade(&cluster)));
         cluster.spawn(liveness::watch(Arc::downgrade(&cluster)));
         Ok(Some(cluster))
     }
 
-    fn groups(&self) -> MutexGuard<'_, Groups> {
-        self.groups.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     /// Runs a task on the threads of the cluster.
     pub fn spawn(&self, work: impl Future<Output = ()> + Send + 'static) {
-        self.runtime.spawn(work);
+        self.runtime.spawn(Box::pin(work) as Work);
     }
 
     /// Runs a future on the threads of the cluster and waits for it.
     pub fn wait<T: Send + 'static>(&self, work: impl Future<Output = T> + Send + 'static) -> io::Result<T> {
         let (done, result) = std::sync::mpsc::channel();
-        self.runtime.spawn(async move { drop(done.send(work.await)) });
+        self.spawn(async move { drop(done.send(work.await)) });
         result.recv().map_err(|_| io::Error::other("the cluster has stopped"))
     }
 
@@ -204,7 +185,7 @@ impl Cluster {
         };
         // The journal exists now. If it is ever lost, it must not begin again.
         let _ = std::fs::remove_file(dir.join(SEED));
-        self.groups().insert(name.to_owned(), (group.clone(), begun.base));
+        locked(&self.groups).insert(name.to_owned(), (group.clone(), begun.base));
         Ok((group, begun.base))
     }
 
@@ -239,16 +220,16 @@ impl Cluster {
 
     /// The group of a space.
     pub fn group(&self, space: &str) -> Option<Arc<dyn Group>> {
-        self.groups().get(space).map(|(group, _)| group.clone())
+        locked(&self.groups).get(space).map(|(group, _)| group.clone())
     }
 
     fn all(&self) -> Vec<(String, Arc<dyn Group>)> {
-        self.groups().iter().map(|(name, (group, _))| (name.clone(), group.clone())).collect()
+        locked(&self.groups).iter().map(|(name, (group, _))| (name.clone(), group.clone())).collect()
     }
 
     /// How many entries a log has of this space's group, if it ends before this position.
     pub fn place(&self, space: &str, position: u64) -> Option<u64> {
-        position.checked_sub(self.groups().get(space)?.1)
+        position.checked_sub(locked(&self.groups).get(space)?.1)
     }
 
     /// Where the leader of a space is.
@@ -329,7 +310,7 @@ impl Cluster {
                 first.obstacle()
             )),
             (late, _) => {
-                let uncopied = self.uncopied.lock().unwrap_or_else(PoisonError::into_inner);
+                let uncopied = locked(&self.uncopied);
                 let failed = uncopied.as_ref().map(|why| format!("; the last attempt failed: {why}"));
                 Some(format!(
                     "cluster: this machine is too far behind in {late} spaces and copies them from the leader{}",
@@ -341,7 +322,7 @@ impl Cluster {
 
     /// Stops all groups.
     pub fn stop(&self) {
-        let groups = std::mem::take(&mut *self.groups());
+        let groups = std::mem::take(&mut *locked(&self.groups));
         let _ = self.wait(async move {
             for (group, _) in groups.into_values() {
                 group.stop().await;
@@ -364,7 +345,7 @@ fn follow(dir: &Path) -> io::Result<()> {
     let path = dir.join("cluster");
     let begun: Begun = serde_json::from_slice(&std::fs::read(&path)?)?;
     let follows = serde_json::to_vec(&Begun { founder: false, ..begun })?;
-    crate::node::write_durably(&path, &[&follows], 0o600)
+    write_durably(&path, &[&follows], 0o600)
 }
 
 /// Makes the node of this data directory run alone from its next start on, with everything that its spaces contain.
@@ -373,29 +354,21 @@ fn follow(dir: &Path) -> io::Result<()> {
 pub fn leave(data: &Path) -> io::Result<()> {
     for space in std::fs::read_dir(data.join("spaces"))? {
         let dir = space?.path();
-        remove(std::fs::remove_file(dir.join("cluster")))?;
-        remove(std::fs::remove_file(dir.join(SEED)))?;
-        remove(std::fs::remove_dir_all(dir.join("journal")))?;
+        found(std::fs::remove_file(dir.join("cluster")))?;
+        found(std::fs::remove_file(dir.join(SEED)))?;
+        found(std::fs::remove_dir_all(dir.join("journal")))?;
     }
-    remove(std::fs::remove_dir_all(data.join("renewals")))?;
-    remove(std::fs::remove_file(data.join(identity::FILE)))
-}
-
-/// Ignores that a file was missing.
-fn remove(removed: io::Result<()>) -> io::Result<()> {
-    removed.or_else(|error| if error.kind() == io::ErrorKind::NotFound { Ok(()) } else { Err(error) })
+    found(std::fs::remove_dir_all(data.join("renewals")))?;
+    found(std::fs::remove_file(data.join(identity::FILE))).map(drop)
 }
 
 /// Reads `SPACE/cluster`, or writes it when the group begins.
 fn begun(dir: &Path, tail: u64, founder: bool) -> io::Result<Begun> {
     let path = dir.join("cluster");
-    match std::fs::read(&path) {
-        Ok(text) => Ok(serde_json::from_slice(&text)?),
-        Err(error) if error.kind() == io::ErrorKind::NotFound => {
-            let begun = Begun { base: tail, founder };
-            crate::node::write_durably(&path, &[&serde_json::to_vec(&begun)?], 0o600)?;
-            Ok(begun)
-        }
-        Err(error) => Err(error),
+    if let Some(text) = found(std::fs::read(&path))? {
+        return Ok(serde_json::from_slice(&text)?);
     }
+    let begun = Begun { base: tail, founder };
+    write_durably(&path, &[&serde_json::to_vec(&begun)?], 0o600)?;
+    Ok(begun)
 }

@@ -10,8 +10,11 @@
 
 mod address;
 pub mod cluster;
+pub mod files;
+mod hex;
 pub mod http;
 mod line;
+pub mod mutex;
 pub mod node;
 pub mod stamp;
 pub mod task;

@@ -18,11 +18,11 @@
 //! - `space`: one turn of the loop; `replies`: which request waits for which ticket; `pending`: the answer
 //! - `event_log`, `listen`: events, stored and delivered; `checkpointer`, `checkpoints`: checkpoints, made on another thread
 //! - `rewriting`, `compactor`, `redactor`: rewriting old parts of the log
-//! - `past`: state as of an earlier index or time; `history`: what the log recorded at an index; `projections`: values computed from events
+//! - `query`: answers from a fold; `past`: state as of an earlier index or time; `history`: what the log recorded at an index; `projections`: values computed from events
 //! - `parts`: the parts of artefacts in files, spread over the nodes of a cluster
 //! - `remote`: a space that other nodes keep, for `synod proxy`
 //! - `start`, `home`: the data directory; `ties`: whether the files of a space belong together; `salvage`, `repairs`: continuing when they do not
-//! - `seal`: secrets that only this node can read; `clock`, `status`, `chance`, `fault`
+//! - `seal`: secrets that only this node can read; `config`, `clock`, `status`, `chance`, `fault`
 //!
 //! A node does not decide anything (the fold does), does not retry a failed flush and speaks no protocol itself.
 
@@ -32,6 +32,7 @@ mod checkpointer;
 mod checkpoints;
 pub mod clock;
 mod compactor;
+mod config;
 pub mod copy;
 pub mod event_log;
 mod fault;
@@ -49,6 +50,7 @@ pub mod parts;
 mod past;
 mod pending;
 mod projections;
+mod query;
 mod quorum;
 mod redactor;
 mod remote;
@@ -68,124 +70,51 @@ mod status;
 mod ties;
 mod verifier;
 
+pub use crate::files::write_durably;
 pub(crate) use chance::dice;
+pub use config::{Config, FATAL};
 pub(crate) use fault::panic_text;
-pub use fault::{Fault, StartError};
+pub use fault::{AskError, Fault, StartError};
 pub use handle::{Answer, Asked, Handle, Submission};
+pub(crate) use home::check_name;
 pub use home::renew_token;
-pub(crate) use home::wipe_all;
-pub use home::write_durably;
 pub use listen::{Cursor, Event, Listener, Silence};
 pub use loops::OnFatal;
 pub use memory::allowed as memory_allowed;
 pub use past::agreed;
 pub use past::{At, agree_to_skip};
 pub use pending::{Outcome, Pending, Settled};
+pub(crate) use query::{encode_query, query_fields};
 pub use remote::{Later, Page, Remote};
 pub use replica::step;
 pub use replies::Rendered;
 pub(crate) use seal::{NotSealed, Seal};
 pub use sequencer::{OpenSequencer, Sequencer};
-pub(crate) use shared::held;
 pub use start::Restart;
 pub(crate) use status::Notices;
 pub use status::{NodeStatus, SpaceStatus};
 
 use crate::cluster::{self, Cluster};
+use crate::mutex::locked;
 use channel::{LoopChannel, Message};
 use checkpointer::Order;
-use clock::{SharedClock, Source};
+use clock::SharedClock;
 use history::{PAYLOAD_READERS, PayloadReaders};
 use home::Home;
-use logs::Logs;
 use memory::Memory;
 use quorum::Quorum;
 use sequencer::Alone;
 use shared::Shared;
 use start::Opening;
 use std::collections::BTreeMap;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::sync::atomic::Ordering::Relaxed;
 use std::sync::{Arc, Mutex, mpsc};
 use std::thread::JoinHandle;
-use std::time::{Duration, Instant};
-use synod_core::refusal::Refusal;
+use std::time::Instant;
 use tokio::sync::mpsc::{UnboundedSender, unbounded_channel};
 use tokio::sync::watch;
 use verifier::Verifier;
-
-/// Configuration of a node. Limits of spaces are replicated settings and not listed here.
-#[derive(Clone)]
-pub struct Config {
-    /// The data directory; created if missing.
-    pub data: PathBuf,
-    /// Loop threads. One thread drives many spaces; more help when several spaces are busy at once. Default 1.
-    pub threads: usize,
-    /// The first space of a new data directory. Default `default`.
-    pub space: String,
-    /// Maximum number of requests of one priority that may wait in one space. Default 16,384.
-    pub queue_requests: u64,
-    /// Maximum size of those requests in bytes. Default 64 MiB.
-    pub queue_bytes: u64,
-    /// Maximum number of requests in one entry. Default 512.
-    pub batch_requests: usize,
-    /// Maximum size of an entry in bytes; a single larger request gets an entry of its own. Default 4 MiB.
-    pub batch_bytes: usize,
-    /// Memory that the node may use, in bytes. Default: the lowest limit set by the container, the process limits and the machine.
-    pub memory: Option<u64>,
-    /// Whether webhooks may go to private addresses. Default: no.
-    pub push_to_private: bool,
-    /// In a cluster that it has just joined: store artefacts, and never vote. Default: no.
-    pub keeper: bool,
-    /// In a cluster: how long a member may be silent before its artefacts get new copies. Default 5 minutes.
-    pub repair_after: Duration,
-    /// In a cluster: leave the parts of artefacts in the log, so that a benchmark can compare. Default: no.
-    pub parts_in_log: bool,
-    /// The log implementation. Default: local disk.
-    pub logs: Arc<dyn Logs>,
-    /// Decides the order of entries instead of this node or its cluster. Default: none.
-    pub sequencer: Option<OpenSequencer>,
-    /// Decides the order of entries in the cluster instead of Raft, after [`cluster::enter`]. Default: none.
-    pub orderer: Option<Arc<dyn cluster::Orderer>>,
-    /// Makes the node a proxy for [`Config::space`], which these nodes keep. Default: none.
-    pub remote: Option<Arc<dyn Remote>>,
-    /// The source of time. Default: the system clock.
-    pub source: Arc<dyn Source>,
-    /// Called when the node cannot continue. Default: print the reason to standard error and exit with status 70.
-    pub on_fatal: OnFatal,
-}
-
-impl Config {
-    /// The defaults for this data directory.
-    pub fn new(data: impl Into<PathBuf>) -> Config {
-        Config {
-            data: data.into(),
-            threads: 1,
-            space: "default".to_owned(),
-            queue_requests: 16_384,
-            queue_bytes: 64 << 20,
-            batch_requests: 512,
-            batch_bytes: 4 << 20,
-            memory: None,
-            push_to_private: false,
-            keeper: false,
-            parts_in_log: false,
-            repair_after: Duration::from_secs(300),
-            logs: Arc::new(logs::Disk::default()),
-            sequencer: None,
-            orderer: None,
-            remote: None,
-            source: Arc::new(clock::System),
-            on_fatal: Arc::new(|what| {
-                eprintln!("synod: fatal: {what}");
-                std::process::exit(FATAL);
-            }),
-        }
-    }
-}
-
-/// The exit status of a node that cannot continue: a failed flush, damage, a divergence, a bug.
-pub const FATAL: i32 = 70;
 
 /// A running node. Dropping it stops it, like [`Node::stop`].
 pub struct Node {
@@ -209,7 +138,7 @@ pub struct Node {
     /// Warnings that do not belong to a space.
     notices: Arc<Notices>,
     /// The number of spaces, for tasks that serve each of them.
-    births: watch::Sender<usize>,
+    space_count: watch::Sender<usize>,
     /// During the start of the node: the spaces that are open already. They begin together, because leases would run out in the first ones while the node opens the others. `None` after the start.
     waiting: Mutex<Option<Vec<(LoopChannel, Message)>>>,
 }
@@ -245,7 +174,7 @@ impl Node {
         let mut node = Node {
             cluster: Cluster::open(&config)?,
             seal: Arc::new(Seal::new(&config.data)),
-            births: watch::Sender::new(0),
+            space_count: watch::Sender::new(0),
             home,
             config,
             started: Instant::now(),
@@ -275,12 +204,12 @@ impl Node {
                 node.not_served.insert(name, error);
             }
         }
-        let waiting = held(&node.waiting).take();
+        let waiting = locked(&node.waiting).take();
         for (channel, opened) in waiting.into_iter().flatten() {
             channel.send(opened);
         }
         match node.not_served.pop_first() {
-            Some((_, error)) if held(&node.spaces).is_empty() => Err(error),
+            Some((_, error)) if locked(&node.spaces).is_empty() => Err(error),
             Some((name, error)) => {
                 node.not_served.insert(name, error);
                 Ok(node)
@@ -305,7 +234,7 @@ impl Node {
             Some(error) => Fault::Unavailable(Self::not_served_message(space, error)),
             None => Fault::NoSpace(space.to_owned()),
         };
-        held(&self.spaces).get(space).cloned().ok_or_else(refused)
+        locked(&self.spaces).get(space).cloned().ok_or_else(refused)
     }
 
     /// Returns the space and creates it if necessary. Blocks while its log is opened.
@@ -329,7 +258,7 @@ impl Node {
     /// Like [`Node::create`]. In a cluster, only the `founder` of a new space begins its group; the others wait for messages.
     pub(crate) fn open_space(&self, name: &str, founder: bool) -> Result<Handle, StartError> {
         home::check_name(name)?;
-        let mut spaces = held(&self.spaces);
+        let mut spaces = locked(&self.spaces);
         if let Some(handle) = spaces.get(name) {
             return Ok(handle.clone());
         }
@@ -360,13 +289,13 @@ impl Node {
         let (space, restart) = opening.open(|log| self.sequencer(name, &dir, founder, &channel, log))?;
         let handle = Handle { shared: space.shared.clone(), channel: channel.clone(), reads_stale: false };
         let opened = Message::Open(Box::new(space));
-        match &mut *held(&self.waiting) {
+        match &mut *locked(&self.waiting) {
             Some(waiting) => waiting.push((channel.clone(), opened)),
             None => drop(channel.send(opened)),
         }
-        held(&self.restarts).push(restart);
+        locked(&self.restarts).push(restart);
         spaces.insert(name.to_owned(), handle.clone());
-        self.births.send_replace(spaces.len());
+        self.space_count.send_replace(spaces.len());
         Ok(handle)
     }
 
@@ -418,12 +347,17 @@ impl Node {
 
     /// The names of all spaces, sorted.
     pub fn spaces(&self) -> Vec<String> {
-        held(&self.spaces).keys().cloned().collect()
+        locked(&self.spaces).keys().cloned().collect()
+    }
+
+    /// The handles of all spaces, sorted by name.
+    pub(crate) fn handles(&self) -> Vec<Handle> {
+        locked(&self.spaces).values().cloned().collect()
     }
 
     /// Changes whenever a space is created.
-    pub(crate) fn births(&self) -> watch::Receiver<usize> {
-        self.births.subscribe()
+    pub(crate) fn space_count(&self) -> watch::Receiver<usize> {
+        self.space_count.subscribe()
     }
 
     /// The `nth` part of the memory that was free at the start, but not less than `least`: the size limit of a buffer.
@@ -443,7 +377,7 @@ impl Node {
 
     /// How each space started, in the order in which they were opened.
     pub fn restarts(&self) -> Vec<Restart> {
-        held(&self.restarts).clone()
+        locked(&self.restarts).clone()
     }
 
     /// Writes `node.json`, so that tools find the node's URL `http` and the fingerprint of its certificate. [`Node::stop`] removes the file.
@@ -478,7 +412,7 @@ impl Node {
 
     /// The status of the node and all its spaces.
     pub fn status(&self) -> NodeStatus {
-        let spaces: Vec<SpaceStatus> = held(&self.spaces).values().map(Handle::status).collect();
+        let spaces: Vec<SpaceStatus> = locked(&self.spaces).values().map(Handle::status).collect();
         let trouble = self.cluster.as_ref().and_then(|cluster| cluster.trouble());
         let works = trouble.is_none();
         let degraded: Vec<String> = spaces
@@ -491,7 +425,7 @@ impl Node {
                 "cluster: this machine votes already, so --keeper has no effect; remove it, and join again with --keeper".to_owned()
             }))
             .collect();
-        let threads = held(&self.threads);
+        let threads = locked(&self.threads);
         let running = threads.len() > 1 && threads.iter().skip(1).all(|thread| !thread.is_finished());
         drop(threads);
         NodeStatus {
@@ -499,14 +433,14 @@ impl Node {
             pid: std::process::id(),
             data: self.config.data.display().to_string(),
             uptime_ms: self.started.elapsed().as_millis() as u64,
-            ready: running && works && !spaces.iter().any(Self::needs_a_person),
+            ready: running && works && !spaces.iter().any(Self::is_unready),
             degraded,
             spaces,
         }
     }
 
     /// A full disk makes the node not ready, and a council that does not answer its proxy. A late checkpoint or a wrong clock does not.
-    fn needs_a_person(space: &SpaceStatus) -> bool {
+    fn is_unready(space: &SpaceStatus) -> bool {
         space.degraded.iter().any(|why| why.starts_with("disk") || why.starts_with("council"))
     }
 
@@ -525,14 +459,14 @@ impl Node {
     /// Others may still have a reference to the node. All that they ask of it fails from now on.
     pub fn stop(&self) {
         // The checkpointer ends when its channel closes; it is not joined.
-        let loops: Vec<_> = held(&self.threads).drain(..).skip(1).collect();
+        let loops: Vec<_> = locked(&self.threads).drain(..).skip(1).collect();
         if loops.is_empty() {
             return;
         }
         if let Some(cluster) = &self.cluster {
             cluster.hand_over();
         }
-        self.each(|shared| shared.stopping.store(true, Relaxed));
+        locked(&self.spaces).values().for_each(|handle| handle.shared.stopping.store(true, Relaxed));
         self.loops.iter().for_each(|channel| drop(channel.send(Message::Stop)));
         // A task on a loop may drop the last reference.
         for thread in loops.into_iter().filter(|thread| thread.thread().id() != std::thread::current().id()) {
@@ -542,10 +476,6 @@ impl Node {
             cluster.stop();
         }
         self.home.retire();
-    }
-
-    fn each(&self, each: impl FnMut(&Arc<Shared>)) {
-        held(&self.spaces).values().map(|handle| &handle.shared).for_each(each);
     }
 }
 
@@ -562,27 +492,5 @@ impl std::fmt::Debug for Node {
 }
 
 fn spawn(name: &str, run: impl FnOnce() + Send + 'static) -> Result<JoinHandle<()>, StartError> {
-    thread(name, Box::new(run)).map_err(StartError::io("start", "a thread"))
-}
-
-/// Starts a thread. `run` is boxed, so that the code of `std::thread` is compiled once.
-fn thread(name: &str, run: Box<dyn FnOnce() + Send>) -> std::io::Result<JoinHandle<()>> {
-    std::thread::Builder::new().name(name.to_owned()).spawn(run)
-}
-
-/// Why a query failed.
-#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum AskError {
-    /// Refused by a rule.
-    #[error("{0}")]
-    Refused(Refusal),
-    /// This node could not answer.
-    #[error("{0}")]
-    Fault(Fault),
-}
-
-impl From<Fault> for AskError {
-    fn from(fault: Fault) -> Self {
-        AskError::Fault(fault)
-    }
+    crate::task::thread(name, Box::new(run)).map_err(StartError::io("start", "a thread"))
 }

@@ -2,7 +2,14 @@
 //!
 //! The conversion follows Howard Hinnant's `civil_from_days` and `days_from_civil`.
 
+use std::time::{SystemTime, UNIX_EPOCH};
+
 const DAY: u64 = 86_400_000;
+
+/// The system clock, in milliseconds since 1970.
+pub fn now_ms() -> u64 {
+    SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |since| since.as_millis() as u64)
+}
 
 /// Milliseconds since 1970 as `2026-01-31T10:52:00.000Z`.
 pub fn stamp(ms: u64) -> String {

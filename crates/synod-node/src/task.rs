@@ -1,7 +1,9 @@
-//! Background tasks. All have one type, so tokio's task code is compiled once and not for each future.
+//! Background tasks and threads. Their work is boxed, so the code that runs it is compiled once and not for each caller.
 
+use crate::mutex::locked;
 use std::pin::Pin;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex};
+use tokio::runtime::Runtime;
 use tokio::task::JoinHandle;
 
 /// The future of every task.
@@ -22,13 +24,43 @@ pub async fn blocking<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'stat
     let place = result.clone();
     block(Box::new(move || {
         let done = work();
-        *place.lock().unwrap_or_else(PoisonError::into_inner) = Some(done);
+        *locked(&place) = Some(done);
     }))
     .await;
-    result.lock().unwrap_or_else(PoisonError::into_inner).take()
+    locked(&result).take()
 }
 
 fn block(work: Box<dyn FnOnce() + Send>) -> Work {
     let ended = tokio::task::spawn_blocking(work);
     Box::pin(async move { drop(ended.await) })
+}
+
+/// Starts a thread with this name.
+pub(crate) fn thread(
+    name: &str,
+    run: Box<dyn FnOnce() + Send>,
+) -> std::io::Result<std::thread::JoinHandle<()>> {
+    std::thread::Builder::new().name(name.to_owned()).spawn(run)
+}
+
+/// A runtime that one of its own tasks may drop: it does not wait for its threads.
+pub struct Threads(Option<Runtime>);
+
+impl From<Runtime> for Threads {
+    fn from(runtime: Runtime) -> Threads {
+        Threads(Some(runtime))
+    }
+}
+
+impl std::ops::Deref for Threads {
+    type Target = Runtime;
+    fn deref(&self) -> &Runtime {
+        self.0.as_ref().expect("the threads exist until they are dropped")
+    }
+}
+
+impl Drop for Threads {
+    fn drop(&mut self) {
+        self.0.take().into_iter().for_each(Runtime::shutdown_background);
+    }
 }

@@ -65,7 +65,7 @@ const WAIT_MS: u64 = 3_600_000;
 const PAUSE: Duration = Duration::from_millis(250);
 
 /// How long the status reports a restart of the sender.
-const STUMBLED: Duration = Duration::from_secs(3_600);
+const RESTART_NOTICE: Duration = Duration::from_secs(3_600);
 
 /// Options of the webhook sender, with safe defaults.
 #[derive(Clone)]
@@ -120,19 +120,19 @@ async fn serve(node: Arc<Node>, options: Options, mut stop: watch::Receiver<bool
         notices: node.notices(),
         options,
     });
-    let mut births = node.births();
+    let mut space_count = node.space_count();
     let (mut known, mut senders) = (BTreeSet::new(), JoinSet::new());
     loop {
-        births.mark_unchanged();
-        for space in node.spaces() {
-            if let (true, Ok(handle)) = (known.insert(space.clone()), node.handle(&space)) {
+        space_count.mark_unchanged();
+        for handle in node.handles() {
+            if known.insert(handle.space().to_owned()) {
                 let sender = SpaceSender { common: common.clone(), handle, under_way: JoinSet::new() };
                 senders.spawn(Box::pin(sender.serve(stop.clone())) as Work);
             }
         }
         tokio::select! {
             () = stopped(&mut stop) => break,
-            born = births.changed() => if born.is_err() { break },
+            changed = space_count.changed() => if changed.is_err() { break },
         }
     }
     drop(node);
@@ -165,7 +165,7 @@ impl SpaceSender {
                 self.handle.space()
             );
             (self.common.options.say)(&text);
-            self.common.notices.raise("webhooks", text, STUMBLED);
+            self.common.notices.raise("webhooks", text, RESTART_NOTICE);
             sleep(PAUSE).await;
         }
         let all = async { while self.under_way.join_next().await.is_some() {} };
@@ -252,8 +252,7 @@ async fn has_endpoint(pushes: &mut watch::Receiver<Pushes>) -> bool {
 
 /// A mail command from the node itself.
 fn own(verb: &str, command: &Command<'_>) -> Submission {
-    let envelope = Envelope { principal: "", agent: "", ..Envelope::default() };
-    let mut request = Request::new(&envelope);
+    let mut request = Request::new(&Envelope::default());
     command.put(&mut request.bytes);
     let spec = catalogue::find("mail", verb).expect("mail has this command");
     Submission { request, class: Class::Reserved, agent: String::new(), key: None, deadline: None, spec }

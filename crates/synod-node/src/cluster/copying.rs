@@ -6,6 +6,7 @@
 //! ```
 
 use super::peers::{Peers, whole};
+use crate::files::{found, write_durably};
 use crate::node::copy::{Folder, List, Listed, Manifest, Source, SpaceAt, restore};
 use http_body_util::BodyExt;
 use hyper::header::AUTHORIZATION;
@@ -55,7 +56,7 @@ impl Remote {
     }
 
     /// The answer to a request; an error if the member refuses it.
-    pub fn good(&self, path: &str, body: Option<Vec<u8>>) -> io::Result<Vec<u8>> {
+    pub fn request(&self, path: &str, body: Option<Vec<u8>>) -> io::Result<Vec<u8>> {
         let (status, bytes) = self.ask(path, body)?;
         if status == StatusCode::OK {
             return Ok(bytes);
@@ -84,7 +85,7 @@ impl Remote {
         }
         self.end()?;
         let manifest = folder.manifest.take().ok_or_else(|| io::Error::other("nothing was copied"))?;
-        let seed = |at: &SpaceAt| self.good(&format!("/peer/seed/{}/{}", at.space, at.position), None);
+        let seed = |at: &SpaceAt| self.request(&format!("/peer/seed/{}/{}", at.space, at.position), None);
         let seeds = manifest.spaces.iter().map(seed).collect::<io::Result<_>>()?;
         Ok(Copied { manifest, seeds })
     }
@@ -101,7 +102,7 @@ impl Copied {
     /// Moves the copy from `dir/copy` to `dir/data`, which has the form of a data directory.
     pub fn unpack(self, dir: &Path) -> io::Result<()> {
         let data = dir.join("data");
-        super::remove(std::fs::remove_dir_all(&data))?;
+        found(std::fs::remove_dir_all(&data))?;
         let wrong = restore(&dir.join("copy"), &self.manifest, &data, false, |_| {})?;
         if !wrong.is_empty() {
             return Err(io::Error::other(format!("the copy is damaged: {}", wrong.join("; "))));
@@ -109,7 +110,7 @@ impl Copied {
         for (at, seed) in self.manifest.spaces.iter().zip(self.seeds) {
             let space = data.join("spaces").join(&at.space);
             super::follow(&space)?;
-            crate::node::write_durably(&space.join(super::SEED), &[&seed], 0o600)?;
+            write_durably(&space.join(super::SEED), &[&seed], 0o600)?;
         }
         Ok(())
     }
@@ -121,15 +122,15 @@ impl Source for Remote {
     fn list(&mut self, last: bool) -> io::Result<List> {
         let only = self.only.as_ref().map(|space| format!("space={space}"));
         let words: Vec<String> = only.into_iter().chain(last.then(|| format!("hold={HOLD_MS}"))).collect();
-        let text = self.good(&format!("/peer/copy?{}", words.join("&")), None)?;
+        let text = self.request(&format!("/peer/copy?{}", words.join("&")), None)?;
         let mut list = List::read(&String::from_utf8_lossy(&text))?;
-        // Which folders of the other machine belong to which space.
+        // These files map folders of the other machine to spaces, so they are of no use here.
         list.files.retain(|file| !file.path.starts_with("repositories."));
         Ok(list)
     }
 
     fn end(&mut self) -> io::Result<()> {
-        self.good("/peer/copy?hold=0", None).map(drop)
+        self.request("/peer/copy?hold=0", None).map(drop)
     }
 
     fn read(&mut self, file: &Listed, from: u64) -> io::Result<Option<Vec<u8>>> {

@@ -1,5 +1,7 @@
 //! Who this node is in its cluster.
 
+use crate::files::{found, write_durably};
+use crate::hex::{hex, unhex};
 use serde::{Deserialize, Serialize};
 use std::io;
 use std::path::Path;
@@ -35,8 +37,8 @@ impl Identity {
             // Exact in JSON, and never zero.
             id: (number >> 11) | 1,
             address: address.to_owned(),
-            certificate: crate::node::chance::hex(made.cert.der()),
-            key: crate::node::chance::hex(&made.signing_key.serialize_der()),
+            certificate: hex(made.cert.der()),
+            key: hex(&made.signing_key.serialize_der()),
             keeper: false,
             log: None,
         })
@@ -44,21 +46,17 @@ impl Identity {
 
     /// Reads the identity; `None` if the node runs alone.
     pub fn read(data: &Path) -> io::Result<Option<Identity>> {
-        match std::fs::read(data.join(FILE)) {
-            Ok(text) => Ok(Some(serde_json::from_slice(&text)?)),
-            Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
-            Err(error) => Err(error),
-        }
+        found(std::fs::read(data.join(FILE)))?.map(|text| Ok(serde_json::from_slice(&text)?)).transpose()
     }
 
     /// Writes it into the data directory.
     pub fn write(&self, data: &Path) -> io::Result<()> {
-        crate::node::write_durably(&data.join(FILE), &[&serde_json::to_vec(self)?], 0o600)
+        write_durably(&data.join(FILE), &[&serde_json::to_vec(self)?], 0o600)
     }
 
     /// Certificate and key, as DER.
     pub fn pair(&self) -> io::Result<(Vec<u8>, Vec<u8>)> {
-        let bytes = |hex: &str| from_hex(hex).ok_or_else(|| io::Error::other("cluster.json is damaged"));
+        let bytes = |text: &str| unhex(text).ok_or_else(|| io::Error::other("cluster.json is damaged"));
         Ok((bytes(&self.certificate)?, bytes(&self.key)?))
     }
 
@@ -71,10 +69,4 @@ impl Identity {
             ..Member::default()
         }
     }
-}
-
-/// The bytes of a hexadecimal text.
-pub fn from_hex(text: &str) -> Option<Vec<u8>> {
-    let digits = |at: usize| u8::from_str_radix(text.get(at..at + 2)?, 16).ok();
-    (0..text.len()).step_by(2).map(digits).collect()
 }

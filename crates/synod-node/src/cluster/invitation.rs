@@ -3,14 +3,15 @@
 //! It contains the address and the certificate of a member, and a secret of which the data directory has only the hash.
 
 use super::Identity;
-use super::identity::from_hex;
+use crate::files::write_durably;
+use crate::hex::{hex, unhex};
 use crate::node::chance;
+use crate::stamp::now_ms;
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use serde::{Deserialize, Serialize};
 use std::io;
 use std::path::Path;
-use std::time::{SystemTime, UNIX_EPOCH};
 use synod_raft::Member;
 
 /// The file with the hashes of secrets and their ends, one per line.
@@ -30,10 +31,6 @@ pub struct Invitation {
     pub secret: String,
 }
 
-fn now_ms() -> u64 {
-    SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |since| since.as_millis() as u64)
-}
-
 fn hash(secret: &str) -> String {
     blake3::hash(secret.as_bytes()).to_hex().to_string()
 }
@@ -48,12 +45,12 @@ fn valid(data: &Path) -> Vec<String> {
 impl Invitation {
     /// Creates an invitation to the node of this data directory.
     pub fn create(data: &Path, identity: &Identity) -> io::Result<Invitation> {
-        let secret = chance::hex(&chance::bytes::<16>()?);
+        let secret = hex(&chance::bytes::<16>()?);
         let mut lines = valid(data);
         lines.push(format!("{} {}", hash(&secret), now_ms() + VALID_MS));
-        crate::node::write_durably(&data.join(FILE), &[lines.join("\n").as_bytes(), b"\n"], 0o600)?;
+        write_durably(&data.join(FILE), &[lines.join("\n").as_bytes(), b"\n"], 0o600)?;
         let Member { address, certificate, .. } = identity.member();
-        Ok(Invitation { address, certificate: chance::hex(&certificate), secret })
+        Ok(Invitation { address, certificate: hex(&certificate), secret })
     }
 
     /// Whether a secret belongs to a valid invitation.
@@ -70,7 +67,7 @@ impl Invitation {
 
     /// The member that it leads to; `None` if it is damaged.
     pub fn member(&self) -> Option<Member> {
-        let certificate = from_hex(&self.certificate)?.try_into().ok()?;
+        let certificate = unhex(&self.certificate)?;
         Some(Member { address: self.address.clone(), certificate, ..Member::default() })
     }
 }

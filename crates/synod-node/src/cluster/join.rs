@@ -11,6 +11,7 @@
 use super::copying::Remote;
 use super::peers::Peers;
 use super::{Identity, Invitation};
+use crate::files::sync_dir;
 use crate::node::copy::hold;
 use serde_json::json;
 use std::fs;
@@ -54,7 +55,7 @@ pub fn join(
     };
     let copied = member.copy(&dir, progress)?;
     let joins = json!({"id": identity.id, "address": address});
-    member.good("/peer/join", Some(joins.to_string().into()))?;
+    member.request("/peer/join", Some(joins.to_string().into()))?;
     copied.unpack(&dir)?;
     identity.write(data)?;
     move_in(&dir, data)?;
@@ -84,6 +85,6 @@ pub(super) fn move_in(dir: &Path, data: &Path) -> io::Result<()> {
         }
         fs::rename(spaces, data.join("spaces"))?;
     }
-    fs::File::open(data)?.sync_all()?;
+    sync_dir(data)?;
     fs::remove_dir_all(dir)
 }

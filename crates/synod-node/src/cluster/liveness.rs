@@ -3,7 +3,7 @@
 //! This is an opinion of one node: a wrong one costs a detour or an extra copy.
 
 use super::Cluster;
-use crate::node::held;
+use crate::mutex::locked;
 use std::sync::Weak;
 use std::time::{Duration, Instant};
 
@@ -14,11 +14,11 @@ const LOOK: Duration = Duration::from_millis(500);
 pub(super) async fn watch(cluster: Weak<Cluster>) {
     while let Some(cluster) = cluster.upgrade() {
         let others = cluster.others();
-        held(&cluster.heard).retain(|id, _| others.contains_key(id));
+        locked(&cluster.heard).retain(|id, _| others.contains_key(id));
         let asked = others.into_values().map(async |other| {
-            held(&cluster.heard).entry(other.id).or_insert_with(Instant::now);
+            locked(&cluster.heard).entry(other.id).or_insert_with(Instant::now);
             if cluster.ask(&other.member, "/peer/alive").await.is_some() {
-                held(&cluster.heard).insert(other.id, Instant::now());
+                locked(&cluster.heard).insert(other.id, Instant::now());
             }
         });
         futures_util::future::join_all(asked).await;
@@ -30,6 +30,6 @@ pub(super) async fn watch(cluster: Weak<Cluster>) {
 impl Cluster {
     /// For how long a member has not answered. Zero for this node.
     pub fn silence(&self, id: u64) -> Duration {
-        held(&self.heard).get(&id).map_or(Duration::ZERO, Instant::elapsed)
+        locked(&self.heard).get(&id).map_or(Duration::ZERO, Instant::elapsed)
     }
 }

@@ -3,10 +3,11 @@
 //! A new member gets all entries first. When it has caught up it votes, unless it is a keeper.
 
 use super::{Cluster, Leader};
+use crate::mutex::locked;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
-use std::sync::{PoisonError, Weak};
+use std::sync::Weak;
 use std::time::{Duration, Instant};
 use synod_raft::{Group, Member, MemberStatus, Status};
 
@@ -50,8 +51,8 @@ pub(super) async fn maintain(cluster: Weak<Cluster>) {
     while let Some(cluster) = cluster.upgrade() {
         changing = cluster.finish_changes(changing).await;
         cluster.promote().await;
-        cluster.relieve().await;
-        cluster.complete().await;
+        cluster.leave_if_full().await;
+        cluster.add_missing().await;
         drop(cluster);
         tokio::time::sleep(LOOK).await;
     }
@@ -134,13 +135,13 @@ impl Cluster {
     }
 
     /// Adds keepers to new spaces, and members to spaces that were created while they joined.
-    async fn complete(&self) {
+    async fn add_missing(&self) {
         let settled = self.members().filter(|one| one.votes || one.member.is_keeper);
         let settled: BTreeMap<u64, Member> = settled.map(|one| (one.id, one.member)).collect();
         let all = self.all();
         let mut late = Vec::new();
         {
-            let mut missing = self.missing.lock().unwrap_or_else(PoisonError::into_inner);
+            let mut missing = locked(&self.missing);
             let known = std::mem::take(&mut *missing);
             for (name, group) in all.iter().filter(|(_, group)| group.leads().is_some()) {
                 let own = group.status().members;
@@ -187,7 +188,7 @@ impl Cluster {
     }
 
     /// Lets other members lead the spaces for which this node has no room on its disk.
-    async fn relieve(&self) {
+    async fn leave_if_full(&self) {
         for (name, group) in self.all().into_iter().filter(|(_, group)| group.is_cramped()) {
             // There may be room again.
             group.nudge();

@@ -2,6 +2,7 @@
 
 use super::Identity;
 use crate::line::{Line, line};
+use crate::mutex::locked;
 use http_body_util::{BodyExt, Full, combinators::BoxBody};
 use hyper::body::{Bytes, Incoming};
 use hyper::client::conn::http1::{self, SendRequest};
@@ -13,7 +14,7 @@ use rustls::server::danger::{ClientCertVerified, ClientCertVerifier};
 use rustls::{ClientConfig, DigitallySignedStruct, DistinguishedName, Error, ServerConfig, SignatureScheme};
 use std::collections::HashMap;
 use std::io;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 use synod_raft::{Member, Network, Sent};
 use tokio::net::TcpStream;
@@ -170,13 +171,13 @@ impl Peers {
     }
 
     fn idle(&self, address: &str) -> Option<SendRequest<Sending>> {
-        let mut idle = self.idle.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut idle = locked(&self.idle);
         let all = idle.get_mut(address)?;
         std::iter::from_fn(|| all.pop()).find(|sender| !sender.is_closed() && sender.is_ready())
     }
 
     fn keep(&self, address: &str, sender: SendRequest<Sending>) {
-        let mut idle = self.idle.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut idle = locked(&self.idle);
         let all = idle.entry(address.to_owned()).or_default();
         if all.len() < IDLE_MAX {
             all.push(sender);

@@ -25,7 +25,7 @@ impl Cluster {
                 on_fault(&format!("space `{space}`: {fault}"));
             }
         };
-        std::thread::Builder::new().name("journal".to_owned()).spawn(write).map_err(failed)?;
+        crate::task::thread("journal", Box::new(write)).map_err(failed)?;
         let is_new = journal.is_empty();
         // A copy of the space, whose place the journal does not know yet.
         let given = given.filter(|given| !journal.has(given));
@@ -56,7 +56,7 @@ impl Cluster {
         });
         let engine = Arc::new(started.and_then(|started| started).map_err(failed)?);
         let (space, group, ended) = (name.to_owned(), Arc::downgrade(&engine), engine.ended());
-        self.runtime.spawn(async move {
+        self.spawn(async move {
             ended.await;
             let Some(group) = group.upgrade() else { return };
             if let Some(why) = group.failure().await {

@@ -10,13 +10,14 @@
 
 use super::copying::Remote;
 use super::{Cluster, Leader, SEED};
+use crate::files::{entries, found, sync_dir, wipe_all};
+use crate::mutex::locked;
 use crate::node::logs::Logs;
 use crate::node::parts::FOLDER as PARTS;
-use crate::node::wipe_all;
-use std::fs::{self, File};
+use std::fs;
 use std::io;
 use std::path::Path;
-use std::sync::{Arc, PoisonError, Weak};
+use std::sync::{Arc, Weak};
 use std::time::Duration;
 use synod_raft::Journal;
 
@@ -26,7 +27,7 @@ const LOOK: Duration = Duration::from_millis(500);
 
 /// Watches the spaces of a running node until the cluster is dropped.
 pub(super) fn watch(cluster: &Weak<Cluster>, data: &Path) {
-    // What an earlier start has replaced.
+    // Wipe the files that the start of the node has replaced.
     let mut rest = wipe_all(&data.join(FOLDER));
     while let Some(cluster) = cluster.upgrade() {
         if rest.is_err() {
@@ -39,8 +40,7 @@ pub(super) fn watch(cluster: &Weak<Cluster>, data: &Path) {
                 if copied.is_ok() {
                     cluster.renewed.send_replace(true);
                 }
-                *cluster.uncopied.lock().unwrap_or_else(PoisonError::into_inner) =
-                    copied.err().map(|error| error.to_string());
+                *locked(&cluster.uncopied) = copied.err().map(|error| error.to_string());
             }
         }
         drop(cluster);
@@ -56,19 +56,14 @@ fn copy(cluster: &Arc<Cluster>, space: &str, dir: &Path) -> io::Result<()> {
     let mut leader = Remote { runtime, peers, member, secret: None, only: Some(space.to_owned()) };
     leader.copy(dir, |_, _| {})?.unpack(dir)?;
     fs::rename(dir.join("data").join("spaces").join(space), dir.join("ready"))?;
-    File::open(dir)?.sync_all()
+    sync_dir(dir)
 }
 
 /// Replaces spaces by finished copies. Called before the spaces are opened; it may be interrupted anywhere.
 ///
 /// `logs` opens the journals of Raft. Without Raft, a member has no vote, and can always continue from the copy.
 pub(super) fn adopt(data: &Path, logs: Option<&dyn Logs>) -> io::Result<()> {
-    let renewals = match fs::read_dir(data.join(FOLDER)) {
-        Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(()),
-        renewals => renewals?,
-    };
-    for renewal in renewals {
-        let renewal = renewal?;
+    for renewal in entries(&data.join(FOLDER))? {
         let (dir, space) = (renewal.path(), data.join("spaces").join(renewal.file_name()));
         let (ready, journal) = (dir.join("ready"), space.join("journal"));
         // Once the journal has moved, the copy is used.
@@ -81,20 +76,20 @@ pub(super) fn adopt(data: &Path, logs: Option<&dyn Logs>) -> io::Result<()> {
             let unused = dir.join("unused");
             wipe_all(&unused)?;
             fs::rename(&ready, unused)?;
-            File::open(&dir)?.sync_all()?;
+            sync_dir(&dir)?;
             continue;
         }
         if !is_decided {
             fs::rename(&journal, ready.join("journal"))?;
-            File::open(&ready)?.sync_all()?;
+            sync_dir(&ready)?;
         }
         // A copy has no parts of artefacts.
-        super::remove(fs::rename(space.join(PARTS), ready.join(PARTS)))?;
+        found(fs::rename(space.join(PARTS), ready.join(PARTS)))?;
         if space.exists() {
             fs::rename(&space, dir.join("old"))?;
         }
         fs::rename(&ready, &space)?;
-        File::open(data.join("spaces"))?.sync_all()?;
+        sync_dir(&data.join("spaces"))?;
     }
     Ok(())
 }

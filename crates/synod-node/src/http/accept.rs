@@ -160,7 +160,7 @@ impl Server {
                     Some(tls) => {
                         // A handshake has the same time limit as a request header, counted from the start of the connection.
                         pace.enter(Phase::Head);
-                        let Some(stream) = tls.shake(socket, peer, paced).await else { return };
+                        let Some(stream) = tls.handshake(socket, peer, paced).await else { return };
                         pace.enter(Phase::Idle);
                         line(stream)
                     }

@@ -6,14 +6,14 @@ use super::from_wire::{self, RequestOptions};
 use super::guard;
 use super::pace::{Pace, Phase};
 use super::peer::Via;
-use super::problem::{No, Problem};
+use super::problem::{No, Problem, invalid};
 use super::routes::{self, Route};
 use super::tls::TlsServer;
 use super::to_wire::Reply;
 use super::{
     Server, behind, choice, console, cors, events, health, openapi, page, patient, relay, subscribe, to_wire,
 };
-use crate::node::{Answer, AskError, At, Fault, Handle, NodeStatus, Settled, StartError};
+use crate::node::{Answer, AskError, At, Fault, Handle, NodeStatus, Settled, StartError, encode_query};
 use crate::task::blocking;
 use bytes::Bytes;
 use hyper::body::Incoming;
@@ -143,29 +143,22 @@ impl Server {
                 Ok(to_wire::events(stream))
             }
             Route::Mcp => self.model_context(pace, parts, incoming, announced).await,
-            Route::OpenApi => Ok(to_wire::json(Body::full(match self.knows(&parts.headers) {
-                true => openapi::document(),
-                false => openapi::public(),
-            }))),
-            Route::Health => Ok(health::healthz()),
+            Route::OpenApi => {
+                let is_known = self.authenticate(&parts.headers).is_ok();
+                Ok(to_wire::json(Body::full(if is_known { openapi::document() } else { openapi::public() })))
+            }
+            Route::Health => Ok(health::text("ok\n")),
             Route::Ready => Ok(health::readyz(&self.seen(&parts.headers), self.certified_until())),
             Route::Metrics => {
                 // An unknown token is a configuration error, so report it even on loopback.
                 if !peer.ip().is_loopback() || parts.headers.contains_key(AUTHORIZATION) {
-                    self.check_token(&guard::token(&parts.headers)?)?;
+                    self.authenticate(&parts.headers)?;
                 }
-                let (open, seen) = (self.paces.open_now(), self.seen(&parts.headers));
-                let whole = self.node.status().spaces;
-                let groups = self.node.cluster().map(|cluster| cluster.status()).unwrap_or_default();
-                let mut text =
-                    health::metrics(&seen, &whole, &self.counts, open, self.certified_until(), &groups);
-                text.push_str(&self.fleet_metrics(&parts.headers, &seen).await);
-                Ok(health::prometheus(text))
+                Ok(self.metrics(&parts.headers).await)
             }
             Route::Copy => self.copy(parts).await,
             Route::Audit => {
-                let token = guard::token(&parts.headers)?;
-                self.check_token(&token)?;
+                let token = self.authenticate(&parts.headers)?;
                 if !crate::node::copy::allows(&self.node, &token) {
                     let why =
                         "the audit log names callers of every space; use the token of an admin of all spaces";
@@ -174,8 +167,7 @@ impl Server {
                 Ok(health::text(self.audit.read()))
             }
             Route::Cluster => {
-                let token = guard::token(&parts.headers)?;
-                self.check_token(&token)?;
+                let token = self.authenticate(&parts.headers)?;
                 if parts.method == Method::POST {
                     let body = self.body(&parts.headers, incoming, announced, pace).await?;
                     self.change_members(&token, &body).await?;
@@ -192,13 +184,14 @@ impl Server {
         }
     }
 
-    /// Whether the request has a valid token for any space.
-    pub(super) fn knows(&self, headers: &HeaderMap) -> bool {
-        guard::token(headers).is_ok_and(|token| self.check_token(&token).is_ok())
+    /// The hash of the request's token, which must be valid in some space.
+    pub(super) fn authenticate(&self, headers: &HeaderMap) -> Result<[u8; 32], No> {
+        let token = guard::token(headers)?;
+        self.check_token(&token).map(|()| token)
     }
 
     /// The status of the node, limited to what the request's token may see.
-    fn seen(&self, headers: &HeaderMap) -> NodeStatus {
+    pub(super) fn seen(&self, headers: &HeaderMap) -> NodeStatus {
         let token = guard::token(headers).ok();
         let reads = |space: &str| {
             let handle = self.node.handle(space);
@@ -208,7 +201,7 @@ impl Server {
     }
 
     /// When the certificate expires, if there is one.
-    fn certified_until(&self) -> Option<u64> {
+    pub(super) fn certified_until(&self) -> Option<u64> {
         self.tls.as_ref().map(TlsServer::ends)
     }
 
@@ -238,13 +231,13 @@ impl Server {
             if !matches!(fault, Fault::Unavailable(_)) {
                 self.check_token(token)?;
             }
-            return Err(to_wire::fault(&fault));
+            return Err(fault.into());
         }
         let (node, name) = (self.node.clone(), name.to_owned());
         let made = blocking(move || node.create(&name)).await;
         match made {
             Some(Ok(handle)) => Ok(handle),
-            Some(Err(error @ StartError::Name(_))) => Err(Problem::of("invalid", error.to_string())),
+            Some(Err(error @ StartError::Name(_))) => Err(invalid(error.to_string())),
             // Only the owner gets here, who may know the reason.
             Some(Err(error)) => {
                 Err(Problem::of("unavailable", format!("could not create the space: {error}")))
@@ -254,14 +247,10 @@ impl Server {
     }
 
     /// Checks that the token is valid in some space.
-    pub(super) fn check_token(&self, token: &[u8; 32]) -> Result<(), No> {
-        let knows =
-            |space: String| self.node.handle(&space).is_ok_and(|handle| handle.principal(token).is_some());
-        if *token == self.owner || self.node.spaces().into_iter().any(knows) {
-            Ok(())
-        } else {
-            Err(guard::unauthenticated())
-        }
+    fn check_token(&self, token: &[u8; 32]) -> Result<(), No> {
+        let knows = |handle: &Handle| handle.principal(token).is_some();
+        let is_valid = *token == self.owner || self.node.handles().iter().any(knows);
+        if is_valid { Ok(()) } else { Err(guard::unauthenticated()) }
     }
 
     /// Carries out a command, or answers a query.
@@ -293,9 +282,8 @@ impl Server {
         super::copy::pause(spec, fields).await;
         let fields = &*choice::noted(handle, principal, spec, fields).await;
         let pending = handle.submit(caller.command(options.key, options.sequence, spec, fields)?);
-        let settled = if spec.waits() { self.unless_stopping(pending).await? } else { pending.await };
-        let mut settled = settled.map_err(|fault| to_wire::fault(&fault))?;
-        handle.opened(spec, &mut settled).map_err(|fault| to_wire::fault(&fault))?;
+        let mut settled = if spec.waits() { self.unless_stopping(pending).await? } else { pending.await }?;
+        handle.opened(spec, &mut settled)?;
         behind::explain(handle, principal, spec, fields, &mut settled).await;
         Ok(settled)
     }
@@ -320,11 +308,11 @@ impl Server {
     ) -> Result<Answer, No> {
         let Caller { handle, principal, options } = caller;
         let query = if body.is_empty() {
-            page::query(spec, &json::words(spec, &options.words)?)?
+            encode_query(spec, &json::words(spec, &options.words)?)?
         } else if options.words.is_empty() {
-            page::query(spec, &from_wire::readable(body)?)?
+            encode_query(spec, &from_wire::readable(body)?)?
         } else {
-            return Err(Problem::of("invalid", "the query has fields in both URL and body; use one of them"));
+            return Err(invalid("the query has fields in both URL and body; use one of them"));
         };
         let answer = match options.at {
             None if spec.waits() => {
@@ -334,7 +322,7 @@ impl Server {
             None => page::ask(handle, principal, query, spec, options.min_index).await,
             Some(at) => Box::pin(self.past(handle.clone(), principal.clone(), query, spec, at)).await?,
         };
-        answer.map_err(to_wire::unanswered)
+        Ok(answer?)
     }
 
     /// Answers from past state. This reads from disk and folds, so it runs on other threads and only a few at a time.

@@ -9,8 +9,9 @@
 //! Any caller can fail to log in, so only some of these failures are written per minute, and the others are counted.
 
 use super::problem::Problem;
-use super::tls::now_ms;
+use crate::mutex::locked;
 use crate::node::Node;
+use crate::stamp::now_ms;
 use hyper::StatusCode;
 use hyper::http::request::Parts;
 use serde_json::json;
@@ -19,7 +20,7 @@ use std::io::Write;
 use std::net::SocketAddr;
 use std::os::unix::fs::OpenOptionsExt;
 use std::path::{Path, PathBuf};
-use std::sync::{Mutex, PoisonError};
+use std::sync::Mutex;
 
 /// Size at which a new file begins.
 const FILE_MAX: u64 = 8 << 20;
@@ -63,7 +64,7 @@ impl Audit {
         let header =
             |name: &str| parts.headers.get(name).map(|value| String::from_utf8_lossy(value.as_bytes()));
         let now = now_ms();
-        let mut state = self.state.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut state = locked(&self.state);
         if state.minute != now / 60_000 {
             if state.left_out > 0 {
                 let more = json!({"time": now, "code": "unauthenticated", "detail": format!("{} more failed logins in the minute before", state.left_out)});

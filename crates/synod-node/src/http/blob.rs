@@ -27,7 +27,7 @@ use super::body::Body;
 use super::caller::Caller;
 use super::pace::Pace;
 use super::page;
-use super::problem::{No, Problem};
+use super::problem::No;
 use super::to_wire;
 use crate::node::Pending;
 use hyper::body::Incoming;
@@ -98,12 +98,12 @@ impl Server {
             return self.take_more(&caller, upload, &parts.headers, incoming, pace).await;
         }
         let shown = ask(&caller, "upload", &format!("{{\"upload\":{upload}}}")).await?;
-        Ok(came(204, shown["offset"].as_u64().unwrap_or(0)))
+        Ok(offset_response(204, shown["offset"].as_u64().unwrap_or(0)))
     }
 }
 
 /// A response that contains only the offset.
-fn came(status: u16, offset: u64) -> Response<Body> {
+fn offset_response(status: u16, offset: u64) -> Response<Body> {
     let mut response = Response::new(Body::empty());
     *response.status_mut() = hyper::StatusCode::from_u16(status).unwrap_or_default();
     response.headers_mut().insert(OFFSET, HeaderValue::from(offset));
@@ -121,8 +121,7 @@ fn submit(caller: &Caller<'_>, verb: &str, fields: &str) -> Result<Pending, No> 
 
 /// The reply of a command.
 async fn settled(pending: Pending) -> Result<Value, No> {
-    let settled = pending.await.map_err(|fault| to_wire::fault(&fault))?;
-    let (json, _, mut settled) = to_wire::opened(settled)?;
+    let (json, _, mut settled) = to_wire::opened(pending.await?)?;
     settled.written();
     Ok(serde_json::from_str(&json).unwrap_or_default())
 }
@@ -134,16 +133,11 @@ async fn call(caller: &Caller<'_>, verb: &str, fields: &str) -> Result<Value, No
 /// Runs a blob query for the caller.
 async fn ask(caller: &Caller<'_>, verb: &str, fields: &str) -> Result<Value, No> {
     let Caller { handle, principal, options, .. } = caller;
-    let answer = page::asked(handle, principal, spec(verb), fields, options.min_index).await;
-    let answer = answer.map_err(to_wire::unanswered)?;
+    let answer = page::asked(handle, principal, spec(verb), fields, options.min_index).await?;
     Ok(serde_json::from_str(&answer.json).unwrap_or_default())
 }
 
 /// A blob's name as an `ETag`.
 fn tag(name: &str) -> HeaderValue {
     HeaderValue::from_str(&format!("\"{name}\"")).unwrap_or(HeaderValue::from_static("\"\""))
-}
-
-fn invalid(text: impl Into<std::borrow::Cow<'static, str>>) -> No {
-    Problem::of("invalid", text)
 }

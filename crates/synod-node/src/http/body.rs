@@ -3,12 +3,13 @@
 use super::pace::{Leaving, Pace, Phase};
 use super::relay::Passed;
 use crate::cluster::Lease;
+use crate::mutex::locked;
 use bytes::Bytes;
 use http_body_util::combinators::BoxBody;
 use hyper::body::{Frame, Incoming, SizeHint};
 use std::convert::Infallible;
 use std::pin::Pin;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex};
 use std::task::{Context, Poll};
 use tokio::sync::mpsc;
 
@@ -37,7 +38,7 @@ impl Stream {
     }
 
     fn poll_next(&mut self, cx: &mut Context<'_>) -> Poll<Option<Bytes>> {
-        let last = || self.last_word.lock().unwrap_or_else(PoisonError::into_inner).take();
+        let last = || locked(&self.last_word).take();
         self.pieces.poll_recv(cx).map(|piece| {
             let piece = piece.or_else(last)?;
             self.left = self.left.map(|left| left.saturating_sub(piece.len() as u64));

@@ -1,8 +1,8 @@
 //! The caller of a request, and the creation of its commands.
 
 use super::from_wire::RequestOptions;
+use super::guard;
 use super::problem::{No, Problem};
-use super::{guard, to_wire};
 use crate::node::{Handle, NotSealed, Submission};
 use std::sync::Arc;
 use synod_core::catalogue::{self, Class, Spec};
@@ -55,8 +55,8 @@ impl<'r> Caller<'r> {
         let key = key.or(sequence_key.as_deref());
         let start = request.bytes.len();
         let fields = handle.sealed(spec, fields, agent, key).map_err(|why| match why {
-            NotSealed::Refused(refusal) => refusal.into(),
-            NotSealed::Fault(fault) => to_wire::fault(&fault),
+            NotSealed::Refused(refusal) => No::from(refusal),
+            NotSealed::Fault(fault) => fault.into(),
         })?;
         json::encode(spec, &fields, &mut request, &mut handle.salts(agent, key))?;
         Ok(Submission {

@@ -12,9 +12,9 @@ mod sessions;
 pub use sessions::{LINK_MS, Sessions};
 
 use super::body::Body;
-use super::problem::{No, Problem};
-use super::tls::now_ms;
+use super::problem::{No, Problem, invalid};
 use super::{Server, guard, to_wire};
+use crate::stamp::now_ms;
 use crate::task::blocking;
 use hyper::header::{self, HeaderMap, HeaderValue};
 use hyper::http::request::Parts;
@@ -37,9 +37,9 @@ const FILES: &[(&str, &str)] = files!(
 );
 
 /// The parameters of a search.
-struct Asked(Vec<(String, String)>);
+struct Params(Vec<(String, String)>);
 
-impl Asked {
+impl Params {
     fn all<'a>(&'a self, name: &'a str) -> impl Iterator<Item = &'a str> {
         self.0.iter().filter(move |(own, _)| own == name).map(|(_, value)| &**value)
     }
@@ -47,9 +47,7 @@ impl Asked {
     fn number(&self, name: &str) -> Result<u64, No> {
         let number =
             self.all(name).next().and_then(|word| word.parse().ok()).filter(|number| *number < 1 << 53);
-        number.ok_or_else(|| {
-            Problem::of("invalid", format!("`{name}` is not a number; check the address of the page"))
-        })
+        number.ok_or_else(|| invalid(format!("`{name}` is not a number; check the address of the page")))
     }
 }
 
@@ -88,7 +86,7 @@ impl Server {
         };
         match (parts.method == Method::POST, name) {
             (true, "link") => {
-                self.check_token(&guard::token(headers)?)?;
+                self.authenticate(headers)?;
                 let ttl_ms = body["ttl_ms"].as_u64().unwrap_or(LINK_MS).min(LINK_MAX_MS);
                 let path = self.sessions.link(
                     guard::bearer(headers)?,
@@ -116,12 +114,9 @@ impl Server {
                 Ok(cookie(reply(json!({})), "", 0))
             }
             (false, "session") => {
-                let token = guard::token(headers)?;
-                self.check_token(&token)?;
-                let handles =
-                    self.node.spaces().into_iter().filter_map(|space| self.node.handle(&space).ok());
-                let mut handles: Vec<_> =
-                    handles.filter(|handle| handle.principal(&token).is_some()).collect();
+                let token = self.authenticate(headers)?;
+                let mut handles = self.node.handles();
+                handles.retain(|handle| handle.principal(&token).is_some());
                 // The console begins with the space in which most has happened.
                 handles.sort_by_key(|handle| std::cmp::Reverse(handle.index()));
                 Ok(reply(
@@ -136,16 +131,16 @@ impl Server {
 
     /// Reads the event log on another thread, and only a few times at once.
     async fn search(&self, is_events: bool, parts: &Parts) -> Result<Value, No> {
-        let asked = Asked(super::from_wire::RequestOptions::read(&parts.headers, parts.uri.query())?.words);
-        let caller = self.caller(parts, asked.all("space").next().unwrap_or_default(), false).await?;
+        let params = Params(super::from_wire::RequestOptions::read(&parts.headers, parts.uri.query())?.words);
+        let caller = self.caller(parts, params.all("space").next().unwrap_or_default(), false).await?;
         let (handle, principal) = (caller.handle, caller.principal);
         let turn = self.searches.clone().acquire_owned().await;
         let found = blocking(move || {
             let _turn = turn;
             if is_events {
-                events::search(&handle, &principal, &asked)
+                events::search(&handle, &principal, &params)
             } else {
-                holds::search(&handle, &principal, &asked)
+                holds::search(&handle, &principal, &params)
             }
         });
         found.await.ok_or_else(|| {

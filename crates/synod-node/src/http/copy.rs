@@ -9,8 +9,8 @@
 
 use super::body::Body;
 use super::from_wire::RequestOptions;
-use super::problem::{No, Problem};
-use super::{Server, guard, to_wire};
+use super::problem::{No, Problem, invalid};
+use super::{Server, to_wire};
 use crate::node::copy;
 use crate::task::blocking;
 use hyper::Response;
@@ -55,11 +55,9 @@ pub async fn pause(spec: &Spec, fields: &str) {
 impl Server {
     /// Answers with the list of files, or with the requested piece.
     pub(super) async fn copy(&self, parts: &Parts) -> Result<Response<Body>, No> {
-        let token = guard::token(&parts.headers)?;
-        self.check_token(&token)?;
+        let token = self.authenticate(&parts.headers)?;
         let options = RequestOptions::read(&parts.headers, parts.uri.query())?;
-        let word = |name: &str| Some(options.words.iter().rfind(|(known, _)| known == name)?.1.clone());
-        if word("restored").is_some() {
+        if options.word("restored").is_some() {
             let restores = serde_json::to_string(&copy::restores(&self.node)).map_err(|_| unreadable())?;
             return Ok(to_wire::json(Body::full(restores)));
         }
@@ -78,24 +76,24 @@ impl Server {
         options: &RequestOptions<'_>,
         with_parts: bool,
     ) -> Result<Response<Body>, No> {
-        let word = |name: &str| Some(options.words.iter().rfind(|(known, _)| known == name)?.1.clone());
-        if let Some(ms) = word("hold").and_then(|ms| ms.parse::<u64>().ok()) {
+        if let Some(ms) = options.word("hold").and_then(|ms| ms.parse::<u64>().ok()) {
             HELD.send_replace(Instant::now() + Duration::from_millis(ms).min(HOLD_MAX));
             if ms == 0 {
                 return Ok(to_wire::json(Body::full("{}")));
             }
         }
         let node = self.node.clone();
-        let Some(path) = word("path") else {
-            let only = word("space");
+        let Some(path) = options.word("path") else {
+            let only = options.word("space");
             let listed = blocking(move || copy::list(&node, only.as_deref(), with_parts)).await;
-            let list = listed.ok_or_else(unreadable)?.map_err(|fault| to_wire::fault(&fault))?;
+            let list = listed.ok_or_else(unreadable)??;
             let text = serde_json::to_string(&list).map_err(|_| unreadable())?;
             return Ok(to_wire::json(Body::full(text)));
         };
-        let number = |name: &str| word(name).and_then(|word| word.parse::<u64>().ok());
-        let (Some(file), Some(from), Some(max)) = (word("file"), number("from"), number("max")) else {
-            return Err(Problem::of("invalid", "a piece of a file needs `path`, `file`, `from` and `max`"));
+        let number = |name: &str| options.word(name).and_then(|word| word.parse::<u64>().ok());
+        let (Some(file), Some(from), Some(max)) = (options.word("file"), number("from"), number("max"))
+        else {
+            return Err(invalid("a piece of a file needs `path`, `file`, `from` and `max`"));
         };
         match copy::read(node, path, file, from, max).await {
             Ok(Some(bytes)) => {
@@ -105,9 +103,7 @@ impl Server {
                 Ok(response)
             }
             Ok(None) => Err(Problem::of("gone", "the file was replaced since it was listed; list again")),
-            Err(error) if error.kind() == std::io::ErrorKind::InvalidInput => {
-                Err(Problem::of("invalid", error.to_string()))
-            }
+            Err(error) if error.kind() == std::io::ErrorKind::InvalidInput => Err(invalid(error.to_string())),
             Err(error) if error.kind() == std::io::ErrorKind::HostUnreachable => {
                 Err(Problem::of("unavailable", error.to_string()))
             }

@@ -21,8 +21,7 @@ use super::Server;
 use super::body::Stream;
 use super::from_wire::RequestOptions;
 use super::pace::Pace;
-use super::problem::{No, Problem, quoted};
-use super::to_wire::fault;
+use super::problem::{No, Problem, invalid, quoted};
 use crate::node::{Cursor, Event, Handle, Listener, Silence};
 use crate::stamp::stamp;
 use bytes::Bytes;
@@ -66,12 +65,12 @@ fn read(
     last: Option<&str>,
     lineage: &Lineage,
     newest: Index,
-) -> Result<(From, Filter), No> {
-    let (mut from, mut filter) = (From::Now, Filter::default());
+) -> Result<(Start, Filter), No> {
+    let (mut from, mut filter) = (Start::Now, Filter::default());
     for (name, value) in options.words {
         let list = || value.split(',').filter(|word| !word.is_empty()).map(str::to_owned);
         match &*name {
-            "from" => from = From::read(&value, lineage, newest)?,
+            "from" => from = Start::read(&value, lineage, newest)?,
             "machine" => filter.machines.extend(list()),
             "event" => filter.events.extend(list()),
             "match" => filter.prefix = value,
@@ -81,25 +80,22 @@ fn read(
     known(&filter)?;
     // The last event ID is newer than the URL and takes precedence.
     if let Some(last) = last {
-        from = From::read(last, lineage, newest)?;
+        from = Start::read(last, lineage, newest)?;
     }
     Ok((from, filter))
 }
 
 /// Refuses a filter that no event can match, because the client would wait without an error.
 fn known(filter: &Filter) -> Result<(), No> {
-    let machines: Vec<&str> = {
-        let mut names: Vec<&str> = catalogue::events().map(|spec| spec.machine).collect();
-        names.dedup();
-        names
-    };
-    if let Some(unknown_parameter) = filter.machines.iter().find(|name| !machines.contains(&name.as_str())) {
+    let mut machines: Vec<&str> = catalogue::events().map(|spec| spec.machine).collect();
+    machines.dedup();
+    if let Some(unknown) = filter.machines.iter().find(|name| !machines.contains(&name.as_str())) {
         let detail = format!(
             "no machine `{}` with events; use one of {}",
-            unknown_parameter.escape_debug(),
+            unknown.escape_debug(),
             machines.join(", ")
         );
-        return Err(Problem::of("invalid", detail));
+        return Err(invalid(detail));
     }
     let wanted = |machine: &str| filter.machines.is_empty() || filter.machines.iter().any(|m| m == machine);
     let specs = || catalogue::events().filter(|spec| wanted(spec.machine));
@@ -107,35 +103,30 @@ fn known(filter: &Filter) -> Result<(), No> {
         Some((machine, event)) => spec.machine == machine && spec.name == event,
         None => spec.name == name,
     };
-    if let Some(unknown_parameter) = filter.events.iter().find(|name| !specs().any(|spec| meant(name, spec)))
-    {
+    if let Some(unknown) = filter.events.iter().find(|name| !specs().any(|spec| meant(name, spec))) {
         let names: Vec<String> = specs().map(|spec| format!("{}.{}", spec.machine, spec.name)).collect();
-        let detail =
-            format!("no event named `{}`; use one of {}", unknown_parameter.escape_debug(), names.join(", "));
-        return Err(Problem::of("invalid", detail));
+        let detail = format!("no event named `{}`; use one of {}", unknown.escape_debug(), names.join(", "));
+        return Err(invalid(detail));
     }
     Ok(())
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum From {
+enum Start {
     Now,
     After(Cursor),
 }
 
-impl From {
+impl Start {
     fn read(text: &str, lineage: &Lineage, newest: Index) -> Result<Self, No> {
         match text {
-            "now" => return Ok(From::Now),
-            "start" => return Ok(From::After(Cursor::default())),
+            "now" => return Ok(Start::Now),
+            "start" => return Ok(Start::After(Cursor::default())),
             _ => {}
         }
         let (place, kept) = lineage.read(text, newest);
         let cursor: Cursor = place.parse().map_err(|_| {
-            Problem::of(
-                "invalid",
-                "invalid cursor; send the id of an event (INDEX.N), an index, `start` or `now`",
-            )
+            invalid("invalid cursor; send the id of an event (INDEX.N), an index, `start` or `now`")
         })?;
         // A plain index does not tell before which restore it was issued.
         let typed = cursor.n == u64::MAX && !text.contains('~');
@@ -144,7 +135,7 @@ impl From {
             let what = format!("the cursor is at index {}, but the space is only at {kept}", cursor.index);
             return Err(Problem::refused(ahead(what, kept), None, None));
         }
-        Ok(From::After(cursor))
+        Ok(Start::After(cursor))
     }
 }
 
@@ -160,23 +151,18 @@ pub fn open(
     let lineage = handle.lineage();
     let (from, filter) = read(options, last, &lineage, handle.index())?;
     let cursor = match from {
-        From::After(cursor) => cursor,
-        From::Now => Cursor { index: handle.index().0, n: u64::MAX },
+        Start::After(cursor) => cursor,
+        Start::Now => Cursor { index: handle.index().0, n: u64::MAX },
     };
     let mut out = format!("retry: 1000\nid: {}\n\n", lineage.mark(cursor));
     let source = format!("/v1/{}#{}", handle.space(), handle.id());
     let mut listener = handle.listen(principal, cursor);
     match listener.try_next() {
-        Err(Silence::Gone { cursor, floor }) => {
-            let detail = format!(
-                "events after {cursor} are no longer kept, the oldest index is {floor}; read the state and listen from there"
-            );
-            return Err(Problem::of("gone", detail));
-        }
+        Err(gone @ Silence::Gone { .. }) => return Err(Problem::of("gone", gone.to_string())),
         Err(Silence::Stopped(_)) => {
             return Err(Problem::of("unavailable", "the node is stopping; reconnect").retry_after(1_000));
         }
-        Err(Silence::Fault(why)) => return Err(fault(&why)),
+        Err(Silence::Fault(why)) => return Err(why.into()),
         Ok(Some(event)) if filter.takes(&event) => write(&mut out, &source, &event, &lineage),
         Ok(_) => {}
     }
@@ -327,7 +313,7 @@ mod tests {
     #[test]
     fn a_cursor_lost_in_a_restore_is_refused() {
         let restored = Lineage::new(vec![(11, Index(400))]);
-        let from = |text: &str| From::read(text, &restored, Index(500));
+        let from = |text: &str| Start::read(text, &restored, Index(500));
         assert!(from("412.1").unwrap_err().json().contains("400"));
         assert!(from("412.1~11").is_ok() && from("412").is_ok() && from("400.7").is_ok());
         assert!(from("501").is_err() && from("501.1~11").is_err());
@@ -363,6 +349,6 @@ mod tests {
             assert!(read(options(words), None).is_err(), "no event matches {words:?}");
         }
         let (from, _) = read(options(&[("from", "start")]), Some("7.2")).unwrap();
-        assert_eq!(from, From::After(Cursor { index: 7, n: 2 }));
+        assert_eq!(from, Start::After(Cursor { index: 7, n: 2 }));
     }
 }

@@ -18,7 +18,7 @@ use super::body::Body;
 use super::caller::Caller;
 use super::from_wire;
 use super::pace::Pace;
-use super::problem::{No, Problem};
+use super::problem::{No, Problem, invalid};
 use super::{Server, routes, to_wire};
 use crate::node::{Fault, Pending, Settled};
 use hyper::Response;
@@ -26,7 +26,7 @@ use serde::Deserialize;
 use serde_json::value::RawValue;
 use std::collections::BTreeMap;
 use std::fmt::Write;
-use std::future::{Future, poll_fn};
+use std::future::poll_fn;
 use std::pin::Pin;
 use std::sync::Arc;
 use std::task::Poll;
@@ -37,7 +37,7 @@ const COMMANDS_MAX: usize = 16;
 
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
-struct Asked<'b> {
+struct Fields<'b> {
     #[serde(borrow)]
     commands: Vec<BTreeMap<String, &'b RawValue>>,
 }
@@ -68,30 +68,27 @@ impl Server {
         let mut waits: Vec<_> = prepared.into_iter().map(|one| Some(handle.submit(one))).collect();
         let ended = self.unless_stopping(first(&mut waits)).await?;
         drop(waits);
-        Ok(told(ended, options.pretty, pace))
+        Ok(response(ended, options.pretty, pace))
     }
 }
 
 fn read(text: &str) -> Result<Vec<(&'static Spec, &RawValue)>, No> {
     let shape = "`first` takes {\"commands\":[{\"queue.claim\":{…}},{\"mail.receive\":{…}}]}";
-    let asked: Asked<'_> =
-        serde_json::from_str(text).map_err(|error| Problem::of("invalid", format!("{error}; {shape}")))?;
-    if asked.commands.is_empty() || asked.commands.len() > COMMANDS_MAX {
-        return Err(Problem::of("invalid", format!("{shape}, 1 to {COMMANDS_MAX} of them")));
+    let given: Fields<'_> =
+        serde_json::from_str(text).map_err(|error| invalid(format!("{error}; {shape}")))?;
+    if given.commands.is_empty() || given.commands.len() > COMMANDS_MAX {
+        return Err(invalid(format!("{shape}, 1 to {COMMANDS_MAX} of them")));
     }
-    let mut commands = Vec::with_capacity(asked.commands.len());
-    for command in asked.commands {
+    let mut commands = Vec::with_capacity(given.commands.len());
+    for command in given.commands {
         let mut members = command.into_iter();
         let (Some((name, fields)), None) = (members.next(), members.next()) else {
-            return Err(Problem::of(
-                "invalid",
-                format!("a command must be an object with one member; {shape}"),
-            ));
+            return Err(invalid(format!("a command must be an object with one member; {shape}")));
         };
         let spec = routes::specs().find(|spec| !spec.is_query() && spec.name() == name);
         if spec.is_some_and(|spec| !spec.waits()) {
             let text = format!("`{name}` does not wait and cannot be withdrawn; send it separately");
-            return Err(Problem::of("invalid", text));
+            return Err(invalid(text));
         }
         let Some(spec) = spec else {
             let name: String = name.chars().filter(|c| !c.is_control()).take(80).collect();
@@ -125,11 +122,11 @@ async fn first(waits: &mut [Option<Pending>]) -> Vec<Ended> {
     ended
 }
 
-fn told(ended: Vec<Ended>, pretty: bool, pace: &Arc<Pace>) -> Response<Body> {
+fn response(ended: Vec<Ended>, pretty: bool, pace: &Arc<Pace>) -> Response<Body> {
     let (mut text, mut kept) = (String::from("{\"first\":["), Vec::new());
     for (at, (n, settled)) in ended.into_iter().enumerate() {
         let comma = if at > 0 { "," } else { "" };
-        let opened = settled.map_err(|fault| to_wire::fault(&fault)).and_then(to_wire::opened);
+        let opened = settled.map_err(No::from).and_then(to_wire::opened);
         let _ = match opened {
             Ok((reply, _, settled)) => {
                 kept.push(settled);

@@ -16,7 +16,7 @@
 //!
 //! The values are not trusted: the fold checks whether the principal may act as the agent.
 
-use super::problem::{No, Problem};
+use super::problem::{No, Problem, invalid};
 use crate::node::At;
 use bytes::{Bytes, BytesMut};
 use hyper::body::{Body as _, Incoming};
@@ -88,7 +88,12 @@ impl<'r> RequestOptions<'r> {
         Self::of(headers.iter().map(|(name, value)| (name.as_str(), value.as_bytes())), query)
     }
 
-    /// The same from names and values. Of a header that is repeated the first counts, except for guards.
+    /// The last value of a parameter among [`Self::words`].
+    pub fn word(&self, name: &str) -> Option<String> {
+        Some(self.words.iter().rfind(|(known, _)| known == name)?.1.clone())
+    }
+
+    /// Like [`Self::read`], from names and values. Of a header that is repeated the first counts, except for guards.
     pub fn of(
         headers: impl Iterator<Item = (&'r str, &'r [u8])>,
         query: Option<&'r str>,
@@ -99,7 +104,7 @@ impl<'r> RequestOptions<'r> {
                 first[at].get_or_insert((SINGLE[at], value));
             } else if let Some(at) = IF.iter().position(|guard| guard.eq_ignore_ascii_case(name)) {
                 let text = std::str::from_utf8(value).unwrap_or_default();
-                options.guards.push(held(GUARDS[at], Cow::Borrowed(text.trim()))?);
+                options.guards.push(parse_guard(GUARDS[at], Cow::Borrowed(text.trim()))?);
             }
         }
         let [agent, key, counted, timeout, min_index, trace] = first;
@@ -124,13 +129,13 @@ impl<'r> RequestOptions<'r> {
             let (name, value) = (decoded(name)?, decoded(value)?);
             match &*name {
                 "as" => options.agent = Some(value),
-                "at" => options.at = Some(moment(&value)?),
+                "at" => options.at = Some(parse_at(&value)?),
                 "stale" if value == "ok" => options.stale = true,
                 "stale" => return Err(invalid("`stale` takes only `ok`".to_owned())),
                 "pretty" => options.pretty = !matches!(&*value, "false" | "no" | "0"),
                 "min_index" => options.min_index = Some(number("min_index", &value)?),
                 name => match GUARDS.iter().find(|(_, guard)| *guard == name) {
-                    Some(guard) => options.guards.push(held(*guard, value)?),
+                    Some(guard) => options.guards.push(parse_guard(*guard, value)?),
                     None => options.words.push((name.to_owned(), value.into_owned())),
                 },
             }
@@ -160,7 +165,7 @@ impl<'r> RequestOptions<'r> {
 }
 
 /// Parses `NAME@FENCE`. A name may contain `@` itself: the last one separates.
-fn held<'t>((machine, guard): (u8, &str), text: Cow<'t, str>) -> Result<(u8, Cow<'t, str>, u64), No> {
+fn parse_guard<'t>((machine, guard): (u8, &str), text: Cow<'t, str>) -> Result<(u8, Cow<'t, str>, u64), No> {
     let parts = text.rsplit_once('@').and_then(|(name, fence)| Some((name.len(), fence.parse().ok()?)));
     let Some((length, fence)) =
         parts.filter(|(length, fence)| (1..=512).contains(length) && *fence <= synod_core::ids::NUMBER_MAX)
@@ -182,10 +187,6 @@ fn held<'t>((machine, guard): (u8, &str), text: Cow<'t, str>) -> Result<(u8, Cow
         }
     };
     Ok((machine, name, fence))
-}
-
-fn invalid(text: impl Into<Cow<'static, str>>) -> No {
-    Problem::of("invalid", text)
 }
 
 fn text<'v>(header: Option<(&str, &'v [u8])>) -> Result<Option<&'v str>, No> {
@@ -211,7 +212,7 @@ fn number(name: &str, text: &str) -> Result<u64, No> {
 }
 
 /// Parses an index (`412`) or a time (`@1767268800000`, `2026-01-31T10:52:00Z`).
-fn moment(text: &str) -> Result<At, No> {
+fn parse_at(text: &str) -> Result<At, No> {
     match text.strip_prefix('@') {
         Some(time) => number("at", time).map(At::Time),
         None if text.contains('T') => crate::stamp::read(text).map(At::Time).ok_or_else(|| {

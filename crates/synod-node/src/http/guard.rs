@@ -4,7 +4,7 @@
 //! The same-origin policy does not stop it if its own name is made to resolve to 127.0.0.1 (DNS rebinding). So `Host` must be a known name of this server, and `Origin`, which browsers send and programs do not, must be the same host.
 //! Pages of other origins are refused, unless the options name them (`cors`).
 
-use super::problem::{No, Problem};
+use super::problem::{No, Problem, invalid};
 use hyper::HeaderMap;
 use hyper::header::{AUTHORIZATION, HOST, ORIGIN};
 use std::net::{IpAddr, SocketAddr};
@@ -39,11 +39,9 @@ impl Names {
         let host = match (hosts.next().map(|host| host.to_str()), hosts.next()) {
             (Some(Ok(host)), None) => host,
             _ => {
-                return Err(Problem::of(
-                    "invalid",
-                    "missing or repeated `Host` header; send the host of the URL once",
-                )
-                .close());
+                return Err(
+                    invalid("missing or repeated `Host` header; send the host of the URL once").close()
+                );
             }
         };
         if !self.accepts(host) && !certified(bare(host)) {

@@ -8,7 +8,7 @@ use super::body::Body;
 use super::from_wire::RequestOptions;
 use super::guard;
 use super::pace::Pace;
-use super::problem::{No, Problem};
+use super::problem::{No, Problem, invalid};
 use bytes::Bytes;
 use hyper::body::Incoming;
 use hyper::http::request::Parts;
@@ -25,7 +25,7 @@ impl Server {
         incoming: Incoming,
         announced: Option<usize>,
     ) -> Result<Response<Body>, No> {
-        self.check_token(&guard::token(&parts.headers)?)?;
+        self.authenticate(&parts.headers)?;
         let caller = caller(parts, || self.home())?;
         let body = match parts.method {
             Method::POST => self.body(&parts.headers, incoming, announced, pace).await?,
@@ -34,9 +34,7 @@ impl Server {
         let response = self.mcp.answer(caller, parts.clone(), body).await;
         Ok(response.map(|body| Body::Mcp(body, pace.clone())))
     }
-}
 
-impl Server {
     /// The default space: the only one, or `default`.
     fn home(&self) -> String {
         let mut spaces = self.node.spaces();
@@ -82,5 +80,5 @@ fn caller(parts: &Parts, home: impl FnOnce() -> String) -> Result<Caller, No> {
 
 fn unknown_group(word: &str) -> No {
     let known: Vec<&str> = Group::OPTIONAL.iter().map(|(name, ..)| *name).collect();
-    Problem::of("invalid", format!("no tool group `{}`; use {}", word.escape_debug(), known.join(", ")))
+    invalid(format!("no tool group `{}`; use {}", word.escape_debug(), known.join(", ")))
 }

@@ -81,7 +81,6 @@ fn not_ready(document: &Value) -> Value {
 
 fn tags() -> Vec<Value> {
     let mut machines: Vec<&str> = routes::specs().map(|spec| spec.machine).collect();
-    machines.dedup();
     machines.sort_unstable();
     machines.dedup();
     machines.into_iter().map(|machine| json!({"name": machine})).collect()

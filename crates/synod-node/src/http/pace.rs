@@ -13,13 +13,14 @@
 
 use super::options::Limits;
 use super::relay::{Passed, Relayed};
+use crate::mutex::locked;
 use crate::node::Settled;
 use bytes::BytesMut;
 use hyper::header::HeaderValue;
 use std::io::{self, IoSlice};
 use std::pin::Pin;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::Relaxed};
-use std::sync::{Arc, Mutex, OnceLock, PoisonError, Weak};
+use std::sync::{Arc, Mutex, OnceLock, Weak};
 use std::task::{Context, Poll, ready};
 use std::time::Duration;
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
@@ -104,17 +105,17 @@ impl Pace {
 
     /// Another member of the cluster passed on the current request, under this number.
     pub fn relays(&self, relayed: Arc<Relayed>, number: HeaderValue) {
-        *self.relayed.lock().unwrap_or_else(PoisonError::into_inner) = Some((relayed, number));
+        *locked(&self.relayed) = Some((relayed, number));
     }
 
     /// Where to remember the response to a request that was passed on, and its number.
     pub fn relayed(&self) -> Option<(Arc<Relayed>, HeaderValue)> {
-        self.relayed.lock().unwrap_or_else(PoisonError::into_inner).take()
+        locked(&self.relayed).take()
     }
 
     /// Registers a response passed to hyper; it counts as sent after the next flush of the socket.
     pub fn leaves(&self, leaving: Leaving) {
-        self.leaving.lock().unwrap_or_else(PoisonError::into_inner).push(leaving);
+        locked(&self.leaving).push(leaving);
         self.any_leaving.store(true, Relaxed);
     }
 
@@ -123,7 +124,7 @@ impl Pace {
             self.enter(Phase::Idle);
         }
         if self.any_leaving.swap(false, Relaxed) {
-            for leaving in self.leaving.lock().unwrap_or_else(PoisonError::into_inner).drain(..) {
+            for leaving in locked(&self.leaving).drain(..) {
                 match leaving {
                     Leaving::Settled(mut settled) => settled.written(),
                     Leaving::Passed(mut passed) => passed.is_sent = true,
@@ -185,18 +186,13 @@ impl Paces {
             relayed: Mutex::default(),
         });
         pace.enter(Phase::Idle);
-        self.all.lock().unwrap_or_else(PoisonError::into_inner).push(Arc::downgrade(&pace));
+        locked(&self.all).push(Arc::downgrade(&pace));
         pace
     }
 
     /// The number of open connections.
     pub fn open_now(&self) -> usize {
-        self.all
-            .lock()
-            .unwrap_or_else(PoisonError::into_inner)
-            .iter()
-            .filter(|pace| pace.strong_count() > 0)
-            .count()
+        locked(&self.all).iter().filter(|pace| pace.strong_count() > 0).count()
     }
 
     /// Closes every connection.
@@ -210,7 +206,7 @@ impl Paces {
     }
 
     fn end_where(&self, ends: impl Fn(&Pace) -> bool) {
-        let all = self.all.lock().unwrap_or_else(PoisonError::into_inner);
+        let all = locked(&self.all);
         all.iter().filter_map(Weak::upgrade).filter(|pace| ends(pace)).for_each(|pace| pace.end());
     }
 
@@ -222,7 +218,7 @@ impl Paces {
         loop {
             ticks.tick().await;
             let now = self.clock.fetch_add(1, Relaxed) + 1;
-            self.all.lock().unwrap_or_else(PoisonError::into_inner).retain(|pace| {
+            locked(&self.all).retain(|pace| {
                 pace.upgrade().is_some_and(|pace| {
                     if pace.is_too_slow(now, tick_ms, &self.limits) {
                         pace.end();

@@ -4,16 +4,12 @@
 //! If a filter matches only a few rows, the page ends early.
 //! This module then requests the rest from the cursor, so that the caller gets a full page.
 
-use crate::node::{Answer, AskError, Handle};
+use crate::node::{Answer, AskError, Handle, encode_query, query_fields};
 use serde_json::value::RawValue;
 use serde_json::{Map, Value};
 use std::collections::BTreeMap;
 use synod_core::catalogue::Spec;
-use synod_core::codec::Reader;
-use synod_core::entry::Request;
-use synod_core::json::{NoBodies, Render, encode};
 use synod_core::record::Kind;
-use synod_core::refusal::Refusal;
 
 /// The fields for the cursor of a list.
 const CURSORS: [&str; 3] = ["from", "after", "before"];
@@ -37,21 +33,6 @@ fn field_of(spec: &Spec, names: &[&'static str]) -> Option<&'static str> {
     names.iter().copied().find(|name| spec.fields.iter().any(|field| field.name == *name))
 }
 
-/// Encodes a query from its fields as JSON.
-pub(super) fn query(spec: &Spec, fields: &str) -> Result<Vec<u8>, Refusal> {
-    let mut request = Request::default();
-    encode(spec, fields, &mut request, &mut |_| [0; 16])?;
-    Ok(request.bytes)
-}
-
-/// Decodes the fields of a query.
-pub(super) fn fields_of(spec: &Spec, query: &[u8]) -> serde_json::Value {
-    let mut json = String::new();
-    let record = Reader::new(query.get(2..).unwrap_or_default());
-    let shown = Render::new(&NoBodies).object_from(spec.fields, record, &mut json);
-    shown.ok().and_then(|()| serde_json::from_str(&json).ok()).unwrap_or_default()
-}
-
 /// Runs a query once and returns the answer unchanged.
 pub(super) async fn asked(
     handle: &Handle,
@@ -60,7 +41,7 @@ pub(super) async fn asked(
     fields: &str,
     min_index: Option<u64>,
 ) -> Result<Answer, AskError> {
-    let query = query(spec, fields).map_err(AskError::Refused)?;
+    let query = encode_query(spec, fields).map_err(AskError::Refused)?;
     handle.ask(principal, query, spec, min_index).await
 }
 
@@ -98,7 +79,7 @@ struct Page {
 impl Page {
     fn new(spec: &'static Spec, query: &[u8]) -> Option<Page> {
         let list = spec.reply.first().filter(|field| matches!(field.kind, Kind::List(_)))?.name;
-        let Value::Object(fields) = fields_of(spec, query) else { return None };
+        let Value::Object(fields) = query_fields(spec, query) else { return None };
         let said = |names: &[&str]| names.iter().find_map(|name| fields.get(*name)?.as_u64());
         let (limit, bytes) = (said(&LIMITS.0).unwrap_or(LIMITS.1), said(&["max_bytes"]).unwrap_or(BYTES));
         Some(Page { spec, list, fields, limit, bytes, rows: String::new() })
@@ -121,7 +102,7 @@ impl Page {
         if field_of(self.spec, &["max_bytes"]).is_some() {
             fields.insert("max_bytes".to_owned(), bytes.into());
         }
-        let query = query(self.spec, &Value::Object(fields).to_string()).ok()?;
+        let query = encode_query(self.spec, &Value::Object(fields).to_string()).ok()?;
         (self.limit, self.bytes) = (limit, bytes);
         if !rows.is_empty() {
             self.rows.push_str(rows);

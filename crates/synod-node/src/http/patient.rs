@@ -8,7 +8,7 @@
 //! On a busy node one repetition covers many entries, so that a hundred readers at the end of a quiet topic cost little.
 
 use super::page;
-use crate::node::{Answer, AskError, Handle};
+use crate::node::{Answer, AskError, Handle, encode_query, query_fields};
 use std::time::Duration;
 use synod_core::catalogue::Spec;
 use synod_core::ids::Index;
@@ -26,12 +26,11 @@ const EACH: Duration = Duration::from_micros(100);
 pub(super) async fn ask(
     handle: &Handle,
     principal: &str,
-    query: Vec<u8>,
+    mut query: Vec<u8>,
     spec: &'static Spec,
     min_index: Option<u64>,
 ) -> Result<Answer, AskError> {
-    let mut query = query;
-    let fields = if spec.waits() { page::fields_of(spec, &query) } else { serde_json::Value::Null };
+    let fields = if spec.waits() { query_fields(spec, &query) } else { serde_json::Value::Null };
     let wait = Duration::from_millis(fields["wait_ms"].as_u64().unwrap_or(0));
     if wait.is_zero() {
         return page::ask(handle, principal, query, spec, min_index).await;
@@ -51,7 +50,7 @@ pub(super) async fn ask(
         {
             query = settled;
         }
-        match timeout_at(until, come(handle, &mut news, spec, answer.index)).await {
+        match timeout_at(until, wait_for_event(handle, &mut news, spec, answer.index)).await {
             Ok(true) => {}
             // The node is stopping, so nothing more will come: return the answer.
             Ok(false) => return Ok(answer),
@@ -65,7 +64,7 @@ pub(super) async fn ask(
 }
 
 /// Waits until the machine of a query has emitted an event after an index. False if the node is stopping.
-pub(super) async fn come(
+pub(super) async fn wait_for_event(
     handle: &Handle,
     news: &mut watch::Receiver<u64>,
     spec: &'static Spec,
@@ -89,5 +88,5 @@ fn from_next(spec: &'static Spec, fields: &serde_json::Value, answer: &Answer) -
     let said: serde_json::Value = serde_json::from_str(&answer.json).ok()?;
     let mut fields = fields.clone();
     *fields.get_mut("from")? = said.get("next")?.clone();
-    page::query(spec, &fields.to_string()).ok()
+    encode_query(spec, &fields.to_string()).ok()
 }

@@ -7,6 +7,7 @@
 //! Problems never contain internals such as paths, addresses or causes of faults.
 
 use super::body::Body;
+use crate::node::{AskError, Fault};
 use hyper::header::{
     ALLOW, CONNECTION, CONTENT_TYPE, HeaderName, HeaderValue, RETRY_AFTER, WWW_AUTHENTICATE,
 };
@@ -114,7 +115,7 @@ impl Problem {
     /// An unknown parameter. `of` names what does not accept it, and may add what to do.
     #[cold]
     pub fn unknown_parameter(parameter: &str, of: &str) -> No {
-        Problem::of("invalid", format!("unknown parameter `{}` of {of}", parameter.escape_debug()))
+        invalid(format!("unknown parameter `{}` of {of}", parameter.escape_debug()))
     }
 
     /// The problem for a refusal.
@@ -255,6 +256,36 @@ impl From<Refusal> for Box<Problem> {
     fn from(refusal: Refusal) -> Self {
         Problem::refused(refusal, None, None)
     }
+}
+
+impl From<Fault> for Box<Problem> {
+    #[cold]
+    fn from(fault: Fault) -> Self {
+        let text = fault.to_string();
+        let mut problem = match fault {
+            Fault::NoSpace(_) => Problem::of("not_found", text),
+            Fault::TooLarge { .. } => Problem::new(413, "invalid", text),
+            _ => Problem::of(fault.code(), text),
+        };
+        problem.details.retry_after_ms = fault.retry_after_ms();
+        problem
+    }
+}
+
+impl From<AskError> for Box<Problem> {
+    #[cold]
+    fn from(error: AskError) -> Self {
+        match error {
+            AskError::Refused(refusal) => refusal.into(),
+            AskError::Fault(fault) => fault.into(),
+        }
+    }
+}
+
+/// The problem for a malformed request.
+#[cold]
+pub fn invalid(detail: impl Into<Cow<'static, str>>) -> No {
+    Problem::of("invalid", detail)
 }
 
 /// The text as a JSON string.

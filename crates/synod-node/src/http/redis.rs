@@ -22,8 +22,8 @@ mod verbs;
 pub use support::{Support, support};
 
 use super::Server;
+use super::forward::replaced;
 use super::pace::{Pace, Paced, Phase};
-use super::peer::replaced;
 use crate::cluster::{Cluster, Leader};
 use crate::line::Stream;
 use crate::node::Handle;
@@ -61,7 +61,7 @@ impl Server {
         let paced = |socket| Paced::new(socket, pace.clone());
         let mut io: Io = match &self.tls {
             None => Box::pin(paced(socket)),
-            Some(tls) => match tls.shake(socket, peer, paced).await {
+            Some(tls) => match tls.handshake(socket, peer, paced).await {
                 Some(stream) => Box::pin(stream),
                 None => return,
             },

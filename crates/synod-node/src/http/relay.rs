@@ -10,6 +10,7 @@
 //! If the member says nothing, the client may have the reply, and the grant stays until its lease ends.
 
 use crate::cluster::Cluster;
+use crate::mutex::locked;
 use crate::node::Settled;
 use hyper::header::{HeaderName, HeaderValue};
 use std::collections::VecDeque;
@@ -42,7 +43,7 @@ struct Replies {
 impl Relayed {
     /// Remembers the outcomes of a request.
     pub fn hold(&self, number: HeaderValue, settled: Vec<Settled>) {
-        let Replies { held, abandoned } = &mut *self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let Replies { held, abandoned } = &mut *locked(&self.0);
         if abandoned.iter().any(|abandoned| number == **abandoned) {
             return;
         }
@@ -54,7 +55,7 @@ impl Relayed {
 
     /// A reply did not reach its client: dropping it takes back what it granted.
     pub fn undelivered(&self, number: &str) {
-        let Replies { held, abandoned } = &mut *self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let Replies { held, abandoned } = &mut *locked(&self.0);
         match held.iter().rposition(|(held, ..)| held == number) {
             Some(at) => drop(held.remove(at)),
             None => {

@@ -20,8 +20,9 @@
 //! An unknown path is answered with the most similar ones.
 
 use super::from_wire::unescaped;
-use super::problem::{No, Problem};
+use super::problem::{No, Problem, invalid};
 use super::subscribe::{FEEDS, Feed};
+use crate::node::check_name;
 use hyper::Method;
 use percent_encoding::percent_decode_str;
 use std::borrow::Cow;
@@ -29,8 +30,6 @@ use std::collections::HashMap;
 use std::sync::LazyLock;
 use synod_core::catalogue::{self, Class, Spec};
 
-/// Maximum length of a space name in bytes.
-const SPACE_MAX: usize = 64;
 /// The methods of read-only paths.
 const READ: &str = "GET, HEAD";
 
@@ -159,17 +158,11 @@ fn names_blob(word: &str) -> bool {
 }
 
 fn named(space: &str) -> Result<Cow<'_, str>, No> {
-    let name = unescaped(space).ok_or_else(|| {
-        Problem::of("invalid", "the space name is not valid UTF-8; percent-encode it as UTF-8")
-    })?;
-    let plain = |c: u8| c.is_ascii_lowercase() || c.is_ascii_digit() || b"-_.".contains(&c);
-    let begins = name.bytes().next().is_some_and(|c| c.is_ascii_alphanumeric());
-    if !begins || name.len() > SPACE_MAX || !name.bytes().all(plain) {
-        return Err(Problem::of(
-            "invalid",
-            format!(
-                "invalid space name: 1 to {SPACE_MAX} of a-z, 0-9, `-`, `_` and `.` are allowed, starting with a letter or digit; use for example `default`"
-            ),
+    let name = unescaped(space)
+        .ok_or_else(|| invalid("the space name is not valid UTF-8; percent-encode it as UTF-8"))?;
+    if check_name(&name).is_err() {
+        return Err(invalid(
+            "invalid space name: 1 to 64 of a-z, 0-9, `-`, `_` and `.` are allowed, starting with a letter or digit; use for example `default`",
         ));
     }
     Ok(name)

@@ -20,9 +20,9 @@ use super::Server;
 use super::body::{LastWord, Stream};
 use super::from_wire::RequestOptions;
 use super::pace::Pace;
-use super::problem::{No, Problem, quoted};
-use super::to_wire::unanswered;
+use super::problem::{No, invalid, quoted};
 use super::{page, patient};
+use crate::mutex::locked;
 use crate::node::{Answer, AskError, Handle};
 use bytes::Bytes;
 use serde_json::value::RawValue;
@@ -30,7 +30,7 @@ use serde_json::{Map, Value};
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::fmt::Write;
-use std::sync::{Arc, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 use synod_core::catalogue::{self, Spec};
 use synod_core::json;
@@ -100,7 +100,7 @@ impl Feed {
                     self.readings.iter().map(|reading| format!("`{}`", reading.by())).collect();
                 let said = if found.is_some() { "several sources given" } else { "no source given" };
                 let detail = format!("{said}; send one of {}", known.join(", "));
-                Err(Problem::of("invalid", detail))
+                Err(invalid(detail))
             }
         }
     }
@@ -157,7 +157,7 @@ pub async fn open(
         let detail = format!(
             "`{name}` is not supported here: a subscription always waits and reads forwards; omit it"
         );
-        return Err(Problem::of("invalid", detail));
+        return Err(invalid(detail));
     }
     let (begin, words) = begin(reading, &options.words, last)?;
     let words = json::words(spec, &words)?;
@@ -171,7 +171,7 @@ pub async fn open(
     if begin == Begin::End {
         follower.skip_to_end().await?;
     }
-    let first = follower.ask().await.map_err(unanswered)?;
+    let first = follower.ask().await?;
     let (sender, pieces) = mpsc::channel(super::events::PIECES);
     let last_word = LastWord::default();
     let writer = Writer {
@@ -190,7 +190,7 @@ pub async fn open(
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Begin {
     /// At the given cursor, or at the oldest record without one.
-    Said,
+    Given,
     /// After the newest record, which must be determined first.
     End,
 }
@@ -204,7 +204,7 @@ fn begin(
     let (own, mut words): (Vec<_>, Vec<_>) =
         words.iter().cloned().partition(|(name, _)| name == reading.cursor() || name == "from");
     if own.len() > 1 {
-        return Err(Problem::of("invalid", "the start is given twice; send `from` once"));
+        return Err(invalid("the start is given twice; send `from` once"));
     }
     let said = last.filter(|last| !last.is_empty()).or(own.first().map(|(_, place)| &**place));
     if last.is_some_and(|last| !last.is_empty()) {
@@ -219,7 +219,7 @@ fn begin(
         (None | Some("end"), _) => return Ok((Begin::End, words)),
         (Some(place), _) => at(place),
     }
-    Ok((Begin::Said, words))
+    Ok((Begin::Given, words))
 }
 
 /// The state of a subscription.
@@ -245,12 +245,12 @@ impl Follower {
         let end: Value = match self.reading.mark {
             Mark::Revision => {
                 self.fields.insert("backwards".into(), true.into());
-                let answer = self.ask().await.map_err(unanswered)?;
+                let answer = self.ask().await?;
                 let page: Value = serde_json::from_str(&answer.json).unwrap_or_default();
                 page["revision"].as_u64().map_or(0, |revision| revision + 1).into()
             }
             // Every new record has a later index than this answer.
-            _ => self.ask().await.map_err(unanswered)?.index.to_string().into(),
+            _ => self.ask().await?.index.to_string().into(),
         };
         self.fields = before;
         self.fields.insert(self.reading.cursor().into(), end);
@@ -357,8 +357,8 @@ impl Writer {
             if answer.waiting {
                 let Writer { follower, sender, stopping, heartbeat, .. } = &mut self;
                 tokio::select! {
-                    come = patient::come(&follower.handle, &mut news, follower.spec, answer.index) => {
-                        if !come {
+                    has_news = patient::wait_for_event(&follower.handle, &mut news, follower.spec, answer.index) => {
+                        if !has_news {
                             return;
                         }
                         // Handle the events of many entries together.
@@ -380,6 +380,6 @@ impl Writer {
             quoted(cursor),
             quoted(&detail)
         );
-        *self.last_word.lock().unwrap_or_else(PoisonError::into_inner) = Some(text.into());
+        *locked(&self.last_word) = Some(text.into());
     }
 }

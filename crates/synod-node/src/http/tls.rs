@@ -19,7 +19,8 @@
 use super::Server;
 use super::options::Tls;
 use super::pace::Paced;
-use super::problem::{Problem, last_word};
+use super::problem::{invalid, last_word};
+use crate::stamp::now_ms;
 use crate::task::blocking;
 use rustls::ServerConfig;
 use rustls::crypto::ring;
@@ -32,7 +33,7 @@ use std::net::SocketAddr;
 use std::path::Path;
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 use std::sync::{Arc, PoisonError, RwLock};
-use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
+use std::time::{Duration, Instant};
 use synod_client::certificate;
 use synod_core::text;
 use tokio::net::TcpStream;
@@ -90,21 +91,21 @@ impl Pair {
 pub(super) struct TlsServer {
     from: Tls,
     config: Arc<ServerConfig>,
-    force: Arc<Force>,
+    current: Arc<Current>,
     plain: Plain,
 }
 
 /// The current certificate.
 #[derive(Debug)]
-struct Force(RwLock<Arc<Pair>>);
+struct Current(RwLock<Arc<Pair>>);
 
-impl Force {
+impl Current {
     fn now(&self) -> Arc<Pair> {
         self.0.read().unwrap_or_else(PoisonError::into_inner).clone()
     }
 }
 
-impl ResolvesServerCert for Force {
+impl ResolvesServerCert for Current {
     fn resolve(&self, _: ClientHello<'_>) -> Option<Arc<CertifiedKey>> {
         Some(self.now().key.clone())
     }
@@ -127,32 +128,32 @@ impl TlsServer {
             let text = format!("{why}; check the PEM files: --tls-cert {certificate} --tls-key {key}");
             io::Error::new(io::ErrorKind::InvalidInput, text)
         })?;
-        let force = Arc::new(Force(RwLock::new(Arc::new(pair))));
+        let current = Arc::new(Current(RwLock::new(Arc::new(pair))));
         let mut config = ServerConfig::builder_with_provider(Arc::new(ring::default_provider()))
             .with_safe_default_protocol_versions()
             .map_err(io::Error::other)?
             .with_no_client_auth()
-            .with_cert_resolver(force.clone());
+            .with_cert_resolver(current.clone());
         config.alpn_protocols = vec![b"http/1.1".to_vec()];
         let plain = Plain { since: Instant::now(), count: AtomicU64::new(0), said: AtomicU64::new(0) };
-        Ok(TlsServer { from, config: Arc::new(config), force, plain })
+        Ok(TlsServer { from, config: Arc::new(config), current, plain })
     }
 
     /// The fingerprint of the current certificate.
     pub fn fingerprint(&self) -> String {
-        self.force.now().fingerprint()
+        self.current.now().fingerprint()
     }
 
     /// When the current certificate expires, in milliseconds since 1970.
     pub fn ends(&self) -> u64 {
-        self.force.now().ends
+        self.current.now().ends
     }
 
     /// Whether the certificate is valid for this name. Such names are accepted in `Host`.
     pub fn is_for(&self, host: &str) -> bool {
         let name = ServerName::try_from(host);
         name.is_ok_and(|name| {
-            self.force.now().key.cert.first().is_some_and(|shown| certificate::is_for(shown, &name))
+            self.current.now().key.cert.first().is_some_and(|shown| certificate::is_for(shown, &name))
         })
     }
 
@@ -168,7 +169,7 @@ impl TlsServer {
     }
 
     /// Performs the handshake. `None`: the connection was closed.
-    pub async fn shake(
+    pub async fn handshake(
         &self,
         socket: TcpStream,
         peer: SocketAddr,
@@ -195,8 +196,7 @@ impl TlsServer {
                 peer.ip()
             );
         }
-        let problem = Problem::of(
-            "invalid",
+        let problem = invalid(
             "this port requires TLS; use https:// instead of http://, and replace your token if you sent it over the network",
         );
         last_word(socket, problem).await;
@@ -217,7 +217,7 @@ impl Server {
             };
             let from = tls.from.clone();
             let Some(read) = blocking(move || Pair::read(&from)).await else { continue };
-            let old = tls.force.now();
+            let old = tls.current.now();
             let why = match read {
                 Ok(pair) if pair.files == old.files => None,
                 // Clients would refuse an expired certificate, so the current one is never worse.
@@ -249,12 +249,8 @@ impl Server {
         told.map_err(|error| {
             format!("cannot announce the new certificate to clients on this machine ({})", error.kind())
         })?;
-        *tls.force.0.write().unwrap_or_else(PoisonError::into_inner) = Arc::new(pair);
+        *tls.current.0.write().unwrap_or_else(PoisonError::into_inner) = Arc::new(pair);
         eprintln!("synod: using the new certificate");
         Ok(())
     }
-}
-
-pub(super) fn now_ms() -> u64 {
-    SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |since| since.as_millis() as u64)
 }

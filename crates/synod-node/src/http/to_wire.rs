@@ -1,4 +1,4 @@
-//! Turns replies, answers and faults of the node into responses.
+//! Turns replies and answers of the node into responses.
 //!
 //! The node renders the JSON of a reply once; it is sent without being parsed or copied again.
 
@@ -7,7 +7,7 @@ use super::pace::{Leaving, Pace};
 use super::pretty::pretty;
 use super::problem::{INDEX, No, Problem};
 use super::relay;
-use crate::node::{Answer, AskError, Fault, Outcome, Settled};
+use crate::node::{Answer, Outcome, Settled};
 use hyper::Response;
 use hyper::header::{CACHE_CONTROL, CONTENT_TYPE, HeaderName, HeaderValue};
 use std::sync::Arc;
@@ -129,28 +129,4 @@ pub fn events(stream: Stream) -> Response<Body> {
     headers.insert(CONTENT_TYPE, HeaderValue::from_static("text/event-stream"));
     headers.insert(CACHE_CONTROL, NO_STORE);
     response
-}
-
-/// The problem for a fault of the node.
-#[cold]
-pub fn fault(fault: &Fault) -> No {
-    let text = fault.to_string();
-    let problem = match fault {
-        Fault::NoSpace(_) => Problem::of("not_found", text),
-        Fault::TooLarge { .. } => Problem::new(413, "invalid", text),
-        fault => Problem::of(fault.code(), text),
-    };
-    match fault.retry_after_ms() {
-        Some(ms) => problem.retry_after(ms),
-        None => problem,
-    }
-}
-
-/// The problem for a query that failed.
-#[cold]
-pub fn unanswered(error: AskError) -> No {
-    match error {
-        AskError::Refused(refusal) => refusal.into(),
-        AskError::Fault(why) => fault(&why),
-    }
 }

@@ -32,11 +32,6 @@ pub(crate) fn dice() -> u64 {
     u32::from_le_bytes([a, b, c, d]) as u64
 }
 
-/// Bytes in lower-case hexadecimal.
-pub(crate) fn hex(bytes: &[u8]) -> String {
-    bytes.iter().map(|byte| format!("{byte:02x}")).collect()
-}
-
 /// Salts for one request, by ordinal: the same for a retry with its request key, random without one.
 pub(crate) fn salts(
     secret: Option<[u8; 32]>,

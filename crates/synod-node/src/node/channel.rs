@@ -1,10 +1,12 @@
 //! Messages to a loop: one channel per thread, each message addressed to a space.
 
 use super::checkpointer::Made;
+use super::fault::Trouble;
 use super::intake::Item;
 use super::shared::Shared;
 use super::space::Space;
-use super::{Answer, AskError, held};
+use super::{Answer, AskError};
+use crate::mutex::locked;
 use std::sync::atomic::Ordering::Relaxed;
 use std::sync::{Arc, Mutex, mpsc};
 use std::time::Duration;
@@ -27,7 +29,6 @@ pub(super) enum Message {
     Unwritten(u32, Box<Absent>),
     /// A listener wants to read the event log up to the newest durable index.
     Flush(u32),
-    /// The checkpointer has finished.
     /// The checkpointer has finished, after this much work.
     Made(u32, Made, Duration),
     /// Short work on the log, done by the loop that owns it. It returns only faults that are fatal.
@@ -42,15 +43,6 @@ pub(super) enum Message {
 
 /// Work on the log between two turns.
 pub(super) type LogWork = Box<dyn FnOnce(&mut dyn Log, &Fold) -> Result<(), synod_log::Fault> + Send>;
-
-/// Why work on the log failed.
-#[derive(Debug)]
-pub(super) enum Lost {
-    /// The loop has ended.
-    Over,
-    /// The log returned a fault.
-    Fault(synod_log::Fault),
-}
 
 /// A query in progress.
 pub(super) struct Question {
@@ -85,7 +77,7 @@ impl LoopChannel {
     pub fn with_log<T: Send + 'static>(
         &self,
         work: impl FnOnce(&mut dyn Log) -> Result<T, synod_log::Fault> + Send + 'static,
-    ) -> Result<T, Lost> {
+    ) -> Result<T, Trouble> {
         self.with_state(|log, _| work(log))
     }
 
@@ -93,17 +85,17 @@ impl LoopChannel {
     pub fn with_state<T: Send + 'static>(
         &self,
         work: impl FnOnce(&mut dyn Log, &Fold) -> Result<T, synod_log::Fault> + Send + 'static,
-    ) -> Result<T, Lost> {
+    ) -> Result<T, Trouble> {
         let result = Arc::new(Mutex::new(None));
         let place = result.clone();
         self.wait_for(Box::new(move |log, fold| {
             let done = work(log, fold);
             let fatal = done.as_ref().err().filter(|fault| fault.is_fatal()).cloned();
-            *held(&place) = Some(done);
+            *locked(&place) = Some(done);
             fatal.map_or(Ok(()), Err)
         }));
-        let done = held(&result).take();
-        done.ok_or(Lost::Over)?.map_err(Lost::Fault)
+        let done = locked(&result).take();
+        Ok(done.ok_or(Trouble::Over)??)
     }
 
     /// Ensures that the newest entries can be read from the files of the log. Never called by the loop itself.
@@ -129,22 +121,5 @@ impl LoopChannel {
     /// Reports that the caller of submission `id` is gone.
     pub fn gone(&self, id: u64) {
         self.send(Message::Gone(self.space, id));
-    }
-}
-
-impl std::fmt::Debug for Message {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.write_str(match self {
-            Message::Submit(..) => "Submit",
-            Message::Ask(..) => "Ask",
-            Message::Gone(..) => "Gone",
-            Message::Unwritten(..) => "Unwritten",
-            Message::Flush(..) => "Flush",
-            Message::Made(..) => "Made",
-            Message::Log(..) => "Log",
-            Message::Open(..) => "Open",
-            Message::Nudge => "Nudge",
-            Message::Stop => "Stop",
-        })
     }
 }

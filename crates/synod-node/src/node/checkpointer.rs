@@ -15,10 +15,11 @@ use super::channel::{LoopChannel, Message};
 use super::checkpoints::{self, SavedCheckpoint};
 use super::compactor::{Compactor, Looked};
 use super::event_log;
+use super::fault::Trouble;
 use super::history;
-use super::past::{Believed, Walk};
+use super::past::{self, Replayed, Walk};
 use super::redactor::{Erasing, Erasure};
-use super::rewriting::{Rewriting, Trouble};
+use super::rewriting::Rewriting;
 use super::shared::Shared;
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -117,7 +118,7 @@ pub(super) fn run(orders: &Receiver<Order>) {
             Ok(order) => checkpointer.take(order),
             Err(true) => return,
             Err(false) if checkpointer.fresh || !busy => checkpointer.erase(),
-            Err(false) => checkpointer.keep(),
+            Err(false) => checkpointer.compact(),
         }
     }
 }
@@ -150,7 +151,7 @@ impl Checkpointer {
         let released = job.released;
         let (made, kept) = make(job)?;
         self.looked.entry(space.to_owned()).or_default().owe(released);
-        if let Some(Kept { rewriting, fold, floor }) = kept {
+        if let Some(ToCompact { rewriting, fold, floor }) = kept {
             let looked = self.looked.entry(space.to_owned()).or_default();
             // If the parts cannot be read now, the next checkpoint tries again.
             if let Ok(compactor) = Compactor::new(rewriting, fold, floor, looked) {
@@ -177,7 +178,7 @@ impl Checkpointer {
     }
 
     /// One step of one compaction.
-    fn keep(&mut self) {
+    fn compact(&mut self) {
         let Some(space) = self.compactors.keys().next().cloned() else { return };
         let Some(compactor) = self.compactors.get_mut(&space) else { return };
         let shared = compactor.rewriting.shared.clone();
@@ -201,24 +202,25 @@ impl Checkpointer {
 }
 
 /// What a finished checkpoint passes to the compactor.
-struct Kept {
+struct ToCompact {
     rewriting: Rewriting,
     fold: Fold,
     /// The position of the second newest checkpoint: nothing above it is rewritten.
     floor: u64,
 }
 
-fn make(job: Job) -> Result<(Made, Option<Kept>), String> {
+fn make(job: Job) -> Result<(Made, Option<ToCompact>), String> {
     let shared = &job.shared;
     let copy = shared.memory.copy();
     let dir = shared.checkpoint_dir();
-    let (fold, base) = newest(shared, job.index)?;
+    let (fold, base) =
+        past::base(shared, |saved| saved.index <= job.index).map_err(|error| error.to_string())?;
     let from = base.as_ref().map_or(0, |saved| saved.index);
     let log = shared.logs.view(&shared.log_dir()).map_err(|fault| fault.to_string())?;
     let mut walk = Walk::new(fold, log, base.as_ref());
     walk.reach(job.position).map_err(|why| why.to_string())?;
     let points = std::mem::take(&mut walk.points);
-    let Believed { fold, position, log_bytes } = walk.end();
+    let Replayed { fold, position, log_bytes } = walk.end();
     if fold.index().0 != job.index || fold.outcomes() != job.outcomes {
         let diverged = Made::Diverged(format!(
             "folding the log again up to index {} gave a different outcome; keep the data directory unchanged and report this bug",
@@ -243,15 +245,10 @@ fn make(job: Job) -> Result<(Made, Option<Kept>), String> {
     drop(copy);
     let Job { shared, channel, rewriter, .. } = job;
     // The members of a council vote on whole entries, and newcomers check them all.
-    let kept = floor.filter(|_| fold.council().is_none()).map(|floor| Kept {
+    let kept = floor.filter(|_| fold.council().is_none()).map(|floor| ToCompact {
         rewriting: Rewriting { shared, channel, rewriter, journal: None },
         fold,
         floor,
     });
     Ok((made, kept))
-}
-
-/// The newest valid checkpoint at or below an index; without one, an empty fold.
-fn newest(shared: &Shared, at: u64) -> Result<(Fold, Option<SavedCheckpoint>), String> {
-    super::past::base(shared, |saved| saved.index <= at).map_err(|error| error.to_string())
 }

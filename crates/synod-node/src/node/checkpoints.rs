@@ -9,10 +9,9 @@
 //! The newest two are always kept, and of the older ones one for each doubling of the distance to the newest.
 //! So a restart has a second checkpoint to fall back on, and reading past state never starts far below the requested index.
 
-use super::home::{replace_durably, wipe, write_durably};
-use std::fs::{DirBuilder, File};
+use crate::files::{create_private_dir, found, replace_durably, wipe, with_extension, write_durably};
+use std::fs::File;
 use std::io::{self, Read};
-use std::os::unix::fs::DirBuilderExt;
 use std::path::{Path, PathBuf};
 use synod_core::fold::Fold;
 
@@ -68,20 +67,12 @@ pub(super) fn path_of(dir: &Path, index: u64) -> PathBuf {
 
 /// Every checkpoint, oldest first. Files with an invalid header are skipped.
 pub(super) fn list(dir: &Path) -> io::Result<Vec<SavedCheckpoint>> {
-    let mut found = Vec::new();
-    let entries = match std::fs::read_dir(dir) {
-        Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(found),
-        entries => entries?,
-    };
-    for entry in entries {
-        let path = entry?.path();
-        if path.extension().is_some_and(|extension| extension == "checkpoint") {
-            let Some(saved) = look(&path)? else { continue };
-            let place = found.partition_point(|older: &SavedCheckpoint| older.index <= saved.index);
-            found.insert(place, saved);
-        }
+    let mut all = Vec::new();
+    for path in with_extension(dir, "checkpoint")? {
+        all.extend(look(&path)?);
     }
-    Ok(found)
+    all.sort_by_key(|saved| saved.index);
+    Ok(all)
 }
 
 fn look(path: &Path) -> io::Result<Option<SavedCheckpoint>> {
@@ -108,7 +99,7 @@ pub(super) fn load(dir: &Path, saved: &SavedCheckpoint) -> Result<Fold, String> 
 
 /// Writes a checkpoint durably and atomically. Returns its description with its size.
 pub(super) fn save(dir: &Path, fold: &Fold, saved: SavedCheckpoint) -> io::Result<SavedCheckpoint> {
-    DirBuilder::new().recursive(true).mode(0o700).create(dir)?;
+    create_private_dir(dir)?;
     let (state, _) = fold.save();
     write_durably(&path_of(dir, saved.index), &[&saved.encode(), &state], 0o600)?;
     Ok(SavedCheckpoint { bytes: (state.len() + HEAD) as u64, ..saved })
@@ -142,18 +133,8 @@ fn alone(dir: &Path) -> io::Result<File> {
 
 /// Overwrites and removes the remains of unfinished writes.
 pub(super) fn clear(dir: &Path) -> io::Result<()> {
-    let entries = match std::fs::read_dir(dir) {
-        Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(()),
-        entries => entries?,
-    };
-    let _one = alone(dir)?;
-    for entry in entries {
-        let path = entry?.path();
-        if path.extension().is_some_and(|extension| extension == "unfinished") {
-            wipe(&path)?;
-        }
-    }
-    Ok(())
+    let Some(_one) = found(alone(dir))? else { return Ok(()) };
+    with_extension(dir, "unfinished")?.iter().try_for_each(|path| wipe(path))
 }
 
 /// Removes the checkpoints that need not be kept. Returns the remaining ones.

@@ -13,10 +13,12 @@
 //! Otherwise time never goes back and never stops, so every lease ends.
 //! [`Clock`] does no I/O; system time and elapsed time come from a [`Source`], which tests can control.
 
+use crate::mutex::locked;
+use crate::stamp::now_ms;
 use rustix::time::{ClockId, clock_gettime};
 use std::sync::atomic::{AtomicU64, Ordering::SeqCst};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
-use std::time::{Duration, SystemTime, UNIX_EPOCH};
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
 
 /// Up to this difference the system clock is followed gradually.
 const NEAR_MS: u64 = 5_000;
@@ -57,7 +59,7 @@ const WITH_SLEEP: ClockId = ClockId::Monotonic;
 
 impl Source for System {
     fn wall_ms(&self) -> u64 {
-        SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |since| since.as_millis() as u64)
+        now_ms()
     }
     fn elapsed(&self) -> Duration {
         let now = clock_gettime(WITH_SLEEP);
@@ -237,32 +239,28 @@ impl SharedClock {
         SharedClock { source, known: Mutex::default() }
     }
 
-    fn known(&self) -> MutexGuard<'_, Known> {
-        self.known.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     /// Sets the time of this member if it leads.
     pub fn set(&self, clock: Option<&Clock>) {
-        let mut known = self.known();
+        let mut known = locked(&self.known);
         known.leads = clock.is_some();
         known.time = clock.map(Clock::read).or(known.time);
     }
 
     /// The newest known time, and when it was valid.
     pub fn last(&self) -> Option<(u64, Duration)> {
-        self.known().time
+        locked(&self.known).time
     }
 }
 
 impl synod_raft::Clock for SharedClock {
     fn now(&self) -> Option<u64> {
-        let known = self.known();
+        let known = locked(&self.known);
         let (time, at) = known.time.filter(|_| known.leads)?;
         Some(time + self.source.elapsed().saturating_sub(at).as_millis() as u64)
     }
 
     fn hear(&self, time: u64) {
-        let mut known = self.known();
+        let mut known = locked(&self.known);
         if !known.leads {
             known.time = Some((time, self.source.elapsed()));
         }

@@ -21,7 +21,8 @@
 //! A part without payloads that could become unreferenced is not scanned again.
 //! A full disk stops it, because the new part is written before the old one is removed. The next checkpoint tries again.
 
-use super::rewriting::{Rewriting, Trouble};
+use super::fault::Trouble;
+use super::rewriting::Rewriting;
 use std::collections::{HashMap, VecDeque};
 use synod_core::entry::{self, Entry};
 use synod_core::fold::Fold;
@@ -109,7 +110,7 @@ impl Compactor {
         }
         looked.owed = looked.owed.saturating_sub(part.bytes.saturating_sub(self.room));
         self.room = self.room.saturating_sub(part.bytes);
-        let Some(begin) = self.rewriting.shared.history.place(part.first.0).map_err(later)? else {
+        let Some(begin) = self.rewriting.shared.history.place(part.first.0).map_err(Trouble::later)? else {
             return Ok(true);
         };
         let machines = &self.fold.machines;
@@ -130,10 +131,6 @@ impl Compactor {
         self.rewriting.shared.numbers.dead_bytes.set(dead);
         Ok(true)
     }
-}
-
-fn later(fault: super::Fault) -> Trouble {
-    Trouble::Later(fault.to_string())
 }
 
 /// Walks through entries in order and counts the index of each request.

@@ -26,21 +26,24 @@ pub use folder::{Folder, Kept, Manifest};
 pub use restore::{Restored, restore, restored};
 pub use still::Still;
 
+pub use crate::stamp::now_ms as now;
+
+use super::shared::Shared;
 use super::{Fault, Handle, Node, StartError};
 use super::{chance, parts};
+use crate::hex::hex;
 use crate::task::blocking;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 use std::io;
 use std::sync::{Arc, LazyLock};
-use std::time::{SystemTime, UNIX_EPOCH};
 use synod_core::ids::Index;
 use synod_core::lineage::Lineage;
 use synod_core::rights::Role;
 
 /// Identifies this process: files are known to be append-only just while one node runs.
 pub(super) static LIFE: LazyLock<String> =
-    LazyLock::new(|| chance::bytes::<8>().map(|bytes| chance::hex(&bytes)).unwrap_or_default());
+    LazyLock::new(|| chance::bytes::<8>().map(|bytes| hex(&bytes)).unwrap_or_default());
 
 /// The tag of the machine `space`, which emits the events of redactions.
 pub(super) const SPACE: u8 = 0;
@@ -106,11 +109,11 @@ pub trait Source {
 
 /// The last restore of each restored space, by name.
 pub fn restores(node: &Node) -> Map<String, Value> {
-    let last = |name: String| {
-        let last = restored(&node.handle(&name).ok()?.shared.dir).pop()?;
-        Some((name, serde_json::to_value(last).ok()?))
+    let last = |handle: Handle| {
+        let last = restored(&handle.shared.dir).pop()?;
+        Some((handle.space().to_owned(), serde_json::to_value(last).ok()?))
     };
-    node.spaces().into_iter().filter_map(last).collect()
+    node.handles().into_iter().filter_map(last).collect()
 }
 
 /// The restores of a space, for its readers.
@@ -129,11 +132,6 @@ impl Handle {
 /// Locks a data directory until the guard is dropped; `Locked` if a node uses it.
 pub fn hold(data: &std::path::Path) -> Result<std::fs::File, StartError> {
     super::home::lock(data)
-}
-
-/// Milliseconds since 1970.
-pub fn now() -> u64 {
-    SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |since| since.as_millis() as u64)
 }
 
 /// Lists the data directory of a running node, or only one of its spaces. Blocks for one turn of each loop.
@@ -163,8 +161,7 @@ pub fn list(node: &Node, only: Option<&str>, with_parts: bool) -> Result<List, F
                 if with_parts && shared.has_parts() { fold.machines.blob.needed() } else { Vec::new() };
             Ok((files::of_space(&data, &shared.dir, log.bytes()), needed, at, redactions))
         });
-        let stopping = |_| Fault::Unavailable("the node is stopping; retry when it has restarted".to_owned());
-        let (files, needed, at, (redacting, redacted)) = looked.map_err(stopping)?;
+        let (files, needed, at, (redacting, redacted)) = looked.map_err(|_| Shared::stopped())?;
         list.files.extend(files.map_err(|error| unreadable(&format!("space `{name}`"), &error))?);
         let (parts, lost) = handle.shared.copyable(needed);
         list.files.extend(parts.iter().map(|part| files::of_part(&name, part)));
@@ -209,10 +206,8 @@ fn unreadable(what: &str, error: &std::io::Error) -> Fault {
 
 /// Whether the token with this hash may make a copy. That requires an admin of all spaces, because a copy contains every space and the owner's token.
 pub fn allows(node: &Node, token: &[u8; 32]) -> bool {
-    node.spaces().iter().all(|name| {
-        let Ok(handle) = node.handle(name) else { return false };
+    node.handles().iter().all(|handle| {
         let rights = handle.shared.rights();
-        let principal = rights.holder(token, now()).and_then(|name| rights.by_name.get(&**name));
-        principal.is_some_and(|who| who.role == Role::Admin && who.prefixes.is_empty())
+        rights.of_token(token, now()).is_some_and(|who| who.role == Role::Admin && who.prefixes.is_empty())
     })
 }

@@ -22,6 +22,7 @@ pub use frame::{Frame, Line, What};
 pub use reader::{Lost, Reader};
 pub(super) use writer::Writer;
 
+use crate::files::sync_dir;
 use std::io;
 use std::path::{Path, PathBuf};
 
@@ -50,11 +51,7 @@ pub(super) fn files(dir: &Path) -> io::Result<Vec<u64>> {
 
 /// The newest entry: its log position, last index and time. Changes nothing.
 pub(super) fn newest(dir: &Path) -> io::Result<Option<(u64, u64, u64)>> {
-    let files = match files(dir) {
-        Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(None),
-        files => files?,
-    };
-    for first in files.into_iter().rev() {
+    for first in crate::files::found(files(dir))?.unwrap_or_default().into_iter().rev() {
         if let (_, Some(newest)) = reader::end_of(&path_of(dir, first))? {
             return Ok(Some(newest));
         }
@@ -69,7 +66,7 @@ pub(super) fn sync(dir: &Path, from: u64) -> io::Result<()> {
     for first in &files[older..] {
         std::fs::File::open(path_of(dir, *first))?.sync_data()?;
     }
-    std::fs::File::open(dir)?.sync_all()
+    sync_dir(dir)
 }
 
 /// Removes the files that contain only indexes below `index`.

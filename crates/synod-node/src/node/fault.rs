@@ -4,6 +4,7 @@
 //! A decision of the fold is a refusal and defined in `synod-core`.
 
 use std::path::PathBuf;
+use synod_core::refusal::Refusal;
 
 /// Why the node did not carry out a request.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -75,6 +76,48 @@ impl Fault {
             Fault::Overloaded { retry_after_ms } => Some(*retry_after_ms),
             Fault::Full(_) | Fault::Exhausted { .. } => Some(1_000),
             _ => None,
+        }
+    }
+}
+
+/// Why a query failed.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum AskError {
+    /// Refused by a rule.
+    #[error("{0}")]
+    Refused(Refusal),
+    /// This node could not answer.
+    #[error("{0}")]
+    Fault(Fault),
+}
+
+impl From<Fault> for AskError {
+    fn from(fault: Fault) -> Self {
+        AskError::Fault(fault)
+    }
+}
+
+/// Why background work on the files of a space was not done.
+#[derive(Debug)]
+pub(super) enum Trouble {
+    /// The node is stopping or the log is closed; the work continues after the next start.
+    Over,
+    /// An error message; the work is tried again.
+    Later(String),
+}
+
+impl Trouble {
+    /// An error after which the work is tried again.
+    pub fn later(error: impl ToString) -> Trouble {
+        Trouble::Later(error.to_string())
+    }
+}
+
+impl From<synod_log::Fault> for Trouble {
+    fn from(fault: synod_log::Fault) -> Trouble {
+        match fault {
+            synod_log::Fault::Closed => Trouble::Over,
+            fault => Trouble::later(fault),
         }
     }
 }

@@ -14,6 +14,7 @@ use super::checkpoints::{self, SavedCheckpoint};
 use super::event_log;
 use super::past::agreed;
 use super::replica::step;
+use crate::files::with_extension;
 use std::collections::BTreeMap;
 use std::io::{self, Read as _};
 use std::path::{Path, PathBuf};
@@ -45,7 +46,7 @@ pub fn look(space: &Path) -> io::Result<BTreeMap<Form, u64>> {
         *found.entry(Form { what, form, reads, writes }).or_insert(0) += 1;
     };
     let mut firsts = Vec::new();
-    for path in files(&space.join("log"), "segment")? {
+    for path in with_extension(&space.join("log"), "segment")? {
         let head: [u8; 64] = head(&path)?;
         let version = u32::from_le_bytes(*head[8..].first_chunk().unwrap_or(&[0; 4]));
         // A node that runs alone writes version 1, a member of a cluster version 2.
@@ -64,13 +65,13 @@ pub fn look(space: &Path) -> io::Result<BTreeMap<Form, u64>> {
             note("entries", format!("entry format {format}, fold version {fold}"), reads, writes);
         }
     }
-    for path in files(&space.join("checkpoints"), "checkpoint")? {
+    for path in with_extension(&space.join("checkpoints"), "checkpoint")? {
         let head: [u8; checkpoints::HEAD + 8] = head(&path)?;
         let (node, fold) = (&head[..8], &head[checkpoints::HEAD..]);
         let known = is_known(node, fold);
         note("checkpoints", format!("{} with {}", word(node), word(fold)), known, known);
     }
-    for path in files(&space.join("trail"), "trail")? {
+    for path in with_extension(&space.join("trail"), "trail")? {
         let mark: [u8; 8] = head(&path)?;
         note("trail", word(&mark), mark == *event_log::MAGIC, mark == *event_log::MAGIC);
     }
@@ -91,7 +92,7 @@ pub fn renew(space: &Path) -> io::Result<Vec<String>> {
     let mut done = Vec::new();
     let dir = space.join("checkpoints");
     let mut old = Vec::new();
-    for path in files(&dir, "checkpoint")? {
+    for path in with_extension(&dir, "checkpoint")? {
         let head: [u8; checkpoints::HEAD + 8] = head(&path)?;
         if !is_known(&head[..8], &head[checkpoints::HEAD..]) {
             old.push(path);
@@ -106,7 +107,7 @@ pub fn renew(space: &Path) -> io::Result<Vec<String>> {
         done.push(format!("removed {} checkpoints in an unsupported format", old.len()));
     }
     for (paths, magic, what) in [
-        (files(&space.join("trail"), "trail")?, event_log::MAGIC, "the event log"),
+        (with_extension(&space.join("trail"), "trail")?, event_log::MAGIC, "the event log"),
         (vec![space.join("history")], super::history::MAGIC, "the points of history"),
     ] {
         let other = |path: &&PathBuf| path.exists() && head::<8>(path).is_ok_and(|mark| mark != *magic);
@@ -149,21 +150,6 @@ fn make(space: &Path) -> io::Result<SavedCheckpoint> {
     }
     let saved = SavedCheckpoint { index: fold.index().0, position, time: fold.time().0, log_bytes, bytes: 0 };
     checkpoints::save(&dir, &fold, saved)
-}
-
-/// The files in a directory with this extension, sorted; none if the directory is missing.
-fn files(dir: &Path, ending: &str) -> io::Result<Vec<PathBuf>> {
-    let entries = match std::fs::read_dir(dir) {
-        Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(Vec::new()),
-        entries => entries?,
-    };
-    let mut found = Vec::new();
-    for entry in entries {
-        let path = entry?.path();
-        found.extend(path.extension().is_some_and(|found| found == ending).then_some(path));
-    }
-    found.sort();
-    Ok(found)
 }
 
 /// The first bytes of a file, padded with zeros.

@@ -7,21 +7,23 @@ use super::pending::{Outcome, Pending, Settled};
 use super::projections;
 use super::replies::Rendered;
 use super::seal::NotSealed;
-use super::shared::{Shared, held};
+use super::shared::Shared;
 use super::status::SpaceStatus;
 use super::{AskError, Fault};
 use crate::address;
+use crate::mutex::locked;
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::future::Future;
+use std::pin::Pin;
 use std::sync::Arc;
+use std::task::{Context, Poll};
 use std::time::Instant;
 use synod_core::catalogue::{self, Class, Spec};
 use synod_core::entry::Request;
 use synod_core::fold::Fold;
 use synod_core::history::Recorded;
 use synod_core::ids::{Index, Millis};
-use synod_core::json;
 use synod_core::machines::mail::Pushes;
 use synod_core::rights::{Principal, Role};
 use tokio::sync::{oneshot, watch};
@@ -87,34 +89,32 @@ fn endpoints(spec: &Spec, fields: &str) -> Vec<String> {
 /// A query in progress.
 #[derive(Debug)]
 #[must_use = "it does nothing until it is awaited"]
-pub struct Asked(pub(super) Result<oneshot::Receiver<Result<Answer, AskError>>, Option<AskError>>);
+pub struct Asked(pub(super) oneshot::Receiver<Result<Answer, AskError>>);
 
 impl Asked {
+    /// A query that failed before it was sent to the loop.
+    pub(super) fn early(fault: Fault) -> Asked {
+        let (to, answer) = oneshot::channel();
+        let _ = to.send(Err(fault.into()));
+        Asked(answer)
+    }
+
     /// Blocks until the query is answered. Do not call it in an asynchronous task.
     pub fn wait(self) -> Result<Answer, AskError> {
-        let gone = || AskError::Fault(Fault::Unavailable("the node is stopping; retry".to_owned()));
-        match self.0 {
-            Ok(answer) => answer.blocking_recv().unwrap_or_else(|_| Err(gone())),
-            Err(early) => Err(early.unwrap_or_else(gone)),
-        }
+        self.0.blocking_recv().unwrap_or_else(|_| Err(stopping()))
     }
 }
 
 impl Future for Asked {
     type Output = Result<Answer, AskError>;
 
-    fn poll(
-        mut self: std::pin::Pin<&mut Self>,
-        cx: &mut std::task::Context<'_>,
-    ) -> std::task::Poll<Self::Output> {
-        let gone = || AskError::Fault(Fault::Unavailable("the node is stopping; retry".to_owned()));
-        match &mut self.0 {
-            Ok(answer) => {
-                std::pin::Pin::new(answer).poll(cx).map(|ended| ended.unwrap_or_else(|_| Err(gone())))
-            }
-            Err(early) => std::task::Poll::Ready(Err(early.take().unwrap_or_else(gone))),
-        }
+    fn poll(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Self::Output> {
+        Pin::new(&mut self.0).poll(cx).map(|ended| ended.unwrap_or_else(|_| Err(stopping())))
     }
+}
+
+fn stopping() -> AskError {
+    Fault::Unavailable("the node is stopping; retry".to_owned()).into()
 }
 
 impl Handle {
@@ -137,9 +137,7 @@ impl Handle {
     /// Whether a token may read a name of a machine now.
     pub(crate) fn may_read(&self, token_hash: &[u8; 32], machine: &str, name: &str) -> bool {
         let rights = self.shared.rights();
-        let principal = rights
-            .holder(token_hash, self.shared.source.wall_ms())
-            .and_then(|name| rights.by_name.get(&**name));
+        let principal = rights.of_token(token_hash, self.shared.source.wall_ms());
         principal.is_some_and(|who| who.prefixes.is_empty() || !name.is_empty() && who.reaches(machine, name))
     }
 
@@ -190,10 +188,8 @@ impl Handle {
         let admin = |rights: &Principal| rights.role == Role::Admin && rights.prefixes.is_empty();
         let (asker, _) = rights.by_name.iter().find(|(_, rights)| admin(rights))?;
         let spec = catalogue::find("agent", "show")?;
-        let mut request = Request::default();
-        let fields = serde_json::json!({"agent": agent}).to_string();
-        json::encode(spec, &fields, &mut request, &mut |_| [0; 16]).ok()?;
-        let shown = self.ask_plain(asker, request.bytes, spec, None).await.ok()?;
+        let query = super::encode_query(spec, &serde_json::json!({"agent": agent}).to_string()).ok()?;
+        let shown = self.ask_plain(asker, query, spec, None).await.ok()?;
         let mut top = serde_json::from_str::<Shown>(&shown.json).ok()?.principal;
         // All principals enrolled by a non-admin count as one; those enrolled by an admin are independent.
         let above = |name: &str| rights.by_name.get(name).and_then(|rights| rights.by.as_deref());
@@ -233,7 +229,7 @@ impl Handle {
 
     /// Digests of all outcomes at the newest checkpoints, by index.
     pub(crate) fn marks(&self) -> BTreeMap<u64, String> {
-        held(&self.shared.marks).clone()
+        locked(&self.shared.marks).clone()
     }
 
     /// The same space, whose queries this replica answers from the state that it has.
@@ -277,12 +273,7 @@ impl Handle {
 
     /// The events of each entry from `index` on, for `log show`.
     pub fn event_log(&self, index: u64) -> Listener {
-        Listener::new(
-            self.shared.clone(),
-            &self.channel,
-            "",
-            Cursor { index: index.saturating_sub(1), n: u64::MAX },
-        )
+        self.listen("", Cursor { index: index.saturating_sub(1), n: u64::MAX })
     }
 
     /// The state of the space at an earlier index or time. Blocks and reads from disk; never called by the loop.
@@ -308,7 +299,7 @@ impl Handle {
             return self.ask_folded_at(principal, query, spec, at);
         }
         self.channel.flush_log(&self.shared);
-        let ask = |fold: &Fold| super::past::answer_at(&self.shared, fold, principal, query, spec);
+        let ask = |fold: &Fold| super::query::answer_at(&self.shared, fold, principal, query, spec);
         let (mut answer, holes) = super::past::with_fold_at(&self.shared, at, ask)?;
         self.shared.history.complete(&mut answer.json, &holes)?;
         Ok(answer)

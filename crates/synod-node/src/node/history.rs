@@ -23,12 +23,12 @@ mod points;
 mod reader;
 
 pub(super) use ahead::check_place;
-pub(super) use payload_reader::{Completion, PAYLOAD_READERS, PayloadReaders};
+pub(super) use payload_reader::{PAYLOAD_READERS, PayloadReaders, To};
 pub(super) use points::{MAGIC, Points, append};
 
 use super::Fault;
 use super::logs::Logs;
-use super::shared::held;
+use crate::mutex::locked;
 use reader::{Placed, Reader};
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -69,17 +69,17 @@ impl History {
 
     /// Sets the points known from the checkpoint.
     pub fn begin(&self, points: Points) {
-        *held(&self.points) = points;
+        *locked(&self.points) = points;
     }
 
     /// Records that the entry at `position`, `bytes` long, begins with index `first`.
     pub fn note(&self, first: u64, position: u64, bytes: usize) {
-        held(&self.points).note(first, position, bytes);
+        locked(&self.points).note(first, position, bytes);
     }
 
     /// Shows these payloads of a request as erased, even if the log still contains them.
     pub fn hide(&self, index: u64, ordinals: &[u32]) {
-        let mut hidden = held(&self.hidden);
+        let mut hidden = locked(&self.hidden);
         let of = hidden.entry(index).or_insert_with(|| ordinals.to_vec());
         match ordinals.is_empty() || of.is_empty() {
             true => of.clear(),
@@ -89,7 +89,7 @@ impl History {
 
     /// The entry without its hidden payloads.
     fn visible(&self, placed: &Placed) -> Option<Vec<u8>> {
-        let hidden = held(&self.hidden);
+        let hidden = locked(&self.hidden);
         let range = placed.first..placed.first + placed.requests;
         hidden.range(range).next()?;
         erase(&placed.entry, |asked| {
@@ -101,8 +101,8 @@ impl History {
     /// Forgets everything before a position, because the log was trimmed.
     pub fn trim(&self, position: u64) {
         self.trims.fetch_add(1, SeqCst);
-        held(&self.idle).clear();
-        held(&self.points).trim(position);
+        locked(&self.idle).clear();
+        locked(&self.points).trim(position);
     }
 
     /// Completes an answer. Blocks and reads from disk.
@@ -182,27 +182,18 @@ impl History {
         read: impl FnOnce(&mut Reader) -> Result<T, synod_log::Fault>,
     ) -> Result<T, Fault> {
         let trims = self.trims.load(SeqCst);
-        let mut reader = self.reader()?;
+        let idle = locked(&self.idle).pop();
+        let mut reader = match idle {
+            Some(reader) => reader,
+            None => Reader::new(self.logs.view(&self.dir).map_err(unreadable)?),
+        };
         let read = read(&mut reader).map_err(unreadable)?;
-        // A reader that returned a fault is dropped.
-        self.give_back(reader, trims);
-        Ok(read)
-    }
-
-    fn reader(&self) -> Result<Reader, Fault> {
-        let idle = held(&self.idle).pop();
-        match idle {
-            Some(reader) => Ok(reader),
-            None => self.logs.view(&self.dir).map(Reader::new).map_err(unreadable),
-        }
-    }
-
-    /// Keeps a reader for reuse, unless the log was trimmed in between.
-    fn give_back(&self, reader: Reader, trims: u64) {
-        let mut idle = held(&self.idle);
+        // A reader is reused unless it returned a fault, or the log was trimmed in between.
+        let mut idle = locked(&self.idle);
         if idle.len() < IDLE_MAX && self.trims.load(SeqCst) == trims {
             idle.push(reader);
         }
+        Ok(read)
     }
 }
 

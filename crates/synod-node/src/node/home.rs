@@ -12,9 +12,11 @@
 //! Directories have mode 0700 and files 0600; a start corrects them.
 
 use super::{StartError, chance, repairs};
-use std::fs::{self, DirBuilder, File, OpenOptions, Permissions};
+use crate::files::{create_private_dir, found, write_durably};
+use crate::hex::hex;
+use std::fs::{self, File, OpenOptions, Permissions};
 use std::io::{self, Read, Seek, Write};
-use std::os::unix::fs::{DirBuilderExt, OpenOptionsExt, PermissionsExt};
+use std::os::unix::fs::{OpenOptionsExt, PermissionsExt};
 use std::path::{Path, PathBuf};
 use std::sync::OnceLock;
 
@@ -36,8 +38,7 @@ impl Home {
     /// Locks the directory and reads or creates the token.
     pub fn open(dir: &Path) -> Result<Home, StartError> {
         let spaces = dir.join("spaces");
-        let made = DirBuilder::new().recursive(true).mode(0o700).create(&spaces);
-        made.map_err(StartError::io("create", &spaces))?;
+        create_private_dir(&spaces).map_err(StartError::io("create", &spaces))?;
         let lock = lock(dir)?;
         fs::set_permissions(&spaces, Permissions::from_mode(0o700))
             .map_err(StartError::io("protect", &spaces))?;
@@ -135,7 +136,7 @@ pub(super) fn names(dir: &Path) -> Result<Vec<String>, StartError> {
 }
 
 /// Checks whether `name` is valid for a space. It becomes a directory and a part of URLs.
-pub(super) fn check_name(name: &str) -> Result<(), StartError> {
+pub(crate) fn check_name(name: &str) -> Result<(), StartError> {
     let plain = |c: u8| c.is_ascii_lowercase() || c.is_ascii_digit() || b"-_.".contains(&c);
     let begins = name.bytes().next().is_some_and(|c| c.is_ascii_alphanumeric());
     match begins && name.len() <= 64 && name.bytes().all(plain) {
@@ -170,12 +171,7 @@ pub(super) fn lock(dir: &Path) -> Result<File, StartError> {
 /// Reads the token, or creates one for a directory without spaces.
 fn token(dir: &Path) -> Result<String, StartError> {
     let path = dir.join("token");
-    match fs::rename(dir.join("token.next"), &path) {
-        Err(error) if error.kind() != io::ErrorKind::NotFound => {
-            return Err(StartError::io("replace", path)(error));
-        }
-        _ => {}
-    }
+    found(fs::rename(dir.join("token.next"), &path)).map_err(StartError::io("replace", &path))?;
     match fs::read_to_string(&path) {
         Ok(text) if text.trim().is_empty() => Err(no_token(&path, "is empty")),
         Ok(text) => {
@@ -202,7 +198,7 @@ fn no_token(path: &Path, how: &str) -> StartError {
 }
 
 fn make_token(path: &Path) -> Result<String, StartError> {
-    let token = chance::hex(&chance::bytes::<32>().map_err(StartError::io("read", "/dev/urandom"))?);
+    let token = hex(&chance::bytes::<32>().map_err(StartError::io("read", "/dev/urandom"))?);
     write_durably(path, &[token.as_bytes(), b"\n"], 0o600).map_err(StartError::io("write", path))?;
     Ok(token)
 }
@@ -236,65 +232,6 @@ pub fn renew_token(dir: &Path) -> Result<Option<String>, StartError> {
 
 fn is_begun(space: &Path) -> bool {
     fs::read_dir(space).is_ok_and(|mut entries| entries.next().is_some())
-}
-
-/// Writes a file atomically and durably.
-pub fn write_durably(path: &Path, parts: &[&[u8]], mode: u32) -> io::Result<()> {
-    let unfinished = path.with_extension("unfinished");
-    let _ = fs::remove_file(&unfinished);
-    let mut file = OpenOptions::new().create_new(true).write(true).mode(mode).open(&unfinished)?;
-    parts.iter().try_for_each(|part| file.write_all(part))?;
-    file.sync_all()?;
-    fs::rename(&unfinished, path)?;
-    path.parent().map_or(Ok(()), |dir| File::open(dir)?.sync_all())
-}
-
-/// Like [`write_durably`]; also overwrites the old content with zeros.
-pub(super) fn replace_durably(path: &Path, parts: &[&[u8]], mode: u32) -> io::Result<()> {
-    use synod_log::logs::disk::files::{Files, Os};
-    let unfinished = path.with_extension("unfinished");
-    wipe(&unfinished)?;
-    let mut file = OpenOptions::new().create_new(true).write(true).mode(mode).open(&unfinished)?;
-    parts.iter().try_for_each(|part| file.write_all(part))?;
-    file.sync_all()?;
-    let old = OpenOptions::new().write(true).open(path)?;
-    match Os.swap(&unfinished, path) {
-        Err(error) if error.kind() == io::ErrorKind::Unsupported => fs::rename(&unfinished, path)?,
-        swapped => swapped?,
-    }
-    path.parent().map_or(Ok(()), |dir| File::open(dir)?.sync_all())?;
-    overwrite(&old)?;
-    wipe(&unfinished)
-}
-
-/// Overwrites a file with zeros and removes it; does nothing if it is missing.
-pub(super) fn wipe(path: &Path) -> io::Result<()> {
-    match OpenOptions::new().write(true).open(path) {
-        Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(()),
-        opened => overwrite(&opened?)?,
-    }
-    fs::remove_file(path)?;
-    path.parent().map_or(Ok(()), |dir| File::open(dir)?.sync_all())
-}
-
-/// Overwrites all files of a directory with zeros, and removes it; does nothing if it is missing.
-pub(crate) fn wipe_all(dir: &Path) -> io::Result<()> {
-    let entries = match fs::read_dir(dir) {
-        Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(()),
-        entries => entries?,
-    };
-    for entry in entries {
-        let entry = entry?;
-        if entry.file_type()?.is_dir() { wipe_all(&entry.path())? } else { wipe(&entry.path())? }
-    }
-    fs::remove_dir(dir)
-}
-
-fn overwrite(mut file: &File) -> io::Result<()> {
-    let length = file.metadata()?.len();
-    file.rewind()?;
-    io::copy(&mut io::repeat(0).take(length), &mut file)?;
-    file.sync_all()
 }
 
 #[cfg(test)]

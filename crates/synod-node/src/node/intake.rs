@@ -8,7 +8,6 @@ use super::handle::Submission;
 use super::pending::Ended;
 use super::status::Count;
 use std::collections::{HashMap, VecDeque};
-use std::time::Instant;
 use tokio::sync::oneshot;
 
 /// A request that waits to be written.
@@ -26,7 +25,7 @@ impl Item {
     }
 }
 
-/// An element of a [`Line`].
+/// An element of a [`FairQueue`].
 pub(super) trait Waiting {
     /// The request that waits.
     fn item(&self) -> &Item;
@@ -90,7 +89,7 @@ pub(super) struct Batch {
 }
 
 /// The waiting requests of one priority.
-pub(super) struct Line<T = Item> {
+pub(super) struct FairQueue<T = Item> {
     /// In order of arrival.
     fresh: VecDeque<T>,
     fresh_bytes: usize,
@@ -100,13 +99,13 @@ pub(super) struct Line<T = Item> {
     turns: VecDeque<String>,
 }
 
-impl<T> Default for Line<T> {
+impl<T> Default for FairQueue<T> {
     fn default() -> Self {
-        Line { fresh: VecDeque::new(), fresh_bytes: 0, lanes: HashMap::new(), turns: VecDeque::new() }
+        FairQueue { fresh: VecDeque::new(), fresh_bytes: 0, lanes: HashMap::new(), turns: VecDeque::new() }
     }
 }
 
-impl<T: Waiting> Line<T> {
+impl<T: Waiting> FairQueue<T> {
     pub fn push(&mut self, waiting: T) {
         self.fresh_bytes += waiting.item().size();
         self.fresh.push_back(waiting);
@@ -161,11 +160,6 @@ impl<T: Waiting> Line<T> {
     }
 }
 
-/// Whether a request's deadline has passed.
-pub(super) fn is_late(item: &Item, now: Instant) -> bool {
-    item.submission.deadline.is_some_and(|deadline| deadline < now)
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -185,7 +179,7 @@ mod tests {
         Item { id, submission, answer: oneshot::channel().0 }
     }
 
-    fn take(line: &mut Line, requests: usize, bytes: usize) -> Vec<u64> {
+    fn take(line: &mut FairQueue, requests: usize, bytes: usize) -> Vec<u64> {
         let mut chosen = Vec::new();
         line.take(&mut Batch { requests, bytes }, &mut chosen);
         chosen.iter().map(|item| item.id).collect()
@@ -193,7 +187,7 @@ mod tests {
 
     #[test]
     fn requests_go_in_order_if_they_fit_and_in_turns_if_not() {
-        let mut line = Line::default();
+        let mut line = FairQueue::default();
         for (id, agent) in [(1, "a"), (2, "a"), (3, "b")] {
             line.push(item(id, agent));
         }
@@ -219,7 +213,7 @@ mod tests {
 
     #[test]
     fn an_entry_is_limited_in_bytes_and_a_larger_request_goes_alone() {
-        let mut line = Line::default();
+        let mut line = FairQueue::default();
         (1..=4).for_each(|id| line.push(item(id, "a")));
         assert_eq!(take(&mut line, 10, 250), [1, 2]);
         assert_eq!(take(&mut line, 10, 1), [3]);

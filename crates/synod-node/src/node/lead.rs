@@ -11,7 +11,7 @@
 
 use super::channel::{LoopChannel, Question};
 use super::clock::Clock;
-use super::intake::{Batch, Item, Line};
+use super::intake::{Batch, FairQueue, Item};
 use super::replica::Replica;
 use super::replies::{PendingReplies, Waiter};
 use super::shared::Shared;
@@ -34,7 +34,7 @@ struct Flight {
 }
 
 /// A query, and the barrier that must pass before it is answered.
-pub(super) struct Asked {
+pub(super) struct WaitingQuery {
     pub question: Question,
     pub barrier: u64,
 }
@@ -50,8 +50,8 @@ pub(super) struct Lead {
     epoch: u64,
     seq: u64,
     pub clock: Clock,
-    pub reserved: Line,
-    pub normal: Line,
+    pub reserved: FairQueue,
+    pub normal: FairQueue,
     pub replies: PendingReplies,
     flight: Option<Flight>,
     /// Pulses left, and when one was last added.
@@ -85,8 +85,8 @@ impl Lead {
             epoch: 0,
             seq: 0,
             clock,
-            reserved: Line::default(),
-            normal: Line::default(),
+            reserved: FairQueue::default(),
+            normal: FairQueue::default(),
             replies: PendingReplies::new(channel),
             flight: None,
             pulses: (PULSES, elapsed),
@@ -104,11 +104,11 @@ impl Lead {
 
     /// Whether anything waits to be written.
     pub fn has_requests(&self) -> bool {
-        self.has_lines() || self.replies.has_absent()
+        self.has_queued() || self.replies.has_absent()
     }
 
     /// Whether requests of callers wait to be written.
-    pub fn has_lines(&self) -> bool {
+    pub fn has_queued(&self) -> bool {
         !self.reserved.is_empty() || !self.normal.is_empty()
     }
 
@@ -184,7 +184,7 @@ impl Lead {
     }
 
     /// Stops leading and answers all callers, also of these queries. The outcome of the entry in flight is unknown.
-    pub fn end(mut self, shared: &Shared, questions: VecDeque<Asked>, why: &str) {
+    pub fn end(mut self, shared: &Shared, questions: VecDeque<WaitingQuery>, why: &str) {
         let fault = Fault::Unavailable(format!("{why}; retry with the same request key"));
         for waiter in self.flight.take().into_iter().flat_map(|flight| flight.own).flatten() {
             waiter.unknown();
@@ -198,7 +198,7 @@ impl Lead {
             let _ = item.answer.send(Err(fault.clone()));
         }
         self.replies.close(&fault);
-        for Asked { question, .. } in questions {
+        for WaitingQuery { question, .. } in questions {
             shared.questions.leave(question.query.len());
             let _ = question.answer.send(Err(AskError::Fault(fault.clone())));
         }

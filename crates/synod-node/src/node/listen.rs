@@ -184,7 +184,7 @@ impl Listener {
                 self.ready.push_back(event);
                 continue;
             }
-            let Some(frame) = self.read()? else { return Ok(None) };
+            let Some(frame) = self.try_next_frame()? else { return Ok(None) };
             self.take(&frame)?;
         }
     }
@@ -192,11 +192,11 @@ impl Listener {
     /// Waits for the outcomes and events of the next entry, without checking rights: for `log show`.
     pub async fn next_frame(&mut self) -> Result<Frame, Silence> {
         loop {
-            if let Some(frame) = self.read()? {
+            if let Some(frame) = self.try_next_frame()? {
                 return Ok(frame);
             }
             let stopped = self.news.borrow_and_update().stopped;
-            if let Some(frame) = self.read()? {
+            if let Some(frame) = self.try_next_frame()? {
                 return Ok(frame);
             }
             if stopped || self.news.changed().await.is_err() {
@@ -207,10 +207,6 @@ impl Listener {
 
     /// Like [`Listener::next_frame`], without waiting.
     pub fn try_next_frame(&mut self) -> Result<Option<Frame>, Silence> {
-        self.read()
-    }
-
-    fn read(&mut self) -> Result<Option<Frame>, Silence> {
         let limit = self.news.borrow().index.min(self.end);
         self.reader.next(limit).map_err(|lost| match lost {
             Lost::Floor { floor } => Silence::Gone { cursor: self.cursor, floor },

@@ -14,10 +14,11 @@
 
 use super::Fault;
 use super::status::Count;
+use crate::mutex::locked;
 use rustix::process::{Resource, getrlimit};
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::sync::{Mutex, MutexGuard};
 use std::time::{Duration, Instant};
 
 const MIB: u64 = 1 << 20;
@@ -153,7 +154,7 @@ impl Memory {
     /// A lock for making a copy of a state: two at a time would not fit. Not needed, and `None`, if there is enough memory.
     pub fn copy(&self) -> Option<MutexGuard<'_, ()>> {
         let scarce = self.needed() > self.allowed / 2;
-        scarce.then(|| self.copying.lock().unwrap_or_else(PoisonError::into_inner))
+        scarce.then(|| locked(&self.copying))
     }
 }
 

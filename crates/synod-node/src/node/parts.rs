@@ -36,10 +36,12 @@ pub(crate) use report::{report, reports, sole_copies};
 pub use store::{FOLDER, Store};
 pub(super) use write::{may_carry, submit};
 
+use super::fault::Trouble;
 use super::redactor::Erasure;
-use super::rewriting::{Rewriting, Trouble};
+use super::rewriting::Rewriting;
 use super::shared::Shared;
-use super::{Fault, Handle, held};
+use super::{Fault, Handle};
+use crate::mutex::locked;
 use crate::task::blocking;
 use std::collections::BTreeMap;
 use synod_core::fold::Fold;
@@ -60,7 +62,7 @@ impl Shared {
 
     /// Those of the needed parts that a backup copies as files, and the lost ones, which must not prevent that.
     pub(super) fn copyable(&self, needed: Vec<Part>) -> (Vec<Part>, Vec<Part>) {
-        let lost = held(&self.repair).lost.clone();
+        let lost = locked(&self.repair).lost.clone();
         let (mut lost, mut needed): (Vec<Part>, Vec<Part>) =
             needed.into_iter().partition(|part| lost.contains(&(part.id, part.index)));
         needed.retain(|part| self.cluster.is_some() || self.store.has(&part.id));
@@ -89,7 +91,6 @@ pub(super) fn redact<'e>(
     erasures: impl Iterator<Item = &'e Erasure>,
 ) -> Result<(), Trouble> {
     let Rewriting { shared, channel, .. } = rewriting;
-    let later = |why: &dyn std::fmt::Display| Trouble::Later(why.to_string());
     let mut meant = BTreeMap::new();
     for what in erasures.filter(|_| shared.has_parts()) {
         let index = Index(what.index);
@@ -98,7 +99,7 @@ pub(super) fn redact<'e>(
                 recorded.parts().filter(|(part, _)| what.means(part.ordinal)).map(|(_, id)| (id, index)),
             );
         });
-        looked.map_err(|fault| later(&fault))?;
+        looked.map_err(Trouble::later)?;
     }
     if meant.is_empty() {
         return Ok(());
@@ -107,5 +108,5 @@ pub(super) fn redact<'e>(
         meant.remove(&part.id);
     }
     let erased = meant.iter().try_for_each(|(id, index)| shared.store.redact(id, *index));
-    erased.and_then(|()| shared.store.clear()).map_err(|error| later(&error))
+    erased.and_then(|()| shared.store.clear()).map_err(Trouble::later)
 }

@@ -14,7 +14,7 @@ use super::channel::LoopChannel;
 use super::replies::Guard;
 use std::future::Future;
 use std::pin::Pin;
-use std::task::{Context, Poll};
+use std::task::{Context, Poll, ready};
 use synod_core::ids::{Index, Millis};
 use synod_core::refusal::Refusal;
 use tokio::sync::oneshot;
@@ -90,37 +90,27 @@ pub(super) type Ended = Result<Settled, Fault>;
 #[derive(Debug)]
 #[must_use = "dropping it withdraws the request"]
 pub struct Pending {
-    state: State,
-}
-
-#[derive(Debug)]
-enum State {
-    /// Failed before it was sent to the loop.
-    Early(Option<Fault>),
-    Waiting {
-        answer: oneshot::Receiver<Ended>,
-        /// Where to report that the caller is gone; `None` for requests that never wait.
-        gone: Option<(LoopChannel, u64)>,
-    },
-    Over,
+    /// `None` once it has resolved.
+    answer: Option<oneshot::Receiver<Ended>>,
+    /// Where to report that the caller is gone; `None` for requests that never wait.
+    gone: Option<(LoopChannel, u64)>,
 }
 
 impl Pending {
+    /// A request that failed before it was sent to the loop.
     pub(super) fn early(fault: Fault) -> Pending {
-        Pending { state: State::Early(Some(fault)) }
+        let (to, answer) = oneshot::channel();
+        let _ = to.send(Err(fault));
+        Pending::new(answer, None)
     }
 
     pub(super) fn new(answer: oneshot::Receiver<Ended>, gone: Option<(LoopChannel, u64)>) -> Pending {
-        Pending { state: State::Waiting { answer, gone } }
+        Pending { answer: Some(answer), gone }
     }
 
     /// Blocks until the request is settled. Do not call it in an asynchronous task.
     pub fn wait(mut self) -> Result<Settled, Fault> {
-        match std::mem::replace(&mut self.state, State::Over) {
-            State::Early(fault) => Err(fault.unwrap_or(Fault::Unknown)),
-            State::Waiting { answer, .. } => answer.blocking_recv().unwrap_or(Err(Fault::Unknown)),
-            State::Over => Err(Fault::Unknown),
-        }
+        self.answer.take().ok_or(Fault::Unknown)?.blocking_recv().unwrap_or(Err(Fault::Unknown))
     }
 }
 
@@ -128,24 +118,16 @@ impl Future for Pending {
     type Output = Result<Settled, Fault>;
 
     fn poll(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Self::Output> {
-        let ended = match &mut self.state {
-            State::Early(fault) => Err(fault.take().unwrap_or(Fault::Unknown)),
-            State::Waiting { answer, .. } => match Pin::new(answer).poll(cx) {
-                Poll::Pending => return Poll::Pending,
-                Poll::Ready(ended) => ended.unwrap_or(Err(Fault::Unknown)),
-            },
-            State::Over => Err(Fault::Unknown),
-        };
-        self.state = State::Over;
-        Poll::Ready(ended)
+        let Some(answer) = &mut self.answer else { return Poll::Ready(Err(Fault::Unknown)) };
+        let ended = ready!(Pin::new(answer).poll(cx));
+        self.answer = None;
+        Poll::Ready(ended.unwrap_or(Err(Fault::Unknown)))
     }
 }
 
 impl Drop for Pending {
     fn drop(&mut self) {
-        if let State::Waiting { answer, gone: Some((channel, id)) } =
-            std::mem::replace(&mut self.state, State::Over)
-        {
+        if let (Some(answer), Some((channel, id))) = (self.answer.take(), self.gone.take()) {
             // Close the receiver first: a reply that is sent in between then returns to the loop.
             drop(answer);
             channel.gone(id);

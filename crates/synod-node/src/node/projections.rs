@@ -25,8 +25,8 @@ mod pointer;
 mod reading;
 
 use super::handle::{Answer, Asked};
-use super::shared::held;
 use super::{AskError, At, Fault, Handle};
+use crate::mutex::locked;
 use fold::{Definition, Event, Group, Tally};
 use reading::{Ask, Reading};
 use serde::Deserialize;
@@ -109,9 +109,8 @@ impl Handle {
         min_index: Option<u64>,
     ) -> Asked {
         let (to, answer) = oneshot::channel();
-        let turn = Turn::take(&self.shared.projections);
-        let Some(turn) = turn else {
-            return Asked(Err(Some(Fault::Overloaded { retry_after_ms: 1_000 }.into())));
+        let Some(turn) = Turn::take(&self.shared.projections) else {
+            return Asked::early(Fault::Overloaded { retry_after_ms: 1_000 });
         };
         let (handle, principal) = (self.clone(), principal.to_owned());
         let work = move || {
@@ -121,11 +120,9 @@ impl Handle {
             let answered = folded(&live, Some(&turn.0), query, spec, PATIENCE);
             let _ = to.send(answered);
         };
-        match super::thread("projection", Box::new(work)) {
-            Ok(_) => Asked(Ok(answer)),
-            Err(error) => {
-                Asked(Err(Some(Fault::Unavailable(format!("could not start a thread: {error}")).into())))
-            }
+        match crate::task::thread("projection", Box::new(work)) {
+            Ok(_) => Asked(answer),
+            Err(error) => Asked::early(Fault::Unavailable(format!("could not start a thread: {error}"))),
         }
     }
 
@@ -139,7 +136,7 @@ impl Handle {
     ) -> Result<Answer, AskError> {
         let fold = self.fold_at(at)?;
         let past = |query: Vec<u8>, spec: &'static Spec| {
-            let (mut answer, holes) = super::past::answer_at(&self.shared, &fold, principal, &query, spec)?;
+            let (mut answer, holes) = super::query::answer_at(&self.shared, &fold, principal, &query, spec)?;
             self.shared.history.complete(&mut answer.json, &holes)?;
             Ok(answer)
         };
@@ -164,7 +161,9 @@ fn folded(
             Some(Query::Journal(journal::Query::Projection(of))),
         ) => {
             // The projection is missing, or the caller may not see it. The tally of a missing one need not be cached.
-            projections.forget_if_gone(of.name, &refusal);
+            if refusal.code == Code::NotFound {
+                locked(&projections.kept).remove(of.name);
+            }
             return Err(AskError::Refused(refusal));
         }
         (answer, ..) => answer?,
@@ -190,7 +189,7 @@ fn folded(
                 Some(projections) => projections.of(asked.name, &definition),
                 None => Arc::new(Mutex::new(Kept::new(definition.clone()))),
             };
-            let mut kept = held(&kept);
+            let mut kept = locked(&kept);
             let behind = kept.catch_up(ask, until)?;
             let as_of = kept.reading.as_of(answer.index, behind);
             shown(&definition, &kept.tally, as_of, behind, asked.after, asked.limit)
@@ -211,7 +210,7 @@ fn unreadable(error: impl std::fmt::Display) -> AskError {
 impl Projections {
     /// The cached tally of a projection; a new one if its definition has changed.
     fn of(&self, name: &str, definition: &Definition) -> Arc<Mutex<Kept>> {
-        let mut all = held(&self.kept);
+        let mut all = locked(&self.kept);
         if let Some(kept) = all.get(name) {
             // A tally that is in use has the newest definition known to any caller.
             let same = kept.try_lock().map_or(true, |kept| kept.definition == *definition);
@@ -234,13 +233,7 @@ impl Projections {
 
     /// Drops all tallies, because they may contain redacted data.
     pub fn forget(&self) {
-        held(&self.kept).clear();
-    }
-
-    fn forget_if_gone(&self, name: &str, refusal: &synod_core::refusal::Refusal) {
-        if refusal.code == Code::NotFound {
-            held(&self.kept).remove(name);
-        }
+        locked(&self.kept).clear();
     }
 }
 

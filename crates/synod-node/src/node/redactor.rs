@@ -20,10 +20,12 @@
 //!
 //! Not covered: copies and backups, snapshots of the file system, and names, keys and reasons, which are not payloads.
 
-use super::home::write_durably;
-use super::rewriting::{Rewriting, Trouble, pace};
+use super::fault::Trouble;
+use super::rewriting::{Rewriting, pace};
 use super::shared::Shared;
 use super::{checkpoints, parts};
+use crate::files::{found, write_durably};
+use crate::hex::{hex, unhex};
 use std::collections::BTreeSet;
 use std::io;
 use std::path::{Path, PathBuf};
@@ -60,7 +62,7 @@ impl Erasure {
     /// Format: `INDEX ORDINAL,… HASH,…`
     fn line(&self) -> String {
         let ordinals: Vec<String> = self.ordinals.iter().map(u32::to_string).collect();
-        let hashes: Vec<String> = self.hashes.iter().map(|hash| super::chance::hex(hash)).collect();
+        let hashes: Vec<String> = self.hashes.iter().map(|hash| hex(hash)).collect();
         format!("{} {} {}\n", self.index, ordinals.join(","), hashes.join(","))
     }
 
@@ -74,15 +76,6 @@ impl Erasure {
     }
 }
 
-pub(super) fn unhex(word: &str) -> Option<Digest> {
-    let mut digest = [0; 32];
-    (word.len() == 64 && word.is_ascii()).then_some(())?;
-    for (at, byte) in digest.iter_mut().enumerate() {
-        *byte = u8::from_str_radix(&word[at * 2..at * 2 + 2], 16).ok()?;
-    }
-    Some(digest)
-}
-
 fn file(space: &Path) -> PathBuf {
     space.join("erasures")
 }
@@ -90,18 +83,10 @@ fn file(space: &Path) -> PathBuf {
 /// Redactions that were recorded and are not finished.
 pub(super) fn begun(space: &Path) -> io::Result<Vec<Erasure>> {
     let path = file(space);
-    let text = match std::fs::read_to_string(&path) {
-        Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(Vec::new()),
-        text => text?,
-    };
-    let parsed = text.lines().map(|line| Erasure::parse(line).ok_or(line));
-    parsed
-        .map(|erasure| {
-            erasure.map_err(|line| {
-                io::Error::other(format!("{}: invalid line `{line}`; restore the file", path.display()))
-            })
-        })
-        .collect()
+    let text = found(std::fs::read_to_string(&path))?.unwrap_or_default();
+    let invalid =
+        |line| io::Error::other(format!("{}: invalid line `{line}`; restore the file", path.display()));
+    text.lines().map(|line| Erasure::parse(line).ok_or_else(|| invalid(line))).collect()
 }
 
 fn write(space: &Path, erasures: &[Erasure]) -> io::Result<()> {
@@ -143,7 +128,7 @@ impl Erasing {
             return Ok(());
         }
         self.rewriting.channel.flush_log(shared);
-        let mut all = begun(&shared.dir).map_err(later)?;
+        let mut all = begun(&shared.dir).map_err(Trouble::later)?;
         for task in fresh {
             match all.iter().find(|other| other.same(&task.what)) {
                 Some(known) => task.what = known.clone(),
@@ -154,7 +139,7 @@ impl Erasing {
             }
             task.noted = true;
         }
-        write(&shared.dir, &all).map_err(later).inspect_err(|_| {
+        write(&shared.dir, &all).map_err(Trouble::later).inspect_err(|_| {
             self.tasks.iter_mut().for_each(|task| task.noted = false);
         })
     }
@@ -168,9 +153,9 @@ impl Erasing {
         self.clear_checkpoints()?;
         parts::redact(&self.rewriting, self.tasks.iter().map(|task| &task.what))?;
         let shared = &self.rewriting.shared;
-        let mut left = begun(&shared.dir).map_err(later)?;
+        let mut left = begun(&shared.dir).map_err(Trouble::later)?;
         left.retain(|other| !self.tasks.iter().any(|task| task.what.same(other)));
-        write(&shared.dir, &left).map_err(later)?;
+        write(&shared.dir, &left).map_err(Trouble::later)?;
         shared.numbers.erasures.sub(self.tasks.len() as u64);
         self.tasks.clear();
         Ok(())
@@ -210,7 +195,7 @@ impl Erasing {
     /// Erases the payloads from every checkpoint made after the requests.
     fn clear_checkpoints(&self) -> Result<(), Trouble> {
         let dir = self.rewriting.shared.checkpoint_dir();
-        for saved in checkpoints::list(&dir).map_err(later)? {
+        for saved in checkpoints::list(&dir).map_err(Trouble::later)? {
             self.rewriting.goes_on()?;
             let mut after = self.tasks.iter().map(|task| &task.what).filter(|what| saved.index >= what.index);
             let first = after.next();
@@ -219,10 +204,10 @@ impl Erasing {
                     let all = first.into_iter().chain(after);
                     all.map(|what| fold.erase(Index(what.index), &what.ordinals)).sum::<u64>() > 0
                 })
-                .map_err(later)?;
+                .map_err(Trouble::later)?;
             }
         }
-        checkpoints::clear(&dir).map_err(later)
+        checkpoints::clear(&dir).map_err(Trouble::later)
     }
 }
 
@@ -242,13 +227,9 @@ fn find(shared: &Shared, task: &mut Task) -> Result<(), Trouble> {
             .filter(|part| shared.cluster.is_some() && part.bytes.is_none());
         there.chain(moved.filter(|part| what.means(part.ordinal)).map(|part| *part.hash)).collect::<Vec<_>>()
     });
-    let hashes = looked.map_err(|fault| Trouble::Later(fault.to_string()))?;
+    let hashes = looked.map_err(Trouble::later)?;
     // If the log no longer contains them, they were erased before a restart, after the newest checkpoint.
     task.is_out = hashes.as_ref().is_some_and(Vec::is_empty);
     task.what.hashes = hashes.unwrap_or_default();
     Ok(())
-}
-
-fn later(error: io::Error) -> Trouble {
-    Trouble::Later(error.to_string())
 }

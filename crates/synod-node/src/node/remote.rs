@@ -12,8 +12,9 @@ use super::handle::Asked;
 use super::intake::Item;
 use super::listen::{Cursor, Event, Silence};
 use super::replies::{Guard, gives_back};
-use super::shared::{Rights, Shared, held};
+use super::shared::{Rights, Shared};
 use super::{Answer, AskError, At, Fault, Outcome, Settled, dice};
+use crate::mutex::locked;
 use crate::task::{Work, spawn};
 use std::collections::HashMap;
 use std::pin::{Pin, pin};
@@ -140,7 +141,7 @@ impl Proxy {
     }
 
     fn turn(&self, key: (String, String)) -> Arc<tokio::sync::Mutex<()>> {
-        let mut turns = held(&self.turns);
+        let mut turns = locked(&self.turns);
         turns.retain(|_, turn| turn.strong_count() > 0);
         turns.get(&key).and_then(Weak::upgrade).unwrap_or_else(|| {
             let turn = Arc::default();
@@ -189,7 +190,7 @@ impl Proxy {
             answered.iter().for_each(|answer| reach(&shared, answer.index.0));
             let _ = answer.send(answered);
         });
-        Asked(Ok(asked))
+        Asked(asked)
     }
 
     /// The events after a cursor, as they come.

@@ -4,9 +4,9 @@
 //!   SPACE/repairs      {"what":"…","token":"…"}      one per line, until it is in the log
 //! ```
 
-use super::chance;
-use super::home::write_durably;
 use super::space::own;
+use crate::files::{found, write_durably};
+use crate::hex::{hex, unhex};
 use serde_json::{Value, json};
 use std::io;
 use std::path::{Path, PathBuf};
@@ -18,15 +18,12 @@ fn file(space: &Path) -> PathBuf {
 }
 
 fn read(space: &Path) -> io::Result<String> {
-    match std::fs::read_to_string(file(space)) {
-        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(String::new()),
-        text => text,
-    }
+    Ok(found(std::fs::read_to_string(file(space)))?.unwrap_or_default())
 }
 
 /// Records a repair for the next start. If `token` is given, it becomes the owner's token; all other repairs have lost requests.
 pub(super) fn add(space: &Path, what: &str, token: Option<Digest>) -> io::Result<()> {
-    let line = json!({ "what": what, "token": token.map(|token| chance::hex(&token)) });
+    let line = json!({ "what": what, "token": token.map(|token| hex(&token)) });
     write_durably(&file(space), &[read(space)?.as_bytes(), line.to_string().as_bytes(), b"\n"], 0o600)
 }
 
@@ -38,7 +35,7 @@ pub(super) fn waiting(space: &Path) -> io::Result<Vec<Request>> {
         .map(|repair| {
             // Far below the size limit of the log.
             let what: String = repair["what"].as_str().unwrap_or("repaired").chars().take(500).collect();
-            let token = repair["token"].as_str().and_then(super::redactor::unhex);
+            let token = repair["token"].as_str().and_then(unhex);
             own(&verbs::Command::Repair(verbs::Repair { what: &what, token, lost: token.is_none() }))
         })
         .collect())

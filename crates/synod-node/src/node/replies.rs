@@ -11,7 +11,7 @@
 //! The exception is a request with a key that did more than claim: the key promises the recorded reply, so it keeps its grant until the lease ends.
 
 use super::channel::{LoopChannel, Message};
-use super::history::Completion;
+use super::history::To;
 use super::intake::Item;
 use super::pending::{Ended, Outcome, Settled};
 use super::shared::Shared;
@@ -79,7 +79,7 @@ impl Ready {
         if holes.is_empty() {
             let _ = to.send(ended);
         } else {
-            shared.payload_readers.send(Completion::settled(shared.clone(), to, ended, holes));
+            shared.payload_readers.send(shared, To::Settled(to, ended), holes);
         }
     }
 }

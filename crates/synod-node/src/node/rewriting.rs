@@ -7,45 +7,19 @@
 //!
 //! The loop only exchanges two file names and flushes a directory. All slow work happens on this thread and is rate-limited.
 
-use super::channel::{LoopChannel, Lost};
+use super::channel::LoopChannel;
+use super::fault::Trouble;
 use super::shared::Shared;
 use std::sync::Arc;
 use std::sync::atomic::Ordering::Relaxed;
 use std::time::Duration;
-use synod_log::{Fault, Part, Position, Read, Rewriter};
+use synod_log::{Part, Position, Read, Rewriter};
 use synod_raft::Journal;
 
 /// Write rate in bytes per second. It is well below the throughput of small disks, so that the loop's flushes stay fast.
 const BYTES_PER_SECOND: u64 = 64 << 20;
 /// Bytes of the log read at once.
 const CHUNK: usize = 1 << 20;
-
-/// Why the work was not done.
-#[derive(Debug)]
-pub(super) enum Trouble {
-    /// The node is stopping or the log is closed; the work continues after the next start.
-    Over,
-    /// An error message; the work is tried again.
-    Later(String),
-}
-
-impl From<Fault> for Trouble {
-    fn from(fault: Fault) -> Trouble {
-        match fault {
-            Fault::Closed => Trouble::Over,
-            fault => Trouble::Later(fault.to_string()),
-        }
-    }
-}
-
-impl From<Lost> for Trouble {
-    fn from(lost: Lost) -> Trouble {
-        match lost {
-            Lost::Over => Trouble::Over,
-            Lost::Fault(fault) => fault.into(),
-        }
-    }
-}
 
 /// The log of one space, for rewriting. See the [module](self).
 pub(super) struct Rewriting {
@@ -70,7 +44,7 @@ impl Rewriting {
 
     /// Closes the current part, so that all durable entries are in closed parts.
     pub fn turn(&self) -> Result<(), Trouble> {
-        Ok(self.channel.with_log(|log| log.turn())?)
+        self.channel.with_log(|log| log.turn())
     }
 
     /// Overwrites files kept for reuse.

@@ -12,6 +12,7 @@
 use super::checkpoints::{self, SavedCheckpoint};
 use super::logs::View;
 use super::{event_log, repairs, ties};
+use crate::files::{found, write_durably};
 use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
@@ -231,13 +232,10 @@ impl Plan {
     /// Keeps only the lines whose index still exists.
     fn shorten(&self, name: &str) -> io::Result<()> {
         let path = self.space.join(name);
-        let text = match fs::read_to_string(&path) {
-            Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(()),
-            text => text?,
-        };
+        let Some(text) = found(fs::read_to_string(&path))? else { return Ok(()) };
         let index = |line: &str| line.split(' ').next().and_then(|word| word.parse::<u64>().ok());
         let left = text.lines().filter(|line| index(line).is_some_and(|index| index <= self.end.0));
         let left: String = left.flat_map(|line| [line, "\n"]).collect();
-        super::home::write_durably(&path, &[left.as_bytes()], 0o600)
+        write_durably(&path, &[left.as_bytes()], 0o600)
     }
 }

@@ -16,9 +16,10 @@
 //! Without the key file, sealed secrets cannot be opened, and agents must register their endpoints again.
 //! This module does not decide who may read a secret.
 
-use super::home::write_durably;
-use super::shared::held;
 use super::{Fault, chance};
+use crate::files::write_durably;
+use crate::hex::hex;
+use crate::mutex::locked;
 use base64::Engine;
 use base64::engine::general_purpose::{STANDARD, URL_SAFE_NO_PAD};
 use ring::aead::{Aad, CHACHA20_POLY1305, LessSafeKey, Nonce, UnboundKey};
@@ -165,14 +166,14 @@ impl Seal {
 
     /// The node key, created if necessary.
     pub fn key(&self) -> Result<[u8; 32], Fault> {
-        let mut known = held(&self.key);
+        let mut known = locked(&self.key);
         if let Some(key) = *known {
             return Ok(key);
         }
         let key = self.read().or_else(|error| match error.kind() {
             io::ErrorKind::NotFound => {
                 let key = chance::bytes::<32>()?;
-                write_durably(&self.path, &[chance::hex(&key).as_bytes(), b"\n"], 0o600)?;
+                write_durably(&self.path, &[hex(&key).as_bytes(), b"\n"], 0o600)?;
                 Ok(key)
             }
             _ => Err(error),
@@ -186,7 +187,7 @@ impl Seal {
 
     /// The existing node key; never creates one.
     fn existing_key(&self) -> io::Result<[u8; 32]> {
-        let mut known = held(&self.key);
+        let mut known = locked(&self.key);
         if known.is_none() {
             *known = Some(self.read()?);
         }
@@ -195,11 +196,7 @@ impl Seal {
 
     fn read(&self) -> io::Result<[u8; 32]> {
         let text = fs::read_to_string(&self.path)?;
-        let digits = text.trim().as_bytes();
-        let nibble = |digit: u8| (digit as char).to_digit(16).map(|digit| digit as u8);
-        let byte = |pair: &[u8]| Some(nibble(pair[0])? << 4 | nibble(pair[1])?);
-        let bytes: Option<Vec<u8>> = digits.chunks_exact(2).map(byte).collect();
-        let key = bytes.and_then(|bytes| bytes.try_into().ok()).filter(|_| digits.len() == 64);
+        let key = synod_core::vote::unhex(&text.trim().to_ascii_lowercase());
         // Remove permissions that a copy of the file may have added.
         fs::set_permissions(&self.path, Permissions::from_mode(0o600))?;
         key.ok_or_else(|| io::Error::new(io::ErrorKind::InvalidData, "not 32 bytes in hexadecimal"))

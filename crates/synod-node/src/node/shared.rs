@@ -16,12 +16,13 @@ use super::remote::Proxy;
 use super::seal::Seal;
 use super::status::{Count, Histogram, SpaceStatus};
 use super::verifier::{self, Verifier};
-use super::{AskError, Fault, parts};
+use super::{Fault, parts};
 use crate::cluster::Cluster;
+use crate::mutex::locked;
 use std::collections::{BTreeMap, HashMap};
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::Relaxed};
-use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError, RwLock};
+use std::sync::{Arc, Mutex, OnceLock, PoisonError, RwLock};
 use synod_core::catalogue::{self, Class, Spec};
 use synod_core::fold::Fold;
 use synod_core::ids::Index;
@@ -76,6 +77,11 @@ impl Rights {
     /// The principal of a token that is valid at this time, in milliseconds since 1970.
     pub fn holder(&self, token: &[u8; 32], now: u64) -> Option<&Arc<str>> {
         self.by_token.get(token).filter(|(_, until)| *until > now).map(|(name, _)| name)
+    }
+
+    /// The rights of that principal.
+    pub fn of_token(&self, token: &[u8; 32], now: u64) -> Option<&Principal> {
+        self.by_name.get(&**self.holder(token, now)?)
     }
 
     /// Whether `principal` may read events of `machine` about a thing called `name`.
@@ -189,11 +195,6 @@ impl std::fmt::Debug for Shared {
     }
 }
 
-/// Locks a mutex even if a holder panicked: guarded values are only replaced as a whole.
-pub(crate) fn held<T>(lock: &Mutex<T>) -> MutexGuard<'_, T> {
-    lock.lock().unwrap_or_else(PoisonError::into_inner)
-}
-
 impl Shared {
     pub fn new(
         name: &str,
@@ -269,7 +270,7 @@ impl Shared {
 
     /// Sets or clears the problem with the subject `about`.
     pub fn degrade(&self, about: &str, why: Option<String>) {
-        let mut degraded = held(&self.degraded);
+        let mut degraded = locked(&self.degraded);
         let line = why.map(|why| format!("{about}: {why}"));
         let old = degraded.iter().position(|line| line.starts_with(about));
         match (old, line) {
@@ -365,11 +366,11 @@ impl Shared {
     ) -> Asked {
         let (answer, asked) = oneshot::channel();
         if self.stopping.load(Relaxed) {
-            return Asked(Err(Some(AskError::Fault(Self::stopped()))));
+            return Asked::early(Self::stopped());
         }
         if !self.questions.enter(query.len()) {
             self.numbers.overloaded.add(1);
-            return Asked(Err(Some(AskError::Fault(self.overloaded(Class::Query)))));
+            return Asked::early(self.overloaded(Class::Query));
         }
         let question = Question {
             principal: principal.into(),
@@ -382,15 +383,15 @@ impl Shared {
             answer,
         };
         match channel.send(Message::Ask(channel.space, Box::new(question))) {
-            true => Asked(Ok(asked)),
-            false => Asked(Err(Some(AskError::Fault(Self::stopped())))),
+            true => Asked(asked),
+            false => Asked::early(Self::stopped()),
         }
     }
 
     pub fn status(&self) -> SpaceStatus {
         let n = &self.numbers;
         let pushes = *self.pushes.borrow();
-        let mut degraded = held(&self.degraded).clone();
+        let mut degraded = locked(&self.degraded).clone();
         degraded.extend(self.memory.refusal().map(|exhausted| format!("memory: {exhausted}")));
         SpaceStatus {
             space: self.name.clone(),
@@ -420,7 +421,7 @@ impl Shared {
             bytes_given_back: n.given_back.get(),
             bytes_dead: n.dead_bytes.get(),
             erasures_under_way: n.erasures.get(),
-            artefacts: held(&self.repair).usage,
+            artefacts: locked(&self.repair).usage,
             overloaded: n.overloaded.get(),
             full: n.full.get(),
             deadlines: n.deadlines.get(),

@@ -23,9 +23,9 @@ pub(super) use write::own;
 use super::channel::{LoopChannel, Message, Question};
 use super::checkpointer::{Job, Made, Order};
 use super::clock::{Clock, SharedClock, Step};
-use super::history::Completion;
+use super::history::To;
 use super::intake::{Batch, Item};
-use super::lead::{Asked, Lead};
+use super::lead::{Lead, WaitingQuery};
 use super::redactor::Erasure;
 use super::replica::{Folded, Replica};
 use super::replies::Ready;
@@ -102,7 +102,7 @@ pub(super) struct Space {
     /// What exists only while this replica leads.
     lead: Option<Lead>,
     /// Queries that wait for their index or barrier.
-    questions: VecDeque<Asked>,
+    questions: VecDeque<WaitingQuery>,
     held: VecDeque<Held>,
     /// Make another checkpoint when the space is next idle: only data below the second newest checkpoint can be removed.
     trailing: bool,
@@ -212,7 +212,7 @@ impl Space {
             return drop(question.answer.send(Err(AskError::Fault(elsewhere()))));
         }
         let barrier = if question.stale { 0 } else { self.parts.sequencer.barrier() };
-        self.questions.push_back(Asked { question, barrier });
+        self.questions.push_back(WaitingQuery { question, barrier });
     }
 
     /// Whether an entry can be written now.
@@ -222,7 +222,7 @@ impl Space {
     }
 
     /// Returns a check for whether a query can be answered: its index is reached and its barrier has passed.
-    fn answerable(&self) -> impl Fn(&Asked) -> bool + use<> {
+    fn answerable(&self) -> impl Fn(&WaitingQuery) -> bool + use<> {
         let (index, passed) = (self.parts.replica.fold.index(), self.parts.sequencer.passed());
         move |asked| asked.question.min_index <= index && asked.barrier <= passed
     }
@@ -257,9 +257,9 @@ impl Space {
             return Ok(Some(Duration::ZERO));
         }
         if self.busy.is_some_and(|busy| elapsed.saturating_sub(busy) >= QUIET) {
-            self.quieten()?;
+            self.do_idle_work()?;
         }
-        self.lose_patience(elapsed);
+        self.expire_questions(elapsed);
         let sleep = self.sleep(now, elapsed);
         self.rest(sleep);
         Ok(sleep)
@@ -283,7 +283,7 @@ impl Space {
                 let (stale, others) = self.questions.drain(..).partition(|asked| asked.question.stale);
                 self.questions = stale;
                 lead.end(&self.shared, others, "this node is no longer the leader");
-                // What only a leader notices.
+                // Only a leader sets and clears these warnings.
                 ["disk", "clock"].into_iter().for_each(|about| self.shared.degrade(about, None));
             }
             let Parts { sequencer, writer, replica, channel, .. } = &mut self.parts;
@@ -293,7 +293,7 @@ impl Space {
                 .map(|term| Lead::new(term, sequencer.barrier(), *writer, clock, elapsed, channel.clone()));
         }
         self.open_epoch()?;
-        self.catch_up()
+        self.log_clock_step()
     }
 
     fn now(&mut self) -> u64 {
@@ -304,7 +304,7 @@ impl Space {
     }
 
     /// If time jumped, logs that in an entry of its own, before anything else is written or expires.
-    fn catch_up(&mut self) -> Result<(), Fatal> {
+    fn log_clock_step(&mut self) -> Result<(), Fatal> {
         if !self.may_write() {
             return Ok(());
         }
@@ -358,7 +358,7 @@ impl Space {
     }
 
     /// Idle work: confirm the last frame and write the event log. If expired data can be removed, a pulse triggers a checkpoint, because no request will.
-    fn quieten(&mut self) -> Result<(), Fatal> {
+    fn do_idle_work(&mut self) -> Result<(), Fatal> {
         self.busy = None;
         if self.may_write() && !self.making && (self.trailing || self.freed() >= self.worth_it()) {
             if self.may_mark() {
@@ -378,21 +378,16 @@ impl Space {
         }
         let answerable = self.answerable();
         let all = std::mem::take(&mut self.questions).into_iter();
-        let (ready, wait): (VecDeque<Asked>, VecDeque<Asked>) = all.partition(answerable);
+        let (ready, wait): (VecDeque<WaitingQuery>, VecDeque<WaitingQuery>) = all.partition(answerable);
         self.questions = wait;
-        for Asked { question, .. } in ready {
+        for WaitingQuery { question, .. } in ready {
             let Question { principal, query, reply, machine, answer: to, .. } = question;
             self.shared.questions.leave(query.len());
-            match super::past::answer(&self.parts.replica.fold, &principal, &query, reply, machine) {
+            match super::query::answer(&self.parts.replica.fold, &principal, &query, reply, machine) {
                 Ok((answer, holes)) if !holes.is_empty() => {
                     // The payload readers read the files.
                     self.parts.log.sync().map_err(|fault| self.fatal(fault))?;
-                    self.shared.payload_readers.send(Completion::asked(
-                        self.shared.clone(),
-                        to,
-                        answer,
-                        holes,
-                    ));
+                    self.shared.payload_readers.send(&self.shared, To::Asked(to, answer), holes);
                 }
                 answer => drop(to.send(answer.map(|(answer, _)| answer))),
             }
@@ -400,13 +395,14 @@ impl Space {
         Ok(())
     }
 
-    fn lose_patience(&mut self, elapsed: Duration) {
-        let late = |asked: &Asked| elapsed.saturating_sub(asked.question.since) > PATIENCE;
+    fn expire_questions(&mut self, elapsed: Duration) {
+        let late = |asked: &WaitingQuery| elapsed.saturating_sub(asked.question.since) > PATIENCE;
         let all = std::mem::take(&mut self.questions);
-        let (late, patient): (VecDeque<Asked>, VecDeque<Asked>) = all.into_iter().partition(late);
+        let (late, patient): (VecDeque<WaitingQuery>, VecDeque<WaitingQuery>) =
+            all.into_iter().partition(late);
         self.questions = patient;
         let newest = self.parts.replica.fold.index();
-        for Asked { question, .. } in late {
+        for WaitingQuery { question, .. } in late {
             self.shared.questions.leave(question.query.len());
             let refused = match question.min_index > newest {
                 // This node only returns indexes that it has folded: the caller has this one from history that was lost.
@@ -430,7 +426,7 @@ impl Space {
     pub fn stop(&mut self) -> Result<(), Fatal> {
         self.attend()?;
         // Each entry shortens the queues. Withdrawals are dropped if the disk has no room for them.
-        while self.may_write() && (self.write()? || self.lead.as_ref().is_some_and(Lead::has_lines)) {
+        while self.may_write() && (self.write()? || self.lead.as_ref().is_some_and(Lead::has_queued)) {
             self.drive()?;
         }
         self.answer_questions()?;
@@ -473,17 +469,15 @@ impl Space {
         self.publish().unwrap_or_else(|Fatal(what)| panic!("{what}"));
         let fold = &self.parts.replica.fold;
         fold.check();
-        (fold.index().0, super::chance::hex(&fold.save().1))
+        (fold.index().0, crate::hex::hex(&fold.save().1))
     }
 
     /// The number of tasks ever pushed to a queue.
     pub fn tasks(&self, queue: &str) -> u64 {
         let spec = synod_core::catalogue::find("queue", "stats").unwrap();
-        let mut request = Request::default();
-        let fields = format!("{{\"queue\":\"{queue}\"}}");
-        synod_core::json::encode(spec, &fields, &mut request, &mut |_| [0; 16]).unwrap();
+        let query = super::encode_query(spec, &format!("{{\"queue\":\"{queue}\"}}")).unwrap();
         let fold = &self.parts.replica.fold;
-        let asked = super::past::answer(fold, "owner", &request.bytes, spec.reply, spec.machine_tag);
+        let asked = super::query::answer(fold, "owner", &query, spec.reply, spec.machine_tag);
         let shown: serde_json::Value =
             serde_json::from_str(&asked.map_or("0".into(), |(answer, _)| answer.json)).unwrap();
         shown["pushed"].as_u64().unwrap_or_default()

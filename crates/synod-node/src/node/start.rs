@@ -18,6 +18,7 @@ use super::space::{Fatal, Parts, Space, own};
 use super::verifier::Verifier;
 use super::{Config, StartError, chance, repairs, ties};
 use crate::cluster::Cluster;
+use crate::hex::hex;
 use std::path::Path;
 use std::sync::atomic::Ordering::Relaxed;
 use std::sync::{Arc, mpsc};
@@ -129,7 +130,7 @@ impl Opening<'_> {
         });
         space.begin().map_err(|Fatal(what)| self.lost(what))?;
         if space.leads() {
-            self.put_on_record(&mut space)?;
+            self.log_repairs(&mut space)?;
         }
         let ms = begun.elapsed().as_millis() as u64;
         let numbers = &space.shared.numbers;
@@ -145,7 +146,7 @@ impl Opening<'_> {
     }
 
     /// Writes the repairs since the last start into the log. Warns if the token in the token file is unknown to the space.
-    fn put_on_record(&self, space: &mut Space) -> Result<(), StartError> {
+    fn log_repairs(&self, space: &mut Space) -> Result<(), StartError> {
         let done = repairs::waiting(self.dir).map_err(StartError::io("read", self.dir))?;
         if !done.is_empty() {
             let full = space.write_own(&done).map_err(|Fatal(what)| self.lost(what))?;
@@ -162,7 +163,7 @@ impl Opening<'_> {
     /// The first request of a space.
     fn genesis(&self) -> Result<Request, StartError> {
         let failed = |error| StartError::io("read", "/dev/urandom")(error);
-        let id = chance::hex(&chance::bytes::<16>().map_err(failed)?);
+        let id = hex(&chance::bytes::<16>().map_err(failed)?);
         let secret = chance::bytes::<32>().map_err(failed)?;
         let salt = chance::bytes::<16>().map_err(failed)?;
         let seed = u64::from_le_bytes(chance::bytes().map_err(failed)?);

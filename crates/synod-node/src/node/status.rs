@@ -2,7 +2,7 @@
 //!
 //! Numbers are atomics that the loop writes and any thread reads; reading them never involves the loop.
 
-use super::shared::held;
+use crate::mutex::locked;
 use serde::Serialize;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Mutex;
@@ -156,19 +156,19 @@ impl Notices {
     /// Sets the warning about a subject until it is cleared with `None`.
     pub fn note(&self, about: &'static str, what: Option<String>) {
         match what {
-            Some(what) => drop(held(&self.0).insert(about, (what, None))),
-            None => drop(held(&self.0).remove(about)),
+            Some(what) => drop(locked(&self.0).insert(about, (what, None))),
+            None => drop(locked(&self.0).remove(about)),
         }
     }
 
     /// Raises a warning for `span`: for conditions whose end cannot be observed.
     pub fn raise(&self, about: &'static str, what: String, span: Duration) {
-        held(&self.0).insert(about, (what, Some(Instant::now() + span)));
+        locked(&self.0).insert(about, (what, Some(Instant::now() + span)));
     }
 
     /// The current warnings.
     pub fn now(&self) -> Vec<String> {
-        let mut notices = held(&self.0);
+        let mut notices = locked(&self.0);
         notices.retain(|_, (_, until)| until.is_none_or(|until| until > Instant::now()));
         notices.iter().map(|(about, (what, _))| format!("{about}: {what}")).collect()
     }

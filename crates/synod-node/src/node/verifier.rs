@@ -15,7 +15,7 @@
 //! Signatures are verified one by one. Batch verification sometimes accepts what a single verification refuses, and every counted vote must be provable in a certificate ([ADR 22](../../../../docs/adr/0022-ballot.md)).
 
 use super::channel::{LoopChannel, Message};
-use super::intake::{Batch, Item, Line, Waiting};
+use super::intake::{Batch, FairQueue, Item, Waiting};
 use super::pending::{Outcome, Settled};
 use super::shared::Shared;
 use ring::signature::{ED25519, UnparsedPublicKey};
@@ -75,7 +75,7 @@ pub(super) fn concerns(request: &mut Request) -> bool {
 }
 
 fn work(jobs: &mpsc::Receiver<Job>) {
-    let (mut line, mut turn) = (Line::default(), Vec::new());
+    let (mut line, mut turn) = (FairQueue::default(), Vec::new());
     while let Ok(first) = jobs.recv() {
         line.push(first);
         while !line.is_empty() {

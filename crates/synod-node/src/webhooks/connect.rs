@@ -8,6 +8,7 @@
 
 use crate::address;
 use crate::line::{Line, line};
+use crate::mutex::locked;
 use rustix::io::Errno;
 use rustls::pki_types::ServerName;
 use std::collections::HashMap;
@@ -15,7 +16,7 @@ use std::future::Future;
 use std::io;
 use std::net::{IpAddr, SocketAddr};
 use std::pin::Pin;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 use synod_core::endpoint::Endpoint;
 use tokio::net::TcpStream;
@@ -86,10 +87,7 @@ impl Connector {
 
     /// The addresses of an endpoint. Fails if any of them is not allowed.
     pub async fn look_up(&self, endpoint: &Endpoint<'_>) -> Result<Vec<IpAddr>, Trouble> {
-        match timeout(self.connect, self.checked(endpoint)).await {
-            Ok(found) => found,
-            Err(_) => Err(self.too_slow()),
-        }
+        timeout(self.connect, self.checked(endpoint)).await.map_err(|_| self.too_slow())?
     }
 
     /// Connects to one of these addresses.
@@ -109,10 +107,7 @@ impl Connector {
             let secured = secured.map_err(|error| format!("no TLS: {}", plain(&error)))?;
             Ok(line(secured))
         };
-        match timeout(self.connect, connecting).await {
-            Ok(connected) => connected,
-            Err(_) => Err(self.too_slow()),
-        }
+        timeout(self.connect, connecting).await.map_err(|_| self.too_slow())?
     }
 
     fn too_slow(&self) -> Trouble {
@@ -147,7 +142,7 @@ impl Connector {
 
     /// Logs why a host is not contacted, at most once per interval.
     fn tell(&self, host: &str, why: &str) {
-        let mut said = self.said.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut said = locked(&self.said);
         said.retain(|_, at| at.elapsed() < SAID);
         if said.len() < SAID_MAX && said.insert(host.to_owned(), Instant::now()).is_none() {
             (self.say)(&format!("endpoint `{host}` refused: {why}"));
@@ -156,7 +151,7 @@ impl Connector {
 
     /// The TLS configuration with the system's trusted certificates. Loaded again until there are any, so that they can be installed without a restart.
     fn tls(&self) -> Result<TlsConnector, Trouble> {
-        let mut known = self.tls.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut known = locked(&self.tls);
         if known.is_none() {
             *known = Some(connector().map_err(Trouble::Node)?);
         }

@@ -6,10 +6,10 @@
 //!   webhook-signature: v1,BASE64(hmac-sha256(secret, id.timestamp.body)) v1,…   one for each current secret
 //! ```
 
+use crate::stamp::now_ms;
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use ring::hmac::{HMAC_SHA256, Key, sign as mac};
-use std::time::{SystemTime, UNIX_EPOCH};
 
 /// A body with its signature.
 #[derive(Debug)]
@@ -22,8 +22,7 @@ pub struct Signed {
 
 /// Signs with the current time.
 pub fn sign(id: &str, body: String, secrets: &[Vec<u8>]) -> Signed {
-    let now = SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |since| since.as_secs());
-    sign_at(id, now, body, secrets)
+    sign_at(id, now_ms() / 1_000, body, secrets)
 }
 
 fn sign_at(id: &str, seconds: u64, body: String, secrets: &[Vec<u8>]) -> Signed {

@@ -12,8 +12,9 @@
 //! A principal shares its slots with the principals that it enrolled.
 //! Free slots are assigned in the order of the requests that may have one.
 
+use crate::mutex::locked;
 use std::collections::{HashMap, VecDeque};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 use tokio::sync::oneshot;
 use tokio::time::timeout;
@@ -83,22 +84,18 @@ impl Drop for Slot {
 }
 
 impl SlotPool {
-    /// `slots` in total, `per_line` for one address, and how long to wait for one.
+    /// `slots` in total, `per_address` for one address, and how long to wait for one.
     pub fn new(slots: usize, per_address: usize, patience: Duration) -> SlotPool {
         SlotPool { slots: slots.max(1), per_address: per_address.max(1), patience, state: Arc::default() }
-    }
-
-    fn state(&self) -> MutexGuard<'_, State> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Returns a slot, possibly after waiting, or the number of milliseconds after which to try again.
     pub async fn slot(&self, keys: Vec<Key>) -> Result<Slot, u64> {
         let (say, given) = oneshot::channel();
         let wait = {
-            let mut state = self.state();
+            let mut state = locked(&self.state);
             if state.fits(self, &keys) {
-                return Ok(self.sit(&mut state, keys));
+                return Ok(self.occupy(&mut state, keys));
             }
             // Do not wait if no slot has become free for a while.
             let moves = keys.iter().all(|key| state.keys.get(key).is_none_or(|used| used.back == 0));
@@ -110,7 +107,7 @@ impl SlotPool {
         if wait && let Ok(Ok(slot)) = timeout(self.patience, given).await {
             return Ok(slot);
         }
-        let mut state = self.state();
+        let mut state = locked(&self.state);
         state.waiting.retain(|waiting| !waiting.say.is_closed());
         // Count only limits that are reached by themselves, not because the total is used up.
         let full: Vec<Key> = keys.into_iter().filter(|key| !state.has_room(self, key)).collect();
@@ -124,19 +121,19 @@ impl SlotPool {
     }
 
     /// Also counts a slot for this address if the address has a free one; otherwise releases it.
-    pub fn add_address(&self, mut slot: Slot, line: Key) -> Option<Slot> {
-        let mut state = self.state();
-        let room = state.has_room(self, &line);
+    pub fn add_address(&self, mut slot: Slot, address: Key) -> Option<Slot> {
+        let mut state = locked(&self.state);
+        let room = state.has_room(self, &address);
         if room {
-            let used = state.keys.entry(line.clone()).or_default();
+            let used = state.keys.entry(address.clone()).or_default();
             (used.slots, used.back) = (used.slots + 1, 0);
-            slot.keys.push(line);
+            slot.keys.push(address);
         }
         drop(state);
         room.then_some(slot)
     }
 
-    fn sit(&self, state: &mut State, keys: Vec<Key>) -> Slot {
+    fn occupy(&self, state: &mut State, keys: Vec<Key>) -> Slot {
         state.taken += 1;
         for key in &keys {
             let used = state.keys.entry(key.clone()).or_default();
@@ -146,7 +143,7 @@ impl SlotPool {
     }
 
     fn leave(&self, keys: &[Key]) {
-        let mut state = self.state();
+        let mut state = locked(&self.state);
         state.taken -= 1;
         for key in keys {
             if let Some(used) = state.keys.get_mut(key) {
@@ -157,7 +154,7 @@ impl SlotPool {
         let (mut left, mut given) = (VecDeque::new(), Vec::new());
         while let Some(waiting) = state.waiting.pop_front() {
             match state.fits(self, &waiting.keys) && !waiting.say.is_closed() {
-                true => given.push((self.sit(&mut state, waiting.keys), waiting.say)),
+                true => given.push((self.occupy(&mut state, waiting.keys), waiting.say)),
                 false => left.push_back(waiting),
             }
         }
@@ -234,7 +231,10 @@ mod tests {
         assert!(pool.add_address(other, line("1.1.1.1")).is_none(), "the address is full");
         drop(slots);
         assert!(waits.await.is_ok(), "the waiter gets the slot");
-        assert!(pool.state().keys.is_empty() && pool.state().taken == 0, "everything is released");
+        assert!(
+            locked(&pool.state).keys.is_empty() && locked(&pool.state).taken == 0,
+            "everything is released"
+        );
     }
 
     #[tokio::test]
@@ -245,9 +245,9 @@ mod tests {
         assert!(std::future::poll_fn(|cx| Poll::Ready(waits.as_mut().poll(cx).is_pending())).await);
         // The waiter has been assigned the slot but has not received it.
         drop(slot);
-        assert_eq!(pool.state().taken, 1);
+        assert_eq!(locked(&pool.state).taken, 1);
         drop(waits);
-        assert_eq!(pool.state().taken, 0);
+        assert_eq!(locked(&pool.state).taken, 0);
     }
 
     #[tokio::test]
@@ -260,9 +260,9 @@ mod tests {
         }
         assert_eq!((pauses[0], pauses[1], pauses[3]), (1_000, 2_000, 4_000));
         assert_eq!(pauses[19], 60_000);
-        assert!(pool.state().waiting.is_empty(), "no waiters");
+        assert!(locked(&pool.state).waiting.is_empty(), "no waiters");
         drop(slots);
         let _slot = pool.slot(vec![line("x")]).await;
-        assert_eq!(pool.state().keys[&line("x")].back, 0, "the delay is reset");
+        assert_eq!(locked(&pool.state).keys[&line("x")].back, 0, "the delay is reset");
     }
 }

@@ -1,11 +1,11 @@
 //! Downloads: sends a blob part by part, as fast as the client reads.
 
 use super::range::{Wanted, wanted};
-use super::{Caller, ask, invalid, tag};
+use super::{Caller, ask, tag};
 use crate::http::body::{Body, LastWord, Stream};
 use crate::http::pace::Pace;
-use crate::http::problem::{No, Problem};
-use crate::http::{page, to_wire};
+use crate::http::page;
+use crate::http::problem::{No, Problem, invalid};
 use crate::node::Handle;
 use crate::node::parts::Missing;
 use crate::task::spawn;
@@ -124,7 +124,7 @@ impl Page {
     ) -> Result<Page, No> {
         let fields = format!("{{\"blob\":\"{name}\",\"offset\":{offset},\"limit\":{limit}}}");
         let answer = page::asked(handle, principal, super::spec("parts"), &fields, None).await;
-        serde_json::from_str(&answer.map_err(to_wire::unanswered)?.json).map_err(|_| undecodable())
+        serde_json::from_str(&answer?.json).map_err(|_| undecodable())
     }
 
     /// Its parts, and whether each is redacted.

@@ -1,10 +1,10 @@
 //! Uploads: splits a body into parts. While one part is written, the next is read.
 
-use super::{COMPLETE, Caller, OFFSET, UNKNOWN, call, came, invalid, settled, spec, submit, tag};
+use super::{COMPLETE, Caller, OFFSET, UNKNOWN, call, offset_response, settled, spec, submit, tag};
 use crate::http::Server;
 use crate::http::body::Body;
 use crate::http::pace::{Pace, Phase};
-use crate::http::problem::{No, Problem, quoted};
+use crate::http::problem::{No, Problem, invalid, quoted};
 use crate::http::to_wire;
 use crate::node::{Handle, Pending, Submission};
 use crate::task::{blocking, spawn};
@@ -51,7 +51,7 @@ impl Server {
         let _room = self.upload_room(PART)?;
         let begun = call(caller, "begin", &beginning(caller, headers, name.as_deref(), size)?).await?;
         if begun["stored"] == true {
-            return stored(caller, &there(&begun, name.as_deref().unwrap_or_default()));
+            return stored(caller, &existing(&begun, name.as_deref().unwrap_or_default()));
         }
         let mut upload = Upload::new(caller, &begun, 0)?;
         // An upload without a name could not be found again.
@@ -64,10 +64,12 @@ impl Server {
         match (taken, name.as_deref()) {
             (Ok(reply), _) => stored(caller, &reply),
             // Another caller sent the same blob and finished first.
-            (Err(no), Some(name)) if no.code() == "not_found" => match again(caller, name).await {
-                Some(reply) => stored(caller, &reply),
-                None => Err(no),
-            },
+            (Err(no), Some(name)) if no.code() == "not_found" => {
+                match stored_by_another(caller, name).await {
+                    Some(reply) => stored(caller, &reply),
+                    None => Err(no),
+                }
+            }
             (Err(no), _) => Err(no),
         }
     }
@@ -81,7 +83,7 @@ impl Server {
         incoming: Incoming,
         pace: &Arc<Pace>,
     ) -> Result<Response<Body>, No> {
-        let offset = said(headers)?;
+        let offset = offset_of(headers)?;
         let ends = headers.get(COMPLETE).is_some_and(|value| value == "?1");
         let _room = self.upload_room(PART)?;
         let shown = super::ask(caller, "upload", &format!("{{\"upload\":{number}}}")).await?;
@@ -98,7 +100,7 @@ impl Server {
         let _more = self.upload_room((upload.part_bytes as u64).saturating_sub(PART))?;
         upload.take(incoming, pace).await?;
         if !ends {
-            return Ok(came(204, upload.next));
+            return Ok(offset_response(204, upload.next));
         }
         stored(caller, &upload.seal(None).await?)
     }
@@ -143,7 +145,7 @@ fn beginning(
 }
 
 /// The offset given in the headers.
-fn said(headers: &HeaderMap) -> Result<u64, No> {
+fn offset_of(headers: &HeaderMap) -> Result<u64, No> {
     let offset = headers.get(OFFSET).and_then(|offset| offset.to_str().ok()?.trim().parse().ok());
     offset.ok_or_else(|| {
         invalid("missing `Upload-Offset` header; send the offset that blob.begin or HEAD returned")
@@ -166,13 +168,13 @@ fn stored(caller: &Caller<'_>, reply: &Value) -> Result<Response<Body>, No> {
 }
 
 /// The reply for a blob that another caller has just stored.
-async fn again(caller: &Caller<'_>, name: &str) -> Option<Value> {
+async fn stored_by_another(caller: &Caller<'_>, name: &str) -> Option<Value> {
     let begun = call(caller, "begin", &format!("{{\"blob\":\"{name}\"}}")).await.ok()?;
-    (begun["stored"] == true).then(|| there(&begun, name))
+    (begun["stored"] == true).then(|| existing(&begun, name))
 }
 
 /// The reply for a blob that already existed, in the same form as for a new one.
-fn there(begun: &Value, name: &str) -> Value {
+fn existing(begun: &Value, name: &str) -> Value {
     let mut reply = serde_json::json!({"blob": name, "size": begun["offset"], "fresh": false});
     for word in ["until", "index"].iter().filter(|word| !begun[**word].is_null()) {
         reply[*word] = begun[*word].clone();
@@ -192,7 +194,7 @@ struct Upload<'c> {
     /// Bytes from `next` on.
     gathered: BytesMut,
     /// The part that is being written.
-    flying: Option<Pending>,
+    in_flight: Option<Pending>,
     /// Whether the rest at the end of the body is the last part.
     ends: bool,
     orphan: Option<Orphan>,
@@ -214,7 +216,7 @@ impl<'c> Upload<'c> {
             read: offset,
             next,
             gathered: BytesMut::new(),
-            flying: None,
+            in_flight: None,
             ends: true,
             orphan: None,
         })
@@ -231,7 +233,7 @@ impl<'c> Upload<'c> {
                 Some(Err(_)) => {
                     pace.enter(Phase::Busy);
                     // Wait for the part in flight, so that the client can continue after it.
-                    self.land().await?;
+                    self.wait_for_part().await?;
                     return Err(invalid(
                         "the body ended early; continue from the offset that blob.begin returns",
                     )
@@ -260,7 +262,7 @@ impl<'c> Upload<'c> {
         if self.ends && !self.gathered.is_empty() {
             self.send(self.gathered.len()).await?;
         }
-        self.land().await.map(drop)
+        self.wait_for_part().await.map(drop)
     }
 
     /// Keeps the bytes that are not stored yet.
@@ -289,11 +291,11 @@ impl<'c> Upload<'c> {
         let request = made.await.flatten().ok_or_else(|| {
             invalid(format!("no part can start at offset {offset} of this upload; abort it and start again"))
         })?;
-        if self.land().await? >= offset + length as u64 {
+        if self.wait_for_part().await? >= offset + length as u64 {
             // Another client sends the same blob and is further ahead.
             return Ok(());
         }
-        self.flying = Some(handle.submit(Submission {
+        self.in_flight = Some(handle.submit(Submission {
             request,
             class: Class::Normal,
             agent: agent.to_owned(),
@@ -305,9 +307,9 @@ impl<'c> Upload<'c> {
     }
 
     /// Waits until the submitted part is written and returns the new offset. Skips bytes that are already stored.
-    async fn land(&mut self) -> Result<u64, No> {
-        let Some(flying) = self.flying.take() else { return Ok(0) };
-        let told = settled(flying).await?["offset"].as_u64().unwrap_or(0);
+    async fn wait_for_part(&mut self) -> Result<u64, No> {
+        let Some(in_flight) = self.in_flight.take() else { return Ok(0) };
+        let told = settled(in_flight).await?["offset"].as_u64().unwrap_or(0);
         if told > self.next {
             let ahead = (told - self.next).min(self.gathered.len() as u64);
             self.gathered.advance(ahead as usize);
@@ -321,7 +323,8 @@ impl<'c> Upload<'c> {
         let blob = name.map(|name| format!(",\"blob\":\"{name}\"")).unwrap_or_default();
         let sealed = call(self.caller, "seal", &format!("{{\"upload\":{}{blob}}}", self.number)).await;
         match &sealed {
-            Ok(_) => drop(self.orphan.take().map(Orphan::found)),
+            // The upload has become a blob, and must not be aborted.
+            Ok(_) => self.orphan.take().into_iter().for_each(|mut orphan| orphan.abort = None),
             Err(no) if no.code() == "conflict" && self.orphan.is_none() && self.complete().await => {
                 let abort = submit(self.caller, "abort", &format!("{{\"upload\":{}}}", self.number));
                 if let Ok(pending) = abort {
@@ -351,11 +354,6 @@ impl Orphan {
         let fields = format!("{{\"upload\":{upload}}}");
         let abort = caller.command(None, None, spec("abort"), &fields).ok();
         Orphan { handle: caller.handle.clone(), abort }
-    }
-
-    /// The upload has become a blob.
-    fn found(mut self) {
-        self.abort = None;
     }
 }
 

@@ -2,7 +2,7 @@
 //!
 //! The event log has no index and is read forwards, so the search takes growing ranges from the end.
 
-use super::Asked;
+use super::Params;
 use crate::http::problem::{No, Problem, quoted};
 use crate::node::{Cursor, Event, Handle, Silence};
 use serde_json::{Value, json};
@@ -42,9 +42,9 @@ pub(super) fn scan(
 }
 
 /// The events from index `first` to `last` that have `text`, and one of the fields `of=FIELD:VALUE`.
-pub(super) fn search(handle: &Handle, principal: &str, asked: &Asked) -> Result<Value, No> {
-    let text = asked.all("text").next().unwrap_or_default().to_lowercase();
-    let things: Vec<_> = asked.all("of").filter_map(|of| of.split_once(':')).collect();
+pub(super) fn search(handle: &Handle, principal: &str, params: &Params) -> Result<Value, No> {
+    let text = params.all("text").next().unwrap_or_default().to_lowercase();
+    let things: Vec<_> = params.all("of").filter_map(|of| of.split_once(':')).collect();
     let agent = things.iter().find(|(field, _)| *field == "agent").map(|(_, name)| *name);
     // Quotes within a JSON string are escaped, so these match only fields.
     let members = things.iter().copied().chain(agent.map(|name| ("to", name))).flat_map(|(field, value)| {
@@ -57,7 +57,7 @@ pub(super) fn search(handle: &Handle, principal: &str, asked: &Asked) -> Result<
             || members.iter().any(|member| event.data.contains(member)))
             && (text.is_empty() || event.data.to_lowercase().contains(&text) || event.name().contains(&text))
     };
-    let (first, mut last) = (asked.number("first")?.max(1), asked.number("last")?.min(handle.index().0));
+    let (first, mut last) = (params.number("first")?.max(1), params.number("last")?.min(handle.index().0));
     let (mut found, mut range, since) = (Vec::new(), RANGES.0, Instant::now());
     while last >= first && found.len() < PAGE && since.elapsed() < EFFORT {
         let (mut newest, mut rest) = (VecDeque::<Event>::new(), last.saturating_sub(range).max(first - 1));

@@ -2,7 +2,7 @@
 //!
 //! Holds of one agent and kind that begin in the same small part of the period are joined, so the answer does not grow with their number.
 
-use super::Asked;
+use super::Params;
 use super::events::scan;
 use crate::http::problem::No;
 use crate::node::{Event, Handle};
@@ -145,11 +145,11 @@ impl Holds {
 }
 
 /// The holds between the times `from` and `to`, as of the index `last` and the time `now`. With `fit`, the period begins with the first hold.
-pub(super) fn search(handle: &Handle, principal: &str, asked: &Asked) -> Result<Value, No> {
+pub(super) fn search(handle: &Handle, principal: &str, params: &Params) -> Result<Value, No> {
     let (from, to, last) =
-        (asked.number("from")?, asked.number("to")?, asked.number("last")?.min(handle.index().0));
-    let mut holds = Holds { from, to, fit: asked.all("fit").next().is_some(), ..Holds::default() };
-    let (mut now, mut after) = (asked.number("now")?, 0);
+        (params.number("from")?, params.number("to")?, params.number("last")?.min(handle.index().0));
+    let mut holds = Holds { from, to, fit: params.all("fit").next().is_some(), ..Holds::default() };
+    let (mut now, mut after) = (params.number("now")?, 0);
     scan(
         handle,
         principal,

@@ -6,13 +6,14 @@
 //!
 //! The secret is not stored, so a file is of no use without it. A session ends with its token, and outlasts a restart of the node.
 
-use crate::http::tls::now_ms;
-use crate::node::{chance, write_durably};
+use crate::files::{create_private_dir, write_durably};
+use crate::hex::hex;
+use crate::node::chance;
+use crate::stamp::now_ms;
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use ring::aead::{Aad, CHACHA20_POLY1305, LessSafeKey, Nonce, UnboundKey};
-use std::fs::{self, DirBuilder};
+use std::fs;
 use std::io;
-use std::os::unix::fs::DirBuilderExt;
 use std::path::{Path, PathBuf};
 
 /// How long a link is valid by default.
@@ -58,10 +59,10 @@ impl Sessions {
     }
 
     fn store(&self, kind: &str, token: &str, until: u64) -> io::Result<String> {
-        DirBuilder::new().recursive(true).mode(0o700).create(&self.0)?;
+        create_private_dir(&self.0)?;
         self.sweep()?;
         let (secret, until, mut sealed) =
-            (chance::hex(&chance::bytes::<32>()?), until.to_le_bytes(), Vec::from(token));
+            (hex(&chance::bytes::<32>()?), until.to_le_bytes(), Vec::from(token));
         let (key, nonce) = cipher(&secret);
         key.seal_in_place_append_tag(nonce, Aad::from(until), &mut sealed)
             .map_err(|_| io::Error::other("cannot encrypt"))?;

@@ -4,7 +4,8 @@
 
 use super::session::{Error, Session};
 use crate::http::pace::Pace;
-use crate::node::{Handle, held};
+use crate::mutex::locked;
+use crate::node::Handle;
 use bytes::Bytes;
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::{Arc, Mutex};
@@ -38,7 +39,7 @@ struct Mailbox {
 impl Channels {
     /// Delivers a message, and returns the number of receivers.
     pub fn publish(&self, handle: &Handle, channel: &Bytes, message: &Bytes) -> u64 {
-        let [channels, patterns] = &*held(&self.0);
+        let [channels, patterns] = &*locked(&self.0);
         let direct = channels.get(channel).into_iter().map(|all| (None, all));
         let matching = patterns
             .iter()
@@ -46,11 +47,10 @@ impl Channels {
             .map(|(pattern, all)| (Some(pattern), all));
         let (name, mut count) = (String::from_utf8_lossy(channel), 0);
         for (pattern, all) in direct.chain(matching) {
-            for mailbox in all
-                .values()
-                .filter(|to| to.space == handle.space() && handle.may_read(&held(&to.token), "redis", &name))
-            {
-                let mut unread = held(&mailbox.unread);
+            for mailbox in all.values().filter(|to| {
+                to.space == handle.space() && handle.may_read(&locked(&to.token), "redis", &name)
+            }) {
+                let mut unread = locked(&mailbox.unread);
                 if unread.bytes.len() > UNREAD_MAX {
                     mailbox.pace.end();
                     continue;
@@ -83,17 +83,17 @@ impl Subscriber<'_> {
     }
 
     pub fn take_mail(&self, out: &mut Reply) {
-        out.bytes.extend(std::mem::take(&mut held(&self.mailbox.unread).bytes));
+        out.bytes.extend(std::mem::take(&mut locked(&self.mailbox.unread).bytes));
     }
 
     /// Writes further messages in this version of the protocol.
     pub fn speak(&self, resp3: bool) {
-        held(&self.mailbox.unread).resp3 = resp3;
+        locked(&self.mailbox.unread).resp3 = resp3;
     }
 
     /// Delivers further messages with the rights of this token.
     pub fn authenticate(&self, token: [u8; 32]) {
-        *held(&self.mailbox.token) = token;
+        *locked(&self.mailbox.token) = token;
     }
 
     fn len(&self) -> usize {
@@ -103,12 +103,12 @@ impl Subscriber<'_> {
     fn add(&mut self, kind: usize, name: &[u8]) {
         // A copy, so that the connection's buffer is not kept.
         let name = Bytes::copy_from_slice(name);
-        held(&self.channels.0)[kind].entry(name.clone()).or_default().insert(self.id, self.mailbox.clone());
+        locked(&self.channels.0)[kind].entry(name.clone()).or_default().insert(self.id, self.mailbox.clone());
         self.names[kind].insert(name);
     }
 
     fn remove(&mut self, kind: usize, name: &Bytes) {
-        let all = &mut held(&self.channels.0)[kind];
+        let all = &mut locked(&self.channels.0)[kind];
         if self.names[kind].remove(name)
             && all.get_mut(name).is_some_and(|each| each.remove(&self.id).is_some() && each.is_empty())
         {

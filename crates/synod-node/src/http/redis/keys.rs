@@ -121,17 +121,7 @@ impl Session<'_> {
             Err(error) => return Ok(Err(error)),
         };
         let agent = self.user.as_ref().and_then(|user| user.agent.as_deref()).unwrap_or(&principal);
-        let (key, sequence, trace, guards) = (None, None, None, Vec::new());
-        let mut request = Request::new(&Envelope {
-            principal: &principal,
-            agent,
-            key,
-            sequence,
-            trace,
-            guards,
-            verified: false,
-            signed: None,
-        });
+        let mut request = Request::new(&Envelope { principal: &principal, agent, ..Envelope::default() });
         redis::encode(
             calls.iter().map(|call| (call.op, &call.words[..])),
             &mut request,

@@ -4,7 +4,8 @@
 
 use super::parse::Words;
 use super::session::Error;
-use crate::node::{chance::hex, held};
+use crate::hex::hex;
+use crate::mutex::locked;
 use bytes::Bytes;
 use ring::digest::{SHA1_FOR_LEGACY_USE_ONLY, digest};
 use std::collections::HashMap;
@@ -117,7 +118,7 @@ impl Scripts {
         let script = self.find(hash.as_bytes()).or_else(known).ok_or(
             "ERR Synod runs no scripts, and recognises only those that release or extend a lock; use MULTI with WATCH, or LOCK.ACQUIRE",
         )?;
-        let mut loaded = held(&self.0);
+        let mut loaded = locked(&self.0);
         if loaded.len() >= LOADED_MAX {
             loaded.clear();
         }
@@ -126,7 +127,7 @@ impl Scripts {
     }
 
     pub fn find(&self, hash: &[u8]) -> Option<Script> {
-        held(&self.0).get(&String::from_utf8_lossy(hash).to_ascii_lowercase()).copied()
+        locked(&self.0).get(&String::from_utf8_lossy(hash).to_ascii_lowercase()).copied()
     }
 
     /// Replaces the words of `EVAL` or `EVALSHA` by those of the machine's command: the token, milliseconds, and the keys.

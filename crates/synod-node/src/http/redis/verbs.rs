@@ -6,7 +6,7 @@
 use super::session::{Closed, Command, Session, hung_up, lower};
 use crate::http::caller::Caller;
 use crate::http::from_wire::RequestOptions;
-use crate::http::problem::{No, Problem};
+use crate::http::problem::{No, Problem, invalid};
 use crate::http::{guard, routes};
 use bytes::Bytes;
 use serde_json::value::RawValue;
@@ -32,13 +32,12 @@ type Headers<'w> = Vec<(String, &'w [u8])>;
 
 /// The fields of a command as JSON. Its options are added to `headers`.
 fn fields<'w>(spec: &Spec, words: &'w [Bytes], headers: &mut Headers<'w>) -> Result<Cow<'w, [u8]>, No> {
-    let invalid = |why: &str| {
-        Problem::of("invalid", format!("{why}; send pairs of field and value, or one JSON document"))
-    };
+    let malformed =
+        |why: &str| invalid(format!("{why}; send pairs of field and value, or one JSON document"));
     let document = words.get(1).filter(|first| first.trim_ascii_start().starts_with(b"{"));
     let (pairs, rest) = words[1 + usize::from(document.is_some())..].as_chunks::<2>();
     if !rest.is_empty() {
-        return Err(invalid("a field has no value"));
+        return Err(malformed("a field has no value"));
     }
     let mut given = Vec::with_capacity(pairs.len());
     for [name, value] in pairs {
@@ -47,18 +46,18 @@ fn fields<'w>(spec: &Spec, words: &'w [Bytes], headers: &mut Headers<'w>) -> Res
             if headers.len() >= OPTIONS_MAX
                 || value.iter().any(|byte| byte.is_ascii_control() && *byte != b'\t')
             {
-                return Err(invalid("an option is not a valid header, or there are too many"));
+                return Err(malformed("an option is not a valid header, or there are too many"));
             }
             headers.push((name, value));
         } else {
             let value = str::from_utf8(value)
-                .map_err(|_| invalid(&format!("`{name}` is not UTF-8, so it needs `{name}_base64`")))?;
+                .map_err(|_| malformed(&format!("`{name}` is not UTF-8, so it needs `{name}_base64`")))?;
             given.push((name, value));
         }
     }
     match document {
         Some(document) if given.is_empty() => Ok(Cow::Borrowed(document)),
-        Some(_) => Err(invalid("there are fields after a JSON document")),
+        Some(_) => Err(malformed("there are fields after a JSON document")),
         None => Ok(json::words(spec, &given)?.into_bytes().into()),
     }
 }
@@ -92,8 +91,8 @@ impl Session<'_> {
         let one = |command: &'c Command| match command {
             Command::Verb(spec, words) if !is_watching => {
                 let fields = fields(spec, words, &mut headers)?;
-                let fields: &RawValue = serde_json::from_slice(&fields)
-                    .map_err(|error| Problem::of("invalid", error.to_string()))?;
+                let fields: &RawValue =
+                    serde_json::from_slice(&fields).map_err(|error| invalid(error.to_string()))?;
                 Ok(format!("{{\"{}\":{fields}}}", spec.name()))
             }
             _ => Err(Problem::of(

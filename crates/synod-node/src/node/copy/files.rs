@@ -1,10 +1,11 @@
 //! Which files of a data directory belong to a copy, and how a replaced file is recognised.
 
+use crate::files::{entries, found, read_at};
 use crate::node::parts::FOLDER;
 use serde::{Deserialize, Serialize};
 use std::fs::{File, Metadata};
 use std::io::{self, ErrorKind};
-use std::os::unix::fs::{FileExt, MetadataExt};
+use std::os::unix::fs::MetadataExt;
 use std::path::{Component, Path};
 use std::time::UNIX_EPOCH;
 use synod_core::ids::Index;
@@ -49,10 +50,7 @@ fn identity(about: &Metadata) -> String {
 }
 
 fn listed(data: &Path, path: &Path) -> io::Result<Option<Listed>> {
-    let about = match path.metadata() {
-        Err(error) if error.kind() == ErrorKind::NotFound => return Ok(None),
-        about => about?,
-    };
+    let Some(about) = found(path.metadata())? else { return Ok(None) };
     let inside = path.strip_prefix(data).ok().and_then(Path::to_str);
     let Some(inside) = inside.filter(|_| about.is_file()) else { return Ok(None) };
     let written = (about.mtime().max(0) as u64) * 1_000_000_000 + about.mtime_nsec().max(0) as u64;
@@ -67,17 +65,8 @@ fn listed(data: &Path, path: &Path) -> io::Result<Option<Listed>> {
 
 /// The files of a folder whose names satisfy `wanted`, sorted by name.
 fn within(data: &Path, dir: &Path, wanted: &dyn Fn(&str) -> bool) -> io::Result<Vec<Listed>> {
-    let mut paths = Vec::new();
-    let entries = match std::fs::read_dir(dir) {
-        Err(error) if error.kind() == ErrorKind::NotFound => return Ok(Vec::new()),
-        entries => entries?,
-    };
-    for entry in entries {
-        let entry = entry?;
-        if entry.file_name().to_str().is_some_and(wanted) {
-            paths.push(entry.path());
-        }
-    }
+    let entries = entries(dir)?.into_iter().filter(|entry| entry.file_name().to_str().is_some_and(wanted));
+    let mut paths: Vec<_> = entries.map(|entry| entry.path()).collect();
     paths.sort();
     let mut files = Vec::new();
     for path in paths {
@@ -136,25 +125,14 @@ pub fn read(data: &Path, path: &str, file: &str, from: u64, max: u64) -> io::Res
         return Err(io::Error::new(ErrorKind::InvalidInput, format!("`{path}` does not belong to a copy")));
     }
     let path = data.join(path);
-    let same = || match path.metadata() {
-        Err(error) if error.kind() == ErrorKind::NotFound => Ok(false),
-        about => about.map(|about| about.is_file() && identity(&about) == file),
-    };
+    let is_listed = |about: Metadata| about.is_file() && identity(&about) == file;
+    let same = || found(path.metadata()).map(|about| about.is_some_and(is_listed));
     if !same()? {
         return Ok(None);
     }
-    let opened = match File::open(&path) {
-        Err(error) if error.kind() == ErrorKind::NotFound => return Ok(None),
-        opened => opened?,
-    };
+    let Some(opened) = found(File::open(&path))? else { return Ok(None) };
     let mut bytes = vec![0; max.min(PIECE as u64) as usize];
-    let mut filled = 0;
-    while filled < bytes.len() {
-        match opened.read_at(&mut bytes[filled..], from + filled as u64)? {
-            0 => break,
-            read => filled += read,
-        }
-    }
+    let filled = read_at(&opened, &mut bytes, from)?;
     bytes.truncate(filled);
     // A file is overwritten only after its name was given to another, so a file that still has its name was read intact.
     let whole = identity(&opened.metadata()?) == file && filled > 0 && same()?;

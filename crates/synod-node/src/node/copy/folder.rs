@@ -10,13 +10,13 @@
 //! So the previous manifest stays valid until the new one replaces it atomically at the end.
 
 use super::{List, Listed, Source, SpaceAt};
-use crate::node::home::{wipe, write_durably};
+use crate::files::{create_private_dir, found, sync_dir, wipe, write_durably};
 use blake3::Hasher;
 use serde::{Deserialize, Serialize};
 use std::collections::{HashMap, HashSet};
-use std::fs::{self, DirBuilder, File, OpenOptions};
-use std::io::{self, ErrorKind, Read};
-use std::os::unix::fs::{DirBuilderExt, FileExt, OpenOptionsExt};
+use std::fs::{self, File, OpenOptions};
+use std::io::{self, Read};
+use std::os::unix::fs::{FileExt, OpenOptionsExt};
 use std::path::{Path, PathBuf};
 
 /// The manifest's name.
@@ -64,10 +64,7 @@ impl Manifest {
     /// The manifest in `dir`; `None` if no copy was finished there.
     pub fn read(dir: &Path) -> io::Result<Option<Manifest>> {
         let path = dir.join(MANIFEST);
-        let text = match fs::read_to_string(&path) {
-            Err(error) if error.kind() == ErrorKind::NotFound => return Ok(None),
-            text => text?,
-        };
+        let Some(text) = found(fs::read_to_string(&path))? else { return Ok(None) };
         let wrong = |why: String| {
             io::Error::other(format!("{} is not a valid backup manifest: {why}", path.display()))
         };
@@ -111,8 +108,7 @@ pub struct Folder {
 impl Folder {
     /// Opens a directory for copies and creates it if necessary. Fails if it contains anything else.
     pub fn open(dir: &Path) -> io::Result<Folder> {
-        let private = |path: &Path| DirBuilder::new().recursive(true).mode(0o700).create(path);
-        private(dir)?;
+        create_private_dir(dir)?;
         let manifest = Manifest::read(dir)?;
         if manifest.is_none() {
             let own = ["lock", "files", "backup.unfinished"];
@@ -127,7 +123,7 @@ impl Folder {
                 }
             }
         }
-        private(&dir.join("files"))?;
+        create_private_dir(&dir.join("files"))?;
         let lock = lock(dir)?;
         let numbers = numbers(&dir.join("files"))?;
         let known = manifest.iter().flat_map(|manifest| &manifest.files);
@@ -221,13 +217,8 @@ impl Folder {
             let same = (&*kept.life, &kept.listed.file) == (life, &listed.file);
             same && !life.is_empty() && listed.grows() && kept.listed.data <= listed.data
         });
-        let (stored, mut hasher, mut at) = match grown {
-            Some(kept) => match self.hasher(&kept) {
-                Some(hasher) => (kept.stored, hasher, kept.listed.data),
-                None => (self.number(), Hasher::new(), 0),
-            },
-            None => (self.number(), Hasher::new(), 0),
-        };
+        let resumed = grown.and_then(|kept| Some((kept.stored, self.hasher(&kept)?, kept.listed.data)));
+        let (stored, mut hasher, mut at) = resumed.unwrap_or_else(|| (self.number(), Hasher::new(), 0));
         let path = self.stored(stored);
         let file = OpenOptions::new().create(true).truncate(false).write(true).mode(0o600).open(path)?;
         // An interrupted run may have written beyond the length in the manifest.
@@ -276,7 +267,7 @@ impl Folder {
 
     /// Replaces the manifest, then overwrites and removes the files that it does not name.
     fn finish(&mut self, manifest: Manifest) -> io::Result<()> {
-        File::open(self.dir.join("files"))?.sync_all()?;
+        sync_dir(&self.dir.join("files"))?;
         let text = serde_json::to_string_pretty(&manifest).map_err(io::Error::other)?;
         write_durably(&self.dir.join(MANIFEST), &[text.as_bytes(), b"\n"], 0o600)?;
         let named: HashSet<u64> = manifest.files.iter().map(|kept| kept.stored).collect();

@@ -2,12 +2,12 @@
 
 use super::folder::{MANIFEST, lock, path_of, write_sparse};
 use super::{Kept, Listed, Manifest, now};
-use crate::node::home::write_durably;
+use crate::files::{create_private_dir, sync_dir, write_durably};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
-use std::fs::{self, DirBuilder, File, OpenOptions};
+use std::fs::{self, File, OpenOptions};
 use std::io::{self, ErrorKind, Read, Seek, SeekFrom};
-use std::os::unix::fs::{DirBuilderExt, OpenOptionsExt};
+use std::os::unix::fs::OpenOptionsExt;
 use std::path::Path;
 
 /// The file in a space's directory that records restores, one per line.
@@ -45,7 +45,7 @@ pub fn restore(
     mut progress: impl FnMut(u64),
 ) -> io::Result<Vec<String>> {
     let _held = lock(dir)?;
-    DirBuilder::new().recursive(true).mode(0o700).create(data)?;
+    create_private_dir(data)?;
     let _data = crate::node::home::lock(data).map_err(io::Error::other)?;
     if !is_backup {
         fs::remove_file(dir.join(MANIFEST))?;
@@ -63,7 +63,7 @@ pub fn restore(
             done += bytes;
             progress(done);
         };
-        let placed = if is_backup { put(dir, kept, data, come) } else { put_away(dir, kept, data) };
+        let placed = if is_backup { copy_file(dir, kept, data, come) } else { move_file(dir, kept, data) };
         if let Err(why) = placed {
             wrong.push(format!("{}: {why}", kept.listed.path));
         }
@@ -83,25 +83,21 @@ pub fn restore(
 }
 
 /// Checks the hash of one file and moves it.
-fn put_away(dir: &Path, kept: &Kept, data: &Path) -> io::Result<()> {
+fn move_file(dir: &Path, kept: &Kept, data: &Path) -> io::Result<()> {
     let (from, to) = (path_of(dir, kept), data.join(&kept.listed.path));
-    DirBuilder::new().recursive(true).mode(0o700).create(to.parent().unwrap_or(data))?;
+    create_private_dir(to.parent().unwrap_or(data))?;
     let file = OpenOptions::new().read(true).write(true).open(&from)?;
     let mut hasher = blake3::Hasher::new();
     hasher.update_reader((&file).take(kept.listed.data))?;
-    if *hasher.finalize().to_hex() != *kept.blake3 {
-        return Err(io::Error::other(format!("files/{} does not match its hash", kept.stored)));
-    }
-    extend(&file, &kept.listed)?;
-    file.sync_all()?;
+    finish(&file, kept, &hasher)?;
     fs::rename(from, to)
 }
 
 /// Copies one file and checks its hash.
-fn put(dir: &Path, kept: &Kept, data: &Path, come: &mut impl FnMut(u64)) -> io::Result<()> {
+fn copy_file(dir: &Path, kept: &Kept, data: &Path, come: &mut impl FnMut(u64)) -> io::Result<()> {
     let to = data.join(&kept.listed.path);
     let folder = to.parent().unwrap_or(data);
-    DirBuilder::new().recursive(true).mode(0o700).create(folder)?;
+    create_private_dir(folder)?;
     let mut from = File::open(path_of(dir, kept)).map_err(|error| match error.kind() {
         ErrorKind::NotFound => io::Error::other(format!("files/{} is missing", kept.stored)),
         _ => error,
@@ -119,20 +115,20 @@ fn put(dir: &Path, kept: &Kept, data: &Path, come: &mut impl FnMut(u64)) -> io::
         at += read as u64;
         come(read as u64);
     }
+    finish(&file, kept, &hasher)
+}
+
+/// Checks the hash of a file, writes the zeros with which a log reserves room after its data, and flushes it.
+fn finish(mut file: &File, kept: &Kept, hasher: &blake3::Hasher) -> io::Result<()> {
     if *hasher.finalize().to_hex() != *kept.blake3 {
         return Err(io::Error::other(format!("files/{} does not match its hash", kept.stored)));
     }
-    extend(&file, &kept.listed)?;
-    file.sync_all()
-}
-
-/// Writes the zeros after the data, with which a log reserves room on the disk.
-fn extend(file: &File, listed: &Listed) -> io::Result<()> {
+    let Listed { bytes, data, .. } = kept.listed;
     // Zeros at the end of the data were left out as well.
-    file.set_len(listed.data)?;
-    let mut rest = file;
-    rest.seek(SeekFrom::Start(listed.data))?;
-    io::copy(&mut io::repeat(0).take(listed.bytes - listed.data), &mut rest).map(drop)
+    file.set_len(data)?;
+    file.seek(SeekFrom::Start(data))?;
+    io::copy(&mut io::repeat(0).take(bytes - data), &mut file)?;
+    file.sync_all()
 }
 
 /// Records the restore in each space.
@@ -160,5 +156,5 @@ fn flush(manifest: &Manifest, data: &Path) -> io::Result<()> {
         folders.extend(data.join(&kept.listed.path).ancestors().skip(1).map(Path::to_owned));
     }
     let within = folders.iter().filter(|folder| folder.starts_with(data));
-    within.rev().try_for_each(|folder| File::open(folder)?.sync_all())
+    within.rev().try_for_each(|folder| sync_dir(folder))
 }

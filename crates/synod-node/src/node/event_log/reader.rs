@@ -2,9 +2,9 @@
 
 use super::frame::{self, Frame, HEAD};
 use super::{START, files, path_of};
+use crate::files::read_at;
 use std::fs::File;
 use std::io;
-use std::os::unix::fs::FileExt;
 use std::path::{Path, PathBuf};
 
 /// Bytes read at once.
@@ -127,16 +127,15 @@ impl Open {
         };
         let Some(span) = frame::span(&head) else { return Ok(Step::End) };
         if frame::last_of(&head) < wanted {
-            self.skip(span);
+            self.read += span;
             return Ok(Step::Before);
         }
         let Some(bytes) = self.see(span)? else { return Ok(Step::End) };
         let Some(frame) = Frame::check(bytes.to_vec()) else {
-            let what =
-                format!("the frame at byte {} does not match its checksum", self.at + self.read as u64);
+            let what = format!("the frame at byte {} does not match its checksum", self.offset());
             return Err(io::Error::new(io::ErrorKind::InvalidData, what));
         };
-        self.skip(span);
+        self.read += span;
         Ok(Step::Frame(frame))
     }
 
@@ -146,20 +145,10 @@ impl Open {
             self.at += self.read as u64;
             self.read = 0;
             self.chunk.resize(n.max(CHUNK), 0);
-            let mut filled = 0;
-            while filled < self.chunk.len() {
-                match self.file.read_at(&mut self.chunk[filled..], self.at + filled as u64)? {
-                    0 => break,
-                    more => filled += more,
-                }
-            }
+            let filled = read_at(&self.file, &mut self.chunk, self.at)?;
             self.chunk.truncate(filled);
         }
         Ok(self.chunk.get(self.read..self.read + n))
-    }
-
-    fn skip(&mut self, n: usize) {
-        self.read += n;
     }
 
     /// The current offset in the file.

@@ -6,9 +6,10 @@
 use super::frame;
 use super::reader::end_of;
 use super::{FILE_MAX, MAGIC, START, files, path_of};
-use std::fs::{DirBuilder, File};
+use crate::files::create_private_dir;
+use std::fs::File;
 use std::io;
-use std::os::unix::fs::{DirBuilderExt, FileExt, OpenOptionsExt};
+use std::os::unix::fs::{FileExt, OpenOptionsExt};
 use std::path::{Path, PathBuf};
 use synod_core::effects::Effects;
 
@@ -37,7 +38,7 @@ pub struct Writer {
 impl Writer {
     /// Opens the event log in `dir` and cuts it back to its last valid frame.
     pub fn open(dir: &Path) -> io::Result<Writer> {
-        DirBuilder::new().recursive(true).mode(0o700).create(dir)?;
+        create_private_dir(dir)?;
         let mut writer = Writer {
             dir: dir.to_owned(),
             file: None,

@@ -2,12 +2,11 @@
 //!
 //! Topics, journals and events check their own cursors; this module covers every query with a numeric `after`.
 
+use crate::node::query_fields;
 use std::collections::BTreeMap;
 use std::sync::LazyLock;
 use synod_core::catalogue::{self, Spec};
-use synod_core::codec::Reader;
 use synod_core::fold::Fold;
-use synod_core::json::{NoBodies, Render};
 use synod_core::lineage::ahead;
 use synod_core::record::Kind;
 use synod_core::refusal::Refusal;
@@ -25,16 +24,11 @@ static PAGED: LazyLock<BTreeMap<(u8, u8), &'static Spec>> = LazyLock::new(|| {
 
 /// Refuses a query whose `after` is greater than every number that the space has assigned.
 pub fn check_place(fold: &Fold, query: &[u8]) -> Result<(), Refusal> {
-    let [machine, verb, record @ ..] = query else { return Ok(()) };
+    let [machine, verb, ..] = query else { return Ok(()) };
     let Some(spec) = PAGED.get(&(*machine, *verb)) else { return Ok(()) };
-    let mut json = String::new();
-    // Malformed queries are refused when they are answered.
-    if Render::new(&NoBodies).object_from(spec.fields, Reader::new(record), &mut json).is_err() {
-        return Ok(());
-    }
-    let fields: serde_json::Value = serde_json::from_str(&json).unwrap_or_default();
     let newest = fold.serial().max(fold.index().0);
-    match fields[AFTER].as_u64() {
+    // Malformed queries are refused when they are answered.
+    match query_fields(spec, query)[AFTER].as_u64() {
         Some(after) if after > newest => Err(ahead(
             format!("`after` is {after}, but the highest number in this space is {newest}"),
             newest,

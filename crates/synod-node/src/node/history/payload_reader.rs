@@ -17,9 +17,10 @@
 //! - A query that needs much of the log takes turns with the others.
 
 use super::{Hole, fill_in};
+use crate::mutex::locked;
 use crate::node::handle::Answer;
 use crate::node::pending::{Ended, Outcome};
-use crate::node::shared::{Shared, held};
+use crate::node::shared::Shared;
 use crate::node::{AskError, Fault, panic_text};
 use std::collections::VecDeque;
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -33,7 +34,7 @@ pub const PAYLOAD_READERS: usize = 3;
 const TURN: u64 = 1 << 20;
 
 /// The receiver of an answer, with the answer.
-enum To {
+pub enum To {
     /// The outcome of a command.
     Settled(oneshot::Sender<Ended>, Ended),
     /// The answer to a query.
@@ -41,7 +42,7 @@ enum To {
 }
 
 /// An answer to complete.
-pub struct Completion {
+struct Completion {
     shared: Arc<Shared>,
     to: To,
     holes: Vec<Hole>,
@@ -50,26 +51,6 @@ pub struct Completion {
 }
 
 impl Completion {
-    /// Completes the outcome of a command.
-    pub fn settled(
-        shared: Arc<Shared>,
-        to: oneshot::Sender<Ended>,
-        ended: Ended,
-        holes: Vec<Hole>,
-    ) -> Completion {
-        Completion { shared, to: To::Settled(to, ended), holes, shown: Vec::new() }
-    }
-
-    /// Completes the answer to a query.
-    pub fn asked(
-        shared: Arc<Shared>,
-        to: oneshot::Sender<Result<Answer, AskError>>,
-        answer: Answer,
-        holes: Vec<Hole>,
-    ) -> Completion {
-        Completion { shared, to: To::Asked(to, answer), holes, shown: Vec::new() }
-    }
-
     fn is_query(&self) -> bool {
         matches!(self.to, To::Asked(..))
     }
@@ -160,7 +141,7 @@ struct Work {
 
 impl Work {
     fn work(&self) {
-        let mut queue = held(&self.queue);
+        let mut queue = locked(&self.queue);
         loop {
             let Some(completion) = queue.next() else {
                 if queue.over {
@@ -173,7 +154,7 @@ impl Work {
             queue.asking += usize::from(is_query);
             drop(queue);
             let rest = completion.run();
-            queue = held(&self.queue);
+            queue = locked(&self.queue);
             queue.asking -= usize::from(is_query);
             rest.into_iter().for_each(|rest| queue.put(rest));
             // Another reader may have been waiting to start on a query.
@@ -190,7 +171,7 @@ struct Sender(Arc<Work>);
 
 impl Drop for Sender {
     fn drop(&mut self) {
-        held(&self.0.queue).over = true;
+        locked(&self.0.queue).over = true;
         self.0.news.notify_all();
     }
 }
@@ -203,9 +184,10 @@ impl PayloadReaders {
         (sender, move || work.work())
     }
 
-    /// Queues an answer for completion.
-    pub fn send(&self, completion: Completion) {
-        held(&self.0.0.queue).put(completion);
+    /// Queues an answer whose `holes` have to be filled from the log of this space.
+    pub fn send(&self, shared: &Arc<Shared>, to: To, holes: Vec<Hole>) {
+        let completion = Completion { shared: shared.clone(), to, holes, shown: Vec::new() };
+        locked(&self.0.0.queue).put(completion);
         self.0.0.news.notify_one();
     }
 }

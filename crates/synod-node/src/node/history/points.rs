@@ -10,8 +10,8 @@
 
 use crate::node::logs::View;
 use std::collections::BTreeMap;
-use std::fs::{File, OpenOptions};
-use std::io::{self, Read as _, Write as _};
+use std::fs::OpenOptions;
+use std::io::{self, Write as _};
 use std::os::unix::fs::OpenOptionsExt;
 use std::path::Path;
 use synod_core::entry::Entry;
@@ -60,6 +60,11 @@ impl Points {
     pub fn trim(&mut self, position: u64) {
         let useless = self.known.partition_point(|(_, at)| *at < position);
         self.known.drain(..useless);
+    }
+
+    /// The known points, for the file.
+    pub fn known(&self) -> &[(u64, u64)] {
+        &self.known
     }
 
     /// The first known point.
@@ -167,8 +172,7 @@ pub fn append(path: &Path, points: &[(u64, u64)]) -> io::Result<()> {
 
 /// The points in the file, ascending; invalid records are skipped.
 fn read(path: &Path) -> io::Result<Vec<(u64, u64)>> {
-    let mut bytes = Vec::new();
-    File::open(path)?.read_to_end(&mut bytes)?;
+    let bytes = std::fs::read(path)?;
     if bytes.get(..8) != Some(&MAGIC[..]) {
         return Ok(Vec::new());
     }
@@ -186,13 +190,6 @@ fn read(path: &Path) -> io::Result<Vec<(u64, u64)>> {
         known.push((index, position));
     }
     Ok(known)
-}
-
-impl Points {
-    /// The known points, for the file.
-    pub fn known(&self) -> &[(u64, u64)] {
-        &self.known
-    }
 }
 
 #[cfg(test)]

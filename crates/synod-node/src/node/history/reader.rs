@@ -1,8 +1,8 @@
 //! Finds an entry in the log by index.
 
 use super::points::{self, Points};
+use crate::mutex::locked;
 use crate::node::logs::View;
-use crate::node::shared::held;
 use std::sync::Mutex;
 use synod_core::history::Succession;
 use synod_log::{Entry, Fault, Position, Read};
@@ -50,7 +50,7 @@ impl Reader {
         let mut at = self.look(index, points)?;
         if let (None, Some(oldest)) = (at, self.oldest.take()) {
             // The log was trimmed after the points were recorded: the index may lie after its new start.
-            held(points).trim(oldest);
+            locked(points).trim(oldest);
             at = self.look(index, points)?;
         }
         Ok(at.map(|at| &self.piece[at]))
@@ -87,13 +87,13 @@ impl Reader {
     /// The nearest point before an index. Counts missing points first.
     pub fn near(&mut self, index: u64, points: &Mutex<Points>) -> Result<Option<(u64, u64)>, Fault> {
         let (near, first) = {
-            let points = held(points);
+            let points = locked(points);
             (points.before(index), points.first())
         };
         match (near, first) {
             (None, Some(first)) => {
                 let older = points::missing(&mut *self.view, first)?;
-                let mut points = held(points);
+                let mut points = locked(points);
                 points.extend_back(older);
                 Ok(points.before(index))
             }
@@ -107,12 +107,12 @@ impl Reader {
         position: u64,
         points: &Mutex<Points>,
     ) -> Result<Option<(u64, Succession)>, Fault> {
-        let known = held(points).first();
+        let known = locked(points).first();
         if let Some(first) = known.filter(|(_, at)| *at > position) {
             let older = points::missing(&mut *self.view, first)?;
-            held(points).extend_back(older);
+            locked(points).extend_back(older);
         }
-        let Some((mut next, mut at)) = held(points).before_position(position) else { return Ok(None) };
+        let Some((mut next, mut at)) = locked(points).before_position(position) else { return Ok(None) };
         let mut succession = None;
         loop {
             let Read::Entries(entries) = self.view.read(Position(at), CHUNK)? else { return Ok(None) };

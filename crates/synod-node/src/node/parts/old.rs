@@ -4,7 +4,8 @@
 
 use super::placement::Placement;
 use crate::node::checkpointer::Order;
-use crate::node::rewriting::{Rewriting, Trouble};
+use crate::node::fault::Trouble;
+use crate::node::rewriting::Rewriting;
 use crate::node::{Fault, Handle};
 use crate::task::blocking;
 use std::collections::BTreeSet;
@@ -97,12 +98,11 @@ impl Logged {
 /// Rewrites the log between two indexes without these parts.
 fn erase(handle: &Handle, (first, last): (Index, Index), ids: &BTreeSet<PartId>) -> Result<(), Trouble> {
     let (shared, channel) = (handle.shared.clone(), handle.channel.clone());
-    let later = |fault: Fault| Trouble::Later(fault.to_string());
     let is_beyond = |position: u64| {
-        let next = handle.shared.history.place(position).map_err(later)?;
+        let next = handle.shared.history.place(position).map_err(Trouble::later)?;
         Ok::<_, Trouble>(next.is_some_and(|(next, _)| next > last.0))
     };
-    let from = shared.history.before(first).map_err(later)?;
+    let from = shared.history.before(first).map_err(Trouble::later)?;
     let rewriter = channel.with_log(|log| Ok(log.rewriter()))?;
     let mut rewriting = Rewriting { shared, channel, rewriter, journal: None };
     if !rewriting.parts()?.last().map_or(Ok(false), |closed| is_beyond(closed.next.0))? {

@@ -1,7 +1,8 @@
 //! Reads a part from wherever it is: this node's files, the other nodes, or the log.
 
 use super::placement::{Holder, Placement};
-use crate::node::{Handle, Node, held};
+use crate::mutex::locked;
+use crate::node::{Handle, Node};
 use crate::task::blocking;
 use std::io;
 use std::sync::Arc;
@@ -43,7 +44,7 @@ impl Handle {
         // All nodes again: the part may have moved to one that was asked before.
         let found = self.first_copy(&nodes, part, token).await;
         if let Err(Missing::Lost) = found {
-            held(&self.shared.repair).lost.insert((part.id, part.index));
+            locked(&self.shared.repair).lost.insert((part.id, part.index));
         }
         found
     }
@@ -82,7 +83,7 @@ impl Handle {
 pub fn gather(node: &Node, mut progress: impl FnMut(u64, u64)) -> io::Result<Vec<io::Error>> {
     let Some(cluster) = node.cluster() else { return Ok(Vec::new()) };
     let mut lacking = Vec::new();
-    for handle in node.spaces().iter().filter_map(|name| node.handle(name).ok()) {
+    for handle in node.handles() {
         let needed = handle.channel.with_state(|_, fold| Ok(fold.machines.blob.needed()));
         let (mut needed, stored) =
             (needed.map_err(|_| io::ErrorKind::Interrupted)?, handle.shared.store.list()?);

@@ -11,7 +11,8 @@ use super::old::Logged;
 use super::placement::Placement;
 use super::report::Usage;
 use super::write::DEADLINE;
-use crate::node::{Handle, Node, held};
+use crate::mutex::locked;
+use crate::node::{Handle, Node};
 use crate::task::blocking;
 use futures_util::future::join_all;
 use std::collections::{BTreeMap, BTreeSet};
@@ -65,7 +66,7 @@ struct Walker {
 pub(crate) async fn run(node: Arc<Node>) {
     let mut walkers = BTreeMap::<String, Walker>::new();
     loop {
-        for handle in node.spaces().iter().filter_map(|name| node.handle(name).ok()) {
+        for handle in node.handles() {
             if handle.shared.has_parts() {
                 walkers.entry(handle.space().to_owned()).or_default().look(&node, &handle).await;
             }
@@ -111,7 +112,7 @@ impl Walker {
         if walked.is_err() {
             self.not_before = Some(Instant::now() + AGAIN);
         }
-        let lost = held(&handle.shared.repair).usage.lost;
+        let lost = locked(&handle.shared.repair).usage.lost;
         let why = walked.err().map(|why| format!("cannot repair: {why}; retrying")).or_else(|| {
             (lost > 0).then(|| format!("{lost} parts are on no node; find their blobs with `synod blob where`, then delete these and store them again"))
         });
@@ -170,7 +171,7 @@ impl Walker {
         usage.lost = lost.iter().filter(|(id, _)| placement.ranked(id)[0].is_here).count() as u64;
         let is_done = is_current && usage.missing + usage.surplus + usage.in_log == 0 && garbage.is_empty();
         let is_draining = placement.0.iter().any(|node| node.is_here && node.member.is_draining);
-        *held(&shared.repair) = Repair { usage, lost, is_draining };
+        *locked(&shared.repair) = Repair { usage, lost, is_draining };
 
         let is_kept =
             |(nth, part): &(usize, &Part)| census.is_kept(missing.len() + nth, &placement.holders(&part.id));
@@ -208,7 +209,7 @@ async fn fetch(
         for (part, result) in some.iter().zip(fetched) {
             match result {
                 Ok(()) => {
-                    let usage = &mut held(&shared.repair).usage;
+                    let usage = &mut locked(&shared.repair).usage;
                     (usage.missing, usage.parts) = (usage.missing - 1, usage.parts + 1);
                     usage.bytes += u64::from(part.len);
                 }

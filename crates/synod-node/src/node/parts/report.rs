@@ -2,7 +2,8 @@
 
 use super::placement::{Holder, Placement};
 use crate::cluster::Cluster;
-use crate::node::{Handle, Node, held};
+use crate::mutex::locked;
+use crate::node::{Handle, Node};
 use futures_util::future::join_all;
 use serde::Serialize;
 use serde_json::{Value, json};
@@ -27,15 +28,11 @@ pub struct Usage {
     pub lost: u64,
 }
 
-fn handles(node: &Node) -> Vec<Handle> {
-    node.spaces().iter().filter_map(|name| node.handle(name).ok()).collect()
-}
-
 /// The usage of this node in all spaces, and its disk.
 pub(crate) fn report(node: &Node) -> Value {
     let (mut sum, mut is_draining) = (Usage::default(), true);
-    for handle in handles(node) {
-        let repair = held(&handle.shared.repair);
+    for handle in node.handles() {
+        let repair = locked(&handle.shared.repair);
         let Usage { parts, bytes, missing, surplus, in_log, lost } = repair.usage;
         (sum.parts, sum.bytes, sum.missing) = (sum.parts + parts, sum.bytes + bytes, sum.missing + missing);
         (sum.surplus, sum.in_log, sum.lost) = (sum.surplus + surplus, sum.in_log + in_log, sum.lost + lost);
@@ -73,7 +70,7 @@ fn described(id: u64, member: &Member, said: Option<Value>) -> Value {
 /// The number of parts that this member has, and no other one that answers.
 pub(crate) async fn sole_copies(node: &Node, member: u64) -> usize {
     let mut sole = 0;
-    for handle in handles(node) {
+    for handle in node.handles() {
         let mut needed = handle.needed().await.ok().flatten().unwrap_or_default();
         super::dedup(&mut needed);
         let ids: Vec<PartId> = needed.iter().map(|part| part.id).collect();

@@ -3,13 +3,12 @@
 //! A file gets its name after it is flushed, and is never changed. It is overwritten before it is removed, because it may be redacted later.
 //! A part arrives before the request that refers to it, so the store remembers recent ones, and refuses to drop them.
 
-use crate::node::held;
-use crate::node::home::wipe;
+use crate::files::{create_private_dir, entries, sync_dir, wipe, write_new};
+use crate::mutex::locked;
 use rustix::io::Errno;
 use std::collections::{BTreeMap, BTreeSet};
-use std::fs::{self, DirBuilder, File, OpenOptions};
-use std::io::{self, ErrorKind, Write};
-use std::os::unix::fs::{DirBuilderExt, OpenOptionsExt};
+use std::fs;
+use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicU64, Ordering::SeqCst};
@@ -69,10 +68,7 @@ impl Store {
     }
 
     fn names(&self) -> io::Result<Vec<String>> {
-        match fs::read_dir(&self.dir) {
-            Err(error) if error.kind() == ErrorKind::NotFound => Ok(Vec::new()),
-            entries => entries?.map(|entry| Ok(entry?.file_name().to_string_lossy().into_owned())).collect(),
-        }
+        Ok(entries(&self.dir)?.iter().map(|entry| entry.file_name().to_string_lossy().into_owned()).collect())
     }
 
     /// The bytes of a part. A damaged file is removed, so that it is fetched again.
@@ -94,7 +90,7 @@ impl Store {
 
     /// Durably stores a part for a request that will follow this index.
     pub(super) fn put(&self, part: &PartId, bytes: &[u8], after: Index) -> io::Result<()> {
-        let mut recent = held(&self.recent);
+        let mut recent = locked(&self.recent);
         let after = recent.get(part).map_or(after, |(_, known)| after.max(*known));
         recent.insert(*part, (Instant::now(), after));
         drop(recent);
@@ -118,27 +114,24 @@ impl Store {
         if self.get(part)?.is_none() {
             self.prepare(bytes.len() as u64)?;
             let draft = self.draft();
-            let written = (|| {
-                let mut file = OpenOptions::new().create_new(true).write(true).mode(0o600).open(&draft)?;
-                file.write_all(bytes)?;
-                file.sync_all()?;
-                let _names = held(&self.recent);
+            let written = write_new(&draft, &[bytes], 0o600).and_then(|()| {
+                let _names = locked(&self.recent);
                 if redactions.is_some_and(|known| known != self.redactions()) {
                     return Err(ErrorKind::Interrupted.into());
                 }
                 if self.has(part) { Ok(()) } else { fs::rename(&draft, self.path(part)) }
-            })();
+            });
             written.and(wipe(&draft))?;
         }
-        File::open(&self.dir)?.sync_all()
+        sync_dir(&self.dir)
     }
 
     /// Creates the folder, and checks that the disk has room.
     fn prepare(&self, bytes: u64) -> io::Result<()> {
         if !self.exists() {
-            let _names = held(&self.recent);
-            DirBuilder::new().recursive(true).mode(0o700).create(&self.dir)?;
-            File::open(self.dir.join(".."))?.sync_all()?;
+            let _names = locked(&self.recent);
+            create_private_dir(&self.dir)?;
+            sync_dir(&self.dir.join(".."))?;
         }
         let (free, total) = disk(&self.dir)?;
         match free < bytes + (total / 10).min(RESERVE_MAX) {
@@ -166,7 +159,7 @@ impl Store {
 
     /// Forgets which parts were put before a time.
     pub(super) fn forget(&self, time: Instant) {
-        held(&self.recent).retain(|_, (at, _)| *at >= time);
+        locked(&self.recent).retain(|_, (at, _)| *at >= time);
     }
 
     /// Removes a part of the request at this index, unless a later request is bringing the same part.
@@ -180,7 +173,7 @@ impl Store {
         part: &PartId,
         goes: impl FnOnce(Option<(Instant, Index)>) -> bool,
     ) -> io::Result<bool> {
-        let (recent, draft) = (held(&self.recent), self.draft());
+        let (recent, draft) = (locked(&self.recent), self.draft());
         if !self.has(part) || !goes(recent.get(part).copied()) {
             return Ok(false);
         }
@@ -228,7 +221,7 @@ mod tests {
         let dir = tempfile::tempdir().unwrap();
         let (store, id) = (Store::new(dir.path()), part(b"secret"));
         store.put(&id, b"secret", Index(6)).unwrap();
-        let (before, mut opened) = (store.redactions(), File::open(store.path(&id)).unwrap());
+        let (before, mut opened) = (store.redactions(), fs::File::open(store.path(&id)).unwrap());
         store.redact(&id, Index(7)).unwrap();
         assert_eq!(io::read_to_string(&mut opened).unwrap(), "\0".repeat(6), "its blocks are overwritten");
         assert!(store.restore(&id, b"secret", before).is_err());

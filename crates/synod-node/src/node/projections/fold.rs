@@ -153,9 +153,7 @@ impl Tally {
         group.count += 1;
         self.count += 1;
     }
-}
 
-impl Tally {
     /// The size of the values that a group does not have yet, in bytes.
     fn brings_new(&self, key: &str, values: &[(String, &str)]) -> usize {
         let group = self.groups.get(key);

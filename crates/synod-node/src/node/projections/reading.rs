@@ -1,15 +1,12 @@
 //! Reads the events of a projection page by page, through the normal queries.
 
 use super::{Definition, Event, Tally};
-use crate::node::AskError;
-use crate::node::handle::Answer;
+use crate::node::{Answer, AskError, encode_query};
 use serde::Deserialize;
 use serde_json::{Value, json};
 use std::time::Instant;
 use synod_core::catalogue::{self, Spec};
-use synod_core::entry::Request;
 use synod_core::ids::Index;
-use synod_core::json::encode;
 use synod_core::refusal::Code;
 
 /// Maximum size of the payloads in a page, in bytes.
@@ -74,26 +71,19 @@ impl Reading {
 
     /// Whether events that were already read have been removed.
     pub fn is_stale(&mut self, ask: Ask<'_>) -> Result<bool, AskError> {
-        let now = if self.verb == "read" {
-            match self.ask(ask, "show", self.query.clone()) {
-                Ok(answer) => {
-                    let shown: Value = serde_json::from_str(&answer.json).unwrap_or_default();
-                    shown["oldest"].as_u64()
-                }
-                Err(error) if is_absent(&error) => None,
-                Err(error) => return Err(error),
-            }
-        } else {
-            let mut query = self.query.clone();
+        let is_journal = self.verb == "read";
+        let mut query = self.query.clone();
+        if !is_journal {
             query["limit"] = 1.into();
             query["after"] = self.next.clone();
-            match self.ask(ask, self.verb, query) {
-                Ok(answer) => {
-                    serde_json::from_str::<Page<'_>>(&answer.json).ok().and_then(|page| page.removed)
-                }
-                Err(error) if is_absent(&error) => None,
-                Err(error) => return Err(error),
+        }
+        let now = match self.ask(ask, if is_journal { "show" } else { self.verb }, query) {
+            Ok(answer) if is_journal => {
+                serde_json::from_str::<Value>(&answer.json).unwrap_or_default()["oldest"].as_u64()
             }
+            Ok(answer) => serde_json::from_str::<Page<'_>>(&answer.json).ok().and_then(|page| page.removed),
+            Err(error) if is_absent(&error) => None,
+            Err(error) => return Err(error),
         };
         let stale = self.read_at > 0 && self.forgotten != now;
         self.forgotten = now;
@@ -143,9 +133,7 @@ impl Reading {
 
     fn ask(&self, ask: Ask<'_>, verb: &str, query: Value) -> Result<Answer, AskError> {
         let spec = catalogue::find("journal", verb).ok_or_else(|| super::unreadable("a verb"))?;
-        let mut request = Request::default();
-        encode(spec, &query.to_string(), &mut request, &mut |_| [0; 16]).map_err(AskError::Refused)?;
-        ask(request.bytes, spec)
+        ask(encode_query(spec, &query.to_string()).map_err(AskError::Refused)?, spec)
     }
 }
 

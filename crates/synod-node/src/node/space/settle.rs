@@ -1,12 +1,13 @@
 //! The results of an entry: folded at once, sent when the entry is released.
 
 use super::{Erasure, Fatal, GROWTH_MIN, Held, Job, Made, Order, REST_MAX, REST_MIN, RESTS, Space};
+use crate::hex::hex;
+use crate::mutex::locked;
 use crate::node::checkpoints::SavedCheckpoint;
+use crate::node::event_log;
 use crate::node::replies::{Ready, Waiter};
 use crate::node::rewriting::Rewriting;
-use crate::node::shared::held;
 use crate::node::shared::{Published, Rights};
-use crate::node::{chance, event_log};
 use std::time::Duration;
 use synod_log::{Delivered, Position};
 
@@ -78,8 +79,8 @@ impl Space {
             rewriter: self.parts.log.rewriter(),
         };
         {
-            let mut marks = held(&self.shared.marks);
-            marks.insert(job.index, chance::hex(&job.outcomes));
+            let mut marks = locked(&self.shared.marks);
+            marks.insert(job.index, hex(&job.outcomes));
             while marks.len() > MARKS {
                 marks.pop_first();
             }
@@ -101,7 +102,7 @@ impl Space {
             bits.for_each(|tag| self.shared.announced[tag].set(folded.last.0));
         }
         let (index, position) = (newest.last.0, newest.position.0);
-        // Who sees the index also sees the rights as of it.
+        // Rights first: a caller that sees the new index must also see the new rights.
         if self.held.iter().take(ripe).any(|held| held.folded.rights) {
             self.shared.publish_rights(Rights::of(&self.parts.replica.fold));
         }
@@ -199,7 +200,7 @@ impl Space {
     pub(super) fn made(&mut self, made: Made, worked: Duration) -> Result<(), Fatal> {
         self.making = false;
         let now = self.shared.source.elapsed();
-        // On a busy machine, the checkpointer mostly waits for the processor. That is no work to rest from.
+        // Only processor time counts as work: on a busy machine, the checkpointer mostly waits.
         let took = now.saturating_sub(self.marked).min(worked);
         self.rests_until = now + (took * RESTS).clamp(REST_MIN, REST_MAX);
         if self.trailing || self.freed() >= self.worth_it() {
@@ -214,7 +215,7 @@ impl Space {
                 numbers.checkpoint_bytes.set(bytes);
                 numbers.checkpoints_made.add(1);
                 self.shared.degrade("checkpoint", None);
-                self.let_go(&checkpoints, oldest)
+                self.trim_log(&checkpoints, oldest)
             }
             Made::Failed(why) => {
                 self.shared.degrade("checkpoint", Some(why));
@@ -227,7 +228,7 @@ impl Space {
     /// Trims the log and the event log below a checkpoint that is not the newest, as far as the settings allow.
     ///
     /// Nothing is removed above any of three limits: the durable position; the position of that checkpoint, below which no restart reads; and `oldest`, the first position whose payloads state still refers to.
-    fn let_go(&mut self, checkpoints: &[SavedCheckpoint], oldest: Option<u64>) -> Result<(), Fatal> {
+    fn trim_log(&mut self, checkpoints: &[SavedCheckpoint], oldest: Option<u64>) -> Result<(), Fatal> {
         let fold = &self.parts.replica.fold;
         let keep = if fold.council().is_some() { 0 } else { fold.settings().retain_log_bytes };
         let Some(newest) = checkpoints.last().filter(|_| keep > 0) else { return Ok(()) };

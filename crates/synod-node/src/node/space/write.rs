@@ -2,7 +2,6 @@
 
 use super::{Fatal, Fault, GROWTH_MIN, Item, Space};
 use crate::node::clock::SharedClock;
-use crate::node::intake::is_late;
 use crate::node::lead::Lead;
 use crate::node::replies::Waiter;
 use crate::node::shared::Shared;
@@ -16,7 +15,7 @@ const WITHDRAW_MAX: usize = 4096;
 
 /// A request from the node itself.
 pub(in crate::node) fn own(command: &verbs::Command<'_>) -> Request {
-    let mut request = Request::new(&Envelope { principal: "", agent: "", ..Envelope::default() });
+    let mut request = Request::new(&Envelope::default());
     command.put(&mut request.bytes);
     request
 }
@@ -50,11 +49,10 @@ impl Lead {
 
 /// Drops requests whose callers are gone or whose deadline has passed.
 fn admitted(mut chosen: Vec<Item>, now: Instant, shared: &Shared) -> Vec<Item> {
-    let mut late = Vec::new();
     chosen.iter().for_each(|item| shared.depth(item.submission.class).leave(item.size()));
     chosen.retain(|item| !item.answer.is_closed());
-    late.extend(chosen.extract_if(.., |item| is_late(item, now)));
-    for item in late {
+    for item in chosen.extract_if(.., |item| item.submission.deadline.is_some_and(|deadline| deadline < now))
+    {
         shared.numbers.deadlines.add(1);
         let _ = item.answer.send(Err(Fault::Deadline));
     }
