@@ -8,7 +8,7 @@ use crate::home::Identity;
 use crate::net::Link;
 use crate::receipt::Receipt;
 use crate::roll::Roll;
-use crate::{Member, SpaceId, held, liars, now, request};
+use crate::{Member, SpaceId, liars, now, request};
 use bytes::Bytes;
 use futures_util::stream::{FuturesUnordered, StreamExt};
 use std::collections::HashMap;
@@ -16,6 +16,7 @@ use std::fmt;
 use std::sync::{Arc, Mutex, OnceLock};
 use std::time::Duration;
 use synod_core::entry::Request;
+use synod_node::mutex::locked;
 use synod_node::node::At;
 use tokio::time::{Instant, sleep, timeout, timeout_at};
 
@@ -82,7 +83,7 @@ impl Client {
 
     /// The members that it asks.
     pub fn roll(&self) -> Roll {
-        held(&self.roll).0.clone()
+        locked(&self.roll).0.clone()
     }
 
     /// Signs a request with the key of this client.
@@ -149,7 +150,7 @@ impl Client {
         if let Said::Members(roll) = self.call(&Call::Members(number)).await?.said
             && let Ok(roll) = roll.parse::<Roll>()
         {
-            let mut known = held(&self.roll);
+            let mut known = locked(&self.roll);
             if roll.number > known.0.number {
                 *known = (roll, Arc::default());
             }
@@ -172,7 +173,7 @@ impl Client {
     }
 
     fn links(&self) -> Arc<OnceLock<Vec<Link>>> {
-        let (roll, links) = &*held(&self.roll);
+        let (roll, links) = &*locked(&self.roll);
         let link = |member: &Member| {
             Link::new(&tokio::runtime::Handle::current(), &self.space, &self.identity, member.clone())
         };
@@ -183,7 +184,7 @@ impl Client {
     /// The highest of these numbers that an honest member has reported or exceeded.
     fn reached(&self, reported: &mut [u64]) -> Option<u64> {
         reported.sort_unstable_by(|a, b| b.cmp(a));
-        reported.get(liars(held(&self.roll).0.members.len())).copied()
+        reported.get(liars(locked(&self.roll).0.members.len())).copied()
     }
 
     async fn once(&self, link: &Link, call: Bytes) -> Result<Signed, (Trouble, String)> {

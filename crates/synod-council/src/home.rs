@@ -11,13 +11,12 @@
 use crate::roll::{Card, Roll};
 use crate::{Signer, random};
 use serde_json::{Value, json};
-use std::fs::DirBuilder;
 use std::io::ErrorKind;
-use std::os::unix::fs::{DirBuilderExt, PermissionsExt};
+use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 use synod_core::vote::{hex, unhex};
+use synod_node::files::{create_private_dir, write_durably};
 use synod_node::node::copy::hold;
-use synod_node::node::write_durably;
 
 /// The name of a council's space.
 pub const SPACE: &str = "default";
@@ -59,8 +58,7 @@ impl Identity {
                 data.display()
             ));
         }
-        let made = DirBuilder::new().recursive(true).mode(0o700).create(data);
-        made.map_err(|error| format!("cannot create {}: {error}", data.display()))?;
+        create_private_dir(data).map_err(|error| format!("cannot create {}: {error}", data.display()))?;
         write(&data.join(".gitignore"), "*")?;
         write(&data.join(KEY), json!({"name": name, "address": address, "seed": hex(&identity.seed)}))?;
         Ok(identity)

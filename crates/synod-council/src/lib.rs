@@ -33,7 +33,6 @@ pub mod roll;
 pub use synod_bft::{Key, Signer, lies};
 pub use synod_core::council::{Member, liars, quorum};
 
-use std::sync::{Mutex, MutexGuard, PoisonError};
 use synod_core::ids::Millis;
 
 /// The ID of a council's space. Every signature covers it.
@@ -41,7 +40,7 @@ pub type SpaceId = [u8; 32];
 
 /// The time of this machine.
 pub fn now() -> Millis {
-    Millis(synod_node::node::copy::now())
+    Millis(synod_node::stamp::now_ms())
 }
 
 /// Random bytes from the system.
@@ -55,8 +54,4 @@ fn random<const N: usize>() -> [u8; N] {
 /// A random number for a request, below 2^53.
 pub fn nonce() -> u64 {
     u64::from_le_bytes(random()) >> 11
-}
-
-fn held<T>(lock: &Mutex<T>) -> MutexGuard<'_, T> {
-    lock.lock().unwrap_or_else(PoisonError::into_inner)
 }

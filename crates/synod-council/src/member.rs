@@ -1,7 +1,7 @@
 //! The node of an owner: an ordinary replica whose [`Sequencer`](synod_node::node::Sequencer) is the consensus engine.
 //!
 //! ```text
-//!   server ── peers' messages, checked requests ──▶ seat, on the loop's thread ──▶ engine ──▶ log ──▶ fold
+//!   server ── peers' messages, checked requests ──▶ driver, on the loop thread ──▶ engine ──▶ log ──▶ fold
 //!      ▲                                              │ pool: what waits to be written             │
 //!      └──────────────────────── answers ◀────────────┴────────────────────────────────────────────┘
 //! ```
@@ -9,9 +9,9 @@
 //! A member serves no other API: every caller has a key, and goes through a proxy.
 
 mod answers;
+mod driver;
 pub mod evidence;
 mod pool;
-mod seat;
 mod server;
 
 use crate::call::{Call, Said, Status};
@@ -23,6 +23,7 @@ use std::io;
 use std::net::SocketAddr;
 use std::sync::{Arc, Mutex};
 use synod_core::fold::Fold;
+use synod_node::mutex::locked;
 use synod_node::node::{Config, Node, OpenSequencer, StartError};
 use tokio::net::TcpListener;
 use tokio::sync::{OwnedSemaphorePermit, mpsc, oneshot, watch};
@@ -62,13 +63,13 @@ pub struct Honest;
 
 impl Conduct for Honest {}
 
-/// From the server to the seat. The permit limits the bytes that one connection may have waiting.
+/// From the server to the driver. The permit limits the bytes that one connection may have waiting.
 enum Input {
     Peer(Key, Vec<u8>, OwnedSemaphorePermit),
     Submit(Box<Checked>, oneshot::Sender<answers::Ended>),
 }
 
-/// What the seat and the server share.
+/// What the driver and the server share.
 struct Common {
     home: Home,
     space: SpaceId,
@@ -76,7 +77,7 @@ struct Common {
     /// The members as of the newest entry.
     roll: watch::Sender<Roll>,
     status: Mutex<Status>,
-    /// When the seat has something to do without any input.
+    /// When the driver has something to do without any input.
     wake: watch::Sender<Instant>,
 }
 
@@ -124,10 +125,10 @@ pub fn start(
     let mut config = Config::new(home.replica());
     let parts = Mutex::new(Some((common.clone(), inbox, runtime.clone(), config.logs.clone())));
     let open: OpenSequencer = Arc::new(move |dir, _| {
-        let parts = crate::held(&parts).take().filter(|_| dir.ends_with(SPACE));
+        let parts = locked(&parts).take().filter(|_| dir.ends_with(SPACE));
         let (common, inbox, runtime, logs) =
             parts.ok_or_else(|| StartError::NotServed("a council has one space".to_owned()))?;
-        Ok(Box::new(seat::Seat::open(common, inbox, runtime, &*logs, dir)?))
+        Ok(Box::new(driver::Driver::open(common, inbox, runtime, &*logs, dir)?))
     });
     config.sequencer = Some(open);
     let node = Arc::new(Node::open(config).map_err(|error| error.to_string())?);
@@ -152,7 +153,7 @@ fn bind(address: &str) -> io::Result<TcpListener> {
     TcpListener::from_std(listener)
 }
 
-/// Wakes the loop when the seat wants it.
+/// Wakes the loop when the driver wants it.
 async fn wake_up(node: Arc<Node>, mut wake: watch::Receiver<Instant>) {
     loop {
         let at = *wake.borrow_and_update();

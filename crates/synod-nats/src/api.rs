@@ -9,6 +9,7 @@ use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 use std::io::{self, ErrorKind};
 use std::time::Duration;
+use synod_node::files::found;
 
 /// How long a request may take. After that, its outcome is unknown.
 const TIMEOUT: Duration = Duration::from_secs(1);
@@ -31,11 +32,6 @@ pub struct Span {
     pub first_seq: u64,
     pub last_seq: u64,
     pub bytes: u64,
-}
-
-/// `None` if the error says that the stream does not exist.
-fn found<T>(result: io::Result<T>) -> io::Result<Option<T>> {
-    result.map(Some).or_else(|error| if error.kind() == ErrorKind::NotFound { Ok(None) } else { Err(error) })
 }
 
 /// The name of a space within names of NATS, in which a dot separates.

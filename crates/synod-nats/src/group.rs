@@ -1,7 +1,6 @@
 //! One node's part in the order of a space: the state that its loop shares with the tasks of [`follow`](crate::follow) and [`lead`](crate::lead).
 
 use crate::api::Stream;
-use crate::held;
 use crate::members::Members;
 use crate::order::Order;
 use async_trait::async_trait;
@@ -10,6 +9,7 @@ use std::io;
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::{Duration, Instant};
 use synod_node::cluster::Start;
+use synod_node::mutex::locked;
 use synod_raft::{Decided, Group, Journal, Member, MemberStatus, Options, Status};
 use tokio::sync::{Notify, watch};
 use tokio::task::JoinSet;
@@ -68,7 +68,7 @@ impl Replica {
     pub fn start(start: Start<'_>, members: Arc<Members>) -> io::Result<Arc<Replica>> {
         let Start { space, journal, base, given, options, on_fatal } = start;
         std::fs::create_dir_all(&journal)?;
-        std::fs::File::open(journal.join(".."))?.sync_all()?;
+        synod_node::files::sync_dir(&journal.join(".."))?;
         let state = State {
             order: Order::open(journal.join("terms"), base, options.taken, given.as_deref())?,
             taken: options.taken,
@@ -95,13 +95,13 @@ impl Replica {
             proposed: Notify::new(),
             tasks: Mutex::default(),
         });
-        held(&replica.tasks).spawn(replica.clone().follow());
-        held(&replica.tasks).spawn(replica.clone().campaign());
+        locked(&replica.tasks).spawn(replica.clone().follow());
+        locked(&replica.tasks).spawn(replica.clone().campaign());
         Ok(replica)
     }
 
     pub fn state(&self) -> MutexGuard<'_, State> {
-        held(&self.state)
+        locked(&self.state)
     }
 
     pub fn stream(&self) -> Stream<'_> {
@@ -258,7 +258,7 @@ impl Group for Replica {
     }
 
     async fn stop(&self) {
-        let mut tasks = std::mem::take(&mut *held(&self.tasks));
+        let mut tasks = std::mem::take(&mut *locked(&self.tasks));
         tasks.shutdown().await;
     }
 

@@ -24,21 +24,20 @@ use api::Api;
 use members::Members;
 use settings::Settings;
 use std::io;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 use synod_node::cluster::{Orderer, Start};
+use synod_node::task::Threads;
 use synod_raft::{Group, Member};
-use tokio::runtime::Runtime;
 
 /// How long a starting node waits for NATS. An election there takes up to 10 s.
 const PATIENCE: Duration = Duration::from_secs(30);
 
 /// The connection of a node to NATS.
 pub struct Nats {
+    runtime: Threads,
     settings: serde_json::Value,
     members: Arc<Members>,
-    /// `None` only while it is dropped.
-    runtime: Option<Runtime>,
 }
 
 impl Nats {
@@ -64,11 +63,7 @@ impl Nats {
             io::Result::Ok(members)
         })?;
         runtime.spawn(members.clone().watch());
-        Ok(Nats { settings, members, runtime: Some(runtime) })
-    }
-
-    fn runtime(&self) -> &Runtime {
-        self.runtime.as_ref().expect("the runtime exists until it is dropped")
+        Ok(Nats { settings, members, runtime: runtime.into() })
     }
 }
 
@@ -98,32 +93,21 @@ impl Orderer for Nats {
     }
 
     fn spaces(&self) -> io::Result<Vec<String>> {
-        self.runtime().block_on(self.members.api.spaces())
+        self.runtime.block_on(self.members.api.spaces())
     }
 
     fn register(&self, id: u64, member: Member, only_first: bool) -> io::Result<Option<Vec<Member>>> {
         let register = async || self.members.register(id, &member, only_first).await;
-        self.runtime().block_on(patiently(&|_| {}, register))
+        self.runtime.block_on(patiently(&|_| {}, register))
     }
 
     fn start(&self, start: Start<'_>) -> io::Result<Arc<dyn Group>> {
-        let _within = self.runtime().enter();
+        let _within = self.runtime.enter();
         group::Replica::start(start, self.members.clone()).map(|group| group as _)
-    }
-}
-
-impl Drop for Nats {
-    /// The last user may be a task, which must not wait for a runtime.
-    fn drop(&mut self) {
-        self.runtime.take().into_iter().for_each(Runtime::shutdown_background);
     }
 }
 
 /// An error that only the operator can correct.
 fn refused(why: impl Into<String>) -> io::Error {
     io::Error::new(io::ErrorKind::InvalidInput, why.into())
-}
-
-fn held<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }

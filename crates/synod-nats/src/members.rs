@@ -1,12 +1,12 @@
 //! The nodes of the cluster: one key of the bucket, which every node reads again and again.
 
 use crate::api::Api;
-use crate::held;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::io;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
+use synod_node::mutex::locked;
 use synod_raft::Member;
 
 const KEY: &str = "members";
@@ -65,11 +65,11 @@ impl Members {
     }
 
     pub fn all(&self) -> BTreeMap<u64, Member> {
-        held(&self.known).1.clone()
+        locked(&self.known).1.clone()
     }
 
     fn note(&self, revision: u64, list: &List) {
-        let mut known = held(&self.known);
+        let mut known = locked(&self.known);
         // A server that has lost its majority may answer with an old revision.
         if revision > known.0 {
             *known =

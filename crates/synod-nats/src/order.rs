@@ -99,7 +99,7 @@ impl Order {
     }
 
     fn write(&self, terms: &[(u64, u64)]) -> io::Result<()> {
-        synod_node::node::write_durably(&self.file, &[&serde_json::to_vec(terms)?], 0o600)
+        synod_node::files::write_durably(&self.file, &[&serde_json::to_vec(terms)?], 0o600)
     }
 
     /// The term of a message that was received.

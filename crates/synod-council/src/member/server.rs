@@ -4,7 +4,7 @@ use super::answers::Decided;
 use super::{Common, Input};
 use crate::call::{self, Call, Heard, Refused, Replied, Said, Status, Trouble};
 use crate::net::{self, Frame};
-use crate::{Key, held, now, request};
+use crate::{Key, now, request};
 use bytes::Bytes;
 use serde_json::value::RawValue;
 use std::collections::HashMap;
@@ -13,6 +13,7 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 use synod_core::catalogue;
 use synod_core::entry::Request;
+use synod_node::mutex::locked;
 use synod_node::node::{AskError, At, Cursor, Handle, Node, Outcome};
 use synod_node::task::blocking;
 use tokio::io::BufReader;
@@ -97,7 +98,7 @@ impl Server {
                 .await?
                 .map(drop);
         }
-        let room = held(&self.connections)
+        let room = locked(&self.connections)
             .entry(key)
             .or_insert_with(|| Arc::new(Semaphore::new(CONNECTIONS_MAX)))
             .clone();
@@ -201,7 +202,7 @@ impl Server {
     }
 
     fn status(&self) -> Said {
-        Said::Status(Status { clock: now().0, ..held(&self.common.status).clone() })
+        Said::Status(Status { clock: now().0, ..locked(&self.common.status).clone() })
     }
 
     /// A member that is behind must not answer: together with a liar, its refusal would be believed.

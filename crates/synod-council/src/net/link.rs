@@ -3,13 +3,14 @@
 use super::{Frame, HANDSHAKE, tls};
 use crate::call::Trouble;
 use crate::home::Identity;
-use crate::{Member, SpaceId, held};
+use crate::{Member, SpaceId};
 use bytes::Bytes;
 use std::collections::HashMap;
 use std::io;
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
+use synod_node::mutex::locked;
 use tokio::io::BufReader;
 use tokio::net::TcpStream;
 use tokio::runtime::Handle;
@@ -59,7 +60,7 @@ impl Link {
                     AGAIN.1.min(pause * 2)
                 };
                 states.send_replace(Some(Err(broken)));
-                opened.inspect(|open| held(&open.answers).clear());
+                opened.inspect(|open| locked(&open.answers).clear());
                 tokio::time::sleep(pause).await;
             }
         });
@@ -82,7 +83,7 @@ impl Link {
         let state = self.state.clone().wait_for(Option::is_some).await.map(|state| state.clone());
         let open = state.ok().flatten().ok_or_else(lost)??;
         let ((answer, answered), number) = (oneshot::channel(), open.numbers.fetch_add(1, Relaxed));
-        held(&open.answers).insert(number, answer);
+        locked(&open.answers).insert(number, answer);
         let _forget = Forget(&open, number);
         open.frames.send((number, bytes)).await.map_err(|_| lost())?;
         answered.await.map_err(|_| lost())
@@ -100,7 +101,7 @@ struct Forget<'o>(&'o Open, u64);
 
 impl Drop for Forget<'_> {
     fn drop(&mut self) {
-        held(&self.0.answers).remove(&self.1);
+        locked(&self.0.answers).remove(&self.1);
     }
 }
 
@@ -130,7 +131,7 @@ async fn connection(
                         String::from_utf8_lossy(&why).chars().take(200).collect(),
                     ));
                 }
-                (number, bytes) => drop(held(&open.answers).remove(&number).map(|to| to.send(bytes))),
+                (number, bytes) => drop(locked(&open.answers).remove(&number).map(|to| to.send(bytes))),
             }
         }
     };

@@ -8,7 +8,7 @@ use crate::judge::{self, Unfit};
 use crate::net::Link;
 use crate::request::{self, Checked};
 use crate::roll::Roll;
-use crate::{Key, held, now};
+use crate::{Key, now};
 use std::collections::HashMap;
 use std::path::Path;
 use std::sync::Arc;
@@ -17,6 +17,7 @@ use synod_bft::{Engine, Evidence, Host, Id, Verdict};
 use synod_core::fold::Fold;
 use synod_core::ids::Millis;
 use synod_log::{Class, Delivered, Fault, Log, Position, Read};
+use synod_node::mutex::locked;
 use synod_node::node::logs::Logs;
 use synod_node::node::{Sequencer, StartError};
 use tokio::sync::{mpsc, oneshot};
@@ -30,7 +31,7 @@ const PULSE_MS: u64 = 100;
 const INPUTS_MAX: usize = 512;
 
 /// See the [module](self).
-pub(super) struct Seat {
+pub(super) struct Driver {
     engine: Engine,
     inbox: mpsc::UnboundedReceiver<Input>,
     /// The entry that was delivered last, until the engine is at the next height. Empty at the start.
@@ -48,14 +49,14 @@ struct State {
     begun: Instant,
 }
 
-impl Seat {
+impl Driver {
     pub fn open(
         common: Arc<Common>,
         inbox: mpsc::UnboundedReceiver<Input>,
         runtime: tokio::runtime::Handle,
         logs: &dyn Logs,
         dir: &Path,
-    ) -> Result<Seat, StartError> {
+    ) -> Result<Driver, StartError> {
         let space = crate::home::SPACE.to_owned();
         let open = |name| {
             logs.open(&dir.join(name)).map_err(|source| StartError::Log { space: space.clone(), source })
@@ -67,10 +68,10 @@ impl Seat {
         };
         let engine = Engine::open(config, open("votes")?, open("proofs")?);
         let engine = engine.map_err(|error| StartError::Fold { space, what: error.to_string() })?;
-        held(&common.status).evidence = evidence::all(dir);
+        locked(&common.status).evidence = evidence::all(dir);
         let state =
             State { common, runtime, links: HashMap::new(), pool: Pool::default(), begun: Instant::now() };
-        Ok(Seat { engine, inbox, delivered: Some(Vec::new().into()), answers: Answers::default(), state })
+        Ok(Driver { engine, inbox, delivered: Some(Vec::new().into()), answers: Answers::default(), state })
     }
 
     /// Works until an entry is decided or nothing is left to do.
@@ -155,7 +156,7 @@ impl State {
     fn follow(&mut self, fold: &Fold) {
         let Common { home, space, roll, status, .. } = &*self.common;
         {
-            let mut status = held(status);
+            let mut status = locked(status);
             (status.index, status.entries) = (fold.index().0, fold.seq());
             status.outcomes = synod_core::vote::hex(&fold.outcomes());
         }
@@ -218,7 +219,7 @@ impl Host for Turn<'_> {
             Ok(proposed) if proposed <= time(self.fold) => Verdict::Yes,
             Ok(proposed) => Verdict::Later(Duration::from_millis(proposed.since(now()))),
             Err(why) => {
-                held(&common.status).objection = Some(format!("entry {}: {why}", self.fold.seq() + 1));
+                locked(&common.status).objection = Some(format!("entry {}: {why}", self.fold.seq() + 1));
                 Verdict::No(why)
             }
         }
@@ -238,11 +239,11 @@ impl Host for Turn<'_> {
 
     fn liar(&mut self, found: Evidence) {
         let common = &self.state.common;
-        held(&common.status).evidence.extend(evidence::keep(&common.home.space(), found));
+        locked(&common.status).evidence.extend(evidence::keep(&common.home.space(), found));
     }
 }
 
-impl Sequencer for Seat {
+impl Sequencer for Driver {
     fn term(&self) -> Option<u64> {
         None
     }
