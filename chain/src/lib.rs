@@ -25,7 +25,7 @@ pub mod votes;
 pub mod worker;
 
 use alloy::primitives::utils::format_ether;
-use alloy::primitives::{Bytes, U256};
+use alloy::primitives::{Address, Bytes, U256};
 
 /// Why something was not done.
 #[derive(Clone, Debug, PartialEq, Eq)]

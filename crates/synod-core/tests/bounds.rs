@@ -312,10 +312,8 @@ fn whoever_is_confined_learns_nothing_of_what_others_call_things() {
             .call(red, "journal.project", r#"{"name":"red-sum","fold":"count","journal":"red-1"}"#)
             .unwrap_err(),
     ];
-    for no in &noes[..1] {
-        assert_eq!(no.code, Code::Denied, "{no}");
-    }
-    assert!([&noes[2], &noes[3]].iter().all(|no| !no.text.contains("payroll")), "{noes:?}");
+    assert_eq!(noes[0].code, Code::Denied, "{noes:?}");
+    assert!(noes.iter().all(|no| !no.text.contains("payroll")), "{noes:?}");
 }
 
 #[test]

@@ -26,7 +26,7 @@ fn live(dice: &[Dice]) -> Life {
 
 /// The state that a refusal must not change. Liveness is included, because the test has sent the same request before.
 fn state(fold: &Fold) -> (Vec<Vec<u8>>, u64, usize) {
-    let machines = (1..=8).map(|machine| fold.machines.state(machine)).collect();
+    let machines = (1..=u8::MAX).map(|machine| fold.machines.state(machine)).collect();
     (machines, serial(fold), fold.parked())
 }
 

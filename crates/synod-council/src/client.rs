@@ -22,8 +22,8 @@ use tokio::time::{Instant, sleep, timeout, timeout_at};
 
 /// How long a signed request may be written.
 const VALID_MS: u64 = 60_000;
-/// How long the members have to carry out a command, besides its own wait.
-pub const PATIENCE: Duration = Duration::from_secs(20);
+/// How long the members have to carry out a command, besides its own wait. The SDKs wait 15 s, and shall get the reason.
+pub const PATIENCE: Duration = Duration::from_secs(13);
 /// The same for a query.
 const PATIENCE_QUERY: Duration = Duration::from_secs(8);
 /// The pause before a member is asked again.
@@ -134,6 +134,8 @@ impl Client {
                 Err((trouble, why)) => troubles.push((&link.member, trouble, why)),
             }
             let is_enough = indexes.len() + troubles.len() >= links.len() - liars(links.len());
+            // Without a quorum nothing more is decided.
+            let is_enough = is_enough && troubles.len() <= liars(links.len());
             if let Some(index) = self.reached(&mut indexes).filter(|index| *index > after || is_enough) {
                 if let Some(number) = self.reached(&mut numbers).filter(|number| *number > self.roll().number)
                 {

@@ -45,7 +45,7 @@ impl Identity {
     pub fn create(data: &Path, name: &str, address: Option<&str>) -> Result<Identity, String> {
         let identity = Identity::of(name, address, random());
         identity.card.check()?;
-        if data.join(KEY).exists() {
+        if data.join(KEY).exists() || data.join(ROLL).exists() {
             let card = Identity::read(data)?.card;
             return Err(format!(
                 "{} has a key already, with the card {card}; use it, or choose another --data",
@@ -67,7 +67,11 @@ impl Identity {
     /// Reads the key of a data directory.
     pub fn read(data: &Path) -> Result<Identity, String> {
         let path = data.join(KEY);
-        let kept = read(&path, "create one with `synod council init NAME`")?;
+        let remedy = match data.join(ROLL).exists() {
+            true => "this directory belongs to a council, so put the file back, or choose another --data",
+            false => "create one with `synod council init NAME`",
+        };
+        let kept = read(&path, remedy)?;
         if path.metadata().is_ok_and(|about| about.permissions().mode() & 0o077 != 0) {
             return Err(format!("other users can read the key in {0}; run `chmod 600 {0}`", path.display()));
         }

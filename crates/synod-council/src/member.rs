@@ -24,6 +24,7 @@ use std::net::SocketAddr;
 use std::sync::{Arc, Mutex};
 use synod_core::fold::Fold;
 use synod_node::mutex::locked;
+use synod_node::node::salvage::{NEW_KEY, in_council};
 use synod_node::node::{Config, Node, OpenSequencer, StartError};
 use tokio::net::TcpListener;
 use tokio::sync::{OwnedSemaphorePermit, mpsc, oneshot, watch};
@@ -107,7 +108,7 @@ pub fn start(
     })?;
     if home.voted().exists() && !home.space().join("votes").exists() {
         return Err(format!(
-            "the votes of this node in {} are lost, so it could contradict them; create a new key with another --data, and have the owners sign `synod council propose add CARD`",
+            "the votes of this node in {} are lost, so it could contradict them; {NEW_KEY}",
             home.replica().display()
         ));
     }
@@ -131,8 +132,8 @@ pub fn start(
         Ok(Box::new(driver::Driver::open(common, inbox, runtime, &*logs, dir)?))
     });
     config.sequencer = Some(open);
-    let node = Arc::new(Node::open(config).map_err(|error| error.to_string())?);
-    let handle = node.handle(SPACE).map_err(|fault| fault.to_string())?.stale();
+    let node = Arc::new(Node::open(config).map_err(|error| in_council(&error.to_string()))?);
+    let handle = node.handle(SPACE).map_err(|fault| in_council(&fault.to_string()))?.stale();
     let address = listener.local_addr().map_err(|error| error.to_string())?;
     let mut tasks = tokio::task::JoinSet::new();
     tasks.spawn(wake_up(node.clone(), common.wake.subscribe()));

@@ -73,6 +73,8 @@ impl Api {
             // No such message.
             Some(10_037) => return Ok(json!({"message": {}})),
             Some(10_059) => ErrorKind::NotFound,
+            // The limit of the account, or that of the server.
+            Some(10_002 | 10_023 | 10_047) => ErrorKind::StorageFull,
             _ => ErrorKind::Other,
         };
         Err(io::Error::new(kind, format!("NATS says \"{description}\"")))

@@ -96,7 +96,7 @@ impl Replica {
     /// Ends the node, because the stream lacks what this node has.
     pub fn lost(&self) -> io::Error {
         self.fatal(
-            "has lost entries that it had acknowledged, or was replaced; this node still has them: keep its data with `synod cluster leave --removed`, and begin another cluster with --log URL/NAME",
+            "has lost entries that it had acknowledged, or was replaced; this node still has them: keep its data with `synod cluster leave --removed --no-start`, and begin another cluster with --log URL/NAME",
         )
     }
 

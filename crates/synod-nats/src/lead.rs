@@ -77,6 +77,16 @@ impl Replica {
                     return drop(self.lost());
                 }
                 Err(error) if error.kind() == io::ErrorKind::NotFound => {}
+                // The key cannot be written either, so no node would ever purge as its holder.
+                Err(error) if error.kind() == io::ErrorKind::StorageFull => {
+                    self.nudge();
+                    let mut asked = JoinSet::new();
+                    self.ask_members(&mut asked);
+                    asked.join_all().await;
+                    let _ = self.purge(0, 0).await;
+                    sleep(RENEW).await;
+                    existed = Instant::now();
+                }
                 _ => existed = Instant::now(),
             }
             if let Err(error) = ended {
@@ -235,30 +245,33 @@ impl Replica {
         RandomState::new().hash_one(self.options.seed) | 1 << 63
     }
 
-    /// The question also makes a member open a space that is new to it.
+    /// Asks the others how far they are. The question also makes a member open a space that is new to it.
+    fn ask_members(self: &Arc<Self>, asked: &mut JoinSet<Option<Progress>>) {
+        for (id, member) in self.members.all().into_iter().filter(|(id, _)| *id != self.options.id) {
+            let (own, reply) = (self.clone(), self.options.network.send(id, &member, Vec::new(), LEASE * 2));
+            asked.spawn(async move {
+                let (taken, stored) = serde_json::from_slice(&reply.await.ok()?).ok()?;
+                own.state().progress.insert(id, Progress { taken, stored, heard: Instant::now() })
+            });
+        }
+    }
+
     async fn tend(self: &Arc<Self>) -> Infallible {
         let (mut asked, mut purged) = (JoinSet::new(), (0, Instant::now()));
         loop {
-            for (id, member) in self.members.all().into_iter().filter(|(id, _)| *id != self.options.id) {
-                let (own, reply) =
-                    (self.clone(), self.options.network.send(id, &member, Vec::new(), LEASE * 2));
-                asked.spawn(async move {
-                    let (taken, stored) = serde_json::from_slice(&reply.await.ok()?).ok()?;
-                    own.state().progress.insert(id, Progress { taken, stored, heard: Instant::now() })
-                });
-            }
+            self.ask_members(&mut asked);
             sleep(RENEW).await;
             while asked.try_join_next().is_some() {}
             if purged.1.elapsed() > PURGE {
                 self.nudge();
                 // It is tried again if it fails.
-                purged = (self.purge(purged.0).await.unwrap_or(purged.0), Instant::now());
+                purged = (self.purge(purged.0, RETAIN).await.unwrap_or(purged.0), Instant::now());
             }
         }
     }
 
-    /// Removes what all members have stored; from a large stream, also what only a majority has. Returns the oldest message left.
-    async fn purge(&self, oldest: u64) -> io::Result<u64> {
+    /// Removes what all members have stored; from a stream above `retain` bytes, also what only a majority has. Returns the oldest message left.
+    async fn purge(&self, oldest: u64, retain: u64) -> io::Result<u64> {
         let mut stored: Vec<(bool, u64)> = {
             let (members, state) = (self.members.all(), self.state());
             let other = |id| state.progress.get(&id).map_or(0, |it| it.stored);
@@ -272,9 +285,9 @@ impl Replica {
         let by_majority = stored.get(stored.len().saturating_sub(1) / 2).map_or(0, |(_, stored)| *stored);
         let stream = self.stream();
         if by_majority > before.max(oldest)
-            && let Some(span) = stream.span().await?.filter(|span| span.bytes > RETAIN)
+            && let Some(span) = stream.span().await?.filter(|span| span.bytes > retain)
         {
-            let share = (span.bytes - RETAIN / 2) as f64 / span.bytes as f64;
+            let share = (span.bytes - retain / 2) as f64 / span.bytes as f64;
             let excess = (span.last_seq.saturating_sub(span.first_seq) as f64 * share) as u64;
             before = before.max(by_majority.min(span.first_seq + excess));
         }

@@ -1,10 +1,11 @@
 //! How to reach NATS, and the connection. No message shows a password.
 
 use crate::refused;
-use async_nats::{Client, ConnectErrorKind, ConnectOptions, ServerAddr};
+use async_nats::{Client, ConnectErrorKind, ConnectOptions, Event, ServerAddr};
 use serde::Deserialize;
 use std::io;
 use std::path::PathBuf;
+use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 use std::time::Duration;
 
 /// The options of `synod serve`, as `cluster.json` stores them.
@@ -63,6 +64,7 @@ impl Settings {
 
     /// Connects to any of the servers. The client changes to another one by itself.
     pub async fn connect(&self) -> io::Result<Client> {
+        let may_report = AtomicBool::new(false);
         let mut options = ConnectOptions::new()
             .name("synod")
             // Also for the servers that the first one names.
@@ -72,7 +74,19 @@ impl Settings {
             .ping_interval(Duration::from_millis(500))
             .reconnect_delay_callback(|attempts| Duration::from_millis(50 * attempts.min(10) as u64))
             // What does not fit is fetched later.
-            .subscription_capacity(128);
+            .subscription_capacity(128)
+            .event_callback(move |event| {
+                // The client tries again and again, and requests only time out.
+                let is_refused = event.to_string().to_lowercase().contains("authorization");
+                if matches!(event, Event::Connected) {
+                    may_report.store(true, Relaxed);
+                } else if is_refused && may_report.swap(false, Relaxed) {
+                    eprintln!(
+                        "synod: NATS no longer accepts the credentials; start this node with the new ones"
+                    );
+                }
+                async {}
+            });
         options = match self.secret.as_deref().map(|secret| (secret, secret.split_once(':'))) {
             Some((_, Some((user, password)))) => options.user_and_password(user.into(), password.into()),
             Some((token, None)) => options.token(token.into()),
@@ -98,7 +112,9 @@ impl Settings {
             let what = format!("cannot connect to NATS at {}: {error}", hosts.join(", "));
             match error.kind() {
                 ConnectErrorKind::Authentication | ConnectErrorKind::AuthorizationViolation => {
-                    refused(format!("{what}; give USER:PASSWORD@ in the URL, or --nats-creds"))
+                    refused(format!(
+                        "{what}; give USER:PASSWORD@ in the URL, without percent-encoding, or --nats-creds"
+                    ))
                 }
                 // The client reports a failed handshake as an error of the socket.
                 kind if kind == ConnectErrorKind::Tls

@@ -6,10 +6,6 @@ use std::collections::{BTreeMap, BTreeSet};
 /// Files longer than this should be split.
 const LINES_MAX: usize = 600;
 
-/// Exceptions, each with its reason.
-const LONGER: &[(&str, usize, &str)] =
-    &[("crates/synod-core/src/machines/queue/vocabulary.rs", 900, "only declarations")];
-
 fn rust(files: &[File]) -> impl Iterator<Item = &File> {
     files.iter().filter(|file| file.is(".rs"))
 }
@@ -28,14 +24,12 @@ pub fn every_file_has_module_docs(files: &[File]) -> Vec<Finding> {
 pub fn files_stay_readable(files: &[File]) -> Vec<Finding> {
     rust(files)
         .filter_map(|file| {
-            let max =
-                LONGER.iter().find(|(path, ..)| *path == file.path).map_or(LINES_MAX, |(_, max, _)| *max);
             let lines = file.text.lines().count();
-            (lines > max).then(|| {
+            (lines > LINES_MAX).then(|| {
                 finding(
                     file,
                     0,
-                    format!("{lines} lines, at most {max} allowed: move a part to its own module"),
+                    format!("{lines} lines, at most {LINES_MAX} allowed: move a part to its own module"),
                 )
             })
         })

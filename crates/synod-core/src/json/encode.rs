@@ -238,7 +238,7 @@ impl Encoder<'_> {
 
     fn hex(&self, field: &Field, raw: &str) -> Result<Vec<u8>, Refusal> {
         let text: String = parse(field, raw, "bytes in hexadecimal")?;
-        (text.len().is_multiple_of(2) && text.is_ascii())
+        (text.len().is_multiple_of(2) && text.bytes().all(|digit| digit.is_ascii_hexdigit()))
             .then(|| {
                 (0..text.len())
                     .step_by(2)

@@ -72,6 +72,7 @@ const SPACE: &[(&str, &str, &str, Read)] = &[
     ("artefact_parts_lost", "gauge", "Parts that no node has; each is counted by one node.", |s| {
         s.artefacts.lost
     }),
+    ("artefact_parts_damaged_total", "counter", "Parts found damaged.", |s| s.artefact_parts_damaged),
     ("log_bytes", "gauge", "Size of the readable log in bytes.", |s| s.log_bytes),
     ("trail_bytes", "gauge", "Size of the event log in bytes.", |s| s.trail_bytes),
     ("checkpoint_index", "gauge", "The index of the newest checkpoint.", |s| s.checkpoint_index),

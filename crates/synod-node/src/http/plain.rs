@@ -148,7 +148,10 @@ impl Server {
                     if phase == Phase::Body && !std::mem::replace(&mut is_in_body, true) {
                         pace.enter(phase);
                     }
-                    read(connection.socket, &mut input).await?;
+                    if read(connection.socket, &mut input).await.is_none() {
+                        // hyper answers a body that ends early.
+                        return is_in_body.then_some(Left::Other(input));
+                    }
                     continue;
                 }
                 Step::Last => return connection.socket.shutdown().await.ok().and(None),

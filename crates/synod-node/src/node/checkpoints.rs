@@ -69,7 +69,8 @@ pub(super) fn path_of(dir: &Path, index: u64) -> PathBuf {
 pub(super) fn list(dir: &Path) -> io::Result<Vec<SavedCheckpoint>> {
     let mut all = Vec::new();
     for path in with_extension(dir, "checkpoint")? {
-        all.extend(look(&path)?);
+        // The checkpointer may remove it in the meantime.
+        all.extend(found(look(&path))?.flatten());
     }
     all.sort_by_key(|saved| saved.index);
     Ok(all)

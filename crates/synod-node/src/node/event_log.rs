@@ -68,12 +68,3 @@ pub(super) fn sync(dir: &Path, from: u64) -> io::Result<()> {
     }
     sync_dir(dir)
 }
-
-/// Removes the files that contain only indexes below `index`.
-pub(super) fn trim(dir: &Path, index: u64) -> io::Result<()> {
-    let files = files(dir)?;
-    for pair in files.windows(2).filter(|pair| pair[1] <= index) {
-        std::fs::remove_file(path_of(dir, pair[0]))?;
-    }
-    Ok(())
-}

@@ -46,7 +46,26 @@ pub fn faults(space: &Path) -> io::Result<Vec<String>> {
     if journal.is_dir() {
         faults.extend(look(&journal)?.damage.iter().map(in_journal));
     }
+    let of_council = ["votes", "proofs"].map(|name| space.join(name));
+    if of_council.iter().any(|dir| dir.is_dir()) {
+        for dir in of_council {
+            match dir.is_dir() {
+                true => faults.extend(look(&dir)?.damage.iter().map(Fault::to_string)),
+                false => faults.push(format!("{} is missing; {NEW_KEY}", dir.display())),
+            }
+        }
+        return Ok(faults.iter().map(|fault| in_council(fault)).collect());
+    }
     Ok(faults)
+}
+
+/// What to do if a member of a council has lost files.
+pub const NEW_KEY: &str =
+    "create a new key with another --data, and have the owners sign `synod council propose add CARD`";
+
+/// A fault of a council's member, without the advice to restore or repair: it could then contradict its votes.
+pub fn in_council(fault: &str) -> String {
+    fault.split_once("; restore").map_or_else(|| fault.to_owned(), |(what, _)| format!("{what}; {NEW_KEY}"))
 }
 
 /// A fault of a member's Raft journal. It must not be repaired: a member that forgets its votes could vote twice.

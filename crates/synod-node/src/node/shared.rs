@@ -422,6 +422,7 @@ impl Shared {
             bytes_dead: n.dead_bytes.get(),
             erasures_under_way: n.erasures.get(),
             artefacts: locked(&self.repair).usage,
+            artefact_parts_damaged: self.store.damaged.load(std::sync::atomic::Ordering::Relaxed),
             overloaded: n.overloaded.get(),
             full: n.full.get(),
             deadlines: n.deadlines.get(),

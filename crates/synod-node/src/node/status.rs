@@ -116,6 +116,8 @@ pub struct SpaceStatus {
     pub erasures_under_way: u64,
     /// The parts of artefacts that are stored in files.
     pub artefacts: super::parts::Usage,
+    /// Parts whose files were found damaged since the start.
+    pub artefact_parts_damaged: u64,
     /// Requests rejected because too many were waiting.
     pub overloaded: u64,
     /// Requests rejected because the disk was full.

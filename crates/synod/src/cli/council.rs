@@ -71,18 +71,23 @@ pub fn command() -> Command {
         ))
 }
 
+/// Whether a data directory belongs to a council, even if its key is missing.
+pub fn is_in(data: &std::path::Path) -> bool {
+    ["council.key", "council.json"].iter().any(|name| data.join(name).exists())
+}
+
 /// Refuses commands for the files of an ordinary node in the data directory of a council.
 pub fn check(data: &std::path::Path, command: &str) -> Result<(), Failure> {
     let instead = match command {
         "cluster" => "its members are its replicas already; see `synod council status`",
         "backup" | "restore" | "repair" => {
-            "the other members have the log; keep a copy of council.key, and see docs/councils.md for a lost disk"
+            "the other members have the log; a member with lost or damaged files needs a new key, see docs/councils.md"
         }
         "redact" => "its members keep and check the whole log",
         "audit" => "`synod log show` on a member lists all requests",
         _ => return Ok(()),
     };
-    match data.join("council.key").exists() {
+    match is_in(data) {
         true => Err(Failure::usage(format!("`synod {command}` is not for a council: {instead}"))),
         false => Ok(()),
     }
@@ -111,6 +116,6 @@ mod without {
         _: &ArgMatches,
         is_proxy: bool,
     ) -> Result<Option<()>, Failure> {
-        if is_proxy || config.data.join("council.key").exists() { Err(missing()) } else { Ok(None) }
+        if is_proxy || super::is_in(&config.data) { Err(missing()) } else { Ok(None) }
     }
 }

@@ -154,7 +154,7 @@ impl Place {
     /// The spaces in the data directory, by name; in that of a council's member, those of its replica.
     pub fn spaces(&self) -> Vec<(String, PathBuf)> {
         let data = self.options.data_dir();
-        let data = if data.join("council.key").exists() { data.join("replica") } else { data };
+        let data = if super::council::is_in(&data) { data.join("replica") } else { data };
         let entries = std::fs::read_dir(data.join("spaces")).into_iter().flatten();
         let dirs = entries.flatten().map(|entry| (entry.file_name(), entry.path()));
         let dirs = dirs.filter(|(_, path)| path.is_dir());

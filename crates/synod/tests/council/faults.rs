@@ -85,6 +85,8 @@ fn two_of_four_members_still_answer_queries_but_decide_nothing() {
     council.start("dan", "serve");
     assert!(transfer.wait().unwrap().success());
     assert_eq!(council.json("ada", "ledger balance credits ada")["balance"], 999);
+    council.kill("dan");
+    until("the report", || council.run("bo", "doctor").out.contains("too few members").then_some(()));
 }
 
 /// Proposes entries without requests, so that time passes and heartbeats do not arrive.

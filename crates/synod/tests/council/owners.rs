@@ -135,6 +135,13 @@ fn members_are_added_replaced_and_removed_while_an_agent_works() {
 
     // Dan's disk is lost. His old key must not vote again; the new one gets his account.
     council.kill("dan");
+    let (key, aside) = (council.data("dan/council.key"), council.data("key"));
+    std::fs::rename(&key, &aside).unwrap();
+    council.fails("dan", "serve --http 127.0.0.1:0", "put the file back");
+    std::fs::rename(&aside, &key).unwrap();
+    std::fs::remove_dir_all(council.data("dan/replica/spaces/default/proofs")).unwrap();
+    council.fails("dan", "doctor", "proofs is missing; create a new key");
+    council.fails("dan", "serve --http 127.0.0.1:0", "create a new key");
     std::fs::remove_dir_all(council.data("dan/replica")).unwrap();
     council.fails("dan", "serve --http 127.0.0.1:0", "are lost");
     add(&mut council, "dan-2", "dan", &["ada", "bo", "cy", "eve"]);

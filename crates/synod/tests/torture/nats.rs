@@ -187,6 +187,24 @@ fn the_stream_keeps_an_entry_until_all_members_have_stored_it() {
 }
 
 #[test]
+fn the_nodes_make_room_if_the_storage_of_nats_is_full() {
+    isolated(|| {
+        let dir = tempfile::tempdir().unwrap();
+        let nats = Servers::start(dir.path(), 1, &json!({"jetstream": {"max_file_store": 3_000_000}}));
+        let mut cluster = Cluster::with(dir.path(), Some(nats));
+        let leader = cluster.leader().unwrap();
+        cluster.kill((leader + 1) % 3);
+        let mut client = Client::new(&cluster.dirs[leader], "heron");
+        for n in 0..8 {
+            let put = json!({"key": "large", "value": n.to_string().repeat(900_000)});
+            client.surely("kv/put", &format!("put-{n}"), &put).yes();
+        }
+        cluster.run((leader + 1) % 3);
+        until("three members", || cluster.is_whole().then_some(()));
+    });
+}
+
+#[test]
 fn a_node_stops_if_nats_has_lost_entries_and_keeps_them() {
     isolated(|| {
         let dir = tempfile::tempdir().unwrap();

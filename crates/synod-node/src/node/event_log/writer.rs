@@ -88,6 +88,17 @@ impl Writer {
         self.given_up
     }
 
+    /// Removes the files that contain only indexes below `index`.
+    pub fn trim(&mut self, index: u64) -> io::Result<()> {
+        for pair in files(&self.dir)?.windows(2).filter(|pair| pair[1] <= index) {
+            let path = path_of(&self.dir, pair[0]);
+            let length = path.metadata()?.len();
+            std::fs::remove_file(path)?;
+            self.older = self.older.saturating_sub(length);
+        }
+        Ok(())
+    }
+
     /// Removes everything, because it belongs to another history or a gap follows it.
     pub fn clear(&mut self) -> io::Result<()> {
         (self.file, self.length, self.older) = (None, 0, 0);

@@ -32,6 +32,8 @@ pub struct Store {
     redactions: AtomicU64,
     /// The number of temporary files so far.
     drafts: AtomicU64,
+    /// The number of damaged files so far.
+    pub(crate) damaged: AtomicU64,
 }
 
 /// The free and the total bytes of a disk.
@@ -43,8 +45,8 @@ pub(super) fn disk(path: &Path) -> io::Result<(u64, u64)> {
 impl Store {
     /// The store in the directory of a space. Its folder is created with the first part.
     pub fn new(space: &Path) -> Store {
-        let (recent, redactions, drafts) = Default::default();
-        Store { dir: space.join(FOLDER), opened: Instant::now(), recent, redactions, drafts }
+        let (recent, redactions, drafts, damaged) = Default::default();
+        Store { dir: space.join(FOLDER), opened: Instant::now(), recent, redactions, drafts, damaged }
     }
 
     /// Whether it ever had a part.
@@ -84,7 +86,15 @@ impl Store {
             return Ok(bytes);
         }
         // The file may have been removed while it was read, and stored again since.
-        self.remove_if(part, |_| read().is_ok_and(|bytes| bytes.is_some_and(|bytes| !part.matches(&bytes))))?;
+        if self
+            .remove_if(part, |_| read().is_ok_and(|bytes| bytes.is_some_and(|bytes| !part.matches(&bytes))))?
+        {
+            self.damaged.fetch_add(1, std::sync::atomic::Ordering::Relaxed);
+            eprintln!(
+                "synod: {} was damaged and is fetched again; check the disk",
+                self.path(part).display()
+            );
+        }
         Ok(None)
     }
 
@@ -201,6 +211,7 @@ mod tests {
         fs::write(store.path(&id), b"rigth").unwrap();
         assert_eq!(store.get(&id).unwrap(), None);
         assert_eq!(store.names().unwrap(), [""; 0], "the damaged file is removed");
+        assert_eq!(store.damaged.into_inner(), 1);
     }
 
     #[test]

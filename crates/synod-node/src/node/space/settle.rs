@@ -4,7 +4,6 @@ use super::{Erasure, Fatal, GROWTH_MIN, Held, Job, Made, Order, REST_MAX, REST_M
 use crate::hex::hex;
 use crate::mutex::locked;
 use crate::node::checkpoints::SavedCheckpoint;
-use crate::node::event_log;
 use crate::node::replies::{Ready, Waiter};
 use crate::node::rewriting::Rewriting;
 use crate::node::shared::{Published, Rights};
@@ -242,7 +241,7 @@ impl Space {
         let before = Position(oldest.unwrap_or(u64::MAX).min(floor.position + 1));
         self.parts.log.trim(before).map_err(|fault| self.fatal(fault))?;
         self.shared.history.trim(self.parts.log.oldest().0);
-        if let Err(error) = event_log::trim(&self.shared.event_log_dir(), floor.index) {
+        if let Err(error) = self.parts.replica.event_log.trim(floor.index) {
             self.shared.degrade("trail", Some(error.to_string()));
         }
         Ok(())

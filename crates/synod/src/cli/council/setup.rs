@@ -56,7 +56,7 @@ pub fn attach(
     matches: &ArgMatches,
     is_proxy: bool,
 ) -> Result<Option<Running>, Failure> {
-    if !is_proxy && !config.data.join("council.key").exists() {
+    if !is_proxy && !super::is_in(&config.data) {
         return Ok(None);
     }
     let home = Home::open(&config.data).map_err(Failure::usage)?;
