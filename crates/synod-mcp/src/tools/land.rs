@@ -48,7 +48,7 @@ async fn land(cx: Cx, args: Args) -> Result<Reply, ToolError> {
             let waits = match ended["state"].as_str() {
                 Some("parked") => "; it waits for a person's yes",
                 _ if lander["leader"].is_null() => {
-                    "; it waits until a person starts a lander with `synod land --serve`"
+                    "; it waits until a person starts a lander"
                 }
                 _ => "",
             };
