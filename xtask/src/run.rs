@@ -79,6 +79,14 @@ pub fn silent(command: &mut Command) -> Outcome {
     }
 }
 
+/// The same, but the output is only part of the error.
+pub fn captured(command: &mut Command) -> Outcome {
+    let line = typed(command);
+    let output = command.output().map_err(|error| format!("cannot start `{line}`: {error}"))?;
+    let said = String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned();
+    if output.status.success() { Ok(()) } else { Err(format!("{said}`{line}` failed: {}", output.status)) }
+}
+
 /// Whether a cargo subcommand is installed.
 pub fn has(subcommand: &str) -> bool {
     cargo(&[subcommand, "--version"])

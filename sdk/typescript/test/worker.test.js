@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import { once } from "node:events";
+import { Readable } from "node:stream";
 import { after, before, test } from "node:test";
 import { FatalError, InvalidError, LeaseLostError, Synod } from "synod";
 import { startNode } from "./node.js";
@@ -77,13 +78,10 @@ test("a handler may finish its task in a transaction", async () => {
 
 test("a blob takes text, and refuses what has no bytes", async () => {
   const { blob } = connect("blobs");
-  const lines = async function* () {
-    yield* ["hello ", new Uint8Array([49]), "23 ü"];
-  };
-  for (const content of ["hello 123 ü", lines()]) {
+  for (const content of ["hello 123 ü", Readable.from(["hello ", new Uint8Array([49]), "23 ü"])]) {
     assert.equal(new TextDecoder().decode(await blob.load((await blob.store(content)).blob)), "hello 123 ü");
   }
-  for (const wrong of /** @type {any[]} */ ([[1, 2], new Uint16Array(2), 17])) await assert.rejects(blob.store(wrong), /a blob takes/);
+  for (const wrong of /** @type {never[]} */ ([[1, 2], new Uint16Array(2), 17])) await assert.rejects(blob.store(wrong), /a blob takes/);
 });
 
 test("workers carry out the stages of a pipeline", async (context) => {

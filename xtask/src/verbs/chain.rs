@@ -3,6 +3,10 @@
 use super::sdk;
 use super::test::one;
 use crate::run::{self, Outcome, Tally, cargo, counted, root};
+use std::process::Command;
+use std::thread::{self, JoinHandle};
+
+const CLIPPY: &[&str] = &["clippy", "--locked", "--all-targets", "--quiet", "--", "-D", "warnings"];
 
 /// Builds the node, then runs the checks.
 pub fn run(_: &[String]) -> Outcome {
@@ -15,27 +19,34 @@ pub fn run(_: &[String]) -> Outcome {
 
 /// The same with the node that is built already, as a number of checks.
 pub fn tests() -> Tally {
-    let (folder, target) = (root().join("chain"), sdk::target());
-    let within = |args: &[&str]| {
-        let mut command = cargo(args);
-        command.current_dir(&folder).env("CARGO_TARGET_DIR", target.join("chain"));
-        command
-    };
+    let mut test = within(&["test", "--locked", "--quiet", "--", "--show-output"]);
     one(sdk::install("chain"))
         + one(sdk::npm_in("chain", &["run", "--silent", "check"]))
-        + one(crate::licences::check(&folder).map(drop))
+        + one(crate::licences::check(&root().join("chain")).map(drop))
         + one(run::run(&mut within(&["fmt", "--check"])))
-        + one(run::run(&mut within(&[
-            "clippy",
-            "--locked",
-            "--all-targets",
-            "--quiet",
-            "--",
-            "-D",
-            "warnings",
-        ])))
-        + counted(
-            within(&["test", "--locked", "--quiet", "--", "--show-output"])
-                .env("SYNOD", target.join("debug/synod")),
-        )
+        + one(run::run(&mut within(CLIPPY)))
+        + counted(test.env("SYNOD", sdk::target().join("debug/synod")))
+}
+
+/// Compiles what [`tests`] needs at the lowest priority, while other tests wait for processes. [`tests`] reports any error.
+pub fn build_in_idle_time() -> JoinHandle<()> {
+    thread::spawn(|| {
+        for cargo in [within(CLIPPY), within(&["test", "--locked", "--no-run"])] {
+            let mut nice = Command::new("nice");
+            nice.args(["-n", "19"]).arg(cargo.get_program()).args(cargo.get_args());
+            for (name, value) in cargo.get_envs() {
+                match value {
+                    Some(value) => nice.env(name, value),
+                    None => nice.env_remove(name),
+                };
+            }
+            let _ = run::captured(nice.current_dir(root().join("chain")));
+        }
+    })
+}
+
+fn within(args: &[&str]) -> Command {
+    let mut command = cargo(args);
+    command.current_dir(root().join("chain")).env("CARGO_TARGET_DIR", sdk::target().join("chain"));
+    command
 }

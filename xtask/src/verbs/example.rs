@@ -7,7 +7,8 @@
 //! An example is a package in `examples/NAME`.
 //! Like every client, it finds the node by `SYNOD_DATA`; it exits with success only if its own check passes.
 
-use crate::run::{self, Outcome, cargo, root};
+use super::test::one;
+use crate::run::{self, Outcome, Tally, cargo, root};
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
@@ -16,7 +17,7 @@ use std::time::{Duration, Instant};
 const START_MAX: Duration = Duration::from_secs(30);
 
 /// The names of all examples.
-pub fn names() -> Vec<String> {
+fn names() -> Vec<String> {
     let folders = std::fs::read_dir(root().join("examples")).into_iter().flatten().flatten();
     let mut names: Vec<String> = folders
         .filter(|folder| folder.path().join("Cargo.toml").is_file())
@@ -34,7 +35,13 @@ pub fn run(args: &[String]) -> Outcome {
         return Err(format!("no example named `{name}`; choose one of {}", names.join(", ")));
     }
     build(&[])?;
-    play(name)
+    play(name, run::run)
+}
+
+/// Runs and rehearses all examples, which are built. Only the output of a failure is shown.
+pub fn tests() -> Tally {
+    let both = |name: &String| one(play(name, run::captured)) + one(rehearse(name));
+    names().iter().map(both).fold(Tally::default(), |sum, more| sum + more)
 }
 
 /// Builds the node and all examples. After the tests, pass `--tests`: dependencies then have the same features, and are not built again.
@@ -43,30 +50,18 @@ pub fn build(further: &[&str]) -> Outcome {
 }
 
 /// Runs an example that is built.
-pub fn play(name: &str) -> Outcome {
+fn play(name: &str, run: fn(&mut Command) -> Outcome) -> Outcome {
     let (package, built) = (format!("synod-example-{name}"), built());
     let node = Node::start(&built.join("synod"), &serve_args(name)?)?;
-    run::run(Command::new(built.join(&package)).env("SYNOD_DATA", &node.data).env_remove("SYNOD_URL"))
+    run(Command::new(built.join(&package)).env("SYNOD_DATA", &node.data).env_remove("SYNOD_URL"))
 }
 
 /// Runs a built example again and again for some seconds, on nodes of its own, while it, its node and its connections fail.
-pub fn rehearse(name: &str) -> Outcome {
+fn rehearse(name: &str) -> Outcome {
     let (package, built) = (format!("synod-example-{name}"), built());
     let mut chaos = Command::new(built.join("synod"));
-    chaos.args([
-        "chaos",
-        "--node",
-        "--profile",
-        "brutal",
-        "--for",
-        "5s",
-        "--seed",
-        "1",
-        "--to-end",
-        "--shrink",
-        "0",
-    ]);
-    run::run(chaos.arg("--").arg(built.join(&package)))
+    chaos.args("chaos --node --profile brutal --for 5s --seed 1 --to-end --shrink 0".split(' '));
+    run::captured(chaos.arg("--").arg(built.join(&package)))
 }
 
 /// Further arguments of `synod serve`: `serve = ["--arg"]` under `[package.metadata.synod]` in the manifest of the example.

@@ -9,14 +9,15 @@ use std::process::Command;
 
 /// Runs linters, type checkers and tests.
 pub fn run(_: &[String]) -> Outcome {
-    run::run(&mut cargo(&["build", "--quiet", "--workspace", "--bin", "synod"]))?;
+    // `writer` edits a text together with the same program in the other languages.
+    run::run(&mut cargo(&["build", "--quiet", "--workspace", "--bin", "synod", "--example", "writer"]))?;
     match tests(false).failed {
         0 => Ok(()),
         n => Err(format!("{n} checks of the SDKs failed")),
     }
 }
 
-/// The same with the program that is built already, as a number of checks.
+/// The same with the programs that are built already, as a number of checks.
 ///
 /// With `long`, they compare many more random histories of docs.
 pub fn tests(long: bool) -> Tally {
@@ -30,8 +31,6 @@ pub fn tests(long: bool) -> Tally {
     };
     let target = target();
     let synod = target.join("debug/synod");
-    // Edits a text together with the same program in the other languages.
-    check(run::run(&mut cargo(&["build", "--quiet", "--package", "synod-client", "--example", "writer"])));
     check(install("sdk/typescript"));
     for script in ["build", "check"] {
         check(npm(&["run", "--silent", script]));

@@ -1,7 +1,8 @@
 //! `test`: runs all checks and tests. The last line is `N passed, N failed`.
 //!
 //! ```text
-//!   tidy · licences ─▶ all tests (nextest or cargo test) ─▶ doc tests ─▶ examples ─▶ SDKs ─▶ console ─▶ chain ─▶ packages ─▶ --long: 10 million messages
+//!   tidy · licences ─▶ all tests (nextest or cargo test) ─▶ doc tests ─▶ SDKs ─────▶ console ─▶ chain ─▶ packages ─▶ --long: 10 million messages
+//!                      build of chain, in idle time                      examples
 //! ```
 //!
 //! Goldenscripts, the guide, the reference pages and the logs of old formats are checked by tests of their crates.
@@ -32,18 +33,18 @@ pub fn run(args: &[String]) -> Outcome {
     }
     // The tests find it there. Debian's is too old, and conda-forge has none.
     tally += one(sdk::Python::new(&sdk::target().join("nats"), &[NATS]).map(drop));
+    let chain_build = chain::build_in_idle_time();
     for tests in tests(long) {
         tally += counted(&mut profile(tests, long));
     }
     tally += counted(&mut profile(cargo(&["test", "--workspace", "--doc", "--quiet"]), long));
-    tally += one(example::build(&["--tests"]));
-    for name in example::names() {
-        println!("▸ example {name}");
-        tally += one(example::play(&name));
-        tally += one(example::rehearse(&name));
-    }
+    tally += one(example::build(&["--tests", "--examples"]));
+    // The examples mostly wait for the faults that they rehearse.
+    let examples = std::thread::spawn(|| timed("examples", example::tests));
     tally += timed("SDKs", || sdk::tests(long));
+    tally += examples.join().unwrap_or(Tally { passed: 0, failed: 1 });
     tally += timed("console", console::tests);
+    let _ = chain_build.join();
     tally += timed("chain", chain::tests);
     tally += timed("packages", || one(package::pack("debug")));
     if long {

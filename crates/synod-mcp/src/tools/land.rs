@@ -47,9 +47,7 @@ async fn land(cx: Cx, args: Args) -> Result<Reply, ToolError> {
             let lander = cx.ask("election", "observe", json!({"election": QUEUE})).await.unwrap_or_default();
             let waits = match ended["state"].as_str() {
                 Some("parked") => "; it waits for a person's yes",
-                _ if lander["leader"].is_null() => {
-                    "; it waits until a person starts a lander"
-                }
+                _ if lander["leader"].is_null() => "; it waits until a person starts a lander",
                 _ => "",
             };
             (
