@@ -7,7 +7,7 @@ use std::error::Error;
 use std::ffi::OsString;
 use std::net::TcpListener;
 use std::path::{Path, PathBuf};
-use std::process::{self, ExitCode};
+use std::process::ExitCode;
 use std::time::Duration;
 
 use clap::error::ErrorKind;
@@ -303,11 +303,8 @@ fn part(words: &[OsString]) -> Result {
 /// Replaces this process with `synod serve`.
 fn serve(data: &Path, http: &str, more: &[&str]) -> Result {
     use std::os::unix::process::CommandExt;
-    let mut serve = process::Command::new(crate::own_program());
+    let mut serve = crate::own_command();
     serve.args(["serve", "--http", http, "--data"]).arg(data).args(more);
-    for name in ["SYNOD_URL", "SYNOD_TOKEN", "SYNOD_DATA", "SYNOD_SPACE", "SYNOD_AGENT"] {
-        serve.env_remove(name);
-    }
     Err(serve.exec().into())
 }
 

@@ -10,7 +10,6 @@
 
 use std::net::{SocketAddr, TcpListener};
 use std::path::{Path, PathBuf};
-use std::process::Command;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::SeqCst};
 use std::time::{Duration, Instant};
@@ -153,11 +152,8 @@ pub(crate) fn free<const N: usize>() -> std::io::Result<[SocketAddr; N]> {
 
 /// Runs this program and returns its answer.
 fn synod(data: &Path, words: &[&str]) -> Result<Value> {
-    let mut command = Command::new(std::env::current_exe()?);
+    let mut command = crate::own_command();
     command.args(words).args(["--json", "--no-start", "--data"]).arg(data);
-    for name in ["SYNOD_URL", "SYNOD_TOKEN", "SYNOD_DATA", "SYNOD_SPACE", "SYNOD_AGENT"] {
-        command.env_remove(name);
-    }
     let output = command.output()?;
     match output.status.success() {
         true => Ok(serde_json::from_slice(&output.stdout)?),

@@ -56,6 +56,15 @@ fn own_program() -> PathBuf {
     if own.exists() { own } else { std::env::current_exe().unwrap_or_else(|_| "synod".into()) }
 }
 
+/// This program, without the variables that would send it to the user's node.
+fn own_command() -> std::process::Command {
+    let mut command = std::process::Command::new(own_program());
+    for name in ["SYNOD_URL", "SYNOD_TOKEN", "SYNOD_CA", "SYNOD_DATA", "SYNOD_SPACE", "SYNOD_AGENT"] {
+        command.env_remove(name);
+    }
+    command
+}
+
 /// Milliseconds since 1970.
 fn now_ms() -> u64 {
     std::time::UNIX_EPOCH.elapsed().unwrap_or_default().as_millis() as u64

@@ -3,7 +3,6 @@
 use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
-use std::process::Command;
 
 use serde_json::Value;
 
@@ -35,8 +34,7 @@ pub fn write_summary(folder: &Path, summary: &Value) -> io::Result<()> {
 /// The result of `synod log verify` for the log of the run; null if it fails.
 pub fn verify(folder: &Path) -> Value {
     let words = ["log", "verify", "--json", "--space", SPACE, "--data"];
-    let program = std::env::current_exe().unwrap_or_default();
-    let output = Command::new(program).args(words).arg(folder.join("node")).output();
+    let output = crate::own_command().args(words).arg(folder.join("node")).output();
     output.ok().and_then(|output| serde_json::from_slice(&output.stdout).ok()).unwrap_or_default()
 }
 

@@ -47,7 +47,7 @@ fn a_faulty_log_without_faults() {
     let mut stores = HashMap::<String, Store>::new();
     contract::check(&mut |name| {
         let inner = MemoryLog::on(stores.entry(name.to_owned()).or_default().clone());
-        Box::new(Faulty::new(inner, Script::new()))
+        Box::new(Faulty::new(Box::new(inner), Script::new()))
     });
 }
 

@@ -9,7 +9,7 @@ fn append(log: &mut dyn Log, entry: &str) {
 #[test]
 fn nothing_is_durable_while_flushes_are_held() {
     let (script, store) = (Script::new(), Store::default());
-    let mut log = Faulty::new(MemoryLog::on(store.clone()), script.clone());
+    let mut log = Faulty::new(Box::new(MemoryLog::on(store.clone())), script.clone());
     script.close_gate();
     append(&mut log, "a");
     assert_eq!(log.deliver().map(|found| found.position), Some(Position(1)));
@@ -27,7 +27,7 @@ fn nothing_is_durable_while_flushes_are_held() {
 fn a_scripted_flush_failure_ends_the_log() {
     for reaches_the_log in [false, true] {
         let (script, store) = (Script::new(), Store::default());
-        let mut log = Faulty::new(MemoryLog::on(store.clone()), script.clone());
+        let mut log = Faulty::new(Box::new(MemoryLog::on(store.clone())), script.clone());
         if reaches_the_log {
             script.fail_sync_after(2)
         } else {
@@ -47,7 +47,7 @@ fn a_scripted_flush_failure_ends_the_log() {
 #[test]
 fn a_scripted_append_fails() {
     let script = Script::new();
-    let mut log = Faulty::new(MemoryLog::new(), script.clone());
+    let mut log = Faulty::new(Box::new(MemoryLog::new()), script.clone());
     script.fail_append(2);
     append(&mut log, "a");
     assert!(log.append(vec![1], Class::Normal).is_err());
@@ -57,7 +57,7 @@ fn a_scripted_append_fails() {
 #[test]
 fn a_simulated_full_disk_accepts_reserved_entries() {
     let script = Script::new();
-    let mut log = Faulty::new(MemoryLog::new(), script.clone());
+    let mut log = Faulty::new(Box::new(MemoryLog::new()), script.clone());
     script.set_full(true);
     assert!(!log.has_room_for_work());
     assert!(matches!(log.append(vec![1], Class::Normal), Err(Fault::Full { .. })));
@@ -70,7 +70,7 @@ fn a_simulated_full_disk_accepts_reserved_entries() {
 #[test]
 fn scripted_entries_are_appended_twice() {
     let script = Script::new();
-    let mut log = Faulty::new(MemoryLog::new(), script.clone());
+    let mut log = Faulty::new(Box::new(MemoryLog::new()), script.clone());
     append(&mut log, "a");
     script.append_twice(1);
     append(&mut log, "b");
@@ -92,7 +92,7 @@ fn a_mirror_notices_a_difference() {
     assert!(matches!(mirror.sync(), Err(Fault::Diverged { .. })));
 
     let script = Script::new();
-    let mut mirror = Mirror::new(MemoryLog::new(), Faulty::new(MemoryLog::new(), script.clone()));
+    let mut mirror = Mirror::new(MemoryLog::new(), Faulty::new(Box::new(MemoryLog::new()), script.clone()));
     script.append_twice(1);
     assert!(matches!(mirror.append(vec![1], Class::Normal), Err(Fault::Diverged { .. })));
 }

@@ -141,17 +141,17 @@ impl Script {
 }
 
 /// A log that wraps another one and follows a script.
-pub struct Faulty<L> {
-    inner: L,
+pub struct Faulty {
+    inner: Box<dyn Log>,
     script: Script,
     /// The durable position as seen by the caller.
     durable: Position,
     poison: Option<Fault>,
 }
 
-impl<L: Log> Faulty<L> {
+impl Faulty {
     /// Wraps a log.
-    pub fn new(inner: L, script: Script) -> Faulty<L> {
+    pub fn new(inner: Box<dyn Log>, script: Script) -> Faulty {
         let durable = inner.durable();
         Faulty { inner, script, durable, poison: None }
     }
@@ -167,13 +167,13 @@ impl<L: Log> Faulty<L> {
     }
 
     /// Runs an operation that makes pending entries durable, unless the script holds or fails it.
-    fn gated<T>(&mut self, run: impl FnOnce(&mut L) -> Result<T, Fault>) -> Result<T, Fault> {
+    fn gated<T>(&mut self, run: impl FnOnce(&mut dyn Log) -> Result<T, Fault>) -> Result<T, Fault> {
         self.live()?;
         let failing = if self.durable < self.tail() { self.script.pass_gate() } else { None };
         if failing == Some(false) {
             return Err(self.die("flush"));
         }
-        let done = run(&mut self.inner);
+        let done = run(&mut *self.inner);
         if failing.is_some() {
             return Err(self.die("flush"));
         }
@@ -182,7 +182,7 @@ impl<L: Log> Faulty<L> {
     }
 }
 
-impl<L: Log> Log for Faulty<L> {
+impl Log for Faulty {
     fn append(&mut self, entry: Vec<u8>, class: Class) -> Result<Position, Fault> {
         self.live()?;
         let (fails, twice) = {
@@ -211,7 +211,7 @@ impl<L: Log> Log for Faulty<L> {
     }
 
     fn sync(&mut self) -> Result<(), Fault> {
-        self.gated(L::sync)
+        self.gated(|log| log.sync())
     }
 
     fn durable(&self) -> Position {
@@ -236,7 +236,7 @@ impl<L: Log> Log for Faulty<L> {
     }
 
     fn idle(&mut self) -> Result<(), Fault> {
-        self.gated(L::idle)
+        self.gated(|log| log.idle())
     }
 
     fn trim(&mut self, before: Position) -> Result<(), Fault> {
@@ -245,15 +245,15 @@ impl<L: Log> Log for Faulty<L> {
     }
 
     fn seal(&mut self) -> Result<(), Fault> {
-        self.gated(L::seal)
+        self.gated(|log| log.seal())
     }
 
     fn close(&mut self) -> Result<(), Fault> {
-        self.gated(L::close)
+        self.gated(|log| log.close())
     }
 
     fn turn(&mut self) -> Result<(), Fault> {
-        self.gated(L::turn)
+        self.gated(|log| log.turn())
     }
 
     fn rewriter(&self) -> Box<dyn Rewriter> {
