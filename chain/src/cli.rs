@@ -279,7 +279,11 @@ impl Place {
 
 /// Prints a line. A reader that has left, as `head` does, is no error.
 fn print(line: impl std::fmt::Display) {
-    let _ = std::io::Write::write_all(&mut std::io::stdout(), format!("{line}\n").as_bytes());
+    let written = std::io::Write::write_all(&mut std::io::stdout(), format!("{line}\n").as_bytes());
+    if let Some(error) = written.err().filter(|error| error.kind() != std::io::ErrorKind::BrokenPipe) {
+        eprintln!("synod-chain: cannot write the output: {error}");
+        std::process::exit(1);
+    }
 }
 
 /// A number without a unit could be off by a factor of 10^18.

@@ -1,8 +1,8 @@
 //! `test`: runs all checks and tests. The last line is `N passed, N failed`.
 //!
 //! ```text
-//!   tidy · licences ─▶ all tests (nextest or cargo test) ─▶ doc tests ─▶ SDKs ─────▶ console ─▶ chain ─▶ packages ─▶ --long: 10 million messages
-//!                      build of chain, in idle time                      examples
+//!   tidy · licences ─▶ all tests (nextest or cargo test) ─▶ doc tests ─▶ SDKs ─▶ packages ─▶ --long: 10 million messages
+//!                      build of chain, in idle time                     examples ─▶ console ─▶ chain
 //! ```
 //!
 //! Goldenscripts, the guide, the reference pages and the logs of old formats are checked by tests of their crates.
@@ -39,14 +39,15 @@ pub fn run(args: &[String]) -> Outcome {
     }
     tally += counted(&mut profile(cargo(&["test", "--workspace", "--doc", "--quiet"]), long));
     tally += one(example::build(&["--tests", "--examples"]));
-    // The examples mostly wait for the faults that they rehearse.
-    let examples = std::thread::spawn(|| timed("examples", example::tests));
+    // These steps wait much of the time, so two run side by side.
+    let others = std::thread::spawn(|| {
+        let tally = timed("examples", example::tests) + timed("console", console::tests);
+        let _ = chain_build.join();
+        tally + timed("chain", chain::tests)
+    });
     tally += timed("SDKs", || sdk::tests(long));
-    tally += examples.join().unwrap_or(Tally { passed: 0, failed: 1 });
-    tally += timed("console", console::tests);
-    let _ = chain_build.join();
-    tally += timed("chain", chain::tests);
     tally += timed("packages", || one(package::pack("debug")));
+    tally += others.join().unwrap_or(Tally { passed: 0, failed: 1 });
     if long {
         tally += one(bench::run(&["messages".into(), "--check".into()]));
     }
