@@ -124,7 +124,14 @@ impl Source for Remote {
 
     fn list(&mut self, last: bool) -> Result<List, Failure> {
         let path = if last { format!("/copy?hold={HOLD_MS}") } else { "/copy".to_owned() };
-        let text = super::wait(&self.runtime, self.synod.get(&path))?;
+        let text = match super::wait(&self.runtime, self.synod.get(&path)) {
+            Err(Error::Refused(refusal)) if refusal.detail.contains("nothing at `/copy`") => {
+                return Err(Failure::refused(
+                    "a node of 0.1.0 has no backups; stop it, and copy its data directory",
+                ));
+            }
+            text => text?,
+        };
         let wrong = |error| Fault::Answer(format!("cannot read the list of files ({error})"));
         Ok(List::read(&text).map_err(wrong)?)
     }
