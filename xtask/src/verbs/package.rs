@@ -122,6 +122,7 @@ impl Packages {
 
     /// The SDK for TypeScript, and a package with the program that it depends on.
     fn npm(&self) -> Outcome {
+        super::sdk::install("sdk/typescript")?;
         npm(&["run", "--silent", "build"])?;
         let sdk = root().join("sdk/typescript");
         let (main, own) = (self.fresh("npm")?, self.fresh("npm-program")?);
