@@ -546,7 +546,7 @@ impl Pair {
 }
 
 proptest! {
-    #![proptest_config(games(100))]
+    #![proptest_config(games(200))]
 
     /// Machine and model agree after every entry.
     #[test]

@@ -31,7 +31,7 @@ fn state(fold: &Fold) -> (Vec<Vec<u8>>, u64, usize) {
 }
 
 proptest! {
-    #![proptest_config(games(100))]
+    #![proptest_config(games(200))]
 
     /// The same bytes give the same effects, chains and state; a checkpoint at any point plus the rest of the log gives the whole state.
     #[test]

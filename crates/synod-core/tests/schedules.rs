@@ -372,7 +372,7 @@ impl Pair {
 }
 
 proptest! {
-    #![proptest_config(games(50))]
+    #![proptest_config(games(100))]
 
     /// Machine and model agree after every entry.
     #[test]

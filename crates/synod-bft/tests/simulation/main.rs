@@ -25,9 +25,7 @@ use liar::Lie;
 use world::World;
 
 fn seeds(default: u64) -> Range<u64> {
-    let Ok(text) = std::env::var("SYNOD_SEEDS") else {
-        return 0..if std::env::var_os("SYNOD_LONG").is_some() { 20 * default } else { default };
-    };
+    let Ok(text) = std::env::var("SYNOD_SEEDS") else { return 0..default };
     let (first, end) = text.split_once("..").unwrap_or(("0", &text));
     let number = |text: &str| text.parse().expect("SYNOD_SEEDS is a number or a range such as 17..18");
     number(first)..number(end)
@@ -52,12 +50,12 @@ fn four_honest_nodes() {
 
 #[test]
 fn four_nodes_with_a_liar() {
-    check(40, Plan { members: 4, liars: 1, ..Plan::default() });
+    check(80, Plan { members: 4, liars: 1, ..Plan::default() });
 }
 
 #[test]
 fn seven_nodes_with_two_liars() {
-    check(10, Plan { members: 7, liars: 2, ..Plan::default() });
+    check(20, Plan { members: 7, liars: 2, ..Plan::default() });
 }
 
 #[test]

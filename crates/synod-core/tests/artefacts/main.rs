@@ -397,7 +397,7 @@ fn mentioning(texts: &[usize]) -> Value {
 }
 
 proptest! {
-    #![proptest_config(games(100))]
+    #![proptest_config(games(300))]
 
     #[test]
     fn artefacts_are_as_the_model_says(actions in actions()) {

@@ -451,7 +451,7 @@ fn bid(offer: &Offer) -> String {
 }
 
 proptest! {
-    #![proptest_config(games(100))]
+    #![proptest_config(games(200))]
 
     /// Machine and model agree after every entry, and folding the log again gives the same winners.
     #[test]

@@ -343,7 +343,7 @@ fn an_agent_has_so_many_names_at_once() {
 }
 
 proptest! {
-    #![proptest_config(games(100))]
+    #![proptest_config(games(200))]
 
     /// State machine and model agree after every entry.
     #[test]
