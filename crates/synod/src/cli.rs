@@ -293,6 +293,7 @@ fn dispatch(matches: &ArgMatches) -> Result<Exit, Failure> {
         ("blob", "where") => Box::pin(copies::show(place, below)),
         ("blob", "get") => Box::pin(blob::get(place, below)),
         ("blob", "put") if below.contains_id("file") => Box::pin(blob::put(place, below)),
+        ("blob", "put") => Box::pin(blob::put_content(place, below)),
         ("topic", "subscribe") => Box::pin(subscribe::topic(place, below)),
         ("journal", "subscribe") => Box::pin(subscribe::journal(place, below)),
         ("doc", "copy") => Box::pin(doc::copy(place, below)),

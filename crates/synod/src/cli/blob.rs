@@ -8,9 +8,9 @@ use super::args::{Typed, option, word};
 use super::exit::{Exit, Failure};
 use super::place::Place;
 use super::process::unless_interrupted;
-use super::{grammar, verb};
+use super::{grammar, items, verb, words};
 use clap::{Arg, ArgMatches, Command};
-use serde_json::json;
+use serde_json::{Value, json};
 use std::fs::File;
 use std::io::{IsTerminal, Write};
 use std::path::{Path, PathBuf};
@@ -40,6 +40,14 @@ pub fn command(machine: Command) -> Command {
     )
 }
 
+/// Stores the content that the command line contains.
+pub async fn put_content(place: &Place, matches: &ArgMatches) -> Result<Exit, Failure> {
+    let spec = grammar::spec("blob", "put");
+    let (body, space) = (words::object(spec, matches)?, place.space()?);
+    let reply = verb::guarded(&space, spec, matches)?.body(body).send().await?;
+    answer(place, &space, &reply).await
+}
+
 /// Stores a file.
 pub async fn put(place: &Place, matches: &ArgMatches) -> Result<Exit, Failure> {
     let file = matches.word("file").unwrap_or("-");
@@ -66,7 +74,35 @@ pub async fn put(place: &Place, matches: &ArgMatches) -> Result<Exit, Failure> {
         return Err(other(&space, &stored).await);
     }
     let reply = json!({"blob": stored.blob, "size": stored.size, "fresh": stored.fresh});
-    verb::answer(place, grammar::spec("blob", "put"), &reply.to_string())
+    answer(place, &space, &reply.to_string()).await
+}
+
+/// Prints the reply to a put. A blob that existed keeps its bytes, so the put has failed if those were redacted.
+async fn answer(place: &Place, space: &Space, reply: &str) -> Result<Exit, Failure> {
+    let stored: Value = serde_json::from_str(reply).unwrap_or_default();
+    let blob = stored["blob"].as_str().unwrap_or_default();
+    if stored["fresh"] == false && is_redacted(space, blob).await? {
+        return Err(Failure::nothing(format!(
+            "gone: {blob} was redacted and cannot be read; to store it again, first run: synod blob delete {blob}"
+        )));
+    }
+    verb::answer(place, grammar::spec("blob", "put"), reply)
+}
+
+/// Whether any part of a blob was redacted; false if the caller may not read it.
+async fn is_redacted(space: &Space, blob: &str) -> Result<bool, Failure> {
+    let mut next = Some(0);
+    while let Some(offset) = next {
+        let page = match space.call("blob", "parts", &json!({"blob": blob, "offset": offset})).await {
+            Err(error) if error.is("denied") => break,
+            page => page?,
+        };
+        if items(&page["parts"]).iter().any(|part| part["redacted"] == true) {
+            return Ok(true);
+        }
+        next = page["next"].as_u64();
+    }
+    Ok(false)
 }
 
 /// The stored file does not have the hash that was expected.

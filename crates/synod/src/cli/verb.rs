@@ -9,8 +9,8 @@ use super::{grammar, list, words};
 use clap::ArgMatches;
 use serde_json::Value;
 use std::io::Write;
-use synod_client::Space;
 use synod_client::repository::Paths;
+use synod_client::{Call, Space};
 use synod_core::catalogue::Spec;
 use synod_core::json;
 
@@ -43,7 +43,21 @@ pub async fn send_body(
     {
         return list::run(&space, spec, fields, states, at.as_deref()).await;
     }
-    let mut call = space.request(spec.machine, spec.verb).key(matches.word(grammar::KEY)).at(at.as_deref());
+    let call = guarded(&space, spec, matches)?;
+    if spec.name() == "queue.claim" {
+        note_missing_queue(&space, &body).await;
+    }
+    let text = call.at(at.as_deref()).body(body.clone()).send().await?;
+    let exit = answer(place, spec, &text)?;
+    if spec.name() == "queue.claim" && exit == Exit::Nothing && !place.json {
+        note_other_spaces(&space, &body).await;
+    }
+    Ok(exit)
+}
+
+/// A call with the request key and the guards of the command line.
+pub fn guarded<'s>(space: &'s Space, spec: &Spec, matches: &ArgMatches) -> Result<Call<'s>, Failure> {
+    let mut call = space.request(spec.machine, spec.verb).key(matches.word(grammar::KEY));
     for lock in matches.words(grammar::IF_LOCK) {
         let (name, fence) = held(&lock, "--if-lock takes NAME@FENCE, such as src/auth@1240")?;
         call = call.if_lock(name, fence);
@@ -52,15 +66,7 @@ pub async fn send_body(
         let (name, term) = held(&term, "--if-term takes NAME@TERM, such as nightly-job@871")?;
         call = call.if_term(name, term);
     }
-    if spec.name() == "queue.claim" {
-        note_missing_queue(&space, &body).await;
-    }
-    let text = call.body(body.clone()).send().await?;
-    let exit = answer(place, spec, &text)?;
-    if spec.name() == "queue.claim" && exit == Exit::Nothing && !place.json {
-        note_other_spaces(&space, &body).await;
-    }
-    Ok(exit)
+    Ok(call)
 }
 
 /// Replaces paths in commands about locks and texts with the names that they have in this repository.

@@ -61,6 +61,26 @@ fn a_text_is_found_and_erased_wherever_the_log_holds_it() {
 }
 
 #[test]
+fn a_redacted_blob_is_stored_again_only_after_it_is_deleted() {
+    let house = House::open();
+    std::fs::write(house.path().join("file"), "secret").unwrap();
+    let stored = house.ask("blob put file");
+    let blob = stored["blob"].as_str().unwrap();
+    assert_eq!(house.ask("blob put --content secret")["fresh"], false);
+    house.ask(&format!("redact --blob {blob} --reason leaked --yes"));
+    for said in [
+        house.run(&["blob", "put", "file"]),
+        house.fed(&["blob", "put", "-"], b"secret"),
+        house.run(&["blob", "put", "--content", "secret"]),
+    ] {
+        assert!(said.exit == 3 && said.out.is_empty() && said.err.contains("synod blob delete"), "{said:?}");
+    }
+    house.json(&["blob", "delete", blob]);
+    assert_eq!(house.ask("blob put file")["fresh"], true);
+    assert_eq!(house.run(&["blob", "get", blob]).out, "secret");
+}
+
+#[test]
 fn one_payload_of_a_request_is_erased_by_its_number() {
     let house = House::open();
     let tasks = [r#"{"body":"first"}"#, r#"{"body":"second-secret"}"#, r#"{"body":"third"}"#];
