@@ -67,7 +67,8 @@ pub fn command() -> Command {
         )
         .subcommand(
             Command::new("status")
-                .about("Show the members, the leader, how many machines may fail, and their artefacts"),
+                .about("Show the members, the leader, how many machines may fail, and their artefacts")
+                .after_help("Exits with 4 if a space has no leader that answers."),
         )
 }
 
@@ -200,7 +201,8 @@ pub async fn change(place: &Place, verb: &str, matches: &ArgMatches) -> Result<E
         let id = matches.number("member").unwrap_or_default();
         place.synod()?.post("/cluster", &json!({verb: {"id": id}})).await?;
     }
-    status(place).await
+    // The change was made, also if the next leader is not elected yet.
+    status(place).await.map(|_| Exit::Done)
 }
 
 /// Starts the node in the background, unless it shall not.
@@ -214,19 +216,20 @@ fn begin(place: &Place, matches: &ArgMatches) -> Result<String, Failure> {
     Ok(format!("the node runs in the background; its output is in {}", data.join("serve.log").display()))
 }
 
-/// Prints the members.
+/// Prints the members. The exit code tells whether every space has a leader that answers.
 pub async fn status(place: &Place) -> Result<Exit, Failure> {
     let about = copies::cluster(&place.synod()?).await?;
     if about.is_null() {
         return place.say(about, "this node runs alone; begin a cluster with: synod cluster init");
     }
-    let mut lines = Vec::new();
+    let (mut lines, mut has_leaders) = (Vec::new(), true);
     for (name, group) in about["spaces"].as_object().into_iter().flatten() {
         let members = super::items(&group["members"]);
         let voters = members.iter().filter(|member| member["votes"] == true).count();
         let newest = group["entries"].as_u64().unwrap_or_default();
         // Only the leader knows how far the others are. If it does not answer, the asked node says what it knows.
         let is_told = members.iter().any(|member| !member["entries"].is_null());
+        has_leaders &= is_told && !group["leader"].is_null();
         let is_current = |member: &&Value| {
             let is_heard = member["heard_ms"].as_u64().is_some_and(|ms| ms < 2_000);
             member["votes"] == true
@@ -266,5 +269,6 @@ pub async fn status(place: &Place) -> Result<Exit, Failure> {
         lines.push(table.text(Paint::stdout()));
     }
     lines.extend(copies::table(super::items(&about["artefacts"]), Paint::stdout()));
-    place.say(about, lines.join("\n"))
+    place.say(about, lines.join("\n"))?;
+    Ok(if has_leaders { Exit::Done } else { Exit::Fault })
 }

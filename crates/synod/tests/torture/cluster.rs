@@ -7,7 +7,7 @@ use crate::common::client::{Client, bytes, find};
 use crate::common::process::{Process, output, synod, verify_clean};
 use crate::common::{is_long, until};
 use crate::hosts::isolated;
-use crate::members::{Anywhere, Cluster, free_address, told};
+use crate::members::{Anywhere, Cluster, cluster_status, free_address, told};
 use rustix::process::{Pid, Signal, kill_process};
 use serde_json::{Value, json};
 use std::io::{BufRead, BufReader, Write};
@@ -140,7 +140,7 @@ fn a_node_that_leaves_keeps_all_data_and_runs_alone() {
         for n in 1..20 {
             client.surely("queue/push", &format!("{n}"), &json!({"queue": "q", "body": n})).yes();
         }
-        let id = |nth: usize| told(&cluster.dirs[nth], &["cluster", "status"])["id"].to_string();
+        let id = |nth: usize| cluster_status(&cluster.dirs[nth])["id"].to_string();
         let (second, third) = (id(1), id(2));
         for verb in ["transfer", "remove"] {
             let refused = output(synod(&cluster.dirs[0], &["cluster", verb, "7"]));
@@ -204,7 +204,7 @@ fn a_join_that_was_killed_goes_on() {
             told(&second, &words);
         }
         let joined = Process::start(&second);
-        let group = || told(&first, &["cluster", "status"])["spaces"]["default"].clone();
+        let group = || cluster_status(&first)["spaces"]["default"].clone();
         let votes =
             |group: &Value| group["members"].as_array().unwrap().iter().all(|one| one["votes"] == true);
         let group = until("a second voter", || Some(group()).filter(votes));
@@ -214,6 +214,9 @@ fn a_join_that_was_killed_goes_on() {
             500_000
         );
         assert!(joined.stop().success());
+        until("a status without a leader", || {
+            cluster_status(&first)["spaces"]["default"]["leader"].as_null()
+        });
         drop(node);
     });
 }
@@ -258,7 +261,7 @@ fn spaces_that_are_created_during_a_join_have_all_members() {
             group["members"].as_array().unwrap().iter().filter(|member| member["votes"] == true).count()
         };
         until("two voters in all spaces", || {
-            let status = told(&first, &["cluster", "status"]);
+            let status = cluster_status(&first);
             let spaces = status["spaces"].as_object().unwrap();
             (spaces.len() == created + 1 && spaces.values().all(|group| voters(group) == 2)).then_some(())
         });
@@ -301,7 +304,7 @@ pub fn misses_too_much(mut cluster: Cluster) {
     assert_eq!(find(&cluster.dirs[late]).unwrap().0, address);
     until("no rest of the copy", || (!cluster.dirs[late].join("renewals").exists()).then_some(()));
     // It votes and leads like any other.
-    let id = told(&cluster.dirs[late], &["cluster", "status"])["id"].to_string();
+    let id = cluster_status(&cluster.dirs[late])["id"].to_string();
     told(&cluster.dirs[0], &["cluster", "transfer", &id]);
     until("a new leader", || (cluster.leader() == Some(late)).then_some(()));
     client.surely("queue/push", "after", &json!({"queue": "q", "body": "after"})).yes();

@@ -3,7 +3,7 @@
 use crate::common::client::Client;
 use crate::common::process::{Process, synod};
 use crate::common::{until, until_within};
-use crate::members::{Anywhere, free_address, told};
+use crate::members::{Anywhere, cluster_status, free_address, told};
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
@@ -63,6 +63,11 @@ impl Nodes {
         self.tell(*self.running.keys().next().unwrap(), words)
     }
 
+    /// The status of the cluster, from any node that runs.
+    fn status(&self) -> Value {
+        cluster_status(&self.running.values().next().unwrap().data)
+    }
+
     pub fn id(&self, name: char) -> String {
         let identity = std::fs::read(self.dir(name).join("cluster.json")).unwrap();
         serde_json::from_slice::<Value>(&identity).unwrap()["id"].to_string()
@@ -83,7 +88,7 @@ impl Nodes {
 
     /// A node as the group of a space knows it.
     pub fn member(&self, name: char, space: &str) -> Value {
-        let (status, id) = (self.any(&["cluster", "status"]), self.id(name).parse::<u64>().unwrap());
+        let (status, id) = (self.status(), self.id(name).parse::<u64>().unwrap());
         let members = status["spaces"][space]["members"].as_array().into_iter().flatten();
         members.into_iter().find(|member| member["id"] == id).cloned().unwrap_or_default()
     }
@@ -102,7 +107,7 @@ impl Nodes {
     pub fn settled(&self, parts: usize) -> BTreeMap<char, BTreeSet<String>> {
         until_within(REPAIR, "three copies of every part", || {
             std::thread::park_timeout(Duration::from_millis(200));
-            let status = self.any(&["cluster", "status"]);
+            let status = self.status();
             let sum = |name: &str| {
                 status["artefacts"]
                     .as_array()

@@ -35,6 +35,19 @@ pub fn told(data: &Path, words: &[&str]) -> Value {
     serde_json::from_slice(&output.stdout).unwrap()
 }
 
+/// The output of `cluster status`, also during an election. Its exit code must tell whether the leaders answer.
+pub fn cluster_status(data: &Path) -> Value {
+    let output = output(synod(data, &["cluster", "status", "--json"]));
+    let status: Value = serde_json::from_slice(&output.stdout).unwrap_or_else(|_| panic!("{output:?}"));
+    let is_led = |group: &Value| {
+        let members = group["members"].as_array().unwrap();
+        !group["leader"].is_null() && members.iter().any(|member| !member["entries"].is_null())
+    };
+    let code = if status["spaces"].as_object().unwrap().values().all(is_led) { 0 } else { 4 };
+    assert_eq!(output.status.code(), Some(code), "{output:?}");
+    status
+}
+
 impl Cluster {
     /// Begins with one node that has data, and adds the others.
     pub fn start(dir: &Path) -> Cluster {
