@@ -119,11 +119,12 @@ fn of_space(about: &Value, numbers: &Map<String, Value>) -> String {
         format!("epoch {}", about["epoch"]),
         format!("{} waiting", about["parked"]),
     ];
-    if let Some(bytes) = number("log_bytes") {
+    // In a council the answer comes from a proxy, which has no log and reports zeros.
+    if let Some(bytes @ 1..) = number("log_bytes") {
         parts.push(format!("log {}", time::bytes(bytes)));
-    }
-    if let (Some(p50), Some(p99)) = (number("sync_p50_microseconds"), number("sync_p99_microseconds")) {
-        parts.push(format!("sync {p50} µs, p99 {p99} µs"));
+        if let (Some(p50), Some(p99)) = (number("sync_p50_microseconds"), number("sync_p99_microseconds")) {
+            parts.push(format!("sync {p50} µs, p99 {p99} µs"));
+        }
     }
     if let Some(up) = number("uptime_milliseconds") {
         parts.push(format!("up {}", time::span(up)));
