@@ -1,7 +1,7 @@
 //! The commands of voters. None of them sends a transaction to the chain.
 
 use super::{Place, Proposed, Seats};
-use alloy::primitives::U256;
+use alloy::primitives::{Address, U256};
 use serde_json::{Value, json};
 use synod_chain::contracts::Roster;
 use synod_chain::kept::Kept;
@@ -79,6 +79,9 @@ pub async fn propose(place: &Place, proposed: Proposed) -> Result {
             )
         }
     };
+    if to == Address::ZERO {
+        return Err(Error::Usage(format!("{to} is the zero address, so a payment would be lost; check it")));
+    }
     let roster = Roster::read(&rpc, contract).await?;
     // A chain without traffic may have an old newest block.
     let until = rpc.block("latest").await?.timestamp.to::<u64>().max(synod_chain::now()) + terms.within;

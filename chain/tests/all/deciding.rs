@@ -173,6 +173,7 @@ fn mistakes_are_explained_and_secrets_stay_hidden() {
     world.fails(&format!("propose pay {PAYEE} 1"), "its unit");
     world.fails(&format!("propose pay {PAYEE} 0.5wei"), "whole number");
     world.fails(&format!("propose pay {PAYEE} .eth"), "whole number");
+    world.fails(&format!("propose pay 0x{} 1wei", "0".repeat(40)), "zero address");
     let mistyped = "0xF39Fd6e51aad88F6F4ce6aB8827279cffFb92266";
     world.fails(&format!("propose pay {mistyped} 1wei"), "checksum");
     world.fails(&format!("propose call {} pay(address[]) [{mistyped}]", world.contract), "checksum");
