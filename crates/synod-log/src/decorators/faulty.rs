@@ -256,6 +256,10 @@ impl Log for Faulty {
         self.gated(|log| log.turn())
     }
 
+    fn share(&mut self) -> Result<(), Fault> {
+        self.gated(|log| log.share())
+    }
+
     fn rewriter(&self) -> Box<dyn Rewriter> {
         Box::new(FaultyRewriter { inner: self.inner.rewriter(), script: self.script.clone() })
     }

@@ -131,6 +131,10 @@ impl<A: Log, B: Log> Log for Mirror<A, B> {
         self.both("turn", A::turn, B::turn)
     }
 
+    fn share(&mut self) -> Result<(), Fault> {
+        self.both("share", A::share, B::share)
+    }
+
     fn rewriter(&self) -> Box<dyn Rewriter> {
         Box::new(Both { first: self.first.rewriter(), second: self.second.rewriter() })
     }
