@@ -19,6 +19,8 @@ const PATIENCE: Duration = Duration::from_secs(30);
 const LOOK: Duration = Duration::from_millis(500);
 /// The most parts in one question.
 const ASKED_MAX: usize = 4_096;
+/// How a member reports a full disk. Only the text of an error crosses the network, so this text must not change.
+const FULL: &str = "its disk is full";
 
 /// What a node says about its copy of a part. The numbers are sent to other members.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -81,10 +83,11 @@ impl Shared {
         bytes: Bytes,
         after: Index,
     ) -> io::Result<()> {
-        match node.is_here {
-            true => self.with_store(move |store| store.put(&id, &bytes, after)).await,
-            false => self.post(node, format!("/peer/put/{}/{id}/{after}", self.name), bytes).await.map(drop),
+        if node.is_here {
+            return self.with_store(move |store| store.put(&id, &bytes, after)).await;
         }
+        let path = format!("/peer/put/{}/{id}/{after}", self.name);
+        self.post(node, path, bytes).await.map(drop).map_err(from_member)
     }
 
     /// Reads a part from a node, and checks it. Only a node that is no member needs a `token`.
@@ -142,7 +145,7 @@ impl Shared {
 impl Handle {
     /// Stores a part durably, for a request that will follow this index.
     pub(crate) async fn store_part(&self, id: PartId, bytes: Bytes, after: Index) -> io::Result<()> {
-        self.shared.with_store(move |store| store.put(&id, &bytes, after)).await
+        self.shared.with_store(move |store| store.put(&id, &bytes, after)).await.map_err(for_member)
     }
 
     /// This node's copy of a part.
@@ -153,5 +156,31 @@ impl Handle {
     /// Which of these parts this node has.
     pub(crate) async fn stored_parts(&self, parts: Vec<PartId>) -> Vec<Copy> {
         self.shared.own_copies(parts).await
+    }
+}
+
+/// The error to send to another member, whether the store or the system found the disk full.
+fn for_member(error: io::Error) -> io::Error {
+    if error.kind() == io::ErrorKind::StorageFull { io::Error::other(FULL) } else { error }
+}
+
+/// Restores the kind of an error that [`for_member`] has made.
+fn from_member(error: io::Error) -> io::Error {
+    if error.to_string().contains(FULL) { io::ErrorKind::StorageFull.into() } else { error }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use rustix::io::Errno;
+
+    #[test]
+    fn a_full_disk_of_another_member_is_recognised() {
+        let received = |errno: Errno| {
+            let answer = format!("503 Service Unavailable: {}; retry", for_member(errno.into()));
+            from_member(io::Error::other(answer)).kind()
+        };
+        assert_eq!(received(Errno::NOSPC), io::ErrorKind::StorageFull);
+        assert_eq!(received(Errno::IO), io::ErrorKind::Other);
     }
 }

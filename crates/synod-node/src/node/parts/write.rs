@@ -10,6 +10,7 @@ use crate::node::{Fault, Submission};
 use crate::task::spawn;
 use bytes::Bytes;
 use futures_util::stream::{FuturesUnordered, StreamExt};
+use std::io::ErrorKind;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 use synod_core::ids::Index;
@@ -75,7 +76,7 @@ async fn spread(shared: Arc<Shared>, id: PartId, bytes: Bytes) -> Result<(), Fau
         match running.next().await {
             Some(Ok(())) => stored += 1,
             Some(Err((node, error))) => {
-                let is_full = error.to_string().contains("disk is full");
+                let is_full = error.kind() == ErrorKind::StorageFull;
                 failures
                     .push(format!("member {node} {}", if is_full { "has a full disk" } else { "failed" }));
                 running.extend(nodes.next().map(&put));
