@@ -146,7 +146,7 @@ impl Drop for Served {
 /// This program, without environment variables that select another node.
 pub fn synod() -> Result<Command> {
     let mut command = Command::new(std::env::current_exe()?);
-    for name in ["SYNOD_URL", "SYNOD_TOKEN", "SYNOD_DATA", "SYNOD_SPACE", "SYNOD_AGENT"] {
+    for name in ["SYNOD_URL", "SYNOD_CA", "SYNOD_TOKEN", "SYNOD_DATA", "SYNOD_SPACE", "SYNOD_AGENT"] {
         command.env_remove(name);
     }
     Ok(command)
@@ -321,6 +321,14 @@ pub fn number(text: &str, word: &str) -> Option<u64> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn the_settings_for_another_node_are_not_inherited() {
+        let command = synod().unwrap();
+        for name in ["SYNOD_URL", "SYNOD_CA", "SYNOD_TOKEN"] {
+            assert!(command.get_envs().any(|(own, value)| own == name && value.is_none()), "{name}");
+        }
+    }
 
     #[test]
     fn a_number_is_found_after_a_text() {
