@@ -245,6 +245,7 @@ fn pages_of_an_allowed_origin_can_call_the_node() {
         (asked.status, asked.header("access-control-allow-origin")),
         (204, Some("https://app.example"))
     );
+    assert_eq!(asked.header("access-control-allow-methods"), Some("GET, POST, PUT, PATCH, DELETE"));
     let headers = asked.header("access-control-allow-headers").unwrap();
     assert!(["authorization", "mcp-session-id"].iter().all(|name| headers.contains(name)), "{headers}");
     let bearer = format!("authorization: Bearer {}\r\n", house.token);

@@ -95,6 +95,16 @@ fn requests_in_pieces_and_behind_a_wait_are_answered_in_order() {
     assert_eq!(wire.response().json()["value"], "late");
 }
 
+#[test]
+fn a_body_that_is_cut_off_is_answered() {
+    let house = House::open();
+    let request = house.post(PUT, r#"{"key":"k","value":1}"#);
+    for mut wire in [Wire::open(house.addr), busy(&house)] {
+        let response = wire.send(&request[..request.len() - 5]).finish().response();
+        assert!(response.status == 400 && response.body.contains("the body ended early"), "{response:?}");
+    }
+}
+
 /// Disk logs whose flush can be held.
 #[derive(Default)]
 struct Held(Disk, Script);

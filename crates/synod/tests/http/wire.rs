@@ -4,7 +4,7 @@ use crate::described;
 use crate::house::House;
 use std::collections::VecDeque;
 use std::io::{Read, Write};
-use std::net::{SocketAddr, TcpStream};
+use std::net::{Shutdown, SocketAddr, TcpStream};
 use std::time::Duration;
 
 /// One connection.
@@ -63,6 +63,12 @@ impl Wire {
             }
         }
         sent
+    }
+
+    /// Ends the sending side; responses can still be read.
+    pub fn finish(&mut self) -> &mut Self {
+        self.socket.shutdown(Shutdown::Write).unwrap();
+        self
     }
 
     /// Reads up to and including `end`.

@@ -129,6 +129,24 @@ fn the_log_is_trimmed_according_to_the_settings() {
 }
 
 #[test]
+fn the_size_of_the_event_log_falls_when_it_is_trimmed() {
+    const OLD: u64 = 1 << 30;
+    let mut bed = Bed::new();
+    bed.say("owner", "space.set", r#"{"name":"retain_log_bytes","value":1000}"#);
+    bed.stop();
+    // Filling a real file takes too long, so a sparse one stands for the oldest.
+    let oldest = bed.dir.path().join(format!("spaces/default/trail/{:020}.trail", 0));
+    std::fs::File::create(&oldest).unwrap().set_len(OLD).unwrap();
+    bed.start();
+    patiently(|| bed.space().status().trail_bytes > OLD);
+    patiently(|| {
+        fill(&bed);
+        bed.space().status().trail_bytes < OLD
+    });
+    assert!(!oldest.exists());
+}
+
+#[test]
 fn spaces_are_separate_and_survive_a_restart() {
     let mut bed = Bed::new();
     let other = bed.node().create("other").unwrap();

@@ -118,6 +118,10 @@ fn redis_check_lists_what_would_work() {
     let url = format!("redis://:{}@{}/0", redis.token, redis.address);
     redis.client().expect(&[("SET a 1", "+OK"), ("XGROUP CREATE s g $ MKSTREAM", "+OK")]);
     assert_eq!(node.json(&format!("redis-check {url}"))["missing"], 0);
+    redis.client().expect(&[("EVAL return(1) 0", ":1")]);
+    let warned = node.run(&["redis-check", &url]);
+    assert!(warned.status.success(), "{warned:?}");
+    assert!(String::from_utf8_lossy(&warned.stdout).contains("your programs run scripts"), "{warned:?}");
     redis.client().expect(&[("SETEX a 9 1", "+OK")]);
     let checked = node.run(&["redis-check", &url]);
     let text = String::from_utf8(checked.stdout).unwrap();

@@ -279,7 +279,10 @@ fn keepers_do_not_vote_and_the_last_copy_is_not_removed() {
         let parts = nodes.settled(PARTS);
         nodes.any(&["cluster", "drain", &keeper]);
         says(&first, &["cluster", "drain", &nodes.id('c')], 1, "2 would be left");
-        nodes.any(&["cluster", "drain", &keeper, "--undo"]);
+        let undone = nodes.any(&["cluster", "drain", &keeper, "--undo"]);
+        for member in undone["artefacts"].as_array().unwrap() {
+            assert!(member["draining"] != true && member["drained"] != true, "{undone}");
+        }
         until("its parts again", || (nodes.parts() == parts).then_some(()));
 
         "cd".chars().for_each(|name| nodes.kill(name));

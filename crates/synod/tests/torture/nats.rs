@@ -299,12 +299,14 @@ fn passwords_and_certificates_work_and_stay_hidden() {
         }
         let tls = json!({"cert_file": file("server"), "key_file": file("server.key"), "ca_file": file("client"), "verify": true});
         let more = json!({"tls": tls, "authorization": {"user": "synod", "password": "hush-1"}});
-        let (nats, data) = (Servers::start(dir.path(), 1, &more), dir.path().join("a"));
+        let (mut nats, data) = (Servers::start(dir.path(), 1, &more), dir.path().join("a"));
         let url = |password: &str| nats.url().replace("nats://", &format!("tls://synod:{password}@"));
         let (ca, cert, key) = (file("server"), file("client"), file("client.key"));
         let files = ["--nats-ca", &ca, "--nats-cert", &cert, "--nats-key", &key];
-        let mut said =
-            refuses(serve(&data, &[&["--log", &url("hush-2")], &files[..]].concat()), "give USER:PASSWORD@");
+        let mut said = refuses(
+            serve(&data, &[&["--log", &url("hush-2")], &files[..]].concat()),
+            "give USER:PASSWORD@ in the URL, without percent-encoding",
+        );
         said += &refuses(serve(&data, &["--log", &url("hush-1"), "--nats-ca", &cert]), "check --nats-ca");
         said += &refuses(
             serve(&data, &["--log", &url("hush-1"), "--nats-creds", &cert]),
@@ -317,6 +319,13 @@ fn passwords_and_certificates_work_and_stay_hidden() {
         assert!(!said.contains("hush"), "{said}");
         told(&data, &["backup", &file("backup")]);
         assert!(!holds(&[file("backup").into()], "hush-1"));
+
+        // The password changes while the node runs.
+        let config = file("nats-0/config");
+        fs::write(&config, fs::read_to_string(&config).unwrap().replace("hush-1", "hush-3")).unwrap();
+        nats.kill(0);
+        nats.run(0);
+        until("the reason", || node.said().contains("no longer accepts the credentials").then_some(()));
     });
 }
 
