@@ -161,9 +161,9 @@ fn check(page: &str) {
         }
     }
     let home = tempfile::tempdir().unwrap();
-    let mut house = House::new(home.path());
-    let said: Vec<_> = pieces.iter().map(|piece| house.run(piece)).collect();
-    let later = house.end();
+    let mut terminals = Terminals::new(home.path());
+    let said: Vec<_> = pieces.iter().map(|piece| terminals.run(piece)).collect();
+    let later = terminals.end();
     let recording = std::env::var_os("UPDATE_GOLDENFILES").is_some();
     let mut wrong = Vec::new();
     for (piece, said) in pieces.iter_mut().zip(said) {
@@ -186,7 +186,7 @@ fn check(page: &str) {
 }
 
 /// The shells and the node of one page.
-struct House {
+struct Terminals {
     home: PathBuf,
     first: Shell,
     node: Option<Shell>,
@@ -202,10 +202,10 @@ enum Said {
     Later(usize),
 }
 
-impl House {
-    fn new(home: &Path) -> House {
+impl Terminals {
+    fn new(home: &Path) -> Terminals {
         let first = Shell::start(home);
-        House {
+        Terminals {
             home: home.to_owned(),
             first,
             node: None,
@@ -237,7 +237,7 @@ impl House {
                 let mut shell = self.another();
                 let before = self.index();
                 shell.type_in(typed);
-                self.until("the second terminal has been heard", |house| house.index() != before);
+                self.until("the second terminal has been heard", |terminals| terminals.index() != before);
                 self.seconds.push(shell);
                 Said::Later(self.seconds.len())
             }
@@ -274,7 +274,7 @@ impl House {
         json["index"].to_string()
     }
 
-    fn until(&mut self, what: &str, mut done: impl FnMut(&mut House) -> bool) {
+    fn until(&mut self, what: &str, mut done: impl FnMut(&mut Terminals) -> bool) {
         let begun = Instant::now();
         while !done(self) {
             assert!(begun.elapsed() < PATIENCE, "not within {} s: {what}", PATIENCE.as_secs());
@@ -346,7 +346,7 @@ impl Shell {
     }
 }
 
-/// A command in this house and no other.
+/// A command that uses only this home directory.
 fn own<'c>(command: &'c mut Command, home: &Path) -> &'c mut Command {
     for name in ["XDG_STATE_HOME", "SYNOD_DATA", "SYNOD_URL", "SYNOD_TOKEN", "SYNOD_SPACE", "SYNOD_AGENT"] {
         command.env_remove(name);

@@ -2,7 +2,7 @@
 //!
 //! This is stricter than normal clients: unknown members and schema keywords are errors.
 
-use crate::house::House;
+use crate::api::Api;
 use crate::wire::{Response, Wire};
 use serde_json::Value;
 use std::cmp::Ordering;
@@ -118,8 +118,8 @@ fn hexadecimal(pattern: &str, text: &str) -> bool {
 
 #[test]
 fn every_example_is_answered_as_documented() {
-    let house = House::open();
-    let mut wire = Wire::open(house.addr);
+    let api = Api::open();
+    let mut wire = Wire::open(api.addr);
     let specs = || catalogue::commands().chain(catalogue::queries()).filter(|spec| spec.is_public());
     // The second time, the objects exist.
     for spec in specs().chain(specs()) {
@@ -128,7 +128,7 @@ fn every_example_is_answered_as_documented() {
         // Do not wait for events that never happen, and do not register foreign endpoints.
         members.retain(|name, _| !["wait_ms", "endpoint"].contains(&&**name));
         let path = format!("/v1/default/{}/{}", spec.machine, spec.verb);
-        let response = wire.send(house.post(&path, &fields.to_string())).response();
+        let response = wire.send(api.post(&path, &fields.to_string())).response();
         assert!(response.status < 500 && response.status != 401, "{}: {}", spec.name(), response.body);
     }
 }

@@ -1,6 +1,6 @@
 //! Event streams: resuming, filtering, and ending in order.
 
-use crate::house::House;
+use crate::api::Api;
 use crate::wire::Wire;
 use serde_json::Value;
 
@@ -17,9 +17,9 @@ fn next(wire: &mut Wire) -> (String, Value) {
     (event["id"].as_str().unwrap().to_owned(), event)
 }
 
-fn listen(house: &House, path: &str, more: &str) -> Wire {
-    let mut wire = Wire::open(house.addr);
-    wire.send(format!("{}{more}\r\n", house.head("GET", path)));
+fn listen(api: &Api, path: &str, more: &str) -> Wire {
+    let mut wire = Wire::open(api.addr);
+    wire.send(format!("{}{more}\r\n", api.head("GET", path)));
     let head = wire.until("\r\n\r\n");
     assert!(head.starts_with("HTTP/1.1 200") && head.contains("text/event-stream"), "{head}");
     wire
@@ -27,12 +27,12 @@ fn listen(house: &House, path: &str, more: &str) -> Wire {
 
 #[test]
 fn events_arrive_live_and_a_client_resumes_where_it_left() {
-    let house = House::open();
-    let mut wire = Wire::open(house.addr);
-    let mut live = listen(&house, "/v1/default/events?event=queue.pushed", "");
+    let api = Api::open();
+    let mut wire = Wire::open(api.addr);
+    let mut live = listen(&api, "/v1/default/events?event=queue.pushed", "");
     let mut push = |queue: &str| {
         let body = format!(r#"{{"queue":"{queue}"}}"#);
-        let response = wire.send(house.post("/v1/default/queue/push", &body)).response();
+        let response = wire.send(api.post("/v1/default/queue/push", &body)).response();
         assert_eq!(response.status, 200, "{}", response.body);
         response.json()
     };
@@ -44,52 +44,52 @@ fn events_arrive_live_and_a_client_resumes_where_it_left() {
     assert_eq!(event["data"]["index"], first["index"]);
     drop(live);
     let missed = [push("b"), push("c")];
-    let mut back = listen(&house, "/v1/default/events?event=pushed", &format!("last-event-id: {id}\r\n"));
+    let mut back = listen(&api, "/v1/default/events?event=pushed", &format!("last-event-id: {id}\r\n"));
     for pushed in &missed {
         assert_eq!(next(&mut back).1["data"]["task"], pushed["task"]);
     }
-    let mut from_start = listen(&house, "/v1/default/events?from=start&match=c&machine=queue", "");
+    let mut from_start = listen(&api, "/v1/default/events?from=start&match=c&machine=queue", "");
     assert_eq!(next(&mut from_start).1["data"]["task"], missed[1]["task"]);
 }
 
-fn push(house: &House, queue: &str) -> Value {
-    let mut wire = Wire::open(house.addr);
+fn push(api: &Api, queue: &str) -> Value {
+    let mut wire = Wire::open(api.addr);
     let response =
-        wire.send(house.post("/v1/default/queue/push", &format!(r#"{{"queue":"{queue}"}}"#))).response();
+        wire.send(api.post("/v1/default/queue/push", &format!(r#"{{"queue":"{queue}"}}"#))).response();
     assert_eq!(response.status, 200, "{}", response.body);
     response.json()
 }
 
 #[test]
 fn a_connection_that_breaks_before_the_first_event_resumes_without_a_gap() {
-    let house = House::open();
-    push(&house, "before");
-    let mut live = listen(&house, "/v1/default/events?event=queue.pushed", "");
+    let api = Api::open();
+    push(&api, "before");
+    let mut live = listen(&api, "/v1/default/events?event=queue.pushed", "");
     let here = place(&mut live);
     drop(live);
-    let missed = push(&house, "meanwhile");
+    let missed = push(&api, "meanwhile");
     let resumed = format!("last-event-id: {here}\r\n");
-    let mut back = listen(&house, "/v1/default/events?event=queue.pushed", &resumed);
+    let mut back = listen(&api, "/v1/default/events?event=queue.pushed", &resumed);
     assert_eq!(next(&mut back).1["data"]["task"], missed["task"]);
 }
 
 #[test]
 fn heartbeats_advance_the_cursor() {
-    let house = House::with(|options| options.limits.heartbeat_ms = 20);
-    let mut live = listen(&house, "/v1/default/events?event=kv.put", "");
+    let api = Api::with(|options| options.limits.heartbeat_ms = 20);
+    let mut live = listen(&api, "/v1/default/events?event=kv.put", "");
     place(&mut live);
-    let index = push(&house, "q")["index"].as_u64().unwrap();
+    let index = push(&api, "q")["index"].as_u64().unwrap();
     while place(&mut live).split('.').next().unwrap().parse::<u64>().unwrap() < index {}
 }
 
 #[test]
 fn source_and_id_are_unique_across_nodes_and_spaces() {
-    let houses = [House::open(), House::open()];
-    let names: Vec<(Value, Value)> = houses
+    let apis = [Api::open(), Api::open()];
+    let names: Vec<(Value, Value)> = apis
         .iter()
-        .map(|house| {
-            push(house, "q");
-            let event = next(&mut listen(house, "/v1/default/events?from=start&event=queue.pushed", "")).1;
+        .map(|api| {
+            push(api, "q");
+            let event = next(&mut listen(api, "/v1/default/events?from=start&event=queue.pushed", "")).1;
             assert!(event["source"].as_str().unwrap().starts_with("/v1/default#"), "{event}");
             (event["source"].clone(), event["id"].clone())
         })
@@ -100,8 +100,8 @@ fn source_and_id_are_unique_across_nodes_and_spaces() {
 
 #[test]
 fn invalid_parameters_are_refused() {
-    let house = House::open();
-    let mut wire = Wire::open(house.addr);
+    let api = Api::open();
+    let mut wire = Wire::open(api.addr);
     for path in [
         "/v1/default/events?from=yesterday",
         "/v1/default/events?queue=q",
@@ -109,28 +109,28 @@ fn invalid_parameters_are_refused() {
         "/v1/default/events?machine=queues",
         "/v1/default/events?machine=kv&event=pushed",
     ] {
-        let response = wire.send(house.get(path)).response();
+        let response = wire.send(api.get(path)).response();
         assert_eq!((response.status, &response.json()["code"]), (400, &"invalid".into()), "{path}");
     }
 }
 
 #[test]
 fn a_stopping_server_ends_streams_and_waits() {
-    let house = House::open();
-    let mut stream = listen(&house, "/v1/default/events", "");
-    let mut waiting = Wire::open(house.addr);
-    waiting.send(house.post("/v1/default/queue/claim", r#"{"queue":"q","wait_ms":60000}"#));
-    let mut idle = Wire::open(house.addr);
-    assert_eq!(idle.send(house.get("/healthz")).response().status, 200);
+    let api = Api::open();
+    let mut stream = listen(&api, "/v1/default/events", "");
+    let mut waiting = Wire::open(api.addr);
+    waiting.send(api.post("/v1/default/queue/claim", r#"{"queue":"q","wait_ms":60000}"#));
+    let mut idle = Wire::open(api.addr);
+    assert_eq!(idle.send(api.get("/healthz")).response().status, 200);
     let stats = || {
-        let mut wire = Wire::open(house.addr);
-        wire.send(house.get("/v1/default/queue/stats?queue=q")).response().body
+        let mut wire = Wire::open(api.addr);
+        wire.send(api.get("/v1/default/queue/stats?queue=q")).response().body
     };
     while !stats().contains("\"claimers\":1") {
         std::thread::yield_now();
     }
     let begun = std::time::Instant::now();
-    house.close();
+    api.close();
     assert!(begun.elapsed().as_secs() < 4, "waiting requests do not delay the stop");
     let response = waiting.response();
     assert_eq!((response.status, &response.json()["code"]), (503, &"unavailable".into()));

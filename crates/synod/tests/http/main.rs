@@ -1,12 +1,12 @@
 //! The HTTP API, tested at the level of bytes: what is sent, and what must come back.
 //!
-//! Modules: `wire` (a raw client), `described` (answers match `/openapi.json`), `house` (a node with its HTTP server), `manners` (framing, limits, access checks), `plain` (the parser of small requests), `spellings` (wire formats that must not change), `waits`, `mail`, `first`, `events`, `subscribe`, `blobs`, `journals`.
+//! Modules: `wire` (a raw client), `described` (answers match `/openapi.json`), `api` (a node with its HTTP server), `manners` (framing, limits, access checks), `plain` (the parser of small requests), `spellings` (wire formats that must not change), `waits`, `mail`, `first`, `events`, `subscribe`, `blobs`, `journals`.
 
+mod api;
 mod blobs;
 mod described;
 mod events;
 mod first;
-mod house;
 mod journals;
 mod mail;
 mod manners;

@@ -1,6 +1,6 @@
 //! Framing, limits and access checks: everything that happens before the node handles a request.
 
-use crate::house::House;
+use crate::api::Api;
 use crate::wire::Wire;
 use std::time::{Duration, Instant};
 use synod::http::Limits;
@@ -9,21 +9,21 @@ const PUSH: &str = r#"{"queue":"q","body":{"n":1}}"#;
 
 #[test]
 fn one_connection_carries_many_pipelined_requests() {
-    let house = House::open();
-    let mut wire = Wire::open(house.addr);
-    let one = house.post("/v1/default/queue/push", PUSH);
+    let api = Api::open();
+    let mut wire = Wire::open(api.addr);
+    let one = api.post("/v1/default/queue/push", PUSH);
     wire.send(format!("{one}{one}{one}"));
     let indexes: Vec<u64> = (0..3).map(|_| wire.response().json()["index"].as_u64().unwrap()).collect();
     assert!(indexes.is_sorted_by(|a, b| a < b), "in order: {indexes:?}");
-    wire.send(house.get("/v1/default/queue/stats?queue=q"));
+    wire.send(api.get("/v1/default/queue/stats?queue=q"));
     assert_eq!(wire.response().json()["pushed"], 3);
 }
 
 #[test]
 fn bodies_come_in_chunks_and_after_a_hundred_continue() {
-    let house = House::open();
-    let mut wire = Wire::open(house.addr);
-    let head = house.head("POST", "/v1/default/queue/push");
+    let api = Api::open();
+    let mut wire = Wire::open(api.addr);
+    let head = api.head("POST", "/v1/default/queue/push");
     wire.send(format!("{head}transfer-encoding: chunked\r\n\r\n"));
     for piece in PUSH.as_bytes().chunks(7) {
         wire.send(format!("{:x}\r\n", piece.len())).send(piece).send("\r\n");
@@ -39,37 +39,37 @@ fn bodies_come_in_chunks_and_after_a_hundred_continue() {
 
 #[test]
 fn limits_are_checked_before_credentials() {
-    let house = House::with(|options| {
+    let api = Api::with(|options| {
         options.limits = Limits { body_max_bytes: 1000, head_max_bytes: 8192, ..Limits::default() };
     });
     // None of these requests has a credential.
-    let mut wire = Wire::open(house.addr);
+    let mut wire = Wire::open(api.addr);
     wire.send("POST /v1/default/queue/push HTTP/1.1\r\nhost: localhost\r\ncontent-length: 1001\r\n\r\n");
     let response = wire.response();
     assert_eq!((response.status, &response.json()["code"]), (413, &"invalid".into()));
     assert!(wire.closed(), "what follows is not read");
 
-    let mut wire = Wire::open(house.addr);
+    let mut wire = Wire::open(api.addr);
     wire.send(format!("GET /healthz HTTP/1.1\r\nhost: localhost\r\nx: {}\r\n\r\n", "y".repeat(9000)));
     assert_eq!(wire.response().status, 431);
 
-    let mut wire = Wire::open(house.addr);
-    wire.send(format!("{}transfer-encoding: chunked\r\n\r\n", house.head("POST", "/v1/default/queue/push")));
+    let mut wire = Wire::open(api.addr);
+    wire.send(format!("{}transfer-encoding: chunked\r\n\r\n", api.head("POST", "/v1/default/queue/push")));
     wire.push(format!("7d0\r\n{}\r\n0\r\n\r\n", "x".repeat(2000)));
     assert_eq!(wire.response().status, 413, "a length that was not announced is counted");
 }
 
 #[test]
 fn slow_requests_are_closed_and_idle_connections_are_not() {
-    let house = House::with(|options| {
+    let api = Api::with(|options| {
         options.limits = Limits { head_timeout_ms: 200, body_timeout_ms: 200, ..Limits::default() };
     });
-    let mut patient = Wire::open(house.addr);
-    patient.send(house.get("/healthz"));
+    let mut patient = Wire::open(api.addr);
+    patient.send(api.get("/healthz"));
     assert_eq!(patient.response().status, 200);
 
     let begun = Instant::now();
-    let mut slow = Wire::open(house.addr);
+    let mut slow = Wire::open(api.addr);
     slow.send("GET /healthz HTTP/1.1\r\n");
     // Sending a byte from time to time does not help.
     while begun.elapsed() < Duration::from_secs(10) && slow.push("x") {
@@ -77,25 +77,25 @@ fn slow_requests_are_closed_and_idle_connections_are_not() {
     }
     assert!(begun.elapsed() < Duration::from_secs(5), "the head took too long and nothing happened");
 
-    let mut slow = Wire::open(house.addr);
-    slow.send(format!("{}content-length: 20\r\n\r\n{{", house.head("POST", "/v1/default/queue/push")));
+    let mut slow = Wire::open(api.addr);
+    slow.send(format!("{}content-length: 20\r\n\r\n{{", api.head("POST", "/v1/default/queue/push")));
     assert!(slow.closed(), "the body took too long");
 
-    patient.send(house.get("/healthz"));
+    patient.send(api.get("/healthz"));
     assert_eq!(patient.response().status, 200, "a connection without a request is not slow");
 }
 
 #[test]
 fn an_excess_connection_gets_an_error() {
-    let house = House::with(|options| {
+    let api = Api::with(|options| {
         options.limits = Limits { connections_max: 2, ..Limits::default() };
     });
-    let mut kept: Vec<Wire> = (0..2).map(|_| Wire::open(house.addr)).collect();
+    let mut kept: Vec<Wire> = (0..2).map(|_| Wire::open(api.addr)).collect();
     for wire in &mut kept {
-        wire.send(house.get("/healthz"));
+        wire.send(api.get("/healthz"));
         assert_eq!(wire.response().status, 200);
     }
-    let mut third = Wire::open(house.addr);
+    let mut third = Wire::open(api.addr);
     let response = third.response();
     assert_eq!((response.status, &response.json()["code"]), (503, &"overloaded".into()));
     assert_eq!(response.header("retry-after"), Some("1"));
@@ -104,8 +104,8 @@ fn an_excess_connection_gets_an_error() {
 
 #[test]
 fn unknown_tokens_and_foreign_pages_are_refused() {
-    let house = House::open();
-    let token = &house.token;
+    let api = Api::open();
+    let token = &api.token;
     let push = |host: &str, more: &str| {
         let length = PUSH.len();
         format!("POST /v1/default/queue/push HTTP/1.1\r\n{host}{more}content-length: {length}\r\n\r\n{PUSH}")
@@ -138,7 +138,7 @@ fn unknown_tokens_and_foreign_pages_are_refused() {
             "",
         ),
     ] {
-        let mut wire = Wire::open(house.addr);
+        let mut wire = Wire::open(api.addr);
         let response = wire.send(push(host, &more)).response();
         assert_eq!(response.status, status, "{host}{more}{}", response.body);
         if !code.is_empty() {
@@ -154,17 +154,17 @@ fn unknown_tokens_and_foreign_pages_are_refused() {
 
 #[test]
 fn errors_name_the_right_method_or_path() {
-    let house = House::open();
-    let mut wire = Wire::open(house.addr);
-    wire.send(house.get("/v1/default/queue/push"));
+    let api = Api::open();
+    let mut wire = Wire::open(api.addr);
+    wire.send(api.get("/v1/default/queue/push"));
     let response = wire.response();
     assert_eq!((response.status, response.header("allow")), (405, Some("POST")));
     assert!(response.json()["detail"].as_str().unwrap().contains("use POST"));
-    wire.send(house.get("/v1/default/queue/psh"));
+    wire.send(api.get("/v1/default/queue/psh"));
     let response = wire.response();
     assert_eq!(response.status, 404);
     assert_eq!(response.json()["next"], "did you mean queue/push?");
-    let head = house.head("DELETE", "/v1/default/queue/stats?queue=q");
+    let head = api.head("DELETE", "/v1/default/queue/stats?queue=q");
     wire.send(format!("{head}\r\n"));
     let response = wire.response();
     assert_eq!((response.status, response.header("allow")), (405, Some("GET, HEAD, POST")));
@@ -172,8 +172,8 @@ fn errors_name_the_right_method_or_path() {
 
 #[test]
 fn some_paths_need_no_credential() {
-    let house = House::open();
-    let mut wire = Wire::open(house.addr);
+    let api = Api::open();
+    let mut wire = Wire::open(api.addr);
     for (path, kind) in [
         ("/", "text/plain; charset=utf-8"),
         ("/healthz", "text/plain; charset=utf-8"),
@@ -195,11 +195,11 @@ fn some_paths_need_no_credential() {
 
 #[test]
 fn without_a_token_no_names_are_revealed() {
-    let house = House::open();
-    let mut wire = Wire::open(house.addr);
-    wire.send(house.post("/v1/secret-project/queue/push", PUSH));
+    let api = Api::open();
+    let mut wire = Wire::open(api.addr);
+    wire.send(api.post("/v1/secret-project/queue/push", PUSH));
     assert_eq!(wire.response().status, 200);
-    let data = house.dir.path().to_str().unwrap();
+    let data = api.dir.path().to_str().unwrap();
     for path in
         ["/", "/healthz", "/readyz", "/metrics", "/openapi.json", "/v1/secret-project/queue/stats", "/x"]
     {
@@ -214,26 +214,26 @@ fn without_a_token_no_names_are_revealed() {
         }
     }
     // With a token, the readable spaces are listed.
-    wire.send(house.get("/metrics"));
+    wire.send(api.get("/metrics"));
     let body = wire.response().body;
     for space in ["default", "secret-project"] {
         assert!(body.contains(&format!("synod_requests_total{{space=\"{space}\"}}")), "{body}");
     }
     let hash = blake3::hash(b"guest").to_hex();
     let grant = format!(r#"{{"principal":"guest","role":"reader","token":"{hash}"}}"#);
-    wire.send(house.post("/v1/default/space/grant", &grant));
+    wire.send(api.post("/v1/default/space/grant", &grant));
     assert_eq!(wire.response().status, 200);
-    wire.send(house.get("/metrics").replace(&house.token, "guest"));
+    wire.send(api.get("/metrics").replace(&api.token, "guest"));
     let body = wire.response().body;
     assert!(body.contains("space=\"default\"") && !body.contains("secret-project"), "{body}");
-    wire.send(house.get("/metrics").replace(&house.token, "nobodys"));
+    wire.send(api.get("/metrics").replace(&api.token, "nobodys"));
     assert_eq!(wire.response().status, 401);
 }
 
 #[test]
 fn pages_of_an_allowed_origin_can_call_the_node() {
-    let house = House::with(|options| options.origins = vec!["https://app.example".into()]);
-    let mut wire = Wire::open(house.addr);
+    let api = Api::with(|options| options.origins = vec!["https://app.example".into()]);
+    let mut wire = Wire::open(api.addr);
     let head = |method: &str, origin: &str, more: &str| {
         let about = format!("host: localhost\r\norigin: {origin}\r\n{more}\r\n");
         format!("{method} /v1/default/kv/list HTTP/1.1\r\n{about}")
@@ -248,7 +248,7 @@ fn pages_of_an_allowed_origin_can_call_the_node() {
     assert_eq!(asked.header("access-control-allow-methods"), Some("GET, POST, PUT, PATCH, DELETE"));
     let headers = asked.header("access-control-allow-headers").unwrap();
     assert!(["authorization", "mcp-session-id"].iter().all(|name| headers.contains(name)), "{headers}");
-    let bearer = format!("authorization: Bearer {}\r\n", house.token);
+    let bearer = format!("authorization: Bearer {}\r\n", api.token);
     wire.send(head("GET", "https://app.example", &bearer));
     let answer = wire.response();
     assert_eq!(
@@ -264,7 +264,7 @@ fn pages_of_an_allowed_origin_can_call_the_node() {
     );
     for other in ["https://app.example.net", "http://app.example", "null"] {
         for method in ["OPTIONS", "GET"] {
-            let mut wire = Wire::open(house.addr);
+            let mut wire = Wire::open(api.addr);
             wire.send(head(method, other, &bearer));
             let refused = wire.response();
             assert!(
@@ -279,7 +279,7 @@ fn pages_of_an_allowed_origin_can_call_the_node() {
 fn unencrypted_http_needs_loopback_or_a_flag() {
     // An address for documentation, which no machine has: nothing can listen there by mistake.
     let mut options = synod::http::Options { addr: "192.0.2.1:0".parse().unwrap(), ..Default::default() };
-    let error = House::try_with(options.clone()).err().expect("refused").to_string();
+    let error = Api::try_with(options.clone()).err().expect("refused").to_string();
     assert!(error.contains("--insecure-http"), "{error}");
     options.insecure_http = true;
     options.check().expect("allowed by the flag");
@@ -287,11 +287,11 @@ fn unencrypted_http_needs_loopback_or_a_flag() {
 
 #[test]
 fn half_a_character_is_replaced() {
-    let house = House::open();
-    let mut wire = Wire::open(house.addr);
+    let api = Api::open();
+    let mut wire = Wire::open(api.addr);
     // Programs in JavaScript cut texts within an emoji, and most parsers refuse what is left.
-    wire.send(house.post("/v1/default/kv/put", r#"{"key":"k","value":"cut \ud83d"}"#));
+    wire.send(api.post("/v1/default/kv/put", r#"{"key":"k","value":"cut \ud83d"}"#));
     assert_eq!(wire.response().status, 200);
-    wire.send(house.get("/v1/default/kv/get?key=k"));
+    wire.send(api.get("/v1/default/kv/get?key=k"));
     assert_eq!(wire.response().json()["value"], "cut \u{fffd}");
 }

@@ -1,20 +1,19 @@
 //! Wire formats that must not change.
 
-use crate::house::House;
+use crate::api::Api;
 use crate::wire::{Wire, json_reply};
 use serde_json::{Value, json};
 
 #[test]
 fn the_queue_from_push_to_done() {
-    let house = House::open();
-    let mut wire = Wire::open(house.addr);
-    let pushed =
-        json_reply(&mut wire, house.post("/v1/default/queue/push", r#"{"queue":"q","body":{"n":1}}"#));
+    let api = Api::open();
+    let mut wire = Wire::open(api.addr);
+    let pushed = json_reply(&mut wire, api.post("/v1/default/queue/push", r#"{"queue":"q","body":{"n":1}}"#));
     assert_eq!(pushed["state"], "ready");
     let (task, index) = (pushed["task"].as_u64().unwrap(), pushed["index"].as_u64().unwrap());
     let claimed = json_reply(
         &mut wire,
-        house.post("/v1/default/queue/claim", r#"{"queue":"q","max":1,"lease_ms":30000,"wait_ms":1000}"#),
+        api.post("/v1/default/queue/claim", r#"{"queue":"q","max":1,"lease_ms":30000,"wait_ms":1000}"#),
     );
     let granted = &claimed["tasks"][0];
     assert_eq!(granted["task"], task);
@@ -23,10 +22,10 @@ fn the_queue_from_push_to_done() {
     assert!(claimed["index"].as_u64().unwrap() > index);
     let fence = granted["fence"].as_u64().unwrap();
     let body = format!(r#"{{"task":{task},"fence":{fence},"result":{{}}}}"#);
-    let finished = json_reply(&mut wire, house.post("/v1/default/queue/finish", &body));
+    let finished = json_reply(&mut wire, api.post("/v1/default/queue/finish", &body));
     assert_eq!(finished["state"], "done");
     assert!(finished["index"].is_u64());
-    let stats = json_reply(&mut wire, house.get("/v1/default/queue/stats?queue=q"));
+    let stats = json_reply(&mut wire, api.get("/v1/default/queue/stats?queue=q"));
     for (name, count) in [
         ("ready", 0),
         ("leased", 0),
@@ -40,28 +39,28 @@ fn the_queue_from_push_to_done() {
         assert_eq!(stats[name], count, "{name}");
     }
     // A query may be posted as well.
-    assert_eq!(json_reply(&mut wire, house.post("/v1/default/queue/stats", r#"{"queue":"q"}"#))["done"], 1);
+    assert_eq!(json_reply(&mut wire, api.post("/v1/default/queue/stats", r#"{"queue":"q"}"#))["done"], 1);
 }
 
 #[test]
 fn an_empty_claim_succeeds_without_tasks() {
-    let house = House::open();
-    let mut wire = Wire::open(house.addr);
+    let api = Api::open();
+    let mut wire = Wire::open(api.addr);
     let claimed =
-        json_reply(&mut wire, house.post("/v1/default/queue/claim", r#"{"queue":"empty","wait_ms":50}"#));
+        json_reply(&mut wire, api.post("/v1/default/queue/claim", r#"{"queue":"empty","wait_ms":50}"#));
     assert_eq!(claimed["tasks"], json!([]));
 }
 
 #[test]
 fn a_value_changes_only_if_its_revision_matches() {
-    let house = House::open();
-    let mut wire = Wire::open(house.addr);
-    let put = json_reply(&mut wire, house.post("/v1/default/kv/put", r#"{"key":"k","value":1}"#));
+    let api = Api::open();
+    let mut wire = Wire::open(api.addr);
+    let put = json_reply(&mut wire, api.post("/v1/default/kv/put", r#"{"key":"k","value":1}"#));
     let revision = put["revision"].as_u64().unwrap();
     assert!(put["index"].is_u64());
     let body = format!(r#"{{"key":"k","value":2,"if_revision":{revision}}}"#);
-    assert_eq!(json_reply(&mut wire, house.post("/v1/default/kv/put", &body))["revision"], revision + 1);
-    let response = wire.send(house.post("/v1/default/kv/put", &body)).response();
+    assert_eq!(json_reply(&mut wire, api.post("/v1/default/kv/put", &body))["revision"], revision + 1);
+    let response = wire.send(api.post("/v1/default/kv/put", &body)).response();
     let problem = response.json();
     assert_eq!((response.status, &problem["code"]), (409, &"conflict".into()));
     assert_eq!(problem["revision"], revision + 1);
@@ -70,15 +69,15 @@ fn a_value_changes_only_if_its_revision_matches() {
 
 #[test]
 fn a_transaction_replies_to_each_of_its_commands() {
-    let house = House::open();
-    let mut wire = Wire::open(house.addr);
-    json_reply(&mut wire, house.post("/v1/default/queue/push", r#"{"queue":"in","body":1}"#));
-    let claimed = json_reply(&mut wire, house.post("/v1/default/queue/claim", r#"{"queue":"in"}"#));
+    let api = Api::open();
+    let mut wire = Wire::open(api.addr);
+    json_reply(&mut wire, api.post("/v1/default/queue/push", r#"{"queue":"in","body":1}"#));
+    let claimed = json_reply(&mut wire, api.post("/v1/default/queue/claim", r#"{"queue":"in"}"#));
     let (task, fence) = (&claimed["tasks"][0]["task"], &claimed["tasks"][0]["fence"]);
     let body = format!(
         r#"{{"commands":[{{"queue.finish":{{"task":{task},"fence":{fence}}}}},{{"queue.push":{{"queue":"out","body":2}}}}]}}"#
     );
-    let done = json_reply(&mut wire, house.post("/v1/default/txn", &body));
+    let done = json_reply(&mut wire, api.post("/v1/default/txn", &body));
     assert_eq!(done["replies"][0]["state"], "done");
     assert_eq!(done["replies"][1]["state"], "ready");
     assert!(done["index"].is_u64());
@@ -86,10 +85,10 @@ fn a_transaction_replies_to_each_of_its_commands() {
 
 #[test]
 fn a_request_key_executes_once() {
-    let house = House::open();
-    let mut wire = Wire::open(house.addr);
+    let api = Api::open();
+    let mut wire = Wire::open(api.addr);
     let keyed = |body: &str, header: &str| {
-        let head = house.head("POST", "/v1/default/queue/push");
+        let head = api.head("POST", "/v1/default/queue/push");
         format!("{head}{header}\r\ncontent-length: {}\r\n\r\n{body}", body.len())
     };
     let body = r#"{"queue":"q","body":{"n":1}}"#;
@@ -103,30 +102,30 @@ fn a_request_key_executes_once() {
     }
     let other = wire.send(keyed(r#"{"queue":"other"}"#, "idempotency-key: k1")).response();
     assert_eq!((other.status, &other.json()["code"]), (409, &"conflict".into()));
-    let stats = json_reply(&mut wire, house.get("/v1/default/queue/stats?queue=q"));
+    let stats = json_reply(&mut wire, api.get("/v1/default/queue/stats?queue=q"));
     assert_eq!(stats["pushed"], 2);
 }
 
 #[test]
 fn agents_are_named_by_header_or_parameter() {
-    let house = House::open();
-    let mut wire = Wire::open(house.addr);
-    let joined = json_reply(&mut wire, house.post("/v1/default/agent/join?as=heron", "{}"));
+    let api = Api::open();
+    let mut wire = Wire::open(api.addr);
+    let joined = json_reply(&mut wire, api.post("/v1/default/agent/join?as=heron", "{}"));
     let handle = joined["handle"].as_str().unwrap().to_owned();
     assert!(handle.starts_with("heron@"));
-    json_reply(&mut wire, house.post("/v1/default/queue/push", r#"{"queue":"q"}"#));
-    let head = house.head("POST", "/v1/default/queue/claim");
+    json_reply(&mut wire, api.post("/v1/default/queue/push", r#"{"queue":"q"}"#));
+    let head = api.head("POST", "/v1/default/queue/claim");
     let body = r#"{"queue":"q","session":true}"#;
     let claim = format!("{head}synod-agent: {handle}\r\ncontent-length: {}\r\n\r\n{body}", body.len());
     let task = json_reply(&mut wire, claim)["tasks"][0]["task"].clone();
-    let shown = json_reply(&mut wire, house.get(&format!("/v1/default/queue/show?task={task}&pretty")));
+    let shown = json_reply(&mut wire, api.get(&format!("/v1/default/queue/show?task={task}&pretty")));
     assert_eq!(shown["holder"], "heron");
 }
 
 #[test]
 fn refusals_are_problems() {
-    let house = House::open();
-    let mut wire = Wire::open(house.addr);
+    let api = Api::open();
+    let mut wire = Wire::open(api.addr);
     for (path, body, status, code) in [
         ("/v1/default/queue/push", r#"{"queue":"q","bdy":1}"#, 400, "invalid"),
         ("/v1/default/queue/push", "{", 400, "invalid"),
@@ -134,7 +133,7 @@ fn refusals_are_problems() {
         ("/v1/default/queue/show", r#"{"task":999999}"#, 404, "not_found"),
         ("/v1/default/queue/finish", r#"{"task":999999,"fence":1}"#, 404, "not_found"),
     ] {
-        let response = wire.send(house.post(path, body)).response();
+        let response = wire.send(api.post(path, body)).response();
         assert_eq!(response.status, status, "{path} {body}: {}", response.body);
         let problem = response.json();
         assert_eq!(problem["code"], code, "{path} {body}");
@@ -144,11 +143,11 @@ fn refusals_are_problems() {
 
 #[test]
 fn the_node_announces_its_address() {
-    let house = House::open();
-    let text = std::fs::read_to_string(house.dir.path().join("node.json")).unwrap();
+    let api = Api::open();
+    let text = std::fs::read_to_string(api.dir.path().join("node.json")).unwrap();
     let place: Value = serde_json::from_str(&text).unwrap();
-    assert_eq!(place["http"], format!("http://{}", house.addr));
+    assert_eq!(place["http"], format!("http://{}", api.addr));
     assert_eq!(place["pid"], std::process::id());
-    let dir = house.close();
+    let dir = api.close();
     assert!(!dir.path().join("node.json").exists(), "removed when it stops");
 }

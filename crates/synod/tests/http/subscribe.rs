@@ -1,6 +1,6 @@
 //! Subscriptions: existing and new records, without gaps or repeats.
 
-use crate::house::House;
+use crate::api::Api;
 use crate::wire::{Wire, json_reply};
 use serde_json::Value;
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
@@ -30,41 +30,41 @@ pub fn next(wire: &mut Wire) -> Event {
     }
 }
 
-fn subscribe(house: &House, words: &str, more: &str) -> Wire {
-    stream(house, "topic", words, more)
+fn subscribe(api: &Api, words: &str, more: &str) -> Wire {
+    stream(api, "topic", words, more)
 }
 
 /// Opens a stream of this machine with these parameters and headers.
-pub fn stream(house: &House, machine: &str, words: &str, more: &str) -> Wire {
-    let mut wire = Wire::open(house.addr);
+pub fn stream(api: &Api, machine: &str, words: &str, more: &str) -> Wire {
+    let mut wire = Wire::open(api.addr);
     let path = format!("/v1/default/{machine}/subscribe?{words}");
-    wire.send(format!("{}{more}\r\n", house.head("GET", &path)));
+    wire.send(format!("{}{more}\r\n", api.head("GET", &path)));
     let head = wire.until("\r\n\r\n");
     assert!(head.starts_with("HTTP/1.1 200") && head.contains("text/event-stream"), "{head}");
     wire
 }
 
-fn call(wire: &mut Wire, house: &House, verb: &str, body: &str) -> Value {
-    json_reply(wire, house.post(&format!("/v1/default/topic/{verb}"), body))
+fn call(wire: &mut Wire, api: &Api, verb: &str, body: &str) -> Value {
+    json_reply(wire, api.post(&format!("/v1/default/topic/{verb}"), body))
 }
 
-fn publish(wire: &mut Wire, house: &House, topic: &str, n: u64) -> Value {
-    call(wire, house, "publish", &format!(r#"{{"topic":"{topic}","body":{{"n":{n}}}}}"#))
+fn publish(wire: &mut Wire, api: &Api, topic: &str, n: u64) -> Value {
+    call(wire, api, "publish", &format!(r#"{{"topic":"{topic}","body":{{"n":{n}}}}}"#))
 }
 
 #[test]
 fn existing_and_new_messages_arrive_once_and_in_order() {
     const BEFORE: u64 = 40;
     const ALL: u64 = 240;
-    let house = House::open();
-    let mut wire = Wire::open(house.addr);
-    (0..BEFORE).for_each(|n| drop(publish(&mut wire, &house, "orders", n)));
+    let api = Api::open();
+    let mut wire = Wire::open(api.addr);
+    (0..BEFORE).for_each(|n| drop(publish(&mut wire, &api, "orders", n)));
     std::thread::scope(|scope| {
         let writer = scope.spawn(|| {
-            let mut wire = Wire::open(house.addr);
-            (BEFORE..ALL).for_each(|n| drop(publish(&mut wire, &house, "orders", n)));
+            let mut wire = Wire::open(api.addr);
+            (BEFORE..ALL).for_each(|n| drop(publish(&mut wire, &api, "orders", n)));
         });
-        let mut stream = subscribe(&house, "topic=orders&from=start", "");
+        let mut stream = subscribe(&api, "topic=orders&from=start", "");
         let (mut middle, mut last) = (String::new(), String::new());
         for n in 0..ALL {
             let event = next(&mut stream);
@@ -82,12 +82,12 @@ fn existing_and_new_messages_arrive_once_and_in_order() {
         writer.join().unwrap();
         // `last-event-id` takes precedence over the URL.
         let came = format!("last-event-id: {middle}\r\n");
-        let mut back = subscribe(&house, "topic=orders&from=start", &came);
+        let mut back = subscribe(&api, "topic=orders&from=start", &came);
         for n in ALL / 3 + 1..ALL {
             assert_eq!(next(&mut back).data["offset"], n);
         }
-        let mut live = subscribe(&house, &format!("topic=orders&from={last}"), "");
-        publish(&mut wire, &house, "orders", ALL);
+        let mut live = subscribe(&api, &format!("topic=orders&from={last}"), "");
+        publish(&mut wire, &api, "orders", ALL);
         assert_eq!(next(&mut live).data["offset"], ALL);
         assert_eq!(next(&mut stream).data["offset"], ALL);
     });
@@ -95,14 +95,14 @@ fn existing_and_new_messages_arrive_once_and_in_order() {
 
 #[test]
 fn a_pattern_is_streamed_in_log_order_with_topics_created_later() {
-    let house = House::open();
-    let mut wire = Wire::open(house.addr);
-    publish(&mut wire, &house, "orders.eu", 1);
-    let mut live = subscribe(&house, "topic=orders.%3E", "");
-    let mut all = subscribe(&house, "topic=orders.%3E&from=start", "");
-    publish(&mut wire, &house, "other", 2);
-    publish(&mut wire, &house, "orders.us.new", 3);
-    publish(&mut wire, &house, "orders.eu", 4);
+    let api = Api::open();
+    let mut wire = Wire::open(api.addr);
+    publish(&mut wire, &api, "orders.eu", 1);
+    let mut live = subscribe(&api, "topic=orders.%3E", "");
+    let mut all = subscribe(&api, "topic=orders.%3E&from=start", "");
+    publish(&mut wire, &api, "other", 2);
+    publish(&mut wire, &api, "orders.us.new", 3);
+    publish(&mut wire, &api, "orders.eu", 4);
     for (stream, expected) in [
         (&mut live, &[("orders.us.new", 3), ("orders.eu", 4)][..]),
         (&mut all, &[("orders.eu", 1), ("orders.us.new", 3), ("orders.eu", 4)]),
@@ -116,17 +116,17 @@ fn a_pattern_is_streamed_in_log_order_with_topics_created_later() {
 
 #[test]
 fn a_reader_waiting_at_the_end_gets_the_next_message() {
-    let house = House::open();
-    let mut wire = Wire::open(house.addr);
-    publish(&mut wire, &house, "orders", 1);
-    let mut waiting = Wire::open(house.addr);
-    waiting.send(house.get("/v1/default/topic/read?topic=orders&from=end&wait_ms=20000"));
+    let api = Api::open();
+    let mut wire = Wire::open(api.addr);
+    publish(&mut wire, &api, "orders", 1);
+    let mut waiting = Wire::open(api.addr);
+    waiting.send(api.get("/v1/default/topic/read?topic=orders&from=end&wait_ms=20000"));
     let answered = AtomicBool::new(false);
     std::thread::scope(|scope| {
         scope.spawn(|| {
             // Keep publishing, so that there is a message after the query, whenever it arrives.
             while !answered.load(Relaxed) {
-                publish(&mut wire, &house, "orders", 2);
+                publish(&mut wire, &api, "orders", 2);
             }
         });
         let page = waiting.response().json();
@@ -137,10 +137,10 @@ fn a_reader_waiting_at_the_end_gets_the_next_message() {
 
 #[test]
 fn invalid_parameters_are_refused_and_an_end_has_a_reason() {
-    let house = House::open();
-    let mut wire = Wire::open(house.addr);
-    call(&mut wire, &house, "create", r#"{"topic":"few","max_count":1}"#);
-    (0..3).for_each(|n| drop(publish(&mut wire, &house, "few", n)));
+    let api = Api::open();
+    let mut wire = Wire::open(api.addr);
+    call(&mut wire, &api, "create", r#"{"topic":"few","max_count":1}"#);
+    (0..3).for_each(|n| drop(publish(&mut wire, &api, "few", n)));
     for (words, status, code) in [
         ("topic=nothing", 404, "not_found"),
         ("topic=few&from=0", 410, "gone"),
@@ -149,14 +149,14 @@ fn invalid_parameters_are_refused_and_an_end_has_a_reason() {
         ("topic=few&queue=q", 400, "invalid"),
         ("from=start", 400, "invalid"),
     ] {
-        let response = wire.send(house.get(&format!("/v1/default/topic/subscribe?{words}"))).response();
+        let response = wire.send(api.get(&format!("/v1/default/topic/subscribe?{words}"))).response();
         assert_eq!((response.status, &response.json()["code"]), (status, &code.into()), "{words}");
     }
-    let response = wire.send(house.post("/v1/default/topic/subscribe", "{}")).response();
+    let response = wire.send(api.post("/v1/default/topic/subscribe", "{}")).response();
     assert_eq!(response.status, 405);
-    let mut stream = subscribe(&house, "topic=few&from=start", "");
+    let mut stream = subscribe(&api, "topic=few&from=start", "");
     assert_eq!(next(&mut stream).data["offset"], 2);
-    call(&mut wire, &house, "delete", r#"{"topic":"few"}"#);
+    call(&mut wire, &api, "delete", r#"{"topic":"few"}"#);
     let end = next(&mut stream);
     assert_eq!((&*end.kind, &end.data["code"]), ("end", &"not_found".into()), "{end:?}");
 }
@@ -164,24 +164,24 @@ fn invalid_parameters_are_refused_and_an_end_has_a_reason() {
 #[test]
 fn a_slow_subscriber_is_disconnected_with_its_cursor_and_misses_nothing() {
     const ALL: u64 = 300;
-    let house = House::with(|options| options.limits.slow_ms = 1);
-    let mut wire = Wire::open(house.addr);
+    let api = Api::with(|options| options.limits.slow_ms = 1);
+    let mut wire = Wire::open(api.addr);
     let long = "x".repeat(60_000);
     for _ in 0..ALL / 10 {
         let message = format!(r#"{{"body":"{long}"}}"#);
         let body = format!(r#"{{"topic":"orders","messages":[{}]}}"#, [&*message; 10].join(","));
-        call(&mut wire, &house, "publish_all", &body);
+        call(&mut wire, &api, "publish_all", &body);
     }
-    slowly(&house, &mut wire, ("topic", "topic=orders"), "offset", ALL);
+    slowly(&api, &mut wire, ("topic", "topic=orders"), "offset", ALL);
 }
 
 /// Reads so slowly that the stream ends with a cursor, then continues from there until `field` has counted from 0 to `all`. The records are larger than the buffers in between.
-pub fn slowly(house: &House, wire: &mut Wire, (machine, words): (&str, &str), field: &str, all: u64) {
+pub fn slowly(api: &Api, wire: &mut Wire, (machine, words): (&str, &str), field: &str, all: u64) {
     let (mut cursor, mut seen, mut let_go) = (String::from("start"), 0, 0);
     for _ in 0..200 {
-        let mut stream = stream(house, machine, &format!("{words}&from={cursor}"), "");
+        let mut stream = stream(api, machine, &format!("{words}&from={cursor}"), "");
         // Do not read the stream for a while, so that the buffers fill up.
-        (0..20).for_each(|_| assert_eq!(wire.send(house.get("/healthz")).response().status, 200));
+        (0..20).for_each(|_| assert_eq!(wire.send(api.get("/healthz")).response().status, 200));
         while seen < all {
             let event = next(&mut stream);
             if event.kind == "end" {

@@ -1,23 +1,23 @@
 //! Waiting requests, and callers that disconnect while they wait.
 
-use crate::house::House;
+use crate::api::Api;
 use crate::wire::{Wire, call};
 use std::time::{Duration, Instant};
 
 #[test]
 fn a_task_goes_to_a_connected_worker() {
-    let house = House::open();
-    call(&house, "/v1/default/queue/push", r#"{"queue":"q"}"#);
-    let task = call(&house, "/v1/default/queue/claim", r#"{"queue":"q"}"#)["tasks"][0].clone();
-    let claim = house.post("/v1/default/queue/claim", r#"{"queue":"q","wait_ms":30000}"#);
+    let api = Api::open();
+    call(&api, "/v1/default/queue/push", r#"{"queue":"q"}"#);
+    let task = call(&api, "/v1/default/queue/claim", r#"{"queue":"q"}"#)["tasks"][0].clone();
+    let claim = api.post("/v1/default/queue/claim", r#"{"queue":"q","wait_ms":30000}"#);
     let gone: Vec<Wire> = (0..100)
         .map(|_| {
-            let mut wire = Wire::open(house.addr);
+            let mut wire = Wire::open(api.addr);
             wire.send(&claim);
             wire
         })
         .collect();
-    let stats = || call(&house, "/v1/default/queue/stats", r#"{"queue":"q"}"#)["claimers"].as_u64().unwrap();
+    let stats = || call(&api, "/v1/default/queue/stats", r#"{"queue":"q"}"#)["claimers"].as_u64().unwrap();
     let until = |wanted: u64| {
         let begun = Instant::now();
         while stats() != wanted {
@@ -26,13 +26,13 @@ fn a_task_goes_to_a_connected_worker() {
         }
     };
     until(100);
-    let mut alive = Wire::open(house.addr);
+    let mut alive = Wire::open(api.addr);
     alive.send(&claim);
     until(101);
     drop(gone);
     let begun = Instant::now();
     let body = format!(r#"{{"task":{},"fence":{}}}"#, task["task"], task["fence"]);
-    call(&house, "/v1/default/queue/release", &body);
+    call(&api, "/v1/default/queue/release", &body);
     let granted = alive.response().json();
     assert_eq!(granted["tasks"][0]["task"], task["task"]);
     assert_eq!(granted["tasks"][0]["attempt"], 1, "a withdrawn grant does not count as an attempt");
@@ -41,11 +41,11 @@ fn a_task_goes_to_a_connected_worker() {
 
 #[test]
 fn a_released_lock_goes_to_the_next_connected_caller() {
-    let house = House::open();
-    let lock = call(&house, "/v1/default/lock/acquire", r#"{"names":["src/a.rs"]}"#);
-    let acquire = house.post("/v1/default/lock/acquire", r#"{"names":["src/**"],"wait_ms":30000}"#);
+    let api = Api::open();
+    let lock = call(&api, "/v1/default/lock/acquire", r#"{"names":["src/a.rs"]}"#);
+    let acquire = api.post("/v1/default/lock/acquire", r#"{"names":["src/**"],"wait_ms":30000}"#);
     let waits = || {
-        let shown = Wire::open(house.addr).send(house.get("/v1/default/lock/waits?limit=1000")).response();
+        let shown = Wire::open(api.addr).send(api.get("/v1/default/lock/waits?limit=1000")).response();
         shown.json()["waits"].as_array().unwrap().len()
     };
     let until = |wanted: usize| {
@@ -57,19 +57,19 @@ fn a_released_lock_goes_to_the_next_connected_caller() {
     };
     let gone: Vec<Wire> = (0..50)
         .map(|_| {
-            let mut wire = Wire::open(house.addr);
+            let mut wire = Wire::open(api.addr);
             wire.send(&acquire);
             wire
         })
         .collect();
     until(50);
-    let mut alive = Wire::open(house.addr);
+    let mut alive = Wire::open(api.addr);
     alive.send(&acquire);
     until(51);
     drop(gone);
     until(1);
     let body = format!(r#"{{"lock":{},"fence":{}}}"#, lock["lock"], lock["fence"]);
-    let released = call(&house, "/v1/default/lock/release", &body);
+    let released = call(&api, "/v1/default/lock/release", &body);
     let granted = alive.response().json();
     assert_eq!(granted["names"], serde_json::json!(["src/**"]));
     assert_eq!(granted["index"], released["index"], "granted by the request that released");
@@ -77,17 +77,17 @@ fn a_released_lock_goes_to_the_next_connected_caller() {
 
 #[test]
 fn a_lock_timeout_names_the_holder() {
-    let house = House::open();
-    let lock = call(&house, "/v1/default/lock/acquire", r#"{"names":["a"]}"#);
-    let waiting = house.post("/v1/default/lock/acquire", r#"{"names":["a"],"wait_ms":50}"#);
-    let response = Wire::open(house.addr).send(waiting).response();
+    let api = Api::open();
+    let lock = call(&api, "/v1/default/lock/acquire", r#"{"names":["a"]}"#);
+    let waiting = api.post("/v1/default/lock/acquire", r#"{"names":["a"],"wait_ms":50}"#);
+    let response = Wire::open(api.addr).send(waiting).response();
     let problem = response.json();
     assert_eq!((response.status, &problem["code"]), (423, &"held".into()), "{problem}");
     assert!(problem["holder"].is_string() && problem["retry_after_ms"].is_u64(), "{problem}");
     let guarded = |fence: u64| {
-        let head = house.post("/v1/default/kv/put", r#"{"key":"k","value":1}"#);
+        let head = api.post("/v1/default/kv/put", r#"{"key":"k","value":1}"#);
         let guard = format!("HTTP/1.1\r\nsynod-if-lock: a@{fence}\r\n");
-        Wire::open(house.addr).send(head.replacen("HTTP/1.1\r\n", &guard, 1)).response().status
+        Wire::open(api.addr).send(head.replacen("HTTP/1.1\r\n", &guard, 1)).response().status
     };
     let fence = lock["fence"].as_u64().unwrap();
     assert_eq!((guarded(fence), guarded(fence + 1)), (200, 412));
@@ -95,62 +95,62 @@ fn a_lock_timeout_names_the_holder() {
 
 #[test]
 fn reads_see_own_writes_and_past_state() {
-    let house = House::open();
-    let first = call(&house, "/v1/default/kv/put", r#"{"key":"k","value":"a"}"#)["index"].as_u64().unwrap();
-    let second = call(&house, "/v1/default/kv/put", r#"{"key":"k","value":"b"}"#)["index"].as_u64().unwrap();
-    let mut wire = Wire::open(house.addr);
+    let api = Api::open();
+    let first = call(&api, "/v1/default/kv/put", r#"{"key":"k","value":"a"}"#)["index"].as_u64().unwrap();
+    let second = call(&api, "/v1/default/kv/put", r#"{"key":"k","value":"b"}"#)["index"].as_u64().unwrap();
+    let mut wire = Wire::open(api.addr);
     let mut value = |parameter: String| {
-        let response = wire.send(house.get(&format!("/v1/default/kv/get?key=k&{parameter}"))).response();
+        let response = wire.send(api.get(&format!("/v1/default/kv/get?key=k&{parameter}"))).response();
         assert_eq!(response.status, 200, "{}", response.body);
         assert!(response.header("synod-time").is_some());
         response.json()["value"].clone()
     };
     assert_eq!(value(format!("min_index={second}")), "b");
     assert_eq!(value(format!("at={first}")), "a");
-    let shown = wire.send(house.get("/v1/default/kv/get?key=k&at=yesterday")).response();
+    let shown = wire.send(api.get("/v1/default/kv/get?key=k&at=yesterday")).response();
     assert_eq!(shown.status, 400);
 }
 
 #[test]
 fn only_the_owner_creates_a_space_with_its_first_command() {
-    let house = House::open();
-    let mut wire = Wire::open(house.addr);
-    let asked = wire.send(house.get("/v1/my-repo/queue/stats?queue=q")).response();
+    let api = Api::open();
+    let mut wire = Wire::open(api.addr);
+    let asked = wire.send(api.get("/v1/my-repo/queue/stats?queue=q")).response();
     assert_eq!((asked.status, &asked.json()["code"]), (404, &"not_found".into()));
     let stranger = "POST /v1/my-repo/queue/push HTTP/1.1\r\nhost: localhost\r\nauthorization: Bearer x\r\ncontent-length: 13\r\n\r\n{\"queue\":\"q\"}";
     assert_eq!(wire.send(stranger).response().status, 401);
-    let mut wire = Wire::open(house.addr);
-    let begun = wire.send(house.post("/v1/my-repo/queue/push", r#"{"queue":"q"}"#)).response();
+    let mut wire = Wire::open(api.addr);
+    let begun = wire.send(api.post("/v1/my-repo/queue/push", r#"{"queue":"q"}"#)).response();
     assert_eq!(begun.status, 200, "{}", begun.body);
-    assert_eq!(wire.send(house.get("/v1/my-repo/queue/stats?queue=q")).response().json()["pushed"], 1);
-    assert_eq!(wire.send(house.post("/v1/My%20Repo/queue/push", r#"{"queue":"q"}"#)).response().status, 400);
+    assert_eq!(wire.send(api.get("/v1/my-repo/queue/stats?queue=q")).response().json()["pushed"], 1);
+    assert_eq!(wire.send(api.post("/v1/My%20Repo/queue/push", r#"{"queue":"q"}"#)).response().status, 400);
 }
 
 #[test]
 fn a_principal_with_prefixes_sees_only_matching_events() {
-    let house = House::open();
+    let api = Api::open();
     let hash = blake3::hash(b"reader-token").to_hex();
     call(
-        &house,
+        &api,
         "/v1/default/space/grant",
         &format!(r#"{{"principal":"reader","role":"reader","token":"{hash}","prefixes":["build-"]}}"#),
     );
-    call(&house, "/v1/default/queue/push", r#"{"queue":"deploy"}"#);
-    let build = call(&house, "/v1/default/queue/push", r#"{"queue":"build-1"}"#);
-    call(&house, "/v1/default/lock/acquire", r#"{"names":["secret","build-1"]}"#);
-    let lock = call(&house, "/v1/default/lock/acquire", r#"{"names":["build-2","build-3"]}"#);
-    let mut wire = Wire::open(house.addr);
+    call(&api, "/v1/default/queue/push", r#"{"queue":"deploy"}"#);
+    let build = call(&api, "/v1/default/queue/push", r#"{"queue":"build-1"}"#);
+    call(&api, "/v1/default/lock/acquire", r#"{"names":["secret","build-1"]}"#);
+    let lock = call(&api, "/v1/default/lock/acquire", r#"{"names":["build-2","build-3"]}"#);
+    let mut wire = Wire::open(api.addr);
     let bearer = "host: localhost\r\nauthorization: Bearer reader-token\r\n";
     wire.send(format!("GET /v1/default/events?from=start&event=queue.pushed HTTP/1.1\r\n{bearer}\r\n"));
     wire.until("data: ");
     let heard: serde_json::Value = serde_json::from_str(wire.until("\n\n").trim()).unwrap();
     assert_eq!(heard["data"]["task"], build["task"], "the earlier event of the other queue is hidden");
-    let mut wire = Wire::open(house.addr);
+    let mut wire = Wire::open(api.addr);
     wire.send(format!("GET /v1/default/events?from=start&event=lock.acquired HTTP/1.1\r\n{bearer}\r\n"));
     wire.until("data: ");
     let heard: serde_json::Value = serde_json::from_str(wire.until("\n\n").trim()).unwrap();
     assert_eq!(heard["data"]["lock"], lock["lock"], "one forbidden name hides the event");
-    let mut wire = Wire::open(house.addr);
+    let mut wire = Wire::open(api.addr);
     let push = r#"{"queue":"build-1"}"#;
     let length = push.len();
     wire.send(format!(
@@ -163,19 +163,19 @@ fn a_principal_with_prefixes_sees_only_matching_events() {
 /// Such a connection moves to the loop, and from there to hyper.
 #[test]
 fn a_busy_connection_waits_and_goes_on_with_any_request() {
-    let house = House::open();
+    let api = Api::open();
     let [mut gone, mut alive] = ["gone", "alive"].map(|key| {
-        let mut wire = Wire::open(house.addr);
-        let increment = house.post("/v1/default/kv/increment", &format!(r#"{{"key":"{key}"}}"#));
+        let mut wire = Wire::open(api.addr);
+        let increment = api.post("/v1/default/kv/increment", &format!(r#"{{"key":"{key}"}}"#));
         (1..=100).for_each(|count| assert_eq!(wire.send(&increment).response().json()["value"], count));
         wire
     });
-    let claim = house.post("/v1/default/queue/claim", r#"{"queue":"q","wait_ms":30000}"#);
+    let claim = api.post("/v1/default/queue/claim", r#"{"queue":"q","wait_ms":30000}"#);
     gone.send(&claim);
     drop(gone);
-    alive.send(claim + &house.get("/healthz"));
-    let pushed = call(&house, "/v1/default/queue/push", r#"{"queue":"q"}"#);
+    alive.send(claim + &api.get("/healthz"));
+    let pushed = call(&api, "/v1/default/queue/push", r#"{"queue":"q"}"#);
     assert_eq!(alive.response().json()["tasks"][0]["task"], pushed["task"]);
     assert_eq!(alive.response().status, 200);
-    assert_eq!(alive.send(house.get("/v1/default/kv/get?key=gone")).response().json()["value"], 100);
+    assert_eq!(alive.send(api.get("/v1/default/kv/get?key=gone")).response().json()["value"], 100);
 }

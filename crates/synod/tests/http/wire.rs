@@ -1,7 +1,7 @@
 //! A client at the level of bytes, which checks every response against the OpenAPI document.
 
+use crate::api::Api;
 use crate::described;
-use crate::house::House;
 use std::collections::VecDeque;
 use std::io::{Read, Write};
 use std::net::{Shutdown, SocketAddr, TcpStream};
@@ -132,6 +132,6 @@ pub fn json_reply(wire: &mut Wire, request: String) -> serde_json::Value {
 }
 
 /// The same for a `POST` on a new connection.
-pub fn call(house: &House, path: &str, body: &str) -> serde_json::Value {
-    json_reply(&mut Wire::open(house.addr), house.post(path, body))
+pub fn call(api: &Api, path: &str, body: &str) -> serde_json::Value {
+    json_reply(&mut Wire::open(api.addr), api.post(path, body))
 }

@@ -1,7 +1,7 @@
 //! New certificate files while connections are open.
 
+use crate::api::Api;
 use crate::authority::{Authority, DAY, Pair, files, place};
-use crate::house::House;
 use crate::wire::{Response, Wire};
 use rustls::pki_types::CertificateDer;
 use rustls::pki_types::pem::PemObject;
@@ -15,7 +15,7 @@ const LONG: Duration = Duration::from_secs(20);
 /// A server that checks its certificate files continuously.
 struct Stage {
     authority: Authority,
-    house: House,
+    api: Api,
     files: TempDir,
     first: Pair,
 }
@@ -25,25 +25,25 @@ impl Stage {
         let (authority, files) = (Authority::new(), tempfile::tempdir().unwrap());
         let first = authority.sign(&["localhost"], 30 * DAY);
         let tls = first.put(files.path());
-        let house = House::with(|options| {
+        let api = Api::with(|options| {
             options.tls = Some(tls);
             options.limits.tls_look_ms = 20;
         });
-        Stage { authority, house, files, first }
+        Stage { authority, api, files, first }
     }
 
     fn shows(&self, pair: &Pair) -> bool {
         let certificate = CertificateDer::from_pem_slice(pair.certificate.as_bytes()).unwrap();
-        Wire::open(self.house.addr, &self.authority).shown() == certificate.to_vec()
+        Wire::open(self.api.addr, &self.authority).shown() == certificate.to_vec()
     }
 
     fn ask(&self, wire: &mut Wire) -> Response {
-        wire.exchange(&self.house.get("/readyz"))
+        wire.exchange(&self.api.get("/readyz"))
     }
 
     /// Repeats a request on one connection until the answer satisfies a condition.
     fn until(&self, what: &str, holds: impl Fn(&Value) -> bool) -> Value {
-        let mut wire = Wire::open(self.house.addr, &self.authority);
+        let mut wire = Wire::open(self.api.addr, &self.authority);
         let begun = Instant::now();
         loop {
             let said = self.ask(&mut wire).json();
@@ -59,10 +59,10 @@ impl Stage {
 #[tokio::test]
 async fn a_renewed_certificate_is_used_while_connections_continue() {
     let stage = Stage::open();
-    let mut old = Wire::open(stage.house.addr, &stage.authority);
+    let mut old = Wire::open(stage.api.addr, &stage.authority);
     assert_eq!(stage.ask(&mut old).status, 200);
     // A client on this machine, which knows the first certificate by its fingerprint.
-    let options = Options { data: Some(stage.house.dir.path().to_owned()), ..Options::default() };
+    let options = Options { data: Some(stage.api.dir.path().to_owned()), ..Options::default() };
     let synod = Synod::connect(options).unwrap();
     let heron = synod.space("default").agent("heron");
     heron.call("queue", "push", &json!({"queue": "q"})).await.unwrap();
@@ -82,7 +82,7 @@ async fn a_renewed_certificate_is_used_while_connections_continue() {
     // Both the connected client and a new one can reach the node.
     heron.call("queue", "push", &json!({"queue": "later"})).await.unwrap();
     assert_eq!(waiter.await.unwrap().unwrap()["tasks"].as_array().map(Vec::len), Some(1));
-    let options = Options { data: Some(stage.house.dir.path().to_owned()), ..Options::default() };
+    let options = Options { data: Some(stage.api.dir.path().to_owned()), ..Options::default() };
     Synod::connect(options).unwrap().get("/healthz").await.unwrap();
 }
 
@@ -90,7 +90,7 @@ async fn a_renewed_certificate_is_used_while_connections_continue() {
 #[tokio::test]
 async fn a_client_on_this_machine_follows_a_renewal() {
     let stage = Stage::open();
-    let options = Options { data: Some(stage.house.dir.path().to_owned()), ..Options::default() };
+    let options = Options { data: Some(stage.api.dir.path().to_owned()), ..Options::default() };
     let synod = Synod::connect(options).unwrap();
     assert_eq!(synod.target().certificate.as_deref().map(str::len), Some(64));
     let second = stage.authority.sign(&["localhost"], 60 * DAY);
@@ -136,8 +136,8 @@ fn after_an_invalid_renewal_the_old_certificate_stays_in_use() {
     second.put(stage.files.path());
     stage.until("not degraded", |said| said["degraded"] == json!([]));
     assert!(stage.shows(&second));
-    let until = stage.ask(&mut Wire::open(stage.house.addr, &stage.authority)).json();
-    let numbers = Wire::open(stage.house.addr, &stage.authority).exchange(&stage.house.get("/metrics")).body;
+    let until = stage.ask(&mut Wire::open(stage.api.addr, &stage.authority)).json();
+    let numbers = Wire::open(stage.api.addr, &stage.authority).exchange(&stage.api.get("/metrics")).body;
     let line =
         format!("\nsynod_certified_until_seconds {}\n", until["certified_until"].as_u64().unwrap() / 1_000);
     assert!(numbers.contains(&line), "{line:?}: {numbers}");
@@ -147,12 +147,12 @@ fn after_an_invalid_renewal_the_old_certificate_stays_in_use() {
 fn an_expired_certificate_degrades_the_node_until_it_is_renewed() {
     let (authority, files) = (Authority::new(), tempfile::tempdir().unwrap());
     let tls = authority.sign_until(&["localhost"], SystemTime::now() - DAY / 2).put(files.path());
-    let house = House::with(|options| {
+    let api = Api::with(|options| {
         options.tls = Some(tls);
         options.limits.tls_look_ms = 20;
     });
     // Other clients would refuse the expired certificate; one on this machine knows its fingerprint.
-    let options = Options { data: Some(house.dir.path().to_owned()), ..Options::default() };
+    let options = Options { data: Some(api.dir.path().to_owned()), ..Options::default() };
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
     let synod = runtime.block_on(async { Synod::connect(options) }).unwrap();
     let until = |what: &str, words: &str| {
@@ -164,5 +164,5 @@ fn an_expired_certificate_degrades_the_node_until_it_is_renewed() {
     until("degraded", "the certificate has expired; renew");
     authority.sign(&["localhost"], 30 * DAY).put(files.path());
     until("not degraded", "\"degraded\":[]");
-    assert_eq!(Wire::open(house.addr, &authority).exchange(&house.get("/healthz")).status, 200);
+    assert_eq!(Wire::open(api.addr, &authority).exchange(&api.get("/healthz")).status, 200);
 }

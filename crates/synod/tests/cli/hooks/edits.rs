@@ -1,6 +1,6 @@
 //! Before an edit.
 
-use super::bed::Bed;
+use super::repo::Repo;
 use crate::house::House;
 use serde_json::{Value, json};
 use std::time::Instant;
@@ -21,9 +21,9 @@ fn still(text: &str) -> String {
 
 #[test]
 fn an_edit_under_anothers_lock_is_refused_in_words_a_model_can_act_on() {
-    let bed = Bed::new();
-    let lock = bed.lock("heron", &["src/auth/**"], &["--note", "rework the login"]);
-    let said = bed.edit(&bed.side, bed.side.join("src/auth/login.rs").to_str().unwrap(), &[]);
+    let repo = Repo::new();
+    let lock = repo.lock("heron", &["src/auth/**"], &["--note", "rework the login"]);
+    let said = repo.edit(&repo.side, repo.side.join("src/auth/login.rs").to_str().unwrap(), &[]);
     assert_eq!(said.exit, 2, "{said:?}");
     let answer: Value = serde_json::from_str(&said.out).unwrap();
     let decision = &answer["hookSpecificOutput"];
@@ -37,41 +37,41 @@ fn an_edit_under_anothers_lock_is_refused_in_words_a_model_can_act_on() {
     );
     // Its holder may, and so may anybody elsewhere.
     let silent = |dir, path: &str| {
-        let said = bed.edit(dir, path, &[]);
+        let said = repo.edit(dir, path, &[]);
         assert_eq!((said.exit, said.out.as_str(), said.err.as_str()), (0, "", ""), "{path}: {said:?}");
     };
-    silent(&bed.main, "src/auth/login.rs");
-    silent(&bed.side, "src/other.rs");
-    silent(&bed.side, "/etc/hosts");
-    bed.release("heron", &lock);
-    silent(&bed.side, "src/auth/login.rs");
+    silent(&repo.main, "src/auth/login.rs");
+    silent(&repo.side, "src/other.rs");
+    silent(&repo.side, "/etc/hosts");
+    repo.release("heron", &lock);
+    silent(&repo.side, "src/auth/login.rs");
 }
 
 #[test]
 fn every_client_hears_it_in_its_own_form() {
-    let bed = Bed::new();
-    bed.lock("heron", &["src/auth/login.rs"], &[]);
-    let path = bed.side.join("src/auth/login.rs");
+    let repo = Repo::new();
+    repo.lock("heron", &["src/auth/login.rs"], &[]);
+    let path = repo.side.join("src/auth/login.rs");
     let patch = "*** Begin Patch\n*** Update File: src/auth/login.rs\n@@\n-a\n+b\n*** End Patch";
     for (event, exit) in [
         (
-            json!({"cwd": bed.side, "hook_event_name": "PreToolUse", "turn_id": "1", "tool_name": "apply_patch", "tool_input": {"command": patch}}),
+            json!({"cwd": repo.side, "hook_event_name": "PreToolUse", "turn_id": "1", "tool_name": "apply_patch", "tool_input": {"command": patch}}),
             2,
         ),
         (
-            json!({"cwd": bed.side, "hook_event_name": "BeforeTool", "tool_name": "write_file", "tool_input": {"file_path": path}}),
+            json!({"cwd": repo.side, "hook_event_name": "BeforeTool", "tool_name": "write_file", "tool_input": {"file_path": path}}),
             2,
         ),
         (
-            json!({"cwd": bed.side, "hookEventName": "PreToolUse", "sessionId": "s", "tool_name": "editFiles", "tool_input": {"files": ["README.md", "src/auth/login.rs"]}}),
+            json!({"cwd": repo.side, "hookEventName": "PreToolUse", "sessionId": "s", "tool_name": "editFiles", "tool_input": {"files": ["README.md", "src/auth/login.rs"]}}),
             2,
         ),
         (
-            json!({"workspace_roots": [bed.side], "conversation_id": "c", "hook_event_name": "preToolUse", "tool_name": "Write", "tool_input": {"path": path}}),
+            json!({"workspace_roots": [repo.side], "conversation_id": "c", "hook_event_name": "preToolUse", "tool_name": "Write", "tool_input": {"path": path}}),
             0,
         ),
     ] {
-        let said = bed.hook(&bed.side, &["pre-edit"], &event);
+        let said = repo.hook(&repo.side, &["pre-edit"], &event);
         assert_eq!(said.exit, exit, "{event}: {said:?}");
         if exit == 0 {
             let answer: Value = serde_json::from_str(&said.out).unwrap();
@@ -81,15 +81,15 @@ fn every_client_hears_it_in_its_own_form() {
             assert!(said.err.contains("`heron` holds `src/auth/login.rs`"), "{said:?}");
         }
     }
-    let read = json!({"cwd": bed.side, "hook_event_name": "PreToolUse", "tool_name": "Read", "tool_input": {"file_path": path}});
-    let said = bed.hook(&bed.side, &["pre-edit"], &read);
+    let read = json!({"cwd": repo.side, "hook_event_name": "PreToolUse", "tool_name": "Read", "tool_input": {"file_path": path}});
+    let said = repo.hook(&repo.side, &["pre-edit"], &read);
     assert_eq!((said.exit, said.err.as_str()), (0, ""), "who reads is left alone: {said:?}");
     // By hand: another exit status, for scripts.
     let by_hand = |words: &[&str]| {
-        let said = bed
+        let said = repo
             .house
             .command(&[&["hook", "pre-edit"], words].concat())
-            .current_dir(&bed.side)
+            .current_dir(&repo.side)
             .output()
             .unwrap();
         said.status.code()
@@ -102,49 +102,49 @@ fn every_client_hears_it_in_its_own_form() {
 
 #[test]
 fn a_shared_lock_keeps_writers_out_and_its_own_holder_needs_more() {
-    let bed = Bed::new();
-    bed.lock("heron", &["src/**"], &["--shared"]);
-    bed.lock("wren", &["src/**"], &["--shared"]);
-    let said = bed.edit(&bed.side, "src/other.rs", &[]);
+    let repo = Repo::new();
+    repo.lock("heron", &["src/**"], &["--shared"]);
+    repo.lock("wren", &["src/**"], &["--shared"]);
+    let said = repo.edit(&repo.side, "src/other.rs", &[]);
     assert_eq!(said.exit, 2, "{said:?}");
     assert!(said.err.contains("`heron` holds `src/**`, shared with other readers since"), "{said:?}");
-    bed.lock("wren", &["README.md"], &["--shared"]);
-    let said = bed.edit(&bed.side, "README.md", &["--require-lock"]);
+    repo.lock("wren", &["README.md"], &["--shared"]);
+    let said = repo.edit(&repo.side, "README.md", &["--require-lock"]);
     assert!(said.err.contains("your shared lock only allows reading"), "{said:?}");
 }
 
 #[test]
 fn where_a_lock_is_required_the_call_to_make_is_named() {
-    let bed = Bed::new();
-    let said = bed.edit(&bed.side, "src/other.rs", &["--require-lock"]);
+    let repo = Repo::new();
+    let said = repo.edit(&repo.side, "src/other.rs", &["--require-lock"]);
     assert_eq!(said.exit, 2, "{said:?}");
     assert_eq!(
         said.err,
         "synod: `src/other.rs` is not locked by you and must not be edited without a lock.\n\
          Call the MCP tool `lock` with {\"paths\":[\"src/other.rs\"],\"wait_s\":50} first, then try again.\n"
     );
-    bed.lock("wren", &["src/*.rs"], &[]);
-    assert_eq!(bed.edit(&bed.side, "src/other.rs", &["--require-lock"]).exit, 0);
+    repo.lock("wren", &["src/*.rs"], &[]);
+    assert_eq!(repo.edit(&repo.side, "src/other.rs", &["--require-lock"]).exit, 0);
 }
 
 #[test]
 fn another_process_of_the_same_agent_is_another() {
-    let bed = Bed::new();
-    bed.lock("wren", &["README.md"], &[]);
-    assert_eq!(bed.edit(&bed.side, "README.md", &[]).exit, 0);
-    let second = bed.house.json(&["agent", "join", "wren", "--instance", "2", "--space", "project"]);
+    let repo = Repo::new();
+    repo.lock("wren", &["README.md"], &[]);
+    assert_eq!(repo.edit(&repo.side, "README.md", &[]).exit, 0);
+    let second = repo.house.json(&["agent", "join", "wren", "--instance", "2", "--space", "project"]);
     let handle = second["handle"].as_str().unwrap();
-    assert_ne!(handle, bed.handle("wren"));
-    let said = bed.edit(&bed.side, "README.md", &["--as", handle]);
+    assert_ne!(handle, repo.handle("wren"));
+    let said = repo.edit(&repo.side, "README.md", &["--as", handle]);
     assert_eq!(said.exit, 2, "{said:?}");
 }
 
 #[test]
 fn a_node_that_is_away_lets_edits_through_unless_it_is_told_otherwise() {
-    let mut bed = Bed::new();
-    bed.lock("heron", &["src/auth/**"], &[]);
-    bed.house.kill();
-    let said = bed.edit(&bed.side, "src/auth/login.rs", &[]);
+    let mut repo = Repo::new();
+    repo.lock("heron", &["src/auth/**"], &[]);
+    repo.house.kill();
+    let said = repo.edit(&repo.side, "src/auth/login.rs", &[]);
     assert_eq!(said.exit, 0, "{said:?}");
     let answer: Value = serde_json::from_str(&said.out).unwrap();
     assert!(
@@ -155,11 +155,11 @@ fn a_node_that_is_away_lets_edits_through_unless_it_is_told_otherwise() {
         "{answer}"
     );
     assert!(answer.as_object().unwrap().len() == 1, "a warning is not a yes: {answer}");
-    let said = bed.edit(&bed.side, "src/auth/login.rs", &["--strict"]);
+    let said = repo.edit(&repo.side, "src/auth/login.rs", &["--strict"]);
     assert_eq!(said.exit, 2, "{said:?}");
     assert!(said.err.contains("refused because of --strict") && said.err.contains("synod serve"), "{said:?}");
-    bed.house.start();
-    let said = bed.edit(&bed.side, "src/auth/login.rs", &[]);
+    repo.house.start();
+    let said = repo.edit(&repo.side, "src/auth/login.rs", &[]);
     assert_eq!(said.exit, 2, "and the lock is still there: {said:?}");
 }
 
@@ -188,11 +188,11 @@ fn a_hook_that_is_set_up_wrongly_is_in_nobodys_way() {
 
 #[test]
 fn it_is_quick_enough_to_stand_before_every_edit() {
-    let bed = Bed::new();
-    bed.lock("heron", &["src/auth/**"], &[]);
+    let repo = Repo::new();
+    repo.lock("heron", &["src/auth/**"], &[]);
     let since = Instant::now();
     for _ in 0..10 {
-        assert_eq!(bed.edit(&bed.side, "src/auth/login.rs", &[]).exit, 2);
+        assert_eq!(repo.edit(&repo.side, "src/auth/login.rs", &[]).exit, 2);
     }
     // Generous, for a debug build on a busy machine; the aim is 50 ms in release.
     assert!(since.elapsed().as_millis() < 10_000, "{:?}", since.elapsed());

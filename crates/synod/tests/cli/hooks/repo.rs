@@ -9,16 +9,16 @@ use std::process::Stdio;
 use synod_client::repository::Repository;
 use synod_client::seat::{Seat, Taken};
 
-pub struct Bed {
+pub struct Repo {
     pub house: House,
     pub main: PathBuf,
     pub side: PathBuf,
     seats: Vec<(String, Taken)>,
 }
 
-impl Bed {
+impl Repo {
     /// `heron` sits in `main`, `wren` in its linked worktree `side`.
-    pub fn new() -> Bed {
+    pub fn new() -> Repo {
         let house = House::open();
         let base = fs::canonicalize(house.path()).unwrap();
         let (main, side) = (base.join("project"), base.join("side"));
@@ -29,14 +29,14 @@ impl Bed {
             fs::create_dir_all(path.parent().unwrap()).unwrap();
             fs::write(path, text).unwrap();
         }
-        let mut bed = Bed { house, main: main.clone(), side: side.clone(), seats: Vec::new() };
-        bed.git(&main, &["init", "--quiet", "--initial-branch=main"]);
-        bed.git(&main, &["add", "."]);
-        bed.git(&main, &["commit", "--quiet", "-m", "Begin"]);
-        bed.git(&main, &["worktree", "add", "--quiet", "-b", "side", side.to_str().unwrap()]);
-        bed.sit("heron", &main);
-        bed.sit("wren", &side);
-        bed
+        let mut repo = Repo { house, main: main.clone(), side: side.clone(), seats: Vec::new() };
+        repo.git(&main, &["init", "--quiet", "--initial-branch=main"]);
+        repo.git(&main, &["add", "."]);
+        repo.git(&main, &["commit", "--quiet", "-m", "Begin"]);
+        repo.git(&main, &["worktree", "add", "--quiet", "-b", "side", side.to_str().unwrap()]);
+        repo.sit("heron", &main);
+        repo.sit("wren", &side);
+        repo
     }
 
     /// Joins, and takes a seat as `synod mcp` does. Its parent is none of this process's ancestors, so that the worktree decides.

@@ -10,7 +10,7 @@ use synod::node::{Config, Node};
 use tempfile::TempDir;
 use tokio::sync::oneshot;
 
-pub struct House {
+pub struct Api {
     pub addr: SocketAddr,
     pub token: String,
     pub dir: TempDir,
@@ -18,22 +18,22 @@ pub struct House {
     thread: Option<JoinHandle<io::Result<()>>>,
 }
 
-impl House {
-    pub fn open() -> House {
-        House::with(|_| {})
+impl Api {
+    pub fn open() -> Api {
+        Api::with(|_| {})
     }
 
-    pub fn with(change: impl FnOnce(&mut Options)) -> House {
+    pub fn with(change: impl FnOnce(&mut Options)) -> Api {
         let mut options = Options { addr: "127.0.0.1:0".parse().unwrap(), ..Options::default() };
         change(&mut options);
-        House::try_with(options).unwrap()
+        Api::try_with(options).unwrap()
     }
 
-    pub fn try_with(options: Options) -> io::Result<House> {
-        House::of(options, |_| {})
+    pub fn try_with(options: Options) -> io::Result<Api> {
+        Api::of(options, |_| {})
     }
 
-    pub fn of(options: Options, change: impl FnOnce(&mut Config)) -> io::Result<House> {
+    pub fn of(options: Options, change: impl FnOnce(&mut Config)) -> io::Result<Api> {
         let dir = tempfile::tempdir().unwrap();
         let mut config = Config::new(dir.path());
         change(&mut config);
@@ -52,7 +52,7 @@ impl House {
             ended
         });
         match told.recv_timeout(Duration::from_secs(30)) {
-            Ok(addr) => Ok(House { addr, token, dir, stop: Some(stop), thread: Some(thread) }),
+            Ok(addr) => Ok(Api { addr, token, dir, stop: Some(stop), thread: Some(thread) }),
             Err(_) => Err(thread.join().unwrap().err().unwrap_or_else(|| io::Error::other("no address"))),
         }
     }
@@ -85,7 +85,7 @@ impl House {
     }
 }
 
-impl Drop for House {
+impl Drop for Api {
     fn drop(&mut self) {
         self.end();
     }
