@@ -8,8 +8,8 @@ use std::path::Path;
 use std::time::Instant;
 
 use crate::report::{Bench, quantile};
-use crate::served::Served;
-use crate::{Result, cluster, disk};
+use crate::served::{Served, cluster};
+use crate::{Result, machine};
 
 const MIB: u64 = 1 << 20;
 
@@ -20,12 +20,12 @@ pub fn measure(bench: &mut Bench) -> Result {
     for mebibytes in [64, 256] {
         let bytes = bench.scale(mebibytes * MIB);
         let name = format!("{} MiB", bytes.div_ceil(MIB));
-        bench.part(&format!("blobs: a file of {name}, client and node together"));
+        bench.section(&format!("blobs: a file of {name}, client and node together"));
         let (before, rate) = (node.memory("VmRSS:"), |seconds: f64| bytes as f64 / 1e6 / seconds);
         let (sent, back) = (bench.path("sent"), bench.path("back"));
         let (took, blob) = write(&sent, bytes, mebibytes)?;
         bench.fact("bare write and flush", rate(took), "MB/s");
-        bench.fact("bare read, warm", rate(disk::read(std::slice::from_ref(&sent), bytes)?), "MB/s");
+        bench.fact("bare read, warm", rate(machine::read(std::slice::from_ref(&sent), bytes)?), "MB/s");
         bench.progress(&format!("put of {name}"));
         let put = node.command(&["blob", "put", &sent.to_string_lossy()])?;
         bench.fact("put", rate(put), "MB/s");
@@ -52,20 +52,17 @@ pub fn in_clusters(bench: &mut Bench) -> Result {
             for ((way, options), [puts, gets, disks]) in WAYS.iter().zip(&mut measured) {
                 bench.progress(&format!("{count} nodes, {way}"));
                 let dir = bench.path("artefacts");
-                let nodes = cluster::cluster(&dir, count, options)?;
+                let nodes = cluster(&dir, count, options)?;
                 let before = size(&dir);
-                puts.push(bytes as f64 / 1e6 / nodes[0].command(&["blob", "put", &sent.to_string_lossy()])?);
-                gets.push(
-                    bytes as f64
-                        / 1e6
-                        / nodes[0].command(&["blob", "get", &blob, "-o", &back.to_string_lossy()])?,
-                );
+                let rate = |words: &[&str]| nodes[0].command(words).map(|took| bytes as f64 / 1e6 / took);
+                puts.push(rate(&["blob", "put", &sent.to_string_lossy()])?);
+                gets.push(rate(&["blob", "get", &blob, "-o", &back.to_string_lossy()])?);
                 disks.push(size(&dir).saturating_sub(before) as f64 / bytes as f64);
                 drop(nodes);
                 fs::remove_dir_all(dir)?;
             }
         }
-        bench.part(&format!(
+        bench.section(&format!(
             "artefacts: a file of {} MiB, {count} nodes that share this machine",
             bytes.div_ceil(MIB)
         ));

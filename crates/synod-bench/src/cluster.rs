@@ -1,34 +1,32 @@
 //! Measures a cluster of three nodes on this machine, in turns with three nodes of etcd and of NATS JetStream if these are installed.
-//! A build with the feature `nats` also measures three nodes whose order that JetStream decides.
+//! A build with the feature `nats` also measures three nodes that use JetStream instead of Raft.
 //!
 //! Each client sends a durable write of 256 bytes, waits for its answer, and sends the next one. Clients are spread over the nodes.
 //! Synod and etcd are used over HTTP with JSON, JetStream over the protocol of NATS. Every node flushes before it counts towards a majority.
 
 use std::fs;
 use std::io::{BufRead, BufReader, Read, Write};
-use std::net::{SocketAddr, TcpListener, TcpStream};
+use std::net::{SocketAddr, TcpStream};
 use std::path::Path;
-use std::process::{Child, Command, Stdio};
-use std::thread::sleep;
+use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
 
 use serde_json::{Value, json};
 
 use crate::Result;
-use crate::report::{Bench, quantile};
-use crate::served::{Client, Served, in_parallel, synod};
+use crate::client::{Client, in_parallel};
+use crate::report::{Bench, plural, quantile};
+use crate::served::{Process, Served, cluster, free, until};
 
 const NODES: usize = 3;
 const BYTES: usize = 256;
 /// Each system is measured this often, in turns with the others; the medians count.
 const ROUNDS: usize = 3;
-/// How long a system may take until it accepts writes.
-const PATIENCE: Duration = Duration::from_secs(30);
 
 /// Sends one write and waits for its answer.
-type Send = Box<dyn FnMut() -> Result>;
+type Writer = Box<dyn FnMut() -> Result>;
 /// Connects the client with this number.
-type Connect<'s> = Box<dyn Fn(usize) -> Result<Send> + Sync + 's>;
+type Connect<'s> = Box<dyn Fn(usize) -> Result<Writer> + Sync + 's>;
 
 pub fn measure(bench: &mut Bench) -> Result {
     bench.progress("three nodes of each system");
@@ -52,9 +50,9 @@ pub fn measure(bench: &mut Bench) -> Result {
     if is_installed("nats-server") {
         let (processes, urls) = nats(&dir)?;
         others.push(processes);
-        let connect = move |index| -> Result<Send> {
+        let connect = move |index| -> Result<Writer> {
             let (mut nats, body) = (Nats::connect(urls[index % NODES], index)?, "x".repeat(BYTES));
-            Ok(Box::new(move || nats.ask("bench.news", &body).map(drop)))
+            Ok(Box::new(move || nats.ask("bench.news", &body)))
         };
         systems.push(("JetStream publish", Box::new(connect)));
         match with_nats(&dir, urls) {
@@ -65,12 +63,13 @@ pub fn measure(bench: &mut Bench) -> Result {
             Err(_) => eprintln!("nodes with --log did not start; they need a build with the feature `nats`"),
         }
     }
-    bench.part("cluster: durable writes of 256 bytes to three nodes on this machine, which share its disk");
+    bench
+        .section("cluster: durable writes of 256 bytes to three nodes on this machine, which share its disk");
     for clients in [1, 64, 256] {
         let each = (bench.scale(24_000) / clients).clamp(20, 3_000);
         let mut measured = vec![(Vec::new(), Vec::new(), Vec::new()); systems.len()];
         for _ in 0..ROUNDS {
-            for ((name, connect), (rates, middles, slow)) in systems.iter().zip(&mut measured) {
+            for ((name, connect), (rates, p50s, p99s)) in systems.iter().zip(&mut measured) {
                 bench.progress(&format!("{clients} clients, {name}"));
                 let start = Instant::now();
                 let mut times = in_parallel(clients as usize, &|index| {
@@ -88,15 +87,15 @@ pub fn measure(bench: &mut Bench) -> Result {
                     Ok(times)
                 })?;
                 rates.push(times.len() as f64 / start.elapsed().as_secs_f64());
-                middles.push(quantile(&mut times, 0.5) * 1e3);
-                slow.push(quantile(&mut times, 0.99) * 1e3);
+                p50s.push(quantile(&mut times, 0.5) * 1e3);
+                p99s.push(quantile(&mut times, 0.99) * 1e3);
             }
         }
-        for ((name, _), (mut rates, mut middles, mut slow)) in systems.iter().zip(measured) {
-            let name = format!("{clients} {}, {name}", if clients == 1 { "client" } else { "clients" });
+        for ((name, _), (mut rates, mut p50s, mut p99s)) in systems.iter().zip(measured) {
+            let name = format!("{}, {name}", plural(clients as usize, "client"));
             bench.fact(&name, quantile(&mut rates, 0.5), "writes/s");
-            bench.fact(&format!("{name}: p50"), quantile(&mut middles, 0.5), "ms");
-            bench.fact(&format!("{name}: p99"), quantile(&mut slow, 0.5), "ms");
+            bench.fact(&format!("{name}: p50"), quantile(&mut p50s, 0.5), "ms");
+            bench.fact(&format!("{name}: p99"), quantile(&mut p99s, 0.5), "ms");
         }
     }
     drop(systems);
@@ -111,63 +110,13 @@ fn call<'n>(nodes: &'n [Served], verb: &'static str, fields: fn(usize) -> Value)
     })
 }
 
-/// Nodes of Synod whose order these servers decide.
+/// Starts nodes that use these NATS servers instead of Raft.
 fn with_nats(dir: &Path, servers: [SocketAddr; NODES]) -> Result<Vec<Served>> {
     let url = format!("nats://{}", servers.map(|server| server.to_string()).join(","));
     let start = |(nth, member): (usize, &SocketAddr)| {
         Served::with(dir.join(format!("with-nats-{nth}")), &["--log", &url, "--address", &member.to_string()])
     };
-    free()?.iter().enumerate().map(start).collect()
-}
-
-/// Addresses on which nothing listens now.
-fn free() -> Result<[SocketAddr; NODES]> {
-    let listeners: Vec<TcpListener> =
-        (0..NODES).map(|_| TcpListener::bind("127.0.0.1:0")).collect::<Result<_, _>>()?;
-    let addresses: Vec<SocketAddr> =
-        listeners.iter().map(TcpListener::local_addr).collect::<Result<_, _>>()?;
-    Ok(std::array::from_fn(|nth| addresses[nth]))
-}
-
-/// Waits until something succeeds.
-fn until<T>(what: &str, mut look: impl FnMut() -> Result<T>) -> Result<T> {
-    let begun = Instant::now();
-    loop {
-        match look() {
-            Err(why) if begun.elapsed() > PATIENCE => return Err(format!("{what}: {why}").into()),
-            Err(_) => sleep(Duration::from_millis(50)),
-            done => return done,
-        }
-    }
-}
-
-/// Nodes of Synod that all vote.
-pub fn cluster(dir: &Path, count: usize, options: &[&str]) -> Result<Vec<Served>> {
-    let (mut nodes, mut invitation) = (Vec::new(), String::new());
-    for nth in 0..count {
-        let [member, ..] = free()?;
-        let data = dir.join(format!("node-{nth}"));
-        let mut command = synod()?;
-        let verb = if nth == 0 { "init" } else { "join" };
-        command.args(["cluster", verb, "--json", "--no-start", "--address", &member.to_string(), "--data"]);
-        command.arg(&data).args((nth > 0).then_some(&invitation));
-        let output = command.output()?;
-        if !output.status.success() {
-            return Err(String::from_utf8_lossy(&output.stderr).into());
-        }
-        if nth == 0 {
-            let begun: Value = serde_json::from_slice(&output.stdout)?;
-            invitation = begun["invitation"].as_str().unwrap_or_default().to_owned();
-        }
-        nodes.push(Served::with(data, options)?);
-    }
-    until("voting members", || {
-        let about = nodes[0].client("owner")?.get("/cluster")?;
-        let members = about["spaces"]["default"]["members"].as_array().map_or(&[][..], Vec::as_slice);
-        let voters = members.iter().filter(|member| member["votes"] == true).count();
-        if voters == count { Ok(()) } else { Err(format!("{voters} vote").into()) }
-    })?;
-    Ok(nodes)
+    free::<NODES>()?.iter().enumerate().map(start).collect()
 }
 
 fn is_installed(program: &str) -> bool {
@@ -178,27 +127,8 @@ fn is_installed(program: &str) -> bool {
     found.is_ok()
 }
 
-/// Processes of another system, killed when this is dropped.
-struct Others(Vec<Child>);
-
-impl Others {
-    fn start(&mut self, command: &mut Command) -> Result {
-        self.0.push(command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null()).spawn()?);
-        Ok(())
-    }
-}
-
-impl Drop for Others {
-    fn drop(&mut self) {
-        for child in &mut self.0 {
-            let _ = child.kill();
-            let _ = child.wait();
-        }
-    }
-}
-
-fn etcd(dir: &Path) -> Result<(Others, [SocketAddr; NODES])> {
-    let (peers, clients, mut others) = (free()?, free()?, Others(Vec::new()));
+fn etcd(dir: &Path) -> Result<(Vec<Process>, [SocketAddr; NODES])> {
+    let (peers, clients, mut others) = (free::<NODES>()?, free()?, Vec::new());
     let all: Vec<String> = peers.iter().enumerate().map(|(nth, at)| format!("n{nth}=http://{at}")).collect();
     for (nth, (peer, client)) in peers.iter().zip(&clients).enumerate() {
         let mut command = Command::new("etcd");
@@ -210,13 +140,13 @@ fn etcd(dir: &Path) -> Result<(Others, [SocketAddr; NODES])> {
         for name in ["listen-client-urls", "advertise-client-urls"] {
             command.arg(format!("--{name}=http://{client}"));
         }
-        others.start(&mut command)?;
+        others.push(Process::start(&mut command)?);
     }
     until("etcd", || put_to_etcd(clients[0], 0)?())?;
     Ok((others, clients))
 }
 
-fn put_to_etcd(at: SocketAddr, index: usize) -> Result<Send> {
+fn put_to_etcd(at: SocketAddr, index: usize) -> Result<Writer> {
     let mut client = Client::open(&at.to_string(), "", "")?;
     // Four digits are the base64 form of three bytes; the value has 256 times the letter x.
     let body = json!({"key": format!("{index:04}"), "value": "eHh4".repeat(BYTES / 3) + "eA=="}).to_string();
@@ -226,8 +156,8 @@ fn put_to_etcd(at: SocketAddr, index: usize) -> Result<Send> {
     }))
 }
 
-fn nats(dir: &Path) -> Result<(Others, [SocketAddr; NODES])> {
-    let (peers, clients, mut others) = (free()?, free()?, Others(Vec::new()));
+fn nats(dir: &Path) -> Result<(Vec<Process>, [SocketAddr; NODES])> {
+    let (peers, clients, mut others) = (free::<NODES>()?, free()?, Vec::new());
     let routes: Vec<String> = peers.iter().map(|at| format!("nats://{at}")).collect();
     for (nth, (peer, client)) in peers.iter().zip(&clients).enumerate() {
         let config = json!({
@@ -238,7 +168,7 @@ fn nats(dir: &Path) -> Result<(Others, [SocketAddr; NODES])> {
         });
         let path = dir.join(format!("nats-{nth}.json"));
         fs::write(&path, config.to_string())?;
-        others.start(Command::new("nats-server").arg("--config").arg(path))?;
+        others.push(Process::start(Command::new("nats-server").arg("--config").arg(path))?);
     }
     let stream = json!({"name": "bench", "subjects": ["bench.>"], "num_replicas": NODES, "storage": "file"});
     until("JetStream", || {
@@ -257,15 +187,15 @@ impl Nats {
     fn connect(at: SocketAddr, index: usize) -> Result<Nats> {
         let stream = TcpStream::connect(at)?;
         stream.set_nodelay(true)?;
-        stream.set_read_timeout(Some(PATIENCE / 10))?;
+        stream.set_read_timeout(Some(Duration::from_secs(3)))?;
         let mut nats = Nats { stream: BufReader::new(stream), inbox: format!("inbox.{index}") };
         let hello = format!("CONNECT {{\"verbose\":false}}\r\nSUB {} 1\r\n", nats.inbox);
         nats.stream.get_mut().write_all(hello.as_bytes())?;
         Ok(nats)
     }
 
-    /// Publishes a message and returns the answer to it.
-    fn ask(&mut self, subject: &str, body: &str) -> Result<Value> {
+    /// Publishes a message and waits for the answer; fails if that is an error.
+    fn ask(&mut self, subject: &str, body: &str) -> Result {
         let request = format!("PUB {subject} {} {}\r\n{body}\r\n", self.inbox, body.len());
         self.stream.get_mut().write_all(request.as_bytes())?;
         loop {
@@ -280,11 +210,7 @@ impl Nats {
                     let mut answer = vec![0; length.parse::<usize>()? + 2];
                     self.stream.read_exact(&mut answer)?;
                     let answer: Value = serde_json::from_slice(&answer)?;
-                    return if answer["error"].is_null() {
-                        Ok(answer)
-                    } else {
-                        Err(answer.to_string().into())
-                    };
+                    return if answer["error"].is_null() { Ok(()) } else { Err(answer.to_string().into()) };
                 }
                 ["-ERR", ..] => return Err(line.into()),
                 _ => {}

@@ -11,9 +11,10 @@ use synod_client::Key;
 use synod_core::vote::Statement;
 
 use crate::Result;
+use crate::client::in_parallel;
 use crate::fold::{Command, Space};
 use crate::report::Bench;
-use crate::served::{Served, in_parallel};
+use crate::served::Served;
 
 /// Number of parallel auctions or votes.
 const PARALLEL: usize = 16;
@@ -22,7 +23,7 @@ const VOTERS: usize = 1_000;
 
 /// Measures complete auctions: ask, bids, award, done.
 pub fn auctions(bench: &mut Bench) -> Result {
-    bench.part("auctions: ask, bids, award, done; in the fold alone, all bids in one log entry");
+    bench.section("auctions: ask, bids, award, done; in the fold alone, all bids in one log entry");
     for bidders in [10, 100] {
         let count = bench.scale(20_000 / bidders as u64).max(20);
         bench.progress(&format!("{count} auctions with {bidders} bidders"));
@@ -39,7 +40,7 @@ pub fn auctions(bench: &mut Bench) -> Result {
         bench.fact(&name, seconds / (count * (bidders as f64 + 3.0)) * 1e6, "µs");
     }
     let node = Served::start(bench.path("auctions"))?;
-    bench.part(&format!(
+    bench.section(&format!(
         "auctions: the same over HTTP, {PARALLEL} in parallel, every command durable before its reply"
     ));
     for bidders in [10, 100] {
@@ -86,7 +87,9 @@ fn auction(bidders: usize, execute: &mut dyn FnMut(&[Command]) -> Result<Value>)
 
 /// Measures ballots with a thousand voters who all vote.
 pub fn ballots(bench: &mut Bench) -> Result {
-    bench.part(&format!("ballots: {VOTERS} voters who all vote; in the fold alone, 64 votes per log entry"));
+    bench.section(&format!(
+        "ballots: {VOTERS} voters who all vote; in the fold alone, 64 votes per log entry"
+    ));
     let count = bench.scale(50).max(3);
     bench.progress(&format!("{count} ballots"));
     let (mut space, mut took) = (Space::new(), Duration::ZERO);
@@ -99,7 +102,7 @@ pub fn ballots(bench: &mut Bench) -> Result {
     bench.fact("votes", (count as usize * VOTERS) as f64 / took.as_secs_f64(), "votes/s");
     let node = Served::start(bench.path("ballots"))?;
     let how = format!("over HTTP, {PARALLEL} votes in parallel, each durable before its reply");
-    bench.part(&format!("ballots: {VOTERS} voters {how}"));
+    bench.section(&format!("ballots: {VOTERS} voters {how}"));
     let (count, start) = (bench.scale(10).max(1), Instant::now());
     for _ in 0..count {
         cast(&node, &votes(&node.client("asker")?.call("ballot/open", question(&[]))?))?;
@@ -149,17 +152,17 @@ fn cast(node: &Served, votes: &[Command]) -> Result {
 pub fn signatures(bench: &mut Bench) -> Result {
     let node = Served::start(bench.path("signatures"))?;
     let how = format!("over HTTP, {PARALLEL} in parallel, each counted and durable before its reply");
-    bench.part(&format!("signatures: signed votes of {VOTERS} voters {how}"));
+    bench.section(&format!("signatures: signed votes of {VOTERS} voters {how}"));
     bench.progress("signing");
     let keys = (0..VOTERS).map(|_| Key::generate()).collect::<Result<Vec<_>, _>>()?;
-    let space = node.client("owner")?.query("space/show")?["id"].as_str().unwrap_or_default().to_owned();
+    let space = node.client("owner")?.get("/v1/default/space/show")?["id"].take();
     let (mut signed, mut signing) = (Vec::new(), 0.0);
     for _ in 0..bench.scale(10).max(1) {
         let opened = node.client("owner")?.call("ballot/open", question(&keys))?;
         let start = Instant::now();
         let mut votes = votes(&opened);
         for ((voter, _, vote), key) in votes.iter_mut().zip(&keys) {
-            sign(vote, &space, &opened, voter, key)?;
+            sign(vote, space.as_str().unwrap_or_default(), &opened, voter, key)?;
         }
         signing += start.elapsed().as_secs_f64();
         signed.extend(votes);
@@ -197,7 +200,7 @@ fn sign(vote: &mut Value, space: &str, opened: &Value, voter: &str, key: &Key) -
 
 /// Measures writes of many agents to one document.
 pub fn merges(bench: &mut Bench) -> Result {
-    bench.part("merges: writes to one document, in the fold alone, 64 requests per log entry");
+    bench.section("merges: writes to one document, in the fold alone, 64 requests per log entry");
     for rule in ["sum", "set", "last"] {
         let mut space = Space::new();
         let create = json!({"doc": "d", "rules": [{"key": "k", "rule": rule}]});

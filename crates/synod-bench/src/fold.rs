@@ -6,7 +6,7 @@
 use std::time::{Duration, Instant};
 
 use serde_json::{Value, json};
-use synod_core::catalogue;
+use synod_core::catalogue::{self, Spec};
 use synod_core::effects::What;
 use synod_core::entry::{Envelope, Header, Payload, Request, compose};
 use synod_core::fold::{FOLD_VERSION, Fold};
@@ -16,9 +16,8 @@ use synod_core::machines::space as commands;
 use synod_core::settings::Settings;
 use synod_log::{Class, DiskLog, Log, Options, Position, Read};
 
-use crate::Result;
-use crate::disk::resident;
 use crate::report::Bench;
+use crate::{Result, machine};
 
 /// A command: its agent, `machine.verb`, and its fields.
 pub type Command = (String, &'static str, Value);
@@ -32,10 +31,15 @@ pub struct Space {
     entries: Option<Vec<Vec<u8>>>,
 }
 
-/// Requests of the node or of an agent.
-fn request(principal: &str, agent: &str, key: Option<&str>) -> Request {
-    let (sequence, trace, guards, verified) = (None, None, Vec::new(), false);
-    Request::new(&Envelope { principal, agent, key, sequence, trace, guards, verified, signed: None })
+/// An empty request. Those of the node have no principal and no agent.
+pub fn request(principal: &str, agent: &str, key: Option<&str>) -> Request {
+    Request::new(&Envelope { principal, agent, key, ..Envelope::default() })
+}
+
+/// The spec of `machine.verb`.
+pub fn spec(name: &str) -> &'static Spec {
+    let spec = name.split_once('.').and_then(|(machine, verb)| catalogue::find(machine, verb));
+    spec.expect("a command of the catalogue")
 }
 
 impl Space {
@@ -92,17 +96,11 @@ impl Space {
     pub fn execute(&mut self, commands: &[Command]) -> Result<Duration> {
         let mut requests = Vec::with_capacity(commands.len());
         for (agent, name, fields) in commands {
-            let spec = name.split_once('.').and_then(|(machine, verb)| catalogue::find(machine, verb));
             self.keys += 1;
             let key = format!("{:016x}", self.keys.wrapping_mul(0x9e37_79b9_7f4a_7c15));
             let mut request = request("owner", agent, Some(&key));
-            json::encode(
-                spec.expect("a command of the catalogue"),
-                &fields.to_string(),
-                &mut request,
-                &mut |_| [7; 16],
-            )
-            .map_err(|refusal| refusal.to_string())?;
+            json::encode(spec(name), &fields.to_string(), &mut request, &mut |_| [7; 16])
+                .map_err(|refusal| refusal.to_string())?;
             requests.push(request);
         }
         let took = self.apply(&requests);
@@ -114,8 +112,7 @@ impl Space {
 
     /// The replies to the last entry, which must contain only this command.
     pub fn replies(&self, command: &str) -> Vec<Value> {
-        let spec = command.split_once('.').and_then(|(machine, verb)| catalogue::find(machine, verb));
-        let (spec, effects) = (spec.expect("a command of the catalogue"), self.fold.effects());
+        let (spec, effects) = (spec(command), self.fold.effects());
         let own = effects.outcomes.iter().filter(|outcome| outcome.index >= effects.first);
         let replies = own.filter_map(|outcome| match &outcome.what {
             What::Replied(range) => {
@@ -139,7 +136,7 @@ impl Space {
 
     /// Memory of this process without the remembered request keys, in bytes.
     pub fn memory(&self) -> f64 {
-        resident().saturating_sub(self.fold.window_bytes()) as f64
+        (machine::memory(std::process::id(), "VmRSS:") - self.fold.window_bytes() as f64).max(0.0)
     }
 
     /// Applies push, claim and finish in turn, `batch` per entry; returns commands per second.
@@ -170,8 +167,8 @@ pub fn push() -> Command {
 /// Measures the memory of a million waiting tasks. Must run before `speed`, whose freed memory would be reused.
 pub fn memory(bench: &mut Bench) -> Result {
     let backlog = bench.scale(1_000_000);
-    bench.part(&format!("memory: {backlog} waiting tasks of 256 bytes, with request keys"));
-    let before = resident() as f64;
+    bench.section(&format!("memory: {backlog} waiting tasks of 256 bytes, with request keys"));
+    let before = machine::memory(std::process::id(), "VmRSS:");
     let mut space = Space::new();
     space.repeat(backlog, 64, |_| push())?;
     let per_million = (space.memory() - before) * (1_000_000.0 / backlog as f64) / 1e6;
@@ -184,7 +181,7 @@ pub fn memory(bench: &mut Bench) -> Result {
 /// Measures push, claim and finish with many waiting tasks.
 pub fn speed(bench: &mut Bench) -> Result {
     let backlog = bench.scale(1_000_000);
-    bench.part(&format!("fold: one core, {backlog} waiting tasks of 256 bytes, with request keys"));
+    bench.section(&format!("fold: one core, {backlog} waiting tasks of 256 bytes, with request keys"));
     let mut space = Space::new();
     bench.fact("push, 64 per log entry", space.repeat(backlog, 64, |_| push())?, "commands/s");
     for batch in [64, 1, 256] {
@@ -205,7 +202,7 @@ pub fn speed(bench: &mut Bench) -> Result {
 /// Writes a log to disk, opens it again and applies all entries.
 pub fn recovery(bench: &mut Bench) -> Result {
     for (batch, target) in [(64, 1_000_000.0), (1, 600_000.0)] {
-        bench.part(&format!("recovery: log on disk, {batch} requests per entry, no checkpoint"));
+        bench.section(&format!("recovery: log on disk, {batch} requests per entry, no checkpoint"));
         let mut space = Space::with(Some(Vec::new()));
         space.repeat(bench.scale(300_000), batch, |_| push())?;
         space.rounds(bench.scale(300_000), batch)?;

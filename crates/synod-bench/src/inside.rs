@@ -2,15 +2,14 @@
 
 use std::time::Instant;
 
-use synod_core::catalogue::{self, Class};
-use synod_core::entry::{Envelope, Request};
+use synod_core::catalogue::Class;
 use synod_core::json;
 use synod_node::node::{Config, Handle, Node, Submission};
 use tokio::runtime::Builder;
 use tokio::task::JoinSet;
 
 use crate::report::{Bench, quantile};
-use crate::{Result, disk, fold};
+use crate::{Result, fold, machine};
 
 /// Number of parallel callers in the second measurement.
 const SUBMITTERS: u64 = 256;
@@ -18,7 +17,7 @@ const SUBMITTERS: u64 = 256;
 pub fn measure(bench: &mut Bench) -> Result {
     let node = Node::open(Config::new(bench.path("inside")))?;
     let handle = node.create("bench")?;
-    bench.part("inside: a node in this process, push of tasks of 256 bytes");
+    bench.section("inside: a node in this process, push of tasks of 256 bytes");
     one_by_one(bench, &handle)?;
     all_at_once(bench, &handle)?;
     node.stop();
@@ -27,13 +26,11 @@ pub fn measure(bench: &mut Bench) -> Result {
 
 fn push(handle: &Handle, submitter: u64) -> Submission {
     let agent = format!("agent-{}", submitter % SUBMITTERS);
-    let (key, sequence, trace, guards, verified) = (None, None, None, Vec::new(), false);
-    let envelope =
-        Envelope { principal: "owner", agent: &agent, key, sequence, trace, guards, verified, signed: None };
-    let spec = catalogue::find("queue", "push").expect("the catalogue has queue.push");
-    let mut request = Request::new(&envelope);
+    let (_, name, fields) = fold::push();
+    let spec = fold::spec(name);
+    let mut request = fold::request("owner", &agent, None);
     let mut salts = handle.salts(&agent, None);
-    json::encode(spec, &fold::push().2.to_string(), &mut request, &mut salts).expect("the push is valid");
+    json::encode(spec, &fields.to_string(), &mut request, &mut salts).expect("the push is valid");
     Submission { request, class: Class::Normal, agent, key: None, deadline: None, spec }
 }
 
@@ -46,7 +43,7 @@ fn one_by_one(bench: &mut Bench, handle: &Handle) -> Result {
         times.push(start.elapsed().as_secs_f64());
     }
     let p50 = quantile(&mut times, 0.5);
-    let against = bench.compared_with_disk(p50)?;
+    let against = machine::compared_with_disk(bench, p50)?;
     bench.fact("one durable operation, p50", p50 * 1e6, "µs");
     bench.fact("one durable operation, p99", quantile(&mut times, 0.99) * 1e6, "µs");
     bench.at_most("p50, compared with fdatasync on the bare disk", against, "×", 1.3);
@@ -76,8 +73,9 @@ fn all_at_once(bench: &mut Bench, handle: &Handle) -> Result {
     let operations = (each * SUBMITTERS) as f64;
     let rate = operations / start.elapsed().as_secs_f64();
     let group = operations / (handle.status().entries - before).max(1) as f64;
+    // A push takes about 400 bytes in the log.
     let bytes = 400 * group.round().max(1.0) as usize;
-    let times = disk::writes(&bench.dir, bytes, bench.scale(1_000))?;
+    let times = machine::writes(&bench.dir, bytes, bench.scale(1_000))?;
     let bare = group.round().max(1.0) * times.len() as f64 / times.iter().sum::<f64>();
     bench.fact(&format!("{SUBMITTERS} parallel callers"), rate, "operations/s");
     bench.fact("operations per log entry", group, "");

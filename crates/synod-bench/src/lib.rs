@@ -4,14 +4,15 @@
 //! A calibration loop runs before and after them. If its two results differ by much, the speed of the machine has changed
 //! during the run, and the figures are not reliable.
 //!
-//! `served` runs a node as a process with clients over HTTP, `fold` only the fold, `disk` measures the bare disk.
+//! The measurements share `served` (nodes as processes), `client` (HTTP), `fold` (the fold alone), `machine` (the bare disk, memory) and `report`.
 
 mod blobs;
+mod client;
 mod cluster;
 mod decisions;
-mod disk;
 mod fold;
 mod inside;
+mod machine;
 mod messages;
 mod outside;
 mod report;
@@ -144,16 +145,16 @@ pub fn run(words: &[OsString]) -> ExitCode {
 
 fn measure(parts: &[String], bench: &mut Bench) -> Result {
     std::fs::create_dir_all(&bench.dir)?;
-    bench.part("machine");
+    bench.section("machine");
     bench.fact("cores", std::thread::available_parallelism()?.get() as f64, "");
-    bench.fact("calibration before", disk::calibrate(), "ms");
-    disk::measure(bench)?;
+    bench.fact("calibration before", machine::calibrate(), "ms");
+    machine::disk(bench)?;
     for (name, _, measure) in PARTS {
         if parts.iter().any(|part| part == name) || parts.is_empty() && *name != LARGE {
             measure(bench)?;
         }
     }
-    bench.part("machine again");
-    bench.fact("calibration after", disk::calibrate(), "ms");
+    bench.section("machine again");
+    bench.fact("calibration after", machine::calibrate(), "ms");
     Ok(())
 }

@@ -19,10 +19,11 @@ use std::time::{Duration, Instant};
 
 use serde_json::json;
 
+use crate::client::{Client, in_parallel, number_after};
 use crate::fold::{Command, Space};
 use crate::report::{Bench, quantile};
-use crate::served::{Client, Served, in_parallel, number};
-use crate::{Result, disk, streams};
+use crate::served::Served;
+use crate::{Result, machine, streams};
 
 const TOPIC: &str = "messages";
 /// Messages per request, and per read.
@@ -40,7 +41,7 @@ pub fn measure(bench: &mut Bench) -> Result {
     in_fold(bench)?;
     let count = bench.scale(10_000_000) / BATCH * BATCH;
     let node = Served::start(bench.path("messages"))?;
-    bench.part(&format!("messages: {count} of 256 bytes in one topic, {BATCH} per request"));
+    bench.section(&format!("messages: {count} of 256 bytes in one topic, {BATCH} per request"));
     let (empty, start) = (node.memory("VmRSS:"), Instant::now());
     bench.progress("publishing");
     fill(&node, count)?;
@@ -49,10 +50,9 @@ pub fn measure(bench: &mut Bench) -> Result {
     let most = node.memory("VmHWM:") / MB;
     bench.at_most("resident memory, peak while publishing", most, "MB", 1_073.0);
     reads(bench, &node, count)?;
-    let data = node.data.clone();
     node.stop()?;
     let start = Instant::now();
-    let node = Served::start(data)?;
+    let node = Served::start(bench.path("messages"))?;
     bench.fact("restart of the node with all messages", start.elapsed().as_secs_f64(), "s");
     let resident = node.memory("VmRSS:");
     bench.fact("resident memory after the restart", resident / MB, "MB");
@@ -66,7 +66,7 @@ pub fn measure(bench: &mut Bench) -> Result {
 /// Measures the memory of messages in the fold alone, without a node or disk.
 fn in_fold(bench: &mut Bench) -> Result {
     let count = bench.scale(2_000_000);
-    bench.part(&format!("messages in the fold alone: {count} of 256 bytes, one per request"));
+    bench.section(&format!("messages in the fold alone: {count} of 256 bytes, one per request"));
     let message = json!({"topic": "t", "body": {"text": "x".repeat(245)}});
     let publish = |_| -> Command { ("heron".into(), "topic.publish", message.clone()) };
     let mut space = Space::new();
@@ -82,9 +82,7 @@ fn in_fold(bench: &mut Bench) -> Result {
 
 fn fill(node: &Served, count: u64) -> Result {
     node.client("owner")?.call("topic/create", json!({"topic": TOPIC}))?;
-    let messages: Vec<String> =
-        (0..BATCH).map(|n| format!(r#"{{"body":{}}}"#, streams::body(n, 0, 256))).collect();
-    let request = format!(r#"{{"topic":"{TOPIC}","messages":[{}]}}"#, messages.join(","));
+    let request = streams::batch(TOPIC, 0..BATCH, 256);
     let sent = AtomicU64::new(0);
     in_parallel(PUBLISHERS, &|index| {
         let mut client = node.client(&format!("publisher-{index}"))?;
@@ -108,7 +106,7 @@ fn reads(bench: &mut Bench, node: &Served, count: u64) -> Result {
                 // Spread over 1 % of all messages, so that few reads use the same part of a file.
                 let from = first + round * (part - PAGE) / rounds;
                 if how == "cold" {
-                    disk::drop_cache(&node.segments()?);
+                    machine::drop_cache(&node.segments()?);
                 } else {
                     read(&mut client, from)?;
                 }
@@ -133,10 +131,11 @@ fn reads(bench: &mut Bench, node: &Served, count: u64) -> Result {
 /// The seconds for one read; fails if it returns wrong messages.
 fn read(client: &mut Client, from: u64) -> Result<f64> {
     let start = Instant::now();
-    let page = client.fetch(&format!("topic/read?topic={TOPIC}&from={from}&max={PAGE}"))?;
+    let page = client.fetch(&format!("/v1/default/topic/read?topic={TOPIC}&from={from}&max={PAGE}"))?;
     let took = start.elapsed().as_secs_f64();
     let text = String::from_utf8_lossy(&page);
-    let right = number(&text, "\"offset\":") == Some(from) && number(&text, "\"n\":") == Some(from % BATCH);
+    let right = number_after(&text, "\"offset\":") == Some(from)
+        && number_after(&text, "\"n\":") == Some(from % BATCH);
     match right && text.matches("\"offset\":").count() as u64 == PAGE {
         true => Ok(took),
         false => Err(format!("the read from offset {from} returned wrong messages: {text}").into()),

@@ -6,12 +6,13 @@ use std::time::Instant;
 use serde_json::{Value, json};
 
 use crate::Result;
+use crate::client::{Client, in_parallel};
 use crate::report::{Bench, quantile};
-use crate::served::{Client, Served, in_parallel};
+use crate::served::Served;
 
 pub fn measure(bench: &mut Bench) -> Result {
     let node = Served::start(bench.path("outside"))?;
-    bench.part("outside: push, claim and finish over HTTP, one connection per client");
+    bench.section("outside: push, claim and finish over HTTP, one connection per client");
     for clients in [1, 16, 64, 256] {
         let each = (bench.scale(12_000) / clients).clamp(20, 1_000);
         let start = Instant::now();
@@ -23,7 +24,7 @@ pub fn measure(bench: &mut Bench) -> Result {
         bench.times(&format!("{clients} clients, one request, "), times);
     }
     let count = bench.scale(500);
-    bench.part("outside: waiting claims and dead workers");
+    bench.section("outside: waiting claims and dead workers");
     let claim = ("queue/claim", json!({"queue": "wake", "wait_ms": 20_000}));
     let push = |_: &Value| json!({"queue": "wake", "body": 1});
     let finish = Some(("queue/finish", "tasks", ["task", "fence"]));
@@ -33,7 +34,7 @@ pub fn measure(bench: &mut Bench) -> Result {
     let name = "worker dies (lease of 500 ms): next worker has its task";
     bench.fact(&format!("{name}, p50"), quantile(&mut times, 0.5) * 1e3, "ms");
     bench.fact(&format!("{name}, max"), quantile(&mut times, 1.0) * 1e3, "ms");
-    bench.part("outside: locks and mail");
+    bench.section("outside: locks and mail");
     let acquire = ("lock/acquire", json!({"names": ["src/**"], "wait_ms": 20_000, "ttl_ms": 60_000}));
     let release = |held: &Value| fields(held, ["lock", "fence"]);
     let times = wakeups(&node, count, acquire, ("lock/release", &release), None)?;
@@ -81,7 +82,7 @@ fn wakeups(
     let mut reply = if end.is_none() { by.call(wait.0, &wait.1)? } else { Value::Null };
     for _ in 0..count {
         waiter.send(wait.0, &wait.1)?;
-        while asker.query("space/waits")?["waits"].as_array().map(Vec::len) != Some(1) {}
+        while asker.get("/v1/default/space/waits")?["waits"].as_array().map(Vec::len) != Some(1) {}
         let (command, start) = (act.1(&reply), Instant::now());
         by.send(act.0, command)?;
         reply = waiter.receive()?;

@@ -5,8 +5,6 @@ use std::path::PathBuf;
 
 use serde_json::{Value, json};
 
-use crate::{Result, disk};
-
 /// A run: its options and results.
 #[derive(Debug, Default)]
 pub struct Bench {
@@ -16,7 +14,7 @@ pub struct Bench {
     pub quick: bool,
     /// Print one JSON object instead of a table.
     pub json: bool,
-    pub part: String,
+    pub section: String,
     pub rows: Vec<Value>,
     /// Whether the terminal shows a progress line.
     pub drawn: bool,
@@ -32,14 +30,8 @@ impl Bench {
 
     /// `count`, or a tenth of it with `--quick`. A debug build does a tenth again, because its figures mean nothing.
     pub fn scale(&self, count: u64) -> u64 {
-        let parts = if self.quick { 10 } else { 1 } * if cfg!(debug_assertions) { 10 } else { 1 };
-        (count / parts).max(1)
-    }
-
-    /// `seconds` divided by the time of a durable write to the bare disk. The disk is measured again, because its speed changes within minutes.
-    pub fn compared_with_disk(&self, seconds: f64) -> Result<f64> {
-        let mut again = disk::writes(&self.dir, 512, self.scale(2_000))?;
-        Ok(seconds / ((self.bare_p50 + quantile(&mut again, 0.5)) / 2.0))
+        let divisor = if self.quick { 10 } else { 1 } * if cfg!(debug_assertions) { 10 } else { 1 };
+        (count / divisor).max(1)
     }
 
     /// Shows the current step on standard error.
@@ -56,9 +48,9 @@ impl Bench {
     }
 
     /// Starts a section of the table.
-    pub fn part(&mut self, name: &str) {
+    pub fn section(&mut self, name: &str) {
         self.clear_progress();
-        name.clone_into(&mut self.part);
+        name.clone_into(&mut self.section);
         if !self.json {
             println!("\n{name}");
         }
@@ -90,7 +82,7 @@ impl Bench {
     fn row(&mut self, name: &str, value: f64, unit: &str, target: Option<(f64, &str, bool)>) {
         self.clear_progress();
         self.rows.push(json!({
-            "part": self.part, "name": name, "value": value, "unit": unit,
+            "part": self.section, "name": name, "value": value, "unit": unit,
             "target": target.map(|target| target.0), "met": target.map(|target| target.2),
         }));
         if self.json {
@@ -99,9 +91,9 @@ impl Bench {
         let verdict = target.map_or(String::new(), |(target, sign, met)| {
             let off = ((value / target - 1.0) * 100.0).abs();
             let verdict = if met { "met".to_owned() } else { format!("MISSED by {off:.0} %") };
-            format!("  target {sign} {}: {verdict}", number(target))
+            format!("  target {sign} {}: {verdict}", formatted(target))
         });
-        println!("  {name:<64} {:>12} {unit:<12}{verdict}", number(value));
+        println!("  {name:<64} {:>12} {unit:<12}{verdict}", formatted(value));
     }
 
     /// Prints the JSON object with `--json`; returns the number of missed targets.
@@ -115,7 +107,7 @@ impl Bench {
 }
 
 /// Formats a number, with spaces between thousands.
-fn number(value: f64) -> String {
+fn formatted(value: f64) -> String {
     let digits = match value {
         100.0.. => format!("{value:.0}"),
         _ => return format!("{value:.2}"),
@@ -124,6 +116,11 @@ fn number(value: f64) -> String {
     let rest = digits.as_bytes()[first..].chunks(3).map(String::from_utf8_lossy);
     let parts = [digits[..first].into()].into_iter().chain(rest).filter(|part| !part.is_empty());
     parts.collect::<Vec<_>>().join(" ")
+}
+
+/// A number with its noun.
+pub fn plural(count: usize, what: &str) -> String {
+    format!("{count} {what}{}", if count == 1 { "" } else { "s" })
 }
 
 /// A quantile of the samples; `share` is from 0 to 1. Zero if there are no samples.
@@ -139,7 +136,7 @@ mod tests {
 
     #[test]
     fn numbers_and_quantiles_are_right() {
-        let texts = [0.5, 99.0, 123.4, 9_999.0, 10_000.0, 1_234_567.0].map(number);
+        let texts = [0.5, 99.0, 123.4, 9_999.0, 10_000.0, 1_234_567.0].map(formatted);
         assert_eq!(texts, ["0.50", "99.00", "123", "9999", "10 000", "1 234 567"]);
         assert_eq!([0.0, 0.5, 1.0].map(|share| quantile(&mut [3.0, 1.0, 2.0], share)), [1.0, 2.0, 3.0]);
         assert_eq!(quantile(&mut [], 0.5), 0.0);

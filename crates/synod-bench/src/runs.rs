@@ -7,15 +7,16 @@ use std::time::UNIX_EPOCH;
 use serde_json::json;
 
 use crate::Result;
+use crate::client::number_after;
 use crate::report::Bench;
-use crate::served::{Served, number};
+use crate::served::Served;
 
 /// Number of schedules. Each has one run per second, at different times of the second.
 const SCHEDULES: u64 = 50;
 
 pub fn measure(bench: &mut Bench) -> Result {
     let node = Served::start(bench.path("ticks"))?;
-    bench.part(&format!("ticks: {SCHEDULES} schedules, each with one run per second that pushes a task"));
+    bench.section(&format!("ticks: {SCHEDULES} schedules, each with one run per second that pushes a task"));
     let (mut owner, second) = (node.client("owner")?, now_ms() / 1_000 * 1_000);
     for n in 0..SCHEDULES {
         let set = json!({
@@ -33,7 +34,8 @@ pub fn measure(bench: &mut Bench) -> Result {
             stream.subscribe("events?machine=schedule&event=fired")?;
             for _ in 0..ticks {
                 let (data, now) = (stream.next()?, now_ms());
-                let time = |name| number(&data, name).ok_or_else(|| format!("the event has no time: {data}"));
+                let time =
+                    |name| number_after(&data, name).ok_or_else(|| format!("the event has no time: {data}"));
                 let tick = time("\"tick\":")?;
                 entry.push(time("\"at\":")?.saturating_sub(tick) as f64 / 1e3);
                 heard.push(now.saturating_sub(tick) as f64 / 1e3);

@@ -3,14 +3,16 @@
 //! Subscribers check that they get every offset in order.
 //! Lag is the time from before a publish is sent until a subscriber has read the message.
 
+use std::ops::Range;
 use std::thread::{scope, sleep};
 use std::time::{Duration, Instant};
 
 use serde_json::json;
 
-use crate::report::Bench;
-use crate::served::{Client, Served, in_parallel, number};
-use crate::{Result, disk};
+use crate::client::{Client, in_parallel, number_after};
+use crate::report::{Bench, plural};
+use crate::served::Served;
+use crate::{Result, machine};
 
 /// Messages per second when lag is measured.
 const PACE: u64 = 200;
@@ -21,10 +23,16 @@ const REPLAY: &str = "replay";
 const REPLAY_BYTES: u64 = 128 << 20;
 
 /// A body of `length` bytes, `{"n":…,"t":…,"x":"…"}`, as JSON text.
-pub fn body(n: u64, nanos: u64, length: usize) -> String {
+fn body(n: u64, nanos: u64, length: usize) -> String {
     let head = format!("{{\"n\":{n},\"t\":{nanos},\"x\":\"");
     let fill = length.saturating_sub(head.len() + 2);
     format!("{head}{}\"}}", "x".repeat(fill))
+}
+
+/// The fields of `topic.publish_all` for the messages with these numbers.
+pub fn batch(topic: &str, numbers: Range<u64>, length: usize) -> String {
+    let messages: Vec<String> = numbers.map(|n| format!(r#"{{"body":{}}}"#, body(n, 0, length))).collect();
+    format!(r#"{{"topic":"{topic}","messages":[{}]}}"#, messages.join(","))
 }
 
 /// Publishes messages of 256 bytes one after the other; returns the seconds for each.
@@ -41,27 +49,17 @@ fn publish_each(client: &mut Client, topic: &str, count: u64, clock: Instant, pa
 
 /// Publishes messages of this length, many per request.
 fn publish_all(node: &Served, topic: &str, count: u64, length: usize) -> Result {
-    let (mut client, batch) = (node.client("publisher")?, 128_000 / length as u64);
-    for first in (0..count).step_by(batch as usize) {
-        let messages = first..(first + batch).min(count);
-        let messages: Vec<String> =
-            messages.map(|n| format!(r#"{{"body":{}}}"#, body(n, 0, length))).collect();
-        client.call(
-            "topic/publish_all",
-            format!(r#"{{"topic":"{topic}","messages":[{}]}}"#, messages.join(",")),
-        )?;
+    let (mut client, size) = (node.client("publisher")?, 128_000 / length as u64);
+    for first in (0..count).step_by(size as usize) {
+        client.call("topic/publish_all", batch(topic, first..(first + size).min(count), length))?;
     }
     Ok(())
-}
-
-fn plural(count: usize, what: &str) -> String {
-    format!("{count} {what}{}", if count == 1 { "" } else { "s" })
 }
 
 /// Measures durable publishes, one after the other on each connection.
 pub fn publish(bench: &mut Bench) -> Result {
     let node = Served::start(bench.path("publish"))?;
-    bench.part("publish: messages of 256 bytes over HTTP, one per request, durable before the reply");
+    bench.section("publish: messages of 256 bytes over HTTP, one per request, durable before the reply");
     for publishers in [1, 64, 256] {
         let each = (bench.scale(40_000) / publishers as u64).clamp(20, 2_000);
         let name = plural(publishers, "publisher");
@@ -77,7 +75,7 @@ pub fn publish(bench: &mut Bench) -> Result {
         bench.fact(&format!("{name}: messages per flush"), messages / flushes, "");
         let p50 = bench.times(&format!("{name}: "), times);
         if publishers == 1 {
-            let against = bench.compared_with_disk(p50)?;
+            let against = machine::compared_with_disk(bench, p50)?;
             bench.fact("1 publisher: p50, compared with fdatasync on the bare disk", against, "×");
         }
     }
@@ -87,7 +85,7 @@ pub fn publish(bench: &mut Bench) -> Result {
 /// Measures one topic with many subscribers, at full speed and at a fixed rate.
 pub fn fan_out(bench: &mut Bench) -> Result {
     let node = Served::start(bench.path("fan-out"))?;
-    bench.part("fan-out: one topic, messages of 256 bytes, server-sent events");
+    bench.section("fan-out: one topic, messages of 256 bytes, server-sent events");
     for subscribers in [1, 10, 100] {
         let name = plural(subscribers, "subscriber");
         let count =
@@ -127,10 +125,10 @@ fn follow(
         for offset in 0..count {
             let data = stream.next()?;
             let now = clock.elapsed().as_nanos() as u64;
-            if number(&data, "\"offset\":") != Some(offset) {
+            if number_after(&data, "\"offset\":") != Some(offset) {
                 return Err(format!("expected offset {offset}, got {data}").into());
             }
-            let sent = number(&data, "\"t\":").ok_or("the message has no time")?;
+            let sent = number_after(&data, "\"t\":").ok_or("the message has no time")?;
             lags.push(now.saturating_sub(sent) as f64 / 1e9);
         }
         Ok(lags)
@@ -150,7 +148,7 @@ fn follow(
 /// Measures fetch and ack by the members of a consumer group.
 pub fn groups(bench: &mut Bench) -> Result {
     let node = Served::start(bench.path("groups"))?;
-    bench.part("groups: messages of 256 bytes, one ack per message");
+    bench.section("groups: messages of 256 bytes, one ack per message");
     let count = bench.scale(20_000);
     publish_all(&node, "work", count, 256)?;
     for (members, max) in [(1, 1), (1, 32), (16, 1), (16, 32)] {
@@ -197,22 +195,22 @@ fn member(client: &mut Client, group: &str, max: usize) -> Result<Vec<f64>> {
 pub fn replay(bench: &mut Bench) -> Result {
     for length in [256, 4096] {
         let count = bench.scale(REPLAY_BYTES) / length;
-        let node = Served::start(bench.path(&format!("replay-{length}")))?;
+        let data = bench.path(&format!("replay-{length}"));
+        let node = Served::start(data.clone())?;
         bench.progress(&format!("publishing {count} messages of {length} bytes"));
         publish_all(&node, REPLAY, count, length as usize)?;
-        let data = node.data.clone();
         node.stop()?;
-        let node = Served::start(data)?;
+        let node = Served::start(data.clone())?;
         let (files, bytes) = (node.segments()?, node.client("asker")?.metric("log_bytes")?);
         let log = bytes / 1e6;
-        bench.part(&format!("replay: {count} messages of {length} bytes, {log:.0} MB of log"));
+        bench.section(&format!("replay: {count} messages of {length} bytes, {log:.0} MB of log"));
         let mut raw = [0.0; 2];
-        disk::drop_cache(&files);
+        machine::drop_cache(&files);
         for (raw, how) in raw.iter_mut().zip(["cold", "warm"]) {
-            *raw = log / disk::read(&files, bytes as u64)?;
+            *raw = log / machine::read(&files, bytes as u64)?;
             bench.fact(&format!("raw read of the same bytes, {how}"), *raw, "MB/s");
         }
-        disk::drop_cache(&files);
+        machine::drop_cache(&files);
         for (raw, how) in raw.iter().zip(["cold", "warm"]) {
             let name = format!("read page by page, {how}");
             bench.progress(&name);
@@ -229,7 +227,6 @@ pub fn replay(bench: &mut Bench) -> Result {
         let took = start.elapsed().as_secs_f64();
         bench.fact("read by server-sent events, warm", log / took, "MB/s of log");
         bench.fact("read by server-sent events, warm: messages", count as f64 / took, "messages/s");
-        let data = node.data.clone();
         node.stop()?;
         std::fs::remove_dir_all(data)?;
     }
@@ -240,7 +237,7 @@ pub fn replay(bench: &mut Bench) -> Result {
 fn pages(client: &mut Client, count: u64) -> Result<f64> {
     let (start, mut seen) = (Instant::now(), 0);
     while seen < count {
-        let page = client.fetch(&format!("topic/read?topic={REPLAY}&from={seen}&max=1000"))?;
+        let page = client.fetch(&format!("/v1/default/topic/read?topic={REPLAY}&from={seen}&max=1000"))?;
         let read = String::from_utf8_lossy(&page).matches("\"offset\":").count() as u64;
         if read == 0 {
             return Err(format!("the read from offset {seen} returned no messages").into());

@@ -2,9 +2,8 @@
 
 use crate::Result;
 use crate::fold::{Command, Space};
-use crate::report::Bench;
+use crate::report::{Bench, quantile};
 use serde_json::json;
-use std::time::Duration;
 
 /// Bytes of the text.
 const LENGTH: u64 = 1_000_000;
@@ -14,7 +13,7 @@ const ROUNDS: u64 = 500;
 
 /// Measures the time of one edit, by what it is based on.
 pub fn texts(bench: &mut Bench) -> Result {
-    bench.part("texts: one edit of a text of 1 MB with 10,000 versions, in the fold alone");
+    bench.section("texts: one edit of a text of 1 MB with 10,000 versions, in the fold alone");
     let mut space = Space::new();
     let content: String =
         (0..LENGTH / 50).map(|n| format!("{n:08} the quick brown fox jumps over a dog.\n")).collect();
@@ -49,24 +48,22 @@ pub fn texts(bench: &mut Bench) -> Result {
         ("that undoes a version 1,000 edits older", &undo),
     ];
     for (name, make) in kinds {
-        let mut took: Vec<Duration> = Vec::new();
+        let mut took = Vec::new();
         for n in 0..ROUNDS {
             let (version, time) = edit(&mut space, make(n, &versions))?;
             versions.push(version);
             took.push(time);
         }
-        took.sort_unstable();
-        let at = |percent: usize| took[took.len() * percent / 100].as_secs_f64() * 1e6;
-        bench.fact(&format!("an edit {name}, p50"), at(50), "µs");
-        bench.fact(&format!("an edit {name}, p99"), at(99), "µs");
+        bench.fact(&format!("an edit {name}, p50"), quantile(&mut took, 0.5) * 1e6, "µs");
+        bench.fact(&format!("an edit {name}, p99"), quantile(&mut took, 0.99) * 1e6, "µs");
     }
     Ok(())
 }
 
-/// The version of an edit, and the time that it took.
-fn edit(space: &mut Space, command: Command) -> Result<(u64, Duration)> {
+/// The version of an edit, and the seconds that it took.
+fn edit(space: &mut Space, command: Command) -> Result<(u64, f64)> {
     let name = command.1;
     let took = space.execute(&[command])?;
     let version = space.replies(name).first().and_then(|reply| reply["version"].as_u64());
-    Ok((version.ok_or("no reply")?, took))
+    Ok((version.ok_or("no reply")?, took.as_secs_f64()))
 }

@@ -7,19 +7,26 @@ use std::path::{Path, PathBuf};
 use std::time::Instant;
 
 use crate::Result;
+use crate::client::number_after;
 use crate::report::{Bench, quantile};
 
 /// Size of the file that is overwritten.
 const FILE_BYTES: u64 = 16 << 20;
 
 /// Measures small durable writes, one after the other.
-pub fn measure(bench: &mut Bench) -> Result {
+pub fn disk(bench: &mut Bench) -> Result {
     let mut times = writes(&bench.dir, 512, bench.scale(2_000))?;
     bench.bare_p50 = quantile(&mut times, 0.5);
-    bench.part("disk: overwrite 512 bytes of an existing file, then fdatasync");
+    bench.section("disk: overwrite 512 bytes of an existing file, then fdatasync");
     bench.fact("p50", bench.bare_p50 * 1e6, "µs");
     bench.fact("p99", quantile(&mut times, 0.99) * 1e6, "µs");
     Ok(())
+}
+
+/// `seconds` divided by the time of a durable write to the bare disk. The disk is measured again, because its speed changes within minutes.
+pub fn compared_with_disk(bench: &Bench, seconds: f64) -> Result<f64> {
+    let mut again = writes(&bench.dir, 512, bench.scale(2_000))?;
+    Ok(seconds / ((bench.bare_p50 + quantile(&mut again, 0.5)) / 2.0))
 }
 
 /// The time in seconds of each of `count` durable overwrites of `bytes`. The file is filled first, so that its blocks are allocated.
@@ -67,10 +74,10 @@ pub fn drop_cache(files: &[PathBuf]) {
     let _ = files;
 }
 
-/// Resident memory of this process in bytes; zero if the system does not report it.
-pub fn resident() -> u64 {
-    let statm = fs::read_to_string("/proc/self/statm").unwrap_or_default();
-    statm.split(' ').nth(1).and_then(|pages| pages.parse::<u64>().ok()).unwrap_or(0) * 4096
+/// Resident memory of a process in bytes: current (`VmRSS:`) or peak (`VmHWM:`); zero if the system does not report it.
+pub fn memory(pid: u32, name: &str) -> f64 {
+    let text = fs::read_to_string(format!("/proc/{pid}/status")).unwrap_or_default();
+    number_after(&text, name).unwrap_or(0) as f64 * 1024.0
 }
 
 /// The calibration loop: milliseconds to hash 16 MiB and sort a million numbers.
