@@ -1,6 +1,6 @@
 //! The clients: one connection each, with one request in flight.
 //!
-//! They share the processor with the server, so they implement only what the works need and do not parse JSON.
+//! They share the processor with the server, so they implement only the commands that are measured, and do not parse JSON.
 //! Every reply is checked; an unexpected one ends the benchmark.
 
 mod etcd;
@@ -11,14 +11,22 @@ mod redis;
 mod synod;
 mod wire;
 
+use std::net::SocketAddr;
 use std::sync::LazyLock;
 
 use crate::Result;
 use crate::plan::{System, Work};
-use crate::servers::Server;
 
 /// The payload for all systems: a JSON string of 256 bytes with its quotes.
 static BODY: LazyLock<String> = LazyLock::new(|| format!("\"{}\"", "x".repeat(254)));
+
+/// How to reach a server.
+pub struct Endpoint {
+    pub system: System,
+    pub address: SocketAddr,
+    /// Synod's token; empty for the others.
+    pub token: String,
+}
 
 /// A connection to one of the systems.
 pub enum Client {
@@ -32,7 +40,7 @@ pub enum Client {
 
 impl Client {
     /// Connects client number `nth` and prepares its work. Client 0 creates what all clients share.
-    pub async fn connect(server: &Server, work: Work, nth: usize) -> Result<Client> {
+    pub async fn connect(server: &Endpoint, work: Work, nth: usize) -> Result<Client> {
         let name = format!("client-{nth}");
         Ok(match server.system {
             System::Redis | System::SynodRedis => {

@@ -3,7 +3,7 @@
 //! Every server flushes before it answers, and one client program drives them all.
 //! This crate depends on no other crate of Synod: it uses the binary as it uses the other servers.
 //!
-//! Modules: `options` the command line · `plan` systems, works and targets · `installed` finds the servers · `servers` starts and stops them ·
+//! Modules: `options` the command line · `plan` systems, kinds of work and targets · `installed` finds the servers · `servers` starts and stops them ·
 //! `clients` their protocols · `rounds` measures · `processor` reads processor time · `report` tables and JSON · `chart` the SVG.
 
 mod chart;

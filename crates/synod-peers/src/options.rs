@@ -69,7 +69,7 @@ fn command() -> Command {
             )
             .allow_hyphen_values(true)
             .action(ArgAction::Append),
-            list("only", "WORK,…", "Works to measure").value_parser(Work::ALL.map(Work::name)),
+            list("only", "WORK,…", "Kinds of work to measure").value_parser(Work::ALL.map(Work::name)),
             list("systems", "NAME,…", "Systems to measure").value_parser(System::ALL.map(System::name)),
             list("clients", "N,…", "Numbers of clients; default: 1 to 256, by work").value_parser(count()),
             value("rounds", "N", "Rounds of each system; default: 5").value_parser(count()),

@@ -1,4 +1,4 @@
-//! What is compared: systems, works, and the ratios that Synod should reach.
+//! What is compared: systems, kinds of work, and the ratios that Synod should reach.
 
 /// A server and the protocol in which it is used.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -1,6 +1,6 @@
-//! Measures one work: the systems take turns, so that a change in the machine's speed affects them alike.
+//! Measures one kind of work: the systems take turns, so that a change in the machine's speed affects them alike.
 //!
-//! Each work gets fresh servers, and each way to use Synod gets its own node.
+//! Each kind of work gets fresh servers, and each way to use Synod gets its own node.
 //! After a round the server may finish its background work. That processor time counts, and the next system has the machine to itself.
 
 use std::time::{Duration, Instant};
@@ -39,8 +39,9 @@ async fn case(work: Work, clients: usize, servers: &[Server], options: &Options)
     let mut case = Case { work, clients, systems: Vec::new() };
     let mut connections = Vec::new();
     for server in servers {
-        connections.push(named(server.system, warm_up(server, work, clients).await)?);
-        case.systems.push(Measured { system: server.system, rates: Vec::new(), costs_us: Vec::new() });
+        let system = server.endpoint.system;
+        connections.push(named(system, warm_up(server, work, clients).await)?);
+        case.systems.push(Measured { system, rates: Vec::new(), costs_us: Vec::new() });
     }
     for nth in 0..options.rounds {
         eprintln!("{}: round {} of {}", case.title(), nth + 1, options.rounds);
@@ -48,7 +49,7 @@ async fn case(work: Work, clients: usize, servers: &[Server], options: &Options)
         for at in (0..servers.len()).map(|turn| (nth + turn) % servers.len()) {
             let (server, measured) = (&servers[at], &mut case.systems[at]);
             let (before, start) = (processor::used(server.pid()), Instant::now());
-            let operations = named(server.system, drive(&mut connections[at], work, options.round).await)?;
+            let operations = named(measured.system, drive(&mut connections[at], work, options.round).await)?;
             measured.rates.push(operations / start.elapsed().as_secs_f64());
             let used = used_when_idle(server).await.saturating_sub(before);
             measured.costs_us.push(used.as_secs_f64() * 1e6 / operations);
@@ -60,7 +61,7 @@ async fn case(work: Work, clients: usize, servers: &[Server], options: &Options)
 async fn warm_up(server: &Server, work: Work, count: usize) -> Result<Vec<Client>> {
     let mut clients = Vec::new();
     for nth in 0..count {
-        clients.push(timeout(PATIENCE, Client::connect(server, work, nth)).await??);
+        clients.push(timeout(PATIENCE, Client::connect(&server.endpoint, work, nth)).await??);
     }
     drive(&mut clients, work, WARM_UP).await?;
     used_when_idle(server).await;

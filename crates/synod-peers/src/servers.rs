@@ -15,7 +15,7 @@ use tempfile::TempDir;
 use tokio::time::{sleep, timeout};
 
 use crate::Result;
-use crate::clients::Client;
+use crate::clients::{Client, Endpoint};
 use crate::installed::{Program, output};
 use crate::options::Options;
 use crate::plan::{System, Work};
@@ -27,10 +27,7 @@ const TMPFS: i128 = 0x0102_1994;
 
 /// A running server. Dropping it ends the process and removes its files.
 pub struct Server {
-    pub system: System,
-    pub address: SocketAddr,
-    /// Synod's token; empty for the others.
-    pub token: String,
+    pub endpoint: Endpoint,
     child: Child,
     dir: TempDir,
 }
@@ -50,7 +47,7 @@ impl Server {
         }
         let log = File::create(dir.path().join("output"))?;
         let child = command.stdin(Stdio::null()).stdout(log.try_clone()?).stderr(log).spawn()?;
-        let mut server = Server { system, address, token: String::new(), child, dir };
+        let mut server = Server { endpoint: Endpoint { system, address, token: String::new() }, child, dir };
         let begun = Instant::now();
         while let Err(why) = timeout(PATIENCE, server.try_once(work)).await? {
             let exited = server.child.try_wait()?;
@@ -69,23 +66,23 @@ impl Server {
     }
 
     async fn try_once(&mut self, work: Work) -> Result {
-        let data = self.dir.path().join("data");
-        if self.system.is_synod() {
-            self.token = fs::read_to_string(data.join("token"))?.trim().to_owned();
+        let (data, endpoint) = (self.dir.path().join("data"), &mut self.endpoint);
+        if endpoint.system.is_synod() {
+            endpoint.token = fs::read_to_string(data.join("token"))?.trim().to_owned();
         }
-        if self.system == System::SynodHttp {
+        if endpoint.system == System::SynodHttp {
             let about: Value = serde_json::from_slice(&fs::read(data.join("node.json"))?)?;
-            self.address =
+            endpoint.address =
                 about["http"].as_str().unwrap_or_default().trim_start_matches("http://").parse()?;
         }
-        Client::connect(self, work, 0).await?.cycle(work).await
+        Client::connect(endpoint, work, 0).await?.cycle(work).await
     }
 }
 
 impl Drop for Server {
     fn drop(&mut self) {
         // Not SIGKILL at first: PostgreSQL and Redis have to end their child processes.
-        let signal = if self.system == System::Postgres { Signal::QUIT } else { Signal::TERM };
+        let signal = if self.endpoint.system == System::Postgres { Signal::QUIT } else { Signal::TERM };
         if let Ok(None) = self.child.try_wait() {
             let _ = kill_process(Pid::from_child(&self.child), signal);
         }
@@ -113,7 +110,7 @@ fn free_address() -> Result<SocketAddr> {
 }
 
 fn synod(command: &mut Command, data: &Path, redis: Option<SocketAddr>, options: &Options) {
-    for name in ["SYNOD_URL", "SYNOD_TOKEN", "SYNOD_DATA", "SYNOD_SPACE", "SYNOD_AGENT"] {
+    for name in ["SYNOD_URL", "SYNOD_CA", "SYNOD_TOKEN", "SYNOD_DATA", "SYNOD_SPACE", "SYNOD_AGENT"] {
         command.env_remove(name);
     }
     command.args(["serve", "--http", "127.0.0.1:0", "--data"]).arg(data);

@@ -1,4 +1,4 @@
-//! The works with etcd, through its JSON gateway. The gateway costs etcd more processor time than gRPC would.
+//! The client of etcd, which uses its JSON gateway. The gateway costs etcd more processor time than gRPC would.
 //!
 //! A publish puts a key. A lock is a key that is created only if it is absent, under the client's lease.
 
@@ -7,10 +7,9 @@ use base64::engine::general_purpose::STANDARD;
 use serde_json::json;
 
 use super::http::Http;
-use super::{BODY, contains, number};
+use super::{BODY, Endpoint, contains, number};
 use crate::Result;
 use crate::plan::Work;
-use crate::servers::Server;
 
 /// One connection.
 pub struct Etcd {
@@ -20,7 +19,7 @@ pub struct Etcd {
 }
 
 impl Etcd {
-    pub async fn connect(server: &Server, work: Work, name: String) -> Result<Etcd> {
+    pub async fn connect(server: &Endpoint, work: Work, name: String) -> Result<Etcd> {
         let mut http = Http::connect(server.address, "").await?;
         let (key, value) = (STANDARD.encode(name), STANDARD.encode(&*BODY));
         let (put, only_key) =

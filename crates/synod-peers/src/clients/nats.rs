@@ -1,14 +1,13 @@
-//! The protocol of NATS, and the works with JetStream.
+//! The client of JetStream, which uses the protocol of NATS.
 //!
 //! The queue is a work-queue stream with one pull consumer. A client waits for the confirmation of its ack.
 
 use std::io::Write;
 
 use super::wire::Wire;
-use super::{BODY, check, contains};
+use super::{BODY, Endpoint, check, contains};
 use crate::Result;
 use crate::plan::Work;
-use crate::servers::Server;
 
 const SETUP: [(&str, &str); 3] = [
     ("$JS.API.STREAM.CREATE.t", r#"{"name":"t","storage":"file"}"#),
@@ -29,7 +28,7 @@ pub struct Nats {
 }
 
 impl Nats {
-    pub async fn connect(server: &Server, is_first: bool, inbox: String) -> Result<Nats> {
+    pub async fn connect(server: &Endpoint, is_first: bool, inbox: String) -> Result<Nats> {
         let mut wire = Wire::connect(server.address).await?;
         write!(wire.out, "CONNECT {{\"verbose\":false}}\r\nSUB {inbox} 1\r\n")?;
         let mut client = Nats { wire, inbox, ack: String::new() };

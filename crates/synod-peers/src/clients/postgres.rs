@@ -1,10 +1,9 @@
 //! The wire protocol of PostgreSQL with prepared statements. Each statement is its own transaction.
 
 use super::wire::Wire;
-use super::{BODY, check};
+use super::{BODY, Endpoint, check};
 use crate::Result;
 use crate::plan::Work;
-use crate::servers::Server;
 
 const SCHEMA: &str = "
     CREATE TABLE IF NOT EXISTS tasks (id bigserial PRIMARY KEY, body text NOT NULL, until timestamptz);
@@ -27,7 +26,7 @@ const STATEMENTS: [(&str, &str); 4] = [
 pub struct Postgres(Wire);
 
 impl Postgres {
-    pub async fn connect(server: &Server, is_first: bool) -> Result<Postgres> {
+    pub async fn connect(server: &Endpoint, is_first: bool) -> Result<Postgres> {
         let mut client = Postgres(Wire::connect(server.address).await?);
         // The startup message has no type, and begins with the protocol's version: 3.0.
         client.message(b"", &[b"\0\x03\0\0user\0bench\0database\0postgres\0\0"]);

@@ -1,21 +1,20 @@
-//! RESP2, and the works with the commands of Redis.
+//! RESP2, and the client that uses the commands of Redis.
 //!
 //! The queue is the reliable pattern: a worker moves an item to its own list, and removes it when it is done.
 
 use std::io::Write;
 
 use super::wire::Wire;
-use super::{BODY, check};
+use super::{BODY, Endpoint, check};
 use crate::Result;
 use crate::plan::Work;
-use crate::servers::Server;
 
 /// A connection to Redis or to Synod's Redis port.
 pub struct Resp(Wire);
 
 impl Resp {
     /// Connects, authenticates if the server has a token, and sets the client's name.
-    pub async fn connect(server: &Server, name: &str) -> Result<Resp> {
+    pub async fn connect(server: &Endpoint, name: &str) -> Result<Resp> {
         let mut resp = Resp(Wire::connect(server.address).await?);
         if !server.token.is_empty() {
             resp.expect(&["AUTH", name, &server.token], "+OK").await?;
@@ -56,7 +55,7 @@ pub struct Redis {
 }
 
 impl Redis {
-    pub async fn connect(server: &Server, work: Work, name: String) -> Result<Redis> {
+    pub async fn connect(server: &Endpoint, work: Work, name: String) -> Result<Redis> {
         let mut resp = Resp::connect(server, &name).await?;
         if work == Work::Get {
             resp.expect(&["SET", &name, &BODY], "+OK").await?;

@@ -1,11 +1,10 @@
-//! The works with Synod's own commands, at its Redis port and over HTTP. Both reply with the same JSON.
+//! The clients that use Synod's own commands, at its Redis port and over HTTP. Both reply with the same JSON.
 
 use super::http::Http;
 use super::redis::Resp;
-use super::{BODY, contains, has_body, number};
+use super::{BODY, Endpoint, contains, has_body, number};
 use crate::Result;
 use crate::plan::Work;
-use crate::servers::Server;
 
 const TASK: &str = "\"task\":";
 const LOCK: &str = "\"lock\":";
@@ -20,7 +19,7 @@ pub struct Verbs {
 }
 
 impl Verbs {
-    pub async fn connect(server: &Server, work: Work, name: String) -> Result<Verbs> {
+    pub async fn connect(server: &Endpoint, work: Work, name: String) -> Result<Verbs> {
         let mut resp = Resp::connect(server, &name).await?;
         if work == Work::Get {
             resp.bulk(&["KV.PUT", &put(&name)]).await?;
@@ -57,7 +56,7 @@ pub struct Routes {
 }
 
 impl Routes {
-    pub async fn connect(server: &Server, work: Work, name: String) -> Result<Routes> {
+    pub async fn connect(server: &Endpoint, work: Work, name: String) -> Result<Routes> {
         let headers = format!("Authorization: Bearer {}\r\nSynod-Agent: {name}\r\n", server.token);
         let mut http = Http::connect(server.address, &headers).await?;
         if work == Work::Get {
