@@ -1,14 +1,14 @@
 //! Fetching decided entries from peers that are ahead, and answering such requests.
 //!
-//! One request is open at a time, and the peers that claim a greater height take turns.
+//! One request is open at a time, and the peers that report a greater height take turns.
 //! Each entry of a batch is checked when its height begins, because only then its members are known.
-//! After silence or a false answer a peer is asked only while no other peer is ahead.
+//! After silence or an invalid answer a peer is asked only while no other peer is ahead.
 
 use std::collections::VecDeque;
 use std::time::Duration;
 
-use crate::engine::Io;
 use crate::height::{Decision, Height};
+use crate::io::Io;
 use crate::wire::Message;
 use crate::{Error, Key, check_proof};
 
@@ -59,7 +59,7 @@ impl CatchUp {
         }
     }
 
-    /// Returns the decision of this height if the batch has a true one.
+    /// Returns the decision of this height if the batch has it with a valid proof.
     pub fn next(&mut self, io: &mut Io<'_>, height: &Height) -> Option<Decision> {
         let (_, decision) = self.batch.pop_front()?;
         let (space, pool) = (&io.config.space, &height.pool);

@@ -8,6 +8,7 @@ use synod_log::Log;
 use crate::catch_up::{self, CatchUp};
 use crate::height::Height;
 use crate::host::Cause;
+use crate::io::Io;
 use crate::peers::Peers;
 use crate::store::Store;
 use crate::timing::{STATUS, Timing};
@@ -23,24 +24,6 @@ pub struct Engine {
     peers: Peers,
     state: State,
     failure: Option<Error>,
-}
-
-/// The surroundings of the engine during one call.
-pub(crate) struct Io<'a> {
-    pub host: &'a mut dyn Host,
-    pub config: &'a Config,
-    pub store: &'a mut Store,
-    pub peers: &'a mut Peers,
-    pub timing: Timing,
-    pub now: Duration,
-}
-
-impl Io<'_> {
-    /// Sends a message to all other members.
-    pub fn broadcast(&mut self, members: &[Key], message: &[u8]) {
-        let me = self.config.signer.key();
-        members.iter().filter(|key| **key != me).for_each(|key| self.host.send(key, message.to_vec()));
-    }
 }
 
 #[derive(Default)]
@@ -208,7 +191,7 @@ impl State {
         };
         match decision {
             Some(decision) => {
-                io.store.prove(current.pool.height, decision.proof)?;
+                io.store.save_proof(current.pool.height, decision.proof)?;
                 current.end();
                 self.decided = Some(decision.entry);
             }

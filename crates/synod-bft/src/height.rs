@@ -3,19 +3,16 @@
 //! The height is decided when the pool has a quorum of precommits and the entry is present.
 //! That needs no own vote, so it also works on a node that only follows.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::time::Duration;
 
-use crate::engine::Io;
 use crate::host::Cause;
+use crate::io::Io;
 use crate::note::{Claim, Kind, Note};
 use crate::pool::Pool;
-use crate::voter::Voter;
+use crate::voter::{Entries, Voter};
 use crate::wire::Message;
 use crate::{Error, Id, Key, liars_max, proof};
-
-/// Undecided entries. There are at most nine: see [`Pool::useful`] and [`Voter::held`].
-pub(crate) type Entries = BTreeMap<Id, Vec<u8>>;
 
 /// An entry with its proof.
 pub(crate) struct Decision {
@@ -32,7 +29,7 @@ pub(crate) struct Height {
     voter: Option<Voter>,
     /// The members that report that they have started.
     started: BTreeSet<Key>,
-    /// From when on one member is enough to start the height.
+    /// From this time on, the node starts the height if one other member has.
     join_at: Duration,
     resend_at: Option<Duration>,
     /// The number of resends; it rotates the peer that is asked for an entry.
@@ -80,7 +77,7 @@ impl Height {
         self.entries.get(id).map(Vec::as_slice)
     }
 
-    /// Notes that a peer has started this height.
+    /// Records that a peer has started this height.
     pub fn peer_started(&mut self, peer: &Key) {
         self.started.extend(self.pool.members.iter().find(|member| *member == peer));
     }

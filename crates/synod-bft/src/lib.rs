@@ -24,21 +24,23 @@
 //! So a request that only one node has is decided when that node proposes, within n heights.
 //! A liar looks the same as that node: it can cause empty entries, but at most two per timeout.
 //!
-//! Modules: `host` the interface to the node · `engine` dispatch of calls and messages ·
+//! Modules: `host` the interface to the node · `engine` dispatch of calls and messages · `io` what a call uses ·
 //! `height` one height · `voter` its rounds · `rules` the Tendermint library · `pool` the signed messages of one height ·
 //! `peers` what peers report · `catch_up` fetching decided entries · `store` the two logs ·
-//! `timing` all durations · `note`, `proof` and `wire` the formats · `keys` Ed25519 · [`lies`] for tests.
+//! `timing` all durations · `note`, `proof`, `wire` and `reader` the formats · `keys` Ed25519 · [`lies`] for tests.
 
 mod catch_up;
 mod engine;
 mod height;
 mod host;
+mod io;
 mod keys;
 pub mod lies;
 mod note;
 mod peers;
 mod pool;
 mod proof;
+mod reader;
 mod rules;
 mod store;
 mod timing;

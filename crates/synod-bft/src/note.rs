@@ -9,7 +9,7 @@
 //!
 //! Numbers are little-endian. An option is the byte 0, or the byte 1 and the value.
 
-use crate::wire::Reader;
+use crate::reader::Reader;
 use crate::{Id, Key, Signer, verify};
 
 const DOMAIN: &[u8] = b"synod bft note 1\0";

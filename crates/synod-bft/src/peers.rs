@@ -1,4 +1,4 @@
-//! What the engine knows about other nodes. Every height in here is only a claim.
+//! What the engine knows about other nodes. They report their heights themselves, and may lie.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
@@ -27,7 +27,7 @@ pub(crate) struct Peer {
 }
 
 impl Peer {
-    /// Keeps a message for a later height, at the cost of the oldest ones.
+    /// Keeps a message for a later height, and drops the oldest ones if there are too many.
     pub fn keep(&mut self, height: u64, message: &[u8]) {
         self.early.push_back((height, message.to_vec()));
         while self.early.len() > EARLY_MAX
@@ -46,7 +46,7 @@ pub(crate) struct Peers {
 }
 
 impl Peers {
-    /// Notes that a node was heard. A new one may replace the non-member that was silent longest.
+    /// Records that a node was heard. A new one may replace the non-member that was silent longest.
     pub fn heard(&mut self, key: &Key, now: Duration, members: &[Key]) -> &mut Peer {
         if !self.all.contains_key(key) && self.all.len() >= members.len() + OTHERS_MAX {
             let others = self.all.iter().filter(|(key, _)| !members.contains(key));

@@ -39,7 +39,7 @@ impl Pool {
         &self.members[proposer(self.height, round, self.members.len())]
     }
 
-    /// Checks and adds notes from a peer, and returns new evidence. A false note ends the message.
+    /// Checks and adds notes from a peer, and returns new evidence. After an invalid note the rest is ignored.
     pub fn receive(&mut self, notes: &[Note]) -> Vec<Evidence> {
         let mut evidence = Vec::new();
         if notes.len() > NOTES_PER_MEMBER_MAX * self.members.len() {

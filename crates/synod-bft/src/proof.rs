@@ -7,7 +7,7 @@
 //! Keys are in rising order. Two nodes may have different proofs of the same decision.
 
 use crate::note::{Claim, Kind, Note};
-use crate::wire::Reader;
+use crate::reader::Reader;
 use crate::{Id, Key, quorum};
 
 const VERSION: u8 = 1;

@@ -118,7 +118,7 @@ impl Store {
     }
 
     /// Makes the proof of a height durable, unless there is one already.
-    pub fn prove(&mut self, height: u64, proof: Vec<u8>) -> Result<(), Error> {
+    pub fn save_proof(&mut self, height: u64, proof: Vec<u8>) -> Result<(), Error> {
         if height > self.proofs.tail().0 {
             append(&mut *self.proofs, proof)?;
             self.proofs.sync()?;

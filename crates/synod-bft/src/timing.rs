@@ -44,7 +44,7 @@ impl Timing {
         self.0
     }
 
-    /// How long other peers are preferred after one gave no answer or a false one.
+    /// How long other peers are preferred after one gave no answer or an invalid one.
     pub fn distrust(self) -> Duration {
         self.0 * 10
     }

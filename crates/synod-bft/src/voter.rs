@@ -9,13 +9,15 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use crate::engine::Io;
-use crate::height::Entries;
+use crate::io::Io;
 use crate::note::{Claim, Kind, Note};
 use crate::pool::Pool;
 use crate::rules::{Action, Rules};
 use crate::wire::Message;
 use crate::{ENTRY_MAX, Error, Id, Key, Verdict};
+
+/// Undecided entries. There are at most nine: see [`Pool::useful`] and [`Voter::held`].
+pub(crate) type Entries = BTreeMap<Id, Vec<u8>>;
 
 pub(crate) struct Voter {
     rules: Rules,
@@ -24,14 +26,14 @@ pub(crate) struct Voter {
     stored: Option<Id>,
     /// Entries that the host has accepted.
     accepted: BTreeSet<Id>,
-    round: Round,
+    round: RoundState,
     /// Messages for all members.
     pub outbox: Vec<Vec<u8>>,
 }
 
 /// The state that ends with each round.
 #[derive(Default)]
-struct Round {
+struct RoundState {
     deadlines: BTreeMap<Kind, Duration>,
     /// The votes that the rules have counted.
     counted: BTreeSet<(Kind, Key)>,
@@ -104,7 +106,8 @@ impl Voter {
             true => io.timing.silent_proposer(),
             false => io.timing.step(Kind::Proposal, round),
         };
-        self.round = Round { deadlines: [(Kind::Proposal, io.now + wait)].into(), ..Round::default() };
+        self.round =
+            RoundState { deadlines: [(Kind::Proposal, io.now + wait)].into(), ..RoundState::default() };
     }
 
     fn compose(&mut self, io: &mut Io<'_>, entries: &mut Entries) {

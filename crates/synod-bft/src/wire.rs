@@ -11,7 +11,8 @@
 //! Numbers are little-endian. A list starts with its count (u16), an entry or proof with its length (u32).
 
 use crate::note::Note;
-use crate::{ENTRY_MAX, Id, MESSAGE_MAX};
+use crate::reader::Reader;
+use crate::{Id, MESSAGE_MAX};
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Message<'a> {
@@ -83,49 +84,4 @@ impl<'a> Message<'a> {
 fn write_bytes(out: &mut Vec<u8>, bytes: &[u8]) {
     out.extend((bytes.len() as u32).to_le_bytes());
     out.extend_from_slice(bytes);
-}
-
-/// The unread rest of some bytes. Each method returns `None` when they are too short or invalid.
-pub(crate) struct Reader<'a>(&'a [u8]);
-
-impl<'a> Reader<'a> {
-    /// Reads one value that fills all of `bytes`.
-    pub fn whole<T>(bytes: &'a [u8], read: impl FnOnce(&mut Reader<'a>) -> Option<T>) -> Option<T> {
-        let mut reader = Reader(bytes);
-        read(&mut reader).filter(|_| reader.0.is_empty())
-    }
-
-    pub fn array<const N: usize>(&mut self) -> Option<[u8; N]> {
-        let (first, rest) = self.0.split_first_chunk()?;
-        self.0 = rest;
-        Some(*first)
-    }
-
-    pub fn u8(&mut self) -> Option<u8> {
-        self.array().map(u8::from_le_bytes)
-    }
-
-    pub fn u32(&mut self) -> Option<u32> {
-        self.array().map(u32::from_le_bytes)
-    }
-
-    pub fn option<T>(&mut self, read: impl FnOnce(&mut Self) -> Option<T>) -> Option<Option<T>> {
-        if self.flag()? { read(self).map(Some) } else { Some(None) }
-    }
-
-    pub fn list<T>(&mut self, mut read: impl FnMut(&mut Self) -> Option<T>) -> Option<Vec<T>> {
-        let count = self.array().map(u16::from_le_bytes)?;
-        (0..count).map(|_| read(self)).collect()
-    }
-
-    fn flag(&mut self) -> Option<bool> {
-        self.u8().filter(|byte| *byte <= 1).map(|byte| byte == 1)
-    }
-
-    fn bytes(&mut self) -> Option<&'a [u8]> {
-        let length = usize::try_from(self.u32()?).ok().filter(|length| *length <= ENTRY_MAX)?;
-        let (bytes, rest) = self.0.split_at_checked(length)?;
-        self.0 = rest;
-        Some(bytes)
-    }
 }
