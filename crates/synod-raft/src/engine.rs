@@ -8,6 +8,7 @@ use crate::notes::Note;
 use crate::types::{LogId, Member, Payload, Proposal, Types};
 use crate::{Clock, Wake, codec, locked};
 use async_trait::async_trait;
+use futures_util::future::{BoxFuture, FutureExt as _, TryFutureExt as _};
 use openraft::errors::{ChangeMembershipError, ClientWriteError, Fatal, RaftError};
 use openraft::raft::AppendEntriesResponse;
 use openraft::raft::responder::Responder;
@@ -145,7 +146,13 @@ fn config(timing: Timing) -> Config {
 
 impl Engine {
     /// Starts a member from its journal. Call it within the runtime that shall run it.
-    pub async fn start(options: Options, journal: Journal) -> io::Result<Engine> {
+    ///
+    /// Futures of this crate are boxed, because a caller would otherwise compile openraft itself.
+    pub fn start(options: Options, journal: Journal) -> BoxFuture<'static, io::Result<Engine>> {
+        Box::pin(Engine::build(options, journal))
+    }
+
+    async fn build(options: Options, journal: Journal) -> io::Result<Engine> {
         let Options { id, seed, taken, timing, network, clock, wake } = options;
         journal.decided(taken);
         let queue = Arc::new(Mutex::new(Queue { taken, stored: taken, ..Queue::default() }));
@@ -185,8 +192,8 @@ impl Engine {
     }
 
     /// Begins a cluster with these members. Only a member without entries can do that.
-    pub async fn begin(&self, members: BTreeMap<u64, Member>) -> io::Result<()> {
-        seeded(self.seed, self.raft.initialize(members)).await.map_err(io::Error::other)
+    pub fn begin(&self, members: BTreeMap<u64, Member>) -> BoxFuture<'_, io::Result<()>> {
+        Box::pin(seeded(self.seed, self.raft.initialize(members)).map_err(io::Error::other))
     }
 
     /// Changes the members. Only one change can be under way, so this waits for the one before.
@@ -207,17 +214,17 @@ impl Engine {
     }
 
     /// Resolves when the protocol has ended, for whatever reason.
-    pub fn ended(&self) -> impl Future<Output = ()> + Send + use<> {
+    pub fn ended(&self) -> BoxFuture<'static, ()> {
         let mut metrics = self.raft.metrics();
-        async move { while metrics.changed().await.is_ok() {} }
+        Box::pin(async move { while metrics.changed().await.is_ok() {} })
     }
 
     /// Why the protocol has ended by itself; `None` if it runs, or was stopped.
-    pub async fn failure(&self) -> Option<String> {
-        match self.raft.is_initialized().await {
+    pub fn failure(&self) -> BoxFuture<'_, Option<String>> {
+        Box::pin(self.raft.is_initialized().map(|known| match known {
             Ok(_) | Err(Fatal::Stopped) => None,
             Err(fatal) => Some(fatal.to_string()),
-        }
+        }))
     }
 }
 
@@ -231,7 +238,7 @@ impl Group for Engine {
         let receipt = Receipt { leading: self.leading.clone(), wake: self.wake.clone(), is_committed: false };
         let proposed = self.raft.client_write_ff(Proposal(entry.into()), Some(receipt));
         // The channel has room for thousands, and a loop proposes one entry at a time: this never waits.
-        let _ = futures_util::FutureExt::now_or_never(proposed);
+        let _ = proposed.now_or_never();
     }
 
     fn next(&self) -> Option<Decided> {
