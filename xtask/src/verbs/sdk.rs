@@ -56,7 +56,8 @@ pub fn tests(long: bool) -> Tally {
     }
     tally += counted(node.env("SYNOD", &synod));
     let mut pytest = python.command("pytest");
-    pytest.arg("-q").env("PYTHONPATH", "src").current_dir(&sdk);
+    // Two files at a time, because most tests wait for processes.
+    pytest.args(["-q", "--numprocesses=2", "--dist=loadfile"]).env("PYTHONPATH", "src").current_dir(&sdk);
     if long {
         pytest.env("SYNOD_LONG", "1");
     }
