@@ -283,6 +283,16 @@ impl Cx {
             .map(str::to_owned))
     }
 
+    /// The account that the member pays from: its own if its credential is an admin's, else that of the credential.
+    async fn account(&self) -> Result<String, ToolError> {
+        let me = self.ask("space", "me", json!({})).await?;
+        if me["role"] != "admin" {
+            return Ok(crate::quote::text_of(&me["principal"]));
+        }
+        self.member.agent(&self.client).await?;
+        Ok(self.member.name().unwrap_or_default())
+    }
+
     /// The first ballot that needs the member's vote, if it has the tools for that.
     async fn ballot_to_vote_in(&self) -> Option<Value> {
         let me = self.member.name().filter(|_| self.has(Group::Decide))?;

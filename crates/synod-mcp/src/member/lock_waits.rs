@@ -187,6 +187,11 @@ impl Member {
         Some(wait.ended.take().and_then(Result::ok))
     }
 
+    /// Whether it waits for a lock, or has a result that no call has returned.
+    pub(crate) fn has_lock_waits(&self) -> bool {
+        !self.state().lock_waits.is_empty()
+    }
+
     /// Whether a wait has ended and no call has returned the result.
     pub(crate) fn has_lock_news(&self) -> bool {
         self.state().lock_waits.values().any(|wait| wait.ended.is_some() && !wait.returning)

@@ -76,7 +76,13 @@ fn file(cx: &Cx, path: &str) -> Result<PathBuf, ToolError> {
     };
     let name = super::locks::name(cx, path)
         .map_err(|error| error.then("call again with a path below that folder"))?;
-    Ok(paths.root().join(name))
+    let file = paths.root().join(&name);
+    // The lock name of the root is `**`.
+    if name == "**" || name.ends_with('/') || file.is_dir() {
+        let what = format!("`{}` is a folder", short(path, 200));
+        return Err(ToolError::invalid(what).then("call again with the path of a file"));
+    }
+    Ok(file)
 }
 
 /// Whether a file begins with text.

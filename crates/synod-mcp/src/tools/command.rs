@@ -117,9 +117,12 @@ impl Tool {
     pub(super) async fn command(&self, cx: &Cx, args: &Args) -> Result<Reply, ToolError> {
         let spec = self.chosen(args)?;
         let mut sent = args.fields(spec.machine, spec.verb, &cx.member.held())?;
-        // Without a queue, use the default one.
-        if spec.fields.iter().any(|field| field.name == "queue") && sent["queue"].is_null() {
-            sent["queue"] = cx.member.wish.queue.as_str().into();
+        for field in spec.fields {
+            match (field.name, sent[field.name].is_null()) {
+                ("queue", true) => sent["queue"] = cx.member.wish.queue.as_str().into(),
+                ("account", true) => sent["account"] = cx.account().await?.into(),
+                _ => {}
+            }
         }
         (self.prepare)(args, &mut sent)?;
         // To wait for the next stage, the node needs the current one.

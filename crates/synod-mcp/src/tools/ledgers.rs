@@ -13,7 +13,8 @@ pub(super) const TOOLS: [Tool; 2] = [
         returns: "from* balance*",
         render: |outcome, _| {
             let (amount, to) = (outcome.number("amount"), outcome.sent("to"));
-            outcome.reply(format!("paid {amount} to `{to}`; you have {} left", outcome["balance"]))
+            let paid = format!("paid {amount} to `{to}`; you have {} left", outcome["balance"]);
+            outcome.reply(format!("{paid}; a payment sends no mail: call say if `{to}` waits for it"))
         },
         on_refusal: |_, error| {
             let next = match error.what.contains("request key") {
@@ -26,10 +27,10 @@ pub(super) const TOOLS: [Tool; 2] = [
     },
     Tool {
         name: "balance",
-        about: "Show what an account in a ledger can spend. An account has the name of its agent.",
+        about: "Show what you can spend in a ledger. account: another account; it has the name of its agent.",
         hints: READ_ONLY,
         verbs: &["ledger.balance"],
-        takes: "ledger* account*",
+        takes: "ledger* account",
         returns: "balance*",
         render: |outcome, _| {
             let (account, ledger) = (outcome.sent("account"), outcome.sent("ledger"));

@@ -44,6 +44,9 @@ pub(super) const TOOLS: [Tool; 1] = [Tool {
 async fn wait(cx: Cx, args: Args) -> Result<Reply, ToolError> {
     let mut seconds = args.number("seconds").unwrap_or(DEFAULT_S);
     let kinds = args.texts("for");
+    if !kinds.is_empty() && kinds.iter().all(|kind| kind == "lock") && !cx.member.has_lock_waits() {
+        return Ok(no_lock_wait(&cx));
+    }
     // Notices, such as a lock that was released, are reported at once.
     if cx.member.has_notices() {
         seconds = 0;
@@ -121,6 +124,17 @@ async fn wait(cx: Cx, args: Args) -> Result<Reply, ToolError> {
         listener.keep();
     }
     came.rendered(&cx).await
+}
+
+/// The reply when only a lock is waited for, and none can come.
+fn no_lock_wait(cx: &Cx) -> Reply {
+    let held = match &cx.member.locks()[..] {
+        [] => String::new(),
+        locks => format!(", and already hold {}", short(&crate::member::list(locks), 400)),
+    };
+    let text =
+        format!("no event: you wait for no lock{held}; call lock with `paths` and `wait_s` to get one");
+    Reply::new(text).with("came", Vec::<Value>::new())
 }
 
 /// The events that ended the wait.
@@ -233,6 +247,9 @@ async fn idle(cx: &Cx) -> String {
     let held = cx.member.held();
     if !held.is_empty() {
         return format!("no event; you hold {}", crate::member::list(&held));
+    }
+    if cx.member.has_lock_waits() {
+        return "no event; you still wait for a lock: call wait again".to_owned();
     }
     let decisions = cx.member.watched().len();
     if decisions > 0 {

@@ -7,11 +7,16 @@ use super::{Cx, Group, READ_ONLY, Tool};
 use crate::args::Args;
 use crate::error::ToolError;
 use crate::handle::Handle;
-use crate::quote::{plain, rows, short};
+use crate::quote::{many, plain, rest, rows, short, word};
 use crate::reply::{REPLY_MAX, Reply};
 use crate::resources;
 use serde_json::{Value, json};
 use std::time::SystemTime;
+
+/// The longest result of a task that is shown in full, in bytes.
+const RESULT_MAX: usize = 600;
+/// Ledgers in which `me` looks for a balance.
+const LEDGERS_MAX: u64 = 20;
 
 pub(super) const TOOLS: [Tool; 1] = [Tool {
     name: "why",
@@ -43,7 +48,7 @@ async fn why(cx: Cx, args: Args) -> Result<Reply, ToolError> {
         _ => about.clone(),
     };
     let mut first = Vec::new();
-    let found = match found(&cx, &asked).await {
+    let mut found = match found(&cx, &asked).await {
         // Any other word may be the name of a file.
         Err(error) if error.code == "not_found" && !has_kind && Handle::number(&asked).is_none() => {
             first.push("nothing has this name; as a path:".to_owned());
@@ -51,6 +56,10 @@ async fn why(cx: Cx, args: Args) -> Result<Reply, ToolError> {
         }
         found => found?,
     };
+    let mut more = None;
+    for task in found.iter_mut().filter(|thing| thing["kind"] == "task") {
+        more = complete_result(&cx, task).await;
+    }
     // The facts of a lock are nested in `held`.
     let facts = found.iter().flat_map(|thing| rows(thing, "facts")).flat_map(|fact| [fact, &fact["held"]]);
     let facts = facts.filter_map(Value::as_object).flatten();
@@ -68,12 +77,64 @@ async fn why(cx: Cx, args: Args) -> Result<Reply, ToolError> {
         // Between calls, this process listens for events.
         lines.retain(|line| !line.starts_with("it waits for "));
         lines.extend(in_hand(&cx, &found));
+        lines.extend(own_work(&cx).await);
+        lines.extend(balances(&cx).await);
     }
+    lines.extend(more.as_deref().map(rest));
     Ok(Reply::fit(|room| {
         // Sentences are more important than facts.
         let facts = if room < REPLY_MAX / 4 { json!({}) } else { facts.clone() };
-        rendered(&format!("{about}:"), &lines, room).with("about", &*about).with("facts", facts)
+        let reply = rendered(&format!("{about}:"), &lines, room);
+        reply.with("about", &*about).with("facts", facts).maybe("more", more.clone())
     }))
+}
+
+/// Completes the result of a task, which the node cuts after one line.
+///
+/// Of a result that is too long, it shows the `summary` or the beginning, and returns the address of the whole.
+async fn complete_result(cx: &Cx, task: &mut Value) -> Option<String> {
+    let number = Handle::number(task["name"].as_str()?)?;
+    let is_cut = |line: &str| line.starts_with("its result is ") && line.ends_with('…');
+    let line = task["because"].as_array_mut()?.iter_mut().find(|line| line.as_str().is_some_and(is_cut))?;
+    let shown = cx.ask("queue", "show", json!({ "task": number })).await.ok()?;
+    // Text of others must not start a line of its own.
+    let result = synod_core::json::text_of(&shown, "result")?.replace(char::is_control, " ");
+    let (is_long, summary) = (result.len() > RESULT_MAX, &shown["result"]["summary"]);
+    *line = Value::String(match is_long && summary.is_string() {
+        true => format!("the summary of its result is {}", short(&summary.to_string(), RESULT_MAX)),
+        false => format!("its result is {}", short(&result, RESULT_MAX)),
+    });
+    is_long.then(|| format!("synod://task/{number}/result"))
+}
+
+/// The tasks in the member's own queue, and the pause or budget that stops it.
+async fn own_work(cx: &Cx) -> Vec<String> {
+    let asked = json!({"agent": cx.member.handle()});
+    let shown = cx.ask("space", "pending", asked).await.unwrap_or_default();
+    let mut lines = Vec::new();
+    for item in rows(&shown, "pending") {
+        let Some(queue) = item["queue"].as_str() else { continue };
+        let tasks =
+            many(&item["count"], if item["kind"] == "answer" { "answered task" } else { "ready task" });
+        lines.push(format!("its own queue `{queue}` has {tasks}: call next_work {{}}"));
+    }
+    lines.extend(shown["stop"].as_str().map(|why| format!("it gets no work for now: {}", word(&plain(why)))));
+    lines
+}
+
+/// What the member can spend in each ledger in which it has an account.
+async fn balances(cx: &Cx) -> Vec<String> {
+    let Ok(account) = cx.account().await else { return Vec::new() };
+    let listed = cx.ask("ledger", "list", json!({ "limit": LEDGERS_MAX })).await.unwrap_or_default();
+    let mut lines = Vec::new();
+    for ledger in rows(&listed, "ledgers").iter().filter_map(|row| row["ledger"].as_str()) {
+        let asked = json!({"ledger": ledger, "account": account});
+        let shown = cx.ask("ledger", "balance", asked).await.unwrap_or_default();
+        if shown["movements"].as_u64() > Some(0) {
+            lines.push(format!("its account `{account}` has {} in the ledger `{ledger}`", shown["balance"]));
+        }
+    }
+    lines
 }
 
 /// Whether a fact has a value and is short.

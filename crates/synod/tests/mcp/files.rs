@@ -67,6 +67,29 @@ fn a_file_is_stored_and_written_again() {
 }
 
 #[test]
+fn a_missing_folder_is_created_and_a_folder_is_not_taken_for_a_file() {
+    let house = House::open();
+    let root = repository(&house.path().join("shop"));
+    let mut heron = Proxy::open_in(&house, &root, &["--as", "heron", "--tools", "flow"]);
+    let blob = heron.data("put_blob", json!({"text": "one"}))["blob"].take();
+    heron.data("get_blob", json!({"blob": blob, "path": "new/deep/copy.md"}));
+    assert_eq!(fs::read_to_string(root.join("new/deep/copy.md")).unwrap(), "one");
+    for path in ["team", "team/", "missing/", "."] {
+        for (tool, args) in
+            [("get_blob", json!({"blob": blob, "path": path})), ("put_blob", json!({"path": path}))]
+        {
+            let told = heron.call(tool, args);
+            assert!(
+                told.error && told.text.starts_with(&format!("invalid: `{path}` is a folder")),
+                "{told:?}"
+            );
+        }
+    }
+    assert!(root.join("team/report.md").is_file());
+    assert!(!root.join("missing").exists() && !root.join("**").exists());
+}
+
+#[test]
 fn tasks_in_another_space_are_mentioned() {
     let house = House::open();
     let root = repository(&house.path().join("shop"));

@@ -3,6 +3,7 @@
 use crate::house::{House, until};
 use crate::wire::Proxy;
 use serde_json::{Value, json};
+use std::time::{Duration, Instant};
 
 /// `heron` waits for a lock of `wren` without a call in progress; a granted lock is kept for this many seconds.
 fn in_line(house: &House, kept_s: &str) -> (Proxy, Proxy, Value) {
@@ -80,4 +81,20 @@ fn a_returned_lock_is_kept_without_calls() {
     let told = wren.call("lock", json!({"paths": ["src/a.rs"], "wait_s": 5}));
     assert!(told.data["line"].is_string(), "{told:?}");
     assert_eq!(holders(&house), ["heron"]);
+}
+
+#[test]
+fn wait_answers_at_once_if_no_lock_can_come() {
+    let house = House::open();
+    let (mut heron, mut wren, lock) = in_line(&house, "60");
+    let told = heron.call("wait", json!({"seconds": 1, "for": ["lock"]}));
+    assert!(told.text.contains("you still wait for a lock"), "{told:?}");
+    heron.data("unlock", json!({"lock": "line-1"}));
+    let holds = format!("you wait for no lock, and already hold {};", lock.as_str().unwrap());
+    for (agent, says) in [(&mut heron, "you wait for no lock;"), (&mut wren, &*holds)] {
+        let since = Instant::now();
+        let told = agent.call("wait", json!({"seconds": 50, "for": ["lock"]}));
+        assert!(told.text.contains(says) && told.data["came"] == json!([]), "{told:?}");
+        assert!(since.elapsed() < Duration::from_secs(25), "{:?}", since.elapsed());
+    }
 }

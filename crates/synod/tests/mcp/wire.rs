@@ -39,6 +39,15 @@ impl Proxy {
         proxy
     }
 
+    /// One with a credential of its own.
+    pub fn with_token(house: &House, token: &str, words: &[&str]) -> Proxy {
+        let mut command = house.command(&[&["mcp", "--no-start"], words].concat());
+        command.env("SYNOD_URL", house.url()).env("SYNOD_TOKEN", token).current_dir(house.path());
+        let mut proxy = Proxy::of(command, words);
+        proxy.greet();
+        proxy
+    }
+
     fn greet(&mut self) {
         let client = json!({"name": "Test Client", "version": "1"});
         let hello = json!({"protocolVersion": "2025-11-25", "capabilities": {}, "clientInfo": client});
