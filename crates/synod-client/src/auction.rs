@@ -19,10 +19,9 @@
 //! # async fn translate() -> serde_json::Value { serde_json::Value::Null }
 //! ```
 
-use crate::error::Error;
+use crate::error::{Error, missing, number};
 use crate::guard::Guard;
 use crate::handles::Auctions;
-use crate::space::{number, word};
 use crate::verbs::{self, Verb as _, auction, some};
 use serde_json::Value;
 
@@ -116,7 +115,9 @@ impl Auctions<'_> {
         let mut after = None;
         loop {
             let shown = self.show(auction, after, 20_000).await?;
-            if ["done", "failed", "cancelled"].contains(&word(&shown, "state")?) {
+            if let "done" | "failed" | "cancelled" =
+                shown["state"].as_str().ok_or_else(|| missing("state"))?
+            {
                 return Ok(shown);
             }
             after = Some(number(&shown, "stage")?);

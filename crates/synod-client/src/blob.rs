@@ -15,19 +15,18 @@
 //! The node then recognises an unfinished upload of the same file, even from another process, and a blob that it already has.
 //! Only one piece is in memory, whatever the length.
 
-use crate::call::encode;
-use crate::error::{Error, Fault};
+use crate::error::{Error, Fault, parse_reply};
 use crate::handles::Blobs;
 use crate::patience::Patience;
+use crate::percent::encode;
 use crate::verbs::{self, blob};
-use crate::wire::{Ask, Later};
+use crate::wire::{Boxed, Outgoing, broke_off};
 use bytes::Bytes;
 use http_body_util::BodyExt;
 use hyper::Method;
 use hyper::body::Incoming;
 use serde_json::Value;
 use std::io::{Read, Seek, SeekFrom, Write};
-use std::time::Duration;
 
 pub use blob::SealReply as Stored;
 
@@ -156,8 +155,8 @@ impl Blobs<'_> {
             at += rest.len() as u64;
             let reply = loop {
                 let begins = at - rest.len() as u64;
-                let come = upload.offset.saturating_sub(begins).min(rest.len() as u64);
-                rest = rest.slice(come as usize..);
+                let arrived = upload.offset.saturating_sub(begins).min(rest.len() as u64);
+                rest = rest.slice(arrived as usize..);
                 match self.send(&mut upload, rest.clone(), ends, &mut fruitless).await? {
                     Some(reply) => break Some(reply),
                     None if upload.offset >= at && !ends => break None,
@@ -188,30 +187,30 @@ impl Blobs<'_> {
     ) -> Result<u64, Error> {
         let shown = blob::Show { blob: blob.to_owned() };
         let blob::ShowReply { blob, size, .. } = self.space.send(&shown).await?;
-        let options = self.space.synod.inner.wire.options();
-        let mut patience = Patience::new(options.patience);
-        let mut hasher = blake3::Hasher::new();
-        let mut at = 0;
+        let wire = &self.space.synod.inner.wire;
+        let mut patience = Patience::new(wire.options().patience);
+        let (mut hasher, mut at) = (blake3::Hasher::new(), 0);
         while at < size {
-            let before = at;
-            let broke = match self.open(&blob, at).await {
-                Ok(body) => {
-                    self.drain(body, &mut hasher, sink, &mut |come| {
-                        at += come;
-                        progress(at, size);
-                    })
-                    .await?
+            let mut body = match self.open(&blob, at).await? {
+                Ok(body) => body,
+                Err(fault) => {
+                    wire.pause(&mut patience, fault).await?;
+                    continue;
                 }
-                Err(Err(error)) => return Err(error),
-                Err(Ok(fault)) => Some(fault),
             };
-            let Some(fault) = broke.filter(|_| at < size) else { continue };
-            if at > before {
-                patience = Patience::new(options.patience);
+            let mut next = self.next_bytes(&mut body).await;
+            while let Ok(Some(data)) = &next {
+                sink.write_all(data)
+                    .map_err(|error| Fault::Setup(format!("cannot write the blob: {error}")))?;
+                hasher.update(data);
+                at += data.len() as u64;
+                progress(at, size);
+                patience = Patience::new(wire.options().patience);
+                next = self.next_bytes(&mut body).await;
             }
-            let Some(pause) = patience.pause(None) else { return Err(fault.into()) };
-            tokio::time::sleep(pause).await;
-            self.space.synod.inner.wire.look_again();
+            if let Some(fault) = next.err().filter(|_| at < size) {
+                wire.pause(&mut patience, fault).await?;
+            }
         }
         let came = name(&hasher);
         if came == blob { Ok(size) } else { Err(differs(&blob, &came)) }
@@ -221,22 +220,11 @@ impl Blobs<'_> {
     ///
     /// The hash is not checked, because it covers the whole blob.
     pub async fn piece(&self, blob: &str, offset: u64, max: usize) -> Result<Vec<u8>, Error> {
-        let mut body =
-            self.open(blob, offset).await.map_err(|broke| broke.map_or_else(|error| error, Error::from))?;
+        let mut body = self.open(blob, offset).await??;
         let mut piece = Vec::new();
         while piece.len() < max {
-            let stall = self.space.synod.inner.wire.options().timeout;
-            let Ok(frame) = tokio::time::timeout(stall, body.frame()).await else {
-                let why = format!("no data for {} ms", stall.as_millis());
-                return Err(Fault::Unavailable(why).into());
-            };
-            match frame {
-                None => break,
-                Some(Ok(frame)) => piece.extend(frame.into_data().unwrap_or_default()),
-                Some(Err(error)) => {
-                    return Err(Fault::Unavailable(format!("the connection broke off ({error})")).into());
-                }
-            }
+            let Some(data) = self.next_bytes(&mut body).await? else { break };
+            piece.extend_from_slice(&data);
         }
         piece.truncate(max);
         Ok(piece)
@@ -254,7 +242,7 @@ impl Blobs<'_> {
         &'a self,
         whole: Option<(&'a str, u64)>,
         about: &'a About,
-    ) -> Later<'a, Result<Option<Upload>, Error>> {
+    ) -> Boxed<'a, Result<Option<Upload>, Error>> {
         Box::pin(async move {
             let (blob, size) = (whole.map(|(blob, _)| blob.to_owned()), whole.map(|(_, size)| size));
             let About { media_type, name, keep_ms } = about.clone();
@@ -273,27 +261,24 @@ impl Blobs<'_> {
         piece: Bytes,
         ends: bool,
         fruitless: &'a mut u32,
-    ) -> Later<'a, Result<Option<Value>, Error>> {
+    ) -> Boxed<'a, Result<Option<Value>, Error>> {
         Box::pin(async move {
-            let come = upload.offset + piece.len() as u64;
-            let ask = Ask {
+            let end = upload.offset + piece.len() as u64;
+            let outgoing = Outgoing {
                 method: Method::PATCH,
-                path: format!("/v1/{}/blob/upload/{}", encode(&self.space.name), upload.id),
+                path: self.space.path(&format!("blob/upload/{}", upload.id)),
                 body: piece,
                 agent: self.space.agent.clone(),
                 headers: vec![
                     ("upload-offset", upload.offset.to_string()),
                     ("upload-complete", if ends { "?1" } else { "?0" }.to_owned()),
                 ],
-                ..Ask::default()
+                ..Outgoing::default()
             };
-            match self.space.synod.inner.wire.send(&ask).await {
-                Ok(text) if ends => {
-                    let reply = serde_json::from_str(&text);
-                    reply.map(Some).map_err(|_| Fault::Answer("the reply is not JSON".into()).into())
-                }
+            match self.space.synod.inner.wire.send(&outgoing).await {
+                Ok(text) if ends => parse_reply(&text).map(Some),
                 Ok(_) => {
-                    (upload.offset, *fruitless) = (come, 0);
+                    (upload.offset, *fruitless) = (end, 0);
                     Ok(None)
                 }
                 Err(error) => {
@@ -303,7 +288,7 @@ impl Blobs<'_> {
                             refusal.current.as_ref().and_then(Value::as_u64)
                         }
                         Error::Fault(Fault::Unknown(_) | Fault::Unavailable(_) | Fault::Overloaded(_)) => {
-                            self.stands(upload.id).await
+                            self.upload(upload.id).await.ok().map(|shown| shown.offset)
                         }
                         _ => None,
                     };
@@ -316,81 +301,42 @@ impl Blobs<'_> {
         })
     }
 
-    /// How many bytes of an upload the node has.
-    async fn stands(&self, upload: u64) -> Option<u64> {
-        Some(self.upload(upload).await.ok()?.offset)
-    }
-
-    /// Opens a blob for reading from an offset. `Err(Ok(fault))`: worth a retry.
-    fn open<'a>(&'a self, blob: &'a str, offset: u64) -> Later<'a, Result<Incoming, Result<Fault, Error>>> {
+    /// Opens a blob for reading from an offset. The inner error is worth a retry.
+    fn open<'a>(&'a self, blob: &'a str, offset: u64) -> Boxed<'a, Result<Result<Incoming, Fault>, Error>> {
         Box::pin(async move {
-            let mut ask = Ask {
-                path: format!("/v1/{}/blob/{}", encode(&self.space.name), encode(blob)),
+            let mut outgoing = Outgoing {
+                path: self.space.path(&format!("blob/{}", encode(blob))),
                 agent: self.space.agent.clone(),
-                ..Ask::default()
+                ..Outgoing::default()
             };
             if offset > 0 {
-                ask.headers.push(("range", format!("bytes={offset}-")));
+                outgoing.headers.push(("range", format!("bytes={offset}-")));
             }
-            self.space.synod.inner.wire.open(&ask, "*/*", None).await
+            self.space.synod.inner.wire.open(&outgoing, "*/*", None).await
         })
     }
 
-    /// Writes the data to the sink. `Some`: the connection broke off, for this reason.
-    async fn drain(
-        &self,
-        mut body: Incoming,
-        hasher: &mut blake3::Hasher,
-        sink: &mut impl Write,
-        come: &mut impl FnMut(u64),
-    ) -> Result<Option<Fault>, Error> {
-        let stall: Duration = self.space.synod.inner.wire.options().timeout;
-        loop {
-            let frame = match tokio::time::timeout(stall, body.frame()).await {
-                Ok(None) => return Ok(None),
-                Ok(Some(Ok(frame))) => frame,
-                Ok(Some(Err(error))) => {
-                    return Ok(Some(Fault::Unavailable(format!("the connection broke off ({error})"))));
-                }
-                Err(_) => {
-                    return Ok(Some(Fault::Unavailable(format!("no data for {} ms", stall.as_millis()))));
-                }
-            };
-            let Ok(data) = frame.into_data() else { continue };
-            sink.write_all(&data).map_err(|error| Fault::Setup(format!("cannot write the blob: {error}")))?;
-            hasher.update(&data);
-            come(data.len() as u64);
-        }
-    }
-}
-
-/// Hashes the rest of a source.
-fn hash(source: &mut impl Read) -> std::io::Result<(String, u64)> {
-    let mut hasher = blake3::Hasher::new();
-    let mut buffer = vec![0; 1 << 20];
-    let mut size = 0;
-    loop {
-        match source.read(&mut buffer) {
-            Ok(0) => return Ok((name(&hasher), size)),
-            Ok(read) => {
-                hasher.update(&buffer[..read]);
-                size += read as u64;
-            }
-            Err(error) if error.kind() == std::io::ErrorKind::Interrupted => {}
-            Err(error) => return Err(error),
-        }
+    /// The next bytes of a download; `None` at its end.
+    fn next_bytes<'a>(&self, body: &'a mut Incoming) -> Boxed<'a, Result<Option<Bytes>, Fault>> {
+        let limit = self.space.synod.inner.wire.options().timeout;
+        Box::pin(async move {
+            let stalled = |_| Fault::Unavailable(format!("no data for {} ms", limit.as_millis()));
+            let frame = tokio::time::timeout(limit, body.frame()).await.map_err(stalled)?;
+            Ok(frame.transpose().map_err(broke_off)?.map(|frame| frame.into_data().unwrap_or_default()))
+        })
     }
 }
 
 /// A value read from a source, together with the source.
-type FromSource<T> = Later<'static, Result<(Box<dyn Source>, T), Error>>;
+type FromSource<T> = Boxed<'static, Result<(Box<dyn Source>, T), Error>>;
 
 /// The hash and the length of a source.
 fn hashed(mut source: Box<dyn Source>) -> FromSource<(String, u64)> {
     blocking(move || {
         source.seek(SeekFrom::Start(0))?;
-        let (name, size) = hash(&mut source)?;
-        Ok((source, (name, size)))
+        let mut hasher = blake3::Hasher::new();
+        hasher.update_reader(&mut source)?;
+        Ok((source, (name(&hasher), hasher.count())))
     })
 }
 
@@ -405,7 +351,7 @@ fn piece(mut source: Box<dyn Source>, most: usize) -> FromSource<Bytes> {
 
 fn blocking<T: Send + 'static>(
     work: impl FnOnce() -> std::io::Result<T> + Send + 'static,
-) -> Later<'static, Result<T, Error>> {
+) -> Boxed<'static, Result<T, Error>> {
     Box::pin(async move {
         let done = tokio::task::spawn_blocking(work).await;
         done.map_err(|_| Fault::Setup("the blob could not be read".into()))?.map_err(unreadable)

@@ -1,12 +1,12 @@
 //! Builds one call: commands are sent as JSON with POST, queries as parameters with GET, long queries with POST as well.
 
 use crate::error::{Error, Fault};
+use crate::percent::{append_query, encode};
 use crate::space::Space;
-use crate::wire::{Ask, Later};
+use crate::wire::{Boxed, Outgoing};
 use bytes::Bytes;
 use hyper::Method;
 use serde_json::{Value, json};
-use std::fmt::Write;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
@@ -22,19 +22,22 @@ pub struct Call<'s> {
     body: String,
     key: Option<String>,
     at: Option<String>,
-    /// Further headers: guards, and the trace.
-    guards: Vec<(&'static str, String)>,
+    /// Guards and the trace; sent only with commands.
+    headers: Vec<(&'static str, String)>,
     pause: Option<Duration>,
 }
 
-impl<'s> Call<'s> {
-    pub(crate) fn new(space: &'s Space, machine: &str, verb: &str) -> Self {
+impl Space {
+    /// Builds a call with more options: a request key, a guard, a time in the past, or JSON text that is sent as it is.
+    pub fn request(&self, machine: &str, verb: &str) -> Call<'_> {
         let query = synod_core::catalogue::find(machine, verb).is_some_and(|spec| spec.is_query());
-        let path = format!("/v1/{}/{}/{}", encode(&space.name), encode(machine), encode(verb));
-        let (body, key) = (String::new(), space.key.as_deref().map(str::to_owned));
-        Call { space, path, query, body, key, at: None, guards: Vec::new(), pause: None }
+        let path = self.path(&format!("{}/{}", encode(machine), encode(verb)));
+        let (body, key) = (String::new(), self.key.as_deref().map(str::to_owned));
+        Call { space: self, path, query, body, key, at: None, headers: Vec::new(), pause: None }
     }
+}
 
+impl<'s> Call<'s> {
     pub(crate) fn at_path(mut self, path: String) -> Self {
         self.path = path;
         self
@@ -54,19 +57,19 @@ impl<'s> Call<'s> {
 
     /// Carries out the command only while the caller holds the lock `name` with this fence; otherwise it is refused as `stale`.
     pub fn if_lock(mut self, name: &str, fence: u64) -> Self {
-        self.guards.push(("synod-if-lock", format!("{name}@{fence}")));
+        self.headers.push(("synod-if-lock", format!("{name}@{fence}")));
         self
     }
 
     /// Carries out the command only while the caller leads the election `name` in this term; otherwise it is refused as `stale`.
     pub fn if_term(mut self, name: &str, term: u64) -> Self {
-        self.guards.push(("synod-if-term", format!("{name}@{term}")));
+        self.headers.push(("synod-if-term", format!("{name}@{term}")));
         self
     }
 
     /// Makes the call part of a trace: a W3C traceparent, such as the `trace` of a task. Default: `$TRACEPARENT`.
     pub fn trace(mut self, parent: Option<&str>) -> Self {
-        self.guards.extend(parent.map(|parent| (crate::wire::TRACEPARENT, parent.to_owned())));
+        self.headers.extend(parent.map(|parent| (crate::wire::TRACEPARENT, parent.to_owned())));
         self
     }
 
@@ -84,43 +87,47 @@ impl<'s> Call<'s> {
 
     /// Sends the call and returns the text of the reply.
     pub async fn send(self) -> Result<String, Error> {
-        self.later().await
+        self.boxed().await
     }
 
-    fn later(self) -> Later<'s, Result<String, Error>> {
+    fn boxed(self) -> Boxed<'s, Result<String, Error>> {
         Box::pin(self.exchange())
     }
 
     async fn exchange(self) -> Result<String, Error> {
         let inner = &self.space.synod.inner;
-        let mut ask =
-            Ask { path: self.path, agent: self.space.agent.clone(), pause: self.pause, ..Ask::default() };
-        ask.wait = waits(&self.body);
+        let mut outgoing = Outgoing {
+            path: self.path,
+            agent: self.space.agent.clone(),
+            pause: self.pause,
+            ..Outgoing::default()
+        };
+        outgoing.wait = waits(&self.body);
         if self.query {
             let fields: Value = match self.body.trim() {
                 "" => json!({}),
                 text => serde_json::from_str(text)
                     .map_err(|error| Fault::Setup(format!("the fields are not JSON: {error}")))?,
             };
-            let mut path = ask.path.clone();
+            let mut path = outgoing.path.clone();
             append_query(&mut path, parameters(&fields).chain(self.at.clone().map(|at| ("at", at))));
             if path.len() <= LINE_MAX {
-                ask.path = path;
+                outgoing.path = path;
             } else {
                 // A query that is sent with POST remains a query and gets no sequence number.
-                append_query(&mut ask.path, self.at.map(|at| ("at", at)).into_iter());
-                (ask.method, ask.body) = (Method::POST, Bytes::from(self.body));
+                append_query(&mut outgoing.path, self.at.map(|at| ("at", at)).into_iter());
+                (outgoing.method, outgoing.body) = (Method::POST, Bytes::from(self.body));
             }
         } else {
-            ask.method = Method::POST;
-            ask.guards = self.guards;
-            ask.body = Bytes::from(self.body);
+            outgoing.method = Method::POST;
+            outgoing.headers = self.headers;
+            outgoing.body = Bytes::from(self.body);
             match self.key {
-                Some(key) => ask.key = Some(key),
-                None => ask.sequence = Some((inner.session, inner.next.fetch_add(1, Ordering::Relaxed))),
+                Some(key) => outgoing.key = Some(key),
+                None => outgoing.sequence = Some((inner.session, inner.next.fetch_add(1, Ordering::Relaxed))),
             }
         }
-        inner.wire.send(&ask).await
+        inner.wire.send(&outgoing).await
     }
 }
 
@@ -143,27 +150,6 @@ fn parameters(fields: &Value) -> impl Iterator<Item = (&str, String)> {
         let text = value.as_str().map_or_else(|| value.to_string(), str::to_owned);
         (name.as_str(), text)
     })
-}
-
-pub(crate) fn append_query<'p>(path: &mut String, pairs: impl Iterator<Item = (&'p str, String)>) {
-    for (n, (name, value)) in pairs.enumerate() {
-        path.push(if n == 0 { '?' } else { '&' });
-        path.push_str(&encode(name));
-        path.push('=');
-        path.push_str(&encode(&value));
-    }
-}
-
-/// Percent-encodes everything that is not unreserved (RFC 3986, section 2.3).
-pub(crate) fn encode(text: &str) -> String {
-    let mut out = String::with_capacity(text.len());
-    for byte in text.bytes() {
-        match byte {
-            b'a'..=b'z' | b'A'..=b'Z' | b'0'..=b'9' | b'-' | b'.' | b'_' | b'~' => out.push(byte as char),
-            _ => write!(out, "%{byte:02X}").expect("writing to a string"),
-        }
-    }
-    out
 }
 
 #[cfg(test)]

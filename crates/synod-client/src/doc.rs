@@ -67,20 +67,21 @@ impl Docs<'_> {
     /// - `gone` when the doc was deleted;
     /// - `invalid` when the copy's clock is too far ahead ([`DocCopy::stamp_anew`]).
     pub async fn sync(&self, copy: &mut DocCopy) -> Result<Synced, Error> {
-        sync::later(self.space, copy).await
+        sync::boxed(self.space, copy).await
     }
 }
 
 /// Turns a refusal of the merge rules into the SDK's error.
-fn refused(refusal: synod_core::refusal::Refusal) -> Error {
-    Error::Refused(Box::new(Refusal {
-        code: refusal.code.word().to_owned(),
-        detail: refusal.text.into_owned(),
-        ..Refusal::default()
-    }))
+fn refused(by_rule: synod_core::refusal::Refusal) -> Error {
+    refusal(by_rule.code.word(), by_rule.text.into_owned())
+}
+
+/// The merge rule that this JSON text names.
+fn rule_named(word: &Value) -> Option<Rule> {
+    Rule::ALL.iter().find(|rule| *word == rule.word()).copied()
 }
 
 /// A refusal with this code, for conditions that only the copy can check.
-fn no(code: &str, detail: String) -> Error {
+fn refusal(code: &str, detail: String) -> Error {
     Error::Refused(Box::new(Refusal { code: code.to_owned(), detail, ..Refusal::default() }))
 }

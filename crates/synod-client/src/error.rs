@@ -85,6 +85,21 @@ pub enum Fault {
     Answer(String),
 }
 
+/// Parses the text of a reply.
+pub(crate) fn parse_reply(text: &str) -> Result<Value, Error> {
+    synod_core::json::read(text).map_err(|_| Fault::Answer("the reply is not JSON".into()).into())
+}
+
+/// The error for a reply that lacks a field.
+pub(crate) fn missing(name: &str) -> Error {
+    Fault::Answer(format!("the reply has no `{name}`")).into()
+}
+
+/// A whole-number field of a reply.
+pub(crate) fn number(reply: &Value, name: &str) -> Result<u64, Error> {
+    reply[name].as_u64().ok_or_else(|| missing(name))
+}
+
 /// Reads a problem document; `None` when the text is something else.
 pub(crate) fn problem(text: &str) -> Option<Refusal> {
     let Value::Object(fields) = synod_core::json::read(text).ok()? else { return None };

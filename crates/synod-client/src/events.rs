@@ -5,8 +5,9 @@
 
 use crate::error::{Error, Fault, Refusal};
 use crate::patience::Patience;
+use crate::percent::append_query;
 use crate::space::Space;
-use crate::wire::{Ask, Later};
+use crate::wire::{Boxed, Outgoing};
 use hyper::body::Incoming;
 use serde_json::Value;
 use std::collections::VecDeque;
@@ -36,16 +37,27 @@ impl Event {
 #[derive(Debug)]
 pub struct Events {
     space: Space,
-    ask: Ask,
+    outgoing: Outgoing,
     last: Option<String>,
     body: Option<Incoming>,
     lines: Lines,
 }
 
+impl Space {
+    /// Streams the events of the space, from now on or after the event with the id `after`. `filter` is sent as query parameters.
+    pub fn events(&self, after: Option<&str>, filter: &[(&str, &str)]) -> Events {
+        Events::new(self, "events", filter, after)
+    }
+}
+
 impl Events {
-    pub(crate) fn new(space: Space, path: String, after: Option<&str>) -> Self {
-        let ask = Ask { path, agent: space.agent.clone(), ..Ask::default() };
-        Events { space, ask, last: after.map(str::to_owned), body: None, lines: Lines::default() }
+    /// The stream at a path of the space, with these query parameters.
+    pub(crate) fn new(space: &Space, path: &str, query: &[(&str, &str)], after: Option<&str>) -> Self {
+        let mut outgoing =
+            Outgoing { path: space.path(path), agent: space.agent.clone(), ..Outgoing::default() };
+        append_query(&mut outgoing.path, query.iter().copied());
+        let (space, last) = (space.clone(), after.map(str::to_owned));
+        Events { space, outgoing, last, body: None, lines: Lines::default() }
     }
 
     /// The id of the last event that was returned. Resume after it.
@@ -66,14 +78,14 @@ impl Events {
     /// Cancelling this call loses no event.
     /// An error is final: a refusal, or a node that was unreachable for longer than [`Options::patience`](crate::Options::patience).
     pub async fn next(&mut self) -> Result<Event, Error> {
-        self.later().await
+        self.boxed().await
     }
 
-    fn later(&mut self) -> Later<'_, Result<Event, Error>> {
-        Box::pin(self.come())
+    fn boxed(&mut self) -> Boxed<'_, Result<Event, Error>> {
+        Box::pin(self.next_event())
     }
 
-    async fn come(&mut self) -> Result<Event, Error> {
+    async fn next_event(&mut self) -> Result<Event, Error> {
         loop {
             if let Some(event) = self.lines.events.pop_front() {
                 if event.kind == "end" {
@@ -109,19 +121,15 @@ impl Events {
     async fn open(&mut self) -> Result<Incoming, Error> {
         let wire = &self.space.synod.inner.wire;
         let mut patience = Patience::new(wire.options().patience);
-        if self.last.is_none() && !self.ask.path.contains("from=") {
+        if self.last.is_none() && !self.outgoing.path.contains("from=") {
             let here = self.space.call("space", "show", &Value::Object(Default::default())).await?;
             self.last = here["index"].as_u64().map(|index| index.to_string());
         }
         loop {
-            let fault = match wire.open(&self.ask, "text/event-stream", self.last.as_deref()).await {
+            match wire.open(&self.outgoing, "text/event-stream", self.last.as_deref()).await? {
                 Ok(body) => return Ok(body),
-                Err(Err(error)) => return Err(error),
-                Err(Ok(fault)) => fault,
-            };
-            let Some(pause) = patience.pause(None) else { return Err(fault.into()) };
-            tokio::time::sleep(pause).await;
-            wire.look_again();
+                Err(fault) => wire.pause(&mut patience, fault).await?,
+            }
         }
     }
 }

@@ -13,7 +13,7 @@
 use crate::error::Error;
 use crate::space::Space;
 use crate::verbs::Verb;
-use crate::wire::Later;
+use crate::wire::Boxed;
 use serde_json::Value;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 use tokio::sync::watch;
@@ -62,7 +62,7 @@ impl<T> Drop for Guard<T> {
 
 type Lost = watch::Receiver<Option<String>>;
 
-fn lost(mut stale: Lost) -> Later<'static, String> {
+fn lost(mut stale: Lost) -> Boxed<'static, String> {
     Box::pin(async move {
         loop {
             if let Some(why) = &*stale.borrow_and_update() {

@@ -1,8 +1,9 @@
 //! Journals: append events at a revision, read and follow them. To fold them into your own types, see [`Space::aggregate`].
 
-use crate::error::Error;
+use crate::error::{Error, number};
+use crate::events::Events;
 use crate::handles::Journals;
-use crate::space::{Space, number};
+use crate::space::Space;
 use crate::subscription::Subscription;
 use crate::verbs::{self, Verb as _, journal, some, space};
 use serde_json::Value;
@@ -172,8 +173,11 @@ impl Journals<'_> {
         }
         let types = types.join(",");
         let words = [(by, name), ("from", &*from), ("types", &*types)];
-        let words = words.into_iter().filter(|(_, word)| !word.is_empty());
-        Ok(Subscription::open(self.space, "journal/subscribe", words, Recorded::read))
+        let query: Vec<_> = words.into_iter().filter(|(_, word)| !word.is_empty()).collect();
+        Ok(Subscription {
+            events: Events::new(self.space, "journal/subscribe", &query, None),
+            read: Recorded::read,
+        })
     }
 
     /// Loads the newest snapshot of a type (`None`: one stored without a type) and the events after it; `None` when the journal does not exist.

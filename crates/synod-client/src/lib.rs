@@ -64,6 +64,8 @@ mod lock;
 mod mail;
 mod options;
 mod patience;
+#[doc(hidden)]
+pub mod percent;
 mod pipeline;
 mod queue;
 mod random;
@@ -71,7 +73,6 @@ mod raw;
 pub mod repository;
 mod schedule;
 pub mod seat;
-mod silence;
 mod space;
 mod subscription;
 mod text;

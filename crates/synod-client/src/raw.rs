@@ -1,10 +1,10 @@
 //! Binary answers outside of any space, and requests of other programs that are passed on to the node.
 
-use crate::call::append_query;
 use crate::error::{Error, Fault};
 use crate::patience::Patience;
+use crate::percent::append_query;
 use crate::space::Synod;
-use crate::wire::{Ask, Later};
+use crate::wire::{Boxed, Outgoing, broke_off};
 use bytes::Bytes;
 use http_body_util::{BodyExt, Full};
 use hyper::body::Incoming;
@@ -13,7 +13,7 @@ use hyper::{Request, Response, Uri};
 impl Synod {
     /// Reads the bytes at a path of the node outside of any space, such as a part of a file from `/copy`, with these query parameters.
     pub async fn bytes(&self, path: &str, query: &[(&str, &str)]) -> Result<Vec<u8>, Error> {
-        self.later(path, query).await
+        self.boxed(path, query).await
     }
 
     /// Passes the HTTP request of another program on to the node: once, with its own headers and token. For proxies.
@@ -33,33 +33,28 @@ impl Synod {
         })
     }
 
-    fn later<'a>(&'a self, path: &'a str, query: &'a [(&str, &str)]) -> Later<'a, Result<Vec<u8>, Error>> {
+    fn boxed<'a>(&'a self, path: &'a str, query: &'a [(&str, &str)]) -> Boxed<'a, Result<Vec<u8>, Error>> {
         Box::pin(self.read(path, query))
     }
 
     async fn read(&self, path: &str, query: &[(&str, &str)]) -> Result<Vec<u8>, Error> {
         let wire = &self.inner.wire;
-        let mut ask = Ask { path: path.to_owned(), ..Ask::default() };
-        append_query(&mut ask.path, query.iter().map(|(name, value)| (*name, (*value).to_owned())));
+        let mut outgoing = Outgoing { path: path.to_owned(), ..Outgoing::default() };
+        append_query(&mut outgoing.path, query.iter().copied());
         let mut patience = Patience::new(wire.options().patience);
         loop {
             let all = async {
-                let body = wire.open(&ask, "*/*", None).await?;
-                let body = body.collect().await;
-                body.map_err(|error| Ok(Fault::Unavailable(format!("the connection broke off ({error})"))))
+                Ok::<_, Error>(match wire.open(&outgoing, "*/*", None).await? {
+                    Ok(body) => body.collect().await.map_err(broke_off),
+                    Err(fault) => Err(fault),
+                })
             };
-            let fault = match tokio::time::timeout(wire.options().timeout, all).await {
-                Ok(Ok(body)) => return Ok(body.to_bytes().into()),
-                Ok(Err(Err(error))) => return Err(error),
-                Ok(Err(Ok(fault))) => fault,
-                Err(_) => {
-                    let ms = wire.options().timeout.as_millis();
-                    Fault::Unavailable(format!("no answer within {ms} ms"))
-                }
-            };
-            let Some(pause) = patience.pause(None) else { return Err(fault.into()) };
-            tokio::time::sleep(pause).await;
-            wire.look_again();
+            let limit = wire.options().timeout;
+            let late = |_| Ok(Err(Fault::Unavailable(format!("no answer within {} ms", limit.as_millis()))));
+            match tokio::time::timeout(limit, all).await.unwrap_or_else(late)? {
+                Ok(body) => return Ok(body.to_bytes().into()),
+                Err(fault) => wire.pause(&mut patience, fault).await?,
+            }
         }
     }
 }

@@ -2,15 +2,13 @@
 //!
 //! All three are cheap to clone and share one connection pool and one session number.
 
-use crate::call::{Call, append_query, encode};
-use crate::error::{Error, Fault, Refusal, problem};
-use crate::events::Events;
+use crate::error::{Error, Refusal, missing, number, parse_reply, problem};
 use crate::find::{Options, Target};
 use crate::options::options;
+use crate::percent::encode;
 use crate::random;
-use crate::txn::Txn;
 use crate::verbs::{agent, queue};
-use crate::wire::{Ask, Wire};
+use crate::wire::{Boxed, Outgoing, Wire};
 use hyper::Method;
 use serde_json::{Value, json};
 use std::ops::Deref;
@@ -84,14 +82,18 @@ impl Synod {
 
     /// Reads a text at a path of the node outside of any space, such as `/healthz`, `/readyz` or `/metrics`.
     pub async fn get(&self, path: &str) -> Result<String, Error> {
-        self.inner.wire.send(&Ask { path: path.into(), ..Ask::default() }).await
+        self.inner.wire.send(&Outgoing { path: path.into(), ..Outgoing::default() }).await
     }
 
     /// Posts JSON to a path of the node outside of any space, such as `/cluster`.
     pub async fn post(&self, path: &str, body: &Value) -> Result<String, Error> {
-        let ask =
-            Ask { method: Method::POST, path: path.into(), body: body.to_string().into(), ..Ask::default() };
-        self.inner.wire.send(&ask).await
+        let outgoing = Outgoing {
+            method: Method::POST,
+            path: path.into(),
+            body: body.to_string().into(),
+            ..Outgoing::default()
+        };
+        self.inner.wire.send(&outgoing).await
     }
 }
 
@@ -173,13 +175,23 @@ impl Space {
     ///
     /// [`text_of`](crate::text_of) returns the exact text of a payload in the reply; [`exact`](crate::exact) sends one byte for byte.
     pub async fn call(&self, machine: &str, verb: &str, body: &Value) -> Result<Value, Error> {
-        let text = self.request(machine, verb).body(json::write(body)).send().await?;
-        json::read(&text).map_err(|_| Fault::Answer("the reply is not JSON".into()).into())
+        self.call_text(machine, verb, json::write(body)).await
     }
 
-    /// Builds a call with more options: a request key, a guard, a time in the past, or JSON text that is sent as it is.
-    pub fn request(&self, machine: &str, verb: &str) -> Call<'_> {
-        Call::new(self, machine, verb)
+    /// The same with the fields as text. All typed calls end here.
+    pub(crate) fn call_text(
+        &self,
+        machine: &str,
+        verb: &str,
+        body: String,
+    ) -> Boxed<'_, Result<Value, Error>> {
+        let call = self.request(machine, verb).body(body);
+        Box::pin(async move { parse_reply(&call.send().await?) })
+    }
+
+    /// The path of `rest` in this space.
+    pub(crate) fn path(&self, rest: &str) -> String {
+        format!("/v1/{}/{rest}", encode(&self.name))
     }
 
     /// Reads all pages of a query and returns their rows.
@@ -202,30 +214,16 @@ impl Space {
         }
     }
 
-    /// Begins a transaction: several commands, all or nothing.
-    pub fn txn(&self) -> Txn<'_> {
-        Txn::new(self)
-    }
-
     /// Waits with several commands at once until the first one has a result. The others are withdrawn, and anything granted to them is given back.
     ///
     /// Give all of them the same `wait_ms`. The reply usually has one outcome, or several when they come at the same time.
     pub async fn first(&self, commands: &[(&str, Value)], key: Option<&str>) -> Result<Vec<First>, Error> {
         let commands: Vec<Value> = commands.iter().map(|(name, fields)| json!({ *name: fields })).collect();
-        let path = format!("/v1/{}/first", encode(&self.name));
         let body = json::write(&json!({ "commands": commands }));
-        let text = self.request("space", "first").at_path(path).body(body).key(key).send().await?;
-        let mut reply: Value =
-            json::read(&text).map_err(|_| Fault::Answer("the reply is not JSON".into()))?;
-        let Value::Array(ended) = reply["first"].take() else { return Err(missing("first")) };
+        let text =
+            self.request("space", "first").at_path(self.path("first")).body(body).key(key).send().await?;
+        let Value::Array(ended) = parse_reply(&text)?["first"].take() else { return Err(missing("first")) };
         ended.into_iter().map(First::read).collect()
-    }
-
-    /// Streams the events of the space, from now on or after the event with the id `after`. `filter` is sent as query parameters.
-    pub fn events(&self, after: Option<&str>, filter: &[(&str, &str)]) -> Events {
-        let mut path = format!("/v1/{}/events", encode(&self.name));
-        append_query(&mut path, filter.iter().map(|(name, value)| (*name, (*value).to_owned())));
-        Events::new(self.clone(), path, after)
     }
 }
 
@@ -270,18 +268,4 @@ impl Agent {
     pub async fn leave(&self) -> Result<Value, Error> {
         self.ask(&agent::Leave {}).await
     }
-}
-
-/// A text field of a reply.
-pub(crate) fn word<'v>(reply: &'v Value, name: &str) -> Result<&'v str, Error> {
-    reply[name].as_str().ok_or_else(|| missing(name))
-}
-
-/// A whole-number field of a reply.
-pub(crate) fn number(reply: &Value, name: &str) -> Result<u64, Error> {
-    reply[name].as_u64().ok_or_else(|| missing(name))
-}
-
-pub(crate) fn missing(name: &str) -> Error {
-    Fault::Answer(format!("the reply has no `{name}`")).into()
 }

@@ -1,8 +1,8 @@
 //! Topics: publish messages, read them, and share them in consumer groups.
 
-use crate::error::Error;
+use crate::error::{Error, number};
+use crate::events::Events;
 use crate::handles::Topics;
-use crate::space::number;
 use crate::subscription::Subscription;
 use crate::verbs::{Field as _, Verb as _, some, topic};
 use serde_json::{Value, json};
@@ -82,9 +82,11 @@ impl Topics<'_> {
         if from == "end" {
             from = self.read(topic, "end", 1, 0).await?.next;
         }
-        let own = [("topic", topic), ("from", &*from)];
-        let words = own.into_iter().chain(filter.iter().copied());
-        Ok(Subscription::open(self.space, "topic/subscribe", words, Found::read))
+        let query = [&[("topic", topic), ("from", &*from)][..], filter].concat();
+        Ok(Subscription {
+            events: Events::new(self.space, "topic/subscribe", &query, None),
+            read: Found::read,
+        })
     }
 
     /// Takes the next messages of a consumer group. The result is empty when there was none in time.

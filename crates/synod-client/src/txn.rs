@@ -1,7 +1,6 @@
 //! Transactions: several commands, all or nothing.
 
-use crate::call::encode;
-use crate::error::{Error, Fault};
+use crate::error::{Error, missing, parse_reply};
 use crate::space::Space;
 use crate::verbs::Verb;
 use serde_json::{Value, json};
@@ -15,11 +14,7 @@ pub struct Txn<'s> {
     key: Option<String>,
 }
 
-impl<'s> Txn<'s> {
-    pub(crate) fn new(space: &'s Space) -> Self {
-        Txn { space, commands: Vec::new(), key: None }
-    }
-
+impl Txn<'_> {
     /// Adds the command `machine.verb` with its fields.
     pub fn add(mut self, command: &str, fields: Value) -> Self {
         self.commands.push(json!({ command: fields }));
@@ -71,19 +66,21 @@ impl<'s> Txn<'s> {
     pub async fn send(self) -> Result<Vec<Value>, Error> {
         let body = json::write(&json!({ "commands": self.commands }));
         let text = self.space.send_txn(&body, self.key.as_deref()).await?;
-        let mut reply: Value =
-            json::read(&text).map_err(|_| Fault::Answer("the reply is not JSON".into()))?;
-        match reply["replies"].take() {
+        match parse_reply(&text)?["replies"].take() {
             Value::Array(replies) => Ok(replies),
-            _ => Err(Fault::Answer("the reply has no `replies`".into()).into()),
+            _ => Err(missing("replies")),
         }
     }
 }
 
 impl Space {
+    /// Begins a transaction: several commands, all or nothing.
+    pub fn txn(&self) -> Txn<'_> {
+        Txn { space: self, commands: Vec::new(), key: None }
+    }
+
     /// Sends a transaction as JSON text, `{"commands":[{"machine.verb":{…}},…]}`, and returns the reply's text.
     pub async fn send_txn(&self, body: &str, key: Option<&str>) -> Result<String, Error> {
-        let path = format!("/v1/{}/txn", encode(&self.name));
-        self.request("space", "txn").at_path(path).body(body).key(key).send().await
+        self.request("space", "txn").at_path(self.path("txn")).body(body).key(key).send().await
     }
 }

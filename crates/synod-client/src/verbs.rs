@@ -18,8 +18,9 @@
 //! Fields that are `None`, false or an empty list are not sent.
 //! To send bytes that are not JSON, use [`Space::call`](crate::Space::call) with `body_base64`.
 
-use crate::error::{Error, Fault};
+use crate::error::{Error, missing};
 use crate::space::Space;
+use crate::wire::Boxed;
 use serde_json::{Map, Value};
 use std::ops::Deref;
 
@@ -338,14 +339,14 @@ impl Space {
     }
 
     /// Sends a command or query and returns the reply as JSON.
-    pub(crate) async fn ask<V: Verb>(&self, verb: &V) -> Result<Value, Error> {
-        self.call(V::MACHINE, V::VERB, &verb.json()).await
+    pub(crate) fn ask<V: Verb>(&self, verb: &V) -> Boxed<'_, Result<Value, Error>> {
+        self.call_text(V::MACHINE, V::VERB, synod_core::json::write(&verb.json()))
     }
 }
 
 /// Reads a reply, or a part of one.
 pub(crate) fn read<T: Field>(reply: Value) -> Result<T, Error> {
-    T::read(reply).map_err(|name| Fault::Answer(format!("the reply has no `{name}`")).into())
+    T::read(reply).map_err(missing)
 }
 
 #[cfg(test)]

@@ -9,11 +9,12 @@
 //!
 //! All tries of a call have the same sequence number, so the node carries it out once.
 
+mod silence;
+
 use crate::certificate;
 use crate::error::{Error, Fault, problem};
 use crate::find::{Options, Target};
 use crate::patience::Patience;
-use crate::silence::Signs;
 use crate::trust;
 use bytes::Bytes;
 use http_body_util::{BodyExt, Full, Limited};
@@ -24,6 +25,7 @@ use hyper_rustls::HttpsConnector;
 use hyper_util::client::legacy::Client;
 use hyper_util::client::legacy::connect::HttpConnector;
 use hyper_util::rt::{TokioExecutor, TokioTimer};
+use silence::Signs;
 use std::pin::Pin;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, LazyLock, RwLock};
@@ -40,7 +42,7 @@ const HEARTBEAT: Duration = Duration::from_secs(20);
 
 /// The content of a request, without the address.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Ask {
+pub(crate) struct Outgoing {
     pub method: Method,
     /// Path and query, with a leading slash.
     pub path: String,
@@ -48,13 +50,11 @@ pub(crate) struct Ask {
     pub agent: Option<Arc<str>>,
     pub key: Option<String>,
     pub sequence: Option<(u64, u64)>,
-    /// Headers for guards, such as a lock that must be held, as `NAME@FENCE`.
-    pub guards: Vec<(&'static str, String)>,
     /// How long the node is asked to wait.
     pub wait: Duration,
     /// The longest pause between two tries; `None`: the default.
     pub pause: Option<Duration>,
-    /// Further headers.
+    /// Further headers, such as guards and the trace.
     pub headers: Vec<(&'static str, String)>,
 }
 
@@ -69,8 +69,15 @@ struct Failure {
     retry_after: Option<Duration>,
 }
 
-/// A boxed future, so that crates which await it do not compile it again.
-pub(crate) type Later<'a, T> = Pin<Box<dyn Future<Output = T> + Send + 'a>>;
+impl From<Fault> for Failure {
+    /// A try that was not carried out.
+    fn from(fault: Fault) -> Failure {
+        Failure { fault, maybe: false, silent: false, retry_after: None }
+    }
+}
+
+/// A boxed future that a plain function returns, so that crates which await it do not compile it again.
+pub(crate) type Boxed<'a, T> = Pin<Box<dyn Future<Output = T> + Send + 'a>>;
 
 /// The HTTP client and the current address of the node.
 #[derive(Debug)]
@@ -117,20 +124,27 @@ impl Wire {
         }
     }
 
+    /// Pauses before the next try and looks up the node again; returns `fault` when patience has ended.
+    pub(crate) async fn pause(&self, patience: &mut Patience, fault: Fault) -> Result<(), Fault> {
+        tokio::time::sleep(patience.pause(None).ok_or(fault)?).await;
+        self.look_again();
+        Ok(())
+    }
+
     /// Sends the call until it is answered or patience ends.
-    pub(crate) async fn send(&self, ask: &Ask) -> Result<String, Error> {
-        let mut patience = Patience::new(self.options.patience).at_most(ask.pause);
-        let (mut maybe, mut wait) = (false, ask.wait);
+    pub(crate) async fn send(&self, outgoing: &Outgoing) -> Result<String, Error> {
+        let mut patience = Patience::new(self.options.patience).at_most(outgoing.pause);
+        let (mut maybe, mut wait) = (false, outgoing.wait);
         let (first, mut untried) = (Instant::now(), self.options.several().len().saturating_sub(1));
         loop {
             let begun = Instant::now();
-            let failure = match self.once(ask, wait).await {
+            let failure = match self.once(outgoing, wait).await {
                 Ok(answered) => return answered,
                 // A retry does not help with a wrong configuration.
                 Err(Failure { fault: fault @ Fault::Setup(_), .. }) => return Err(fault.into()),
                 Err(failure) => failure,
             };
-            maybe |= failure.maybe && ask.method != Method::GET;
+            maybe |= failure.maybe && outgoing.method != Method::GET;
             if failure.silent && untried > 0 {
                 // The other nodes of the cluster may answer.
                 untried -= 1;
@@ -140,7 +154,7 @@ impl Wire {
             let is_bounded = first.elapsed() < wait + self.options.patience;
             if !failure.silent && !wait.is_zero() && begun.elapsed() > ANSWERED && is_bounded {
                 // The node was there while the call waited.
-                patience = Patience::new(self.options.patience).at_most(ask.pause);
+                patience = Patience::new(self.options.patience).at_most(outgoing.pause);
             }
             if failure.silent {
                 patience.silent_since(begun + wait);
@@ -156,11 +170,15 @@ impl Wire {
         }
     }
 
-    fn once<'a>(&'a self, ask: &'a Ask, wait: Duration) -> Later<'a, Result<Result<String, Error>, Failure>> {
+    fn once<'a>(
+        &'a self,
+        outgoing: &'a Outgoing,
+        wait: Duration,
+    ) -> Boxed<'a, Result<Result<String, Error>, Failure>> {
         Box::pin(async move {
             let limit = self.options.timeout + wait;
             let exchange = async {
-                let response = self.start(ask, "application/json", None).await?;
+                let response = self.start(outgoing, "application/json", None).await?;
                 let (status, retry_after) = (response.status(), retry_after(&response));
                 let body = Limited::new(response.into_body(), ANSWER_MAX)
                     .collect()
@@ -192,34 +210,25 @@ impl Wire {
     /// Sends one request and returns when the head of the answer arrives.
     async fn start(
         &self,
-        ask: &Ask,
+        outgoing: &Outgoing,
         accept: &'static str,
         last: Option<&str>,
     ) -> Result<Response<Incoming>, Failure> {
         let target = self.target();
-        let request = request(ask, &target, self.options.timeout, accept, last).map_err(|fault| Failure {
-            fault,
-            maybe: false,
-            silent: false,
-            retry_after: None,
-        })?;
+        let request = request(outgoing, &target, self.options.timeout, accept, last)?;
         self.client.request(request).await.map_err(|error| {
             let why = match trust::explain(&error, &target) {
-                Some((why, false)) => {
-                    let fault = Fault::Setup(why);
-                    return Failure { fault, maybe: false, silent: false, retry_after: None };
-                }
+                Some((why, false)) => return Failure::from(Fault::Setup(why)),
                 Some((why, true)) => why,
                 None => innermost(&error),
             };
-            let maybe = !error.is_connect();
             let fault = Fault::Unavailable(format!("{} ({why})", target.base));
-            Failure { fault, maybe, silent: false, retry_after: None }
+            Failure { maybe: !error.is_connect(), ..fault.into() }
         })
     }
 
     /// The next frame of a stream; `None` when the stream ended, broke off, or the node stopped answering.
-    pub(crate) fn frame<'a>(&'a self, body: &'a mut Incoming) -> Later<'a, Option<Frame<Bytes>>> {
+    pub(crate) fn frame<'a>(&'a self, body: &'a mut Incoming) -> Boxed<'a, Option<Frame<Bytes>>> {
         Box::pin(async move {
             let signs = Signs::default();
             tokio::select! {
@@ -229,36 +238,38 @@ impl Wire {
         })
     }
 
-    /// Opens a stream of events after `last`, or of bytes. `Err(Ok(fault))`: worth a retry.
+    /// Opens a stream of events after `last`, or of bytes. The inner error is worth a retry, the outer one is final.
     pub(crate) fn open<'a>(
         &'a self,
-        ask: &'a Ask,
+        outgoing: &'a Outgoing,
         accept: &'static str,
         last: Option<&'a str>,
-    ) -> Later<'a, Result<Incoming, Result<Fault, Error>>> {
+    ) -> Boxed<'a, Result<Result<Incoming, Fault>, Error>> {
         Box::pin(async move {
             let signs = Signs::default();
             let response = tokio::select! {
-                response = self.start(ask, accept, last) => response,
+                response = self.start(outgoing, accept, last) => response,
                 silence = self.silence(Duration::ZERO, &signs) => Err(self.silent(silence)),
             };
-            let response = response.map_err(|failure| match failure.fault {
-                // Patience has already ended.
-                fault if failure.silent => Err(fault.into()),
-                fault @ Fault::Setup(_) => Err(fault.into()),
-                fault => Ok(fault),
-            })?;
+            let response = match response {
+                Ok(response) => response,
+                // After silence, patience has already ended.
+                Err(Failure { fault, silent: true, .. } | Failure { fault: fault @ Fault::Setup(_), .. }) => {
+                    return Err(fault.into());
+                }
+                Err(failure) => return Ok(Err(failure.fault)),
+            };
             if matches!(response.status(), StatusCode::OK | StatusCode::PARTIAL_CONTENT) {
-                return Ok(response.into_body());
+                return Ok(Ok(response.into_body()));
             }
             let (status, retry) = (response.status(), retry_after(&response));
             let body = Limited::new(response.into_body(), ANSWER_MAX).collect().await;
             let text =
                 body.map(|body| String::from_utf8_lossy(&body.to_bytes()).into_owned()).unwrap_or_default();
             match judge(status, retry, text) {
-                Ok(Ok(_)) => Err(Err(Fault::Answer(format!("status {status} instead of a stream")).into())),
-                Ok(Err(error)) => Err(Err(error)),
-                Err(failure) => Err(Ok(failure.fault)),
+                Ok(Ok(_)) => Err(Fault::Answer(format!("status {status} instead of a stream")).into()),
+                Ok(Err(error)) => Err(error),
+                Err(failure) => Ok(Err(failure.fault)),
             }
         })
     }
@@ -274,36 +285,33 @@ static TRACE: LazyLock<Option<String>> = LazyLock::new(|| {
 });
 
 fn request(
-    ask: &Ask,
+    outgoing: &Outgoing,
     target: &Target,
     timeout: Duration,
     accept: &'static str,
     last: Option<&str>,
 ) -> Result<Request<Full<Bytes>>, Fault> {
     let mut request = Request::builder()
-        .method(ask.method.clone())
-        .uri(format!("{}{}", target.base, ask.path))
+        .method(outgoing.method.clone())
+        .uri(format!("{}{}", target.base, outgoing.path))
         .header(header::ACCEPT, accept)
         .header(header::AUTHORIZATION, format!("Bearer {}", target.token));
-    if ask.method != Method::GET {
+    if outgoing.method != Method::GET {
         request = request.header(header::CONTENT_TYPE, "application/json");
-    }
-    // The node drops the command if it is not in the log by then, because this client no longer waits for the answer.
-    if ask.method != Method::GET {
+        // The node drops the command if it is not in the log by then, because this client no longer waits for the answer.
         request = request.header("synod-timeout-ms", timeout.as_millis().clamp(1, 3_600_000) as u64);
     }
-    let is_traced = ask.guards.iter().any(|(name, _)| *name == TRACEPARENT);
-    let sequence = ask.sequence.map(|(session, seq)| format!("{session}/{seq}"));
+    let is_traced = outgoing.headers.iter().any(|(name, _)| *name == TRACEPARENT);
+    let sequence = outgoing.sequence.map(|(session, seq)| format!("{session}/{seq}"));
     for (name, value) in [
-        ("synod-agent", ask.agent.as_deref()),
-        ("idempotency-key", ask.key.as_deref()),
+        ("synod-agent", outgoing.agent.as_deref()),
+        ("idempotency-key", outgoing.key.as_deref()),
         ("synod-sequence", sequence.as_deref()),
         ("last-event-id", last),
     ]
     .into_iter()
     .chain(TRACE.as_deref().filter(|_| !is_traced).map(|trace| (TRACEPARENT, Some(trace))))
-    .chain(ask.guards.iter().map(|(header, guard)| (*header, Some(guard.as_str()))))
-    .chain(ask.headers.iter().map(|(name, value)| (*name, Some(value.as_str()))))
+    .chain(outgoing.headers.iter().map(|(name, value)| (*name, Some(value.as_str()))))
     {
         if let Some(value) = value {
             if value.trim_matches([' ', '\t']) != value {
@@ -320,7 +328,7 @@ fn request(
         }
     }
     request
-        .body(Full::new(ask.body.clone()))
+        .body(Full::new(outgoing.body.clone()))
         .map_err(|error| Fault::Setup(format!("`{}` is not a valid address: {error}", target.base)))
 }
 
@@ -355,6 +363,11 @@ fn judge(
 fn retry_after<T>(response: &Response<T>) -> Option<Duration> {
     let seconds = response.headers().get(header::RETRY_AFTER)?.to_str().ok()?.trim().parse().ok()?;
     Some(Duration::from_secs(seconds))
+}
+
+/// The fault when the body of a stream ends too early.
+pub(crate) fn broke_off(error: hyper::Error) -> Fault {
+    Fault::Unavailable(format!("the connection broke off ({error})"))
 }
 
 fn lost(why: String) -> Failure {
@@ -407,7 +420,8 @@ mod tests {
     fn a_line_break_in_a_header_is_refused() {
         let target =
             Target { base: "http://127.0.0.1:1".into(), token: "t".into(), pid: None, certificate: None };
-        let ask = Ask { path: "/".into(), agent: Some("a\r\nhost: b".into()), ..Ask::default() };
-        assert!(matches!(request(&ask, &target, CONNECT, "*/*", None), Err(Fault::Setup(_))));
+        let outgoing =
+            Outgoing { path: "/".into(), agent: Some("a\r\nhost: b".into()), ..Outgoing::default() };
+        assert!(matches!(request(&outgoing, &target, CONNECT, "*/*", None), Err(Fault::Setup(_))));
     }
 }

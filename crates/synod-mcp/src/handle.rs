@@ -5,9 +5,9 @@
 //! An error about an incomplete handle names the complete one.
 
 use crate::error::ToolError;
-use crate::resources::{decode, encode};
 use serde_json::{Value, json};
 use std::fmt;
+use synod_client::percent::{decode, encode};
 
 /// A leased task, lock or message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

@@ -9,6 +9,7 @@ use crate::reply::{REPLY_MAX, Reply, Rows};
 use crate::tools::Cx;
 use rmcp::model::{Resource, ResourceTemplate};
 use serde_json::{Map, Value, json};
+use synod_client::percent::{decode, encode};
 use synod_core::catalogue;
 use synod_core::json::is_payload;
 use synod_core::record::Kind;
@@ -225,33 +226,6 @@ fn asked(machine: &str, verb: &str, words: &Map<String, Value>, most: u64) -> Op
     Some(asked)
 }
 
-/// Encodes a name as one part of an address: all but unreserved characters (RFC 3986, section 2.3) are percent-encoded.
-pub fn encode(name: &str) -> String {
-    let mut out = String::with_capacity(name.len());
-    for byte in name.bytes() {
-        match byte {
-            b'a'..=b'z' | b'A'..=b'Z' | b'0'..=b'9' | b'-' | b'.' | b'_' | b'~' => out.push(byte as char),
-            _ => out.push_str(&format!("%{byte:02X}")),
-        }
-    }
-    out
-}
-
-/// Decodes a part of an address; `None` if it is not valid.
-pub(crate) fn decode(part: &str) -> Option<String> {
-    let (mut out, mut bytes) = (Vec::new(), part.bytes());
-    while let Some(byte) = bytes.next() {
-        out.push(match byte {
-            b'%' => {
-                let pair = [bytes.next()?, bytes.next()?];
-                u8::from_str_radix(std::str::from_utf8(&pair).ok()?, 16).ok()?
-            }
-            byte => byte,
-        });
-    }
-    String::from_utf8(out).ok()
-}
-
 /// As many inputs of a step as fit, starting with the `nth`; or a slice of one that is too long. `None` if there is no such input.
 fn step(page: &Value, job: u64, nth: u64, from: Option<&str>) -> Option<Page> {
     let inputs = page["inputs"].as_array()?;
@@ -371,14 +345,6 @@ mod tests {
             at = page.more;
         }
         assert_eq!(got, whole);
-    }
-
-    #[test]
-    fn any_name_can_be_encoded_in_an_address() {
-        for name in ["work", "a b/c?d=1&e", "é%"] {
-            assert_eq!(decode(&encode(name)).as_deref(), Some(name));
-        }
-        assert_eq!((decode("%"), decode("%zz")), (None, None));
     }
 
     #[test]

@@ -3,7 +3,7 @@
 use super::{Ballots, setup, terms};
 use crate::error::Error;
 use crate::verbs::{ballot, space};
-use crate::wire::Later;
+use crate::wire::Boxed;
 use ring::signature::{ED25519, UnparsedPublicKey};
 use serde_json::{Value, json};
 use synod_core::vote::certificate::{Verified, check, compose};
@@ -16,10 +16,10 @@ pub type Certified = Verified;
 /// With `evidence_only` it contains only the contradictions, and the ballot need not be decided.
 /// Fails when there is nothing to certify.
 pub async fn certify(ballots: &Ballots<'_>, ballot: u64, evidence_only: bool) -> Result<String, Error> {
-    later(ballots, ballot, evidence_only).await
+    boxed(ballots, ballot, evidence_only).await
 }
 
-fn later<'a>(ballots: &'a Ballots<'_>, ballot: u64, evidence_only: bool) -> Later<'a, Result<String, Error>> {
+fn boxed<'a>(ballots: &'a Ballots<'_>, ballot: u64, evidence_only: bool) -> Boxed<'a, Result<String, Error>> {
     Box::pin(write(ballots, ballot, evidence_only))
 }
 

@@ -34,13 +34,17 @@ pub fn key_file(data: &Path, agent: &str) -> PathBuf {
     data.join("keys").join(format!("{name}.json"))
 }
 
+fn random_seed() -> Result<[u8; 32], Error> {
+    let mut seed = [0; 32];
+    let filled = SystemRandom::new().fill(&mut seed);
+    filled.map_err(|_| setup("the system returned no random bytes; check /dev/urandom".into()))?;
+    Ok(seed)
+}
+
 impl Key {
     /// Generates a new key pair without storing it.
     pub fn generate() -> Result<Key, Error> {
-        let mut seed = [0; 32];
-        let random = SystemRandom::new().fill(&mut seed);
-        random.map_err(|_| setup("the system returned no random bytes; check /dev/urandom".into()))?;
-        Key::from_seed(&seed)
+        Key::from_seed(&random_seed()?)
     }
 
     /// The key pair of a seed.
@@ -64,19 +68,19 @@ impl Key {
     pub fn load(data: &Path, agent: &str) -> Result<Option<Key>, Error> {
         let path = key_file(data, agent);
         let shown = path.display();
+        let unreadable = |error: std::io::Error| setup(format!("cannot read {shown}: {error}"));
         let file = match std::fs::File::open(&path) {
             Ok(file) => file,
             Err(error) if error.kind() == std::io::ErrorKind::NotFound => return Ok(None),
-            Err(error) => return Err(setup(format!("cannot read {shown}: {error}"))),
+            Err(error) => return Err(unreadable(error)),
         };
-        let about = file.metadata().map_err(|error| setup(format!("cannot read {shown}: {error}")))?;
+        let about = file.metadata().map_err(unreadable)?;
         if about.permissions().mode() & 0o077 != 0 {
             return Err(setup(format!(
                 "other users can read {shown}, so its key proves nothing; remove the file and create a new key with `synod agent key {agent}`"
             )));
         }
-        let text =
-            std::io::read_to_string(file).map_err(|error| setup(format!("cannot read {shown}: {error}")))?;
+        let text = std::io::read_to_string(file).map_err(unreadable)?;
         let kept: Value = serde_json::from_str(&text).unwrap_or_default();
         let key = kept["seed"].as_str().and_then(unhex).map(|seed| Key::from_seed(&seed)).transpose()?;
         match key.filter(|key| kept["key"] == key.did()) {
@@ -89,9 +93,7 @@ impl Key {
 
     fn make(data: &Path, agent: &str) -> Result<Key, Error> {
         let path = key_file(data, agent);
-        let mut seed = [0; 32];
-        let random = SystemRandom::new().fill(&mut seed);
-        random.map_err(|_| setup("the system returned no random bytes; check /dev/urandom".into()))?;
+        let seed = random_seed()?;
         let key = Key::from_seed(&seed)?;
         let kept = json!({"agent": agent, "key": key.did(), "seed": hex(&seed)});
         let write = || {

@@ -12,7 +12,7 @@
 //! A copy keeps a running hash over its own edits (`traces`), which the node compares.
 //! So a copy that was restored from a backup is detected before anything is merged.
 
-use super::{Error, Rule, State, no, refused};
+use super::{Error, Rule, State, refusal, refused, rule_named};
 use serde_json::{Map, Value, json};
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::{SystemTime, UNIX_EPOCH};
@@ -60,7 +60,7 @@ impl DocCopy {
         let whole =
             actor.split_once('@').is_some_and(|(agent, place)| !agent.is_empty() && !place.is_empty());
         if !whole || actor.len() > ACTOR_MAX || actor.chars().any(char::is_control) {
-            return Err(no(
+            return Err(refusal(
                 "invalid",
                 format!("`{actor}` is not a valid name for a copy; use AGENT@PLACE, such as `heron@laptop`"),
             ));
@@ -117,7 +117,7 @@ impl DocCopy {
         if self.rule(key) != rule && self.state.entries_of(key).next().is_some() {
             let detail =
                 format!("`{key}` has a value and merges by `{}`; remove the key first", self.rule(key));
-            return Err(no("conflict", detail));
+            return Err(refusal("conflict", detail));
         }
         self.rules.insert(key.to_owned(), rule);
         self.declared.insert(key.to_owned());
@@ -163,7 +163,7 @@ impl DocCopy {
                 "the file of `{}` was replaced during the sync and was not changed; sync again",
                 before.actor
             );
-            return Err(no("conflict", detail));
+            return Err(refusal("conflict", detail));
         }
         self.state.join(&synced.state).map_err(refused)?;
         let own = std::mem::replace(&mut self.rules, synced.rules.clone());
@@ -190,7 +190,7 @@ impl DocCopy {
     }
 
     /// Whether this tip shows a node that had later edits of this copy and lost them in a restore.
-    pub(super) fn told(&self, tip: Option<Tip>) -> bool {
+    pub(super) fn shows_restore(&self, tip: Option<Tip>) -> bool {
         let Some((newest, _)) = self.was else { return false };
         match tip {
             None => true,
@@ -286,7 +286,7 @@ impl DocCopy {
     /// Reads the text that [`DocCopy::text`] wrote.
     pub fn parse(text: &str) -> Result<DocCopy, Error> {
         let wrong = |what: &str| {
-            no(
+            refusal(
                 "invalid",
                 format!("this is not a copy of a doc: {what}; restore the file, or create a new copy"),
             )
@@ -295,11 +295,7 @@ impl DocCopy {
         let word = |name: &str| copy[name].as_str().ok_or_else(|| wrong(&format!("`{name}` is missing")));
         let rule = |value: &Value| {
             let word = value.as_str().unwrap_or_default();
-            Rule::ALL
-                .iter()
-                .find(|rule| rule.word() == word)
-                .copied()
-                .ok_or_else(|| wrong(&format!("`{word}` is not a merge rule")))
+            rule_named(value).ok_or_else(|| wrong(&format!("`{word}` is not a merge rule")))
         };
         let tip = |value: &Value| match (value["n"].as_u64(), value["trace"].as_u64()) {
             (Some(n), Some(trace)) => Ok((n, trace)),
@@ -325,7 +321,7 @@ impl DocCopy {
 
 fn check_key(key: &str) -> Result<(), Error> {
     if key.is_empty() || key.len() > KEY_MAX || key.chars().any(char::is_control) {
-        return Err(no(
+        return Err(refusal(
             "invalid",
             format!(
                 "a key takes 1 to {KEY_MAX} bytes without control characters; this one has {}",
@@ -338,7 +334,7 @@ fn check_key(key: &str) -> Result<(), Error> {
 
 fn text(value: &Value) -> Result<String, Error> {
     canonical(&value.to_string())
-        .map_err(|wrong| no("invalid", format!("the value has no canonical form: {wrong}")))
+        .map_err(|wrong| refusal("invalid", format!("the value has no canonical form: {wrong}")))
 }
 
 /// The wall clock in milliseconds since 1970; 0 when it is set to an earlier time.

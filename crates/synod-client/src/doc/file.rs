@@ -16,9 +16,9 @@
 //! Changes that other programs make to the file are not detected, except that the node recognises a copy restored from a backup.
 
 use super::copy::DocCopy;
-use super::{Docs, Error, Synced, no};
+use super::{Docs, Error, Synced, refusal};
 use crate::error::Fault;
-use crate::wire::Later;
+use crate::wire::Boxed;
 use rustix::fs::{FlockOperation, flock};
 use std::ffi::OsString;
 use std::fs::{self, File, OpenOptions};
@@ -50,7 +50,7 @@ impl DocFile {
         let _held = file.lock()?;
         if file.path.symlink_metadata().is_ok() {
             let detail = format!("{} already exists; use another name", file.named.display());
-            return Err(no("conflict", detail));
+            return Err(refusal("conflict", detail));
         }
         file.put(copy)?;
         Ok(file)
@@ -69,7 +69,7 @@ impl DocFile {
         // Invalid UTF-8 is not repaired: the next edit would make the repair permanent.
         let text = String::from_utf8(bytes).map_err(|_| {
             let named = self.named.display();
-            no(
+            refusal(
                 "invalid",
                 format!("{named} is not a copy of a doc, nor text at all; restore it from a backup"),
             )
@@ -150,11 +150,11 @@ pub struct Turn<'f> {
 impl Turn<'_> {
     /// Synchronises the copy with the node.
     pub async fn sync(self, docs: Docs<'_>) -> Result<Synced, Error> {
-        later(self, docs).await
+        boxed(self, docs).await
     }
 }
 
-fn later<'a>(turn: Turn<'a>, docs: Docs<'a>) -> Later<'a, Result<Synced, Error>> {
+fn boxed<'a>(turn: Turn<'a>, docs: Docs<'a>) -> Boxed<'a, Result<Synced, Error>> {
     Box::pin(sync(turn, docs))
 }
 

@@ -14,10 +14,10 @@
 //! Edits that the node accepted although the answer was lost are recognised by the hash over the copy's own edits.
 
 use super::copy::{DocCopy, Tip};
-use super::{Error, Rule, State, no, refused};
+use super::{Error, Rule, State, refusal, refused, rule_named};
 use crate::error::Fault;
 use crate::space::Space;
-use crate::wire::Later;
+use crate::wire::Boxed;
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
@@ -37,24 +37,24 @@ pub struct Synced {
     pub id: u64,
 }
 
-pub(super) fn later<'a>(space: &'a Space, copy: &'a mut DocCopy) -> Later<'a, Result<Synced, Error>> {
+pub(super) fn boxed<'a>(space: &'a Space, copy: &'a mut DocCopy) -> Boxed<'a, Result<Synced, Error>> {
     Box::pin(sync(space, copy))
 }
 
 async fn sync(space: &Space, copy: &mut DocCopy) -> Result<Synced, Error> {
     let answer = ask(space, copy).await?;
-    let id = answer["id"].as_u64().ok_or_else(|| odd("id"))?;
+    let id = answer["id"].as_u64().ok_or_else(|| invalid("id"))?;
     declare(space, copy, &answer).await?;
-    let mut was = heard(copy, &answer)?;
+    let mut was = known_tip(copy, &answer)?;
     let lacks = seen(&answer["lacks"])?;
     // Edits made at the node exist nowhere else, so a node that lacks them has lost them.
     let is_older = was.map_or(0, |tip| tip.0) < copy.was.map_or(0, |tip| tip.0) || lacks.of(NODE).is_some();
     let came = json!({"entries": answer["entries"], "seen": answer["seen"]});
-    let missing = State::parse(&synod_core::json::write(&came)).map_err(|_| odd("entries"))?;
+    let missing = State::parse(&synod_core::json::write(&came)).map_err(|_| invalid("entries"))?;
     let part = part(copy, &missing, &lacks);
     copy.state.join(&missing).map_err(refused)?;
     copy.id = Some(id);
-    one_rule(copy)?;
+    check_rules(copy)?;
     let tip = copy.traces.last().copied().or(copy.was);
     if !part.is_empty() || !part.seen().is_empty() || tip != was {
         push(space, copy, &part, (was, tip), false).await?;
@@ -87,9 +87,7 @@ async fn ask(space: &Space, copy: &DocCopy) -> Result<Value, Error> {
 
 /// Sends the rules that were declared here, and takes over the node's rules.
 async fn declare(space: &Space, copy: &mut DocCopy, answer: &Value) -> Result<(), Error> {
-    let rule = |value: &Value| {
-        Rule::ALL.iter().find(|rule| Some(rule.word()) == value.as_str()).copied().ok_or_else(|| odd("rule"))
-    };
+    let rule = |word: &Value| rule_named(word).ok_or_else(|| invalid("rule"));
     let mut theirs = BTreeMap::new();
     for said in answer["rules"].as_array().into_iter().flatten() {
         theirs.insert(said["key"].as_str().unwrap_or_default().to_owned(), rule(&said["rule"])?);
@@ -108,10 +106,10 @@ async fn declare(space: &Space, copy: &mut DocCopy, answer: &Value) -> Result<()
 }
 
 /// Refuses entries that were written under another rule than the node's, because they cannot be merged.
-fn one_rule(copy: &DocCopy) -> Result<(), Error> {
+fn check_rules(copy: &DocCopy) -> Result<(), Error> {
     let wrong = copy.state.entries().find(|(_, entry)| entry.rule != copy.rule(&entry.key));
     let Some((dot, entry)) = wrong else { return Ok(()) };
-    Err(no(
+    Err(refusal(
         "conflict",
         format!(
             "`{}` merges by `{}` at the node, but edit {} of `{}` was written under `{}`; read the value, remove the key from the copy, write the value again, and sync",
@@ -132,7 +130,7 @@ async fn give_back(space: &Space, copy: &DocCopy, lacks: &Seen) -> Result<(), Er
         return Ok(());
     }
     match push(space, copy, &copy.state.about(&lost), (copy.was, copy.was), true).await {
-        Err(error) if error.is("denied") => Err(no(
+        Err(error) if error.is("denied") => Err(refusal(
             "conflict",
             format!(
                 "the node was restored from an older backup and lost edits of `{}` that were made there (this copy still has them, and its own are at the node again); let an admin sync this copy, or start a new one",
@@ -154,7 +152,7 @@ async fn compare(space: &Space, copy: &DocCopy) -> Result<(), Error> {
     if has_more || answer["digest"] == *copy.state.about(&both).digest() {
         return Ok(());
     }
-    Err(no(
+    Err(refusal(
         "conflict",
         format!(
             "the node was restored from an older backup, and newer edits of `{}` have the numbers of lost ones, which this copy still has; start a new copy, compare the two, and repeat the missing edits",
@@ -164,14 +162,14 @@ async fn compare(space: &Space, copy: &DocCopy) -> Result<(), Error> {
 }
 
 /// The last edit of this copy that the node has seen, if the copy recognises it; an earlier one when the node was restored.
-fn heard(copy: &DocCopy, answer: &Value) -> Result<Option<Tip>, Error> {
+fn known_tip(copy: &DocCopy, answer: &Value) -> Result<Option<Tip>, Error> {
     let tip = answer["tip"]["n"].as_u64().zip(answer["tip"]["trace"].as_u64());
     let known = |tip: &Tip| copy.was == Some(*tip) || copy.traces.contains(tip);
     match tip {
         None if copy.was.is_none() => Ok(None),
         Some(tip) if known(&tip) => Ok(Some(tip)),
-        tip if copy.told(tip) => Ok(tip),
-        _ => Err(no(
+        tip if copy.shows_restore(tip) => Ok(tip),
+        _ => Err(refusal(
             "conflict",
             format!(
                 "the last edit that the node saw of `{}` is {}, which this copy does not know: it was restored from a backup, or another copy has its name; start a new copy with another place after the `@`, and repeat its edits",
@@ -211,7 +209,7 @@ async fn push(
     relay: bool,
 ) -> Result<(), Error> {
     let shown = |(n, trace): Tip| json!({"n": n, "trace": trace});
-    let whole: Value = serde_json::from_str(&part.text()).map_err(|_| odd("entries"))?;
+    let whole: Value = serde_json::from_str(&part.text()).map_err(|_| invalid("entries"))?;
     let list = |name: &str| whole[name].as_array().cloned().unwrap_or_default();
     let (entries, seen) = (list("entries"), list("seen"));
     let mut commands = vec![
@@ -253,12 +251,12 @@ fn spans(seen: &Seen) -> Vec<Value> {
 fn seen(spans: &Value) -> Result<Seen, Error> {
     let mut seen = Seen::default();
     for span in spans.as_array().into_iter().flatten() {
-        let actor = span["actor"].as_str().ok_or_else(|| odd("lacks"))?;
+        let actor = span["actor"].as_str().ok_or_else(|| invalid("lacks"))?;
         seen.add(actor, span["from"].as_u64().unwrap_or(0), span["to"].as_u64().unwrap_or(0));
     }
     Ok(seen)
 }
 
-fn odd(name: &str) -> Error {
+fn invalid(name: &str) -> Error {
     Fault::Answer(format!("the reply's `{name}` is invalid")).into()
 }

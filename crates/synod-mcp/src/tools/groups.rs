@@ -16,8 +16,8 @@ use crate::error::ToolError;
 use crate::handle::{Delivery, Handle};
 use crate::quote::{rows, short};
 use crate::reply::Reply;
-use crate::resources::encode;
 use serde_json::{Value, json};
+use synod_client::percent::encode;
 
 /// The longest possible lease: in practice it ends with the session.
 const LEASE_MS: u64 = 86_400_000;

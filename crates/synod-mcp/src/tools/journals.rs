@@ -9,8 +9,8 @@ use crate::args::Args;
 use crate::error::ToolError;
 use crate::quote::{rows, short, text_of, word};
 use crate::reply::{Reply, Rows};
-use crate::resources::encode;
 use serde_json::{Value, json};
+use synod_client::percent::encode;
 
 pub(super) const TOOLS: [Tool; 2] = [
     Tool {

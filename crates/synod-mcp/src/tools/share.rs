@@ -3,8 +3,8 @@
 use super::items::{Item, names};
 use super::{Group, IDEMPOTENT, READ_ONLY, Tool};
 use crate::quote::{short, word};
-use crate::resources::encode;
 use serde_json::json;
+use synod_client::percent::encode;
 
 pub(super) const TOOLS: [Tool; 3] = [
     Tool {

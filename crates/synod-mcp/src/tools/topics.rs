@@ -4,8 +4,8 @@ use super::items::{Item, which};
 use super::{Group, Outcome, READ_ONLY, Tool, WAIT_MAX_S};
 use crate::quote::{rows, word};
 use crate::reply::{Reply, Rows};
-use crate::resources::encode;
 use serde_json::{Value, json};
+use synod_client::percent::encode;
 
 /// Messages, and their bytes, in one query: more than fit into a reply.
 pub(super) const PAGE: u64 = 50;

@@ -5,8 +5,9 @@ use crate::args::Args;
 use crate::error::ToolError;
 use crate::quote::{clock, quoted, rest, rows, short, text_of, word};
 use crate::reply::{Reply, Rows};
-use crate::resources::{self, encode};
+use crate::resources;
 use serde_json::{Value, json};
+use synod_client::percent::encode;
 
 pub(super) const TOOLS: [Tool; 2] = [
     Tool {

@@ -9,7 +9,7 @@
 //! So a long query is not interrupted, and a node that accepts connections without answering does not block the call.
 //! With several addresses, health checks begin at once, and another node is asked after a short silence.
 
-use crate::wire::Wire;
+use super::Wire;
 use bytes::Bytes;
 use http_body_util::Full;
 use hyper::Request;
@@ -27,17 +27,17 @@ const CHECKS: Duration = Duration::from_secs(5);
 
 /// Whether the node has answered a health check.
 #[derive(Debug, Default)]
-pub(crate) struct Signs(AtomicBool);
+pub(super) struct Signs(AtomicBool);
 
 impl Signs {
-    pub(crate) fn any(&self) -> bool {
+    pub(super) fn any(&self) -> bool {
         self.0.load(Relaxed)
     }
 }
 
 impl Wire {
     /// Resolves when the node has not answered for as long as patience lasts, counted from `after` on, and returns that time.
-    pub(crate) async fn silence(&self, after: Duration, signs: &Signs) -> Duration {
+    pub(super) async fn silence(&self, after: Duration, signs: &Signs) -> Duration {
         let (mut limit, mut pause) = (self.options().patience, Duration::ZERO);
         match self.options().several().len() {
             0 | 1 => sleep(after).await,
