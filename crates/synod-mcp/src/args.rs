@@ -16,13 +16,14 @@
 
 use crate::error::ToolError;
 use crate::handle::{Handle, Lead};
-use crate::tools::WAIT_MAX_S;
 use rmcp::model::JsonObject;
 use serde_json::{Value, json};
 use synod_core::catalogue;
 use synod_core::json;
 use synod_core::record::{Field, Kind as Known};
 
+/// The longest wait, in seconds: clients give up on a call after 60.
+pub(crate) const WAIT_MAX_S: u64 = 50;
 /// The largest integer that is exact in every client.
 const NUMBER_MAX: u64 = (1 << 53) - 1;
 /// A text field with at least this limit is free text and cut to its limit; a field with a lower limit is a name.
@@ -60,12 +61,13 @@ pub(crate) struct Param {
     kind: Kind,
 }
 
-/// Parses such a line; `known` finds a field of the commands by name.
-pub(crate) fn params(
-    line: &'static str,
-    known: impl Fn(&str) -> Option<&'static Field>,
-) -> impl Iterator<Item = Param> {
-    line.split_whitespace().map(move |word| {
+/// Parses such a line; `known` are the fields of the tool's commands.
+pub(crate) fn params(line: &'static str, known: &[&Field]) -> Vec<Param> {
+    line.split_whitespace().map(|word| Param::parse(word, known)).collect()
+}
+
+impl Param {
+    fn parse(word: &'static str, known: &[&Field]) -> Param {
         if let Some(name) = word.strip_prefix('!') {
             return Param { name, field: "", required: false, null: false, kind: Kind::Key };
         }
@@ -79,7 +81,10 @@ pub(crate) fn params(
             (field, _) => field,
         };
         let kind = match kind {
-            "" => known(field).map_or(Kind::Text, |field| Kind::of(name, field)),
+            "" => known
+                .iter()
+                .find(|known| known.name == field)
+                .map_or(Kind::Text, |known| Kind::of(name, known)),
             "text" => Kind::Text,
             "place" => Kind::Place,
             "number" => Kind::Number(NUMBER_MAX),
@@ -95,10 +100,8 @@ pub(crate) fn params(
                 .map_or(Kind::Words(words), Kind::Number),
         };
         Param { name, field, required, null, kind }
-    })
-}
+    }
 
-impl Param {
     pub(crate) fn is_text(&self) -> bool {
         self.kind == Kind::Text
     }
@@ -214,7 +217,7 @@ fn text(value: Value) -> Option<String> {
 }
 
 /// The schema of an object with these members.
-pub(crate) fn schema(params: impl Iterator<Item = Param>) -> JsonObject {
+pub(crate) fn schema(params: &[Param]) -> JsonObject {
     let (mut properties, mut required) = (JsonObject::new(), Vec::new());
     for param in params {
         let mut schema = param.kind.schema();
@@ -244,10 +247,9 @@ impl Args {
     /// Checks the arguments of a client. Unknown arguments are errors: a misspelt one must not be ignored.
     pub(crate) fn check(
         tool: &'static str,
-        params: impl Iterator<Item = Param>,
+        params: Vec<Param>,
         mut sent: JsonObject,
     ) -> Result<Args, ToolError> {
-        let params: Vec<Param> = params.collect();
         let mut given = JsonObject::new();
         for param in &params {
             // Null counts as absent.
@@ -270,7 +272,7 @@ impl Args {
         let known: Vec<String> = params.iter().map(|param| format!("`{}`", param.name)).collect();
         let known = if known.is_empty() { "no arguments".into() } else { known.join(", ") };
         let name = crate::quote::short(&name, 40);
-        Err(invalid_argument(format!("unknown argument `{name}`: {tool} takes {known}")))
+        Err(ToolError::bare("invalid", format!("unknown argument `{name}`: {tool} takes {known}")))
     }
 
     /// A text.
@@ -387,17 +389,13 @@ fn sent(param: &Param, field: &Field, value: &Value) -> Result<Value, ToolError>
     })
 }
 
-fn invalid_argument(what: String) -> ToolError {
-    ToolError { what, next: None, ..ToolError::invalid("") }
-}
-
 fn missing(name: &str) -> ToolError {
-    invalid_argument(format!("`{name}` is missing"))
+    ToolError::bare("invalid", format!("`{name}` is missing"))
 }
 
 fn wrong(param: &Param, value: &Value) -> ToolError {
     let shown = crate::quote::short(&json::write(value), 60);
-    invalid_argument(format!("`{}` takes {}, not {shown}", param.name, param.kind.expected()))
+    ToolError::bare("invalid", format!("`{}` takes {}, not {shown}", param.name, param.kind.expected()))
 }
 
 #[cfg(test)]
@@ -405,7 +403,7 @@ mod tests {
     use super::*;
 
     fn args(line: &'static str, sent: Value) -> Result<Args, ToolError> {
-        Args::check("t", params(line, |_| None), sent.as_object().cloned().unwrap_or_default())
+        Args::check("t", params(line, &[]), sent.as_object().cloned().unwrap_or_default())
     }
 
     #[test]
@@ -470,9 +468,9 @@ mod tests {
             ),
         ] {
             let spec = catalogue::find(command.0, command.1).unwrap();
-            let known = |name: &str| spec.fields.iter().find(|field| field.name == name);
+            let known: Vec<_> = spec.fields.iter().collect();
             let sent = sent.as_object().cloned().unwrap();
-            let args = Args::check("t", params(line, known), sent).unwrap();
+            let args = Args::check("t", params(line, &known), sent).unwrap();
             assert_eq!(args.fields(command.0, command.1, &[]).unwrap(), fields, "{}", spec.name());
         }
     }

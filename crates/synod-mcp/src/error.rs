@@ -42,11 +42,15 @@ impl ToolError {
     /// An error with this code; what follows the last `; ` of the text is the advice.
     pub fn new(code: &str, text: impl Into<String>) -> ToolError {
         let text = text.into();
-        let (what, next) = match text.rsplit_once("; ") {
-            Some((what, next)) => (what.to_owned(), Some(next.to_owned())),
-            None => (text, None),
-        };
-        ToolError { code: code.to_owned(), what, next, retry_after_ms: None, current: None, revision: None }
+        match text.rsplit_once("; ") {
+            Some((what, next)) => ToolError::bare(code, what.to_owned()).then(next),
+            None => ToolError::bare(code, text),
+        }
+    }
+
+    /// An error without advice, whatever its text contains.
+    pub(crate) fn bare(code: &str, what: String) -> ToolError {
+        ToolError { code: code.into(), what, next: None, retry_after_ms: None, current: None, revision: None }
     }
 
     /// An error with the code `invalid`.
@@ -74,10 +78,9 @@ impl ToolError {
             "denied" => "ask a person for the missing right, then call join {}".into(),
             "not_found" => "call why {\"about\":\"me\"} to see what there is".into(),
             "conflict" => format!("read the current state, then call {tool} again"),
-            "held" => format!("call wait {{\"seconds\":{wait}}}, then {tool} again"),
+            "held" | "exhausted" => format!("call wait {{\"seconds\":{wait}}}, then {tool} again"),
             "stale" => "stop working on it and call next_work {}".into(),
             "gone" | "expired" => "call why {\"about\":\"me\"} to see what you hold".into(),
-            "exhausted" => format!("call wait {{\"seconds\":{wait}}}, then {tool} again"),
             "unsupported" => "call why {\"about\":\"me\"} and do it another way".into(),
             "unknown" => {
                 format!("call why {{\"about\":\"me\"}} to check whether it was done, before you call {tool} again")
@@ -114,21 +117,16 @@ impl From<Error> for ToolError {
 
 impl From<Fault> for ToolError {
     fn from(fault: Fault) -> ToolError {
-        let code = match &fault {
-            Fault::Overloaded(_) => "overloaded",
-            Fault::Unknown(_) => "unknown",
-            _ => "unavailable",
-        };
-        let what = match &fault {
-            Fault::Unavailable(why) => format!("the node is unavailable ({why})"),
-            Fault::Overloaded(why) => format!("the node is overloaded ({why})"),
+        let (code, what) = match fault {
+            Fault::Overloaded(why) => ("overloaded", format!("the node is overloaded ({why})")),
             Fault::Unknown(why) => {
-                format!("the response was lost; the call may have been carried out ({why})")
+                ("unknown", format!("the response was lost; the call may have been carried out ({why})"))
             }
-            Fault::NoNode(why) => format!("no node is running ({why})"),
-            fault => fault.to_string(),
+            Fault::Unavailable(why) => ("unavailable", format!("the node is unavailable ({why})")),
+            Fault::NoNode(why) => ("unavailable", format!("no node is running ({why})")),
+            fault => ("unavailable", fault.to_string()),
         };
-        ToolError { code: code.into(), what, next: None, retry_after_ms: None, current: None, revision: None }
+        ToolError::bare(code, what)
     }
 }
 

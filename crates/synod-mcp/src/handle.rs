@@ -78,6 +78,16 @@ impl Handle {
     }
 }
 
+/// Handles as a list for a sentence.
+pub fn list(held: &[Handle]) -> String {
+    held.iter().map(Handle::to_string).collect::<Vec<_>>().join(", ")
+}
+
+/// The name in an agent's handle, `name@session`.
+pub fn agent_name(handle: &str) -> &str {
+    handle.split('@').next().unwrap_or_default()
+}
+
 fn whole(word: &str) -> Option<Handle> {
     let (number, fence) = word.split_once('@')?;
     Some(Handle { number: number.parse().ok()?, fence: fence.parse().ok()? })

@@ -10,7 +10,7 @@
 //! There are two transports with the same tools: `synod mcp` serves one client over stdin and stdout; the node serves `/mcp` over HTTP.
 //! Both call the node through the SDK, like every client. This crate makes no decisions and does not depend on state machines.
 //!
-//! Modules: [`tools`] the table of tools · [`member`] the agent behind the calls · `server` the protocol's handlers · [`stdio`] and [`http`] the transports · `resources` reads by address · `prompt` the prompt `work` · `args`, `arguments`, `handle` the input · `reply`, `quote`, [`error`] the output.
+//! Modules: [`tools`] the table of tools · [`member`] the agent behind the calls · `server` the protocol's handlers · [`stdio`] and [`http`] the transports · `resources` reads by address · `prompt` the prompt `work` · `args`, `exact`, `handle` the input · `reply`, `quote`, [`error`] the output.
 
 pub mod error;
 pub mod http;
@@ -19,10 +19,17 @@ pub mod stdio;
 pub mod tools;
 
 mod args;
-mod arguments;
+mod exact;
 mod handle;
 mod prompt;
 mod quote;
 mod reply;
 mod resources;
 mod server;
+
+use std::sync::{Mutex, MutexGuard, PoisonError};
+
+/// Locks a mutex, even after a panic of another call.
+fn locked<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+}

@@ -15,32 +15,35 @@
 //!
 //! **Mail counts as read when the model calls again**, because the response to a call may be lost. Messages are acknowledged at the start of the next call, and delivered again if there is none.
 //!
-//! **An idle agent writes nothing to the log.** One waiting request keeps its session alive as long as this process lives, and the requests of `wait` stay at the node between calls.
-//! A process that is suspended keeps its leases for at most [`STAY`].
+//! **An idle agent writes nothing to the log.** Its heartbeat is one waiting request, and the requests of `wait` stay at the node between calls.
 //!
-//! Modules: `names` chooses the name · `holds` what the agent holds · `lock_waits` locks that it waits for · `pending` the requests of `wait` · `participation` ballots and auctions that it takes part in.
+//! Modules: `names` chooses the name · `heartbeat` keeps the session alive · `holds` what the agent holds · `lock_waits` locks that it waits for · `pending` the requests of `wait` · `participation` ballots and auctions that it takes part in.
 //!
 //! The member makes no decisions. It remembers leases only for better messages; the node decides who holds what.
 
+mod heartbeat;
 mod holds;
-pub(crate) mod lock_waits;
+mod lock_waits;
 mod names;
 mod participation;
 mod pending;
 
+pub(crate) use holds::Acquired;
 pub use lock_waits::UNASKED;
-pub(crate) use participation::Part;
+pub(crate) use lock_waits::line_name;
+pub(crate) use participation::Role;
 pub(crate) use pending::Commands;
 
 use crate::error::ToolError;
-use crate::handle::{Delivery, Handle};
+use crate::handle::{Delivery, Handle, agent_name, list};
+use crate::locked;
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
 use std::future::Future;
 use std::path::PathBuf;
 use std::pin::Pin;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
-use std::time::{Duration, Instant};
+use std::sync::{Arc, Mutex, MutexGuard};
+use std::time::Duration;
 use synod_client::repository::Paths;
 use synod_client::seat::{Seat, Taken};
 use synod_client::{Agent, Error, First, Space};
@@ -51,6 +54,9 @@ use tokio_util::sync::{CancellationToken, DropGuard};
 /// A future that is sent between threads.
 pub(crate) type Boxed<'f, T> = Pin<Box<dyn Future<Output = T> + Send + 'f>>;
 
+/// The node's response to a command or query.
+pub(crate) type Response<'f> = Boxed<'f, Result<Value, ToolError>>;
+
 /// Finds the space, and starts a node if none runs; called again until it succeeds.
 pub type Find = Box<dyn Fn() -> Boxed<'static, Result<Space, ToolError>> + Send + Sync>;
 
@@ -58,10 +64,6 @@ pub type Find = Box<dyn Fn() -> Boxed<'static, Result<Space, ToolError>> + Send 
 const LEAVE: Duration = Duration::from_secs(3);
 /// How often a call in progress checks the node's process.
 const LOOK: Duration = Duration::from_millis(250);
-/// How long one request keeps the session alive before it is repeated.
-const STAY: Duration = Duration::from_secs(600);
-/// How many queues are watched in addition to the default one: those requested last.
-const QUEUES_MAX: usize = 7;
 
 /// Options of a member.
 #[derive(Clone, Debug)]
@@ -123,7 +125,7 @@ pub struct Member {
     /// Incremented when a wait has ended.
     news: watch::Sender<u64>,
     /// Calls in progress, and the end of the last successful one.
-    calls: watch::Sender<lock_waits::Calls>,
+    calls: watch::Sender<lock_waits::Activity>,
     /// Cancelled when the client is gone, which ends all waits.
     gone: CancellationToken,
 }
@@ -152,6 +154,20 @@ struct State {
     queues: Vec<String>,
     /// Events between calls that are reported once: lost leases, locks that were released.
     notices: Vec<String>,
+}
+
+impl State {
+    /// Forgets the session and all that was bound to it.
+    fn end_session(&mut self) -> Option<Me> {
+        self.tasks.clear();
+        self.traces.clear();
+        self.locks.clear();
+        self.deliveries.clear();
+        self.lock_waits.clear();
+        self.pending.clear();
+        self.unread.clear();
+        self.me.take()
+    }
 }
 
 struct Me {
@@ -184,7 +200,7 @@ impl Member {
     }
 
     fn state(&self) -> MutexGuard<'_, State> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+        locked(&self.state)
     }
 
     /// The space, without an agent.
@@ -214,7 +230,7 @@ impl Member {
 
     /// The name; `None` before it has joined.
     pub fn name(&self) -> Option<String> {
-        self.handle().map(|handle| handle.split('@').next().unwrap_or_default().to_owned())
+        self.handle().map(|handle| agent_name(&handle).to_owned())
     }
 
     /// The handle `name@session`; `None` before it has joined.
@@ -244,7 +260,7 @@ impl Member {
             Some(name) => self.enter(name, &[]).await?,
             None => self.under_a_new_name(client).await?,
         };
-        self.settle(agent.clone());
+        self.set_agent(agent.clone());
         Ok(agent)
     }
 
@@ -278,8 +294,7 @@ impl Member {
             )));
         }
         let _turn = self.joining.lock().await;
-        let wished =
-            || self.wish.name.as_ref().map(|name| name.split('@').next().unwrap_or_default().to_owned());
+        let wished = || self.wish.name.as_ref().map(|name| agent_name(name).to_owned());
         let name = name.map(str::to_owned).or(current).or_else(wished);
         let agent = match name {
             Some(name) => self.enter(&name, capabilities).await?,
@@ -291,7 +306,7 @@ impl Member {
         }
         // Leave the old session only after the new one exists.
         self.leave().await;
-        self.settle(agent.clone());
+        self.set_agent(agent.clone());
         Ok(agent)
     }
 
@@ -314,19 +329,16 @@ impl Member {
         };
         let _turn = self.joining.lock().await;
         let agent = self.enter(name, &[]).await?;
-        self.settle(agent.clone());
+        self.set_agent(agent.clone());
         Ok(agent)
     }
 
-    fn settle(self: &Arc<Self>, agent: Agent) {
-        let beats = self.wish.beats.then(|| {
-            let stop = CancellationToken::new();
-            tokio::spawn(stay(Arc::downgrade(self), agent.clone(), self.wish.ttl / 4, stop.clone()));
-            stop.drop_guard()
-        });
+    fn set_agent(self: &Arc<Self>, agent: Agent) {
+        let pause = self.wish.ttl / 4;
+        let beats = self.wish.beats.then(|| heartbeat::start(Arc::downgrade(self), agent.clone(), pause));
         // The session file is optional: a full disk must not stop an agent.
         let seat = self.wish.seat.as_ref().and_then(|at| {
-            let name = agent.handle().split('@').next().unwrap_or_default();
+            let name = agent_name(agent.handle());
             Seat::here(agent.name(), name, agent.handle(), at.root.as_deref()).take(&at.data).ok()
         });
         self.state().me = Some(Me { agent, _beats: beats, _seat: seat });
@@ -343,7 +355,7 @@ impl Member {
         body: &Value,
         key: Option<&'m str>,
         guards: &'m [Guard],
-    ) -> Boxed<'m, Result<Value, ToolError>> {
+    ) -> Response<'m> {
         let (body, trace) = (json::write(body), self.trace());
         let send = move |agent: Agent| {
             let (body, trace) = (body.clone(), trace.clone());
@@ -385,12 +397,7 @@ impl Member {
     }
 
     /// Sends a query; works without joining.
-    pub(crate) fn ask<'m>(
-        &'m self,
-        machine: &'m str,
-        verb: &'m str,
-        body: Value,
-    ) -> Boxed<'m, Result<Value, ToolError>> {
+    pub(crate) fn ask<'m>(&'m self, machine: &'m str, verb: &'m str, body: Value) -> Response<'m> {
         Box::pin(async move {
             let answer = match self.joined() {
                 Some(agent) => agent.call(machine, verb, &body).await,
@@ -411,15 +418,10 @@ impl Member {
         if state.me.as_ref().is_none_or(|me| me.agent.handle() != agent.handle()) {
             return;
         }
-        state.me = None;
-        let locks = std::mem::take(&mut state.locks).into_values().map(|(handle, ..)| handle);
-        let held: Vec<Handle> = std::mem::take(&mut state.tasks).into_values().chain(locks).collect();
-        let deliveries = std::mem::take(&mut state.deliveries);
+        let held = state.tasks.values().chain(state.locks.values().map(|(handle, ..)| handle));
         let held: Vec<String> =
-            held.iter().map(Handle::to_string).chain(deliveries.iter().map(Delivery::to_string)).collect();
-        state.lock_waits.clear();
-        state.pending.clear();
-        state.unread.clear();
+            held.map(Handle::to_string).chain(state.deliveries.iter().map(Delivery::to_string)).collect();
+        state.end_session();
         state.notices.push(match held.is_empty() {
             true => "your session had ended; you held no tasks or locks".into(),
             false => {
@@ -453,20 +455,11 @@ impl Member {
     ///
     /// Tasks are failed first, with a reason and without a retry delay. The attempt counts, because the task may be what ended the client.
     pub async fn leave(&self) {
-        let (me, tasks) = {
-            let mut state = self.state();
-            let tasks = std::mem::take(&mut state.tasks);
-            state.locks.clear();
-            state.deliveries.clear();
-            state.lock_waits.clear();
-            state.pending.clear();
-            state.unread.clear();
-            (state.me.take(), tasks)
-        };
-        let Some(me) = me else { return };
+        let tasks = self.tasks();
+        let Some(me) = self.state().end_session() else { return };
         let reason = format!("the client of `{}` has gone", me.agent.handle());
         let farewell = async {
-            for task in tasks.into_values() {
+            for task in tasks {
                 let body = json!({"task": task.number, "fence": task.fence, "reason": reason, "retry_ms": 0});
                 let _ = me.agent.call("queue", "fail", &body).await;
             }
@@ -474,59 +467,4 @@ impl Member {
         };
         let _ = tokio::time::timeout(LEAVE, farewell).await;
     }
-}
-
-/// Keeps the session alive until the client is gone, the session ends, or the member is dropped.
-async fn stay(member: Weak<Member>, agent: Agent, pause: Duration, stop: CancellationToken) {
-    loop {
-        let begun = Instant::now();
-        let reported = tokio::select! {
-            () = stop.cancelled() => return,
-            reported = agent.stay(STAY) => reported,
-        };
-        let Some(member) = member.upgrade() else { return };
-        match reported {
-            // The node answers at once if too many requests wait; then this is a plain heartbeat.
-            Ok(_) if begun.elapsed() >= pause => continue,
-            Ok(_) => {}
-            Err(Error::Refused(refusal)) if refusal.code == "gone" => return member.forget(&agent),
-            // Nodes of the first release do not support a waiting heartbeat.
-            Err(Error::Refused(refusal)) if refusal.code == "invalid" => break,
-            Err(Error::Refused(_)) => return,
-            Err(Error::Fault(_)) => {}
-        }
-        drop(member);
-        tokio::select! {
-            () = stop.cancelled() => return,
-            () = tokio::time::sleep(pause) => {}
-        }
-    }
-    beat(member, agent, pause, stop).await;
-}
-
-/// Sends heartbeats at short intervals.
-async fn beat(member: Weak<Member>, agent: Agent, pause: Duration, stop: CancellationToken) {
-    loop {
-        tokio::select! {
-            () = stop.cancelled() => return,
-            () = tokio::time::sleep(pause) => {}
-        }
-        let reported = tokio::select! {
-            () = stop.cancelled() => return,
-            reported = agent.heartbeat() => reported,
-        };
-        let Some(member) = member.upgrade() else { return };
-        // Repeating a refused heartbeat would only fill the log. The next call reports the reason.
-        if let Err(Error::Refused(refusal)) = reported {
-            if refusal.code == "gone" {
-                member.forget(&agent);
-            }
-            return;
-        }
-    }
-}
-
-/// Handles as a list for a sentence.
-pub(crate) fn list(held: &[Handle]) -> String {
-    held.iter().map(Handle::to_string).collect::<Vec<_>>().join(", ")
 }

@@ -55,6 +55,11 @@ pub fn plain(sentence: &str) -> String {
     idle.iter().fold(begin, |text, end| text.strip_suffix(end).unwrap_or(text)).to_owned()
 }
 
+/// The time in milliseconds since 1970.
+pub fn now_ms() -> u64 {
+    std::time::UNIX_EPOCH.elapsed().unwrap_or_default().as_millis() as u64
+}
+
 /// A time in the node's format: `10:52:00 UTC`.
 pub fn clock(ms: u64) -> String {
     let seconds = ms / 1_000 % 86_400;

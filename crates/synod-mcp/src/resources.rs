@@ -3,10 +3,9 @@
 //! A page has at most 4 KiB; `more` is the address of the next one. The tool `why` accepts these addresses, too.
 
 use crate::error::ToolError;
-use crate::member::Boxed;
+use crate::member::{Boxed, Member};
 use crate::quote::{brief, cut, payload, quoted, rest, rows as list, text_of};
 use crate::reply::{REPLY_MAX, Reply, Rows};
-use crate::tools::Cx;
 use rmcp::model::{Resource, ResourceTemplate};
 use serde_json::{Map, Value, json};
 use synod_client::percent::{decode, encode};
@@ -146,11 +145,11 @@ pub fn templates() -> Vec<ResourceTemplate> {
 pub const JSON: &str = "application/json";
 
 /// Reads a page. Boxed, so that it is compiled once and not for each tool that uses it.
-pub fn read<'c>(cx: &'c Cx, uri: &'c str) -> Boxed<'c, Result<Page, ToolError>> {
-    Box::pin(page(cx, uri))
+pub fn read<'c>(member: &'c Member, uri: &'c str) -> Boxed<'c, Result<Page, ToolError>> {
+    Box::pin(page(member, uri))
 }
 
-async fn page(cx: &Cx, uri: &str) -> Result<Page, ToolError> {
+async fn page(member: &Member, uri: &str) -> Result<Page, ToolError> {
     let unknown = || {
         let shown = crate::quote::short(uri, 80);
         ToolError::new(
@@ -171,19 +170,19 @@ async fn page(cx: &Cx, uri: &str) -> Result<Page, ToolError> {
     }
     match place.name {
         // An agent that has not joined has no mail.
-        "inbox" => match cx.member.name() {
+        "inbox" => match member.name() {
             Some(me) => drop(words.insert("agent".into(), me.into())),
             None => return Ok(Page { shows: json!({"messages": []}), more: None }),
         },
         "delivery" => {
-            let shown = cx.ask("topic", "group", json!({"group": words["group"]})).await?;
+            let shown = member.ask("topic", "group", json!({"group": words["group"]})).await?;
             words.insert("topic".into(), shown["topic"].clone());
         }
         _ => {}
     }
     let (machine, verb) = place.query.split_once('.').unwrap_or_default();
     let most = if matches!(place.shows, Shows::Row(..)) { 1 } else { 50 };
-    let answer = cx.ask(machine, verb, asked(machine, verb, &words, most).ok_or_else(unknown)?).await?;
+    let answer = member.ask(machine, verb, asked(machine, verb, &words, most).ok_or_else(unknown)?).await?;
     let at = format!("synod://{path}");
     let last = path.rsplit('/').next().unwrap_or_default();
     let page = match place.shows {

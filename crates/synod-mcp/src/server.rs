@@ -174,9 +174,9 @@ impl ServerHandler for Server {
         request: ReadResourceRequestParams,
         context: RequestContext<RoleServer>,
     ) -> Result<ReadResourceResponse, ErrorData> {
-        let cx = self.cx(&context, &mut JsonObject::new()).map_err(wrong)?;
-        cx.member.ensure_node().await.map_err(wrong)?;
-        let page = resources::read(&cx, &request.uri).await.map_err(wrong)?;
+        let cx = self.cx(&context, &mut JsonObject::new()).map_err(protocol_error)?;
+        cx.member.ensure_node().await.map_err(protocol_error)?;
+        let page = resources::read(&cx.member, &request.uri).await.map_err(protocol_error)?;
         let contents = ResourceContents::text(page.text(), request.uri).with_mime_type(resources::JSON);
         Ok(ReadResourceResult::new(vec![contents]).into())
     }
@@ -195,7 +195,7 @@ fn no_tool(name: &str, groups: &[Group]) -> ErrorData {
 }
 
 /// An error where the protocol has no tool result.
-fn wrong(error: ToolError) -> ErrorData {
+fn protocol_error(error: ToolError) -> ErrorData {
     let text = error.clone().from_tool("why").to_string();
     match error.code.as_str() {
         "not_found" | "gone" => ErrorData::resource_not_found(text, None),

@@ -8,8 +8,8 @@
 //!
 //! The end of stdin is detected where bytes are read, not where messages are parsed: finished responses are still sent, and waits end at once.
 
-use crate::arguments::keep;
 use crate::error::ToolError;
+use crate::exact::mark;
 use crate::member::{Find, Member, Wish};
 use crate::server::{Members, Server};
 use crate::tools::Group;
@@ -22,7 +22,7 @@ use std::io;
 use std::pin::Pin;
 use std::sync::Arc;
 use std::task::{Context, Poll, ready};
-use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
+use tokio::io::{AsyncRead, ReadBuf};
 
 /// Bytes that are read at once.
 const CHUNK: usize = 8 << 10;
@@ -58,34 +58,23 @@ pub fn serve(find: Find, wish: Wish, groups: Vec<Group>, stop: Until) -> Until {
     // Boxed, so that the crate of the command line does not compile the protocol again.
     Box::pin(async move {
         let (input, output) = stdio_pipes();
-        serve_streams(find, wish, groups, input, output, stop).await;
-    })
-}
-
-/// The same over any pair of streams.
-pub async fn serve_streams(
-    find: Find,
-    wish: Wish,
-    groups: Vec<Group>,
-    input: impl AsyncRead + Send + Unpin + 'static,
-    output: impl AsyncWrite + Send + Unpin + 'static,
-    stop: impl Future<Output = ()>,
-) {
-    let member = Member::new(find, wish);
-    let server = Server(Box::new(StdioMember { member: member.clone(), groups }));
-    let input = Lines { input, member: member.clone(), read: Vec::new(), ready: Bytes::new(), ended: false };
-    let served = async {
-        // A client that closes stdin before `initialize` is not an error.
-        if let Ok(running) = server.serve((input, output)).await {
-            let _ = running.waiting().await;
+        let member = Member::new(find, wish);
+        let server = Server(Box::new(StdioMember { member: member.clone(), groups }));
+        let input =
+            Lines { input, member: member.clone(), read: Vec::new(), ready: Bytes::new(), ended: false };
+        let served = async {
+            // A client that closes stdin before `initialize` is not an error.
+            if let Ok(running) = server.serve((input, output)).await {
+                let _ = running.waiting().await;
+            }
+        };
+        tokio::select! {
+            () = served => {}
+            () = stop => {}
         }
-    };
-    tokio::select! {
-        () = served => {}
-        () = stop => {}
-    }
-    member.end_waits();
-    member.leave().await;
+        member.end_waits();
+        member.leave().await;
+    })
 }
 
 /// The client's messages, one per line. Ends the member's waits at the end of the input.
@@ -110,7 +99,7 @@ impl<R> Lines<R> {
         };
         let lines: Vec<u8> = self.read.drain(..end).collect();
         self.ready =
-            lines.split_inclusive(|byte| *byte == b'\n').flat_map(|line| keep(line).into_owned()).collect();
+            lines.split_inclusive(|byte| *byte == b'\n').flat_map(|line| mark(line).into_owned()).collect();
     }
 }
 

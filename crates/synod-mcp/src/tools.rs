@@ -17,6 +17,7 @@ mod auctions;
 mod ballots;
 mod blobs;
 mod command;
+mod context;
 mod docs;
 mod elections;
 mod groups;
@@ -37,21 +38,16 @@ mod wait;
 mod why;
 mod work;
 
-use crate::args::{self, Args};
+use crate::args::{self, Args, WAIT_MAX_S};
 use crate::error::ToolError;
-use crate::handle::{Delivery, Handle};
-use crate::member::{Boxed, Guard, Member};
+use crate::member::Boxed;
 use crate::reply::Reply;
 pub(crate) use command::Outcome;
+pub(crate) use context::Cx;
 use rmcp::model::{JsonObject, Tool as Shown, ToolAnnotations};
 use serde_json::{Value, json};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
-use tokio::sync::watch;
-use tokio_util::sync::CancellationToken;
-
-/// The longest wait, in seconds: clients give up on a call after 60.
-pub(crate) const WAIT_MAX_S: u64 = 50;
 
 /// How long a call may take, including a restart of the node.
 const ANSWER: Duration = Duration::from_secs(WAIT_MAX_S + 8);
@@ -192,136 +188,6 @@ pub fn shown(groups: &[Group]) -> impl Iterator<Item = &'static Tool> {
     all().filter(|tool| tool.group == Group::Core || groups.contains(&tool.group))
 }
 
-/// What a call has acquired for the model; released if the call is cancelled.
-#[derive(Debug, Default)]
-pub(crate) struct Acquired {
-    /// Mail; acknowledged when the model calls again.
-    pub mail: Vec<Handle>,
-    /// Messages of groups; leased until the model settles them.
-    pub deliveries: Vec<Delivery>,
-    /// Claimed tasks.
-    pub tasks: Vec<Handle>,
-    /// Acquired locks.
-    pub locks: Vec<Handle>,
-}
-
-/// The context of one call.
-#[derive(Clone, Debug)]
-pub(crate) struct Cx {
-    pub(crate) member: Arc<Member>,
-    /// The name of the client program.
-    pub(crate) client: Arc<str>,
-    /// Cancelled when the client is gone or has cancelled the call.
-    pub(crate) cancelled: CancellationToken,
-    /// The optional groups that the client has.
-    groups: Arc<[Group]>,
-    /// Whether a connection waits for the response; `None` if that is always so.
-    pub(crate) connected: Option<watch::Receiver<bool>>,
-    /// What this call has acquired.
-    acquired: Arc<Mutex<Acquired>>,
-}
-
-impl Cx {
-    /// The context for a call of this member.
-    pub(crate) fn new(
-        member: Arc<Member>,
-        client: Arc<str>,
-        cancelled: CancellationToken,
-        groups: &[Group],
-    ) -> Cx {
-        Cx { member, client, cancelled, groups: groups.into(), connected: None, acquired: Arc::default() }
-    }
-
-    /// Whether the client has the tools of this group.
-    pub(crate) fn has(&self, group: Group) -> bool {
-        group == Group::Core || self.groups.contains(&group)
-    }
-
-    /// The name of the member's space; `None` if it cannot be found.
-    async fn space(&self) -> Option<String> {
-        self.member.space().await.ok().map(|space| space.name().to_owned())
-    }
-
-    /// Records mail in the reply.
-    pub(crate) fn add_mail(&self, messages: &[Value]) {
-        self.acquired().mail.extend(messages.iter().map(|message| Handle::of(message, "message")));
-    }
-
-    /// Records messages of groups in the reply.
-    pub(crate) fn add_deliveries(&self, deliveries: &[Delivery]) {
-        self.acquired().deliveries.extend_from_slice(deliveries);
-    }
-
-    pub(crate) fn acquired(&self) -> MutexGuard<'_, Acquired> {
-        self.acquired.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
-    /// Sends the query `machine.verb`.
-    pub(crate) async fn ask(&self, machine: &str, verb: &str, body: Value) -> Result<Value, ToolError> {
-        self.member.ask(machine, verb, body).await
-    }
-
-    /// The sender of the first unread message, if there is one.
-    async fn mail_from(&self) -> Option<String> {
-        let me = self.member.name()?;
-        let inbox = self.ask("mail", "inbox", json!({"agent": me, "limit": 1})).await.ok()?;
-        let from = inbox["messages"].get(0)?["from"].as_str()?;
-        Some(format!("`{}`", crate::quote::short(from, 100)))
-    }
-
-    /// The member's own queue, if it has a task to claim.
-    async fn own_queue(&self) -> Result<Option<String>, ToolError> {
-        let me = self.member.agent(&self.client).await?;
-        let shown = match self.ask("space", "pending", json!({ "agent": me.handle() })).await {
-            Err(error) if error.code == "unavailable" => return Err(error),
-            // An older node does not have this query.
-            shown => shown.unwrap_or_default(),
-        };
-        Ok(crate::quote::rows(&shown, "pending")
-            .iter()
-            .find_map(|item| item["queue"].as_str())
-            .map(str::to_owned))
-    }
-
-    /// The account that the member pays from: its own if its credential is an admin's, else that of the credential.
-    async fn account(&self) -> Result<String, ToolError> {
-        let me = self.ask("space", "me", json!({})).await?;
-        if me["role"] != "admin" {
-            return Ok(crate::quote::text_of(&me["principal"]));
-        }
-        self.member.agent(&self.client).await?;
-        Ok(self.member.name().unwrap_or_default())
-    }
-
-    /// The first ballot that needs the member's vote, if it has the tools for that.
-    async fn ballot_to_vote_in(&self) -> Option<Value> {
-        let me = self.member.name().filter(|_| self.has(Group::Decide))?;
-        let asked = json!({"voter": me, "unvoted": true, "state": "open", "limit": 1});
-        let mut open = self.ask("ballot", "list", asked).await.ok()?;
-        open["ballots"].get_mut(0).map(|row| row["ballot"].take())
-    }
-
-    /// Sends the command `machine.verb` as the member.
-    pub(crate) async fn call(&self, machine: &str, verb: &str, body: Value) -> Result<Value, ToolError> {
-        self.keyed(machine, verb, body, None, &[]).await
-    }
-
-    /// The same with the model's request key and with guards.
-    pub(crate) async fn keyed(
-        &self,
-        machine: &str,
-        verb: &str,
-        body: Value,
-        key: Option<&str>,
-        guards: &[Guard],
-    ) -> Result<Value, ToolError> {
-        if key.is_some_and(|key| key.is_empty() || key.chars().any(char::is_control)) {
-            return Err(ToolError::invalid("`key` is empty or has a control character"));
-        }
-        self.member.call(&self.client, machine, verb, &body, key, guards).await
-    }
-}
-
 impl Tool {
     /// Defaults for the rows of this group: not idempotent, arguments sent unchanged, and a reply with the fields of `returns`.
     const fn of(group: Group) -> Tool {
@@ -410,9 +276,9 @@ impl Tool {
         }
         if SHOWS_SPACE.contains(&self.name)
             && !cx.member.wish.obvious
-            && let Some(space) = cx.space().await
+            && let Ok(space) = cx.member.space().await
         {
-            reply.text.push_str(&format!("\n(in the space `{space}`)"));
+            reply.text.push_str(&format!("\n(in the space `{}`)", space.name()));
         }
         // An agent that always has work, or waits for something else, would never call `wait`.
         if self.name != "wait" {
@@ -432,7 +298,7 @@ impl Tool {
 
     /// The entry for `tools/list`; with `as_argument`, each call may name its agent.
     pub fn show(&self, as_argument: bool) -> Shown {
-        let mut takes = args::schema(self.takes());
+        let mut takes = args::schema(&self.takes());
         let mut about = self.about.to_owned();
         if as_argument {
             takes["properties"]["as"] = json!({"type": "string"});
@@ -450,7 +316,7 @@ impl Tool {
             }
         }
         Shown::new(self.name, about, Arc::new(takes))
-            .with_raw_output_schema(Arc::new(args::schema(self.returns())))
+            .with_raw_output_schema(Arc::new(args::schema(&self.returns())))
             .with_annotations(annotations)
     }
 }

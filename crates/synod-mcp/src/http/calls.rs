@@ -13,15 +13,16 @@
 //!
 //! Invariants: only the newest listener gets events · a call is found only under its own session · nothing is kept for longer than `KEPT` after the end of a call.
 
+use super::Answer;
+use crate::locked;
 use bytes::Bytes;
 use http_body_util::BodyExt;
-use http_body_util::combinators::BoxBody;
 use hyper::body::Frame;
 use hyper::{HeaderMap, Response};
 use std::collections::HashMap;
 use std::convert::Infallible;
 use std::pin::Pin;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard};
 use std::task::{Context, Poll, Waker};
 use std::time::Duration;
 use tokio::sync::watch;
@@ -59,12 +60,12 @@ impl Calls {
         session: String,
         call: Arc<Call>,
         gone: DropGuard,
-        response: Response<BoxBody<Bytes, Infallible>>,
-    ) -> Response<BoxBody<Bytes, Infallible>> {
+        response: Answer,
+    ) -> Answer {
         let (parts, mut body) = response.into_parts();
         call.stream().headers = parts.headers.clone();
         let listener = call.listen(0);
-        self.all().entry(session.clone()).or_default().push(call.clone());
+        locked(&self.0).entry(session.clone()).or_default().push(call.clone());
         let calls = self.clone();
         tokio::spawn(async move {
             let mut gone = Some(gone);
@@ -88,8 +89,8 @@ impl Calls {
     }
 
     /// The events after this one, including future ones; `None` if it belongs to no call of this session.
-    pub fn resume(&self, session: &str, last: &str) -> Option<Response<BoxBody<Bytes, Infallible>>> {
-        let calls = self.all().get(session)?.clone();
+    pub fn resume(&self, session: &str, last: &str) -> Option<Answer> {
+        let calls = locked(&self.0).get(session)?.clone();
         let (call, next) = calls.into_iter().find_map(|call| {
             let at = call.stream().events.iter().position(|event| id(event) == Some(last.as_bytes()))?;
             Some((call, at + 1))
@@ -102,21 +103,17 @@ impl Calls {
 
     /// Removes the calls of a session that has ended.
     pub fn end(&self, session: &str) {
-        self.all().remove(session);
+        locked(&self.0).remove(session);
     }
 
     fn forget(&self, session: &str, call: &Arc<Call>) {
-        let mut all = self.all();
+        let mut all = locked(&self.0);
         if let Some(calls) = all.get_mut(session) {
             calls.retain(|known| !Arc::ptr_eq(known, call));
             if calls.is_empty() {
                 all.remove(session);
             }
         }
-    }
-
-    fn all(&self) -> MutexGuard<'_, HashMap<String, Vec<Arc<Call>>>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
@@ -139,7 +136,7 @@ impl Call {
     }
 
     fn stream(&self) -> MutexGuard<'_, Stream> {
-        self.stream.lock().unwrap_or_else(PoisonError::into_inner)
+        locked(&self.stream)
     }
 
     fn update(&self, update: impl FnOnce(&mut Stream)) {

@@ -1,14 +1,28 @@
 //! What a member holds: tasks, locks and messages. Used for better messages, and to acknowledge mail once the model calls again.
 
-use super::{Member, QUEUES_MAX};
+use super::Member;
 use crate::handle::{Delivery, Handle};
-use crate::tools::Acquired;
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+/// How many queues are watched in addition to the default one: those requested last.
+const QUEUES_MAX: usize = 7;
 /// Limit for remembered messages of groups.
 const DELIVERIES_MAX: usize = 1_000;
+
+/// What a call has acquired for the model; released if the call is cancelled.
+#[derive(Debug, Default)]
+pub(crate) struct Acquired {
+    /// Mail; acknowledged when the model calls again.
+    pub mail: Vec<Handle>,
+    /// Messages of groups; leased until the model settles them.
+    pub deliveries: Vec<Delivery>,
+    /// Claimed tasks.
+    pub tasks: Vec<Handle>,
+    /// Acquired locks.
+    pub locks: Vec<Handle>,
+}
 
 /// Whether both lists have the same names, in any order.
 pub(super) fn same(one: &[String], other: &[String]) -> bool {
@@ -17,9 +31,11 @@ pub(super) fn same(one: &[String], other: &[String]) -> bool {
 }
 
 impl Member {
-    /// Records a task that was claimed.
-    pub(crate) fn took_task(&self, handle: Handle) {
-        self.state().tasks.insert(handle.number, handle);
+    /// Records a task that was claimed, and the trace that it was pushed in.
+    pub(crate) fn took_task(&self, handle: Handle, trace: Option<&str>) {
+        let mut state = self.state();
+        state.tasks.insert(handle.number, handle);
+        state.traces.extend(trace.map(|trace| (handle.number, trace.to_owned())));
     }
 
     /// Forgets a task that ended or was lost.
@@ -27,11 +43,6 @@ impl Member {
         let mut state = self.state();
         state.tasks.remove(&handle.number);
         state.traces.remove(&handle.number);
-    }
-
-    /// Remembers the trace of a task.
-    pub(crate) fn traces(&self, handle: Handle, trace: Option<&str>) {
-        self.state().traces.extend(trace.map(|trace| (handle.number, trace.to_owned())));
     }
 
     /// The trace of what it does now: that of its task, if it holds exactly one.

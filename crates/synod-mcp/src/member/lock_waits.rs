@@ -16,10 +16,10 @@ use super::Member;
 use super::holds::same;
 use crate::error::ToolError;
 use crate::handle::Handle;
-use crate::quote::{clock, short};
+use crate::quote::{clock, now_ms, short};
 use serde_json::{Value, json};
 use std::sync::{Arc, Weak};
-use std::time::{Duration, SystemTime, UNIX_EPOCH};
+use std::time::Duration;
 use synod_client::Error;
 use tokio::sync::watch;
 use tokio::task::AbortHandle;
@@ -62,7 +62,7 @@ impl QueuedLock {
 
     /// Keeps the wait after the call; returns its name.
     pub(crate) fn keep(mut self) -> String {
-        word(self.number.take().unwrap_or_default())
+        line_name(self.number.take().unwrap_or_default())
     }
 }
 
@@ -81,7 +81,7 @@ impl Drop for QueuedLock {
 
 /// Calls of the model.
 #[derive(Clone, Copy, Debug, Default)]
-pub(super) struct Calls {
+pub(super) struct Activity {
     /// Calls in progress; the reply of each may mention a granted lock.
     under_way: usize,
     /// The end of the last successful call.
@@ -98,7 +98,7 @@ impl Drop for UnderWay {
 }
 
 /// The name of a wait.
-pub(crate) fn word(number: u64) -> String {
+pub(crate) fn line_name(number: u64) -> String {
     format!("line-{number}")
 }
 
@@ -223,7 +223,7 @@ impl Member {
     }
 
     /// Notes for the next call that the lock was released.
-    fn returned_unasked(&self, number: u64, came: SystemTime) {
+    fn returned_unasked(&self, number: u64, granted_ms: u64) {
         let mut state = self.state();
         let Some(mut wait) = state.lock_waits.remove(&number) else { return };
         // Dropping the wait would abort this task.
@@ -232,7 +232,7 @@ impl Member {
         state.notices.push(format!(
             "the lock on {} was granted at {} and released, because you made no call for {} s: call lock {{\"paths\":{paths}}} again if you still need it",
             short(&wait.names.join(", "), 200),
-            time_of_day(came),
+            clock(granted_ms),
             self.wish.unasked.as_secs()
         ));
         drop(state);
@@ -248,11 +248,11 @@ async fn keep_while_asked(
     number: u64,
     granted: &Value,
     patience: Duration,
-    mut calls: watch::Receiver<Calls>,
+    mut calls: watch::Receiver<Activity>,
 ) {
-    let (came, mut since) = (SystemTime::now(), Instant::now());
+    let (granted_ms, mut since) = (now_ms(), Instant::now());
     loop {
-        let Calls { under_way, reported } = *calls.borrow_and_update();
+        let Activity { under_way, reported } = *calls.borrow_and_update();
         since = reported.map_or(since, |reported| reported.max(since));
         if under_way == 0 && since.elapsed() >= patience {
             let Some(member) = member.upgrade() else { return };
@@ -260,7 +260,7 @@ async fn keep_while_asked(
                 return;
             }
             if member.release(granted).await {
-                return member.returned_unasked(number, came);
+                return member.returned_unasked(number, granted_ms);
             }
             // The node cannot be reached: try again later; until then the model may still get the lock.
             member.returning(number, false);
@@ -271,8 +271,4 @@ async fn keep_while_asked(
             changed = calls.changed() => if changed.is_err() { return },
         }
     }
-}
-
-fn time_of_day(time: SystemTime) -> String {
-    clock(time.duration_since(UNIX_EPOCH).unwrap_or_default().as_millis() as u64)
 }

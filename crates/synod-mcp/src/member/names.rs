@@ -59,14 +59,14 @@ impl Member {
     /// Joins as `CLIENT-N` with the lowest free number. See the [module](super).
     pub(super) async fn under_a_new_name(&self, client: &str) -> Result<Agent, ToolError> {
         let space = self.space().await?;
-        let stem = tame(client);
+        let stem = stem_of(client);
         let mut denied = false;
         for n in 1..=NAMES_MAX {
             let name = format!("{stem}-{n}");
             let shown = self.shown(space, &name).await?;
             let is_known = shown.is_some();
             // After one refusal, other existing names are most likely refused, too, and each refusal is written to the log.
-            if self.others(shown, None) || denied && is_known {
+            if self.is_taken(shown, None) || denied && is_known {
                 continue;
             }
             let agent = match self.enter(&name, &[]).await {
@@ -79,7 +79,7 @@ impl Member {
                 Err(error) => return Err(error.then_if("denied", ALLOWED)),
             };
             let own = agent.handle().rsplit_once('@').and_then(|(_, session)| session.parse().ok());
-            if !self.others(self.shown(space, &name).await?, own) {
+            if !self.is_taken(self.shown(space, &name).await?, own) {
                 return Ok(agent);
             }
             let _ = agent.leave().await;
@@ -100,7 +100,7 @@ impl Member {
     }
 
     /// Whether another process has a live session under this name; with `than`, only sessions older than that count.
-    fn others(&self, shown: Option<Value>, than: Option<u64>) -> bool {
+    fn is_taken(&self, shown: Option<Value>, than: Option<u64>) -> bool {
         let shown = shown.unwrap_or_default();
         let sessions = shown["sessions"].as_array().map_or(&[][..], Vec::as_slice);
         sessions.iter().any(|row| {
@@ -143,7 +143,7 @@ pub(super) fn check_handle(handle: &str) -> Result<(), ToolError> {
 }
 
 /// A valid name made from the client's name.
-fn tame(client: &str) -> String {
+fn stem_of(client: &str) -> String {
     let tame: String = client
         .to_lowercase()
         .chars()
@@ -194,7 +194,7 @@ mod tests {
             ("…", "agent"),
             ("", "agent"),
         ] {
-            assert_eq!(tame(client), name);
+            assert_eq!(stem_of(client), name);
         }
     }
 }

@@ -8,9 +8,9 @@ const WATCHED_MAX: usize = 100;
 /// Limit for remembered reports.
 const TOLD_MAX: usize = 2_000;
 
-/// The member's part in a ballot or auction.
+/// The member's role in a ballot or auction.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Part {
+pub(crate) enum Role {
     /// It opened the ballot or may vote in it.
     Votes,
     /// It called for bids.
@@ -22,28 +22,28 @@ pub(crate) enum Part {
 #[derive(Debug, Default)]
 pub(super) struct Watch {
     /// By number, which is unique in a space.
-    parts: BTreeMap<u64, Part>,
+    roles: BTreeMap<u64, Role>,
     reported: BTreeSet<String>,
 }
 
 impl Member {
     /// Watches this ballot or auction until it ends.
-    pub(crate) fn watch(&self, number: u64, part: Part) {
+    pub(crate) fn watch(&self, number: u64, role: Role) {
         let mut state = self.state();
-        state.watch.parts.insert(number, part);
-        if state.watch.parts.len() > WATCHED_MAX {
-            state.watch.parts.pop_first();
+        state.watch.roles.insert(number, role);
+        if state.watch.roles.len() > WATCHED_MAX {
+            state.watch.roles.pop_first();
         }
     }
 
     /// Stops watching, because the result was reported.
-    pub(crate) fn knows(&self, number: u64) {
-        self.state().watch.parts.remove(&number);
+    pub(crate) fn unwatch(&self, number: u64) {
+        self.state().watch.roles.remove(&number);
     }
 
     /// Ballots and auctions that are watched.
-    pub(crate) fn watched(&self) -> Vec<(u64, Part)> {
-        self.state().watch.parts.iter().map(|(number, part)| (*number, *part)).collect()
+    pub(crate) fn watched(&self) -> Vec<(u64, Role)> {
+        self.state().watch.roles.iter().map(|(number, role)| (*number, *role)).collect()
     }
 
     /// Whether this was reported before.

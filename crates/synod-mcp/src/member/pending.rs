@@ -8,11 +8,10 @@
 //!
 //! An idle model calls `wait` in a loop. Reusing the request costs no log entry and keeps its place in the queue.
 
-use super::Member;
+use super::{Acquired, Member};
 use crate::error::ToolError;
 use crate::handle::Handle;
 use crate::quote::rows;
-use crate::tools::Acquired;
 use serde_json::Value;
 use std::sync::{Arc, Weak};
 use std::time::{Duration, Instant};
@@ -77,8 +76,8 @@ impl Member {
         let (member, client, asked) = (self.clone(), client.clone(), commands.clone());
         let task = tokio::spawn(async move {
             let ended = member.first(&client, &asked).await;
-            if let Some(unheard) = member.came(number, ended) {
-                member.returned(&client, &asked, unheard).await;
+            if let Some(unheard) = member.store_result(number, ended) {
+                member.release_results(&client, &asked, unheard).await;
             }
         });
         if let Some(pending) = self.state().pending.get_mut(&number) {
@@ -93,7 +92,7 @@ impl Member {
     }
 
     /// Stores a result for the listeners; returns it if there are none.
-    fn came(
+    fn store_result(
         &self,
         number: u64,
         ended: Result<Vec<First>, ToolError>,
@@ -115,18 +114,20 @@ impl Member {
     }
 
     /// Releases results that no call listens for.
-    async fn returned(self: &Arc<Self>, client: &str, asked: &Commands, came: Result<Vec<First>, ToolError>) {
+    async fn release_results(
+        self: &Arc<Self>,
+        client: &str,
+        asked: &Commands,
+        came: Result<Vec<First>, ToolError>,
+    ) {
         let mut acquired = Acquired::default();
         for First { n, outcome } in came.into_iter().flatten() {
             let Ok(reply) = outcome else { continue };
-            match asked[n].0 {
-                "queue.claim" => {
-                    acquired.tasks.extend(rows(&reply, "tasks").iter().map(|row| Handle::of(row, "task")));
-                }
-                _ => acquired
-                    .mail
-                    .extend(rows(&reply, "messages").iter().map(|row| Handle::of(row, "message"))),
-            }
+            let (held, list, field) = match asked[n].0 {
+                "queue.claim" => (&mut acquired.tasks, "tasks", "task"),
+                _ => (&mut acquired.mail, "messages", "message"),
+            };
+            held.extend(rows(&reply, list).iter().map(|row| Handle::of(row, field)));
         }
         self.give_back(client, acquired).await;
     }
@@ -185,7 +186,7 @@ impl Drop for Listener {
             state.pending.remove(&number);
             drop(state);
             let client = self.client.clone();
-            runtime.spawn(async move { member.returned(&client, &asked, came).await });
+            runtime.spawn(async move { member.release_results(&client, &asked, came).await });
             return;
         }
         drop(state);

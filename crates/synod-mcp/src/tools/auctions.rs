@@ -11,7 +11,7 @@ use super::items::{self, Item};
 use super::{Cx, Group, IDEMPOTENT, Outcome, READ_ONLY, Tool, WAIT_MAX_S};
 use crate::args::Args;
 use crate::error::ToolError;
-use crate::member::Part;
+use crate::member::Role;
 use crate::quote::{many, rows, short, text_of, word};
 use crate::reply::{Reply, Rows};
 use serde_json::{Value, json};
@@ -29,7 +29,7 @@ pub(super) const TOOLS: [Tool; 5] = [
         takes: "market* task* capability to=invited most=reserve seconds=reply_ms sealed !key",
         returns: "auction*",
         render: |outcome, _| {
-            outcome.cx.member.watch(outcome["auction"].as_u64().unwrap_or_default(), Part::Called);
+            outcome.cx.member.watch(outcome["auction"].as_u64().unwrap_or_default(), Role::Called);
             let on = json!({"auction": outcome["auction"], "wait_s": WAIT_MAX_S});
             let market = outcome.sent("market");
             outcome.reply(format!("bidding is open in `{market}`; call auction {on} to wait for the winner"))
@@ -67,7 +67,7 @@ pub(super) const TOOLS: [Tool; 5] = [
             if outcome["bid"].is_null() {
                 return outcome.reply(format!("you declined auction {auction}"));
             }
-            outcome.cx.member.watch(auction, Part::Bid);
+            outcome.cx.member.watch(auction, Role::Bid);
             let cost = outcome.sent("cost");
             outcome.reply(format!("you bid {cost}; call wait {{\"seconds\":50}} for the result"))
         },
@@ -100,7 +100,7 @@ pub(super) const TOOLS: [Tool; 5] = [
 fn auction(outcome: &Outcome<'_>, room: usize) -> Reply {
     let (shown, number) = (&outcome.answer, outcome.number("auction"));
     if is_over(shown) {
-        outcome.cx.member.knows(number);
+        outcome.cx.member.unwatch(number);
     }
     let reason = shown["reason"].as_str().filter(|reason| !reason.is_empty());
     let then = match reason {

@@ -3,7 +3,7 @@
 use super::{Cx, Group, IDEMPOTENT, READ_ONLY, Tool, WAIT_MAX_S, why};
 use crate::args::Args;
 use crate::error::ToolError;
-use crate::member::Part;
+use crate::member::Role;
 use crate::quote::{quoted, rows, short, word};
 use crate::reply::Reply;
 use serde_json::{Value, json};
@@ -24,7 +24,7 @@ pub(super) const TOOLS: [Tool; 4] = [
         },
         render: |outcome, _| {
             let ballot = &outcome["ballot"];
-            outcome.cx.member.watch(ballot.as_u64().unwrap_or_default(), Part::Votes);
+            outcome.cx.member.watch(ballot.as_u64().unwrap_or_default(), Role::Votes);
             let (needed, total) = (&outcome["needed"], &outcome["total"]);
             let on = json!({"ballot": ballot, "wait_s": WAIT_MAX_S});
             let open = format!("ballot {ballot} is open: an option needs {needed} of {total}");
@@ -46,8 +46,8 @@ pub(super) const TOOLS: [Tool; 4] = [
         render: |outcome, _| {
             let ballot = outcome.number("ballot");
             match outcome["state"] == "open" {
-                true => outcome.cx.member.watch(ballot, Part::Votes),
-                false => outcome.cx.member.knows(ballot),
+                true => outcome.cx.member.watch(ballot, Role::Votes),
+                false => outcome.cx.member.unwatch(ballot),
             }
             let again = if outcome["again"] == true { " already" } else { "" };
             outcome.reply(format!("you voted{again}; {}", status(ballot, &outcome.answer)))
@@ -79,7 +79,7 @@ pub(super) const TOOLS: [Tool; 4] = [
         returns: "state*",
         render: |outcome, _| {
             let kind = if outcome.args.has("ballot") { "ballot" } else { "auction" };
-            outcome.cx.member.knows(outcome.number(kind));
+            outcome.cx.member.unwatch(outcome.number(kind));
             outcome.reply(format!("{kind} {} is cancelled", outcome.number(kind)))
         },
         ..Tool::of(Group::Decide)
@@ -100,7 +100,7 @@ async fn ballots(cx: Cx, args: Args) -> Result<Reply, ToolError> {
     let Some(ballot) = args.number("ballot") else { return open(&cx).await };
     let ended = cx.ask("ballot", "await", args.fields("ballot", "await", &[])?).await?;
     if ended["waiting"] != true {
-        cx.member.knows(ballot);
+        cx.member.unwatch(ballot);
     }
     let because = why::because(&cx, &format!("ballot:{ballot}")).await?;
     Ok(Reply::fit(|room| {

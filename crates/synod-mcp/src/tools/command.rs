@@ -6,13 +6,12 @@
 //! ```
 
 use super::{Cx, Tool};
-use crate::args::{Args, Param, params};
+use crate::args::{Args, Param, WAIT_MAX_S, params};
 use crate::error::ToolError;
 use crate::handle::{Handle, Lead};
 use crate::member::Guard;
 use crate::quote::{short, text_of};
 use crate::reply::Reply;
-use crate::tools::WAIT_MAX_S;
 use serde_json::{Value, json};
 use std::ops::Index;
 use synod_core::catalogue::{self, Spec};
@@ -46,7 +45,7 @@ impl Outcome<'_> {
     /// A reply with this text and the fields of the tool's `returns`.
     pub(super) fn reply(&self, text: impl Into<String>) -> Reply {
         let fields = self.tool.returns();
-        fields.fold(Reply::new(text), |reply, param| reply.maybe(param.name, self.value(&param)))
+        fields.iter().fold(Reply::new(text), |reply, param| reply.maybe(param.name, self.value(param)))
     }
 
     /// The value of a result field: from the response; with `<` from the sent fields; with an @ a handle from both.
@@ -87,16 +86,15 @@ impl Tool {
     }
 
     /// Its arguments.
-    pub(super) fn takes(&self) -> impl Iterator<Item = Param> {
-        let fields = self.specs().flat_map(|(spec, _)| spec.fields).collect::<Vec<_>>();
-        params(self.takes, move |name| fields.iter().find(|field| field.name == name).copied())
+    pub(super) fn takes(&self) -> Vec<Param> {
+        let fields: Vec<_> = self.specs().flat_map(|(spec, _)| spec.fields).collect();
+        params(self.takes, &fields)
     }
 
     /// The fields of its result.
-    pub(super) fn returns(&self) -> impl Iterator<Item = Param> {
-        let fields = self.specs().flat_map(|(spec, _)| spec.reply).collect::<Vec<_>>();
-        params(self.returns, move |name| fields.iter().find(|field| field.name == name).copied())
-            .map(Param::open)
+    pub(super) fn returns(&self) -> Vec<Param> {
+        let fields: Vec<_> = self.specs().flat_map(|(spec, _)| spec.reply).collect();
+        params(self.returns, &fields).into_iter().map(Param::open).collect()
     }
 
     /// The command that the arguments select.

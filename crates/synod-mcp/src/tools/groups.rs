@@ -66,7 +66,7 @@ async fn take(cx: Cx, args: Args) -> Result<Reply, ToolError> {
     })?;
     let found = rows(&fetched, "messages");
     let taken: Vec<Delivery> = found.iter().map(|message| delivery(&group, message)).collect();
-    cx.add_deliveries(&taken);
+    cx.acquired().deliveries.extend_from_slice(&taken);
     let items: Vec<Item> = found.iter().zip(&taken).map(|(message, taken)| item(message, taken)).collect();
     let missed = fetched["missed"].as_u64();
     let head = match &taken[..] {

@@ -86,7 +86,7 @@ pub(super) fn names(
 }
 
 /// All `topics` or `journals` with their facts; `makes` is the tool that creates one.
-pub(super) fn which(outcome: &Outcome<'_>, list: &str, name: &str, makes: &str) -> Reply {
+pub(super) fn listing(outcome: &Outcome<'_>, list: &str, name: &str, makes: &str) -> Reply {
     let mut page = resources::rows(&outcome.answer, list, name, &format!("synod://{list}"));
     let mut text = match rows(&page.shows, list) {
         [] => format!("there are no {list}; {makes} creates one"),

@@ -3,6 +3,8 @@
 use super::{Cx, Group, IDEMPOTENT, Tool};
 use crate::args::Args;
 use crate::error::ToolError;
+use crate::handle::agent_name;
+use crate::quote::rows;
 use crate::reply::Reply;
 use serde_json::json;
 
@@ -24,9 +26,9 @@ async fn join(cx: Cx, args: Args) -> Result<Reply, ToolError> {
     let (name, capabilities) = (args.text("name"), args.texts("capabilities"));
     let agent = cx.member.rename(&cx.client, name.as_deref(), &capabilities).await?;
     let handle = agent.handle().to_owned();
-    let name = handle.split('@').next().unwrap_or_default().to_owned();
+    let name = agent_name(&handle).to_owned();
     let here = cx.ask("agent", "list", json!({"state": "here", "limit": OTHERS_MAX + 1})).await?;
-    let names = here["agents"].as_array().into_iter().flatten().filter_map(|row| row["agent"].as_str());
+    let names = rows(&here, "agents").iter().filter_map(|row| row["agent"].as_str());
     let others: Vec<&str> = names.filter(|other| *other != name).take(OTHERS_MAX).collect();
     let (space, queue) = (agent.name(), &cx.member.wish.queue);
     let alone = match &others[..] {

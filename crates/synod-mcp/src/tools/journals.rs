@@ -2,7 +2,7 @@
 //!
 //! Here a revision is the number of events up to it, so 0 means none, as with shared keys. The node counts from 0.
 
-use super::items::{Item, which};
+use super::items::{Item, listing};
 use super::topics::{PAGE, PAGE_BYTES};
 use super::{Group, Outcome, READ_ONLY, Tool};
 use crate::args::Args;
@@ -34,7 +34,7 @@ pub(super) const TOOLS: [Tool; 2] = [
         prepare: place,
         render: |outcome, room| match outcome.args.has("journal") || outcome.args.has("category") {
             true => events(outcome, room),
-            false => which(outcome, "journals", "journal", "remember"),
+            false => listing(outcome, "journals", "journal", "remember"),
         },
         on_refusal: |args, error| {
             let oldest = error.current.map(|revision| (revision + 1).to_string());

@@ -7,7 +7,7 @@ use super::{Cx, Group, IDEMPOTENT, Tool};
 use crate::args::Args;
 use crate::error::ToolError;
 use crate::handle::Handle;
-use crate::member::lock_waits::word;
+use crate::member::line_name;
 use crate::quote::{rows, short};
 use crate::reply::Reply;
 use serde_json::{Value, json};
@@ -47,53 +47,45 @@ async fn lock(cx: Cx, args: Args) -> Result<Reply, ToolError> {
     }
     let names = paths.iter().map(|path| name(&cx, path)).collect::<Result<Vec<_>, _>>()?;
     // A repeated call, whose first response was lost or late, must not lock twice.
-    if let Some(again) = again(&cx, &names, shared).await {
-        return Ok(again);
+    if let Some(reply) = already_held(&cx, &names, shared).await {
+        return Ok(reply);
     }
-    if let Some(number) = cx.member.lock_wait_for(&names, shared) {
-        let ended = cx.member.lock_wait_ended(Some(number), Duration::from_secs(wait_s)).await;
-        return match ended {
-            Some(Ok(granted)) => Ok(rendered(&cx, &granted).await),
-            Some(Err(error)) => Err(circle(held(error, &paths), &cx)),
-            None if cx.member.lock_wait_for(&names, shared) == Some(number) => {
-                Ok(still(&before(&cx).await, &word(number), &names))
-            }
-            // Another call has returned the result of this wait.
-            None => again(&cx, &names, shared).await.ok_or_else(|| {
-                ToolError::new("gone", "waiting for this lock was cancelled; call lock again")
-            }),
-        };
-    }
+    let limit = Duration::from_secs(wait_s);
     let body = json!({
         "names": names, "shared": shared, "session": true, "note": note, "wait_ms": (wait_s > 0).then_some(LINE_MS),
     });
-    if wait_s == 0 {
-        let granted =
-            cx.call("lock", "acquire", body).await.map_err(|error| circle(held(error, &paths), &cx))?;
-        return Ok(rendered(&cx, &granted).await);
-    }
-    let line = cx.member.queue_for_lock(&cx.client, body);
-    match cx.member.lock_wait_ended(line.number(), Duration::from_secs(wait_s)).await {
-        Some(Ok(granted)) => Ok(rendered(&cx, &granted).await),
-        Some(Err(error)) => Err(held(error, &paths)),
-        None => {
-            let before = before(&cx).await;
-            Ok(still(&before, &line.keep(), &names))
+    let ended = if let Some(number) = cx.member.lock_wait_for(&names, shared) {
+        match cx.member.lock_wait_ended(Some(number), limit).await {
+            Some(ended) => ended,
+            None if cx.member.lock_wait_for(&names, shared) == Some(number) => {
+                return Ok(still_waiting(&agents_ahead(&cx).await, &line_name(number), &names));
+            }
+            // Another call has returned the result of this wait.
+            None => {
+                let cancelled =
+                    ToolError::new("gone", "waiting for this lock was cancelled; call lock again");
+                return already_held(&cx, &names, shared).await.ok_or(cancelled);
+            }
         }
-    }
-    .map_err(|error| circle(error, &cx))
+    } else if wait_s == 0 {
+        cx.call("lock", "acquire", body).await
+    } else {
+        let line = cx.member.queue_for_lock(&cx.client, body);
+        match cx.member.lock_wait_ended(line.number(), limit).await {
+            Some(ended) => ended,
+            None => return Ok(still_waiting(&agents_ahead(&cx).await, &line.keep(), &names)),
+        }
+    };
+    let granted = ended.map_err(|error| with_advice(&cx, error, &paths))?;
+    Ok(rendered(&cx, &granted).await)
 }
 
 /// The lock with exactly these names that the member holds, if the node confirms it.
-async fn again(cx: &Cx, names: &[String], shared: bool) -> Option<Reply> {
+async fn already_held(cx: &Cx, names: &[String], shared: bool) -> Option<Reply> {
     let lock = cx.member.lock_over(names, shared)?;
     let body = json!({"agent": cx.member.name()?, "touching": names.first()?, "limit": 1000});
     let listed = cx.ask("lock", "list", body).await.ok()?;
-    let row = listed["locks"]
-        .as_array()?
-        .iter()
-        .find(|row| row["lock"].as_u64() == Some(lock.number) && row["fence"].as_u64() == Some(lock.fence));
-    if row.is_none() {
+    if !rows(&listed, "locks").iter().any(|row| Handle::of(row, "lock") == lock) {
         cx.member.ended_lock(lock);
         return None;
     }
@@ -111,41 +103,33 @@ pub(super) fn name(cx: &Cx, path: &str) -> Result<String, ToolError> {
     })
 }
 
-/// Adds the next call to `held`; without paths, for a wait that failed.
-pub(super) fn held(error: ToolError, paths: &[String]) -> ToolError {
-    let next = match paths {
-        [] => "call lock with the same paths to wait again, or do something else first".to_owned(),
-        paths => {
-            let paths = short(&json!(paths).to_string(), 200);
-            format!(
-                "call lock {{\"paths\":{paths},\"wait_s\":50}} to wait for it, or do something else first"
-            )
-        }
+/// Adds the next call to the refusal `held`. `paths` is empty for a wait that failed after its call.
+pub(super) fn with_advice(cx: &Cx, error: ToolError, paths: &[String]) -> ToolError {
+    let next = if error.what.contains("deadlock") {
+        // The same call would cause it again.
+        let first = match cx.member.locks().first() {
+            Some(lock) => format!("call unlock {{\"lock\":\"{lock}\"}} first"),
+            None => "stop waiting first with unlock".to_owned(),
+        };
+        format!("{first}, then lock with all the paths you need in one call")
+    } else if paths.is_empty() {
+        "call lock with the same paths to wait again, or do something else first".to_owned()
+    } else {
+        let paths = short(&json!(paths).to_string(), 200);
+        format!("call lock {{\"paths\":{paths},\"wait_s\":50}} to wait for it, or do something else first")
     };
     error.then_if("held", next)
-}
-
-/// Adds the next call to a deadlock, which the same call would cause again.
-pub(super) fn circle(error: ToolError, cx: &Cx) -> ToolError {
-    if !error.what.contains("deadlock") {
-        return error;
-    }
-    let first = match cx.member.locks().first() {
-        Some(lock) => format!("call unlock {{\"lock\":\"{lock}\"}} first"),
-        None => "stop waiting first with unlock".to_owned(),
-    };
-    error.then_if("held", format!("{first}, then lock with all the paths you need in one call"))
 }
 
 /// Records a granted lock and renders the reply, with a note on other locks of the same paths.
 async fn rendered(cx: &Cx, granted: &Value) -> Reply {
     let mut reply = taken(cx, granted);
-    say_again(cx, &mut reply).await;
+    mention_overlaps(cx, &mut reply).await;
     reply
 }
 
 /// Names other locks of the caller on the same paths: such a path is free only after all of them are released.
-pub(super) async fn say_again(cx: &Cx, reply: &mut Reply) {
+pub(super) async fn mention_overlaps(cx: &Cx, reply: &mut Reply) {
     let word = |value: &Value| value.as_str().map(str::to_owned);
     let new = reply.data.get("lock").and_then(word).unwrap_or_default();
     let own: BTreeSet<u64> = cx.member.locks().iter().map(|lock| lock.number).collect();
@@ -201,7 +185,7 @@ pub(super) fn taken(cx: &Cx, granted: &Value) -> Reply {
 }
 
 /// The agents that this member waits for.
-async fn before(cx: &Cx) -> Vec<String> {
+async fn agents_ahead(cx: &Cx) -> Vec<String> {
     let Some(name) = cx.member.name() else { return Vec::new() };
     let waits = cx.ask("lock", "waits", json!({"agent": name, "limit": 10})).await.unwrap_or_default();
     let behind = rows(&waits, "waits").iter().flat_map(|wait| rows(wait, "behind"));
@@ -210,7 +194,7 @@ async fn before(cx: &Cx) -> Vec<String> {
 }
 
 /// The reply when the lock was not granted in time.
-fn still(before: &[String], line: &str, names: &[String]) -> Reply {
+fn still_waiting(before: &[String], line: &str, names: &[String]) -> Reply {
     let behind = if before.is_empty() { String::new() } else { format!(" behind {}", before.join(", ")) };
     Reply::fit(|room| {
         Reply::new(format!(

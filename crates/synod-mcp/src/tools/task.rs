@@ -3,8 +3,7 @@
 use super::{Cx, Group, IDEMPOTENT, Tool};
 use crate::args::Args;
 use crate::error::ToolError;
-use crate::handle::Handle;
-use crate::member::list;
+use crate::handle::{Handle, list};
 use crate::quote::{payload, word};
 use crate::reply::Reply;
 use serde_json::{Value, json};
@@ -101,8 +100,7 @@ fn nothing(cx: &Cx, queue: &str) -> Reply {
 /// Records a claimed task.
 pub(super) fn taken(cx: &Cx, grant: &Value) -> Handle {
     let handle = Handle::of(grant, "task");
-    cx.member.took_task(handle);
-    cx.member.traces(handle, grant["trace"].as_str());
+    cx.member.took_task(handle, grant["trace"].as_str());
     cx.acquired().tasks.push(handle);
     handle
 }

@@ -1,6 +1,6 @@
 //! `publish`, `read_topic`: messages for all readers of a topic. Enabled by `--tools flow`.
 
-use super::items::{Item, which};
+use super::items::{Item, listing};
 use super::{Group, Outcome, READ_ONLY, Tool, WAIT_MAX_S};
 use crate::quote::{rows, word};
 use crate::reply::{Reply, Rows};
@@ -40,7 +40,7 @@ pub(super) const TOOLS: [Tool; 2] = [
         },
         render: |outcome, room| match outcome.args.has("topic") {
             true => messages(outcome, room),
-            false => which(outcome, "topics", "topic", "publish"),
+            false => listing(outcome, "topics", "topic", "publish"),
         },
         on_refusal: |args, error| {
             let start = error.current.map_or("start".to_owned(), |offset| offset.to_string());

@@ -16,7 +16,7 @@ use super::{Cx, Group, Tool};
 use super::{locks, task};
 use crate::args::Args;
 use crate::error::ToolError;
-use crate::handle::Handle;
+use crate::handle::{Handle, list};
 use crate::member::Commands;
 use crate::quote::{Payload, many, payload, short, text_of};
 use crate::reply::Reply;
@@ -79,13 +79,13 @@ async fn wait(cx: Cx, args: Args) -> Result<Reply, ToolError> {
         if wants("lock")
             && let Some(ended) = cx.member.lock_wait_ended(None, limit).await
         {
-            came.line(&cx, ended);
+            came.add_lock(&cx, ended);
             return came.rendered(&cx).await;
         }
         for command in &commands {
             let (machine, verb) = command.0.split_once('.').unwrap_or_default();
             let outcome = cx.call(machine, verb, command.1.clone()).await;
-            came.one(&cx, command, outcome);
+            came.add(&cx, command, outcome);
             if !came.mail.is_empty() || !came.grants.is_empty() {
                 return came.rendered(&cx).await;
             }
@@ -105,12 +105,12 @@ async fn wait(cx: Cx, args: Args) -> Result<Reply, ToolError> {
         // Dropping the listener closes its request, and the node takes back what it was about to grant.
         biased;
         Some(ended) = lines => {
-            came.line(&cx, ended);
+            came.add_lock(&cx, ended);
             false
         }
         ended = first => {
             for First { n, outcome } in ended? {
-                came.one(&cx, &commands[n], outcome.map_err(|refusal| ToolError::from(synod_client::Error::Refused(Box::new(refusal)))));
+                came.add(&cx, &commands[n], outcome.map_err(|refusal| ToolError::from(synod_client::Error::Refused(Box::new(refusal)))));
             }
             false
         }
@@ -130,7 +130,7 @@ async fn wait(cx: Cx, args: Args) -> Result<Reply, ToolError> {
 fn no_lock_wait(cx: &Cx) -> Reply {
     let held = match &cx.member.locks()[..] {
         [] => String::new(),
-        locks => format!(", and already hold {}", short(&crate::member::list(locks), 400)),
+        locks => format!(", and already hold {}", short(&list(locks), 400)),
     };
     let text =
         format!("no event: you wait for no lock{held}; call lock with `paths` and `wait_s` to get one");
@@ -149,12 +149,12 @@ struct Results {
 }
 
 impl Results {
-    fn one(&mut self, cx: &Cx, command: &(&str, Value), outcome: Result<Value, ToolError>) {
+    fn add(&mut self, cx: &Cx, command: &(&str, Value), outcome: Result<Value, ToolError>) {
         match (command, outcome) {
             (_, Err(error)) => self.error = Some(error),
             (("mail.receive", _), Ok(mut reply)) => {
                 if let Value::Array(messages) = reply["messages"].take() {
-                    cx.add_mail(&messages);
+                    cx.acquired().mail.extend(messages.iter().map(|message| Handle::of(message, "message")));
                     self.mail = messages;
                 }
             }
@@ -167,7 +167,7 @@ impl Results {
         }
     }
 
-    fn line(&mut self, cx: &Cx, ended: Result<Value, ToolError>) {
+    fn add_lock(&mut self, cx: &Cx, ended: Result<Value, ToolError>) {
         match ended {
             Ok(granted) => self.lock = Some(locks::taken(cx, &granted)),
             Err(error) => self.error = Some(error),
@@ -195,10 +195,10 @@ impl Results {
         // A refusal is an error only if there is no other event.
         let is_empty = self.mail.is_empty() && self.grants.is_empty() && self.decided.is_empty();
         if let Some(error) = self.error.take_if(|_| is_empty) {
-            return Err(locks::circle(locks::held(error, &[]), cx));
+            return Err(locks::with_advice(cx, error, &[]));
         }
         if let Some(lock) = &mut self.lock {
-            locks::say_again(cx, lock).await;
+            locks::mention_overlaps(cx, lock).await;
         }
         let n = self.mail.len() + self.decided.len() + self.grants.len().max(1);
         let idle = if is_empty && self.lock.is_none() { idle(cx).await } else { String::new() };
@@ -207,7 +207,7 @@ impl Results {
             let (mut came, mut lines) = (Vec::new(), Vec::new());
             if !self.mail.is_empty() {
                 came.push("mail");
-                let rendered = self.mail.iter().map(|message| letter(message, room / n));
+                let rendered = self.mail.iter().map(|message| message_row(message, room / n));
                 let (rendered, text): (Vec<Value>, Vec<String>) = rendered.unzip();
                 lines.extend(text);
                 reply = reply.with("mail", rendered);
@@ -246,7 +246,7 @@ impl Results {
 async fn idle(cx: &Cx) -> String {
     let held = cx.member.held();
     if !held.is_empty() {
-        return format!("no event; you hold {}", crate::member::list(&held));
+        return format!("no event; you hold {}", list(&held));
     }
     if cx.member.has_lock_waits() {
         return "no event; you still wait for a lock: call wait again".to_owned();
@@ -270,7 +270,7 @@ async fn idle(cx: &Cx) -> String {
 }
 
 /// The row and the lines of a message, with at most `room` bytes of its text.
-fn letter(message: &Value, room: usize) -> (Value, String) {
+fn message_row(message: &Value, room: usize) -> (Value, String) {
     let field = |name: &str| Some(&message[name]).filter(|value| !value.is_null()).map(text_of);
     let (number, from) = (text_of(&message["message"]), field("from").unwrap_or_default());
     let (subject, reply_to) = (field("subject"), field("reply_to"));
@@ -326,17 +326,17 @@ mod tests {
         for mail_first in [true, false] {
             let mut came = Results::default();
             if mail_first {
-                came.one(&cx, &receive, mail());
+                came.add(&cx, &receive, mail());
             }
-            came.one(&cx, &claim, refused());
+            came.add(&cx, &claim, refused());
             if !mail_first {
-                came.one(&cx, &receive, mail());
+                came.add(&cx, &receive, mail());
             }
             let reply = came.rendered(&cx).await.unwrap();
             assert!(reply.text.contains("message 7") && reply.text.contains("denied: "), "{}", reply.text);
         }
         let mut came = Results::default();
-        came.one(&cx, &claim, refused());
+        came.add(&cx, &claim, refused());
         assert_eq!(came.rendered(&cx).await.unwrap_err().code, "denied");
     }
 }

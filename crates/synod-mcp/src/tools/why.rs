@@ -7,11 +7,10 @@ use super::{Cx, Group, READ_ONLY, Tool};
 use crate::args::Args;
 use crate::error::ToolError;
 use crate::handle::Handle;
-use crate::quote::{many, plain, rest, rows, short, word};
+use crate::quote::{many, now_ms, plain, rest, rows, short, word};
 use crate::reply::{REPLY_MAX, Reply};
 use crate::resources;
 use serde_json::{Value, json};
-use std::time::SystemTime;
 
 /// The longest result of a task that is shown in full, in bytes.
 const RESULT_MAX: usize = 600;
@@ -32,7 +31,7 @@ pub(super) const TOOLS: [Tool; 1] = [Tool {
 async fn why(cx: Cx, args: Args) -> Result<Reply, ToolError> {
     let about = args.required("about").trim().to_owned();
     if about.starts_with("synod://") {
-        return Ok(resources::read(&cx, &about).await?.reply(&about));
+        return Ok(resources::read(&cx.member, &about).await?.reply(&about));
     }
     let kind = about.split_once(':').map(|(front, _)| front);
     let has_kind = kind.is_some_and(|front| front.chars().all(|c| c.is_ascii_lowercase()));
@@ -166,8 +165,7 @@ async fn found(cx: &Cx, about: &str) -> Result<Vec<Value>, ToolError> {
 
 /// The fields for `space.why`. With `now`, times such as "in 5 min" are relative to the present and not to the newest entry.
 pub(super) fn asked(about: &str) -> Value {
-    let now = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default().as_millis() as u64;
-    json!({"about": about, "now": now})
+    json!({"about": about, "now": now_ms()})
 }
 
 /// Converts the revisions of a journal for `recall`, which counts events from 1; the node counts from 0.

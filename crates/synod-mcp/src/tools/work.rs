@@ -48,7 +48,7 @@ async fn board(cx: Cx, args: Args) -> Result<Reply, ToolError> {
 
 async fn queues(cx: &Cx) -> Result<Reply, ToolError> {
     let uri = "synod://board";
-    let board = resources::read(cx, uri).await?;
+    let board = resources::read(&cx.member, uri).await?;
     let (found, pipelines) = (rows(&board.shows, "queues"), pipelines(cx).await?);
     Ok(Reply::fit(|room| {
         let page = Rows::that_fit(found, room, |row, _| {

@@ -2,7 +2,8 @@
 //!
 //! Each change is reported once. It is read from state; events only trigger the next look, so waiting writes nothing to the log.
 
-use crate::member::Part;
+use crate::handle::agent_name;
+use crate::member::Role;
 use crate::quote::{rows, short, word};
 use crate::tools::items::Item;
 use crate::tools::{Cx, Group, auctions, ballots};
@@ -65,17 +66,15 @@ impl News {
 
 /// Waits for a change.
 pub(super) async fn next(cx: &Cx, wants: Wants) -> News {
-    let machines: Vec<&str> = [(wants.vote, "ballot"), (wants.auction, "auction")]
-        .iter()
-        .filter(|(on, _)| *on)
-        .map(|(_, name)| *name)
-        .collect();
     let Ok(agent) = cx.member.agent(&cx.client).await else { return std::future::pending().await };
-    if machines.is_empty() {
-        return std::future::pending().await;
-    }
+    let machines = match (wants.vote, wants.auction) {
+        (true, true) => "ballot,auction",
+        (true, false) => "ballot",
+        (false, true) => "auction",
+        (false, false) => return std::future::pending().await,
+    };
     // Subscribe before the first look, so that no change is missed.
-    let mut events = agent.events(None, &[("machine", &machines.join(","))]);
+    let mut events = agent.events(None, &[("machine", machines)]);
     let Ok(()) = events.begin().await else { return std::future::pending().await };
     loop {
         let news = look(cx, wants).await;
@@ -93,15 +92,15 @@ pub(super) async fn next(cx: &Cx, wants: Wants) -> News {
 pub(super) async fn look(cx: &Cx, wants: Wants) -> News {
     let mut news = News::default();
     let Ok(agent) = cx.member.agent(&cx.client).await else { return news };
-    let me = agent.handle().split('@').next().unwrap_or_default().to_owned();
+    let me = agent_name(agent.handle());
     if wants.vote {
-        look_at_ballots(cx, &me, &mut news).await;
+        look_at_ballots(cx, me, &mut news).await;
     }
     if wants.auction {
-        look_at_auctions(cx, &me, &mut news).await;
+        look_at_auctions(cx, me, &mut news).await;
     }
     // Only at the end: a look may be dropped because mail came first.
-    news.over.drain(..).for_each(|number| cx.member.knows(number));
+    news.over.drain(..).for_each(|number| cx.member.unwatch(number));
     news.seen.drain(..).for_each(|what| cx.member.set_reported(what));
     news
 }
@@ -110,7 +109,7 @@ async fn look_at_ballots(cx: &Cx, me: &str, news: &mut News) {
     let asked = json!({"voter": me, "state": "open", "limit": PAGE});
     let mine = cx.ask("ballot", "list", asked.clone()).await.unwrap_or_default();
     for row in rows(&mine, "ballots") {
-        cx.member.watch(row["ballot"].as_u64().unwrap_or_default(), Part::Votes);
+        cx.member.watch(row["ballot"].as_u64().unwrap_or_default(), Role::Votes);
     }
     let mut unvoted = asked;
     unvoted["unvoted"] = true.into();
@@ -135,9 +134,9 @@ async fn look_at_ballots(cx: &Cx, me: &str, news: &mut News) {
         );
         news.ended.push(("ballots", json!({"ballot": shown["ballot"], "state": "open"}), line));
     }
-    for (ballot, _) in cx.member.watched().into_iter().filter(|(_, part)| *part == Part::Votes) {
+    for (ballot, _) in cx.member.watched().into_iter().filter(|(_, role)| *role == Role::Votes) {
         let Ok(ended) = cx.ask("ballot", "await", json!({ "ballot": ballot })).await else {
-            cx.member.knows(ballot);
+            cx.member.unwatch(ballot);
             continue;
         };
         if ended["waiting"] != true {
@@ -174,13 +173,13 @@ async fn look_at_auctions(cx: &Cx, me: &str, news: &mut News) {
             }
         }
     }
-    for (auction, part) in cx.member.watched().into_iter().filter(|(_, part)| *part != Part::Votes) {
+    for (auction, role) in cx.member.watched().into_iter().filter(|(_, role)| *role != Role::Votes) {
         let Ok(shown) = cx.ask("auction", "show", json!({ "auction": auction })).await else {
-            cx.member.knows(auction);
+            cx.member.unwatch(auction);
             continue;
         };
-        let line = match part {
-            Part::Called => called(auction, &shown),
+        let line = match role {
+            Role::Called => called(auction, &shown),
             _ => lost(auction, &shown, me),
         };
         let Some(line) = line else { continue };

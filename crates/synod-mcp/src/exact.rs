@@ -24,17 +24,17 @@ struct Params<'m> {
 }
 
 /// Returns the message; in a tool call, payloads that a `Value` would change are marked with their text.
-pub(crate) fn keep(message: &[u8]) -> Cow<'_, [u8]> {
+pub(crate) fn mark(message: &[u8]) -> Cow<'_, [u8]> {
     let Ok(text) = std::str::from_utf8(message) else { return message.into() };
     let text = paired(text);
-    match (kept(&text), text) {
+    match (marked_call(&text), text) {
         (Some(kept), _) => kept.into(),
         (None, Cow::Borrowed(_)) => message.into(),
         (None, Cow::Owned(text)) => text.into_bytes().into(),
     }
 }
 
-fn kept(message: &str) -> Option<Vec<u8>> {
+fn marked_call(message: &str) -> Option<Vec<u8>> {
     let call: Message<'_> = serde_json::from_str(message).ok()?;
     let params = call.params.filter(|_| call.method.as_deref() == Some("tools/call"))?;
     let arguments = serde_json::from_str::<Params<'_>>(params.get()).ok()?.arguments?.get();
@@ -73,7 +73,7 @@ mod tests {
         let message = format!(
             r#"{{"jsonrpc":"2.0","id":1,"method":"tools/call","params":{{"name":"t","arguments": {given} }}}}"#
         );
-        let kept: Value = serde_json::from_slice(&keep(message.as_bytes())).unwrap();
+        let kept: Value = serde_json::from_slice(&mark(message.as_bytes())).unwrap();
         assert_eq!((&kept["id"], &kept["params"]["name"]), (&json!(1), &json!("t")));
         kept["params"]["arguments"].clone()
     }
@@ -94,7 +94,7 @@ mod tests {
         assert_eq!(arguments(r#"{"to": ["h\u00e9ron"]}"#), json!({"to": ["h\u{e9}ron"]}));
         assert_eq!(arguments(r#"{"text": "cut \ud83d"}"#), json!({"text": "cut \u{fffd}"}));
         for other in [&b"{\"method\":\"ping\",\"params\":{\"arguments\":1.10}}"[..], b"no json", b"\xff"] {
-            assert_eq!(&*keep(other), other);
+            assert_eq!(&*mark(other), other);
         }
     }
 }
