@@ -26,6 +26,7 @@
 mod bodies;
 mod cell;
 mod directory;
+mod iter;
 mod key;
 mod map;
 mod mentions;

@@ -57,17 +57,18 @@ impl<'v> Pager<'v> {
         mut rows: impl Iterator<Item = R>,
         mut show: impl FnMut(R) -> Option<(u64, T)>,
     ) -> Page<T, R> {
-        self.fill(&mut rows, &mut show)
+        self.fill(&mut || rows.next(), &mut show)
     }
 
     // Not generic over the iterator, so that all lists of the same rows share one piece of machine code: speed does not matter here.
+    #[inline(never)]
     fn fill<R: Copy, T>(
         mut self,
-        rows: &mut dyn Iterator<Item = R>,
+        next: &mut dyn FnMut() -> Option<R>,
         show: &mut dyn FnMut(R) -> Option<(u64, T)>,
     ) -> Page<T, R> {
         let mut page = Page { rows: Vec::new(), last: None, rest: None };
-        for row in rows {
+        while let Some(row) = next() {
             let full = page.rows.len() == self.limit;
             let shown = match self.scan {
                 Some(scan) if full || !scan.looks(1) => {

@@ -85,27 +85,32 @@ impl Directory {
     }
 
     /// All keys from `from` on with their slots, in key order.
-    pub(super) fn iter(&self, from: Serial) -> impl Iterator<Item = (Serial, u32)> + '_ {
-        let skip = (from.0 >> 16).saturating_sub(self.base) as usize;
-        self.root
-            .iter()
-            .enumerate()
-            .skip(skip)
-            .filter_map(|(at, middle)| Some((at, middle.as_ref()?)))
-            .flat_map(move |(at, middle)| {
-                let high = (self.base + at as u64) << 16;
-                middle.pages.iter().enumerate().filter_map(|(n, page)| Some((n, page.as_ref()?))).flat_map(
-                    move |(n, page)| {
-                        let high = high | (n as u64) << 8;
-                        page.slots
-                            .iter()
-                            .enumerate()
-                            .filter(|(_, slot)| **slot != NONE)
-                            .map(move |(low, &slot)| (Serial(high | low as u64), slot))
-                    },
-                )
-            })
-            .filter(move |(key, _)| *key >= from)
+    pub(super) fn iter(&self, from: Serial) -> impl Iterator<Item = (Serial, &u32)> {
+        let mut next = Some(from.0);
+        std::iter::from_fn(move || {
+            let (key, slot) = self.first(next.take()?)?;
+            next = key.checked_add(1);
+            Some((Serial(key), slot))
+        })
+    }
+
+    /// The first key at or after `from`, with its slot.
+    fn first(&self, from: u64) -> Option<(u64, &u32)> {
+        let mut key = from.max(self.base << 16);
+        loop {
+            let at = usize::try_from((key >> 16).checked_sub(self.base)?).ok()?;
+            let Some(middle) = self.root.get(at)? else {
+                key = (key | 0xffff).checked_add(1)?;
+                continue;
+            };
+            if let Some(page) = &middle.pages[(key >> 8 & 0xff) as usize] {
+                let slots = &page.slots[(key & 0xff) as usize..];
+                if let Some(n) = slots.iter().position(|slot| *slot != NONE) {
+                    return Some((key + n as u64, &slots[n]));
+                }
+            }
+            key = (key | 0xff).checked_add(1)?;
+        }
     }
 
     fn reach(&mut self, high: u64) -> usize {

@@ -3,6 +3,7 @@
 //! The tree holds slots of a [`Slab`] instead of rows, so that all maps with the same key type share one type of tree, which is less code to compile.
 
 use super::Journalled;
+use super::iter::Rows;
 use super::slab::Slab;
 use crate::codec::{Malformed, Reader, Wire, put_varint};
 use std::borrow::Borrow;
@@ -79,12 +80,12 @@ impl<K: Ord + Clone, V: Clone> Map<K, V> {
     where
         K: Borrow<Q>,
     {
-        self.slots.range(range).filter_map(|(key, slot)| Some((key, self.rows.get(*slot)?)))
+        Rows(self.slots.range::<Q, _>((range.start_bound(), range.end_bound())), &self.rows)
     }
 
     /// Every row, in key order.
     pub fn iter(&self) -> impl DoubleEndedIterator<Item = (&K, &V)> {
-        self.slots.iter().filter_map(|(key, slot)| Some((key, self.rows.get(*slot)?)))
+        Rows(self.slots.iter(), &self.rows)
     }
 
     fn set(&mut self, key: K, row: V) -> Option<V> {

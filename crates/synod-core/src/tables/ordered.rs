@@ -1,8 +1,10 @@
 //! A table of ordered keys without rows: ready sets, queues of waiters, indexes.
 
+use super::iter::Keys;
 use super::{Journalled, Key};
 use crate::codec::{Malformed, Reader, Wire, put_varint};
 use std::collections::BTreeSet;
+use std::marker::PhantomData;
 use std::ops::{Bound, RangeBounds};
 
 /// An ordered set.
@@ -60,7 +62,7 @@ impl<K: Key> Ordered<K> {
     #[inline]
     pub fn range(&self, range: impl RangeBounds<K>) -> impl DoubleEndedIterator<Item = K> + '_ {
         let bound = |bound: Bound<&K>| bound.map(|key| key.pack());
-        self.keys.range((bound(range.start_bound()), bound(range.end_bound()))).copied().map(K::unpack)
+        Keys(self.keys.range((bound(range.start_bound()), bound(range.end_bound()))), PhantomData::<K>)
     }
 
     /// The first key at or after `from`, if it is not after `to`. Faster than a range: one search instead of two.
@@ -72,7 +74,7 @@ impl<K: Key> Ordered<K> {
 
     /// Every key, in order.
     pub fn iter(&self) -> impl DoubleEndedIterator<Item = K> + '_ {
-        self.keys.iter().copied().map(K::unpack)
+        Keys(self.keys.iter(), PhantomData::<K>)
     }
 }
 

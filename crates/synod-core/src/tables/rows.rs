@@ -2,6 +2,7 @@
 
 use super::Journalled;
 use super::directory::Directory;
+use super::iter::Rows;
 use super::slab::Slab;
 use crate::codec::{Malformed, Reader, Wire, put_varint};
 use crate::ids::Serial;
@@ -58,7 +59,7 @@ impl<V> Table<V> {
 
     /// Every row from `from` on, in key order.
     pub fn iter_from(&self, from: Serial) -> impl Iterator<Item = (Serial, &V)> + '_ {
-        self.directory.iter(from).filter_map(|(key, slot)| Some((key, self.rows.get(slot)?)))
+        Rows(self.directory.iter(from), &self.rows)
     }
 
     /// Every row, in key order.

@@ -80,6 +80,12 @@ fn run(all: &mut All, model: &mut Model, step: &Step) {
 fn check(all: &All, model: &Model) {
     let rows: Vec<_> = model.0.iter().map(|(k, v)| (*k, *v)).collect();
     assert_eq!(all.rows.iter().map(|(k, v)| (k.0, *v)).collect::<Vec<_>>(), rows);
+    for from in rows.iter().flat_map(|(k, _)| [*k, k + 1]).chain([u64::MAX]) {
+        let first = all.rows.iter_from(Serial(from)).next().map(|(k, _)| k.0);
+        assert_eq!(first, model.0.range(from..).next().map(|(k, _)| *k));
+    }
+    assert!(all.map.iter().rev().eq(model.0.iter().rev()));
+    assert!(all.set.iter().rev().eq(model.0.keys().rev().copied()));
     assert_eq!(all.map.iter().map(|(k, v)| (*k, *v)).collect::<Vec<_>>(), rows);
     assert_eq!(all.set.iter().collect::<Vec<_>>(), rows.iter().map(|(k, _)| *k).collect::<Vec<_>>());
     assert_eq!(all.timers.first(), rows.iter().map(|(k, v)| (Millis(*v), Serial(*k))).min());

@@ -173,7 +173,7 @@ impl Journalled for Timers {
         put_varint(state, self.heap.len() as u64);
         for (key, place) in self.places.iter(Serial(0)) {
             key.put(state);
-            self.heap[place as usize].0.put(state);
+            self.heap[*place as usize].0.put(state);
         }
     }
     fn weight(&self) -> u64 {
