@@ -10,9 +10,8 @@
 
 use crate::codec::{Malformed, Reader, Wire, put_varint};
 use crate::entry::Digest;
-use crate::fold::{About, CouncilTables, Fold, PayloadAliases, Tables};
+use crate::fold::{About, Fold};
 use crate::ids::{Epoch, Index, Millis};
-use crate::machines::Machines;
 use crate::window::Window;
 
 /// The first bytes of a checkpoint in this format.
@@ -103,14 +102,14 @@ impl Fold {
         if state.byte()? == 1 {
             fold.about = Some(About::get(state)?);
         }
-        fold.space = Tables::load(state, bodies)?;
+        fold.space.load(state, bodies)?;
         fold.window = Window::load(state)?;
-        *fold.machines = Machines::load(state, bodies)?;
+        fold.machines.load(state, bodies)?;
         if !state.is_empty() {
-            fold.aliases = PayloadAliases::load(state, bodies)?;
+            fold.aliases.load(state, bodies)?;
         }
         if !state.is_empty() {
-            fold.council = CouncilTables::load(state, bodies)?;
+            fold.council.load(state, bodies)?;
             fold.window.is_public = true;
         }
         Ok(fold)

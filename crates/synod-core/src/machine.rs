@@ -397,13 +397,6 @@ macro_rules! machine {
         impl $name {
             /// The number of its tables, which is the length of its undo mark.
             pub const TABLES: usize = Tables::TABLES;
-
-            pub(crate) fn load(
-                state: &mut $crate::codec::Reader<'_>,
-                bodies: &mut $crate::codec::Reader<'_>,
-            ) -> Result<Self, $crate::codec::Malformed> {
-                Ok($name { tables: Tables::load(state, bodies)? })
-            }
         }
     };
 }

@@ -51,18 +51,6 @@ pub use spending::Spent;
 pub use usage::{COUNTERS, Of, Usage, amount};
 pub(crate) use usage::{LostLease, Sums};
 
-/// Loads a machine. Not inlined, because each machine needs a large stack frame.
-#[inline(never)]
-fn replace<'a, M>(
-    machine: &mut M,
-    load: fn(&mut Reader<'a>, &mut Reader<'a>) -> Result<M, Malformed>,
-    state: &mut Reader<'a>,
-    bodies: &mut Reader<'a>,
-) -> Result<(), Malformed> {
-    *machine = load(state, bodies)?;
-    Ok(())
-}
-
 /// Methods of both [`Command`] and [`Query`].
 macro_rules! shared_methods {
     ($name:ident { $($tag:literal $variant:ident)* }) => {
@@ -297,16 +285,21 @@ macro_rules! machines {
                 }
             }
 
+            /// The canonical bytes of a machine: its rows and its bodies.
+            fn section(&self, machine: u8) -> (Vec<u8>, Vec<u8>) {
+                let (mut own, mut held) = (Vec::new(), Vec::new());
+                match machine {
+                    $($tag => self.$field.tables.save(&mut own, &mut held),)*
+                    _ => {}
+                }
+                (own, held)
+            }
+
             /// The canonical bytes of a machine's state, to compare two states. For tests.
             #[doc(hidden)]
             pub fn state(&self, machine: u8) -> Vec<u8> {
-                let mut bytes = (Vec::new(), Vec::new());
-                match machine {
-                    $($tag => self.$field.tables.save(&mut bytes.0, &mut bytes.1),)*
-                    _ => {}
-                }
-                bytes.0.append(&mut bytes.1);
-                bytes.0
+                let (own, held) = self.section(machine);
+                [own, held].concat()
             }
 
             /// Erases the bytes of payloads that came at this index; returns how many are stored.
@@ -316,15 +309,15 @@ macro_rules! machines {
 
             /// Asserts every invariant of every machine. For tests.
             pub fn check(&self) {
-                if !cfg!(debug_assertions) {
-                    return;
+                #[cfg(debug_assertions)]
+                {
+                    $(self.$field.check();)*
+                    let mut mentioned = Vec::new();
+                    $(self.$field.tables.mentioned(&mut mentioned);)*
+                    let mut counts = std::collections::BTreeMap::new();
+                    mentioned.into_iter().for_each(|blob| *counts.entry(blob).or_insert(0) += 1);
+                    assert_eq!(counts, self.blob.counts(), "a blob counts the bodies that mention it");
                 }
-                $(self.$field.check();)*
-                let mut mentioned = Vec::new();
-                $(self.$field.tables.mentioned(&mut mentioned);)*
-                let mut counts = std::collections::BTreeMap::new();
-                mentioned.into_iter().for_each(|blob| *counts.entry(blob).or_insert(0) += 1);
-                assert_eq!(counts, self.blob.counts(), "a blob counts the bodies that mention it");
             }
 
             /// Undoes everything since the last commit.
@@ -394,26 +387,24 @@ macro_rules! machines {
 
             /// Writes a section for each machine that was used: tag, length, bytes. Unused machines write nothing, so a new machine does not change older states.
             pub(crate) fn save(&self, state: &mut Vec<u8>, bodies: &mut Vec<u8>) {
+                let unused = Box::<Machines>::default();
                 let mut sections = Vec::new();
-                $({
-                    let (mut own, mut held) = (Vec::new(), Vec::new());
-                    self.$field.tables.save(&mut own, &mut held);
-                    let mut unused = (Vec::new(), Vec::new());
-                    <$ty>::default().tables.save(&mut unused.0, &mut unused.1);
-                    if (&own, &held) != (&unused.0, &unused.1) {
-                        sections.push(($tag, own, held));
+                for tag in [$($tag),*] {
+                    let section = self.section(tag);
+                    if section != unused.section(tag) {
+                        sections.push((tag, section));
                     }
-                })*
+                }
                 put_varint(state, sections.len() as u64);
-                for (tag, own, held) in sections {
+                for (tag, (own, held)) in sections {
                     state.push(tag);
                     put_bytes(state, &own);
                     put_bytes(bodies, &held);
                 }
             }
 
-            pub(crate) fn load(state: &mut Reader<'_>, bodies: &mut Reader<'_>) -> Result<Self, Malformed> {
-                let mut machines = Machines::default();
+            /// Reads what `save` wrote into these machines, which must be new.
+            pub(crate) fn load(&mut self, state: &mut Reader<'_>, bodies: &mut Reader<'_>) -> Result<(), Malformed> {
                 let mut before = 0;
                 for _ in 0..state.count()? {
                     let tag = state.byte()?;
@@ -423,13 +414,13 @@ macro_rules! machines {
                     let (own, mut held) = (state.bytes()?, Reader::new(bodies.bytes()?));
                     let mut own = if FIXED_TIMES.contains(&tag) { Reader::new(own) } else { state.lend(own) };
                     match tag {
-                        $($tag => replace(&mut machines.$field, <$ty>::load, &mut own, &mut held)?,)*
+                        $($tag => self.$field.tables.load(&mut own, &mut held)?,)*
                         _ => return Err(Malformed("machine")),
                     }
                     own.end()?;
                     held.end()?;
                 }
-                Ok(machines)
+                Ok(())
             }
         }
     };

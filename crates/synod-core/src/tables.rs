@@ -51,7 +51,7 @@ use crate::entry::Digest;
 use crate::ids::Index;
 
 /// The common operations of all tables.
-pub trait Journalled: Default {
+pub trait Journalled {
     /// The number of previous values kept: a position for [`Journalled::undo_to`].
     fn mark(&self) -> usize;
     /// Restores every previous value kept since `mark`, newest first.
@@ -70,8 +70,8 @@ pub trait Journalled: Default {
     fn mentioned(&self, _mentioned: &mut Vec<Digest>) {}
     /// The approximate memory used in bytes, without heap data of the rows, such as names. Takes constant time.
     fn weight(&self) -> u64;
-    /// Reads what [`Journalled::save`] wrote.
-    fn load(state: &mut Reader<'_>, bodies: &mut Reader<'_>) -> Result<Self, Malformed>;
+    /// Reads what [`Journalled::save`] wrote into this table, which must be new.
+    fn load(&mut self, state: &mut Reader<'_>, bodies: &mut Reader<'_>) -> Result<(), Malformed>;
 }
 
 /// A mention of a blob that was added to state or removed from it.
@@ -191,15 +191,14 @@ macro_rules! tables {
                 )*
             }
 
-            /// Reads what `save` wrote.
+            /// Reads what `save` wrote into these tables, which must be new.
             #[inline(never)]
-            pub fn load(state: &mut $crate::codec::Reader<'_>, bodies: &mut $crate::codec::Reader<'_>) -> Result<Self, $crate::codec::Malformed> {
-                let mut tables = $name::default();
-                $(tables.$field = $crate::tables::Journalled::load(state, bodies)?;)*
+            pub fn load(&mut self, state: &mut $crate::codec::Reader<'_>, bodies: &mut $crate::codec::Reader<'_>) -> Result<(), $crate::codec::Malformed> {
+                $($crate::tables::Journalled::load(&mut self.$field, state, bodies)?;)*
                 $(if !state.is_empty() {
-                    $(tables.$later = $crate::tables::Journalled::load(state, bodies)?;)*
+                    $($crate::tables::Journalled::load(&mut self.$later, state, bodies)?;)*
                 })*
-                Ok(tables)
+                Ok(())
             }
         }
     };

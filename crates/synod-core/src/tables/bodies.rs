@@ -156,6 +156,7 @@ impl Journalled for Bodies {
     fn mark(&self) -> usize {
         self.rows.undo.len()
     }
+    #[inline(never)]
     fn undo_to(&mut self, mark: usize) {
         while let Some(&(key, _)) = self.rows.undo.last().filter(|_| self.rows.undo.len() > mark) {
             let one = self.rows.undo.len() - 1;
@@ -188,6 +189,7 @@ impl Journalled for Bodies {
         }
         found.len() as u64
     }
+    #[inline(never)]
     fn save(&self, state: &mut Vec<u8>, bodies: &mut Vec<u8>) {
         put_varint(state, self.len() as u64);
         for (key, body) in self.iter() {
@@ -214,8 +216,8 @@ impl Journalled for Bodies {
     fn weight(&self) -> u64 {
         self.rows.rows_weight() + self.bytes
     }
-    fn load(state: &mut Reader<'_>, bodies: &mut Reader<'_>) -> Result<Self, Malformed> {
-        let mut loaded = Bodies::default();
+    #[inline(never)]
+    fn load(&mut self, state: &mut Reader<'_>, bodies: &mut Reader<'_>) -> Result<(), Malformed> {
         for _ in 0..state.count()? {
             let key = Serial::get(state)?;
             let (index, ordinal, len) = (Index::get(state)?, u32::get(state)?, u32::get(state)?);
@@ -229,8 +231,8 @@ impl Journalled for Bodies {
                 _ => return Err(Malformed("body flag")),
             };
             let body = Body::build(&View { index, ordinal, len, media, blobs, bytes });
-            loaded.change(key, |rows| drop(rows.set(key, body)));
+            self.change(key, |rows| drop(rows.set(key, body)));
         }
-        Ok(loaded)
+        Ok(())
     }
 }

@@ -104,6 +104,7 @@ impl<K: Ord + Clone + for<'a> Wire<'a>, V: Clone + for<'a> Wire<'a>> Journalled 
     fn mark(&self) -> usize {
         self.undo.len()
     }
+    #[inline(never)]
     fn undo_to(&mut self, mark: usize) {
         while self.undo.len() > mark {
             let Some((key, old)) = self.undo.pop() else { return };
@@ -117,6 +118,7 @@ impl<K: Ord + Clone + for<'a> Wire<'a>, V: Clone + for<'a> Wire<'a>> Journalled 
     fn commit(&mut self) {
         self.undo.clear();
     }
+    #[inline(never)]
     fn save(&self, state: &mut Vec<u8>, _: &mut Vec<u8>) {
         const { assert!(!K::NEEDS_MASK && !V::NEEDS_MASK) };
         put_varint(state, self.slots.len() as u64);
@@ -128,12 +130,12 @@ impl<K: Ord + Clone + for<'a> Wire<'a>, V: Clone + for<'a> Wire<'a>> Journalled 
     fn weight(&self) -> u64 {
         (self.slots.len() * (size_of::<(K, u32)>() * 4 / 3 + size_of::<Option<V>>())) as u64
     }
-    fn load(state: &mut Reader<'_>, _: &mut Reader<'_>) -> Result<Self, Malformed> {
+    #[inline(never)]
+    fn load(&mut self, state: &mut Reader<'_>, _: &mut Reader<'_>) -> Result<(), Malformed> {
         // Not collected: that would compile a sort for each type of map, and the rows are already in order.
-        let mut map = Map::default();
         for _ in 0..state.count()? {
-            map.set(K::get(state)?, V::get(state)?);
+            self.set(K::get(state)?, V::get(state)?);
         }
-        Ok(map)
+        Ok(())
     }
 }

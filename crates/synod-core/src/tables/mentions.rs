@@ -66,6 +66,7 @@ impl Journalled for Mentions {
     fn mark(&self) -> usize {
         self.undo.len()
     }
+    #[inline(never)]
     fn undo_to(&mut self, mark: usize) {
         while self.undo.len() > mark {
             let Some((key, old)) = self.undo.pop() else { break };
@@ -88,6 +89,7 @@ impl Journalled for Mentions {
     fn mentioned(&self, mentioned: &mut Vec<Digest>) {
         self.rows.values().for_each(|blobs| mentioned.extend_from_slice(blobs));
     }
+    #[inline(never)]
     fn save(&self, state: &mut Vec<u8>, _: &mut Vec<u8>) {
         put_varint(state, self.rows.len() as u64);
         for ((list, number), blobs) in &self.rows {
@@ -99,13 +101,13 @@ impl Journalled for Mentions {
     fn weight(&self) -> u64 {
         (self.rows.len() * (size_of::<(Key, Box<[Digest]>)>() + size_of::<Digest>())) as u64
     }
-    fn load(state: &mut Reader<'_>, _: &mut Reader<'_>) -> Result<Self, Malformed> {
-        let mut mentions = Mentions::default();
+    #[inline(never)]
+    fn load(&mut self, state: &mut Reader<'_>, _: &mut Reader<'_>) -> Result<(), Malformed> {
         for _ in 0..state.count()? {
             let key = (Serial::get(state)?, state.varint()?);
-            mentions.rows.insert(key, blobs(state)?.into());
+            self.rows.insert(key, blobs(state)?.into());
         }
-        Ok(mentions)
+        Ok(())
     }
 }
 
@@ -179,7 +181,8 @@ mod tests {
                         before = now;
                         let (mut state, mut none) = (Vec::new(), Vec::new());
                         mentions.save(&mut state, &mut none);
-                        let again = Mentions::load(&mut Reader::new(&state), &mut Reader::new(&none)).unwrap();
+                        let mut again = Mentions::default();
+                        again.load(&mut Reader::new(&state), &mut Reader::new(&none)).unwrap();
                         prop_assert_eq!(&again.rows, &mentions.rows);
                     }
                 }

@@ -83,6 +83,7 @@ impl<K: Key + for<'a> Wire<'a>> Journalled for Ordered<K> {
     fn mark(&self) -> usize {
         self.undo.len()
     }
+    #[inline(never)]
     fn undo_to(&mut self, mark: usize) {
         while self.undo.len() > mark {
             let Some((key, was)) = self.undo.pop() else { return };
@@ -97,6 +98,7 @@ impl<K: Key + for<'a> Wire<'a>> Journalled for Ordered<K> {
     fn commit(&mut self) {
         self.undo.clear();
     }
+    #[inline(never)]
     fn save(&self, state: &mut Vec<u8>, _: &mut Vec<u8>) {
         put_varint(state, self.keys.len() as u64);
         for key in self.iter() {
@@ -106,12 +108,12 @@ impl<K: Key + for<'a> Wire<'a>> Journalled for Ordered<K> {
     fn weight(&self) -> u64 {
         (self.keys.len() * size_of::<K::Packed>() * 4 / 3) as u64
     }
-    fn load(state: &mut Reader<'_>, _: &mut Reader<'_>) -> Result<Self, Malformed> {
+    #[inline(never)]
+    fn load(&mut self, state: &mut Reader<'_>, _: &mut Reader<'_>) -> Result<(), Malformed> {
         // Not collected: that would compile a sort for each type of key, and the keys are already in order.
-        let mut all = Ordered::default();
         for _ in 0..state.count()? {
-            all.keys.insert(K::get(state)?.pack());
+            self.keys.insert(K::get(state)?.pack());
         }
-        Ok(all)
+        Ok(())
     }
 }

@@ -116,6 +116,7 @@ impl<V: for<'a> Wire<'a>> Journalled for Table<V> {
     fn mark(&self) -> usize {
         self.undo.len()
     }
+    #[inline(never)]
     fn undo_to(&mut self, mark: usize) {
         self.undo_rows(mark);
     }
@@ -123,6 +124,7 @@ impl<V: for<'a> Wire<'a>> Journalled for Table<V> {
     fn commit(&mut self) {
         self.undo.clear();
     }
+    #[inline(never)]
     fn save(&self, state: &mut Vec<u8>, _: &mut Vec<u8>) {
         put_varint(state, self.len() as u64);
         for (key, row) in self.iter() {
@@ -133,12 +135,12 @@ impl<V: for<'a> Wire<'a>> Journalled for Table<V> {
     fn weight(&self) -> u64 {
         self.rows_weight()
     }
-    fn load(state: &mut Reader<'_>, _: &mut Reader<'_>) -> Result<Self, Malformed> {
-        let mut table = Table::default();
+    #[inline(never)]
+    fn load(&mut self, state: &mut Reader<'_>, _: &mut Reader<'_>) -> Result<(), Malformed> {
         for _ in 0..state.count()? {
             let key = Serial::get(state)?;
-            table.set(key, V::get(state)?);
+            self.set(key, V::get(state)?);
         }
-        Ok(table)
+        Ok(())
     }
 }

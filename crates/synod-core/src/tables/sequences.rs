@@ -416,6 +416,7 @@ impl Journalled for Sequences {
     fn mark(&self) -> usize {
         self.undo.len()
     }
+    #[inline(never)]
     fn undo_to(&mut self, mark: usize) {
         while self.undo.len() > mark {
             let Some(step) = self.undo.pop() else { return };
@@ -458,6 +459,7 @@ impl Journalled for Sequences {
     fn mentioned(&self, mentioned: &mut Vec<Digest>) {
         self.mentions.mentioned(mentioned);
     }
+    #[inline(never)]
     fn save(&self, state: &mut Vec<u8>, bodies: &mut Vec<u8>) {
         put_varint(state, self.lists.len() as u64);
         for (key, list) in &self.lists {
@@ -475,8 +477,8 @@ impl Journalled for Sequences {
     fn weight(&self) -> u64 {
         (self.lists.len() * (size_of::<List>() + size_of::<Chunk>())) as u64 + self.mentions.weight()
     }
-    fn load(state: &mut Reader<'_>, bodies: &mut Reader<'_>) -> Result<Self, Malformed> {
-        let mut sequences = Sequences::default();
+    #[inline(never)]
+    fn load(&mut self, state: &mut Reader<'_>, bodies: &mut Reader<'_>) -> Result<(), Malformed> {
         for _ in 0..state.count()? {
             let key = Serial::get(state)?;
             let mut list = List::starting(state.varint()?);
@@ -485,12 +487,11 @@ impl Journalled for Sequences {
                 before = Item::get(&before, state)?;
                 list.push(before);
             }
-            head(&mut sequences.heads, key, &list);
-            sequences.total += list.bytes;
-            sequences.lists.insert(key, list);
+            head(&mut self.heads, key, &list);
+            self.total += list.bytes;
+            self.lists.insert(key, list);
         }
-        sequences.mentions = Mentions::load(state, bodies)?;
-        Ok(sequences)
+        self.mentions.load(state, bodies)
     }
 }
 

@@ -110,7 +110,8 @@ proptest! {
         }
         let (mut state, mut bodies) = (Vec::new(), Vec::new());
         all.save(&mut state, &mut bodies);
-        let loaded = All::load(&mut Reader::new(&state), &mut Reader::new(&bodies)).unwrap();
+        let mut loaded = All::default();
+ loaded.load(&mut Reader::new(&state), &mut Reader::new(&bodies)).unwrap();
         check(&loaded, &model);
         let mut again = Vec::new();
         loaded.save(&mut again, &mut Vec::new());

@@ -156,6 +156,7 @@ impl Journalled for Timers {
     fn mark(&self) -> usize {
         self.undo.len()
     }
+    #[inline(never)]
     fn undo_to(&mut self, mark: usize) {
         while self.undo.len() > mark {
             let Some((key, old)) = self.undo.pop() else { return };
@@ -169,6 +170,7 @@ impl Journalled for Timers {
     fn commit(&mut self) {
         self.undo.clear();
     }
+    #[inline(never)]
     fn save(&self, state: &mut Vec<u8>, _: &mut Vec<u8>) {
         put_varint(state, self.heap.len() as u64);
         for (key, place) in self.places.iter(Serial(0)) {
@@ -179,12 +181,12 @@ impl Journalled for Timers {
     fn weight(&self) -> u64 {
         (self.heap.len() * (size_of::<(Millis, Serial)>() + size_of::<u32>())) as u64
     }
-    fn load(state: &mut Reader<'_>, _: &mut Reader<'_>) -> Result<Self, Malformed> {
-        let mut timers = Timers::default();
+    #[inline(never)]
+    fn load(&mut self, state: &mut Reader<'_>, _: &mut Reader<'_>) -> Result<(), Malformed> {
         for _ in 0..state.count()? {
             let key = Serial::get(state)?;
-            timers.arm(key, Millis::get(state)?);
+            self.arm(key, Millis::get(state)?);
         }
-        Ok(timers)
+        Ok(())
     }
 }

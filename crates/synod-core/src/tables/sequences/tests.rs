@@ -128,7 +128,8 @@ proptest! {
         }
         world.compare();
         let state = saved(&world.real);
-        let loaded = Sequences::load(&mut Reader::new(&state), &mut Reader::new(&[])).unwrap();
+        let mut loaded = Sequences::default();
+        loaded.load(&mut Reader::new(&state), &mut Reader::new(&[])).unwrap();
         prop_assert_eq!(saved(&loaded), state);
         world.real = loaded;
         world.committed = world.plain.clone();
@@ -141,7 +142,7 @@ proptest! {
 
     #[test]
     fn bytes_of_chance_load_as_something_or_nothing(bytes in prop::collection::vec(any::<u8>(), 0..200)) {
-        let _ = Sequences::load(&mut Reader::new(&bytes), &mut Reader::new(&[]));
+        let _ = Sequences::default().load(&mut Reader::new(&bytes), &mut Reader::new(&[]));
     }
 }
 
