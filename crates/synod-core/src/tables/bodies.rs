@@ -130,7 +130,7 @@ impl Bodies {
 
     /// Subtracts the size of the body that the last change removed, and records its mentions.
     fn count_removed(&mut self) {
-        let Some((_, Some(old))) = self.rows.undo.last() else { return };
+        let Some(Some(old)) = self.rows.previous.last() else { return };
         self.bytes -= old.0.len() as u64;
         self.moves.record(self.rows.undo.len(), old.view().blobs, false);
     }
@@ -158,7 +158,7 @@ impl Journalled for Bodies {
     }
     #[inline(never)]
     fn undo_to(&mut self, mark: usize) {
-        while let Some(&(key, _)) = self.rows.undo.last().filter(|_| self.rows.undo.len() > mark) {
+        while let Some(&key) = self.rows.undo.last().filter(|_| self.rows.undo.len() > mark) {
             let one = self.rows.undo.len() - 1;
             self.change(key, |rows| rows.undo_rows(one));
         }
@@ -166,7 +166,7 @@ impl Journalled for Bodies {
     }
     #[inline]
     fn commit(&mut self) {
-        self.rows.undo.clear();
+        self.rows.commit_rows();
         self.moves.0.clear();
     }
     #[inline]

@@ -61,6 +61,15 @@ impl Directory {
         *place = slot;
     }
 
+    /// The slot of `key`; a new key gets the slot `vacant`.
+    #[inline(never)]
+    pub(super) fn get_or_set(&mut self, key: Serial, vacant: u32) -> u32 {
+        self.get(key).unwrap_or_else(|| {
+            self.set(key, vacant);
+            vacant
+        })
+    }
+
     /// Removes `key`.
     pub(super) fn remove(&mut self, key: Serial) -> Option<u32> {
         let at = usize::try_from((key.0 >> 16).checked_sub(self.base)?).ok()?;

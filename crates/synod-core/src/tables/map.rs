@@ -8,7 +8,6 @@ use super::slab::Slab;
 use crate::codec::{Malformed, Reader, Wire, put_varint};
 use std::borrow::Borrow;
 use std::collections::BTreeMap;
-use std::collections::btree_map::Entry;
 use std::ops::RangeBounds;
 
 /// Rows of one kind by an ordered key.
@@ -16,12 +15,15 @@ use std::ops::RangeBounds;
 pub struct Map<K, V> {
     slots: BTreeMap<K, u32>,
     rows: Slab<V>,
-    undo: Vec<(K, Option<V>)>,
+    /// The keys that changed, oldest first.
+    undo: Vec<K>,
+    /// Their previous rows, as in a [`Table`](super::Table).
+    previous: Vec<Option<V>>,
 }
 
 impl<K, V> Default for Map<K, V> {
     fn default() -> Self {
-        Map { slots: BTreeMap::new(), rows: Slab::default(), undo: Vec::new() }
+        Map { slots: BTreeMap::new(), rows: Slab::default(), undo: Vec::new(), previous: Vec::new() }
     }
 }
 
@@ -52,14 +54,16 @@ impl<K: Ord + Clone, V: Clone> Map<K, V> {
     {
         let (own, slot) = self.slots.get_key_value(key)?;
         let row = self.rows.get_mut(*slot)?;
-        self.undo.push((own.clone(), Some(row.clone())));
+        self.previous.push(Some(row.clone()));
+        self.undo.push(own.clone());
         Some(row)
     }
 
     /// Writes the row of `key`, whether it exists or not.
     pub fn put(&mut self, key: K, row: V) {
         let old = self.set(key.clone(), row);
-        self.undo.push((key, old));
+        self.previous.push(old);
+        self.undo.push(key);
     }
 
     /// Removes the row of `key`, and returns whether it existed.
@@ -68,7 +72,8 @@ impl<K: Ord + Clone, V: Clone> Map<K, V> {
         K: Borrow<Q>,
     {
         let Some((key, slot)) = self.slots.remove_entry(key) else { return false };
-        self.undo.push((key, self.rows.take(slot)));
+        self.previous.push(self.rows.take(slot));
+        self.undo.push(key);
         true
     }
 
@@ -89,14 +94,15 @@ impl<K: Ord + Clone, V: Clone> Map<K, V> {
     }
 
     fn set(&mut self, key: K, row: V) -> Option<V> {
-        match self.slots.entry(key) {
-            Entry::Occupied(slot) => self.rows.get_mut(*slot.get()).map(|old| std::mem::replace(old, row)),
-            Entry::Vacant(free) => {
-                free.insert(self.rows.add(row));
-                None
-            }
-        }
+        let slot = get_or_set(&mut self.slots, key, self.rows.vacant());
+        self.rows.put(slot, row)
     }
+}
+
+/// The slot of `key`; a new key gets the slot `vacant`. Compiled once for each type of key.
+#[inline(never)]
+fn get_or_set<K: Ord>(slots: &mut BTreeMap<K, u32>, key: K, vacant: u32) -> u32 {
+    *slots.entry(key).or_insert(vacant)
 }
 
 impl<K: Ord + Clone + for<'a> Wire<'a>, V: Clone + for<'a> Wire<'a>> Journalled for Map<K, V> {
@@ -107,16 +113,23 @@ impl<K: Ord + Clone + for<'a> Wire<'a>, V: Clone + for<'a> Wire<'a>> Journalled 
     #[inline(never)]
     fn undo_to(&mut self, mark: usize) {
         while self.undo.len() > mark {
-            let Some((key, old)) = self.undo.pop() else { return };
-            match old {
+            let Some(key) = self.undo.pop() else { return };
+            match self.previous.pop().flatten() {
                 Some(row) => drop(self.set(key, row)),
-                None => drop(self.slots.remove(&key).and_then(|slot| self.rows.take(slot))),
+                None => {
+                    if let Some((_, slot)) = self.slots.remove_entry(&key) {
+                        self.rows.take(slot);
+                    }
+                }
             }
         }
     }
     #[inline]
     fn commit(&mut self) {
-        self.undo.clear();
+        if !self.undo.is_empty() {
+            self.undo.clear();
+            self.previous.clear();
+        }
     }
     #[inline(never)]
     fn save(&self, state: &mut Vec<u8>, _: &mut Vec<u8>) {

@@ -12,12 +12,20 @@ use crate::ids::Serial;
 pub struct Table<V> {
     directory: Directory,
     rows: Slab<V>,
-    pub(super) undo: Vec<(Serial, Option<V>)>,
+    /// The keys that changed, oldest first.
+    pub(super) undo: Vec<Serial>,
+    /// Their previous rows. A list of its own has the type of the slab's chunks, which is less code to compile.
+    pub(super) previous: Vec<Option<V>>,
 }
 
 impl<V> Default for Table<V> {
     fn default() -> Self {
-        Table { directory: Directory::default(), rows: Slab::default(), undo: Vec::new() }
+        Table {
+            directory: Directory::default(),
+            rows: Slab::default(),
+            undo: Vec::new(),
+            previous: Vec::new(),
+        }
     }
 }
 
@@ -47,13 +55,15 @@ impl<V> Table<V> {
     #[inline]
     pub fn put(&mut self, key: Serial, row: V) {
         let old = self.set(key, row);
-        self.undo.push((key, old));
+        self.previous.push(old);
+        self.undo.push(key);
     }
 
     /// Removes the row of `key`, and returns whether it existed.
     pub fn del(&mut self, key: Serial) -> bool {
         let Some(old) = self.unset(key) else { return false };
-        self.undo.push((key, Some(old)));
+        self.previous.push(Some(old));
+        self.undo.push(key);
         true
     }
 
@@ -69,13 +79,8 @@ impl<V> Table<V> {
 
     /// Writes a row without the undo log, and returns the old one.
     pub(super) fn set(&mut self, key: Serial, row: V) -> Option<V> {
-        match self.directory.get(key).and_then(|slot| self.rows.get_mut(slot)) {
-            Some(old) => Some(std::mem::replace(old, row)),
-            None => {
-                self.directory.set(key, self.rows.add(row));
-                None
-            }
-        }
+        let slot = self.directory.get_or_set(key, self.rows.vacant());
+        self.rows.put(slot, row)
     }
 
     fn unset(&mut self, key: Serial) -> Option<V> {
@@ -88,7 +93,8 @@ impl<V: Clone> Table<V> {
     #[inline]
     pub fn edit(&mut self, key: Serial) -> Option<&mut V> {
         let row = self.rows.get_mut(self.directory.get(key)?)?;
-        self.undo.push((key, Some(row.clone())));
+        self.previous.push(Some(row.clone()));
+        self.undo.push(key);
         Some(row)
     }
 }
@@ -97,11 +103,20 @@ impl<V> Table<V> {
     /// Restores the previous rows since `mark`; also for rows that have no encoding.
     pub(super) fn undo_rows(&mut self, mark: usize) {
         while self.undo.len() > mark {
-            let Some((key, old)) = self.undo.pop() else { return };
-            match old {
+            let Some(key) = self.undo.pop() else { return };
+            match self.previous.pop().flatten() {
                 Some(row) => drop(self.set(key, row)),
                 None => drop(self.unset(key)),
             }
+        }
+    }
+
+    /// Drops the previous rows.
+    #[inline]
+    pub(super) fn commit_rows(&mut self) {
+        if !self.undo.is_empty() {
+            self.undo.clear();
+            self.previous.clear();
         }
     }
 
@@ -122,7 +137,7 @@ impl<V: for<'a> Wire<'a>> Journalled for Table<V> {
     }
     #[inline]
     fn commit(&mut self) {
-        self.undo.clear();
+        self.commit_rows();
     }
     #[inline(never)]
     fn save(&self, state: &mut Vec<u8>, _: &mut Vec<u8>) {

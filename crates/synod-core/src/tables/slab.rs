@@ -10,12 +10,32 @@ const CHUNK: usize = 256;
 pub(super) struct Slab<V> {
     /// All are full except the last.
     chunks: Vec<Vec<Option<V>>>,
+    slots: Slots,
+}
+
+/// Which slots are in use. Not generic, so that it is compiled once.
+#[derive(Debug, Default)]
+struct Slots {
+    /// The number of slots that were ever used.
+    count: u32,
     free: Vec<u32>,
+}
+
+impl Slots {
+    fn vacant(&self) -> u32 {
+        self.free.last().copied().unwrap_or(self.count)
+    }
+
+    fn occupy(&mut self, slot: u32) {
+        if slot == self.vacant() && self.free.pop().is_none() {
+            self.count += 1;
+        }
+    }
 }
 
 impl<V> Default for Slab<V> {
     fn default() -> Self {
-        Slab { chunks: Vec::new(), free: Vec::new() }
+        Slab { chunks: Vec::new(), slots: Slots::default() }
     }
 }
 
@@ -32,23 +52,29 @@ impl<V> Slab<V> {
         self.chunks[slot as usize / CHUNK][slot as usize % CHUNK].as_mut()
     }
 
-    /// Puts a row into a free slot.
-    pub fn add(&mut self, row: V) -> u32 {
-        if let Some(slot) = self.free.pop() {
-            self.chunks[slot as usize / CHUNK][slot as usize % CHUNK] = Some(row);
-            return slot;
-        }
-        if self.chunks.last().is_none_or(|last| last.len() == CHUNK) {
+    /// The slot for the next new row.
+    pub fn vacant(&self) -> u32 {
+        self.slots.vacant()
+    }
+
+    /// Writes a row into its own slot or into the [vacant](Slab::vacant) one, and returns the old row.
+    #[inline(never)]
+    pub fn put(&mut self, slot: u32, row: V) -> Option<V> {
+        self.slots.occupy(slot);
+        let (nth, at) = (slot as usize / CHUNK, slot as usize % CHUNK);
+        if nth == self.chunks.len() {
             self.chunks.push(Vec::with_capacity(CHUNK));
         }
-        let (before, last) = (self.chunks.len() - 1, self.chunks.last_mut().expect("one was just added"));
-        last.push(Some(row));
-        (before * CHUNK + last.len() - 1) as u32
+        let chunk = &mut self.chunks[nth];
+        if at == chunk.len() {
+            chunk.push(None);
+        }
+        chunk[at].replace(row)
     }
 
     /// Frees a slot and returns its row.
     pub fn take(&mut self, slot: u32) -> Option<V> {
-        self.free.push(slot);
+        self.slots.free.push(slot);
         self.chunks[slot as usize / CHUNK][slot as usize % CHUNK].take()
     }
 }
