@@ -16,6 +16,8 @@
 //!
 //! [`tables!`](crate::tables!) declares a struct of tables only, so that no field can escape undo or checkpoints.
 //!
+//! Most methods are not inlined: the machines call them in thousands of places, and a copy in each would take much longer to compile.
+//!
 //! Tables with payloads also report which blob mentions were added and removed, so that the fold can pass this to the machine that counts them.
 //!
 //! ```text

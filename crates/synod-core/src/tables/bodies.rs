@@ -103,7 +103,7 @@ impl Bodies {
     }
 
     /// Moves a body in.
-    #[inline]
+    #[inline(never)]
     pub fn put(&mut self, key: Serial, body: Body) {
         self.moves.record(self.rows.undo.len() + 1, body.view().blobs, true);
         self.bytes += body.0.len() as u64;

@@ -39,7 +39,7 @@ impl<K: Ord + Clone, V: Clone> Map<K, V> {
     }
 
     /// The row of `key`.
-    #[inline]
+    #[inline(never)]
     pub fn get<Q: Ord + ?Sized>(&self, key: &Q) -> Option<&V>
     where
         K: Borrow<Q>,
@@ -48,6 +48,7 @@ impl<K: Ord + Clone, V: Clone> Map<K, V> {
     }
 
     /// The row of `key`, to be changed in place; its previous value is kept for undo.
+    #[inline(never)]
     pub fn edit<Q: Ord + ?Sized>(&mut self, key: &Q) -> Option<&mut V>
     where
         K: Borrow<Q>,
@@ -60,6 +61,7 @@ impl<K: Ord + Clone, V: Clone> Map<K, V> {
     }
 
     /// Writes the row of `key`, whether it exists or not.
+    #[inline(never)]
     pub fn put(&mut self, key: K, row: V) {
         let old = self.set(key.clone(), row);
         self.previous.push(old);
@@ -67,6 +69,7 @@ impl<K: Ord + Clone, V: Clone> Map<K, V> {
     }
 
     /// Removes the row of `key`, and returns whether it existed.
+    #[inline(never)]
     pub fn del<Q: Ord + ?Sized>(&mut self, key: &Q) -> bool
     where
         K: Borrow<Q>,

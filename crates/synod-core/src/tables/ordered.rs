@@ -32,12 +32,13 @@ impl<K: Key> Ordered<K> {
     }
 
     /// Whether the set contains `key`.
+    #[inline(never)]
     pub fn has(&self, key: K) -> bool {
         self.keys.contains(&key.pack())
     }
 
     /// Adds `key`, and returns whether it was new.
-    #[inline]
+    #[inline(never)]
     pub fn put(&mut self, key: K) -> bool {
         let key = key.pack();
         let new = self.keys.insert(key);
@@ -48,7 +49,7 @@ impl<K: Key> Ordered<K> {
     }
 
     /// Removes `key`, and returns whether it was in the set.
-    #[inline]
+    #[inline(never)]
     pub fn del(&mut self, key: K) -> bool {
         let key = key.pack();
         let there = self.keys.remove(&key);
@@ -66,7 +67,7 @@ impl<K: Key> Ordered<K> {
     }
 
     /// The first key at or after `from`, if it is not after `to`. Faster than a range: one search instead of two.
-    #[inline]
+    #[inline(never)]
     pub fn first(&self, from: K, to: K) -> Option<K> {
         let to = to.pack();
         self.keys.range(from.pack()..).next().copied().filter(|key| *key <= to).map(K::unpack)

@@ -52,7 +52,7 @@ impl<V> Table<V> {
     }
 
     /// Writes the row of `key`, whether it exists or not.
-    #[inline]
+    #[inline(never)]
     pub fn put(&mut self, key: Serial, row: V) {
         let old = self.set(key, row);
         self.previous.push(old);
@@ -60,6 +60,7 @@ impl<V> Table<V> {
     }
 
     /// Removes the row of `key`, and returns whether it existed.
+    #[inline(never)]
     pub fn del(&mut self, key: Serial) -> bool {
         let Some(old) = self.unset(key) else { return false };
         self.previous.push(Some(old));
@@ -90,7 +91,7 @@ impl<V> Table<V> {
 
 impl<V: Clone> Table<V> {
     /// The row of `key`, to be changed in place; its previous value is kept for undo.
-    #[inline]
+    #[inline(never)]
     pub fn edit(&mut self, key: Serial) -> Option<&mut V> {
         let row = self.rows.get_mut(self.directory.get(key)?)?;
         self.previous.push(Some(row.clone()));

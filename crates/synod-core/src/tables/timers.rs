@@ -43,12 +43,13 @@ impl Timers {
     }
 
     /// The deadline of `key`.
+    #[inline(never)]
     pub fn get(&self, key: Serial) -> Option<Millis> {
         self.places.get(key).map(|place| self.heap[place as usize].0)
     }
 
     /// Sets or moves the deadline of `key`.
-    #[inline]
+    #[inline(never)]
     pub fn set(&mut self, key: Serial, at: Millis) {
         let old = self.arm(key, at);
         self.undo.push((key, old));
@@ -64,7 +65,7 @@ impl Timers {
     }
 
     /// Cancels the deadline of `key`, and returns whether it existed.
-    #[inline]
+    #[inline(never)]
     pub fn del(&mut self, key: Serial) -> bool {
         let Some(old) = self.disarm(key) else { return false };
         self.undo.push((key, Some(old)));
