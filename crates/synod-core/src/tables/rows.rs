@@ -41,12 +41,13 @@ impl<V> Table<V> {
     }
 
     /// The row of `key`.
-    #[inline]
+    #[inline(never)]
     pub fn get(&self, key: Serial) -> Option<&V> {
         self.rows.get(self.directory.get(key)?)
     }
 
     /// Whether `key` has a row.
+    #[inline(never)]
     pub fn has(&self, key: Serial) -> bool {
         self.directory.get(key).is_some()
     }
