@@ -109,6 +109,7 @@ impl<'a> Reader<'a> {
     }
 
     /// Reads a timestamp, moved as described at [`Reader::earlier`]. Zero and the largest number mean "none" and stay as they are.
+    #[inline(never)]
     pub(crate) fn moment(&mut self) -> Result<u64, Malformed> {
         let ms = self.varint()?;
         let stays = self.back == 0 || ms == 0 || ms >= NUMBER_MAX;
@@ -207,7 +208,7 @@ impl<'a> Reader<'a> {
     }
 
     /// Reads a varint that counts items still to come in this buffer. Each item takes at least one byte, so a larger count is malformed.
-    #[inline]
+    #[inline(never)]
     pub fn count(&mut self) -> Result<usize, Malformed> {
         let n = self.varint()?;
         if n > self.rest.len() as u64 { Err(Malformed("count")) } else { Ok(n as usize) }
@@ -254,14 +255,15 @@ impl<'a> Reader<'a> {
     }
 }
 
+// Numbers and texts are not inlined, because records have thousands of such fields.
 macro_rules! unsigned {
     ($($ty:ty),*) => {$(
         impl<'a> Wire<'a> for $ty {
-            #[inline]
+            #[inline(never)]
             fn put(&self, out: &mut Vec<u8>) {
                 put_varint(out, *self as u64);
             }
-            #[inline]
+            #[inline(never)]
             fn get(from: &mut Reader<'a>) -> Result<Self, Malformed> {
                 <$ty>::try_from(from.varint()?).map_err(|_| Malformed("number"))
             }
@@ -272,10 +274,10 @@ unsigned!(u8, u16, u32, u64);
 
 impl<'a> Wire<'a> for i64 {
     fn put(&self, out: &mut Vec<u8>) {
-        put_varint(out, ((self << 1) ^ (self >> 63)) as u64);
+        (((self << 1) ^ (self >> 63)) as u64).put(out);
     }
     fn get(from: &mut Reader<'a>) -> Result<Self, Malformed> {
-        let n = from.varint()?;
+        let n = u64::get(from)?;
         Ok((n >> 1) as i64 ^ -((n & 1) as i64))
     }
 }
@@ -297,47 +299,55 @@ impl<'a> Wire<'a> for bool {
 }
 
 impl<'a> Wire<'a> for &'a str {
-    #[inline]
+    #[inline(never)]
     fn put(&self, out: &mut Vec<u8>) {
         put_bytes(out, self.as_bytes());
     }
-    #[inline]
+    #[inline(never)]
     fn get(from: &mut Reader<'a>) -> Result<Self, Malformed> {
         from.text()
     }
 }
 
 impl<'a> Wire<'a> for &'a [u8] {
+    #[inline(never)]
     fn put(&self, out: &mut Vec<u8>) {
         put_bytes(out, self);
     }
+    #[inline(never)]
     fn get(from: &mut Reader<'a>) -> Result<Self, Malformed> {
         from.bytes()
     }
 }
 
 impl<'a> Wire<'a> for Box<str> {
+    #[inline(never)]
     fn put(&self, out: &mut Vec<u8>) {
         put_bytes(out, self.as_bytes());
     }
+    #[inline(never)]
     fn get(from: &mut Reader<'a>) -> Result<Self, Malformed> {
         from.text().map(Into::into)
     }
 }
 
 impl<'a> Wire<'a> for std::sync::Arc<str> {
+    #[inline(never)]
     fn put(&self, out: &mut Vec<u8>) {
         put_bytes(out, self.as_bytes());
     }
+    #[inline(never)]
     fn get(from: &mut Reader<'a>) -> Result<Self, Malformed> {
         from.text().map(Into::into)
     }
 }
 
 impl<'a> Wire<'a> for Box<[u8]> {
+    #[inline(never)]
     fn put(&self, out: &mut Vec<u8>) {
         put_bytes(out, self);
     }
+    #[inline(never)]
     fn get(from: &mut Reader<'a>) -> Result<Self, Malformed> {
         from.bytes().map(Into::into)
     }
@@ -402,7 +412,7 @@ impl<'a, T: Wire<'a>> Wire<'a> for Vec<T> {
     }
     fn put(&self, out: &mut Vec<u8>) {
         const { assert!(!T::NEEDS_MASK) };
-        put_varint(out, self.len() as u64);
+        (self.len() as u64).put(out);
         for item in self {
             item.put(out);
         }

@@ -3,7 +3,7 @@
 //! Each is a newtype, so that a fence cannot be passed where a task id belongs.
 //! All of them stay below 2^53 in JSON, because many JSON parsers round larger numbers.
 
-use crate::codec::{Malformed, Reader, Wire, put_varint};
+use crate::codec::{Malformed, Reader, Wire};
 use crate::record::{Kind, Typed};
 use std::fmt;
 
@@ -12,9 +12,9 @@ pub const NUMBER_MAX: u64 = (1 << 53) - 1;
 
 macro_rules! number {
     ($(#[doc = $doc:literal])* $name:ident) => {
-        number! { $(#[doc = $doc])* $name by varint }
+        number! { $(#[doc = $doc])* $name by u64::get }
     };
-    ($(#[doc = $doc:literal])* $name:ident by $read:ident) => {
+    ($(#[doc = $doc:literal])* $name:ident by $read:path) => {
         $(#[doc = $doc])*
         #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
         pub struct $name(pub u64);
@@ -27,10 +27,10 @@ macro_rules! number {
 
         impl<'a> Wire<'a> for $name {
             fn put(&self, out: &mut Vec<u8>) {
-                put_varint(out, self.0);
+                self.0.put(out);
             }
             fn get(from: &mut Reader<'a>) -> Result<Self, Malformed> {
-                from.$read().map($name)
+                $read(from).map($name)
             }
         }
 
@@ -58,7 +58,7 @@ number! {
 }
 number! {
     /// A timestamp in replicated time, in milliseconds since 1970, or a duration in milliseconds. Replicated time goes back only when an admin sets it.
-    Millis by moment
+    Millis by Reader::moment
 }
 number! {
     /// The period in which one node writes; on a single node, from its start to its stop. Each begins with an epoch entry; entries of older epochs are ignored.

@@ -367,7 +367,7 @@ macro_rules! record {
                     if $crate::codec::Wire::present(&self.$field) { mask |= 1 << bit; }
                     bit += 1;
                 })*
-                if bit > 0 { $crate::codec::put_varint(out, mask); }
+                if bit > 0 { $crate::codec::Wire::put(&mask, out); }
                 $(if !<$ty as $crate::codec::Wire<$lt>>::OPTIONAL || $crate::codec::Wire::present(&self.$field) {
                     $crate::codec::Wire::put(&self.$field, out);
                 })*

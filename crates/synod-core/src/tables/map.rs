@@ -5,7 +5,7 @@
 use super::Journalled;
 use super::iter::Rows;
 use super::slab::Slab;
-use crate::codec::{Malformed, Reader, Wire, put_varint};
+use crate::codec::{Malformed, Reader, Wire};
 use std::borrow::Borrow;
 use std::collections::BTreeMap;
 use std::ops::RangeBounds;
@@ -137,7 +137,7 @@ impl<K: Ord + Clone + for<'a> Wire<'a>, V: Clone + for<'a> Wire<'a>> Journalled 
     #[inline(never)]
     fn save(&self, state: &mut Vec<u8>, _: &mut Vec<u8>) {
         const { assert!(!K::NEEDS_MASK && !V::NEEDS_MASK) };
-        put_varint(state, self.slots.len() as u64);
+        (self.len() as u64).put(state);
         for (key, row) in self.iter() {
             key.put(state);
             row.put(state);

@@ -2,7 +2,7 @@
 
 use super::iter::Keys;
 use super::{Journalled, Key};
-use crate::codec::{Malformed, Reader, Wire, put_varint};
+use crate::codec::{Malformed, Reader, Wire};
 use std::collections::BTreeSet;
 use std::marker::PhantomData;
 use std::ops::{Bound, RangeBounds};
@@ -101,7 +101,7 @@ impl<K: Key + for<'a> Wire<'a>> Journalled for Ordered<K> {
     }
     #[inline(never)]
     fn save(&self, state: &mut Vec<u8>, _: &mut Vec<u8>) {
-        put_varint(state, self.keys.len() as u64);
+        (self.len() as u64).put(state);
         for key in self.iter() {
             key.put(state);
         }

@@ -4,7 +4,7 @@ use super::Journalled;
 use super::directory::Directory;
 use super::iter::Rows;
 use super::slab::Slab;
-use crate::codec::{Malformed, Reader, Wire, put_varint};
+use crate::codec::{Malformed, Reader, Wire};
 use crate::ids::Serial;
 
 /// Rows of one kind by serial.
@@ -143,7 +143,7 @@ impl<V: for<'a> Wire<'a>> Journalled for Table<V> {
     }
     #[inline(never)]
     fn save(&self, state: &mut Vec<u8>, _: &mut Vec<u8>) {
-        put_varint(state, self.len() as u64);
+        (self.len() as u64).put(state);
         for (key, row) in self.iter() {
             key.put(state);
             row.put(state);
