@@ -9,7 +9,7 @@
 //! A field needs a description if its name does not explain it: `queue` without one gets "The queue.", and the common fields of lists (`prefix`, `after`, `limit`, `next`) are described once, in [`about`].
 //! Units are part of names (`lease_ms`, `max_bytes`); a range in square brackets limits a number, the bytes of a text or the items of a list.
 
-use crate::codec::{Malformed, Reader};
+use crate::codec::{Malformed, Reader, Wire};
 use std::ops::RangeInclusive;
 
 /// The type of a field, for code that is driven by the catalogue.
@@ -103,6 +103,34 @@ impl Field {
     }
 }
 
+/// The mask of a record that is being read: a bit for each optional field that is still to come.
+#[derive(Debug)]
+pub struct Mask(u64);
+
+impl Mask {
+    /// Reads the mask of a record with this many optional fields.
+    #[inline(never)]
+    pub fn get(from: &mut Reader<'_>, optionals: u32) -> Result<Mask, Malformed> {
+        let mask = if optionals > 0 { from.varint()? } else { 0 };
+        if mask.checked_shr(optionals).unwrap_or(0) != 0 {
+            return Err(Malformed("field mask"));
+        }
+        Ok(Mask(mask))
+    }
+
+    /// Reads the next field.
+    pub fn field<'a, T: Wire<'a>>(&mut self, from: &mut Reader<'a>) -> Result<T, Malformed> {
+        if T::OPTIONAL {
+            let is_present = self.0 & 1 == 1;
+            self.0 >>= 1;
+            if !is_present {
+                return T::absent().ok_or(Malformed("field"));
+            }
+        }
+        T::get(from)
+    }
+}
+
 /// A type that has a [`Kind`].
 pub trait Typed {
     /// The kind of a field of this type.
@@ -138,14 +166,14 @@ impl<const N: usize> Typed for [u8; N] {
     const KIND: Kind = Kind::Array(N);
 }
 /// An array of counts, one for each state.
-impl<'a, const N: usize> crate::codec::Wire<'a> for [u64; N] {
+impl<'a, const N: usize> Wire<'a> for [u64; N] {
     fn put(&self, out: &mut Vec<u8>) {
-        self.iter().for_each(|n| crate::codec::Wire::put(n, out));
+        self.iter().for_each(|n| Wire::put(n, out));
     }
-    fn get(from: &mut crate::codec::Reader<'a>) -> Result<Self, crate::codec::Malformed> {
+    fn get(from: &mut Reader<'a>) -> Result<Self, Malformed> {
         let mut all = [0; N];
         for n in &mut all {
-            *n = crate::codec::Wire::get(from)?;
+            *n = Wire::get(from)?;
         }
         Ok(all)
     }
@@ -231,12 +259,12 @@ pub const fn bounds(range: RangeInclusive<u64>) -> (u64, u64) {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct BodyOf(pub crate::ids::Serial);
 
-impl<'a> crate::codec::Wire<'a> for BodyOf {
+impl<'a> Wire<'a> for BodyOf {
     fn put(&self, out: &mut Vec<u8>) {
         self.0.put(out);
     }
-    fn get(from: &mut crate::codec::Reader<'a>) -> Result<Self, crate::codec::Malformed> {
-        crate::codec::Wire::get(from).map(BodyOf)
+    fn get(from: &mut Reader<'a>) -> Result<Self, Malformed> {
+        Wire::get(from).map(BodyOf)
     }
 }
 impl Typed for BodyOf {
@@ -252,7 +280,7 @@ pub enum Held {
     Body(crate::ids::Serial),
 }
 
-impl<'a> crate::codec::Wire<'a> for Held {
+impl<'a> Wire<'a> for Held {
     fn put(&self, out: &mut Vec<u8>) {
         match self {
             Held::Number(n) => {
@@ -265,11 +293,11 @@ impl<'a> crate::codec::Wire<'a> for Held {
             }
         }
     }
-    fn get(from: &mut crate::codec::Reader<'a>) -> Result<Self, crate::codec::Malformed> {
+    fn get(from: &mut Reader<'a>) -> Result<Self, Malformed> {
         match from.byte()? {
-            0 => crate::codec::Wire::get(from).map(Held::Number),
-            1 => crate::codec::Wire::get(from).map(Held::Body),
-            _ => Err(crate::codec::Malformed("held value")),
+            0 => Wire::get(from).map(Held::Number),
+            1 => Wire::get(from).map(Held::Body),
+            _ => Err(Malformed("held value")),
         }
     }
 }
@@ -320,12 +348,12 @@ impl<T> std::fmt::Debug for Reference<T> {
     }
 }
 
-impl<'a, T> crate::codec::Wire<'a> for Reference<T> {
+impl<'a, T> Wire<'a> for Reference<T> {
     fn put(&self, out: &mut Vec<u8>) {
         (self.index, self.ordinal).put(out);
     }
-    fn get(from: &mut crate::codec::Reader<'a>) -> Result<Self, crate::codec::Malformed> {
-        let (index, ordinal) = crate::codec::Wire::get(from)?;
+    fn get(from: &mut Reader<'a>) -> Result<Self, Malformed> {
+        let (index, ordinal) = Wire::get(from)?;
         Ok(Reference::new(index, ordinal))
     }
 }
@@ -374,25 +402,14 @@ macro_rules! record {
             }
 
             #[inline]
-            #[allow(unused_mut, unused_variables, unused_assignments)]
+            #[allow(unused_mut, unused_variables, clippy::question_mark)]
             fn get(from: &mut $crate::codec::Reader<$lt>) -> Result<Self, $crate::codec::Malformed> {
-                let optionals: u32 = 0 $(+ <$ty as $crate::codec::Wire<$lt>>::OPTIONAL as u32)*;
-                let mask = if optionals > 0 { from.varint()? } else { 0 };
-                if mask.checked_shr(optionals).unwrap_or(0) != 0 {
-                    return Err($crate::codec::Malformed("field mask"));
-                }
-                let mut bit = 0u32;
-                $(let $field = if <$ty as $crate::codec::Wire<$lt>>::OPTIONAL {
-                    bit += 1;
-                    if mask >> (bit - 1) & 1 == 1 {
-                        <$ty as $crate::codec::Wire<$lt>>::get(from)?
-                    } else {
-                        <$ty as $crate::codec::Wire<$lt>>::absent().ok_or($crate::codec::Malformed("field"))?
-                    }
-                } else {
-                    <$ty as $crate::codec::Wire<$lt>>::get(from)?
-                };)*
-                Ok($name { $($field),* })
+                let mut mask = $crate::record::Mask::get(from, 0 $(+ <$ty as $crate::codec::Wire<$lt>>::OPTIONAL as u32)*)?;
+                // `?` would be more code to compile, for each of thousands of fields.
+                Ok($name { $($field: match mask.field(from) {
+                    Ok(value) => value,
+                    Err(malformed) => return Err(malformed),
+                }),* })
             }
         }
 
