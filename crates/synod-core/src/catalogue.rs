@@ -154,6 +154,8 @@ macro_rules! verbs {
 
         impl<$lt> $name<$lt> {
             /// Appends machine tag, verb tag and record.
+            // Inline, so that it is compiled only where it is used: the APIs encode from JSON.
+            #[inline]
             pub fn put(&self, out: &mut Vec<u8>) {
                 match self { $($name::$variant(record) => {
                     out.extend_from_slice(&[$mtag, $tag]);
@@ -239,7 +241,9 @@ macro_rules! verbs {
                 cx: &$crate::machine::Context<'_>,
                 out: &mut $crate::machine::Out,
             ) -> $crate::machine::Verdict {
-                match self { $(Command::$variant(it) => $crate::verbs!(@call machine (cx, it, out) $($method)+),)* }
+                match self { $(Command::$variant(it) => {
+                    $crate::verbs!(@method $machine, fn(_, _, _, _) -> _, $($method)+)(machine, cx, it, out)
+                })* }
             }
         }
     };
@@ -253,15 +257,16 @@ macro_rules! verbs {
                 answer: &mut Vec<u8>,
             ) -> Result<(), $crate::refusal::Refusal> {
                 match self { $(Query::$variant(it) => {
-                    let reply: $reply = $crate::verbs!(@call machine (view, it) $($method)+)?;
+                    let reply: $reply = $crate::verbs!(@method $machine, fn(_, _, _) -> _, $($method)+)(machine, view, it)?;
                     $crate::codec::Wire::put(&reply, answer);
                 })* }
                 Ok(())
             }
         }
     };
-    (@call $machine:ident $input:tt $verb:ident) => { $machine.$verb $input };
-    (@call $machine:ident $input:tt $verb:ident $method:ident) => { $machine.$method $input };
+    // An opaque pointer keeps the methods from being inlined into one huge function, which would be optimised all over again.
+    (@method $machine:ty, $pointer:ty, $verb:ident) => { std::hint::black_box(<$machine>::$verb as $pointer) };
+    (@method $machine:ty, $pointer:ty, $verb:ident $method:ident) => { $crate::verbs!(@method $machine, $pointer, $method) };
     (@name $machine:ident $it:ident []) => { "" };
     (@name $machine:ident $it:ident [*]) => { $crate::machines::EVERY };
     (@name $machine:ident $it:ident [own $field:ident]) => { $it.$field.unwrap_or_default() };
