@@ -27,6 +27,7 @@ use crate::codec::{Malformed, Reader, Wire};
 use crate::entry::{Digest, Payload};
 use crate::hex::{hex, unhex, unhex_bytes};
 use crate::record::{Kind, Typed};
+use crate::sort;
 use blake3::hazmat::{HasherExt, Mode, max_subtree_len, merge_subtrees_non_root, merge_subtrees_root};
 
 /// The prefix of a name, before the digits.
@@ -92,19 +93,15 @@ pub fn mentions(json: &str) -> Option<Vec<Digest>> {
             others.push(hash);
         }
     }
-    mentioned.sort_unstable();
-    mentioned.dedup();
+    let mut mentioned = sort::distinct(mentioned);
     if mentioned.len() > MENTIONS_MAX {
         return None;
     }
-    others.sort_unstable();
-    others.dedup();
+    let mut others = sort::distinct(others);
     others.retain(|hash| mentioned.binary_search(hash).is_err());
     others.truncate(LISTED_MAX - mentioned.len());
     mentioned.extend(others.iter().map(named));
-    mentioned.sort_unstable();
-    mentioned.dedup();
-    Some(mentioned)
+    Some(sort::distinct(mentioned))
 }
 
 /// The hashes of a part of a blob.

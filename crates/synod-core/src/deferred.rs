@@ -32,6 +32,7 @@ use crate::machines::space::Commands;
 use crate::record;
 use crate::record::{Field, Held, Kind};
 use crate::refusal::{Refusal, invalid, unsupported};
+use crate::sort;
 use crate::tables::{Bodies, Body};
 
 /// The first ordinal of payload aliases: above every ordinal that an entry can hold.
@@ -219,7 +220,7 @@ fn check<'a>(commands: &Commands<'a>, most: u64) -> Result<Vec<Payload<'a>>, Ref
         }
         one(record, &mut payloads).map_err(unreadable)?;
     }
-    payloads.sort_by_key(|payload| payload.ordinal);
+    sort::by(&mut payloads, |a, b| a.ordinal.cmp(&b.ordinal));
     payloads.dedup_by_key(|payload| payload.ordinal);
     Ok(payloads)
 }

@@ -66,6 +66,7 @@ pub mod refusal;
 pub mod rights;
 pub mod rules;
 pub mod settings;
+mod sort;
 pub mod span;
 pub mod tables;
 pub mod text;

@@ -6,6 +6,7 @@
 //! The result is part of what old logs mean: another result needs a new version of the [`rules`](crate::rules).
 
 use super::{Edit, Step, length};
+use crate::sort;
 use std::collections::BTreeMap;
 
 /// How often the parts between matches are searched for further ones.
@@ -149,7 +150,7 @@ fn anchors(old: &[&str], new: &[&str]) -> Vec<(usize, usize)> {
     }
     let mut once: Vec<(usize, usize)> =
         seen.values().filter(|[a, b]| (a.0, b.0) == (1, 1)).map(|[a, b]| (a.1, b.1)).collect();
-    once.sort_unstable();
+    sort::rising(&mut once);
     // For each length, the pair with the lowest end that a rising list of this length has.
     let mut ends: Vec<usize> = Vec::new();
     let mut before: Vec<Option<usize>> = Vec::with_capacity(once.len());

@@ -2,6 +2,7 @@
 
 use super::compare::is_in_word;
 use super::{Edit, Step};
+use crate::sort;
 
 /// Above this number, neighbours are joined: a later edit is compared with each of them.
 const PARTS_MAX: usize = 1_000;
@@ -29,7 +30,7 @@ impl Parts {
             Part { from, to, new: new.into(), edges }
         };
         let mut all: Vec<Part> = parts.into_iter().map(part).collect();
-        all.sort_by_key(|part| (part.from, part.to));
+        sort::by(&mut all, |a, b| (a.from, a.to).cmp(&(b.from, b.to)));
         let each = all.len().div_ceil(PARTS_MAX);
         let mut parts: Vec<Part> = Vec::new();
         for (n, part) in all.into_iter().enumerate() {

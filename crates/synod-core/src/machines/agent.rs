@@ -32,6 +32,7 @@ use crate::pauses::Gap;
 use crate::reaction::Reaction;
 use crate::refusal::{self, Refusal};
 use crate::settings::Settings;
+use crate::sort;
 use crate::tables::{Map, Ordered, Table, Timers};
 use crate::{choice, events, machine, record, tables, verbs};
 
@@ -479,9 +480,7 @@ impl Agents {
     }
 
     fn update_profile(&mut self, agent: Serial, join: &Join<'_>, parent: Option<Serial>) {
-        let mut capabilities = join.capabilities.clone();
-        capabilities.sort_unstable();
-        capabilities.dedup();
+        let capabilities = sort::distinct(join.capabilities.clone());
         let Some(row) = self.tables.agents.edit(agent) else { return };
         if !capabilities.is_empty() {
             row.capabilities = capabilities;

@@ -51,6 +51,7 @@ use crate::pauses::Gap;
 use crate::reaction::Reaction;
 use crate::refusal::Refusal;
 use crate::settings::Settings;
+use crate::sort;
 use crate::tables::{Bodies, Body, Cell, Map, Ordered, Table, Timers};
 use crate::{machine, tables};
 use rows::{Answer, AwardRow, BidRow, Market, Status, Term, Terms, Waiter};
@@ -166,7 +167,7 @@ impl Hooks for Auctions {
             Reaction::SpacePaused(paused) => self.tables.still.set((*paused).into()),
             Reaction::Recalled { agent } => {
                 let sessions = self.tables.binding.under(*agent).map(|(_, session, _)| session);
-                let sessions: std::collections::BTreeSet<Serial> = sessions.collect();
+                let sessions = sort::distinct(sessions.collect());
                 for session in sessions {
                     self.let_go(*agent, session, moment.time, settings, out);
                 }

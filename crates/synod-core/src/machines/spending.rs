@@ -45,7 +45,7 @@ impl Machines {
             Command::Queue(queue::Command::Fail(it)) => of_task(it.task, it.fence, it.usage),
             Command::Queue(queue::Command::FinishAll(it)) => {
                 let mut seen = std::collections::BTreeSet::new();
-                let each = it.tasks.iter().filter(|done| seen.insert(done.task));
+                let each = it.tasks.iter().filter(|done| seen.insert(done.task.0));
                 return each.filter_map(|done| of_task(done.task, done.fence, done.usage)).collect();
             }
             Command::Pipeline(pipeline::Command::Finish(it)) => of_job(it.job, it.fence, it.usage),

@@ -6,6 +6,7 @@ use super::Stamp;
 use crate::choice;
 use crate::ids::NUMBER_MAX;
 use crate::refusal::{Refusal, exhausted, invalid};
+use crate::sort;
 
 choice! {
     /// How concurrent writes to a key merge.
@@ -206,13 +207,10 @@ pub fn read<'v>(rule: Rule, entries: impl Iterator<Item = (&'v str, Stamp, &'v s
         Rule::Max => entries.map(|(value, ..)| number(value)).max().map_or("null".into(), |n| n.to_string()),
         Rule::Min => entries.map(|(value, ..)| number(value)).min().map_or("null".into(), |n| n.to_string()),
         Rule::Flag => entries.map(|_| true).next().unwrap_or_default().to_string(),
-        Rule::All | Rule::Set => {
-            let values: std::collections::BTreeSet<&str> = entries.map(|(value, ..)| value).collect();
-            list(values.into_iter())
-        }
+        Rule::All | Rule::Set => list(sort::distinct(entries.map(|(value, ..)| value).collect()).into_iter()),
         Rule::Append => {
             let mut all: Vec<_> = entries.collect();
-            all.sort_by_key(|(_, stamp, actor, n)| (*stamp, *actor, *n));
+            sort::by(&mut all, |a, b| (a.1, a.2, a.3).cmp(&(b.1, b.2, b.3)));
             list(all.into_iter().map(|(value, ..)| value))
         }
     }

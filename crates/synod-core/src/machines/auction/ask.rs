@@ -4,6 +4,7 @@ use super::*;
 use crate::machine::Scan;
 use crate::machines::{Pager, behind};
 use crate::record::BodyOf;
+use crate::sort;
 
 /// Awards shown with an auction; `auction.bids` shows all.
 const AWARDS_SHOWN: usize = 100;
@@ -86,13 +87,13 @@ impl Auctions {
     /// Invited agents that have not answered, while bidding is open.
     pub(super) fn silent(&self, auction: Serial) -> impl Iterator<Item = &Box<str>> + '_ {
         let open = self.find(auction).ok().filter(|(_, status)| status.state == AuctionState::Open);
-        let answered: std::collections::BTreeSet<&str> = open
+        let answered = open
             .filter(|(terms, _)| !terms.invited.is_empty())
             .map(|(_, status)| self.answered(auction, status.round))
             .unwrap_or_default();
         open.into_iter()
             .flat_map(|(terms, _)| &terms.invited)
-            .filter(move |name| !answered.contains(&***name))
+            .filter(move |name| answered.binary_search(&&***name).is_err())
     }
 
     pub(super) fn list(&self, view: &View<'_>, list: &List<'_>) -> Result<Listed, Refusal> {
@@ -172,10 +173,10 @@ impl Auctions {
         (page.rows, next)
     }
 
-    /// Names of the agents that have answered in this round.
-    fn answered(&self, auction: Serial, round: u32) -> std::collections::BTreeSet<&str> {
+    /// Names of the agents that have answered in this round, sorted.
+    fn answered(&self, auction: Serial, round: u32) -> Vec<&str> {
         let answers = self.tables.answers.under(auction).filter(|(_, answer)| answer.round == round);
-        answers.map(|(_, answer)| &*answer.name).collect()
+        sort::distinct(answers.map(|(_, answer)| &*answer.name).collect())
     }
 }
 

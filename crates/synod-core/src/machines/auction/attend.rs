@@ -16,6 +16,7 @@ use crate::machines::space::PENDING_MAX;
 use crate::record::BodyOf;
 use crate::refusal::{exhausted, unsupported};
 use crate::rights::Principal;
+use crate::sort;
 
 impl Auctions {
     pub(super) fn attend(&mut self, cx: &Context<'_>, attend: &Attend<'_>, out: &mut Out) -> Verdict {
@@ -211,8 +212,7 @@ impl Auctions {
         };
         let invited = invited.map(|((_, auction), ())| *auction).filter(in_market);
         found.extend(invited.filter(|at| self.may_answer(*at, bidder, now)).take(most));
-        found.sort_unstable();
-        found.dedup();
+        let found = sort::distinct(found);
         let fits = |auction: &Serial| room.takes(self.weight(*auction));
         found.into_iter().take(most).take_while(fits).filter_map(|auction| self.call_shown(auction)).collect()
     }
@@ -315,7 +315,7 @@ impl Auctions {
                 self.may_answer(auction, &bidder, now)
             })
         });
-        tickets.sort_unstable();
+        sort::rising(&mut tickets);
         tickets
     }
 

@@ -5,6 +5,7 @@ use crate::entry::Payload;
 use crate::ids::NUMBER_MAX;
 use crate::machines::{capability, check_name, check_new, hold};
 use crate::refusal::{conflict, denied, exhausted, invalid, not_found};
+use crate::sort;
 
 /// How far ahead `reply_by` may be: the maximum of `reply_ms`.
 const REPLY_MAX_MS: u64 = 2_592_000_000;
@@ -281,8 +282,5 @@ fn invited(cx: &Context<'_>, ask: &Ask<'_>) -> Result<Vec<Box<str>>, Refusal> {
             return Err(invalid("you cannot bid in your own auction; invite only other agents"));
         }
     }
-    let mut invited = ask.invited.clone();
-    invited.sort_unstable();
-    invited.dedup();
-    Ok(invited)
+    Ok(sort::distinct(ask.invited.clone()))
 }

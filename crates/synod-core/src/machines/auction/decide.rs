@@ -5,6 +5,7 @@
 use super::*;
 use crate::ids::NUMBER_MAX;
 use crate::refusal::{conflict, expired, invalid, not_found};
+use crate::sort;
 
 impl Auctions {
     /// Processes everything that is due in one auction, before a command is applied to it.
@@ -13,7 +14,7 @@ impl Auctions {
             .workers(auction)
             .filter_map(|bid| Some((self.tables.leases.get(bid).filter(|at| *at <= now)?, bid)))
             .collect();
-        over.sort_unstable();
+        sort::rising(&mut over);
         for (_, bid) in over {
             self.award_expired(bid, now, settings, out);
         }

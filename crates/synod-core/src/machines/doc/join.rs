@@ -5,6 +5,7 @@ use crate::ids::NUMBER_MAX;
 use crate::machines::check_name;
 use crate::merge::{ACTOR_MAX, NODE, check_value, two_minds};
 use crate::refusal::{conflict, denied, invalid};
+use crate::sort;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The changes that a merge makes.
@@ -26,7 +27,7 @@ impl Docs {
         let plan = self.plan(cx, doc, merge)?;
         let (added, removed, known) =
             (plan.added_entries.len() as u64, plan.removed.len() as u64, plan.known);
-        let mut keys = BTreeSet::new();
+        let mut keys = Vec::new();
         for dot in plan.removed {
             keys.extend(self.del_entry(doc, dot));
         }
@@ -47,7 +48,7 @@ impl Docs {
                 row.tip = Some(tip);
             }
         }
-        keys.into_iter().for_each(|key| self.tidy_key(doc, key));
+        sort::distinct(keys).into_iter().for_each(|key| self.tidy_key(doc, key));
         self.check_limits(doc, &before, cx.settings)?;
         if added + removed > 0 {
             self.touch(cx, doc);
@@ -154,8 +155,7 @@ impl Docs {
             let here = self.tables.entries.range((actor, span.from)..=(actor, span.to)).map(|(dot, _)| *dot);
             plan.removed.extend(here.filter(|(_, n)| !sent.contains_key(&(span.actor, *n))));
         }
-        plan.removed.sort_unstable();
-        plan.removed.dedup();
+        plan.removed = sort::distinct(plan.removed);
         self.check_subtotals(doc, &plan)?;
         Ok(plan)
     }

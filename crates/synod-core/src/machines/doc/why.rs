@@ -4,6 +4,7 @@ use super::*;
 use crate::ids::Millis;
 use crate::machines::clock;
 use crate::merge::{NODE, Rule, Stamp};
+use crate::sort;
 
 /// Maximum number of entries that are listed.
 const LISTED_MAX: usize = 10;
@@ -25,7 +26,7 @@ impl Docs {
                 Some((row.stamp.unwrap_or(Stamp { ms: row.at.0, n: 0 }), &*actor.name, dot.1, row))
             })
             .collect();
-        entries.sort_by(|a, b| (b.0, b.1, b.2).cmp(&(a.0, a.1, a.2)));
+        sort::by(&mut entries, |a, b| (b.0, b.1, b.2).cmp(&(a.0, a.1, a.2)));
         if entries.is_empty() {
             because.push(format!(
                 "The key has no value; write one with `synod doc write {} {name} VALUE`.",

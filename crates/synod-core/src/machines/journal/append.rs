@@ -2,6 +2,7 @@
 
 use super::*;
 use crate::refusal::{conflict, exhausted, invalid};
+use crate::sort;
 use std::collections::BTreeMap;
 
 /// Which events of an append the journal already contains.
@@ -110,7 +111,8 @@ impl Journals {
         let hash_of = |item: &Item| item.tag >> TYPE_BITS;
         // Each id is hashed only once. If two hashes are equal, the first event counts.
         let hashes = append.events.iter().enumerate().map(|(nth, event)| (id_hash(event.id), nth));
-        let places: BTreeMap<u64, usize> = hashes.rev().collect();
+        let mut places = BTreeMap::<u64, usize>::new();
+        places.extend(hashes.rev());
         for (revision, item) in self.tables.events.iter(journal, newest).filter(|(_, item)| hash_of(item) > 0)
         {
             let Some(&nth) = places.get(&hash_of(&item)) else { continue };
@@ -294,11 +296,9 @@ fn check_events(settings: &Settings, events: &[Event<'_>]) -> Result<(), Refusal
     if events.is_empty() {
         return Err(invalid("`events` is empty; send at least one event"));
     }
-    let mut ids: Vec<&str> = events.iter().filter_map(|event| event.id).collect();
+    let ids: Vec<&str> = events.iter().filter_map(|event| event.id).collect();
     let given = ids.len();
-    ids.sort_unstable();
-    ids.dedup();
-    if ids.len() < given {
+    if sort::distinct(ids).len() < given {
         return Err(invalid("two events have the same id; use a different id for each"));
     }
     for event in events {

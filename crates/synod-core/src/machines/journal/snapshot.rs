@@ -64,7 +64,8 @@ impl Journals {
     /// Refuses to load a journal with missing events and no matching snapshot. Lists the existing snapshots.
     pub(super) fn not_loadable(&self, journal: Serial, load: &Load<'_>, oldest: u64) -> Refusal {
         let name = load.journal;
-        let newest: BTreeMap<u64, u64> = self.snapshots_of(journal).map(|(kind, at, _)| (kind, at)).collect();
+        let mut newest = BTreeMap::<u64, u64>::new();
+        newest.extend(self.snapshots_of(journal).map(|(kind, at, _)| (kind, at)));
         let category = self.category(journal);
         let existing = newest.into_iter().map(|(kind, at)| match self.type_name(category, kind) {
             Some(kind) => format!("type `{kind}` at revision {at}"),

@@ -5,6 +5,7 @@ use super::*;
 use crate::machine::Done;
 use crate::refusal::{exhausted, invalid, unsupported};
 use crate::rules::Rules;
+use crate::sort;
 
 /// Maximum number of names in one `acquire`: each costs a look-up in the index, also while the request waits.
 pub const NAMES_MAX: usize = 64;
@@ -156,9 +157,10 @@ impl Locks {
         let overlapping = self.texts(&waiter.names).flat_map(|text| self.overlapping(text));
         let places = overlapping.flat_map(|name| waiter.mode.against().iter().map(move |mode| (name, *mode)));
         let holders = places.flat_map(|(name, mode)| self.holders(name, mode));
-        let is_expired: std::collections::BTreeSet<Serial> =
-            holders.map(|at| at.lock).filter(|lock| self.is_expired(*lock, now)).collect();
-        is_expired.into_iter().for_each(|lock| self.expire(lock, End::Ttl, out));
+        let expired = holders.map(|at| at.lock).filter(|lock| self.is_expired(*lock, now)).collect();
+        for lock in sort::distinct(expired) {
+            self.expire(lock, End::Ttl, out);
+        }
     }
 }
 

@@ -4,7 +4,7 @@ use super::hold::unknown_lock;
 use super::*;
 use crate::machine::Machine as _;
 use crate::machines::{Pager, behind};
-use std::collections::BTreeSet;
+use crate::sort;
 
 /// Maximum number of conflicts shown for a waiting request.
 const BEHIND_SHOWN: usize = 10;
@@ -16,12 +16,13 @@ impl Locks {
     pub(super) fn show(&self, view: &View<'_>, &Show { lock }: &Show) -> Result<Shown, Refusal> {
         let now = view.moment.time;
         let hold = self.hold(lock, now).ok_or_else(|| unknown_lock(lock))?;
-        let mut waits = BTreeSet::new();
+        let mut waits = Vec::new();
         for name in self.texts(&hold.names).flat_map(|text| self.overlapping(text)) {
             let against = hold.mode.against().iter();
             waits.extend(against.flat_map(|mode| self.waiters_for(name, *mode, Index(u64::MAX))));
         }
-        let waits = waits.into_iter().filter(|ticket| !self.owner_of_wait(*ticket).is_one_with(hold.owner));
+        let waits = sort::distinct(waits).into_iter();
+        let waits = waits.filter(|ticket| !self.owner_of_wait(*ticket).is_one_with(hold.owner));
         let waits = waits.take(WAITS_SHOWN).filter_map(|ticket| self.wait_shown(ticket, now)).collect();
         Ok(Shown { held: self.lock_shown(lock, hold), waits })
     }
@@ -35,9 +36,8 @@ impl Locks {
                 let places = near.into_iter().flat_map(|name| {
                     [Mode::Exclusive, Mode::Shared].into_iter().flat_map(move |mode| self.holders(name, mode))
                 });
-                let locks: BTreeSet<Serial> =
-                    places.map(|at| at.lock).filter(|lock| *lock >= after).collect();
-                Box::new(locks.into_iter())
+                let locks = places.map(|at| at.lock).filter(|lock| *lock >= after);
+                Box::new(sort::distinct(locks.collect()).into_iter())
             }
         };
         let page = Pager::new(list.limit).show(locks, |lock| {

@@ -6,6 +6,7 @@ use crate::machine::Cut;
 use crate::machines::clock;
 use crate::owner::{cut_short, quoted};
 use crate::refusal::held;
+use crate::sort;
 use crate::span;
 
 /// Maximum number of locks, and of waiting agents, that `why` describes.
@@ -95,18 +96,12 @@ impl Locks {
         let no_one = Owner::first(Serial(0));
         let request =
             LockRequest { owner: no_one, mode: Mode::Exclusive, names: vec![&text], before: Index(u64::MAX) };
-        let mut locks: Vec<Serial> =
-            near.iter().flat_map(|name| self.conflicting_locks(*name, &request, now)).collect();
-        locks.sort_unstable();
-        locks.dedup();
-        let mut waits: Vec<Index> = near
-            .iter()
-            .flat_map(|name| {
-                request.mode.against().iter().flat_map(|mode| self.waiters_for(*name, *mode, request.before))
-            })
-            .collect();
-        waits.sort_unstable();
-        waits.dedup();
+        let locks = near.iter().flat_map(|name| self.conflicting_locks(*name, &request, now));
+        let locks: Vec<Serial> = sort::distinct(locks.collect());
+        let waits = near.iter().flat_map(|name| {
+            request.mode.against().iter().flat_map(|mode| self.waiters_for(*name, *mode, request.before))
+        });
+        let waits: Vec<Index> = sort::distinct(waits.collect());
         let mut because = Vec::new();
         if locks.is_empty() && waits.is_empty() {
             because.push(format!(

@@ -3,6 +3,7 @@
 use super::names::{cursor, start};
 use super::*;
 use crate::machines::{Pager, named};
+use crate::sort;
 
 /// Maximum number of groups of a topic, and of members and topics of a group, in one reply.
 const SHOWN_MAX: usize = 1_000;
@@ -105,7 +106,7 @@ impl Topics {
             holds: member.holds,
         };
         let mut topics: Vec<Serial> = self.topics_of(group, usize::MAX).collect();
-        topics.sort_unstable();
+        sort::rising(&mut topics);
         let share = |topic: Serial| {
             let cursor = self.cursor(group, topic, now);
             let next = self.tables.messages.range(topic).end;

@@ -17,7 +17,7 @@
 
 use super::names::fits;
 use super::*;
-use std::collections::BTreeSet;
+use crate::sort;
 
 /// How many topics of a group over a pattern a command visits to calculate the lag for its reply.
 pub(super) const LAG_TOPICS_MAX: usize = 1_000;
@@ -181,9 +181,10 @@ impl Topics {
     }
 
     /// The groups that read a topic, in order of creation.
-    pub(super) fn groups_on(&self, topic: Serial) -> BTreeSet<Serial> {
+    pub(super) fn groups_on(&self, topic: Serial) -> Vec<Serial> {
         let rows = self.tables.readers.under(topic).map(|(_, group)| group);
-        rows.chain(self.tables.wild.iter().filter(|group| self.reads(*group, topic))).collect()
+        let wild = self.tables.wild.iter().filter(|group| self.reads(*group, topic));
+        sort::distinct(rows.chain(wild).collect())
     }
 
     /// Number of unfinished messages of a group, in at most `most` of its topics.
