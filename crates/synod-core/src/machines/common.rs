@@ -30,9 +30,15 @@ impl<'a> Named<'a> for Option<&'a str> {
 
 /// The common name of all these, ignoring empty ones; [`EVERY`] if they differ.
 pub(crate) fn same<'n>(names: impl Iterator<Item = &'n str>) -> &'n str {
-    let mut names = names.filter(|name| !name.is_empty());
-    let first = names.next().unwrap_or_default();
-    if names.all(|name| name == first) { first } else { EVERY }
+    let mut common = "";
+    for name in names {
+        if common.is_empty() {
+            common = name;
+        } else if !name.is_empty() && name != common {
+            return EVERY;
+        }
+    }
+    common
 }
 
 /// The number of a capability; a new one gets the next number, and 0 stands for none. `place` completes the sentence of a refusal.

@@ -83,10 +83,10 @@ pub struct Edited<D> {
 ///
 /// For `set`, only the entries of the same element are needed; for a write under `append`, none.
 /// Refused when the value is not valid for the rule, or a share would exceed its limit.
-pub fn edit<'v, D>(
+pub fn edit<D>(
     rule: Rule,
     change: Change<'_>,
-    here: impl Iterator<Item = (D, &'v str, bool)>,
+    here: &mut dyn Iterator<Item = (D, &str, bool)>,
 ) -> Result<Edited<D>, Refusal> {
     let value = match change {
         Change::Clear => return Ok(Edited { add: None, gone: here.map(|(dot, ..)| dot).collect() }),
@@ -193,7 +193,7 @@ pub fn check_value(rule: Rule, value: &str, stamp: Option<Stamp>) -> Result<(), 
 /// The value of a key under `rule`, as canonical JSON. `entries` are all its live entries as (value, stamp, actor, number).
 ///
 /// Without entries, the value is `null`, `0`, `[]` or `false`.
-pub fn read<'v>(rule: Rule, entries: impl Iterator<Item = (&'v str, Stamp, &'v str, u64)>) -> String {
+pub fn read<'v>(rule: Rule, entries: &mut dyn Iterator<Item = (&'v str, Stamp, &'v str, u64)>) -> String {
     let number = |value: &str| value.parse::<i64>().unwrap_or_default();
     match rule {
         Rule::Last => {

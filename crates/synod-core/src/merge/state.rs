@@ -144,10 +144,10 @@ impl State {
             // Only entries of this element can be superseded.
             Change::Write(value) | Change::Drop(value) if rule == Rule::Set => {
                 let dots = self.of_key.get(&slot(key, rule, value)).into_iter().flatten();
-                edit(rule, change, dots.filter_map(shown))?
+                edit(rule, change, &mut dots.filter_map(shown))?
             }
-            Change::Write(_) if rule == Rule::Append => edit(rule, change, std::iter::empty())?,
-            _ => edit(rule, change, self.dots_of(key).filter_map(shown))?,
+            Change::Write(_) if rule == Rule::Append => edit(rule, change, &mut std::iter::empty())?,
+            _ => edit(rule, change, &mut self.dots_of(key).filter_map(shown))?,
         };
         let mut delta = State::default();
         edited.gone.iter().for_each(|dot| delta.see(&dot.actor, dot.n, dot.n));
@@ -184,11 +184,10 @@ impl State {
 
     /// The value of a key under `rule`, as canonical JSON.
     pub fn read(&self, key: &str, rule: Rule) -> String {
-        let entries = self.entries_of(key);
-        read(
-            rule,
-            entries.map(|(dot, entry)| (&*entry.value, entry.stamp.unwrap_or_default(), &*dot.actor, dot.n)),
-        )
+        let mut entries = self
+            .entries_of(key)
+            .map(|(dot, entry)| (&*entry.value, entry.stamp.unwrap_or_default(), &*dot.actor, dot.n));
+        read(rule, &mut entries)
     }
 
     /// The latest stamp of any entry.

@@ -129,7 +129,7 @@ impl Docs {
         let rule = self.rule_of(doc, known);
         let edited = match known.filter(|_| rule != Rule::Append) {
             Some(key) => self.edited(doc, key, rule, Change::Write(value))?,
-            None => edit(rule, Change::Write(value), std::iter::empty())?,
+            None => edit(rule, Change::Write(value), &mut std::iter::empty())?,
         };
         let changed = edited.add.is_some() || !edited.gone.is_empty();
         for dot in edited.gone {
@@ -193,21 +193,21 @@ impl Docs {
             _ => None,
         };
         let node = self.actor(doc, NODE);
-        let here = self.dots_of(key, hash).filter_map(|dot| {
+        let mut here = self.dots_of(key, hash).filter_map(|dot| {
             let row = self.tables.entries.get(&dot)?;
             Some((dot, &*row.value, Some(dot.0) == node))
         });
-        edit(rule, change, here)
+        edit(rule, change, &mut here)
     }
 
     /// The value of a key, as canonical JSON.
     pub(super) fn read(&self, rule: Rule, key: Option<Serial>) -> String {
         let dots = key.into_iter().flat_map(|key| self.dots_of(key, None));
-        let entries = dots.filter_map(|dot| {
+        let mut entries = dots.filter_map(|dot| {
             let (row, actor) = (self.tables.entries.get(&dot)?, self.tables.actors.get(dot.0)?);
             Some((&*row.value, row.stamp.unwrap_or_default(), &*actor.name, dot.1))
         });
-        read(rule, entries)
+        read(rule, &mut entries)
     }
 
     pub(super) fn delete(&mut self, cx: &Context<'_>, delete: &Delete<'_>, out: &mut Out) -> Verdict {
