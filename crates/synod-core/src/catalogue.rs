@@ -149,7 +149,7 @@ macro_rules! verbs {
             args $args:tt refuses [$($code:ident),*] model $model:literal example $example:literal),* $(,)?
     }) => {
         $(#[doc = $doc])*
-        #[derive(Clone, Debug, PartialEq, Eq)]
+        #[derive(Clone, Debug)]
         pub enum $name<$lt> { $($(#[doc = $about])* $variant($ty),)* }
 
         impl<$lt> $name<$lt> {
@@ -230,7 +230,8 @@ macro_rules! verbs {
     };
     (@record [$($about:tt)*] $record:ident $(<$life:lifetime>)?) => {};
     (@record [$($about:tt)*] $record:ident $(<$life:lifetime>)? { $($fields:tt)* }) => {
-        $crate::record! { $($about)* pub struct $record $(<$life>)? { $($fields)* } }
+        // `Debug` is for the check whether a refusal may repeat a name. Every further derive costs build time.
+        $crate::record!(@struct [$($about)*] [Clone, Debug] pub $record $(<$life>)? { $($fields)* });
     };
     (@reach Command $machine:ty { $($variant:ident $reply:ty, $($method:ident)+;)* }) => {
         impl Command<'_> {
@@ -290,10 +291,8 @@ macro_rules! events {
     (of $machine:literal = $mtag:literal {
         $($(#[doc = $about:literal])* $tag:literal $word:literal $name:ident $(<$lt:lifetime>)? { $($body:tt)* }),* $(,)?
     }) => {
-        $($crate::record! {
-            $(#[doc = $about])*
-            pub struct $name $(<$lt>)? { $($body)* }
-        }
+        // Without derives: events are only written and read.
+        $($crate::record!(@struct [$(#[doc = $about])*] [] pub $name $(<$lt>)? { $($body)* });
         impl $(<$lt>)? $crate::machine::Event for $name $(<$lt>)? {
             const MACHINE: u8 = $mtag;
             const TAG: u8 = $tag;

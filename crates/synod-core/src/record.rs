@@ -365,7 +365,7 @@ impl<T: Record> Typed for Reference<T> {
 #[macro_export]
 macro_rules! record {
     ($($(#[doc = $doc:literal])* $(#[derive($($derive:ident),*)])? $vis:vis struct $name:ident $(<$lt:lifetime>)? { $($body:tt)* })+) => {
-        $($crate::record!(@struct [$(#[doc = $doc])*] [$($($derive),*)?] $vis $name $(<$lt>)? { $($body)* });)+
+        $($crate::record!(@struct [$(#[doc = $doc])*] [Clone, Debug, PartialEq, Eq $($(, $derive)*)?] $vis $name $(<$lt>)? { $($body)* });)+
     };
     (@struct $docs:tt $derive:tt $vis:vis $name:ident<$lt:lifetime> $body:tt) => {
         $crate::record!(@fields $docs $derive $vis $name [<$lt>] [$lt] [$lt] $body);
@@ -379,7 +379,7 @@ macro_rules! record {
         $($docs)*
         // Default descriptions exist only in the field list.
         #[allow(missing_docs)]
-        #[derive(Clone, Debug, PartialEq, Eq $(, $derive)*)]
+        #[derive($($derive),*)]
         $vis struct $name $($generic)* {
             $($(#[doc = $about])* pub $field: $ty,)*
         }
