@@ -4,8 +4,6 @@
 //! whole numbers are LEB128 varints (signed ones zig-zag first), text and byte strings carry a varint length, lists carry a varint count.
 //! Decoding borrows from the buffer where it can, never trusts a length, and never panics.
 
-use crate::deferred::Lent;
-use crate::entry::Detached;
 use crate::ids::{Index, NUMBER_MAX};
 use std::fmt;
 
@@ -76,6 +74,26 @@ pub struct Reader<'a> {
     payloads: Payloads<'a>,
     /// Milliseconds to subtract from every timestamp.
     back: u64,
+}
+
+/// One payload as stored in the entry.
+#[derive(Clone, Copy, Debug)]
+pub struct Detached<'a> {
+    /// The random bytes hashed before the payload; empty when redacted.
+    pub salt: &'a [u8],
+    /// The payload; `None` when redacted.
+    pub bytes: Option<&'a [u8]>,
+}
+
+/// Payloads of an earlier request, for its deferred commands.
+#[derive(Clone, Copy, Debug)]
+pub struct Lent<'a> {
+    /// The payloads, by ordinal in the request that carried them. Without salts.
+    pub payloads: &'a [Detached<'a>],
+    /// The index of that request.
+    pub index: Index,
+    /// The offset from an ordinal of that request to its alias in the current one.
+    pub base: u32,
 }
 
 /// The payloads that references resolve to.

@@ -21,6 +21,7 @@
 //! Not supported on purpose: waiting (a command that would have to wait is refused), guards, request keys, and parts of artefacts.
 
 use crate::catalogue;
+pub use crate::codec::Lent;
 use crate::codec::{Malformed, Reader, Wire};
 use crate::content::Piece;
 use crate::entry::{Detached, Envelope, Payload, Value};
@@ -67,17 +68,6 @@ pub struct Told {
     pub commands: Box<[u8]>,
     /// Their payloads by ordinal within the request; `None` where the bytes were erased.
     pub payloads: Vec<(u32, Option<Box<[u8]>>)>,
-}
-
-/// Payloads of an earlier request, for its deferred commands.
-#[derive(Clone, Copy, Debug)]
-pub struct Lent<'a> {
-    /// The payloads, by ordinal in the request that carried them. Without salts.
-    pub payloads: &'a [Detached<'a>],
-    /// The index of that request.
-    pub index: Index,
-    /// The offset from an ordinal of that request to its alias in the current one.
-    pub base: u32,
 }
 
 impl Deferred {

@@ -20,6 +20,7 @@
 //! A command refers to one by ordinal, media, length and `blake3(salt ‖ bytes)`, and by the hashes of the blobs that JSON text mentions; the chain over entries covers only the head.
 //! So the bytes and the salt of a payload can be erased later ([`erase`]) and every chain still verifies. The salt prevents guessing a short secret from its hash.
 
+pub use crate::codec::Detached;
 use crate::codec::{Malformed, Reader, Wire, put_bytes, put_varint};
 use crate::ids::{Epoch, Fence, Index, Millis};
 use crate::record;
@@ -95,15 +96,6 @@ impl<'a> Envelope<'a> {
             None => self.agent,
         }
     }
-}
-
-/// One payload as stored in the entry.
-#[derive(Clone, Copy, Debug)]
-pub struct Detached<'a> {
-    /// The random bytes hashed before the payload; empty when redacted.
-    pub salt: &'a [u8],
-    /// The payload; `None` when redacted.
-    pub bytes: Option<&'a [u8]>,
 }
 
 /// A command's reference to a payload, resolved while reading.
