@@ -57,7 +57,6 @@ pub use council::Council;
 pub(crate) use council::CouncilTables;
 pub use deferred::PayloadAlias;
 pub(crate) use deferred::PayloadAliases;
-pub use fleet::Consequence;
 pub(crate) use opened::opens_epoch;
 use opened::{Decoded, Opened, open};
 use std::collections::{BTreeSet, VecDeque};

@@ -15,15 +15,15 @@
 
 use crate::catalogue::{EventSpec, Spec};
 use crate::codec::{Malformed, Reader, Wire};
+use crate::commands::Commands;
 use crate::effects::{Effects, Outcome, What};
 use crate::endpoint::Push;
 use crate::entry::Guard;
+use crate::halt::Rank;
 use crate::ids::{Fence, Index, Millis, Serial, Timestamp};
 use crate::lineage::Lineage;
-use crate::machines::Question;
-use crate::machines::Rank;
-use crate::machines::space::Commands;
 use crate::pauses::Gap;
+use crate::question::Question;
 use crate::reaction::Reaction;
 use crate::record::Field;
 use crate::refusal::Refusal;

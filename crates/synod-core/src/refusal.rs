@@ -6,8 +6,8 @@
 //! Faults (`unavailable`, `overloaded`, `unknown`) are not refusals. They are local to a node, never replicated, and defined in the node's crate.
 
 use crate::choice;
-use crate::fold::Consequence;
-use crate::machines::Question;
+use crate::question::Question;
+use crate::usage::Spent;
 use std::borrow::Cow;
 use std::fmt;
 
@@ -83,6 +83,17 @@ pub struct Refusal {
     pub number: Option<i64>,
     /// What the fold does after it has undone the request. Not part of the answer.
     pub(crate) then: Option<Box<Consequence>>,
+}
+
+/// What a refusal brings about after it was undone.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum Consequence {
+    /// People are asked.
+    Ask(Question),
+    /// The command is kept, and people are asked whether it may be carried out.
+    Hold,
+    /// What the caller has used counts, although it has lost its lease.
+    Charge(Vec<Spent>),
 }
 
 impl Refusal {

@@ -1,4 +1,12 @@
-//! Formats durations and byte counts for people.
+//! Formats times, durations and byte counts for people.
+
+use crate::ids::Millis;
+
+/// A time of day in UTC.
+pub(crate) fn clock(at: Millis) -> String {
+    let seconds = at.0 / 1000;
+    format!("{:02}:{:02}:{:02} UTC", seconds / 3600 % 24, seconds / 60 % 60, seconds % 60)
+}
 
 /// A duration, rounded to its two largest units.
 pub fn about(ms: u64) -> String {

@@ -20,7 +20,7 @@ use crate::machines::fleet::{self, Paused, target};
 use crate::machines::space::Commands;
 use crate::machines::{Command, EVERY, Of, Question, Rank, Spent, lock, queue};
 use crate::reaction::Reaction;
-use crate::refusal::{self, Code, Refusal};
+use crate::refusal::{self, Code, Consequence, Refusal};
 
 /// When a caller that gets no work should ask again, in milliseconds.
 const AGAIN_MS: u64 = 10_000;
@@ -33,17 +33,6 @@ pub(super) struct Limits {
     pub barred: bool,
     /// Usage that counts even if the command is refused because the lease is lost.
     pub late: Vec<Spent>,
-}
-
-/// What a refusal brings about after it was undone.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Consequence {
-    /// People are asked.
-    Ask(Question),
-    /// The command is kept, and people are asked whether it may be carried out.
-    Hold,
-    /// What the caller has used counts, although it has lost its lease.
-    Charge(Vec<Spent>),
 }
 
 impl Fold {

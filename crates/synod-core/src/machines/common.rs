@@ -1,8 +1,10 @@
-//! Code shared by several machines: names for rights, capability numbers, stored payloads, deadlines.
+//! Code shared by several machines: names for rights, capability numbers, stored payloads, deadlines, pauses.
 
+use crate::halt::{Halt, Rank};
 use crate::ids::{Millis, Serial};
+use crate::machine::Context;
 use crate::name::check_name;
-use crate::refusal::{Refusal, exhausted};
+use crate::refusal::{Refusal, denied, exhausted};
 use crate::settings::Settings;
 use crate::tables::{Bodies, Body, Cell, Map, Timers};
 
@@ -89,8 +91,19 @@ pub(crate) fn forget_at(ended: Millis, keep_ms: u64, settings: &Settings) -> Mil
     Millis(settings.pauses.due(ended, keep_ms).0.div_ceil(MINUTE) * MINUTE)
 }
 
-/// A time of day in UTC.
-pub(crate) fn clock(at: Millis) -> String {
-    let seconds = at.0 / 1000;
-    format!("{:02}:{:02}:{:02} UTC", seconds / 3600 % 24, seconds / 60 % 60, seconds % 60)
+impl Halt {
+    /// A pause that the caller orders.
+    pub fn by(cx: &Context<'_>, reason: Option<&str>) -> Halt {
+        let (agent, principal) = (cx.caller.name.clone(), cx.caller.principal.clone());
+        Halt { agent, principal, rank: cx.rank, since: cx.now(), reason: reason.map(Into::into) }
+    }
+
+    /// Refuses a caller that may not end this pause of `what`.
+    pub fn check_end(&self, cx: &Context<'_>, what: &str) -> Result<(), Refusal> {
+        let equal = self.rank == Rank::Admin || self.principal == cx.caller.principal;
+        if cx.rank > self.rank || (cx.rank == self.rank && equal) {
+            return Ok(());
+        }
+        Err(denied(format!("{what} was {self}; only `{}` or an admin can resume it", self.agent)))
+    }
 }

@@ -1,22 +1,9 @@
 //! What commands spend, and which queue, pipeline and task that counts for.
 
-use super::{Command, LostLease, Machines, Of, Usage, fleet, pipeline, queue};
+use super::{Command, Machines, fleet, pipeline, queue};
 use crate::ids::Serial;
 use crate::machine::Machine;
-
-/// The accounts of the work itself; those of the agent are known to the fold.
-pub(crate) type Places = Vec<(Of, Box<str>)>;
-
-/// Usage that an agent reports.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Spent {
-    /// What the agent worked on.
-    pub(crate) places: Places,
-    /// What it used.
-    pub(crate) usage: Usage,
-    /// The lease, if the agent has lost it. Such a report counts once.
-    pub(crate) late: Option<LostLease>,
-}
+use crate::usage::{LostLease, Of, Places, Spent, Usage};
 
 impl Machines {
     /// Usage in a command of an agent. Reports about work that the agent did not hold are left out.

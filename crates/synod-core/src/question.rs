@@ -1,7 +1,7 @@
 //! Questions that the node itself asks people, and what their answers decide.
 
-use super::Of;
 use crate::choice;
+use crate::usage::Of;
 
 choice! {
     /// What the answer to a question of the node decides.

@@ -1,9 +1,7 @@
 //! Who paused something, and who may resume it: only the one who paused it, or a principal with more rights.
 
 use crate::ids::Millis;
-use crate::machine::Context;
-use crate::machines::clock;
-use crate::refusal::{self, Refusal};
+use crate::span::clock;
 use crate::{choice, record};
 
 choice! {
@@ -40,23 +38,6 @@ record! {
         since: Millis,
         /// Why.
         reason: Option<Box<str>>,
-    }
-}
-
-impl Halt {
-    /// A pause that the caller orders.
-    pub fn by(cx: &Context<'_>, reason: Option<&str>) -> Halt {
-        let (agent, principal) = (cx.caller.name.clone(), cx.caller.principal.clone());
-        Halt { agent, principal, rank: cx.rank, since: cx.now(), reason: reason.map(Into::into) }
-    }
-
-    /// Refuses a caller that may not end this pause of `what`.
-    pub fn check_end(&self, cx: &Context<'_>, what: &str) -> Result<(), Refusal> {
-        let equal = self.rank == Rank::Admin || self.principal == cx.caller.principal;
-        if cx.rank > self.rank || (cx.rank == self.rank && equal) {
-            return Ok(());
-        }
-        Err(refusal::denied(format!("{what} was {self}; only `{}` or an admin can resume it", self.agent)))
     }
 }
 

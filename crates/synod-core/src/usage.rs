@@ -39,6 +39,20 @@ record! {
 /// A lease that was taken from its holder: task or job, fence, holder.
 pub(crate) type LostLease = (Serial, Serial, Serial);
 
+/// The accounts of the work itself; those of the agent are known to the fold.
+pub(crate) type Places = Vec<(Of, Box<str>)>;
+
+/// Usage that an agent reports.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Spent {
+    /// What the agent worked on.
+    pub(crate) places: Places,
+    /// What it used.
+    pub(crate) usage: Usage,
+    /// The lease, if the agent has lost it. Such a report counts once.
+    pub(crate) late: Option<LostLease>,
+}
+
 /// The names of the counters, in their order.
 pub const COUNTERS: [&str; 4] = ["tokens", "cost", "seconds", "calls"];
 
