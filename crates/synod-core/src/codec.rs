@@ -338,36 +338,32 @@ impl<'a> Wire<'a> for &'a [u8] {
     }
 }
 
-impl<'a> Wire<'a> for Box<str> {
-    #[inline(never)]
-    fn put(&self, out: &mut Vec<u8>) {
-        put_bytes(out, self.as_bytes());
-    }
-    #[inline(never)]
-    fn get(from: &mut Reader<'a>) -> Result<Self, Malformed> {
-        from.text().map(Into::into)
-    }
+macro_rules! owned {
+    ($($ty:ty: $read:ident),*) => {$(
+        impl<'a> Wire<'a> for $ty {
+            fn put(&self, out: &mut Vec<u8>) {
+                Wire::put(&&**self, out);
+            }
+            #[inline(never)]
+            fn get(from: &mut Reader<'a>) -> Result<Self, Malformed> {
+                from.$read().map(Into::into)
+            }
+        }
+    )*};
 }
+owned!(Box<str>: text, std::sync::Arc<str>: text, Box<[u8]>: bytes);
 
-impl<'a> Wire<'a> for std::sync::Arc<str> {
-    #[inline(never)]
+/// An array of counts, one for each state.
+impl<'a, const N: usize> Wire<'a> for [u64; N] {
     fn put(&self, out: &mut Vec<u8>) {
-        put_bytes(out, self.as_bytes());
+        self.iter().for_each(|n| n.put(out));
     }
-    #[inline(never)]
     fn get(from: &mut Reader<'a>) -> Result<Self, Malformed> {
-        from.text().map(Into::into)
-    }
-}
-
-impl<'a> Wire<'a> for Box<[u8]> {
-    #[inline(never)]
-    fn put(&self, out: &mut Vec<u8>) {
-        put_bytes(out, self);
-    }
-    #[inline(never)]
-    fn get(from: &mut Reader<'a>) -> Result<Self, Malformed> {
-        from.bytes().map(Into::into)
+        let mut all = [0; N];
+        for n in &mut all {
+            *n = u64::get(from)?;
+        }
+        Ok(all)
     }
 }
 

@@ -165,19 +165,6 @@ typed! {
 impl<const N: usize> Typed for [u8; N] {
     const KIND: Kind = Kind::Array(N);
 }
-/// An array of counts, one for each state.
-impl<'a, const N: usize> Wire<'a> for [u64; N] {
-    fn put(&self, out: &mut Vec<u8>) {
-        self.iter().for_each(|n| Wire::put(n, out));
-    }
-    fn get(from: &mut Reader<'a>) -> Result<Self, Malformed> {
-        let mut all = [0; N];
-        for n in &mut all {
-            *n = Wire::get(from)?;
-        }
-        Ok(all)
-    }
-}
 impl<const N: usize> Typed for [u64; N] {
     const KIND: Kind = Kind::List(&Kind::Number);
 }
