@@ -117,61 +117,12 @@ impl Moves {
 macro_rules! tables {
     ($(#[doc = $doc:literal])* $vis:vis struct $name:ident { $($(#[doc = $about:literal])* $field:ident: $ty:ty),* $(,)? }
      $(later { $($(#[doc = $later_about:literal])* $later:ident: $later_ty:ty),* $(,)? })*) => {
-        $(#[doc = $doc])*
-        #[derive(Default, Debug)]
-        $vis struct $name { $($(#[doc = $about])* $field: $ty,)* $($($(#[doc = $later_about])* $later: $later_ty,)*)* }
+        $crate::tables! {
+            @all $(#[doc = $doc])*
+            $vis struct $name { $($(#[doc = $about])* $field: $ty,)* $($($(#[doc = $later_about])* $later: $later_ty,)*)* }
+        }
 
         impl $name {
-            /// The number of tables.
-            pub const TABLES: usize = 0 $(+ { stringify!($field); 1 })* $($(+ { stringify!($later); 1 })*)*;
-
-            /// The position for `undo_to`, in every table.
-            #[allow(dead_code)]
-            pub fn mark(&self) -> [usize; Self::TABLES] {
-                [$($crate::tables::Journalled::mark(&self.$field),)* $($($crate::tables::Journalled::mark(&self.$later),)*)*]
-            }
-
-            /// Undoes every change made since `mark`.
-            #[allow(unused_assignments, dead_code)]
-            pub fn undo_to(&mut self, mark: [usize; Self::TABLES]) {
-                let mut at = 0;
-                $($crate::tables::Journalled::undo_to(&mut self.$field, mark[at]); at += 1;)*
-                $($($crate::tables::Journalled::undo_to(&mut self.$later, mark[at]); at += 1;)*)*
-            }
-
-            /// Drops all previous values.
-            pub fn commit(&mut self) {
-                $($crate::tables::Journalled::commit(&mut self.$field);)*
-                $($($crate::tables::Journalled::commit(&mut self.$later);)*)*
-            }
-
-            /// Returns the blob mentions added and removed, in all tables.
-            #[allow(dead_code)]
-            pub fn moved(&mut self, moved: &mut Vec<$crate::tables::Moved>) {
-                $($crate::tables::Journalled::moved(&mut self.$field, moved);)*
-                $($($crate::tables::Journalled::moved(&mut self.$later, moved);)*)*
-            }
-
-            /// Appends every blob mentioned in any table, once for each mention. For tests.
-            #[allow(dead_code)]
-            pub fn mentioned(&self, mentioned: &mut Vec<$crate::entry::Digest>) {
-                $($crate::tables::Journalled::mentioned(&self.$field, mentioned);)*
-                $($($crate::tables::Journalled::mentioned(&self.$later, mentioned);)*)*
-            }
-
-            /// Erases payloads in every table, and returns how many are held.
-            #[allow(dead_code)]
-            pub fn erase(&mut self, index: $crate::ids::Index, ordinals: &[u32]) -> u64 {
-                0 $(+ $crate::tables::Journalled::erase(&mut self.$field, index, ordinals))*
-                    $($(+ $crate::tables::Journalled::erase(&mut self.$later, index, ordinals))*)*
-            }
-
-            /// The approximate memory used by all tables, in bytes.
-            #[allow(dead_code)]
-            pub fn weight(&self) -> u64 {
-                0 $(+ $crate::tables::Journalled::weight(&self.$field))* $($(+ $crate::tables::Journalled::weight(&self.$later))*)*
-            }
-
             /// Appends the canonical bytes of every table, in the order of their declaration.
             #[inline(never)]
             pub fn save(&self, state: &mut Vec<u8>, bodies: &mut Vec<u8>) {
@@ -201,6 +152,54 @@ macro_rules! tables {
                     $($crate::tables::Journalled::load(&mut self.$later, state, bodies)?;)*
                 })*
                 Ok(())
+            }
+        }
+    };
+    // The parts that treat all tables alike.
+    (@all $(#[doc = $doc:literal])* $vis:vis struct $name:ident { $($(#[doc = $about:literal])* $field:ident: $ty:ty,)* }) => {
+        $(#[doc = $doc])*
+        #[derive(Default, Debug)]
+        $vis struct $name { $($(#[doc = $about])* $field: $ty,)* }
+
+        #[allow(dead_code)]
+        impl $name {
+            /// The number of tables.
+            pub const TABLES: usize = [$(stringify!($field)),*].len();
+
+            /// The position for `undo_to`, in every table.
+            pub fn mark(&self) -> [usize; Self::TABLES] {
+                [$($crate::tables::Journalled::mark(&self.$field)),*]
+            }
+
+            /// Undoes every change made since `mark`.
+            pub fn undo_to(&mut self, mark: [usize; Self::TABLES]) {
+                let [$($field),*] = mark;
+                $($crate::tables::Journalled::undo_to(&mut self.$field, $field);)*
+            }
+
+            /// Drops all previous values.
+            pub fn commit(&mut self) {
+                $($crate::tables::Journalled::commit(&mut self.$field);)*
+            }
+
+            /// Returns the blob mentions added and removed, in all tables.
+            pub fn moved(&mut self, moved: &mut Vec<$crate::tables::Moved>) {
+                $($crate::tables::Journalled::moved(&mut self.$field, moved);)*
+            }
+
+            /// Appends every blob mentioned in any table, once for each mention. For tests.
+            pub fn mentioned(&self, mentioned: &mut Vec<$crate::entry::Digest>) {
+                $($crate::tables::Journalled::mentioned(&self.$field, mentioned);)*
+            }
+
+            /// Erases payloads in every table, and returns how many are held.
+            pub fn erase(&mut self, index: $crate::ids::Index, ordinals: &[u32]) -> u64 {
+                0 $(+ $crate::tables::Journalled::erase(&mut self.$field, index, ordinals))*
+            }
+
+            /// The approximate memory used by all tables, in bytes.
+            pub fn weight(&self) -> u64 {
+                0 $(+ $crate::tables::Journalled::weight(&self.$field))*
             }
         }
     };
