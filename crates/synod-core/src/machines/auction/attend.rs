@@ -32,12 +32,7 @@ impl Auctions {
             Some(name) => self.tables.markets.get(name).map(|market| market.number),
         };
         let capabilities = self.capability_numbers(&cx.caller.capabilities);
-        let bidder = Bidder {
-            agent: cx.caller.agent,
-            name: &cx.caller.name,
-            session: cx.caller.session,
-            capabilities: &capabilities,
-        };
+        let bidder = Bidder::of(cx.caller, &capabilities);
         let most = attend.max.unwrap_or(10).clamp(1, 100) as usize;
         if let Some(market) = market {
             let mut room = Room::of(cx.settings.answer_max_bytes);

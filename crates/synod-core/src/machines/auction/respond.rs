@@ -1,6 +1,7 @@
 //! Answers to a call for bids: bidding, declining, and reporting that a task is unclear.
 
 use super::*;
+use crate::machine::Caller;
 use crate::machines::clock;
 use crate::refusal::{conflict, denied, exhausted, expired, invalid};
 
@@ -10,6 +11,12 @@ pub(super) struct Bidder<'w> {
     pub name: &'w str,
     pub session: Option<Serial>,
     pub capabilities: &'w [u32],
+}
+
+impl<'w> Bidder<'w> {
+    pub fn of(caller: &'w Caller, capabilities: &'w [u32]) -> Self {
+        Bidder { agent: caller.agent, name: &caller.name, session: caller.session, capabilities }
+    }
 }
 
 /// Why an agent may not bid in an auction at all.
@@ -170,12 +177,7 @@ impl Auctions {
     ) -> Result<bool, Refusal> {
         self.catch_up(auction, cx.now(), cx.settings, out);
         let capabilities = self.capability_numbers(&cx.caller.capabilities);
-        let bidder = Bidder {
-            agent: cx.caller.agent,
-            name: &cx.caller.name,
-            session: cx.caller.session,
-            capabilities: &capabilities,
-        };
+        let bidder = Bidder::of(cx.caller, &capabilities);
         let (terms, status) = self.find(auction)?;
         if let Some(ineligible) = ineligible(terms, &bidder) {
             return Err(refuse_ineligible(&ineligible, auction, terms, &bidder));
