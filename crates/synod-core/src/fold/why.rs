@@ -132,6 +132,7 @@ impl Subject<'_> {
     /// Queries a machine and adds the answer to the facts; `None` when the thing does not exist or the caller may not see it.
     ///
     /// Lists are read to their end, so that "holds nothing" is reported only when it is true.
+    #[inline(never)]
     fn ask<T: for<'w> Wire<'w>>(&mut self, query: Query<'_>) -> Option<T> {
         let (spec, record) = (query.spec(), self.record(query, &Scan::whole())?);
         self.keep(spec, &record);
@@ -144,6 +145,7 @@ impl Subject<'_> {
     }
 
     /// The same without adding it to the facts, and with the row limit of an ordinary query: for details that are optional.
+    #[inline(never)]
     fn look<T: for<'w> Wire<'w>>(&self, query: Query<'_>) -> Option<T> {
         let record = self.record(query, &Scan::short())?;
         T::get(&mut Reader::new(&record)).ok()
@@ -177,10 +179,12 @@ impl Subject<'_> {
         }
     }
 
+    #[inline(never)]
     fn say(&mut self, sentence: impl Into<Box<str>>) {
         self.because.push(sentence.into());
     }
 
+    #[inline(never)]
     fn then(&mut self, step: impl Into<Box<str>>) {
         self.next.push(step.into());
     }
