@@ -26,8 +26,9 @@ pub use endpoint::{Register, Registered};
 
 use crate::endpoint::Push;
 use crate::ids::{Index, Millis, Serial, Timestamp};
-use crate::machine::{Context, Hooks, Out, Unpark, Verdict};
+use crate::machine::{Context, Cut, Hooks, Out, Unpark, Verdict};
 use crate::machines::{check_name, check_new, passed};
+use crate::owner::cut_short;
 use crate::pauses::Gap;
 use crate::reaction::Reaction;
 use crate::refusal::{self, Refusal};
@@ -345,7 +346,14 @@ impl Hooks for Agents {
     fn unpark(&mut self, ticket: Index, why: Unpark, out: &mut Out) {
         match why {
             Unpark::TimedOut => out.answer(ticket, &Beaten { until: Millis(0) }),
-            Unpark::CutShort(..) => out.refuse(ticket, refusal::gone("this session has ended; join again")),
+            Unpark::CutShort(Cut::SessionEnded, _) => {
+                out.refuse(ticket, refusal::gone("this session has ended; join again"));
+            }
+            Unpark::CutShort(cut, _) => {
+                let (why, _) = cut_short(cut);
+                let text = format!("{why}; send a heartbeat without `wait_ms` to keep the session");
+                out.refuse(ticket, refusal::gone(text));
+            }
             Unpark::Withdrawn => {}
         }
     }

@@ -26,16 +26,17 @@ pub(super) fn start(member: Weak<Member>, agent: Agent, pause: Duration) -> Drop
 }
 
 async fn run(member: Weak<Member>, agent: Agent, pause: Duration) {
-    let mut can_wait = true;
     while member.strong_count() > 0 {
         let begun = Instant::now();
-        let reported = if can_wait { agent.stay(STAY).await } else { agent.heartbeat().await };
+        let reported = match agent.stay(STAY).await {
+            // A pause also ends the wait, and nodes of the first release refuse it. A plain heartbeat tells whether the session has ended.
+            Err(Error::Refused(_)) => agent.heartbeat().await,
+            reported => reported,
+        };
         match reported {
             // The node answers at once if too many requests wait; then this is a plain heartbeat.
-            Ok(_) if can_wait && begun.elapsed() >= pause => continue,
+            Ok(_) if begun.elapsed() >= pause => continue,
             Ok(_) | Err(Error::Fault(_)) => {}
-            // Nodes of the first release do not support a waiting heartbeat.
-            Err(error) if can_wait && error.is("invalid") => can_wait = false,
             // Repeating a refused heartbeat would only fill the log. The next call reports the reason.
             Err(error) => {
                 if let Some(member) = member.upgrade().filter(|_| error.is("gone")) {

@@ -77,6 +77,18 @@ fn why_me_shows_the_own_queue_balances_and_a_pause() {
 }
 
 #[test]
+fn an_agent_finishes_its_task_during_a_gentle_pause() {
+    let house = House::open();
+    let mut wren = Proxy::open(&house, &["--as", "wren"]);
+    house.ask("queue push work mend");
+    let task = wren.data("next_work", json!({}))["task"].take();
+    house.ask("pause --gently");
+    let me = wren.call("why", json!({"about": "me"})).text;
+    assert!(me.contains("it gets no work for now: ") && !me.contains("session had ended"), "{me}");
+    wren.data("done", json!({ "task": task }));
+}
+
+#[test]
 fn why_shows_a_whole_result_or_its_summary_and_address() {
     let house = House::open();
     let mut wren = Proxy::open(&house, &["--as", "wren"]);
