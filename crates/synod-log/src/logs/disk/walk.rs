@@ -103,8 +103,8 @@ impl Walker {
     ///
     /// At most one record is ever unflushed, so a valid one after a bad one proves that the bad one was durable.
     pub fn valid_beyond(&mut self) -> Result<Option<u64>, Fault> {
-        let mut offset = self.offset + ALIGN as u64;
-        while self.fill(offset, HEADER)? {
+        let (mut offset, zeros) = (self.offset + ALIGN as u64, self.zeros_from()?);
+        while offset < zeros && self.fill(offset, HEADER)? {
             let start = (offset - self.chunk_at) as usize;
             if Header::decode(&self.chunk[start..], self.salt, offset).is_some() {
                 return Ok(Some(offset));
@@ -127,7 +127,7 @@ impl Walker {
             self.fill(offset, piece as usize)?;
             let start = (offset - self.chunk_at) as usize;
             let bytes = &self.chunk[start..start + piece as usize];
-            if let Some(last) = bytes.iter().rposition(|byte| *byte != 0) {
+            if let Some(last) = last_nonzero(bytes) {
                 zeros = offset + last as u64 + 1;
             }
             offset += piece;
@@ -158,5 +158,22 @@ impl Walker {
             self.chunk_at = offset;
         }
         Ok(true)
+    }
+}
+
+/// The position of the last byte that is not zero. The rest of a segment is mostly blank, so whole pages are compared first.
+fn last_nonzero(bytes: &[u8]) -> Option<usize> {
+    static BLANK: [u8; 4096] = [0; 4096];
+    let page = bytes.chunks(BLANK.len()).rposition(|page| !BLANK.starts_with(page))?;
+    bytes[..bytes.len().min((page + 1) * BLANK.len())].iter().rposition(|byte| *byte != 0)
+}
+
+#[test]
+fn the_last_byte_that_is_not_zero_is_found_on_any_page() {
+    assert_eq!((last_nonzero(&[]), last_nonzero(&[0; 9_000])), (None, None));
+    for at in [1, 4_095, 4_096, 8_191, 8_192, 8_999] {
+        let mut bytes = [0; 9_000];
+        (bytes[0], bytes[at]) = (1, 1);
+        assert_eq!(last_nonzero(&bytes), Some(at));
     }
 }
