@@ -108,7 +108,8 @@ pub fn main(words: Vec<OsString>) -> ExitCode {
     let typed: Vec<String> = words.iter().skip(1).map(|word| word.to_string_lossy().into_owned()).collect();
     let is_hook = words.get(1).is_some_and(|word| word == "hook");
     let json = words.iter().take_while(|word| *word != "--").any(|word| word == "--json");
-    let matches = match command().try_get_matches_from(words).map_err(as_documented) {
+    let command = command_with(&|machine| typed.iter().any(|word| word == machine));
+    let matches = match command.try_get_matches_from(words).map_err(as_documented) {
         Ok(matches) => matches,
         Err(error) if is_hook => return hook_usage(&error),
         Err(error) if json && error.use_stderr() => return print_clap_json(&error),
@@ -141,7 +142,12 @@ pub fn main(words: Vec<OsString>) -> ExitCode {
 
 /// The whole command tree.
 pub fn command() -> Command {
-    let (own, machines) = (own(), machines());
+    command_with(&|_| true)
+}
+
+/// The command tree, with the commands of only the wanted machines.
+fn command_with(wanted: &dyn Fn(&str) -> bool) -> Command {
+    let (own, machines) = (own(), machines(wanted));
     Command::new("synod")
         .version(VERSION)
         .about("A coordination node for multi-agent systems.")
@@ -218,12 +224,13 @@ fn own() -> [(&'static str, Vec<Command>); 7] {
 }
 
 /// The machines with a command for each spec, and the commands that exist only here because they work on files, keys or programs.
-fn machines() -> Vec<Command> {
+fn machines(wanted: &dyn Fn(&str) -> bool) -> Vec<Command> {
     let described = |machine: Command| {
         let about = help::about(machine.get_name());
         machine.about(about)
     };
     let more = |machine: Command| match machine.get_name() {
+        name if !wanted(name) => machine,
         "agent" => machine.subcommands([token::command(), ballot::key_command()]),
         "ballot" => ballot::command(machine),
         "blob" => blob::command(machine),
@@ -235,7 +242,7 @@ fn machines() -> Vec<Command> {
         "schedule" => schedule::command(machine),
         _ => machine,
     };
-    grammar::machines().into_iter().map(described).map(more).collect()
+    grammar::machines(wanted).into_iter().map(described).map(more).collect()
 }
 
 /// A command that talks to a node. Each is boxed by itself; together they would form the largest function of the program.

@@ -70,20 +70,19 @@ fn is_pair(text: Kind, data: Kind) -> bool {
     matches!((text, data), (Kind::Text, Kind::Payload))
 }
 
-/// One command for each machine, with a subcommand for each spec.
-pub fn machines() -> Vec<Command> {
-    let mut machines: Vec<Command> = Vec::new();
+/// One command for each machine. Those that are `wanted` have a subcommand for each spec; building all would be most of the time of a start.
+pub fn machines(wanted: &dyn Fn(&str) -> bool) -> Vec<Command> {
+    let mut names: Vec<&str> = Vec::new();
     for spec in specs() {
-        let at =
-            machines.iter().position(|machine| machine.get_name() == spec.machine).unwrap_or_else(|| {
-                let machine = Command::new(spec.machine).subcommand_required(true);
-                let machine = machine.arg_required_else_help(true);
-                machines.push(machine);
-                machines.len() - 1
-            });
-        machines[at] = std::mem::take(&mut machines[at]).subcommand(verb(spec));
+        if !names.contains(&spec.machine) {
+            names.push(spec.machine);
+        }
     }
-    machines
+    let machine = |name: &'static str| {
+        let verbs = specs().filter(|spec| spec.machine == name && wanted(name)).map(verb);
+        Command::new(name).subcommand_required(true).arg_required_else_help(true).subcommands(verbs)
+    };
+    names.into_iter().map(machine).collect()
 }
 
 /// The command of one spec.

@@ -97,7 +97,7 @@ mod tests {
             let name = command.get_name();
             assert!(page.contains(&format!("\n  {name:<11} ")), "`{name}` is missing on the page of help");
         }
-        for machine in grammar::machines() {
+        for machine in grammar::machines(&|_| false) {
             assert!(!about(machine.get_name()).is_empty(), "{} has no description", machine.get_name());
         }
     }

@@ -144,7 +144,7 @@ async fn set(place: &Place, kind: &str, matches: &ArgMatches) -> Result<Exit, Fa
 fn typed_command(typed: &[String]) -> Result<String, Failure> {
     let line = show::cut(&typed.join(" "), 60);
     let wrong = |why: String| Failure::usage(format!("invalid command `{line}` after `--`: {why}"));
-    let root = Command::new("synod").no_binary_name(true).subcommands(grammar::machines());
+    let root = Command::new("synod").no_binary_name(true).subcommands(grammar::machines(&|_| true));
     if let Some(why) = misplaced(&root, typed) {
         return Err(wrong(why));
     }
