@@ -21,7 +21,7 @@ use crate::machines::{
     Command, Machines, Rank, agent, ballot, election, ledger, lock, mail, queue, schedule,
 };
 use crate::refusal::{self, Refusal};
-use crate::rights::Role;
+use crate::rights::{Principal, Role};
 
 impl Fold {
     /// Whether rights are checked for everything that a command shows or changes.
@@ -55,7 +55,7 @@ impl Fold {
         };
         let credential = (!is_same_principal)
             .then(|| (Some(rights).filter(|_| bounded && guards).cloned(), self.line_of(principal)));
-        let any = self.acts_as_any(principal, name);
+        let any = self.allow_any(rights, name);
         if any {
             self.introduce(name)?;
         } else if role != Role::Reader {
@@ -97,9 +97,11 @@ impl Fold {
 
     /// Whether `principal` may act as `name` without owning that agent: an admin may, within its prefixes.
     pub(super) fn acts_as_any(&self, principal: &str, name: &str) -> bool {
-        self.rights(principal).is_ok_and(|own| {
-            own.role == Role::Admin && (!self.guards_everything() || own.reaches("agent", name))
-        })
+        self.rights(principal).is_ok_and(|own| self.allow_any(own, name))
+    }
+
+    fn allow_any(&self, own: &Principal, name: &str) -> bool {
+        own.role == Role::Admin && (!self.guards_everything() || own.reaches("agent", name))
     }
 
     /// Whether `principal` may act as `name`, or create an agent of this name.
