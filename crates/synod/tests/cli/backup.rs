@@ -1,7 +1,7 @@
 //! Backups of a running node: they have every acknowledged write and no redacted payload, and a client that is ahead of a restored node gets an error.
 
 use crate::common::child::{Running, Said};
-use crate::common::{block, files};
+use crate::common::{block, file_holds, files};
 use crate::house::{House, until};
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
@@ -13,8 +13,7 @@ use synod_client::Space;
 
 /// Whether any file below `dir` holds these bytes.
 fn holds(dir: &Path, text: &str) -> bool {
-    let within = |bytes: Vec<u8>| String::from_utf8_lossy(&bytes).contains(text);
-    files(dir).into_iter().any(|path| std::fs::read(path).is_ok_and(within))
+    files(dir).iter().any(|path| file_holds(path, text))
 }
 
 /// Every secret of [`work`] that a file below `dir` holds.

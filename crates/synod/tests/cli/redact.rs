@@ -1,15 +1,13 @@
 //! A secret that is redacted is in no file of the data directory, even after a crash. The format of a directory can be shown and upgraded.
 
-use crate::common::files;
+use crate::common::{file_holds, files};
 use crate::house::{House, until};
 use serde_json::Value;
 use std::path::PathBuf;
 
 /// The files of the house that hold these bytes.
 fn holding(house: &House, bytes: &str) -> Vec<PathBuf> {
-    let holds =
-        |path: &PathBuf| std::fs::read(path).is_ok_and(|all| String::from_utf8_lossy(&all).contains(bytes));
-    files(house.path()).into_iter().filter(holds).collect()
+    files(house.path()).into_iter().filter(|path| file_holds(path, bytes)).collect()
 }
 
 fn verified(house: &House) -> Value {

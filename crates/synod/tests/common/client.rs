@@ -160,7 +160,8 @@ impl Client {
             }
             read.extend_from_slice(&piece[..n]);
             if let Some((status, text, _)) = response(&read) {
-                if !read.windows(17).any(|word| word.eq_ignore_ascii_case(b"connection: close")) {
+                let head = &read[..memchr::memmem::find(&read, b"\r\n\r\n").unwrap()];
+                if !head.windows(17).any(|word| word.eq_ignore_ascii_case(b"connection: close")) {
                     self.socket = Some((socket, token));
                 }
                 return Ok((status, text));

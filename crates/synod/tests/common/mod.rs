@@ -80,6 +80,11 @@ pub fn files(dir: &Path) -> Vec<PathBuf> {
     found
 }
 
+/// Whether a file contains these bytes. It may have been deleted in the meantime.
+pub fn file_holds(path: &Path, bytes: impl AsRef<[u8]>) -> bool {
+    fs::read(path).is_ok_and(|all| memchr::memmem::find(&all, bytes.as_ref()).is_some())
+}
+
 /// Copies a folder with everything in it.
 pub fn copy_all(from: &Path, to: &Path) {
     fs::create_dir_all(to).unwrap();

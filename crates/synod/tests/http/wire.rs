@@ -74,7 +74,7 @@ impl Wire {
     /// Reads up to and including `end`.
     pub fn until(&mut self, end: &str) -> String {
         loop {
-            if let Some(at) = self.read.windows(end.len()).position(|window| window == end.as_bytes()) {
+            if let Some(at) = memchr::memmem::find(&self.read, end.as_bytes()) {
                 return String::from_utf8(self.read.drain(..at + end.len()).collect()).unwrap();
             }
             assert!(self.more(), "closed before {end:?}, after {:?}", String::from_utf8_lossy(&self.read));

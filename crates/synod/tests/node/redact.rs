@@ -13,12 +13,8 @@ const SECRETS: [&str; 4] =
 
 /// The files below a directory that contain this text.
 pub fn holding(dir: &Path, bytes: &str) -> Vec<String> {
-    let holds = |path: &std::path::PathBuf| {
-        // A file may have been deleted in the meantime.
-        std::fs::read(path).is_ok_and(|all| String::from_utf8_lossy(&all).contains(bytes))
-    };
     let name = |path: std::path::PathBuf| path.strip_prefix(dir).unwrap().display().to_string();
-    files(dir).into_iter().filter(holds).map(name).collect()
+    files(dir).into_iter().filter(|path| crate::common::file_holds(path, bytes)).map(name).collect()
 }
 
 /// Writes values until a checkpoint has been made. They replace each other, so that state and checkpoints do not grow.

@@ -179,7 +179,7 @@ fn old_and_renewed_secrets_both_sign_and_are_stored_sealed() {
         let raw = base64::Engine::decode(&base64::engine::general_purpose::STANDARD, text).unwrap();
         for file in files(node.data()) {
             let bytes = std::fs::read(&file).unwrap();
-            let has = |part: &[u8]| bytes.windows(part.len()).any(|window| window == part);
+            let has = |part: &[u8]| memchr::memmem::find(&bytes, part).is_some();
             assert!(!has(text.as_bytes()) && !has(&raw), "{} contains a secret", file.display());
         }
     }

@@ -5,7 +5,7 @@
 
 use crate::common::client::{Client, bytes, find};
 use crate::common::process::{Process, output, synod, verify_clean};
-use crate::common::{is_long, until};
+use crate::common::{file_holds, is_long, until};
 use crate::hosts::isolated;
 use crate::members::{Anywhere, Cluster, cluster_status, free_address, told};
 use rustix::process::{Pid, Signal, kill_process};
@@ -354,17 +354,11 @@ pub fn holds(dirs: &[PathBuf], text: &str) -> bool {
     while let Some(path) = rest.pop() {
         if path.is_dir() {
             rest.extend(std::fs::read_dir(&path).unwrap().map(|entry| entry.unwrap().path()));
-        } else if std::fs::read(&path).is_ok_and(|bytes| has(&bytes, text.as_bytes())) {
+        } else if file_holds(&path, text) {
             return true;
         }
     }
     false
-}
-
-fn has(bytes: &[u8], text: &[u8]) -> bool {
-    // Most of each file is zeros.
-    let begins = bytes.iter().enumerate().filter(|(_, byte)| **byte == text[0]);
-    begins.map(|(at, _)| &bytes[at..]).any(|rest| rest.starts_with(text))
 }
 
 #[test]
