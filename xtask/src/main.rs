@@ -25,7 +25,7 @@ const VERBS: &[Verb] = &[
     Verb {
         name: "check",
         args: "",
-        about: "Check formatting, clippy, text rules (tidy) and licences. Takes about a minute.",
+        about: "Check formatting, clippy, text rules (tidy) and licences.",
         run: verbs::check::run,
     },
     Verb {
