@@ -2,18 +2,27 @@
 
 use std::io;
 use std::net::SocketAddr;
-use std::sync::{Arc, mpsc};
+use std::sync::{Arc, Weak, mpsc};
 use std::thread::JoinHandle;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 use synod::http::{Options, serve};
 use synod::node::{Config, Node};
 use tempfile::TempDir;
 use tokio::sync::oneshot;
 
+pub fn until(what: &str, mut done: impl FnMut() -> bool) {
+    let begun = Instant::now();
+    while !done() {
+        assert!(begun.elapsed() < Duration::from_secs(10), "timeout: {what}");
+        std::thread::yield_now();
+    }
+}
+
 pub struct Api {
     pub addr: SocketAddr,
     pub token: String,
     pub dir: TempDir,
+    pub node: Weak<Node>,
     stop: Option<oneshot::Sender<()>>,
     thread: Option<JoinHandle<io::Result<()>>>,
 }
@@ -39,6 +48,7 @@ impl Api {
         change(&mut config);
         let node = Arc::new(Node::open(config).unwrap());
         let token = std::fs::read_to_string(dir.path().join("token")).unwrap().trim().to_owned();
+        let weak = Arc::downgrade(&node);
         let (stop, stopped) = oneshot::channel();
         let (tell, told) = mpsc::channel();
         let thread = std::thread::spawn(move || {
@@ -52,7 +62,7 @@ impl Api {
             ended
         });
         match told.recv_timeout(Duration::from_secs(30)) {
-            Ok(addr) => Ok(Api { addr, token, dir, stop: Some(stop), thread: Some(thread) }),
+            Ok(addr) => Ok(Api { addr, token, dir, node: weak, stop: Some(stop), thread: Some(thread) }),
             Err(_) => Err(thread.join().unwrap().err().unwrap_or_else(|| io::Error::other("no address"))),
         }
     }

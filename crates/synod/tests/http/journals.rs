@@ -189,5 +189,5 @@ fn a_slow_subscriber_is_disconnected_with_its_cursor_and_misses_nothing() {
         let body = json!({"journal": format!("order-{}", n % 3), "events": vec![event; 10]});
         call(&mut wire, &api, "append", &body);
     }
-    slowly(&api, &mut wire, ("journal", "category=order"), "number", ALL);
+    slowly(&api, ("journal", "category=order"), "number", ALL);
 }

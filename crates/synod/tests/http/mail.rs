@@ -1,9 +1,8 @@
 //! Mail over HTTP: answered by the sending request, and never lost with a connection.
 
-use crate::api::Api;
+use crate::api::{Api, until};
 use crate::wire::{Wire, json_reply};
 use serde_json::Value;
-use std::time::{Duration, Instant};
 
 /// Sends a successful command of `agent`.
 fn say(api: &Api, agent: &str, verb: &str, body: &str) -> Value {
@@ -21,14 +20,6 @@ fn post(api: &Api, agent: &str, verb: &str, key: Option<&str>, body: &str) -> St
 
 fn ask(api: &Api, query: &str) -> Value {
     Wire::open(api.addr).send(api.get(&format!("/v1/default/{query}"))).response().json()
-}
-
-fn until(what: &str, mut done: impl FnMut() -> bool) {
-    let begun = Instant::now();
-    while !done() {
-        assert!(begun.elapsed() < Duration::from_secs(10), "timeout: {what}");
-        std::thread::yield_now();
-    }
 }
 
 #[test]

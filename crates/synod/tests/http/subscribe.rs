@@ -1,6 +1,6 @@
 //! Subscriptions: existing and new records, without gaps or repeats.
 
-use crate::api::Api;
+use crate::api::{Api, until};
 use crate::wire::{Wire, json_reply};
 use serde_json::Value;
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
@@ -172,16 +172,20 @@ fn a_slow_subscriber_is_disconnected_with_its_cursor_and_misses_nothing() {
         let body = format!(r#"{{"topic":"orders","messages":[{}]}}"#, [&*message; 10].join(","));
         call(&mut wire, &api, "publish_all", &body);
     }
-    slowly(&api, &mut wire, ("topic", "topic=orders"), "offset", ALL);
+    slowly(&api, ("topic", "topic=orders"), "offset", ALL);
 }
 
 /// Reads so slowly that the stream ends with a cursor, then continues from there until `field` has counted from 0 to `all`. The records are larger than the buffers in between.
-pub fn slowly(api: &Api, wire: &mut Wire, (machine, words): (&str, &str), field: &str, all: u64) {
+pub fn slowly(api: &Api, (machine, words): (&str, &str), field: &str, all: u64) {
     let (mut cursor, mut seen, mut let_go) = (String::from("start"), 0, 0);
     for _ in 0..200 {
         let mut stream = stream(api, machine, &format!("{words}&from={cursor}"), "");
-        // Do not read the stream for a while, so that the buffers fill up.
-        (0..20).for_each(|_| assert_eq!(wire.send(api.get("/healthz")).response().status, 200));
+        if let_go == 0 {
+            // The stream has begun. Read no more until the buffers are full and the node has given up.
+            stream.until("retry: ");
+            let space = api.node.upgrade().unwrap().handle("default").unwrap();
+            until("the node gives up", || space.readers() == 0);
+        }
         while seen < all {
             let event = next(&mut stream);
             if event.kind == "end" {
