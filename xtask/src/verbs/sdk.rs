@@ -55,13 +55,19 @@ pub fn tests(long: bool) -> Tally {
         node.env("SYNOD_LONG", "1");
     }
     tally += counted(node.env("SYNOD", &synod));
-    let mut pytest = python.command("pytest");
-    // Two files at a time, because most tests wait for processes.
-    pytest.args(["-q", "--numprocesses=2", "--dist=loadfile"]).env("PYTHONPATH", "src").current_dir(&sdk);
-    if long {
-        pytest.env("SYNOD_LONG", "1");
-    }
-    tally + counted(pytest.env("SYNOD", &synod))
+    let pytest = |selection: &str| {
+        let mut pytest = python.command("pytest");
+        pytest.args(["-q", "-k", selection]).env("PYTHONPATH", "src").current_dir(&sdk);
+        if long {
+            pytest.env("SYNOD_LONG", "1");
+        }
+        counted(pytest.env("SYNOD", &synod))
+    };
+    // Two halves side by side, because most tests wait for processes.
+    std::thread::scope(|scope| {
+        let graphs = scope.spawn(|| pytest("neo4j"));
+        tally + pytest("not neo4j") + graphs.join().unwrap_or(Tally { passed: 0, failed: 1 })
+    })
 }
 
 /// The folder that cargo builds into.
