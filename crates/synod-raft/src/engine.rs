@@ -147,7 +147,7 @@ fn config(timing: Timing) -> Config {
 impl Engine {
     /// Starts a member from its journal. Call it within the runtime that shall run it.
     ///
-    /// Futures of this crate are boxed, because a caller would otherwise compile openraft itself.
+    /// The futures of the engine are boxed, because a caller would otherwise compile openraft itself.
     pub fn start(options: Options, journal: Journal) -> BoxFuture<'static, io::Result<Engine>> {
         Box::pin(Engine::build(options, journal))
     }

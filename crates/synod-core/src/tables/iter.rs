@@ -1,7 +1,7 @@
 //! The iterators of the tables.
 //!
 //! They implement only `next` and `next_back`.
-//! A chain of standard adapters would be compiled again, layer by layer, for every closure that a machine passes to it.
+//! Standard adapters would be instantiated for each closure, which slows the build.
 
 use super::Key;
 use super::slab::Slab;
