@@ -5,10 +5,8 @@
 //! A ballot must be decided at most once, its decision must not change, and the commands that follow it must run exactly once.
 //! `SYNOD_LONG=1` runs ten thousand random lives.
 
-mod common;
-
 use crate::common::play::{elements, games, text};
-use common::{OWNER, Who, World};
+use crate::common::{OWNER, Who, World};
 use proptest::prelude::*;
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};

@@ -1,9 +1,7 @@
 //! An agent with rights to a few names cannot take memory or time from others, or read their data. Growth is measured in rows and bytes, never in time.
 
-mod common;
-
 use crate::common::play::array;
-use common::{OWNER, Who, World};
+use crate::common::{OWNER, Who, World};
 use serde_json::{Value, json};
 use synod_core::refusal::{Code, Refusal};
 

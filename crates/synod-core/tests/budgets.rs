@@ -1,9 +1,7 @@
 //! An answer is built in memory, so its size is limited; the rest comes with the next page or request.
 
-mod common;
-
 use crate::common::play::array;
-use common::{Who, World};
+use crate::common::{Who, World};
 use serde_json::{Value, json};
 
 /// A body of about 1 MB.

@@ -8,14 +8,12 @@
 //! Do not record the corpus again to make a test pass: raise `FOLD_VERSION`, keep the old rules for the old version, and add logs of the new version:
 //!
 //! ```text
-//!   SYNOD_GOLDEN=1 cargo test -p synod-core --test corpus
+//!   SYNOD_GOLDEN=1 cargo test -p synod-core --test main corpus::
 //! ```
 //!
 //! adds missing logs of the current version and generation, keeps every existing log, and records the bytes of states again, which a new checkpoint format changes; it fails if an old log has other outcomes.
 
-mod common;
-
-use common::life::{Life, Seed};
+use crate::common::life::{Life, Seed};
 use std::collections::BTreeMap;
 use std::fmt::Write;
 use std::path::{Path, PathBuf};
@@ -139,7 +137,7 @@ fn record() {
     }
     for name in names("log") {
         let entries = read(&folder().join(format!("{name}.log")));
-        let found = describe(&common::replay(&entries).expect("the log folds"));
+        let found = describe(&crate::common::replay(&entries).expect("the log folds"));
         let history = |line: &str| line.split(" state ").next().map(ToString::to_string);
         assert_eq!(
             history(&digests[&name]),
@@ -147,7 +145,7 @@ fn record() {
             "{name} has other outcomes: that needs a new fold version"
         );
         digests.insert(name.clone(), found);
-        let half = common::replay(&entries[..entries.len() / 2]).expect("the log folds");
+        let half = crate::common::replay(&entries[..entries.len() / 2]).expect("the log folds");
         std::fs::write(folder().join(format!("{name}.checkpoint")), half.save().0).expect("writing it");
     }
     let lines: Vec<String> = digests.iter().map(|(name, digest)| format!("{name} {digest}\n")).collect();

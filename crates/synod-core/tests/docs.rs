@@ -5,12 +5,10 @@
 //!
 //! `SYNOD_LONG=1` runs ten thousand random lives.
 
-mod common;
-#[path = "docs/copy.rs"]
 mod copy;
 
 use crate::common::play::{array, games, text};
-use common::{OWNER, World};
+use crate::common::{OWNER, World};
 use copy::{Copy, Dot, Entry, Sent, read, shown, value};
 use proptest::prelude::*;
 use proptest::strategy::ValueTree;

@@ -5,11 +5,9 @@
 //! Terms must rise, and a term must be valid only for its leader.
 //! `SYNOD_LONG=1` runs ten thousand random lives.
 
-mod common;
-
+use crate::common::grants::{self, Outcome};
 use crate::common::play::{GRACE_MS, Handles, Restarts, agent, elements, games, handle, number, pick};
-use common::grants::{self, Outcome};
-use common::{Who, World, request};
+use crate::common::{Who, World, request};
 use proptest::prelude::*;
 use serde_json::json;
 use std::collections::BTreeMap;

@@ -22,9 +22,7 @@
 //! After every entry all invariants are checked; at the end the log is folded again and the results are compared.
 //! `UPDATE_GOLDENFILES=1` records the output.
 
-mod common;
-
-use common::{OWNER, Who, World, node, request, spec};
+use crate::common::{OWNER, Who, World, node, request, spec};
 use goldenscript::{Command, Context, Runner};
 use std::collections::BTreeMap;
 use std::error::Error;

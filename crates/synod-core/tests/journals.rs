@@ -4,12 +4,10 @@
 //! After every entry they must agree on the events of each journal and category with their order and revisions, on refusals with the revision that they return, and on the payloads of the log that are still referenced.
 //! The test also checks that of several writers at one revision exactly one succeeds and the others get the current revision.
 
-mod common;
-#[path = "journals/model.rs"]
 mod model;
 
 use crate::common::play::{array, games, pick};
-use common::{Who, World, request};
+use crate::common::{Who, World, request};
 use model::{Event, Expect, Model, Outcome, Snapshot, Status};
 use proptest::prelude::*;
 use serde_json::{Value, json};

@@ -11,16 +11,12 @@
 //!
 //! The model also checks that no message is lost, that two readers never hold mail of one mailbox, and that no message overtakes another.
 
-mod common;
-#[path = "mailbox/model.rs"]
 mod model;
-#[path = "mailbox/push.rs"]
 mod push;
-#[path = "mailbox/webhooks.rs"]
 mod webhooks;
 
 use crate::common::play::{array, games, number, pick, pick_recent};
-use common::{OWNER, World};
+use crate::common::{OWNER, World};
 use model::{ATTEMPTS_MAX, Answer, Ask, Mail, Model, Waiter};
 use proptest::prelude::*;
 use serde_json::{Value, json};

@@ -5,10 +5,8 @@
 //! The model covers push with priority, delay, attempts and backoff; claims with and without waiting; finish, fail, release, extend, cancel, retry, pause and withdrawal; expired leases; and the pause after repeated failures.
 //! It does not cover concurrency keys, dependencies, capabilities and sessions: the golden scripts do.
 
-mod common;
-
 use crate::common::play::{array, games, pick_recent};
-use common::{OWNER, World};
+use crate::common::{OWNER, World};
 use proptest::prelude::*;
 use serde_json::Value;
 use synod_core::refusal::Code;

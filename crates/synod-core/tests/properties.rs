@@ -2,11 +2,9 @@
 //!
 //! `SYNOD_LONG=1` runs ten thousand cases of each.
 
-mod common;
-
+use crate::common::life::{Dice, Life};
 use crate::common::play::games;
-use common::life::{Dice, Life};
-use common::{OWNER, Who, node, replay, request, serial};
+use crate::common::{OWNER, Who, node, replay, request, serial};
 use proptest::prelude::*;
 use synod_core::effects::{Item, items};
 use synod_core::entry::{Entry, HEADER_BYTES, Header, Request, compose, erase};

@@ -2,39 +2,23 @@
 //!
 //! The test fails if a code in a spec has no row, or if a row has a code that the spec does not list.
 
-#[path = "refusals/auctions.rs"]
 mod auctions;
-#[path = "refusals/ballots.rs"]
 mod ballots;
-#[path = "refusals/blobs.rs"]
 mod blobs;
-mod common;
-#[path = "refusals/docs.rs"]
 mod docs;
-#[path = "refusals/elections.rs"]
 mod elections;
-#[path = "refusals/fleet.rs"]
 mod fleet;
-#[path = "refusals/journals.rs"]
 mod journals;
-#[path = "refusals/ledgers.rs"]
 mod ledgers;
-#[path = "refusals/locks.rs"]
 mod locks;
-#[path = "refusals/mail.rs"]
 mod mail;
-#[path = "refusals/pipelines.rs"]
 mod pipelines;
-#[path = "refusals/queues.rs"]
 mod queues;
-#[path = "refusals/schedules.rs"]
 mod schedules;
-#[path = "refusals/texts.rs"]
 mod texts;
-#[path = "refusals/topics.rs"]
 mod topics;
 
-use common::{OWNER, Who, World, request};
+use crate::common::{OWNER, Who, World, request};
 use std::collections::BTreeSet;
 use synod_core::catalogue::{self, Right};
 use synod_core::record::Kind;

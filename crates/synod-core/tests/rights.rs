@@ -4,13 +4,10 @@
 //! A new verb without a row fails the test, so its rights must be decided.
 //! Every answer and refusal for a principal limited to `in/` is searched for names and bodies from `out/`.
 
-mod common;
-#[path = "rights/stage.rs"]
 mod stage;
-#[path = "rights/table.rs"]
 mod table;
 
-use common::{OWNER, Who, World};
+use crate::common::{OWNER, Who, World};
 use stage::{SECRET, Stage};
 use std::collections::BTreeSet;
 use synod_core::catalogue;

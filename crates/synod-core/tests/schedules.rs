@@ -3,12 +3,10 @@
 //! Lives contain jumps of time, new epochs, small budgets, and schedules that are set again, paused or run by hand. In every life each planned run is carried out exactly once or as its policy says, its commands take effect or are refused with a reason, and planned times rise.
 //! `SYNOD_LONG=1` tries ten thousand lives.
 
-mod common;
-#[path = "schedules/model.rs"]
 mod model;
 
 use crate::common::play::{array, elements, games, number};
-use common::{OWNER, Who, World, event, parse};
+use crate::common::{OWNER, Who, World, event, parse};
 use model::{Model, Plan, Timing};
 use proptest::prelude::*;
 use serde_json::{Value, json};

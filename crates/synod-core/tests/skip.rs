@@ -1,13 +1,11 @@
 //! A request that the operators agreed to skip is void, and the rest of the log is unaffected.
 
-mod common;
-
 use synod_core::fold::Fold;
 use synod_core::ids::Index;
 
 #[test]
 fn a_skipped_request_is_void_and_the_rest_stands() {
-    let life = common::life::Life::default();
+    let life = crate::common::life::Life::default();
     let log = &life.world.log;
     let fold = |skips: &[u64]| {
         let mut fold = Fold::new();

@@ -2,10 +2,8 @@
 //!
 //! Every inserted character is used once, so that the test can follow each one through all versions.
 
-mod common;
-
-use common::play::{array, games, number, pick, text};
-use common::{Who, World, request};
+use crate::common::play::{array, games, number, pick, text};
+use crate::common::{Who, World, request};
 use proptest::prelude::*;
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};

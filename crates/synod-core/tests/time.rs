@@ -1,10 +1,8 @@
 //! Tests pauses and wrong clocks: they delete nothing early, and no lease lasts forever.
 
-mod common;
-
-use common::life::{Dice, Life};
-use common::play::games;
-use common::{Who, World, node, replay, serial};
+use crate::common::life::{Dice, Life};
+use crate::common::play::games;
+use crate::common::{Who, World, node, replay, serial};
 use proptest::prelude::*;
 use serde_json::json;
 use synod_core::machines::space;

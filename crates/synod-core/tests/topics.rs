@@ -4,19 +4,14 @@
 //! The model covers single and batch publishing, with and without keys; retention by count, bytes and age; groups over one topic and over a pattern; members with and without a session; fetches that return at once or wait; ack, nack with a delay, extend, claim, reset, leave; dead letters and their retry; topics that are deleted and created again; withdrawn requests, ended sessions and leases, restarts, quotas.
 //! Checked without the model: offsets have no gap, no message is leased twice, of each key one message at a time is delivered in order, and every message that was neither acknowledged nor deleted by retention is delivered again.
 
-#[path = "topics/actions.rs"]
 mod actions;
-#[path = "topics/agree.rs"]
 mod agree;
-mod common;
-#[path = "topics/model.rs"]
 mod model;
-#[path = "topics/stuck.rs"]
 mod stuck;
 
 use crate::common::play::{array, games, pick, pick_recent};
+use crate::common::{OWNER, World};
 use actions::{Action, Spot, actions};
-use common::{OWNER, World};
 use model::{ATTEMPTS_MAX, Given, HANDS_MAX, Model, PENDING_MAX, Waiter};
 use proptest::prelude::*;
 use serde_json::{Value, json};

@@ -63,6 +63,14 @@ fn is_root(path: &str, files: &[File]) -> bool {
     if matches!(name, "lib.rs" | "main.rs") && within("src") || name == "build.rs" && package(folder) {
         return true;
     }
+    // Next to a `tests/main.rs`, the other files are its modules.
+    let only = |home: &str| {
+        let main = format!("{home}/tests/main.rs");
+        files.iter().any(|file| file.path == main).then_some(main)
+    };
+    if let Some(main) = path.split_once("/tests/").and_then(|(home, _)| only(home)) {
+        return path == main;
+    }
     let above = folder.rsplit_once('/').map_or("", |(above, _)| above);
     ["tests", "examples", "benches", "src/bin"].into_iter().any(|kind| {
         within(kind)
@@ -161,6 +169,14 @@ mod tests {
             ("crates/a/src/lost.rs", 0),
             &house,
         );
+    }
+
+    #[test]
+    fn a_test_file_that_the_only_test_program_lacks_is_found() {
+        let with = |main| {
+            [("crates/a/Cargo.toml", ""), ("crates/a/tests/main.rs", main), ("crates/a/tests/b.rs", "")]
+        };
+        bites(no_file_is_an_orphan, &with(""), ("crates/a/tests/b.rs", 0), &with("mod b;"));
     }
 
     #[test]

@@ -2,7 +2,7 @@
 //!
 //! The positional arguments of a method are those of the command line; all others are keywords.
 
-use crate::specs::{self, Holds, MADE, Machine, Member, Record, Verb, camel, sentence};
+use super::specs::{self, Holds, MADE, Machine, Member, Record, Verb, camel, sentence};
 use std::fmt::Write;
 
 /// Names that Python reserves; an underscore is appended to them.

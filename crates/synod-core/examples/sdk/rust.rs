@@ -3,7 +3,7 @@
 //! By default a method takes the required fields of the spec and returns the whole reply.
 //! Other signatures are listed here; they have been public since the first release.
 
-use crate::specs::{self, Holds, MADE, Machine, Member, Record, Verb, camel, sentence};
+use super::specs::{self, Holds, MADE, Machine, Member, Record, Verb, camel, sentence};
 
 /// The machines, and the handle types that have their methods.
 const HANDLES: &[(&str, &str)] = &[

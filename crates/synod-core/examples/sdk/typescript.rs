@@ -3,7 +3,7 @@
 //! The positional arguments of a method are those of the command line; all others are members of one object.
 //! Names are in camel case; the SDK translates them, except inside of payloads.
 
-use crate::specs::{self, Holds, MADE, Machine, Member, Record, Verb, camel, sentence};
+use super::specs::{self, Holds, MADE, Machine, Member, Record, Verb, camel, sentence};
 use std::collections::BTreeSet;
 
 /// Names that JavaScript does not allow for parameters, as far as the catalogue has them.

@@ -7,14 +7,12 @@
 //! `SYNOD_LONG=1` tries ten thousand lives.
 
 mod actions;
-#[path = "../common/mod.rs"]
-mod common;
 mod model;
 mod ways;
 
 use crate::common::play::{Handles, Restarts, agent, elements, games, number, pick, text};
+use crate::common::{Who, World};
 use actions::{Action, actions};
-use common::{Who, World};
 use model::{At, End, Item, Lease, Model, Pipeline, Stage, State, Wait};
 use proptest::prelude::*;
 use serde_json::{Value, json};

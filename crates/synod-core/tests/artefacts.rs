@@ -6,12 +6,10 @@
 //!
 //! The model covers put, begin, part, seal, abort, delete, pin and unpin under two credentials; bodies of keys, tasks, journals and topics that are created, changed, expired and purged; transactions that combine both; timeouts of uploads and unreferenced blobs; and restarts.
 
-#[path = "../common/mod.rs"]
-mod common;
 mod model;
 
 use crate::common::play::{array, games, pick};
-use common::{OWNER, Who, World};
+use crate::common::{OWNER, Who, World};
 use model::{Model, TEXTS, hash, text};
 use proptest::prelude::*;
 use serde_json::{Value, json};

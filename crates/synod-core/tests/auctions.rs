@@ -4,13 +4,11 @@
 //! `SYNOD_LONG=1` runs ten thousand random lives.
 
 mod actions;
-#[path = "../common/mod.rs"]
-mod common;
 mod model;
 
 use crate::common::play::{Handles, agent, elements, games, number, pick, text};
+use crate::common::{Who, World};
 use actions::{AGENTS, Action, By, MARKETS, Verb, actions};
-use common::{Who, World};
 use model::{Accepted, Auction, Bid, Model, Offer, Outcome, Terms, Told, Wait};
 use proptest::prelude::*;
 use serde_json::Value;

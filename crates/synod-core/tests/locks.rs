@@ -4,13 +4,11 @@
 //! The test also checks that no two locks conflict and that there is no deadlock.
 //! `SYNOD_LONG=1` runs ten thousand cases.
 
-#[path = "../common/mod.rs"]
-mod common;
 mod model;
 
+use crate::common::grants::{self, Outcome};
 use crate::common::play::{Handles, agent, elements, games, handle, number, pick, text};
-use common::grants::{self, Outcome};
-use common::{Who, World, request};
+use crate::common::{Who, World, request};
 use model::{Hold, LEASE_MS, Model, NAMES, Wait};
 use proptest::prelude::*;
 use serde_json::Value;

@@ -1,0 +1,30 @@
+//! The integration tests of the core, as one program, so that `common` is compiled once.
+//!
+//! A new file in this folder needs a line here; `cargo xtask tidy` checks that.
+
+mod artefacts;
+mod auctions;
+mod ballots;
+mod bounds;
+mod budgets;
+mod calendar;
+mod common;
+mod corpus;
+mod docs;
+mod elections;
+mod golden;
+mod journals;
+mod locks;
+mod mailbox;
+mod merging;
+mod model;
+mod pipelines;
+mod properties;
+mod reference;
+mod refusals;
+mod rights;
+mod schedules;
+mod skip;
+mod texts;
+mod time;
+mod topics;
