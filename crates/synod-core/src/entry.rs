@@ -22,7 +22,7 @@
 
 pub use crate::codec::Detached;
 use crate::codec::{Malformed, Reader, Wire, put_bytes, put_varint};
-use crate::ids::{Epoch, Fence, Index, Millis};
+use crate::ids::{Epoch, Fence, Index, Millis, Serial};
 use crate::record;
 use crate::record::{Kind, Typed};
 
@@ -60,7 +60,7 @@ record! {
         principal: &'a str,
         /// The acting agent: `name`, or `name@session` for a joined instance.
         agent: &'a str,
-        /// Request key: a key is never executed twice.
+        /// Request key: a key is never executed twice. It belongs to the agent, unless it is a [`task_key`].
         key: Option<&'a str>,
         /// Request key as (session, seq) of a client, which the fold can recognise as too old.
         sequence: Option<(u64, u64)>,
@@ -96,6 +96,16 @@ impl<'a> Envelope<'a> {
             None => self.agent,
         }
     }
+}
+
+/// The request key that belongs to a task or a job instead of an agent. No header can contain its line break.
+pub fn task_key(task: u64, key: &str) -> String {
+    format!("task {task}\n{key}")
+}
+
+/// The task or job that a request key belongs to.
+pub fn task_of_key(key: &str) -> Option<Serial> {
+    key.strip_prefix("task ")?.split_once('\n')?.0.parse().ok().map(Serial)
 }
 
 /// A command's reference to a payload, resolved while reading.

@@ -23,7 +23,7 @@
 //! **Wake** handles at most `wake_max` deadlines per entry; correctness does not depend on it, because every use of a deadline checks the time.
 //! **Request keys** let a retry find the first result. **Rights** are checked here, at the request's index.
 //!
-//! Modules: [`request`](self) handles one request, `authority` resolves rights and names, `ask` answers queries, `space` has the commands of the space as a whole, `txn` transactions, `deferred` deferred transactions, `council` signed requests, `why` explanations that need several machines.
+//! Modules: [`request`](self) handles one request, `authority` resolves rights and names, `task_keys` request keys of tasks, `ask` answers queries, `space` has the commands of the space as a whole, `txn` transactions, `deferred` deferred transactions, `council` signed requests, `why` explanations that need several machines.
 
 mod ask;
 mod authority;
@@ -36,6 +36,7 @@ mod pending;
 mod react;
 mod request;
 mod space;
+mod task_keys;
 mod txn;
 mod why;
 

@@ -79,6 +79,8 @@ pub struct Context<'a> {
     pub stop: Option<&'a str>,
     /// Whether the caller may get more work.
     pub may_take: bool,
+    /// The fence under which the caller holds the task that a lock is to belong to.
+    pub(crate) lease: Option<Fence>,
     /// The trace of the request.
     pub trace: Option<&'a str>,
     /// The space's replicated settings.
@@ -103,6 +105,7 @@ impl<'a> Context<'a> {
             needs_yes: false,
             stop: None,
             may_take: true,
+            lease: None,
             trace: None,
             settings,
         }

@@ -10,6 +10,7 @@ mod common;
 pub mod doc;
 pub mod election;
 pub mod fleet;
+mod holding;
 pub mod journal;
 pub mod kv;
 pub mod ledger;

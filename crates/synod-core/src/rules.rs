@@ -8,7 +8,7 @@
 //! Only this module compares versions: code that depends on the version calls one of the methods below, through [`Settings::rules`](crate::settings::Settings::rules).
 
 /// The newest version that this build supports.
-pub const NEWEST: u16 = 6;
+pub const NEWEST: u16 = 7;
 
 /// The rules of one version.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -63,5 +63,15 @@ impl Rules {
     /// Parts of blobs may be stored outside of the log, so state records which of them were redacted.
     pub fn marks_redacted_parts(self) -> bool {
         self.0 >= 5
+    }
+
+    /// A request key can belong to a task.
+    pub fn tasks_have_keys(self) -> bool {
+        self.0 >= 7
+    }
+
+    /// An agent without a session that asks for a name which it holds or waits for is taken for two processes, not for a deadlock.
+    pub fn tells_processes_apart(self) -> bool {
+        self.0 >= 7
     }
 }

@@ -110,6 +110,9 @@ verb! { "Lock one or more names, all or none. Lock the files that you are about 
     ttl_ms: u64 | default = "How long the lock lasts unless renewed. Default: the setting `lease_ms`.",
     session: bool = "Hold the lock until this session ends; every call under the session extends it. Needs a joined agent; cannot be combined with `ttl_ms`.",
     note: Option<String> = "What the lock is for. Shown to agents that find the names locked.",
+    separate: bool = "Make this lock a holder of its own, for one thread or coroutine: your other locks conflict with it, unless it is taken `inside` them.",
+    inside: Vec<u64> = "Your locks that this one is nested in: they do not conflict with it. Locks that you do not hold are ignored.",
+    task: u64 | default = "The task or job that you hold and that the lock belongs to. The holder of its next attempt gets the lock, and need not wait for it to expire.",
 } }
 
 verb! { "Extend a lock that you hold. Call this before the lock expires if you need more time. `stale` means that you no longer hold the lock: stop writing."

@@ -161,7 +161,12 @@ impl Fold {
             return self.authorise(&of_queue);
         }
         let principal = &self.memo.caller.principal;
-        let name = match command {
+        allow(principal, self.rights(principal)?, command.spec(), self.guarded_name(command), command)
+    }
+
+    /// The name that the rights for a command are checked against.
+    pub(super) fn guarded_name<'s>(&'s self, command: &'s Command<'_>) -> &'s str {
+        match command {
             // An agent may reply to any message in its own mailbox; the names that a credential may act as are checked separately.
             Command::Mail(mail::Command::Reply(_)) | Command::Agent(agent::Command::Join(_))
                 if self.guards_everything() =>
@@ -169,8 +174,7 @@ impl Fold {
                 ""
             }
             command => self.machines.name_of(command),
-        };
-        allow(principal, self.rights(principal)?, command.spec(), name, command)
+        }
     }
 
     /// A guard works like a query, because its refusal names the holder: it needs the same rights as that query.

@@ -162,7 +162,7 @@ impl Fold {
                 continue;
             }
             if let Some(key) = &absent.key {
-                self.window.void(self.window.key(name, key));
+                self.window.void(self.request_key(name, key));
             }
             let agent = self.machines.agent.peek("", name).agent;
             self.machines.give_back(agent, absent.ticket, self.moment(), &mut self.out);

@@ -38,7 +38,7 @@ impl Fold {
             let Envelope { key, sequence, .. } = opened.envelope;
             let agent = opened.envelope.name();
             let key = match (key, sequence) {
-                (Some(word), _) => self.window.key(agent, word),
+                (Some(word), _) => self.request_key(agent, word),
                 (None, Some((session, seq))) => self.window.key(agent, &format!("{session}:{seq}")),
                 (None, None) => continue,
             };
@@ -112,6 +112,10 @@ impl Fold {
             return Way::Go(None, None);
         }
         let Some((key, hash)) = decoded.opened.key else { return Way::Go(None, None) };
+        if let Err(refusal) = self.check_task_key(decoded, key, hash) {
+            self.refuse(refusal);
+            return Way::Over;
+        }
         let agent = decoded.opened.envelope.name();
         if let (None, Some((session, seq))) = (decoded.opened.envelope.key, sequence)
             && self.window.expired(agent, session, seq)
@@ -182,6 +186,7 @@ impl Fold {
         }
         self.authorise(command)?;
         for guard in &envelope.guards {
+            self.machines.inherit_locks(&self.memo.caller, self.time);
             self.authorise_guard(guard)?;
             let cx = context(self.moment(), &self.memo, self.space.settings.get(), ticket, false);
             self.machines.guard(&cx, guard)?;
@@ -221,9 +226,13 @@ impl Fold {
             self.machines.fleet.check_repeated(key)?;
         }
         let Limits { needs_yes, stop, barred, late } = self.check_limits(command, may_wait)?;
+        if let Command::Lock(_) = command {
+            self.machines.inherit_locks(&self.memo.caller, self.time);
+        }
         let cx = Context {
             key,
             admin,
+            lease: self.machines.lease_named(command, self.memo.caller.agent),
             needs_yes,
             stop: stop.as_deref(),
             may_take: !barred,

@@ -24,9 +24,10 @@
 //! Locks of one owner never conflict with each other.
 //! A name that an owner's lock already covers is granted without waiting: the holder of a folder can lock a file in it even if other agents wait for the folder.
 //! Without a session, two requests of one agent may come from two processes, so the agent's own locks conflict like any other's.
+//! A lock can also belong to a block of code or to a task (`scope`).
 //!
 //! Invariants:
-//! - No two current locks conflict.
+//! - No two current locks conflict, unless one re-entered the other.
 //! - Each waiting request watches an existing blocker that came before it.
 //! - Each name in the index is locked or waited for.
 //! - Each lock that is not bound to a session has a timer.
@@ -35,7 +36,7 @@
 //! Locks do not protect files by themselves: agents must ask for them.
 //! A hook in the editor can enforce them, and the fence lets other systems reject late writes.
 //!
-//! Modules: `vocabulary`, `names`, `rows`, `index` (which names overlap), `acquire`, `waiting`, `deadlock`, `hold` (commands of a holder), `ask`, `why`.
+//! Modules: `vocabulary`, `names`, `rows`, `index` (which names overlap), `acquire`, `scope`, `waiting`, `deadlock`, `hold` (commands of a holder), `ask`, `why`.
 
 mod acquire;
 mod ask;
@@ -44,6 +45,7 @@ mod hold;
 mod index;
 mod names;
 mod rows;
+mod scope;
 mod vocabulary;
 mod waiting;
 mod why;
@@ -92,14 +94,17 @@ tables! {
         watchers: Ordered<(Blocker, Index)>,
         /// Waiting requests to check again at the end of the current request.
         rechecks: Ordered<(Index, Recheck)>,
+    } later {
+        /// (task, lock): the locks of each task or job.
+        of_task: Ordered<(Serial, Serial)>,
     }
 }
 
 machine!(Locks = 5 "lock");
 
 impl Hooks for Locks {
-    fn settle(&mut self, moment: Timestamp, _: &Settings, out: &mut Out) {
-        self.grant_waiting(moment.time, out);
+    fn settle(&mut self, moment: Timestamp, settings: &Settings, out: &mut Out) {
+        self.grant_waiting(moment.time, settings.rules(), out);
     }
 
     fn wake(&mut self, moment: Timestamp, _: &Settings, budget: &mut u64, out: &mut Out) {
@@ -206,6 +211,9 @@ impl Locks {
         }
         assert_eq!(places, tables.held.len(), "only existing locks cover names");
         assert_eq!(tables.holds.len(), tables.hold_of.len(), "only existing locks have an owner");
+        let of_tasks =
+            tables.holds.iter().filter_map(|(lock, hold)| Some((hold.scope.as_ref()?.task?.0, lock)));
+        assert_eq!(crate::sort::distinct(of_tasks.collect()), tables.of_task.iter().collect::<Vec<_>>());
         assert!(tables.timers.len() <= tables.holds.len(), "only existing locks have a timer");
     }
 

@@ -308,8 +308,18 @@ impl Pipelines {
         self.tables.lost.del(lost);
     }
 
+    /// The holder of a job, and its fence.
+    pub(crate) fn lease(&self, job: Serial) -> Option<(Serial, Fence)> {
+        self.tables.leases.get(job).map(|lease| (lease.agent, lease.fence))
+    }
+
+    /// Whether a job exists and has not ended.
+    pub(crate) fn is_unfinished(&self, job: Serial) -> bool {
+        self.tables.jobs.get(job).is_some_and(|row| row.state.open())
+    }
+
     /// The jobs that an agent holds.
-    fn held_by(&self, agent: Serial) -> Vec<Serial> {
+    pub(crate) fn held_by(&self, agent: Serial) -> Vec<Serial> {
         self.tables.held.under(agent).map(|(_, job)| job).collect()
     }
 

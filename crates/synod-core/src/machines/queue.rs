@@ -253,8 +253,18 @@ impl Queues {
         self.tables.extras.get(task)?.asker
     }
 
+    /// The holder of a task, and its fence.
+    pub(crate) fn lease(&self, task: Serial) -> Option<(Serial, Fence)> {
+        self.tables.leases.get(task).map(|lease| (lease.agent, lease.fence))
+    }
+
+    /// Whether a task exists and has not ended.
+    pub(crate) fn is_unfinished(&self, task: Serial) -> bool {
+        self.tables.tasks.get(task).is_some_and(|row| !row.state.ended())
+    }
+
     /// The tasks that an agent holds.
-    fn held_by(&self, agent: Serial) -> Vec<Serial> {
+    pub(crate) fn held_by(&self, agent: Serial) -> Vec<Serial> {
         self.tables.held.under(agent).map(|(_, task)| task).collect()
     }
 }

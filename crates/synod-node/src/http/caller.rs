@@ -7,7 +7,7 @@ use crate::node::{Handle, NotSealed, Submission};
 use std::sync::Arc;
 use synod_core::catalogue::{self, Class, Spec};
 use synod_core::codec::Reader;
-use synod_core::entry::{Envelope, Guard, Request};
+use synod_core::entry::{Envelope, Guard, Request, task_key};
 use synod_core::ids::Fence;
 use synod_core::json;
 
@@ -50,6 +50,8 @@ impl<'r> Caller<'r> {
         fields: &str,
     ) -> Result<Submission, No> {
         let (handle, agent) = (&self.handle, self.agent());
+        let of_task = self.options.task.zip(key).map(|(task, key)| task_key(task, key));
+        let key = of_task.as_deref().or(key);
         let sequence_key = sequence.map(|(session, seq)| format!("{session}:{seq}"));
         let mut request = Request::new(&self.envelope(key, sequence));
         let key = key.or(sequence_key.as_deref());

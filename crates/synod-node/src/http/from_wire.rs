@@ -4,6 +4,7 @@
 //! |---|---|---|
 //! | `Synod-Agent: NAME` or `NAME@SESSION` | `as` | the acting agent; default: the name of the principal |
 //! | `Idempotency-Key: KEY` | | the request key, up to 128 bytes |
+//! | `Synod-Task: N` | | the request key belongs to this task or job, not to the agent |
 //! | `Synod-Sequence: SESSION/SEQ` | | the request key as counted by a client library |
 //! | `Synod-Timeout-Ms: N` | | drop the request if it is not written within this time |
 //! | `Synod-Min-Index: N` | `min_index` | answer as of this index or later |
@@ -28,14 +29,15 @@ use std::time::{Duration, Instant};
 use synod_core::machines::GUARDS;
 use synod_core::settings::Settings;
 
-/// The headers with one value: agent, request key, the same as (session, seq), deadline, minimum index, trace context.
-static SINGLE: [&str; 6] = [
+/// The headers with one value: agent, request key, the same as (session, seq), deadline, minimum index, trace context, task of the key.
+static SINGLE: [&str; 7] = [
     "synod-agent",
     "idempotency-key",
     "synod-sequence",
     "synod-timeout-ms",
     "synod-min-index",
     "traceparent",
+    "synod-task",
 ];
 /// Guards: one header for each of [`GUARDS`], in their order.
 const IF: [&str; 2] = ["synod-if-lock", "synod-if-term"];
@@ -62,6 +64,8 @@ pub struct RequestOptions<'r> {
     pub agent: Option<Cow<'r, str>>,
     /// The request key.
     pub key: Option<&'r str>,
+    /// The task or job that it belongs to.
+    pub task: Option<u64>,
     /// The request key as (session, seq).
     pub sequence: Option<(u64, u64)>,
     /// Guards: the machine that checks it, a name, and a fence.
@@ -98,7 +102,7 @@ impl<'r> RequestOptions<'r> {
         headers: impl Iterator<Item = (&'r str, &'r [u8])>,
         query: Option<&'r str>,
     ) -> Result<Self, No> {
-        let (mut options, mut first) = (RequestOptions::default(), [None; 6]);
+        let (mut options, mut first) = (RequestOptions::default(), [None; 7]);
         for (name, value) in headers {
             if let Some(at) = SINGLE.iter().position(|single| single.eq_ignore_ascii_case(name)) {
                 first[at].get_or_insert((SINGLE[at], value));
@@ -107,7 +111,7 @@ impl<'r> RequestOptions<'r> {
                 options.guards.push(parse_guard(GUARDS[at], Cow::Borrowed(text.trim()))?);
             }
         }
-        let [agent, key, counted, timeout, min_index, trace] = first;
+        let [agent, key, counted, timeout, min_index, trace, task] = first;
         options.agent = text(agent)?.map(Cow::Borrowed);
         options.key = text(key)?.map(unquoted);
         if options.key.is_some_and(|key| key.is_empty() || key.len() > KEY_MAX) {
@@ -115,6 +119,7 @@ impl<'r> RequestOptions<'r> {
                 "`Idempotency-Key` must have 1 to {KEY_MAX} bytes; use for example a UUID"
             )));
         }
+        options.task = text(task)?.map(|n| number("Synod-Task", n)).transpose()?;
         options.sequence = text(counted)?.map(sequence).transpose()?;
         if options.key.is_some() && options.sequence.is_some() {
             return Err(invalid(

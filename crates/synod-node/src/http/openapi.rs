@@ -100,9 +100,8 @@ fn operation(spec: &Spec, by_get: bool) -> Value {
     let mut parameters: Vec<Value> = ["agent", "pretty"].map(shared).into();
     match spec.class {
         Class::Query => parameters.extend(["min_index", "at"].map(shared)),
-        _ => {
-            parameters.extend(["key", "sequence", "if_lock", "if_term", "timeout", "traceparent"].map(shared))
-        }
+        _ => parameters
+            .extend(["key", "task", "sequence", "if_lock", "if_term", "timeout", "traceparent"].map(shared)),
     }
     if by_get {
         parameters.extend(spec.fields.iter().map(|field| {

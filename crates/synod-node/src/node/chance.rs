@@ -39,8 +39,9 @@ pub(crate) fn salts(
     key: Option<&str>,
 ) -> impl FnMut(u32) -> [u8; 16] + use<> {
     let keyed = secret.zip(key).map(|(secret, key)| {
-        // The name without its session: a retry may come from a new session.
-        let name = agent.split('@').next().unwrap_or_default();
+        // A retry may come from a new session, and that of a task's key from another agent.
+        let name = agent.split('@').next().filter(|_| synod_core::entry::task_of_key(key).is_none());
+        let name = name.unwrap_or_default();
         let mut hasher = blake3::Hasher::new_keyed(&secret);
         hasher.update(name.as_bytes()).update(&[0]).update(key.as_bytes());
         hasher

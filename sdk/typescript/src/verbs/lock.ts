@@ -158,6 +158,12 @@ export interface AcquireOptions {
   session?: boolean | undefined;
   /** What the lock is for. Shown to agents that find the names locked. */
   note?: string | undefined;
+  /** Make this lock a holder of its own, for one thread or coroutine: your other locks conflict with it, unless it is taken `inside` them. */
+  separate?: boolean | undefined;
+  /** Your locks that this one is nested in: they do not conflict with it. Locks that you do not hold are ignored. */
+  inside?: number[] | undefined;
+  /** The task or job that you hold and that the lock belongs to. The holder of its next attempt gets the lock, and need not wait for it to expire. */
+  task?: number | undefined;
 }
 
 /** The named arguments of `lock.renew`. */

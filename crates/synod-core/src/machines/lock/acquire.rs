@@ -29,8 +29,10 @@ impl Locks {
         }
         self.check_quotas(owner.agent, texts.len(), cx.settings)?;
         let mode = Mode::of(acquire.shared);
-        let request =
-            LockRequest { owner, mode, names: texts.iter().map(|text| &**text).collect(), before: cx.ticket };
+        let scope = self.scope_for(cx, acquire, &texts);
+        let inside = scope.as_ref().map_or(&[][..], |scope| &scope.inside);
+        let names = texts.iter().map(|text| &**text).collect();
+        let request = LockRequest { owner, mode, names, inside, before: cx.ticket };
         let conflict = self.conflict(&request, cx.now());
         if let Some(conflict) = &conflict
             && wait_ms == 0
@@ -50,6 +52,7 @@ impl Locks {
             names: texts.iter().map(|text| self.intern(text)).collect(),
             note: acquire.note.filter(|note| !note.is_empty()).map(Into::into),
             behind: conflict.as_ref().map_or(Blocker::Wait(ticket), |conflict| conflict.by),
+            scope,
         };
         match conflict {
             None => {
@@ -62,7 +65,7 @@ impl Locks {
             }
             Some(conflict) => {
                 self.start_waiting(ticket, waiter, cx.settings)?;
-                if let Some(deadlock) = self.deadlock(ticket, cx.now()) {
+                if let Some(deadlock) = self.deadlock(ticket, cx.now(), cx.settings.rules()) {
                     return Err(deadlock);
                 }
                 let behind = self.who(conflict.by).1;
@@ -128,7 +131,17 @@ impl Locks {
             self.tables.held.put(HeldAt::new(name, waiter.mode, waiter.owner, lock));
         }
         self.expire_overlapping(&waiter, now, out);
-        let Waiter { owner, agent, mode, bound, ttl_ms, names, note, .. } = waiter;
+        let Waiter { owner, agent, mode, bound, ttl_ms, names, note, mut scope, .. } = waiter;
+        // Only a waiting request needs to know what it is inside of.
+        let inside = scope.as_mut().map(|scope| std::mem::take(&mut scope.inside)).unwrap_or_default();
+        for replaced in inside {
+            if self.is_inherited(replaced) {
+                self.release_lock(replaced, out);
+            }
+        }
+        if let Some((task, _)) = scope.as_ref().and_then(|scope| scope.task) {
+            self.tables.of_task.put((task, lock));
+        }
         self.tables.hold_of.put((owner, lock));
         let until = now.plus(ttl_ms);
         if !bound {
@@ -143,9 +156,9 @@ impl Locks {
             until: if bound { Millis(0) } else { until },
         };
         out.event(&LockAcquired { lock, fence, agent: &agent, names: texts });
-        let hold = Hold { fence, owner, agent, mode, bound, ticket, since: now, ttl_ms, names, note };
+        let hold = Hold { fence, owner, agent, mode, bound, ticket, since: now, ttl_ms, names, note, scope };
+        self.recheck_own(&hold, Recheck::Grant);
         self.tables.holds.put(lock, hold);
-        self.recheck_own(owner, Recheck::Grant);
         acquired
     }
 

@@ -22,7 +22,13 @@ impl Locks {
             waits.extend(against.flat_map(|mode| self.waiters_for(name, *mode, Index(u64::MAX))));
         }
         let waits = sort::distinct(waits).into_iter();
-        let waits = waits.filter(|ticket| !self.owner_of_wait(*ticket).is_one_with(hold.owner));
+        let waits = waits.filter(|ticket| {
+            let waiter = self.tables.waiters.get(Serial(ticket.0));
+            waiter.is_some_and(|it| {
+                view.rights.reaches(Self::NAME, super::common(self.texts(&it.names)))
+                    && !self.passes(&self.request(*ticket, it), Blocker::Lock(lock), hold.owner)
+            })
+        });
         let waits = waits.take(WAITS_SHOWN).filter_map(|ticket| self.wait_shown(ticket, now)).collect();
         Ok(Shown { held: self.lock_shown(lock, hold), waits })
     }
@@ -94,14 +100,12 @@ impl Locks {
         let mut found: Vec<(Blocker, InTheWay)> = Vec::new();
         for &text in &request.names {
             let near = self.overlapping(text);
-            if self.covered(text, &near, &request, now) {
-                continue;
-            }
+            let is_covered = self.covered(text, &near, &request, now);
             for name in near {
-                let locks = self.conflicting_locks(name, &request, now).map(Blocker::Lock);
+                let locks = self.conflicting_locks(name, &request, is_covered, now).map(Blocker::Lock);
                 let waiters_for =
                     request.mode.against().iter().flat_map(|mode| self.waiters_for(name, *mode, ticket));
-                let before = waiters_for.filter(|at| !self.owner_of_wait(*at).is_one_with(request.owner));
+                let before = waiters_for.filter(|at| !is_covered && self.is_behind(&request, *at));
                 for by in locks.chain(before.map(Blocker::Wait)).take(BEHIND_SHOWN) {
                     let at = found.iter().position(|(seen, _)| *seen == by).unwrap_or_else(|| {
                         let lock = if let Blocker::Lock(lock) = by { Some(lock) } else { None };

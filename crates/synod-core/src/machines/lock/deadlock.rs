@@ -16,31 +16,48 @@
 //!
 //! An owner is assumed to work sequentially: while one of its requests waits, it releases nothing.
 //! Two requests of one agent without a session may come from two processes, so an agent that waits for itself is not a deadlock; such a wait ends by its timeout.
+//! That also holds if other requests wait between the two.
+//!
+//! The locks of a task count as one owner. So does a separate lock: it waits for what is requested inside of it.
 
 use super::waiting::LockRequest;
 use super::*;
 use crate::refusal::held;
+use crate::rules::Rules;
 use std::collections::{BTreeMap, VecDeque};
 
 /// Steps of a cycle that are described; the rest are only counted.
 const STEPS_SHOWN: usize = 8;
 
-/// One owner waits for another.
+/// What works sequentially.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Party {
+    /// An owner; without a session, its part that works on this task.
+    Owner(Owner, Option<Serial>),
+    /// A separate lock, or the request for one.
+    Block(Blocker),
+}
+
+/// One party waits for another.
 #[derive(Clone, Copy)]
 struct Step {
-    from: Owner,
+    from: Party,
     by: Blocker,
     name: Serial,
 }
 
 impl Locks {
     /// The refusal of a waiting request, if it completes a cycle.
-    pub(super) fn deadlock(&self, ticket: Index, now: Millis) -> Option<Refusal> {
-        let start = self.owner_of_wait(ticket);
-        if !self.blocks_others(start) {
+    pub(super) fn deadlock(&self, ticket: Index, now: Millis, rules: Rules) -> Option<Refusal> {
+        let waiter = self.tables.waiters.get(Serial(ticket.0))?;
+        let blocks_others = match waiter.scope.as_deref() {
+            None => self.blocks_others(waiter.owner),
+            Some(scope) => !scope.separate || !scope.inside.is_empty() || self.has_plain_locks(waiter.owner),
+        };
+        if !blocks_others {
             return None;
         }
-        let steps = self.find_cycle(start, now)?;
+        let steps = self.find_cycle(&self.request(ticket, waiter), now, rules)?;
         let shown: Vec<String> =
             steps.iter().take(STEPS_SHOWN).map(|step| self.describe_step(step)).collect();
         let more = match steps.len().saturating_sub(STEPS_SHOWN) {
@@ -57,36 +74,94 @@ impl Locks {
         )
     }
 
-    /// The shortest cycle from an owner over others back to itself.
-    fn find_cycle(&self, start: Owner, now: Millis) -> Option<Vec<Step>> {
-        let mut reached: BTreeMap<Owner, Step> = BTreeMap::new();
+    /// The shortest cycle from a waiting request over other parties back to one that waits for it.
+    fn find_cycle(&self, request: &LockRequest<'_>, now: Millis, rules: Rules) -> Option<Vec<Step>> {
+        let start = self.party(Blocker::Wait(request.before));
+        let mut reached: BTreeMap<Party, Step> = BTreeMap::new();
         let mut queue = VecDeque::from([start]);
         while let Some(from) = queue.pop_front() {
             for (by, name) in self.nearest_conflicts(from, now) {
-                let (to, step) = (self.who(by).0, Step { from, by, name });
+                let (to, step) = (self.party(by), Step { from, by, name });
                 if to == from || reached.contains_key(&to) {
                     continue;
                 }
-                reached.insert(to, step);
-                if to == start {
-                    return Some(walk(&reached, start));
+                if !self.is_wait_in(to, request.before) {
+                    reached.insert(to, step);
+                    queue.push_back(to);
+                } else if !(rules.tells_processes_apart() && self.is_rival(request, by, name)) {
+                    return Some(walk(&reached, step));
                 }
-                queue.push_back(to);
             }
         }
         None
     }
 
-    /// The nearest conflicts of all waiting requests of an owner.
-    fn nearest_conflicts(&self, owner: Owner, now: Millis) -> Vec<(Blocker, Serial)> {
+    /// Whether a request itself has to wait for a lock or request of its own owner, which therefore belongs to another process.
+    fn is_rival(&self, request: &LockRequest<'_>, by: Blocker, name: Serial) -> bool {
+        let mode = match by {
+            Blocker::Lock(lock) => self.tables.holds.get(lock).map(|hold| hold.mode),
+            Blocker::Wait(ticket) => self.tables.waiters.get(Serial(ticket.0)).map(|waiter| waiter.mode),
+        };
+        let is_one =
+            request.owner.in_session().is_some() && self.scope(Blocker::Wait(request.before)).is_none();
+        let is_entered = matches!(by, Blocker::Lock(_)) && self.passes(request, by, self.who(by).0);
+        !is_one
+            && !is_entered
+            && by != Blocker::Wait(request.before)
+            && mode.is_some_and(|mode| request.mode.against().contains(&mode))
+            && request.names.iter().any(|text| names::overlap(text, self.text(name)))
+    }
+
+    fn party(&self, of: Blocker) -> Party {
+        let (owner, scope) = (self.who(of).0, self.scope(of));
+        match scope {
+            Some(scope) if scope.separate => Party::Block(of),
+            _ if owner.in_session().is_some() => Party::Owner(owner, None),
+            _ => Party::Owner(owner, scope.and_then(|scope| Some(scope.task?.0))),
+        }
+    }
+
+    /// Whether a party releases nothing while this request waits.
+    fn is_wait_in(&self, party: Party, ticket: Index) -> bool {
+        let wait = Blocker::Wait(ticket);
+        match party {
+            Party::Block(Blocker::Lock(lock)) => self.scope(wait).is_some_and(|it| it.inside.contains(&lock)),
+            Party::Owner(owner, _) if owner.is_one_with(self.owner_of_wait(ticket)) => true,
+            party => self.party(wait) == party,
+        }
+    }
+
+    fn waits_in(&self, party: Party) -> Vec<Index> {
+        let is_in = |ticket: &Index| self.is_wait_in(party, *ticket);
+        match party {
+            Party::Owner(owner, _) => self.waits_of(owner).filter(is_in).collect(),
+            Party::Block(Blocker::Wait(ticket)) => vec![ticket],
+            Party::Block(lock) => self.waits_of_agent(self.who(lock).0.agent).filter(is_in).collect(),
+        }
+    }
+
+    /// Whether a session holds a lock that its separate ones are nested in.
+    fn has_plain_locks(&self, owner: Owner) -> bool {
+        let is_plain = |lock| self.party(Blocker::Lock(lock)) == Party::Owner(owner, None);
+        owner.in_session().is_some() && self.locks_of(owner).any(is_plain)
+    }
+
+    /// The nearest conflicts of all waiting requests of a party.
+    fn nearest_conflicts(&self, party: Party, now: Millis) -> Vec<(Blocker, Serial)> {
         let mut found = Vec::new();
-        for ticket in self.waits_of(owner) {
+        for ticket in self.waits_in(party) {
             let Some(waiter) = self.tables.waiters.get(Serial(ticket.0)) else { continue };
             let request = self.request(ticket, waiter);
             for &text in &request.names {
                 let near = self.overlapping(text);
-                if !self.covered(text, &near, &request, now) {
-                    near.into_iter().for_each(|name| self.nearest_at(name, &request, now, &mut found));
+                let is_covered = self.covered(text, &near, &request, now);
+                for name in near {
+                    if is_covered {
+                        let nested = self.conflicting_locks(name, &request, true, now);
+                        found.extend(nested.map(|lock| (Blocker::Lock(lock), name)));
+                    } else {
+                        self.nearest_at(name, &request, now, &mut found);
+                    }
                 }
             }
         }
@@ -104,7 +179,9 @@ impl Locks {
         now: Millis,
         found: &mut Vec<(Blocker, Serial)>,
     ) {
-        let other = |ticket: &Index| self.owner_of_wait(*ticket) != request.owner;
+        let own = self.party(Blocker::Wait(request.before));
+        let other =
+            |ticket: &Index| self.party(Blocker::Wait(*ticket)) != own && self.is_behind(request, *ticket);
         let mut end = None;
         for ticket in self.waiters_for(name, Mode::Exclusive, request.before).rev().filter(other) {
             found.push((Blocker::Wait(ticket), name));
@@ -120,7 +197,8 @@ impl Locks {
             found.extend(sharing.map(|ticket| (Blocker::Wait(ticket), name)));
         }
         if end.is_none() {
-            found.extend(self.conflicting_locks(name, request, now).map(|lock| (Blocker::Lock(lock), name)));
+            let locks = self.conflicting_locks(name, request, false, now);
+            found.extend(locks.map(|lock| (Blocker::Lock(lock), name)));
         }
     }
 
@@ -169,7 +247,7 @@ impl Locks {
     }
 
     fn describe_step(&self, step: &Step) -> String {
-        let from = self.waits_of(step.from).next().map_or("", |ticket| self.who(Blocker::Wait(ticket)).1);
+        let from = self.waits_in(step.from).first().map_or("", |ticket| self.who(Blocker::Wait(*ticket)).1);
         let (to, name) = (self.who(step.by).1, self.text(step.name));
         match step.by {
             Blocker::Lock(_) => format!("`{from}` waits for `{to}`, which holds `{name}`"),
@@ -178,17 +256,10 @@ impl Locks {
     }
 }
 
-/// The steps of the cycle, beginning at `start`.
-fn walk(reached: &BTreeMap<Owner, Step>, start: Owner) -> Vec<Step> {
-    let mut steps = Vec::new();
-    let mut at = start;
-    while let Some(step) = reached.get(&at) {
-        steps.push(*step);
-        at = step.from;
-        if at == start {
-            break;
-        }
-    }
+/// The steps of the cycle that `last` closes, from its start.
+fn walk(reached: &BTreeMap<Party, Step>, last: Step) -> Vec<Step> {
+    let mut steps: Vec<Step> =
+        std::iter::successors(Some(last), |step| reached.get(&step.from).copied()).collect();
     steps.reverse();
     steps
 }

@@ -9,6 +9,7 @@ use crate::refusal::{not_found, stale};
 impl Locks {
     pub(super) fn renew(&mut self, cx: &Context<'_>, renew: &Renew, out: &mut Out) -> Verdict {
         let ttl_ms = self.check_own(cx, renew.lock, renew.fence)?.ttl_ms;
+        self.note_use(renew.lock);
         let Some(at) = self.tables.timers.get(renew.lock) else {
             return out.reply(&Renewed { until: Millis(0) });
         };
@@ -78,11 +79,14 @@ impl Locks {
             self.tables.held.del(HeldAt::new(name, hold.mode, hold.owner, lock));
         }
         self.tables.hold_of.del((hold.owner, lock));
+        if let Some((task, _)) = hold.scope.as_ref().and_then(|scope| scope.task) {
+            self.tables.of_task.del((task, lock));
+        }
         self.tables.timers.del(lock);
         self.tables.holds.del(lock);
         self.forget_unused(&hold.names);
         self.recheck_watchers(Blocker::Lock(lock));
-        self.recheck_own(hold.owner, Recheck::Deadlock);
+        self.recheck_own(&hold, Recheck::Deadlock);
     }
 
     /// A lock, unless it has expired.

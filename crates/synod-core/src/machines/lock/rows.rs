@@ -81,6 +81,20 @@ record! {
         names: Vec<Serial>,
         /// What the lock is for.
         note: Option<Box<str>>,
+        /// The part of its owner that it belongs to.
+        scope: Option<Box<Scope>>,
+    }
+    /// The part of an owner that holds or wants a lock.
+    #[derive(Default)]
+    pub(crate) struct Scope {
+        /// Whether the lock is a holder of its own.
+        separate: bool,
+        /// The locks that it re-enters.
+        inside: Vec<Serial>,
+        /// The task or job that it belongs to, and the fence of the lease under which it was last used.
+        task: Option<(Serial, Fence)>,
+        /// Whether it comes from an earlier attempt, and the present one has not used it.
+        inherited: bool,
     }
     /// A waiting request.
     pub(crate) struct Waiter {
@@ -104,6 +118,8 @@ record! {
         note: Option<Box<str>>,
         /// The blocker that it watches.
         behind: Blocker,
+        /// The part of its owner that it belongs to.
+        scope: Option<Box<Scope>>,
     }
     /// A name that is locked or waited for.
     pub(crate) struct NameRow {

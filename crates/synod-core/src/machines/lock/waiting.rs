@@ -13,12 +13,15 @@
 
 use super::*;
 use crate::refusal::exhausted;
+use crate::rules::Rules;
 
 /// A requested lock and its place in the queue.
 pub(super) struct LockRequest<'w> {
     pub owner: Owner,
     pub mode: Mode,
     pub names: Vec<&'w str>,
+    /// The locks that it re-enters.
+    pub inside: &'w [Serial],
     /// Only waiting requests with a lower ticket conflict.
     pub before: Index,
 }
@@ -39,17 +42,17 @@ impl Locks {
         let mut lock: Option<(Serial, &str, Serial)> = None;
         for &text in &request.names {
             let near = self.overlapping(text);
-            if self.covered(text, &near, request, now) {
-                continue;
-            }
+            let is_covered = self.covered(text, &near, request, now);
             for name in near {
-                if let Some(ticket) = self.nearest_before(name, request)
+                if !is_covered
+                    && let Some(ticket) = self.nearest_before(name, request)
                     && nearest.is_none_or(|(before, ..)| before < ticket)
                 {
                     nearest = Some((ticket, text, name));
                 }
                 if nearest.is_none() && lock.is_none() {
-                    lock = self.conflicting_locks(name, request, now).next().map(|lock| (lock, text, name));
+                    let mut locks = self.conflicting_locks(name, request, is_covered, now);
+                    lock = locks.next().map(|lock| (lock, text, name));
                 }
             }
         }
@@ -62,7 +65,7 @@ impl Locks {
         Some(Conflict { by, requested: requested.into(), conflicting: self.text(conflicting).into() })
     }
 
-    /// Whether a lock of the same owner already covers this name in a sufficient mode.
+    /// Whether a lock that the request re-enters already covers this name in a sufficient mode. Then it does not wait in line.
     pub(super) fn covered(
         &self,
         text: &str,
@@ -72,35 +75,44 @@ impl Locks {
     ) -> bool {
         let LockRequest { owner, mode, .. } = *request;
         let mut wide = near.iter().filter(|name| super::names::covers(self.text(**name), text));
-        owner.in_session().is_some()
+        (owner.in_session().is_some() || !request.inside.is_empty())
             && wide.any(|&name| {
                 mode.enough().iter().any(|&mode| {
-                    let first = HeldAt::new(name, mode, owner, Serial(0));
-                    let last = HeldAt::new(name, mode, owner, Serial(u64::MAX));
-                    self.tables.held.range(first..=last).any(|at| !self.is_expired(at.lock, now))
+                    let first = HeldAt::new(name, mode, Owner::first(owner.agent), Serial(0));
+                    let last = HeldAt::new(name, mode, Owner::last(owner.agent), Serial(u64::MAX));
+                    self.tables.held.range(first..=last).any(|at| {
+                        self.passes(request, Blocker::Lock(at.lock), at.owner)
+                            && !self.is_expired(at.lock, now)
+                    })
                 })
             })
     }
 
     fn nearest_before(&self, name: Serial, request: &LockRequest<'_>) -> Option<Index> {
-        let other = |ticket: &Index| !self.owner_of_wait(*ticket).is_one_with(request.owner);
+        let other = |ticket: &Index| self.is_behind(request, *ticket);
         let against = request.mode.against().iter();
         against.filter_map(|mode| self.waiters_for(name, *mode, request.before).rev().find(other)).max()
     }
 
-    /// The locks on a name that conflict with a request.
+    /// Whether a request has to wait for an earlier one that it overlaps with.
+    pub(super) fn is_behind(&self, request: &LockRequest<'_>, earlier: Index) -> bool {
+        !self.passes(request, Blocker::Wait(earlier), self.owner_of_wait(earlier))
+    }
+
+    /// The locks on a name that conflict with a request. If its name is covered, these can only be other nested ones.
     pub(super) fn conflicting_locks(
         &self,
         name: Serial,
         request: &LockRequest<'_>,
+        is_covered: bool,
         now: Millis,
-    ) -> impl Iterator<Item = Serial> + '_ {
-        let (owner, against) = (request.owner, request.mode.against());
-        against
-            .iter()
-            .flat_map(move |mode| self.holders(name, *mode))
-            .filter(move |at| !at.owner.is_one_with(owner) && !self.is_expired(at.lock, now))
+    ) -> impl Iterator<Item = Serial> {
+        let holders = request.mode.against().iter().flat_map(move |mode| self.holders(name, *mode));
+        holders
+            .filter(move |at| !self.passes(request, Blocker::Lock(at.lock), at.owner))
             .map(|at| at.lock)
+            .filter(move |lock| !is_covered || self.scope(Blocker::Lock(*lock)).is_some())
+            .filter(move |lock| !self.is_expired(*lock, now))
     }
 
     pub(super) fn owner_of_wait(&self, ticket: Index) -> Owner {
@@ -119,7 +131,8 @@ impl Locks {
     /// The lock that a waiting request wants.
     pub(super) fn request<'w>(&'w self, ticket: Index, waiter: &'w Waiter) -> LockRequest<'w> {
         let names = self.texts(&waiter.names).collect();
-        LockRequest { owner: waiter.owner, mode: waiter.mode, names, before: ticket }
+        let inside = waiter.scope.as_ref().map_or(&[][..], |scope| &scope.inside);
+        LockRequest { owner: waiter.owner, mode: waiter.mode, names, inside, before: ticket }
     }
 
     pub(super) fn start_waiting(
@@ -165,10 +178,10 @@ impl Locks {
         }
     }
 
-    /// The locks of an owner have changed, and with them the names that its requests need not wait for.
-    pub(super) fn recheck_own(&mut self, owner: Owner, recheck: Recheck) {
-        if owner.in_session().is_some() {
-            self.recheck_waits(owner, recheck);
+    /// An owner got or lost this lock, which changes the names that its requests need not wait for.
+    pub(super) fn recheck_own(&mut self, hold: &Hold, recheck: Recheck) {
+        if hold.owner.in_session().is_some() && !hold.scope.as_ref().is_some_and(|scope| scope.separate) {
+            self.recheck_waits(hold.owner, recheck);
         }
     }
 
@@ -179,7 +192,7 @@ impl Locks {
     }
 
     /// Checks all marked requests in the order in which they came. Grants those without a conflict.
-    pub(super) fn grant_waiting(&mut self, now: Millis, out: &mut Out) {
+    pub(super) fn grant_waiting(&mut self, now: Millis, rules: Rules, out: &mut Out) {
         let (first, last) = ((Index(0), Recheck::Grant), (Index(u64::MAX), Recheck::Deadlock));
         while let Some((ticket, recheck)) = self.tables.rechecks.first(first, last) {
             self.tables.rechecks.del((ticket, recheck));
@@ -192,7 +205,7 @@ impl Locks {
             };
             self.watch(ticket, waiter.behind, conflict.by);
             if recheck == Recheck::Deadlock
-                && let Some(deadlock) = self.deadlock(ticket, now)
+                && let Some(deadlock) = self.deadlock(ticket, now, rules)
             {
                 self.stop_waiting(ticket);
                 out.refuse(ticket, deadlock);

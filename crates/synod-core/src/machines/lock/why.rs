@@ -31,6 +31,7 @@ impl Locks {
         };
         let same = match owner.in_session() {
             _ if whose.agent != owner.agent => "",
+            _ if self.scope(*by).is_some() => " (your own agent, in another block or task)",
             Some(_) => " (your own agent, outside this session)",
             None => {
                 " (your own agent; act under a handle from agent.join, and your own locks do not block you)"
@@ -94,9 +95,9 @@ impl Locks {
         let now = view.moment.time;
         let near = self.overlapping(&text);
         let no_one = Owner::first(Serial(0));
-        let request =
-            LockRequest { owner: no_one, mode: Mode::Exclusive, names: vec![&text], before: Index(u64::MAX) };
-        let locks = near.iter().flat_map(|name| self.conflicting_locks(*name, &request, now));
+        let (mode, before) = (Mode::Exclusive, Index(u64::MAX));
+        let request = LockRequest { owner: no_one, mode, names: vec![&text], inside: &[], before };
+        let locks = near.iter().flat_map(|name| self.conflicting_locks(*name, &request, false, now));
         let locks: Vec<Serial> = sort::distinct(locks.collect());
         let waits = near.iter().flat_map(|name| {
             request.mode.against().iter().flat_map(|mode| self.waiters_for(*name, *mode, request.before))

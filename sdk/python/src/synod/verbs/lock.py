@@ -220,6 +220,9 @@ class Lock(Handle):
         ttl_ms: int | None = None,
         session: bool = False,
         note: str | None = None,
+        separate: bool = False,
+        inside: Sequence[int] | None = None,
+        task: int | None = None,
     ) -> AcquireReply:
         """Lock one or more names, all or none.
 
@@ -232,8 +235,11 @@ class Lock(Handle):
             ttl_ms: How long the lock lasts unless renewed. Default: the setting `lease_ms`.
             session: Hold the lock until this session ends; every call under the session extends it. Needs a joined agent; cannot be combined with `ttl_ms`.
             note: What the lock is for. Shown to agents that find the names locked.
+            separate: Make this lock a holder of its own, for one thread or coroutine: your other locks conflict with it, unless it is taken `inside` them.
+            inside: Your locks that this one is nested in: they do not conflict with it. Locks that you do not hold are ignored.
+            task: The task or job that you hold and that the lock belongs to. The holder of its next attempt gets the lock, and need not wait for it to expire.
         """
-        return self._call("acquire", AcquireReply, {"names": self._many(names)}, shared=shared or None, wait_ms=wait_ms, ttl_ms=ttl_ms, session=session or None, note=note)
+        return self._call("acquire", AcquireReply, {"names": self._many(names)}, shared=shared or None, wait_ms=wait_ms, ttl_ms=ttl_ms, session=session or None, note=note, separate=separate or None, inside=inside, task=task)
 
     def renew(
         self,
@@ -392,9 +398,12 @@ class AsyncLock(AsyncHandle):
         ttl_ms: int | None = None,
         session: bool = False,
         note: str | None = None,
+        separate: bool = False,
+        inside: Sequence[int] | None = None,
+        task: int | None = None,
     ) -> AcquireReply:
         """Lock one or more names, all or none. See `Lock.acquire`."""
-        return await self._call("acquire", AcquireReply, {"names": self._many(names)}, shared=shared or None, wait_ms=wait_ms, ttl_ms=ttl_ms, session=session or None, note=note)
+        return await self._call("acquire", AcquireReply, {"names": self._many(names)}, shared=shared or None, wait_ms=wait_ms, ttl_ms=ttl_ms, session=session or None, note=note, separate=separate or None, inside=inside, task=task)
 
     async def renew(
         self,

@@ -75,6 +75,12 @@ verbs! {
             session: bool,
             /// What the lock is for. Shown to agents that find the names locked.
             note: Option<&'a str> [0..=1000],
+            /// Make this lock a holder of its own, for one thread or coroutine: your other locks conflict with it, unless it is taken `inside` them.
+            separate: bool,
+            /// Your locks that this one is nested in: they do not conflict with it. Locks that you do not hold are ignored.
+            inside: Vec<Serial> [0..=64],
+            /// The task or job that you hold and that the lock belongs to. The holder of its next attempt gets the lock, and need not wait for it to expire.
+            task: Option<Serial>,
         } -> Acquired: Normal Write on [|_, it| common(it.names.iter().copied())] args ["names"] refuses [Invalid, Held, Exhausted, Unsupported]
             model "Lock the files that you are about to change, all in one call. The refusal `held` names the holder; send `wait_ms` to wait for the lock."
             example r#"{"names":["src/auth/**"],"wait_ms":1000,"note":"new login"}"#,
