@@ -1,5 +1,6 @@
 """A node for tests, and a server that answers with recorded replies."""
 
+import itertools
 import os
 import socket
 import subprocess
@@ -12,6 +13,14 @@ import pytest
 from synod import Client
 
 SYNOD = os.environ.get("SYNOD", str(Path(__file__).parents[3] / "target/debug/synod"))
+
+_spaces = itertools.count()
+
+# The frameworks would report to their makers.
+os.environ.update(
+    OPENAI_AGENTS_DISABLE_TRACING="1", LANGSMITH_TRACING="false", OTEL_SDK_DISABLED="true",
+    CREWAI_DISABLE_TELEMETRY="true", CREWAI_TRACING_ENABLED="false",
+)  # fmt: skip
 
 
 def closed_port() -> socket.socket:
@@ -61,4 +70,4 @@ def node(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Node]:
 @pytest.fixture
 def client(node: Node, request: pytest.FixtureRequest) -> Client:
     """A client in a space of its own."""
-    return Client(space=request.node.name.replace("_", "-").split("[")[0][:60])
+    return Client(space=f"{request.node.originalname.replace('_', '-')[:50]}-{next(_spaces)}")

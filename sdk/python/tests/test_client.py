@@ -11,6 +11,7 @@ import time
 from pathlib import Path
 from queue import Queue
 from threading import Thread
+from types import SimpleNamespace
 from typing import Any
 
 import pytest
@@ -334,3 +335,21 @@ def test_all_public_names_can_be_imported() -> None:
     names: dict[str, Any] = {}
     exec("from synod import *", names)
     assert names["Client"] is Client
+
+
+def test_a_data_directory_never_replaces_a_given_token(node: Any, monkeypatch: pytest.MonkeyPatch) -> None:
+    with pytest.raises(synod.SetupError, match="token is empty"):
+        Client(token="", data=node.data)
+    monkeypatch.setenv("SYNOD_TOKEN", "ended")
+    with pytest.raises(synod.UnauthenticatedError):
+        Client(data=node.data).kv.put("a", 1)
+
+
+def test_a_lease_is_renewed_in_time_by_a_clock_that_is_behind(client: Client, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr("synod._lease.time", SimpleNamespace(time=lambda: time.time() - 60, monotonic=time.monotonic))
+    with (
+        client.join("heron", ttl_ms=1_500) as heron,
+        heron.lock.hold("a", ttl_ms=1_500),
+        pytest.raises(synod.HeldError),
+    ):
+        client.lock.acquire("a", wait_ms=3_000)

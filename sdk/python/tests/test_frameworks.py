@@ -57,3 +57,50 @@ def test_crewai(work: Client) -> None:
     own = {tool.name: tool for tool in tools("heron", work)}
     taken = own["next_work"].run()
     finish(work, taken, own["done"].run(task=handle(taken), result="fixed"))
+
+
+BROKEN = ['{"queue": "wo', "[1]", "null", '{"queue": NaN}', '{"queue": {}, "self": 1}']
+
+
+def test_a_run_of_openai_agents_goes_on_after_broken_arguments(work: Client) -> None:
+    from agents import Agent, Model, ModelResponse, RunConfig, Runner, Usage
+    from openai.types.responses import ResponseFunctionToolCall, ResponseOutputMessage, ResponseOutputText
+
+    from synod.openai_agents import tools
+
+    class Clumsy(Model):
+        left = iter(enumerate(BROKEN))
+
+        async def get_response(self, *_: Any, **__: Any) -> ModelResponse:
+            text = ResponseOutputText(type="output_text", text="enough", annotations=[])
+            said: Any = ResponseOutputMessage(
+                id="", type="message", role="assistant", status="completed", content=[text]
+            )
+            if call := next(self.left, None):
+                said = ResponseFunctionToolCall(
+                    type="function_call", name="next_work", call_id=str(call[0]), arguments=call[1]
+                )
+            return ModelResponse([said], Usage(), None)
+
+        def stream_response(self, *_: Any, **__: Any) -> Any:
+            raise NotImplementedError
+
+    agent = Agent(name="heron", model=Clumsy(), tools=tools("heron", work))
+    run = asyncio.run(Runner.run(agent, "work", run_config=RunConfig(tracing_disabled=True)))
+    texts = [item.output for item in run.new_items if item.type == "tool_call_output_item"]
+    assert [text.partition(":")[0] for text in texts] == ["invalid"] * len(BROKEN)
+
+
+@pytest.mark.parametrize("sent", [*BROKEN, {"queue": {}, "self": 1}, {"queue": float("nan")}, {"queue": "\ud800"}])
+def test_langgraph_and_crewai_get_a_text_for_broken_arguments(work: Client, sent: Any) -> None:
+    from synod import crewai, langgraph
+
+    [of_langgraph] = [tool for tool in langgraph.tools("heron", work) if tool.name == "done"]
+    [of_crewai] = [tool for tool in crewai.tools("heron", work) if tool.name == "done"]
+    texts = [of_langgraph.invoke(sent), asyncio.run(of_langgraph.ainvoke(sent))]
+    if isinstance(sent, dict):
+        texts.append(of_langgraph.invoke({"type": "tool_call", "id": "1", "name": "done", "args": sent}).content)
+        texts.append(of_crewai.run(**{name: value for name, value in sent.items() if name != "self"}))
+    else:
+        texts.append(of_crewai.run(sent))
+    assert [text.partition(":")[0] for text in texts] == ["invalid"] * len(texts)

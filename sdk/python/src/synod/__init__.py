@@ -17,6 +17,7 @@ from ._client import Client, Transaction
 from ._doc import DocCopy
 from ._errors import (
     CancelledError,
+    FatalError,
     Fault,
     OverloadedError,
     Refusal,
@@ -31,7 +32,7 @@ from ._merge import Rule
 from ._record import Page, Record, Reply
 from ._task import AsyncJob, AsyncTask, Job, Task
 from ._text import TextCopy
-from ._work import FatalError, Worker, run, worker
+from ._work import Worker, run, worker
 from .verbs.errors import (
     ConflictError,
     DeniedError,

@@ -7,6 +7,7 @@ delays no renewal. Cancelling a call closes its connection, which withdraws it f
 from __future__ import annotations
 
 import asyncio
+import contextvars
 import copy
 import functools
 import os
@@ -135,14 +136,14 @@ class AsyncClient:
 
     async def run(self, function: Callable[..., T], *args: Any) -> T:
         """Run a function that makes calls on a thread. If this coroutine is cancelled, its call is withdrawn."""
-        cancellation = Cancellation()
+        cancellation, context = Cancellation(), contextvars.copy_context()  # With the enclosing blocks.
 
         def work() -> T:
             with cancellation:
                 return function(*args)
 
         try:
-            return await asyncio.get_running_loop().run_in_executor(self._threads, work)
+            return await asyncio.get_running_loop().run_in_executor(self._threads, context.run, work)
         except asyncio.CancelledError:
             cancellation.cancel()
             raise
@@ -227,12 +228,15 @@ class AsyncHolding(Generic[T]):
             return value
 
         try:
-            return self._give(await self._client.run(enter))
+            value = await self._client.run(enter)
         except asyncio.CancelledError:
             # It may be held already, or soon, and the block is not entered.
             leave = Thread(target=self._held.__exit__, args=(asyncio.CancelledError, None, None))
             entered.add_done_callback(lambda _: leave.start())
             raise
+        if self._is_lease:
+            self._held.block.enter()  # The thread had only a copy of this context.
+        return self._give(value)
 
     async def __aexit__(
         self, kind: type[BaseException] | None, error: BaseException | None, trace: TracebackType | None
@@ -325,7 +329,7 @@ class Text(text.AsyncText):
             while True:
                 verb, fields, key = copy._ask()
                 try:
-                    reply = await self._client.with_options(key=key).call("text", verb, fields)
+                    reply = await self._client.run(self._client.sync._with_own_key(key).call, "text", verb, fields)
                 except Refusal as refusal:
                     copy._refused(verb, refusal)
                     continue

@@ -14,22 +14,28 @@ import os
 from collections.abc import Callable, Sequence
 from contextlib import suppress
 from types import TracebackType
-from typing import Any, TypeVar
+from typing import TYPE_CHECKING, Any, TypeVar
 from urllib.parse import quote
 from uuid import uuid4
 
 from . import _handles as handles
+from ._blocks import locks_around
 from ._errors import SynodError
 from ._events import Event, Events
 from ._http import Node
+from ._json import encode
 from ._lease import LEAVE_PATIENCE, LEAVE_TIMEOUT, Lease
 from ._record import Record, takes
 from .verbs import agent, auction, fleet, kv, ledger, mail, pipeline, queue, schedule, space
 
+if TYPE_CHECKING:
+    from ._task import Held
+
 R = TypeVar("R", bound=Record)
 Self = TypeVar("Self", bound="Client")
 
-_encode = json.JSONEncoder(ensure_ascii=False, separators=(",", ":"), allow_nan=False).encode
+_LEASES = {"agent/heartbeat", "agent/leave", "election/renew", "election/resign", "lock/release", "lock/renew"}
+"""What the client of a task can still do after its question: keep and give back what blocks hold."""
 
 
 class Client:
@@ -37,7 +43,7 @@ class Client:
 
     Args:
         url: The address, or several separated by commas. Default: `$SYNOD_URL`, else the node of `data`.
-        token: The token. Default: `$SYNOD_TOKEN`, else that of `data`.
+        token: The token. Default: `$SYNOD_TOKEN`, also with `data`; else the owner's token in `data`.
         space: The space to use. Default: `$SYNOD_SPACE`, else `default`.
         agent: The agent to act as. Default: `$SYNOD_AGENT`, else that of the token.
         data: The data directory of a node on this machine. Default: `$SYNOD_DATA`, else that of `synod serve`.
@@ -65,6 +71,10 @@ class Client:
         self._headers = {"content-type": "application/json", "synod-timeout-ms": str(int(timeout * 1000))}
         self._key: str | None = None
         self._parent: int | None = None
+        self._work: Held | None = None
+        """The task or job whose function uses this client."""
+        self._task: int | None = None
+        """Its number, while this client acts as its holder: locks and request keys belong to it."""
         self._set_trace(traceparent or os.environ.get("TRACEPARENT"))
         self._set_space(space or os.environ.get("SYNOD_SPACE") or "default")
         self._set_agent(agent or os.environ.get("SYNOD_AGENT"))
@@ -119,7 +129,7 @@ class Client:
     def in_space(self: Self, name: str) -> Self:
         """Return a client for another space of the node."""
         other = self._derived()
-        other._parent = None  # A number of this space.
+        other._parent = other._task = None  # Numbers of this space.
         other._set_space(name)
         return other
 
@@ -127,6 +137,8 @@ class Client:
         """Return a client that acts as another agent, by its name or handle."""
         other = self._derived()
         other._set_agent(name)
+        if name.partition("@")[0] != (self.agent_name or "").partition("@")[0]:
+            other._task = None  # Another agent does not hold it.
         return other
 
     def with_options(
@@ -143,7 +155,8 @@ class Client:
         """Return a client whose calls have these options.
 
         Args:
-            key: The request key. The node carries out a key only once, even if another process sends it again.
+            key: The request key. The node carries out a key only once for each agent, even if another process sends it
+                again. With `task.client`, it does so once for each task, whichever worker holds it.
             if_lock: A name and a fence: commands are refused as stale unless the agent holds this lock.
             if_term: An election and a term: commands are refused as stale unless the agent leads it.
             min_index: Queries are answered from the state at this index or later.
@@ -163,21 +176,34 @@ class Client:
         other._set_trace(traceparent)
         return other
 
+    def _with_own_key(self: Self, key: str | None) -> Self:
+        """Return a client for calls that the SDK adds, which must not use the request key of the program."""
+        if key is None and self._key is None:
+            return self
+        other = self._derived()
+        other._key, other._task = key, None
+        return other
+
     def _leaving(self: Self) -> Self:
         """Return a client for calls that give something back. They wait only a few seconds for the node."""
-        other = self.with_options(patience=LEAVE_PATIENCE)
+        other = self._with_own_key(None).with_options(patience=LEAVE_PATIENCE)
         other._timeout = min(self._timeout, LEAVE_TIMEOUT)
         return other
 
     def call(self, machine: str, verb: str, fields: dict[str, Any] | None = None) -> dict[str, Any]:
         """Carry out `machine.verb` with these fields, and return the reply as a dictionary."""
-        return self._send(f"{machine}/{verb}", self._with_parent(machine, verb, fields or {}))
+        return self._send(f"{machine}/{verb}", self._completed(machine, verb, fields or {}))
 
     def _call(self, machine: str, verb: str, reply: type[R], fields: dict[str, Any]) -> R:
         return reply(self.call(machine, verb, fields))
 
-    def _with_parent(self, machine: str, verb: str, fields: dict[str, Any]) -> dict[str, Any]:
-        """Add the task that led to those that are pushed, unless the caller has named one."""
+    def _completed(self, machine: str, verb: str, fields: dict[str, Any]) -> dict[str, Any]:
+        """Add the fields that follow from the task and from the enclosing blocks, unless the caller has set them."""
+        if (machine, verb) == ("lock", "acquire"):
+            known = {"inside": locks_around(self), "task": self._task}
+            return {**{name: value for name, value in known.items() if value}, **fields}
+        if (machine, verb) == ("queue", "progress") and self._work and fields.get("task", 0) == self._task:
+            return self._work._with_answers(fields)
         if self._parent is None or machine != "queue":
             return fields
         if verb == "push_all":
@@ -188,9 +214,13 @@ class Client:
         self, path: str, fields: dict[str, Any], patience: float | None = None, wait_ms: int = 0
     ) -> dict[str, Any]:
         headers = {**self._headers, "idempotency-key": self._key or uuid4().hex}
+        if self._key and self._task is not None:
+            headers["synod-task"] = str(self._task)
+        if self._work and path not in _LEASES:
+            self._work._go_on()
         wait = fields.get("wait_ms") or wait_ms
         patience = self._patience if patience is None else patience
-        body = _encode(fields).encode()
+        body = encode(fields).encode()
         answer = self._node.send("POST", self._path + path, body, headers, wait / 1000, patience, self._timeout)
         reply: dict[str, Any] = json.loads(answer)
         return reply
@@ -202,7 +232,11 @@ class Client:
         A result has the number `n` of its command, from 0, and a `reply` or a `refusal`.
         """
         waits = [fields.get("wait_ms") or 0 for command in commands for fields in command.values()]
-        first: list[dict[str, Any]] = self._send("first", {"commands": commands}, wait_ms=max(waits))["first"]
+        sent = [
+            {name: self._completed(*name.partition(".")[::2], fields) for name, fields in command.items()}
+            for command in commands
+        ]
+        first: list[dict[str, Any]] = self._send("first", {"commands": sent}, wait_ms=max(waits))["first"]
         return first
 
     def txn(self) -> Transaction:
@@ -272,7 +306,7 @@ class Transaction(Client):
         self._replies: list[Record] = []
 
     def _call(self, machine: str, verb: str, reply: type[R], fields: dict[str, Any]) -> R:
-        self._commands.append({f"{machine}.{verb}": self._with_parent(machine, verb, fields)})
+        self._commands.append({f"{machine}.{verb}": self._completed(machine, verb, fields)})
         self._replies.append(later := reply.__new__(reply))
         return later
 

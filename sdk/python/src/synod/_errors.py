@@ -59,6 +59,17 @@ class CancelledError(SynodError):
     """The call was cancelled by this process."""
 
 
+class FatalError(Exception):
+    """Raise it in a worker if trying the task again would not help."""
+
+
+def is_final(error: BaseException) -> bool:
+    """Whether a call that failed with this error would fail in every attempt: for its content, not for its time."""
+    if isinstance(error, Refusal):
+        return error.code != "stale" and error.retry_after_ms is None
+    return isinstance(error, Exception) and not isinstance(error, SynodError)
+
+
 def refusal(document: dict[str, Any]) -> SynodError:
     """Turn a problem document into an exception."""
     from .verbs import errors

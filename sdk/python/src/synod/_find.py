@@ -4,6 +4,7 @@
     $SYNOD_DATA, else the state directory      DIR/node.json (address, certificate) and DIR/token
 
 The token of a directory is sent only to the node that the directory names.
+It is the owner's, so it never replaces a token that was given, also not with the argument `data`.
 """
 
 from __future__ import annotations
@@ -39,7 +40,8 @@ def find(url: str | None, token: str | None, data: str | os.PathLike[str] | None
     """Look up addresses and token. Arguments take precedence over the environment."""
     folder = Path(data) if data else data_dir()
     if not data:
-        url, token = url or os.environ.get("SYNOD_URL"), token or os.environ.get("SYNOD_TOKEN")
+        url = url or os.environ.get("SYNOD_URL")
+    token = token or os.environ.get("SYNOD_TOKEN") or token
     certificate = None
     if url is None or token is None:
         try:
@@ -53,7 +55,7 @@ def find(url: str | None, token: str | None, data: str | os.PathLike[str] | None
                 f"no token for {url}: the token in {folder} belongs to {own}; "
                 f"set SYNOD_TOKEN to a token of the node at {url}"
             )
-        url, token = own, token or _read(folder / "token")
+        url, token = own, _read(folder / "token") if token is None else token
     urls = tuple(address.strip().rstrip("/") for address in url.split(",") if address.strip())
     for address in urls or (url,):
         if urlsplit(address).scheme not in ("http", "https") or not urlsplit(address).hostname:

@@ -4,11 +4,14 @@ from __future__ import annotations
 
 import io
 import json
+import time
 from collections.abc import Callable, Generator, Sequence
+from contextlib import ExitStack
 from types import TracebackType
 from typing import IO, TYPE_CHECKING, Any, Generic, TypeVar
 
 from . import _ballot, _sync
+from ._blocks import Block, around, take_turn
 from ._doc import DocCopy
 from ._errors import Fault, Refusal, SynodError
 from ._events import PATIENCE, Events, Stream
@@ -17,7 +20,7 @@ from ._lease import Interrupt, Lease, LeaseLostError
 from ._record import Reply
 from ._text import Changes, TextCopy
 from .verbs import ballot, blob, doc, election, journal, lock, text, topic
-from .verbs.errors import ConflictError, GoneError
+from .verbs.errors import ConflictError, GoneError, HeldError
 
 if TYPE_CHECKING:
     from ._client import Client
@@ -49,45 +52,89 @@ class Holding(Generic[H]):
     If it is lost, for example because an admin broke the lock, `LeaseLostError` is raised inside of the block.
     """
 
-    def __init__(
-        self,
-        client: Client,
-        held: type[H],
-        acquire: Callable[[], Reply],
-        lease: Callable[[H], dict[str, Any]],
-        verbs: tuple[str, str, str],
-    ) -> None:
-        self._client, self._held, self._acquire, self._lease_of = client, held, acquire, lease
-        self._machine, self._renew, self._release = verbs
+    _machine: str
+    _release: str
+
+    def __init__(self, client: Client, ttl_ms: int | None) -> None:
+        self._client, self._ttl_ms = client, ttl_ms
+        self._is_borrowed = False
+        """Whether an enclosing block releases it."""
         self.interrupt = Interrupt()
 
+    def _acquire(self, at_end: ExitStack) -> tuple[H, Block, dict[str, Any]]:
+        """Return what is held, its block, and the fields that renew and release it."""
+        raise NotImplementedError
+
     def __enter__(self) -> H:
-        held = self._held(vars(self._acquire()))
+        with ExitStack() as at_end:
+            held, self.block, self._fields = self._acquire(at_end)
+            self._at_end = at_end.pop_all()
 
         def lost(why: str) -> None:
             held.lost = True
             self.interrupt.lost(why)
 
-        self._fields = self._lease_of(held)
         until: int = getattr(held, "until")  # noqa: B009, every lease has it
-        self._lease = Lease(self._client, until, self._machine, self._renew, self._fields, lost)
+        self._lease = Lease(self._client, until, self._machine, "renew", self._fields, lost, self._ttl_ms)
+        self.block.enter()
         self.interrupt.__enter__()
         return held
 
     def __exit__(
         self, kind: type[BaseException] | None, error: BaseException | None, trace: TracebackType | None
     ) -> None:
-        self.interrupt.__exit__()
-        self._lease.end()
-        if self.interrupt.why is not None:
-            raise LeaseLostError(self.interrupt.why) from None
-        try:
-            self._client._leaving().call(self._machine, self._release, self._fields)
-        except Fault as fault:
-            log.warning("cannot %s the %s, which ends at its deadline: %s", self._release, self._machine, fault)
-        except SynodError:
-            if kind is None:
-                raise
+        with self._at_end:
+            self.block.has_ended = True
+            self.interrupt.__exit__()
+            self._lease.end()
+            if self.interrupt.why is not None:
+                raise LeaseLostError(self.interrupt.why) from None
+            try:
+                if not self._is_borrowed:
+                    self._client._leaving().call(self._machine, self._release, self._fields)
+            except Fault as fault:
+                log.warning("cannot %s the %s, which ends at its deadline: %s", self._release, self._machine, fault)
+            except SynodError:
+                if kind is None:
+                    raise
+
+
+class _Locking(Holding[HeldLock]):
+    _machine, _release = "lock", "release"
+
+    def __init__(self, client: Client, acquire: Callable[[], Reply], ttl_ms: int | None) -> None:
+        super().__init__(client, ttl_ms)
+        self._send = acquire
+
+    def _acquire(self, at_end: ExitStack) -> tuple[HeldLock, Block, dict[str, Any]]:
+        held = HeldLock(vars(self._send()))
+        return held, Block(self._client, held.lock), {"lock": held.lock, "fence": held.fence}
+
+
+class _Leading(Holding[HeldElection]):
+    """The node gives a session its own term again, so the blocks of one session take turns in this process."""
+
+    _machine, _release = "election", "resign"
+
+    def __init__(self, client: Client, name: str, wait_ms: int | None, ttl_ms: int | None, value: str | None) -> None:
+        super().__init__(client, ttl_ms)
+        self._name, self._wait_ms, self._value = name, wait_ms, value
+
+    def _acquire(self, at_end: ExitStack) -> tuple[HeldElection, Block, dict[str, Any]]:
+        client, name, wait_ms = self._client, self._name, self._wait_ms
+        agent = client.agent_name or ""
+        outer = next((block for block in reversed(around(client)) if block.holds == (agent, name)), None)
+        if "@" in agent:
+            since = time.monotonic()
+            turn = take_turn((client._node.where, client.space_name, agent, name, outer), (wait_ms or 0) / 1000)
+            if turn is None:
+                detail = f"another block of `{agent}` leads `{name}` or waits for it; send `wait_ms` to wait longer"
+                raise HeldError(detail, {"code": "held", "holder": agent.partition("@")[0]})
+            at_end.callback(turn.release)
+            wait_ms = wait_ms and max(wait_ms - int((time.monotonic() - since) * 1000), 1)
+        led = client.election.campaign(name, wait_ms=wait_ms, ttl_ms=self._ttl_ms, value=self._value)
+        self._is_borrowed = outer is not None and outer.term == led.term
+        return HeldElection(vars(led)), Block(client, (agent, name), led.term), {"election": name, "term": led.term}
 
 
 class Lock(lock.Lock):
@@ -102,13 +149,14 @@ class Lock(lock.Lock):
         ttl_ms: int | None = None,
         note: str | None = None,
     ) -> Holding[HeldLock]:
-        """Lock names or paths for a `with` block. The arguments are those of `acquire`."""
-        return Holding(
+        """Lock names or paths for a `with` block. The arguments are those of `acquire`.
+
+        Blocks exclude each other, also in threads and coroutines of one client. A nested block re-enters.
+        """
+        return _Locking(
             self._client,
-            HeldLock,
-            lambda: self.acquire(names, shared=shared, wait_ms=wait_ms, ttl_ms=ttl_ms, note=note),
-            lambda held: {"lock": held.lock, "fence": held.fence},
-            ("lock", "renew", "release"),
+            lambda: self.acquire(names, shared=shared, wait_ms=wait_ms, ttl_ms=ttl_ms, note=note, separate=True),
+            ttl_ms,
         )
 
 
@@ -118,14 +166,11 @@ class Election(election.Election):
     def lead(
         self, name: str, *, wait_ms: int | None = None, ttl_ms: int | None = None, value: str | None = None
     ) -> Holding[HeldElection]:
-        """Lead an election for a `with` block. The arguments are those of `campaign`."""
-        return Holding(
-            self._client,
-            HeldElection,
-            lambda: self.campaign(name, wait_ms=wait_ms, ttl_ms=ttl_ms, value=value),
-            lambda held: {"election": name, "term": held.term},
-            ("election", "renew", "resign"),
-        )
+        """Lead an election for a `with` block. The arguments are those of `campaign`.
+
+        One block leads at a time, also among threads and coroutines of one client.
+        """
+        return _Leading(self._client, name, wait_ms, ttl_ms, value)
 
 
 class Topic(topic.Topic):
@@ -265,7 +310,7 @@ class Text(text.Text):
             while True:
                 verb, fields, key = copy._ask()
                 try:
-                    reply = self._client.with_options(key=key).call("text", verb, fields)
+                    reply = self._client._with_own_key(key).call("text", verb, fields)
                 except Refusal as refusal:
                     copy._refused(verb, refusal)
                     continue

@@ -144,6 +144,11 @@ class Node:
         """The address in use."""
         return self._target.urls[self._turn % len(self._target.urls)]
 
+    def is_(self, other: Node) -> bool:
+        """Whether both lead to the same node, as far as their addresses tell."""
+        mine, theirs = self._known, other._known
+        return self is other or bool(mine and theirs and set(mine.urls) & set(theirs.urls))
+
     def send(
         self,
         method: str,

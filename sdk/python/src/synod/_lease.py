@@ -26,6 +26,8 @@ if TYPE_CHECKING:
 
 OFTEN = 0.025
 """The shortest time between two renewals, in seconds."""
+SESSION_MS = 30_000
+"""The assumed time of a session whose time is not known."""
 LEAVE_PATIENCE = 3.0
 """How long a release waits for a node that is away, in seconds. What is not released ends at its deadline."""
 LEAVE_TIMEOUT = 1.5
@@ -47,11 +49,11 @@ class Lease:
         verb: str,
         fields: dict[str, Any],
         on_lost: Callable[[str], object],
-        ttl_ms: int = 30_000,
+        ttl_ms: int | None = None,
         on_renewed: Callable[[dict[str, Any]], object] = lambda reply: None,
     ) -> None:
-        self._client, self._path, self._fields = client, f"{machine}/{verb}", fields
-        self._on_lost, self._on_renewed, self._ttl = on_lost, on_renewed, ttl_ms / 1000
+        self._client, self._path, self._fields = client._with_own_key(None), f"{machine}/{verb}", fields
+        self._on_lost, self._on_renewed, self._ttl_ms = on_lost, on_renewed, ttl_ms
         self.ended = False
         _keepers[client._node.where].add(self, self._left(until) / 3)
 
@@ -61,7 +63,9 @@ class Lease:
 
     def _left(self, until: int) -> float:
         """Return the seconds until this timestamp; 0 stands for the session."""
-        return until / 1000 - time.time() if until else self._ttl
+        left_ms = until - time.time() * 1000 if until else self._ttl_ms or SESSION_MS
+        # The clock of this machine may be behind that of the node.
+        return min(left_ms, self._ttl_ms or left_ms) / 1000
 
     def renew(self) -> float | None:
         """Renew the lease once. Return the pause before the next time, or `None` if the lease is lost."""

@@ -1,18 +1,31 @@
-"""The tasks and jobs that workers give to their functions."""
+"""The tasks and jobs that workers give to their functions.
+
+    ask ─┬─ has an answer ─▶ returns it
+         └─ has none ─▶ the task is parked, or fails if that is impossible ─▶ Asked
+
+Python lets a function catch `Asked`. So the task remembers its question: its client refuses further calls, and the
+worker ignores how the function ends.
+"""
 
 from __future__ import annotations
 
 import asyncio
+import base64
+import math
 import threading
 from collections import Counter
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
+from decimal import Decimal
+from numbers import Real
 from typing import Any, TypeVar
 
 from ._asyncio import AsyncClient
 from ._client import Client, Transaction
-from ._errors import UnknownError
+from ._errors import FatalError, SynodError, UnknownError, is_final
 from ._http import log
+from ._questions import Entry, Questions
+from ._record import encoded
 from .verbs.pipeline import TakeJob
 from .verbs.queue import ClaimTask
 
@@ -20,10 +33,22 @@ T = TypeVar("T")
 
 USAGE_MAX = 10**12
 """The largest amount of a usage that the node takes."""
+UNUSED_MAX = 3
+"""After this many unused answers in a row, a task fails instead of asking again."""
+OVERTAKEN = 2.0
+"""How long a new question waits for another thread or coroutine to use the newest answer, in seconds."""
+ADVICE = (
+    "an answer counts only for the same words and options; "
+    "store what the question quotes with `task.progress`, and read it from `task.note` in the next run"
+)
 
 
 class Asked(BaseException):
     """Ends a function whose task waits for a person."""
+
+
+class UsageError(FatalError, ValueError):
+    """An amount cannot be counted. Another attempt would pay for the work again, and fail in the same way."""
 
 
 class Held:
@@ -33,6 +58,15 @@ class Held:
 
     def __init__(self, client: Client, id: int, fence: int, body: Any, attempt: int) -> None:
         self._client = client
+        """For the calls of the worker itself."""
+        self._for_function = client._derived()
+        self._for_function._work, self._for_function._task = self, id
+        self._coroutine: asyncio.Task[Any] | None = None
+        """The running function, if it is a coroutine."""
+        self._is_halted = False
+        """Whether the function has reached a question without an answer."""
+        self._final: BaseException | None = None
+        """The error of a call of the SDK that another attempt would get too."""
         self._usage: Counter[str] = Counter()
         self._usage_lock = threading.Lock()
         self.id = id
@@ -53,11 +87,13 @@ class Held:
 
     @property
     def client(self) -> Client:
-        """A client for this work. The calls belong to the trace of a task, and what it pushes to the task."""
-        return self._client
+        """A client for this work. Its locks and request keys belong to it; so do the trace and pushes of a task."""
+        return self._for_function
 
-    def used(self, *, tokens: int = 0, cost: int = 0, seconds: int = 0, calls: int = 0) -> None:
+    def used(self, *, tokens: float = 0, cost: float = 0, seconds: float = 0, calls: float = 0) -> None:
         """Count what the work uses, for budgets. It is sent with the next progress note, or at the end.
+
+        Fractions are rounded up. A cost between 0 and 1 is refused, because it is probably meant in dollars.
 
         Args:
             tokens: Tokens of language models.
@@ -65,10 +101,8 @@ class Held:
             seconds: Time of computers or people, in seconds.
             calls: Calls of tools or other services.
         """
-        usage = {"tokens": tokens, "cost": cost, "seconds": seconds, "calls": calls}
-        for name, amount in usage.items():
-            if not isinstance(amount, int) or not 0 <= amount <= USAGE_MAX:
-                raise ValueError(f"{name} takes a whole number from 0 to {USAGE_MAX}, not {amount!r}")
+        given = {"tokens": tokens, "cost": cost, "seconds": seconds, "calls": calls}
+        usage = {name: _whole(name, amount) for name, amount in given.items()}
         with self._usage_lock:
             self._usage.update(usage)
 
@@ -78,7 +112,7 @@ class Held:
         with self._usage_lock:
             usage, self._usage = +self._usage, Counter()
         try:
-            yield usage or None
+            yield {name: min(amount, USAGE_MAX) for name, amount in usage.items()} or None
         except UnknownError:
             raise  # It may be counted.
         except BaseException:
@@ -91,6 +125,26 @@ class Held:
             log.warning("%s %s: %s", self._kind, self.id, stop)
         self.stop = stop
 
+    def _go_on(self) -> None:
+        """Stop a function that is past a question without an answer."""
+        if self._is_halted:
+            raise Asked(f"task {self.id} ended at a question; its client takes no more calls")
+
+    def _with_answers(self, fields: dict[str, Any]) -> dict[str, Any]:
+        """Complete the fields of a `queue.progress` that the function sends itself."""
+        return fields
+
+    def _end_at_question(self, *, has_returned: bool) -> None:
+        """Called when the function has ended. If it asked in vain, raise `Asked`, or why the task is not parked."""
+
+
+def _whole(name: str, amount: Any) -> int:
+    is_number = isinstance(amount, (Real, Decimal)) and 0 <= float(amount) <= USAGE_MAX
+    if not is_number or (name == "cost" and 0 < float(amount) < 1):
+        unit = "; 100000 is one dollar" if name == "cost" else ""
+        raise UsageError(f"{name} takes a whole number from 0 to {USAGE_MAX}, not {amount!r}{unit}")
+    return math.ceil(round(float(amount), 6))  # 0.07 * 100 is a little more than 7.
+
 
 class Task(Held):
     """A task, as a worker gets it."""
@@ -100,21 +154,31 @@ class Task(Held):
         super().__init__(client, claimed.task, claimed.fence, claimed.body, claimed.attempt)
         self.queue = queue
         """The queue."""
-        note = claimed.progress
-        is_ours = isinstance(note, dict) and note.keys() == {"note", "answers"}
-        self.note: Any = note["note"] if is_ours else note
+        self._questions = Questions(claimed)
+        self._changed = threading.Condition()
+        """Guards the questions, and tells when an answer is used."""
+        self._parking = threading.Lock()
+        self._open: Entry | None = None
+        """The first question without an answer."""
+        self._failure: BaseException | None = None
+        """Why the task could not be parked."""
+        self._reads_answers = False
+        self.note: Any = self._questions.note
         """The newest progress note, also of earlier attempts."""
-        self.answers: dict[str, Any] = note["answers"] if is_ours else {}
-        """The answers of people to the questions of this task."""
-        if claimed.asked is not None:
-            self.answers[claimed.asked] = claimed.answer
         self.trace: str | None = claimed.trace
         """The W3C traceparent that the task was pushed with."""
 
+    @property
+    def answers(self) -> dict[str, Any]:
+        """The answers of people to the questions of this task: the newest one for each text."""
+        self._reads_answers = True
+        return self._questions.answers
+
     def progress(self, note: Any) -> None:
         """Store a note about the progress. People see it in `synod top`, and a later attempt in `task.note`."""
+        self._go_on()
         with self._report() as usage:
-            reply = self._client.queue.progress(self.id, self.fence, self._with_answers(note), usage=usage)
+            reply = self._client.queue.progress(self.id, self.fence, self._stored(note), usage=usage)
         self.note = note
         self._heard(reply.stop)
 
@@ -124,24 +188,100 @@ class Task(Held):
         The function ends here, and the worker takes other tasks. When a person has answered, the function is called
         again, by any worker of the queue; this time `ask` returns the answer. So do the work before it only once, or
         make it harmless to repeat.
+
+        An answer counts for one call with the same words and options: the first answer for the first such call of a
+        run, and so on. Name the object in the question, above all if a later run skips what is done.
         """
-        if question in self.answers:
-            return self.answers[question]
-        with self._put_aside() as txn:
-            txn.queue.park(self.id, self.fence, question, options=options)
+        self._settle()
+        if entry := self._take(question, options):
+            return entry["answer"]
+        self._park()
         raise Asked
 
-    def _with_answers(self, note: Any) -> Any:
-        """Return a progress note as it is stored."""
-        return {"note": note, "answers": self.answers} if self.answers else note
+    def _settle(self) -> None:
+        """Find out whether the open question was answered. If it was cancelled, the claim has an older answer."""
+        with self._parking:
+            if not self._questions.doubtful:
+                return
+            try:
+                is_answered = self._client.queue.show(self.id).question is None
+            except SynodError as error:
+                log.warning("task %s asks again, because it cannot check its answer: %s", self.id, error)
+                is_answered = False
+            with self._changed:
+                self._questions.settle(is_answered=is_answered)
+
+    def _take(self, question: str, options: Sequence[str]) -> Entry | None:
+        options = [options] if isinstance(options, str) else list(options or ())
+        with self._changed:
+            entry = None if self._is_halted else self._questions.take(question, options)
+            if entry is None and self._open is None:
+                self._open = {"question": question, "options": options}
+            self._changed.notify_all()
+            return entry
+
+    def _park(self) -> None:
+        """Park the task with its open question, once."""
+        with self._parking:
+            if self._is_halted or self._open is None:
+                return
+            try:
+                with self._changed:
+                    self._changed.wait_for(lambda: not self._questions.unused(), OVERTAKEN)
+                    self._is_halted = True
+                self._check_unused(self._open)
+                with self._put_aside(self._open) as txn:
+                    txn.queue.park(self.id, self.fence, self._open["question"], options=self._open["options"])
+            except Exception as error:  # The function must not catch it and go on.
+                self._is_halted, self._failure = True, error
+                self._final = error if is_final(error) else None
+
+    def _check_unused(self, asking: Entry) -> None:
+        """Warn about a question that changes between runs, and end that after a few rounds."""
+        if not (unused := self._questions.unused()):
+            return
+        change = f"the answer to {_shown(unused[-1])} was not used, and the question is now {_shown(asking)}"
+        # A function that reads `answers` may have used them there.
+        if len(unused) < UNUSED_MAX or self._reads_answers:
+            log.warning("task %s: %s; %s", self.id, change, ADVICE)
+            return
+        for entry in unused:
+            del entry["unused"]  # After `queue.retry`, the count begins again.
+        self._client.queue.progress(self.id, self.fence, self._stored(self.note))
+        raise FatalError(f"the question changed in {len(unused)} runs in a row: {change}; {ADVICE}")
+
+    def _end_at_question(self, *, has_returned: bool) -> None:
+        if self._open is None:
+            if has_returned and not self._reads_answers and (unused := self._questions.unused()):
+                log.warning("task %s: the answer to %s was not used; %s", self.id, _shown(unused[-1]), ADVICE)
+            return
+        self._park()
+        if has_returned:
+            log.warning("task %s: the function went on without an answer; do not catch BaseException", self.id)
+        raise self._failure or Asked from None
+
+    def _stored(self, note: Any, asking: Entry | None = None) -> Any:
+        with self._changed:
+            return self._questions.stored(note, asking)
+
+    def _with_answers(self, fields: dict[str, Any]) -> dict[str, Any]:
+        fields = dict(fields)
+        is_bytes = "note_base64" in fields
+        self.note = base64.b64decode(fields.pop("note_base64")) if is_bytes else fields.get("note")
+        return encoded({**fields, "note": self._stored(self.note)})
 
     @contextmanager
-    def _put_aside(self) -> Iterator[Transaction]:
+    def _put_aside(self, asking: Entry | None = None) -> Iterator[Transaction]:
         """Begin a transaction that parks or releases the task. These commands take no usage, so a note takes it."""
         with self._report() as usage, self._client.txn() as txn:
-            if usage or self.answers:
-                txn.queue.progress(self.id, self.fence, self._with_answers(self.note), usage=usage)
+            stored = self._stored(self.note, asking)
+            if usage or stored is not self.note:
+                txn.queue.progress(self.id, self.fence, stored, usage=usage)
             yield txn
+
+
+def _shown(entry: Entry) -> str:
+    return f"{entry['question']!r:.100} {entry.get('options') or ''!s:.50}".rstrip()
 
 
 class Job(Held):
@@ -170,7 +310,9 @@ class AsyncTask(Task):
 
     def __init__(self, client: AsyncClient, queue: str, claimed: ClaimTask) -> None:
         super().__init__(client.sync, queue, claimed)
-        self._async_client = client._derived(self._client)
+        self._async_client = client._derived(self._for_function)
+        self._turn = asyncio.Lock()
+        self._is_cancelled = False
 
     @property
     def client(self) -> AsyncClient:  # type: ignore[override]
@@ -183,7 +325,19 @@ class AsyncTask(Task):
 
     async def ask(self, question: str, options: Sequence[str] = ()) -> Any:
         """Ask a person, and return the answer. See `Task.ask`."""
-        return await self._on_thread(super().ask, question, options)
+        async with self._turn:  # Concurrent questions keep their order.
+            if self._questions.doubtful:
+                await self._on_thread(self._settle)
+        if entry := self._take(question, options):
+            return entry["answer"]
+        await self._on_thread(self._park)
+        if self._coroutine is None or self._coroutine is asyncio.current_task():
+            raise Asked
+        # `gather` can turn an exception of a branch into a result, but not the cancellation of the whole function.
+        if not self._is_cancelled:
+            self._is_cancelled = self._coroutine.cancel()
+        await asyncio.sleep(0)
+        raise asyncio.CancelledError
 
     def _on_thread(self, function: Callable[..., T], *args: Any) -> asyncio.Future[T]:
         """Run a function that goes on if the coroutine is cancelled, so that usage is counted once."""
@@ -195,7 +349,7 @@ class AsyncJob(Job):
 
     def __init__(self, client: AsyncClient, pipeline: str, taken: TakeJob) -> None:
         super().__init__(client.sync, pipeline, taken)
-        self._async_client = client
+        self._async_client = client._derived(self._for_function)
 
     @property
     def client(self) -> AsyncClient:  # type: ignore[override]

@@ -13,6 +13,7 @@ from urllib.parse import quote
 
 from ._client import Client
 from ._errors import Fault
+from ._json import encode
 
 VERSION = "2026-07-28"
 """The version of the Model Context Protocol."""
@@ -31,11 +32,29 @@ class Tool:
     """The JSON schema of its arguments."""
     _client: Client = field(repr=False)
 
-    def __call__(self, **arguments: Any) -> str:
-        """Call the tool. The text is meant for the model, also if the call was refused."""
-        given = {name: value for name, value in arguments.items() if value is not None}
+    def __call__(self, whole: Any = None, /, **arguments: Any) -> str:
+        """Call the tool, with named arguments or with all that the model has sent, parsed or not.
+
+        The text is meant for the model, also if the arguments are broken or the call was refused.
+        """
+        try:
+            given = _arguments(arguments if whole is None else whole)
+        except (RecursionError, TypeError, ValueError) as error:
+            return f"invalid: cannot read the arguments of `{self.name}`: {error}; call it again with a JSON object"
+        if self._client._work:
+            self._client._work._go_on()
         result = _ask(self._client, "tools/call", {"name": self.name, "arguments": given})
         return "\n".join(part["text"] for part in result["content"] if part["type"] == "text")
+
+
+def _arguments(sent: Any) -> dict[str, Any]:
+    """Return the arguments that have a value, as plain JSON."""
+    if isinstance(sent, str):
+        sent = json.loads(sent) if sent.strip() else {}
+    if not isinstance(sent, dict):
+        raise TypeError(f"they are {encode(sent):.40}, not an object")
+    given: dict[str, Any] = json.loads(encode(sent).encode())
+    return {name: value for name, value in given.items() if value is not None}
 
 
 def tools(agent: str, client: Client | None = None, groups: str = "work") -> list[Tool]:

@@ -1,6 +1,7 @@
 """Workers: functions that carry out the tasks of a queue, or the jobs of a stage of a pipeline.
 
 claim ─▶ function(task) ─┬─ returns ───────────────▶ finish with this result, and claim the next task
+                         │                            a result that cannot be stored fails the task at once
          lease renewed   ├─ raises an exception ───▶ fail: the task is tried again later
                          ├─ task.ask(…) ───────────▶ put aside until a person has answered (queues only)
                          └─ the lease is lost ─────▶ LeaseLostError inside of the function; its usage is reported
@@ -17,18 +18,17 @@ import logging
 import signal
 import threading
 import time
-import traceback
-from collections.abc import Awaitable, Callable, Sequence
-from concurrent.futures import ThreadPoolExecutor, _base
-from concurrent.futures import TimeoutError as FutureTimeoutError
+from collections.abc import Awaitable, Callable, Iterator, Sequence
+from concurrent.futures import ThreadPoolExecutor, wait
 from contextlib import ExitStack, suppress
 from typing import TYPE_CHECKING, Any, Generic, Protocol, TypedDict, TypeVar, overload
 
 from ._asyncio import AsyncClient
 from ._client import Client
-from ._errors import CancelledError, Fault, Refusal, SynodError
+from ._errors import CancelledError, FatalError, Fault, Refusal, SynodError, is_final
 from ._http import Cancellation, log
 from ._lease import Interrupt, Lease, LeaseLostError
+from ._reason import members, reason
 from ._task import Asked, AsyncJob, AsyncTask, Held, Job, Task
 from .verbs.errors import HeldError, StaleError
 from .verbs.pipeline import TakeJob
@@ -46,12 +46,6 @@ PATIENCE = 3600.0
 """How long a worker waits for a node that is away, in seconds."""
 CLEANUP = 1.0
 """How long a cancelled coroutine may take to count its usage, in seconds. The node takes only one late report."""
-REASON_MAX = 1_000
-"""The longest reason of a failure that the node takes, in bytes."""
-
-
-class FatalError(Exception):
-    """Raise it in a worker if trying the task again would not help."""
 
 
 class _Queue:
@@ -280,18 +274,17 @@ class Worker:
         def renewed(reply: dict[str, Any]) -> None:
             task._heard(reply.get("stop"))
 
-        lease = Lease(task._client, claimed.until, source.machine, "extend", fields, lost, on_renewed=renewed)
+        lease = Lease(task._client, claimed.until, source.machine, "extend", fields, lost, self.lease_ms, renewed)
         self._running[task] = lost
         try:
-            with interrupt:
-                result = _in_loop(loop, self.handler(task)) if loop else self.handler(task)
+            result = self._call(task, interrupt, loop)
             return self._finish(task, result, None if claims.cancelled else self.lease_ms)
-        except Asked:
-            log.info("task %s waits for a person", task.id)
         except KeyboardInterrupt:
             raise
         except BaseException as error:  # Also `sys.exit()`: one task must not end the worker.
-            if task.lost:
+            if isinstance(error, Asked) and task._is_halted:
+                log.info("task %s waits for a person", task.id)
+            elif task.lost:
                 log.warning("%s %s was lost: %s", task._kind, task.id, interrupt.why)
                 if task in self._running:  # Otherwise it is being released, and must not fail.
                     self._report_late(task)
@@ -304,6 +297,21 @@ class Worker:
             self._running.pop(task, None)
         return ()
 
+    def _call(self, task: Held, interrupt: Interrupt, loop: asyncio.AbstractEventLoop | None) -> Any:
+        """Return the result of the function. After a question without an answer there is none."""
+        has_returned = False
+        try:
+            with interrupt:
+                result = self.handler(task)
+                if loop and inspect.isawaitable(result):
+                    result = _in_loop(loop, result, task)
+                if isinstance(task, Job) and task._is_fan_out and isinstance(result, Iterator):
+                    result = list(result)  # An exception of a generator is one of the function.
+            has_returned = True
+            return result
+        finally:
+            task._end_at_question(has_returned=has_returned)
+
     def _finish(self, task: Held, result: Any, lease_ms: int | None) -> Sequence[Any]:
         """Report the result. With a lease for it, the next task comes in the same step."""
         try:
@@ -312,6 +320,9 @@ class Worker:
         except StaleError as error:
             log.warning("%s %s was lost: %s", task._kind, task.id, error)
             return ()
+        except Exception as error:
+            task._final = error if is_final(error) else None
+            raise
 
     def _report_late(self, task: Held) -> None:
         """Report the usage of a lost lease. The node refuses the command, but counts its usage once."""
@@ -323,12 +334,12 @@ class Worker:
             log.warning("cannot report the usage of %s %s: %s", task._kind, task.id, error)
 
     def _fail(self, task: Held, error: BaseException) -> None:
-        # The end of a traceback says what went wrong.
-        text = "".join(traceback.format_exception(error)).encode(errors="backslashreplace")
-        reason = text[-REASON_MAX:].decode(errors="ignore")
+        is_fatal = error is task._final or any(isinstance(member, FatalError) for member in members(error))
+        is_result = error is task._final and not task._is_halted
+        text = reason(error, f"cannot store the result, so the {task._kind} is not tried again" if is_result else "")
         try:
             with task._report() as usage:
-                self._source.fail(task, reason, isinstance(error, FatalError), usage)
+                self._source.fail(task, text, is_fatal, usage)
         except Refusal as refusal:
             log.warning("%s %s: %s", task._kind, task.id, refusal)
         except Fault as fault:
@@ -338,39 +349,37 @@ class Worker:
 def _own(error: BaseException) -> BaseException:
     """Remove the frames of this module from the traceback."""
     trace = error.__traceback__
-    while trace and trace.tb_next and trace.tb_frame.f_code.co_filename in (__file__, _base.__file__):
+    while trace and trace.tb_next and trace.tb_frame.f_code.co_filename == __file__:
         trace = trace.tb_next
     return error.with_traceback(trace)
 
 
-def _in_loop(loop: asyncio.AbstractEventLoop, work: Awaitable[T]) -> T:
+def _in_loop(loop: asyncio.AbstractEventLoop, work: Awaitable[T], task: Held) -> T:
     """Run a coroutine in a loop of another thread. If this thread is interrupted, the coroutine is cancelled."""
     ended = threading.Event()
+    errors: list[BaseException] = []
 
-    async def whole() -> T | SystemExit:
+    async def whole() -> Any:
+        task._coroutine = asyncio.current_task()
         try:
             return await work
-        except SystemExit as error:  # It would end the loop.
-            return error
+        except BaseException as error:
+            # A future would replace a timeout by one without frames, and `SystemExit` would end the loop.
+            errors.append(error)
         finally:
             ended.set()
 
     future = asyncio.run_coroutine_threadsafe(whole(), loop)
     try:
-        while True:
-            try:
-                # With a timeout, so that this thread notices an interruption.
-                result = future.result(0.1)
-                break
-            except FutureTimeoutError:
-                if future.done():
-                    raise
+        while not future.done():
+            wait([future], 0.1)  # With a timeout, so that this thread notices an interruption.
     except LeaseLostError:
         future.cancel()
         ended.wait(CLEANUP)
         raise
-    if isinstance(result, SystemExit):
-        raise result
+    if errors:
+        raise errors[0]
+    result: T = future.result()
     return result
 
 

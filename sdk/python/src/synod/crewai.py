@@ -30,8 +30,14 @@ class _Tool(BaseTool):
         super().__init__(name=tool.name, description=tool.description, args_schema=_model(tool))
         self._tool = tool
 
-    def _run(self, **arguments: Any) -> str:
-        return self._tool(**arguments)
+    def _validate_kwargs(self, kwargs: dict[str, Any]) -> Any:
+        try:
+            return super()._validate_kwargs(kwargs)
+        except ValueError:
+            return kwargs  # The node tells the model what is wrong.
+
+    def _run(self, whole: Any = None, /, **arguments: Any) -> str:
+        return self._tool(whole, **arguments)
 
 
 def _model(tool: _tools.Tool) -> type[BaseModel]:

@@ -8,7 +8,6 @@ agent = Agent(name="heron", tools=tools("heron"))
 from __future__ import annotations
 
 import asyncio
-import json
 from typing import Any
 
 from agents import FunctionTool
@@ -25,7 +24,7 @@ def tools(agent: str, client: Client | None = None, groups: str = "work") -> lis
 
 def _function(tool: _tools.Tool) -> FunctionTool:
     async def invoke(_: Any, arguments: str) -> str:
-        return await asyncio.to_thread(tool, **json.loads(arguments or "{}"))
+        return await asyncio.to_thread(tool, arguments)
 
     # A strict schema would make every argument required.
     return FunctionTool(tool.name, tool.description, tool.schema, invoke, strict_json_schema=False)
