@@ -6,6 +6,7 @@
 //     └─ events()                                        a stream that resumes after a lost connection
 
 import { hex } from "./blake3.js";
+import { handled, locksAround } from "./blocks.js";
 import { type Event, type Open, endable, follow } from "./events.js";
 import { SetupError } from "./errors.js";
 import { type Where, env } from "./find.js";
@@ -14,6 +15,7 @@ import { Ballot, Blob, Doc, Election, Journal, Lock, Pipeline, Queue, Text, Topi
 import { type Ask, Node } from "./http.js";
 import { parse, stringify } from "./json.js";
 import { LEAVING, Lease } from "./lease.js";
+import type { Held } from "./task.js";
 import { Agent, type JoinOptions } from "./verbs/agent.js";
 import { Auction } from "./verbs/auction.js";
 import { Fleet } from "./verbs/fleet.js";
@@ -25,6 +27,8 @@ import { Space } from "./verbs/space.js";
 
 /** How long a stream that was open waits for a node that is away. */
 const STREAM_PATIENCE_MS = 3_600_000;
+/** What the client of a task can still do after its question: keep and give back what blocks hold. */
+const LEASES = new Set(["agent/heartbeat", "agent/leave", "election/renew", "election/resign", "lock/release", "lock/renew"]);
 const decoder = new TextDecoder();
 
 /** Options of a client. Without any it uses the node of this machine. */
@@ -37,6 +41,10 @@ export interface Options extends Where, CallOptions {
   timeoutMs?: number | undefined;
   /** Gets the messages of workers and leases, such as the start of a worker. Default: `console`. */
   logger?: Logger | undefined;
+  /** @internal The task or job whose handler uses this client. */
+  work?: Held | undefined;
+  /** @internal Its number, while this client acts as its holder: locks and request keys belong to it. */
+  workId?: number | undefined;
 }
 
 /** Where messages are logged. */
@@ -44,7 +52,7 @@ export type Logger = Pick<Console, "warn" | "error">;
 
 /** Options of calls. */
 export interface CallOptions {
-  /** The request key. The node carries out a key only once, even if another process sends it again. */
+  /** The request key. The node carries out a key only once for each agent, even if another process sends it again. With `task.client`, it does so once for each task, whichever worker holds it. */
   key?: string | undefined;
   /** A name and a fence: commands are refused as stale unless the agent holds this lock. */
   ifLock?: [name: string, fence: number] | undefined;
@@ -104,18 +112,59 @@ export class Synod implements Caller {
 
   /** Returns a client for another space of the node. */
   inSpace(space: string): Synod {
-    // The number of the parent is one of this space.
-    return new Synod({ ...this.options, space, parent: undefined }, this.node);
+    // The numbers of tasks are those of this space.
+    return new Synod({ ...this.options, space, parent: undefined, workId: undefined }, this.node);
   }
 
   /** Returns a client that acts as another agent, by its name or handle. */
   asAgent(agent: string): Synod {
-    return new Synod({ ...this.options, agent }, this.node);
+    // Another agent does not hold the task.
+    const workId = agent.split("@")[0] === this.agentName?.split("@")[0] ? this.options.workId : undefined;
+    return new Synod({ ...this.options, agent, workId }, this.node);
   }
 
   /** Returns a client whose calls have these options. */
   withOptions(options: CallOptions): Synod {
     return new Synod({ ...this.options, ...options }, this.node);
+  }
+
+  /** @internal Returns the client for the handler of a task or job. */
+  forWork(work: Held | undefined): Synod {
+    return new Synod({ ...this.options, work, workId: work?.id }, this.node);
+  }
+
+  /** @internal Returns a client for calls that the SDK adds, which must not use the request key of the program. */
+  withOwnKey(key: string | undefined): Synod {
+    return new Synod({ ...this.options, key, workId: undefined }, this.node);
+  }
+
+  /** @internal */
+  get work(): Held | undefined {
+    return this.options.work;
+  }
+
+  /** @internal */
+  get signal(): AbortSignal | undefined {
+    return this.options.signal;
+  }
+
+  /** @internal Names the node and the space. */
+  get place(): string {
+    return this.node.place + this.spaceName;
+  }
+
+  /** @internal */
+  isInSpaceOf(other: Synod): boolean {
+    return this.spaceName === other.spaceName && this.node.is(other.node);
+  }
+
+  /** @internal Adds the fields that follow from the task and from the enclosing blocks, unless the caller has set them. */
+  protected completed(command: string, fields: Record<string, unknown>): Record<string, unknown> {
+    const { work, workId } = this.options;
+    if (command === "queue.progress" && work && workId && fields.task === workId) return work.withAnswers(fields);
+    if (command !== "lock.acquire") return fields;
+    const inside = locksAround(this);
+    return { ...fields, inside: fields.inside ?? (inside.length ? inside : undefined), task: fields.task ?? workId };
   }
 
   /** @internal Returns a client whose calls also end with this signal. */
@@ -126,13 +175,15 @@ export class Synod implements Caller {
 
   /** Carries out `machine.verb` with the fields of the API, and returns the reply as the node sent it. */
   send(machine: string, verb: string, fields: Record<string, unknown>): Promise<object> {
-    return this.post(`${machine}/${verb}`, fields, Number(fields.wait_ms ?? 0));
+    return this.post(`${machine}/${verb}`, this.completed(`${machine}.${verb}`, fields), Number(fields.wait_ms ?? 0));
   }
 
   /** Sends JSON to a path of the space. */
   async post(path: string, fields: object, waitMs = 0): Promise<object> {
-    const headers = { "idempotency-key": this.options.key ?? key() };
-    const answer = await this.node.send(this.ask("POST", path, { headers, body: stringify(fields), waitMs }));
+    const { key: given, work, workId } = this.options;
+    const headers = { "idempotency-key": given ?? key(), ...(given !== undefined && workId !== undefined && { "synod-task": `${workId}` }) };
+    const send = (): Promise<Uint8Array> => this.node.send(this.ask("POST", path, { headers, body: stringify(fields), waitMs }));
+    const answer = await (work && !LEASES.has(path) ? work.unlessHalted(send) : send());
     return parse(decoder.decode(answer)) as object;
   }
 
@@ -166,7 +217,8 @@ export class Synod implements Caller {
    */
   async first(...commands: Record<string, { wait_ms?: number }>[]): Promise<{ n: number; reply?: object; refusal?: object }[]> {
     const waits = commands.flatMap((command) => Object.values(command).map((fields) => fields.wait_ms ?? 0));
-    const answer = await this.post("first", { commands }, Math.max(...waits));
+    const sent = commands.map((command) => Object.fromEntries(Object.entries(command).map(([name, fields]) => [name, this.completed(name, fields)])));
+    const answer = await this.post("first", { commands: sent }, Math.max(...waits));
     return (answer as { first: { n: number }[] }).first;
   }
 
@@ -191,34 +243,50 @@ export class Synod implements Caller {
     const query = new URLSearchParams(Object.entries(words).filter((word): word is [string, string] => word[1] !== undefined));
     // With the present position, a connection that is lost before the first event loses none.
     after ??= words.from === undefined ? `${(await this.space.show()).index}` : undefined;
-    const { signal: own } = this.options;
+    const { signal: own, work } = this.options;
     let { patienceMs } = this.options;
+    // A handler that stays at its question never leaves its loop.
+    const halt = new AbortController();
+    const forget = work?.atHalt(() => halt.abort());
+    const ends = own ? AbortSignal.any([own, halt.signal]) : halt.signal;
     const open: Open = async (last, signal) => {
       const headers = { accept: "text/event-stream", ...(last === undefined ? {} : { "last-event-id": last }) };
-      const ask = this.ask("GET", `${path}?${query}`, { headers, isStream: true, ...(patienceMs === undefined ? {} : { patienceMs }) });
-      const opened = await this.node.open(ask, own ? AbortSignal.any([own, signal]) : signal);
+      const ask = this.ask("GET", `${path}?${query}`, { headers, isStream: true, signal: ends, ...(patienceMs === undefined ? {} : { patienceMs }) });
+      const opened = await this.node.open(ask, AbortSignal.any([halt.signal, signal, ...(own ? [own] : [])]));
       patienceMs = STREAM_PATIENCE_MS;
       return opened;
     };
-    yield* follow(open, after, read, own);
+    try {
+      yield* follow(work ? (last, signal) => work.unlessHalted(() => open(last, signal)) : open, after, read, own);
+    } finally {
+      forget?.();
+    }
   }
 
   /** Joins as an agent, so that others see that it is alive. Returns a client that acts as this agent until it is disposed: `await using heron = await synod.join("heron")`. */
   async join(name?: string, options: JoinOptions = {}): Promise<Session> {
     const speaker = name === undefined ? this : this.asAgent(name);
-    const { handle } = await speaker.agent.join(name, options);
-    return new Session({ ...this.options, agent: handle }, this.node);
+    const { handle, ttlMs } = await speaker.agent.join(name, options);
+    return new Session(this.asAgent(handle).options, this.node, ttlMs);
   }
 }
 
 /** A client that has joined as an agent. */
 export class Session extends Synod implements AsyncDisposable {
-  private readonly lease = new Lease(0, (end) => this.withOptions({ patienceMs: 0 }).endingWith(end).agent.heartbeat().then(() => ({})));
+  private readonly lease: Lease;
+  private readonly forget = handled(this)?.atHalt(() => this.leave());
+
+  constructor(options?: Options, node?: Node, ttlMs?: number) {
+    super(options, node);
+    const calm = this.withOwnKey(undefined).withOptions({ patienceMs: 0 });
+    this.lease = new Lease(0, ttlMs, (end) => calm.endingWith(end).agent.heartbeat().then(() => ({})));
+  }
 
   /** Leaves. */
   async leave(): Promise<void> {
     this.lease.end();
-    await this.withOptions(LEAVING).agent.leave().catch(() => undefined); // It also ends by itself.
+    this.forget?.();
+    await this.withOwnKey(undefined).withOptions(LEAVING).agent.leave().catch(() => undefined); // It also ends by itself.
   }
 
   [Symbol.asyncDispose](): Promise<void> {
@@ -233,7 +301,8 @@ export class Transaction extends Synod {
   private waiting: { done: (reply: object) => void; failed: (error: unknown) => void }[] = [];
 
   override send(machine: string, verb: string, fields: Record<string, unknown>): Promise<object> {
-    this.commands.push({ [`${machine}.${verb}`]: fields });
+    const command = `${machine}.${verb}`;
+    this.commands.push({ [command]: this.completed(command, fields) });
     return new Promise((done, failed) => this.waiting.push({ done, failed }));
   }
 

@@ -4,6 +4,7 @@
 //   $SYNOD_DATA, else the state directory    DIR/node.json (address, certificate) and DIR/token
 //
 // The token of a directory is sent only to the node that the directory names.
+// It is the owner's, so it never replaces a token that was given, also not with the option `data`.
 
 import { SetupError, UnavailableError } from "./errors.js";
 
@@ -11,7 +12,7 @@ import { SetupError, UnavailableError } from "./errors.js";
 export interface Where {
   /** The address, or several separated by commas. Default: `$SYNOD_URL`, else the node of `data`. */
   url?: string | undefined;
-  /** The token. Default: `$SYNOD_TOKEN`, else that of `data`. */
+  /** The token. Default: `$SYNOD_TOKEN`, also with `data`; else the owner's token in `data`. */
   token?: string | undefined;
   /** The data directory of a node on this machine. Default: `$SYNOD_DATA`, else that of `synod serve`. */
   data?: string | undefined;
@@ -52,7 +53,7 @@ export function dataDir(): string {
 export async function find(where: Where): Promise<Target> {
   const data = where.data ?? dataDir();
   let url = where.url ?? (where.data ? undefined : env("SYNOD_URL"));
-  let token = where.token ?? (where.data ? undefined : env("SYNOD_TOKEN"));
+  let token = where.token ?? env("SYNOD_TOKEN");
   let certificate: string | undefined;
   if (url === undefined || token === undefined) {
     if (!isServer) throw new SetupError("give the address and the token: new Synod({ url, token })");

@@ -1,13 +1,14 @@
 // The methods that do more than send one command. They extend the generated ones.
 
 import { type Key, vote } from "./ballot.js";
+import { entered } from "./blocks.js";
 import type { Synod } from "./client.js";
 import type { DocCopy } from "./doc.js";
 import { Refusal, SetupError } from "./errors.js";
 import { endable } from "./events.js";
 import type { Payload } from "./handle.js";
+import { type Holding, hold, lead } from "./holding.js";
 import { fromApi } from "./names.js";
-import { LEAVING, Lease } from "./lease.js";
 import { type Synced, sync } from "./sync.js";
 import type { Job } from "./task.js";
 import { TextCopy, type TextStep } from "./text.js";
@@ -28,37 +29,6 @@ import { type Handler, type WorkOptions, jobs, tasks, work } from "./work.js";
 const PIECE = 4 << 20;
 /** How long a followed copy waits for a node that is away. */
 const FOLLOW_PATIENCE_MS = 3_600_000;
-
-/**
- * Something that is held: it is renewed until it is released, and its signal fires when it is lost.
- *
- * `release` throws a `LeaseLostError` if it was lost. At the end of an `await using` block, the console gets this error, so that it does not hide an error of the block.
- */
-export type Holding<T> = T & AsyncDisposable & { readonly signal: AbortSignal; release(): Promise<void> };
-
-function holding<T extends { until: number }>({ logger }: Synod, held: T, renew: (end: AbortSignal) => Promise<{ until: number }>, give: () => Promise<unknown>): Holding<T> {
-  const lease = new Lease(held.until, renew);
-  const once = async (): Promise<void> => {
-    lease.end();
-    if (!lease.signal.aborted) {
-      await give().catch((error: unknown) => {
-        if (!(error instanceof Refusal)) throw error;
-        lease.lose(error.message);
-      });
-    }
-    lease.signal.throwIfAborted();
-  };
-  let released: Promise<void> | undefined;
-  const release = (): Promise<void> => {
-    released ??= once().catch((error: unknown) => {
-      released = undefined; // It can be tried again.
-      throw error;
-    });
-    return released;
-  };
-  const dispose = (): Promise<void> => release().catch((error: unknown) => logger.warn(String(error)));
-  return Object.assign(held, { signal: lease.signal, release, [Symbol.asyncDispose]: dispose });
-}
 
 export class Queue extends queue.Queue<Synod> {
   // The client of a task names it as the parent of what it pushes.
@@ -93,20 +63,20 @@ export class Pipeline extends pipeline.Pipeline<Synod> {
 }
 
 export class Lock extends lock.Lock<Synod> {
-  /** Locks names or paths, and renews the lock until it is released: `await using lock = await synod.lock.hold("src/**")`. */
-  async hold(names: string | string[], options: lock.AcquireOptions = {}): Promise<Holding<lock.AcquireReply>> {
-    const held = await this.acquire(names, options);
-    const calm = this.caller.withOptions({ patienceMs: 0 });
-    return holding(this.caller, held, (end) => calm.endingWith(end).lock.renew(held.lock, held.fence), () => this.caller.withOptions(LEAVING).lock.release(held.lock, held.fence));
+  /**
+   * Locks names or paths, and renews the lock until it is released: `await using lock = await synod.lock.hold("src/**")`.
+   *
+   * Holders exclude each other, also in one client. The code after `await` is inside of the lock, so its own `hold` re-enters.
+   */
+  hold(names: string | string[], options: lock.AcquireOptions = {}): Promise<Holding<lock.AcquireReply>> {
+    return entered(() => hold(this.caller, names, options));
   }
 }
 
 export class Election extends election.Election<Synod> {
-  /** Campaigns, and renews the term until it is released. */
-  async lead(name: string, options: election.CampaignOptions = {}): Promise<Holding<election.CampaignReply>> {
-    const led = await this.campaign(name, options);
-    const calm = this.caller.withOptions({ patienceMs: 0 });
-    return holding(this.caller, led, (end) => calm.endingWith(end).election.renew(name, led.term), () => this.caller.withOptions(LEAVING).election.resign(name, led.term));
+  /** Campaigns, and renews the term until it is released. One caller leads at a time, also in one client. */
+  lead(name: string, options: election.CampaignOptions = {}): Promise<Holding<election.CampaignReply>> {
+    return entered(() => lead(this.caller, name, options));
   }
 
   /** Waits until this agent leads, calls `task`, and resigns. `task` must stop when the signal of the term fires. Throws the error of `task`, or a `LeaseLostError` if the term was lost. */

@@ -75,6 +75,16 @@ export class Node {
 
   constructor(private readonly where: Where) {}
 
+  /** How the node is looked up. */
+  get place(): string {
+    return JSON.stringify([this.where.url, this.where.data]);
+  }
+
+  /** Whether both lead to the same node, as far as their addresses tell. */
+  is(other: Node): boolean {
+    return this.place === other.place || !!this.target?.urls.some((url) => other.target?.urls.includes(url));
+  }
+
   /** Sends a request until it is answered, and returns the content. */
   async send(ask: Ask): Promise<Uint8Array> {
     return this.retry(ask, async () => (await this.start(ask, ask.signal)).whole());
@@ -177,6 +187,12 @@ export function sleep(ms: number, signal?: AbortSignal): Promise<void> {
       else done();
     }
   });
+}
+
+/** Waits for a promise, but not longer than this time. */
+export async function atMost(ms: number, promise: Promise<unknown>, signal?: AbortSignal): Promise<void> {
+  const timer = new AbortController();
+  await Promise.race([promise, sleep(ms, signal ? AbortSignal.any([signal, timer.signal]) : timer.signal)]).finally(() => timer.abort());
 }
 
 function reason(error: unknown): string {

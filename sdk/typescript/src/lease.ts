@@ -9,7 +9,7 @@
 import { LeaseLostError, Refusal } from "./errors.js";
 
 const OFTEN_MS = 25;
-/** The assumed time of a lease that is bound to a session. */
+/** The assumed time of a session whose time is not known. */
 const SESSION_MS = 30_000;
 /** Options of calls that give something back: it also ends by itself, so they wait only a short time for a node that is away or frozen. */
 export const LEAVING = { patienceMs: 3_000, timeoutMs: 1_500, signal: undefined };
@@ -23,6 +23,8 @@ export class Lease {
   /** `renew` sends one renewal, without retries, and returns the new deadline. Its signal keeps a frozen node from delaying the exit of the process. */
   constructor(
     until: number,
+    /** The whole time of the lease, or of the session that it is bound to. */
+    private readonly ttlMs: number | undefined,
     private readonly renew: (end: AbortSignal) => Promise<{ until?: number }>,
   ) {
     this.wait(this.left(until));
@@ -46,7 +48,8 @@ export class Lease {
   }
 
   private left(until = 0): number {
-    return until ? until - Date.now() : SESSION_MS;
+    // The clock of this machine may be behind that of the node.
+    return until ? Math.min(until - Date.now(), this.ttlMs ?? Infinity) : (this.ttlMs ?? SESSION_MS);
   }
 
   private wait(left: number): void {

@@ -51,12 +51,14 @@ function isRecord(value: unknown): value is object {
   return typeof value === "object" && value !== null;
 }
 
-function base64(value: Uint8Array): string {
+/** Encodes bytes. */
+export function base64(value: Uint8Array): string {
   let text = "";
   for (const byte of value) text += String.fromCharCode(byte);
   return btoa(text);
 }
 
-function bytes(text: string): Uint8Array {
+/** Decodes base64. */
+export function bytes(text: string): Uint8Array {
   return Uint8Array.from(atob(text), (letter) => letter.charCodeAt(0));
 }

@@ -117,7 +117,7 @@ export class TextCopy {
     const { sent } = this;
     if (!sent || sent.version !== undefined) return undefined;
     try {
-      const { text } = synod.withOptions({ key: sent.key });
+      const { text } = synod.withOwnKey(sent.key);
       sent.version = (await text.apply(this.name, { base: this.base, steps: sent.steps, unit: "utf16" })).version;
     } catch (error) {
       // Without an index the refusal came before the request key was looked up, so an earlier try may have succeeded.

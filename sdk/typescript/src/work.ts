@@ -1,19 +1,23 @@
 // Workers: functions that carry out the tasks of a queue, or the jobs of a stage of a pipeline.
 //
 //   claim ─▶ handler(task) ─┬─ returns ──────────▶ finish with this result, and claim the next task
+//                           │                      a result that cannot be stored fails the task at once
 //            lease renewed  ├─ throws ───────────▶ fail: the task is tried again later
 //                           ├─ await task.ask(…) ▶ put aside until a person has answered
 //                           └─ the lease is lost ▶ task.signal fires; the usage is reported
 //
 //   SIGTERM, SIGINT or a signal ─▶ claim nothing more ─▶ wait for running handlers ─▶ release the tasks of those that take too long
 
+import { handling } from "./blocks.js";
 import type { Synod } from "./client.js";
 import { SetupError } from "./errors.js";
 import { isServer } from "./find.js";
 import type { Payload } from "./handle.js";
-import { sleep } from "./http.js";
+import { atMost, sleep } from "./http.js";
+import { checkStorable } from "./json.js";
 import { LEAVING, Lease } from "./lease.js";
-import { Asked, FatalError, type Held, Job, Task } from "./task.js";
+import { reason } from "./reason.js";
+import { Asked, FatalError, type Held, Job, Task, UsageError, isFinal } from "./task.js";
 import { HeldError, StaleError } from "./verbs/errors.js";
 import type { TakeJob } from "./verbs/pipeline.js";
 import type { ClaimTask, FinishUsage } from "./verbs/queue.js";
@@ -26,8 +30,7 @@ const SESSION_MS = 60_000;
 const PATIENCE_MS = 3_600_000;
 /** How long a handler that lost its lease may take to count its usage. The node takes only one late report. */
 const CLEANUP_MS = 1_000;
-/** The longest reason of a failure that the node takes, in bytes. */
-const REASON_MAX = 1_000;
+
 /** What a worker does with a task or a job. It returns the result. */
 export type Handler<H extends Held = Task> = (task: H) => unknown;
 
@@ -74,7 +77,7 @@ export function tasks(queue: string): Source<ClaimTask, Task> {
       return new Task(agent.withOptions({ parent: claimed.task, ...trace }), queue, claimed, signal);
     },
     extend: (client, { id, fence }, leaseMs) => client.queue.extend(id, fence, { leaseMs }),
-    async finish({ client, id, fence, attempt }, result, usage, leaseMs) {
+    async finish({ holder: client, id, fence, attempt }, result, usage, leaseMs) {
       const then = leaseMs === undefined ? {} : { thenClaim: 1, leaseMs };
       try {
         return (await client.queue.finish(id, fence, { result, usage, ...then })).tasks;
@@ -98,8 +101,9 @@ export function jobs(pipeline: string, stage: string): Source<TakeJob, Job> {
     take: async (client, leaseMs) => (await client.pipeline.take(pipeline, stage, { leaseMs, waitMs: CLAIM_MS })).jobs,
     hold: (agent, taken, signal) => new Job(agent, pipeline, taken, signal),
     extend: (client, { id, fence }, leaseMs) => client.pipeline.extend(id, fence, { leaseMs }),
-    async finish({ client, id, fence, fanOut }, result, usage) {
-      const outputs = fanOut ? Array.from((result ?? []) as Payload[], (body) => ({ body })) : undefined;
+    async finish({ holder: client, id, fence, fanOut }, result, usage) {
+      if (fanOut && !Array.isArray((result ??= []))) throw new TypeError("the stage fans out; return a list");
+      const outputs = fanOut ? (result as Payload[]).map((body) => ({ body })) : undefined;
       await client.pipeline.finish(id, fence, fanOut ? undefined : result, { outputs, usage });
       // The next job would have the lease of the stage, which can be shorter.
       return [];
@@ -147,7 +151,7 @@ export async function work<C extends { until: number }, H extends Held>(
   const report = options.onError ?? ((error, task) => logger.error(`task ${task.id}:`, error));
 
   /** Reports the usage of a lost lease. The node refuses the command, but counts its usage once. */
-  async function reportLate(task: H, client = task.client): Promise<void> {
+  async function reportLate(task: H, client = task.holder): Promise<void> {
     await task.report(async (usage) => {
       if (!usage) return;
       await source.fail(client, task, { reason: "the lease was lost", fatal: false, usage }).catch((error: unknown) => {
@@ -158,16 +162,25 @@ export async function work<C extends { until: number }, H extends Held>(
 
   async function carryOut(granted: C): Promise<C[]> {
     const calm = agent.withOptions({ patienceMs: 0 });
-    const lease = new Lease(granted.until, async (ended) => {
-      const extended = await source.extend(calm.endingWith(ended), task, leaseMs);
+    const lease = new Lease(granted.until, leaseMs, async (ended) => {
+      const extended = await source.extend(calm.endingWith(ended), task, leaseMs).catch((error: unknown) => {
+        // The task is being parked, and the signal would throw an error into its handler.
+        if (task.isHalted) return { until: 0, stop: task.stop };
+        throw error;
+      });
       task.heard(extended);
       return extended;
     });
     const task = source.hold(agent, granted, lease.signal);
     running.set(task, lease);
-    const handled = new Promise((done) => done(handler(task)));
+    const handled = new Promise((done) => done(handling(task, () => handler(task))));
+    let hasResult = false;
     try {
-      const result: unknown = await Promise.race([handled, lost(lease.signal)]);
+      let result: unknown = await Promise.race([task.outcome(handled), lost(lease.signal)]);
+      // An error of a generator is one of the handler.
+      if (task instanceof Job && task.fanOut && Symbol.iterator in Object(result)) result = [...(result as Iterable<unknown>)];
+      hasResult = true;
+      checkStorable(result);
       const next = stop.signal.aborted ? undefined : leaseMs;
       return await task.report((usage) => source.finish(task, result, usage, next));
     } catch (error) {
@@ -183,11 +196,10 @@ export async function work<C extends { until: number }, H extends Held>(
         void ended.then(() => reportLate(task));
         return [];
       }
-      const text = new TextEncoder().encode(error instanceof Error ? (error.stack ?? error.message) : String(error));
-      // Cut inside of a character, a text ends with a replacement character, which is longer.
-      const reason = new TextDecoder().decode(text.subarray(0, REASON_MAX)).replace(/\uFFFD$/, "");
-      const fatal = error instanceof FatalError;
-      const failed = task.report((usage) => source.fail(task.client, task, { reason, fatal, usage }));
+      const isUnstorable = hasResult && isFinal(error);
+      const remark = isUnstorable ? `cannot store the result, so the ${task instanceof Job ? "job" : "task"} is not tried again` : "";
+      const fatal = isUnstorable || (task.isHalted && isFinal(error)) || error instanceof FatalError || error instanceof UsageError;
+      const failed = task.report((usage) => source.fail(task.holder, task, { reason: reason(error, remark), fatal, usage }));
       await failed.catch((failure: unknown) => report(failure, task));
       return [];
     } finally {
@@ -229,7 +241,7 @@ export async function work<C extends { until: number }, H extends Held>(
     const release = async ([task, lease]: [H, Lease]): Promise<void> => {
       running.delete(task);
       lease.lose("the worker was stopped, and the task is released");
-      const client = task.client.withOptions(LEAVING);
+      const client = task.holder.withOptions(LEAVING);
       const released = source.release(client, task);
       await released.catch((error: unknown) => (error instanceof StaleError ? reportLate(task, client) : report(error, task)));
     };
@@ -238,12 +250,6 @@ export async function work<C extends { until: number }, H extends Held>(
     unlisten();
     await session.leave();
   }
-}
-
-/** Waits for a promise, but not longer than this time. */
-async function atMost(ms: number, promise: Promise<unknown>): Promise<void> {
-  const timer = new AbortController();
-  await Promise.race([promise, sleep(ms, timer.signal)]).finally(() => timer.abort());
 }
 
 function lost(signal: AbortSignal): Promise<never> {

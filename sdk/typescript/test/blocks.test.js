@@ -1,0 +1,154 @@
+// Blocks exclude each other, nested ones re-enter, and the locks and keys of a handler belong to its task.
+
+import assert from "node:assert/strict";
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { test } from "node:test";
+import { HeldError, SetupError, Synod, UnauthenticatedError } from "synod";
+import { play, spaces, working } from "./support/workers.js";
+
+const connect = spaces();
+
+/** @type {Record<string, (client: Synod, options?: { waitMs?: number; session?: boolean }) => Promise<import("synod").Holding<object>>>} */
+const kinds = {
+  lock: (client, options) => client.lock.hold("n", options),
+  election: (client, options) => client.election.lead("n", options),
+};
+
+for (const [kind, block] of Object.entries(kinds)) {
+  for (const hasOuter of [false, true]) {
+    test(`promises of one session take turns: ${kind}${hasOuter ? ", inside of an outer block" : ""}`, async (context) => {
+      const heron = await connect().synod.join("heron");
+      context.after(() => heron.leave());
+      const add = async () => {
+        const held = await block(heron, { waitMs: 20_000 });
+        const inner = await block(heron);
+        const { value } = await heron.kv.get("n");
+        await inner.release();
+        await heron.kv.put("n", value + 1);
+        await held.release();
+      };
+      await heron.kv.put("n", 0);
+      const outer = hasOuter ? await block(heron) : undefined;
+      await Promise.all([add(), add(), add(), add()]);
+      await outer?.release();
+      assert.equal((await heron.kv.get("n")).value, 4);
+    });
+  }
+
+  test(`the caller of a function is not inside of its block: ${kind}`, async (context) => {
+    const heron = await connect().synod.join("heron");
+    context.after(() => heron.leave());
+    const [isInside, isOver] = [new AbortController(), new AbortController()];
+    const other = (async () => {
+      const held = await block(heron);
+      isInside.abort();
+      await once(isOver.signal, "abort");
+      await held.release();
+    })();
+    await once(isInside.signal, "abort");
+    await assert.rejects(block(heron, { waitMs: 50 }), HeldError).finally(() => isOver.abort());
+    await other;
+  });
+
+  test(`what is bound to a short session keeps it alive: ${kind}`, async () => {
+    const { synod } = connect();
+    const { handle } = await synod.asAgent("heron").agent.join("heron", { ttlMs: 2_000 });
+    const held = await block(synod.asAgent(handle), { session: true });
+    await assert.rejects(block(synod, { waitMs: 3_000 }), HeldError);
+    await held.release();
+  });
+}
+
+test("a session beats in time", async (context) => {
+  const { synod } = connect();
+  const heron = await synod.join("heron", { ttlMs: 2_000 });
+  context.after(() => heron.leave());
+  await heron.lock.acquire("n", { session: true });
+  await assert.rejects(synod.lock.acquire("n", { waitMs: 3_000 }), HeldError);
+});
+
+test("a plain acquire enters the blocks of its space, and `await using` one from another function", async () => {
+  const [one, other] = [connect().synod, connect().synod];
+  const plain = await other.lock.acquire("n");
+  const take = async () => await one.lock.hold("n");
+  const held = await take();
+  await assert.rejects(one.lock.acquire("n"), HeldError);
+  const dispose = held[Symbol.asyncDispose];
+  await one.lock.acquire("n");
+  assert.equal(held.lock, plain.lock);
+  await assert.rejects(other.lock.acquire("n"), HeldError);
+  await dispose();
+});
+
+test("a key of the client is not used to release", async () => {
+  await (await connect().synod.withOptions({ key: "once" }).lock.hold("n")).release();
+});
+
+test("tasks of two workers share one lock without failures", async (context) => {
+  const { synod } = connect();
+  await synod.kv.put("n", 0);
+  const { tasks } = await synod.queue.pushAll("work", Array.from({ length: 20 }, () => ({})));
+  for (let n = 0; n < 2; n++) {
+    working(context, synod, async ({ client }) => {
+      const held = await client.lock.hold("n", { waitMs: 30_000 });
+      await client.kv.put("n", (await client.kv.get("n")).value + 1);
+      await held.release();
+    }, { concurrency: 4 });
+  }
+  for (const { task } of tasks) {
+    await synod.queue.await(task, { waitMs: 60_000 });
+    assert.equal((await synod.queue.show(task)).attempts, 1);
+  }
+  assert.equal((await synod.kv.get("n")).value, 20);
+});
+
+const WORKER = `
+import { Synod } from "synod";
+const [synod, stage] = [new Synod(), process.argv[1]];
+async function handler({ client, attempt }) {
+  await client.withOptions({ key: "one" }).queue.push("sub", 1);
+  const txn = client.withOptions({ key: "two" }).txn();
+  txn.queue.push("sub", 2);
+  await txn.commit();
+  await client.lock.hold("n", { ttlMs: 600_000 });
+  // These do not hold the task, so their keys are their own.
+  await client.asAgent("wren").withOptions({ key: "one" }).kv.put("other", 1);
+  await client.inSpace(client.spaceName + "-2").withOptions({ key: "one" }).kv.put("other", 1);
+  console.log(attempt);
+  await new Promise(() => undefined);
+}
+const options = { leaseMs: 1_000, onError: (error) => console.log(String(error)) };
+await (stage ? synod.pipeline.work("work", stage, handler, options) : synod.queue.work("work", handler, options));
+`;
+
+for (const stage of ["", "read"]) {
+  test(`the next holder of a ${stage ? "job" : "task"} has the keys and locks of a killed worker`, async () => {
+    const { synod, data } = connect();
+    await synod.space.set("backoff_ms", 0);
+    await synod.pipeline.define("work", { stages: [{ name: "read" }] });
+    await Promise.all([synod.pipeline.start("work"), synod.queue.push("work")]);
+    for (const attempt of ["1", "2"]) {
+      const env = { ...process.env, SYNOD_DATA: data, SYNOD_SPACE: synod.spaceName };
+      const worker = spawn(process.execPath, ["--input-type=module", "--eval", WORKER, stage], { env, cwd: new URL(".", import.meta.url) });
+      const [line] = await once(worker.stdout, "data");
+      worker.kill("SIGKILL");
+      assert.equal(String(line).trim(), attempt);
+    }
+    assert.equal((await synod.queue.list("sub")).tasks.length, 2);
+  });
+}
+
+test("two tasks can use the same key", async (context) => {
+  const { synod } = connect();
+  working(context, synod, async ({ client }) => (await client.withOptions({ key: "one" }).kv.increment("n")).value);
+  assert.deepEqual([(await play(synod)).result, (await play(synod)).result], [1, 2]);
+});
+
+test("a data directory never replaces a given token", async (context) => {
+  const { data } = connect();
+  await assert.rejects(new Synod({ data, token: "" }).kv.put("a", 1), SetupError);
+  process.env.SYNOD_TOKEN = "ended";
+  context.after(() => delete process.env.SYNOD_TOKEN);
+  await assert.rejects(new Synod({ data }).kv.put("a", 1), UnauthenticatedError);
+});

@@ -1,0 +1,69 @@
+// Runs workers in tests.
+
+import { after, before } from "node:test";
+import { Synod } from "synod";
+import { startNode } from "../node.js";
+
+/**
+ * Runs a worker of the queue `work` until the end of a test.
+ * @param {import("node:test").TestContext} context
+ * @param {import("synod").Synod} synod
+ * @param {import("synod").Handler} handler
+ * @param {import("synod").WorkOptions} options
+ */
+export function working(context, synod, handler, options = {}) {
+  const stop = new AbortController();
+  const work = synod.queue.work("work", handler, { onError: () => undefined, ...options, signal: stop.signal });
+  const end = () => (stop.abort(), work);
+  context.after(end);
+  return end;
+}
+
+/**
+ * Returns a function that waits until the task is parked, done or dead once more, and shows it.
+ * @param {import("synod").Synod} synod
+ * @param {number} task
+ */
+export function stops(synod, task) {
+  let after = "0";
+  return async () => {
+    for await (const { id, data } of synod.events({ after, event: "queue.parked,queue.finished,queue.failed" })) {
+      after = id;
+      if (data.task === task && (data.state ?? "dead") === "dead") break;
+    }
+    return synod.queue.show(task);
+  };
+}
+
+/**
+ * Pushes a task, answers its questions, and shows it when it has ended.
+ * @param {import("synod").Synod} synod
+ * @param {unknown[]} answers
+ * @param {unknown} body
+ */
+export async function play(synod, answers = [], body = null) {
+  const { task } = await synod.queue.push("work", body, { backoffMs: 0, attemptsMax: 3 });
+  const next = stops(synod, task);
+  for (const answer of answers) {
+    await next();
+    await synod.queue.answer(task, answer);
+  }
+  return next();
+}
+
+/** Starts a node for the tests of a file. Returns a function that makes a client in a new space, with the list of its warnings. */
+export function spaces() {
+  /** @type {Awaited<ReturnType<typeof startNode>>} */
+  let node;
+  let count = 0;
+  before(async () => {
+    node = await startNode();
+  });
+  after(() => node.end());
+  return () => {
+    /** @type {string[]} */
+    const warnings = [];
+    const logger = { ...console, warn: (/** @type {string} */ text) => warnings.push(text) };
+    return { synod: new Synod({ data: node.data, space: `space-${count++}`, logger }), warnings, data: node.data };
+  };
+}
