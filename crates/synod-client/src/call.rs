@@ -49,7 +49,7 @@ impl<'s> Call<'s> {
         self
     }
 
-    /// Sets a request key of your own. The same key is executed only once, even from another process.
+    /// Sets a request key of your own. The same key of the same agent is executed only once, even from another process.
     pub fn key(mut self, key: Option<&str>) -> Self {
         self.key = key.map(str::to_owned).or(self.key);
         self

@@ -24,7 +24,9 @@ pub struct Options {
     ///
     /// `None`: the system's trusted authorities. Not used for the node of a data directory, which contains the certificate's fingerprint.
     pub ca: Option<PathBuf>,
-    /// The bearer token. `None`: the token in the data directory, which is sent only to the node of that directory.
+    /// The bearer token. `None`: the owner's token in the data directory, which is sent only to the node of that directory.
+    ///
+    /// Only [`Options::from_env`] reads `SYNOD_TOKEN`. Begin with it in a program that an agent may start.
     pub token: Option<String>,
     /// The node's data directory. `None`: see [`data_dir`].
     pub data: Option<PathBuf>,
@@ -99,7 +101,7 @@ impl Options {
         let token = token.trim().to_owned();
         if token.is_empty() || token.bytes().any(|byte| !byte.is_ascii_graphic()) {
             return Err(Fault::Setup(
-                "the bearer token is empty or has invalid characters; set SYNOD_TOKEN, or give the data directory of the node with --data".into(),
+                "the bearer token is empty or has invalid characters; set SYNOD_TOKEN to the token that you were given".into(),
             ));
         }
         Ok(Target { base, token, pid, certificate })
@@ -184,10 +186,7 @@ fn address(dir: &Path) -> Result<Named, Fault> {
 fn token(dir: &Path) -> Result<String, Fault> {
     let path = dir.join("token");
     std::fs::read_to_string(&path).map_err(|error| {
-        Fault::Setup(format!(
-            "cannot read the token in {}: {error}; set SYNOD_TOKEN, or give the node's data directory with --data",
-            path.display()
-        ))
+        Fault::Setup(format!("cannot read the token in {}: {error}; set SYNOD_TOKEN", path.display()))
     })
 }
 
@@ -257,6 +256,21 @@ mod tests {
             let why = to(other, None).unwrap_err().to_string();
             assert!(why.contains(other) && why.contains("SYNOD_TOKEN"), "{why}");
             assert_eq!(to(other, Some("own")).unwrap().token, "own");
+        }
+    }
+
+    #[test]
+    fn a_given_token_is_never_replaced_by_the_owners() {
+        let dir = dir("given");
+        std::fs::write(dir.join("node.json"), r#"{"http":"http://127.0.0.1:7171"}"#).unwrap();
+        std::fs::write(dir.join("token"), "owner").unwrap();
+        let with = |token: &str| {
+            Options { data: Some(dir.clone()), token: Some(token.into()), ..Options::default() }.target()
+        };
+        assert_eq!(with("agent").unwrap().token, "agent");
+        for broken in ["", "a b"] {
+            let why = with(broken).unwrap_err().to_string();
+            assert!(why.contains("SYNOD_TOKEN") && !why.contains("data"), "{why}");
         }
     }
 

@@ -12,7 +12,7 @@
 
 use crate::error::Error;
 use crate::space::Space;
-use crate::verbs::Verb;
+use crate::verbs::{Verb, agent};
 use crate::wire::Boxed;
 use serde_json::Value;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
@@ -22,7 +22,7 @@ use tokio::task::JoinHandle;
 /// The shortest interval between two extensions.
 const OFTEN: Duration = Duration::from_millis(25);
 
-/// The assumed remaining time of a lease that is bound to a session. Any call renews a session, which lasts 30 s by default.
+/// The assumed remaining time of a session whose time is not known. Any call renews a session, which lasts 30 s by default.
 const SESSION: Duration = Duration::from_secs(15);
 
 /// A lease that is extended in the background until it is ended, dropped or lost.
@@ -39,8 +39,10 @@ pub struct Guard<T> {
 impl<T> Guard<T> {
     /// Sends `extend` repeatedly, the first time well before `until`: the deadline of the grant, or zero for a lease bound to a session.
     pub(crate) fn new<V: Verb>(space: &Space, until: u64, extend: &V, held: T) -> Guard<T> {
+        // The request key of the grant would be refused for other commands.
+        let space = Space { key: None, ..space.clone() };
         let (stale, task) = start(space.clone(), V::MACHINE, V::VERB, extend.json().to_string(), until);
-        Guard { space: space.clone(), held, stale, task }
+        Guard { space, held, stale, task }
     }
 
     /// Whether the node has refused an extension, so that the lease is lost.
@@ -94,6 +96,8 @@ async fn keep(
     until: u64,
     tell: watch::Sender<Option<String>>,
 ) {
+    let session = if until == 0 { session_time(&space).await.unwrap_or(SESSION) } else { SESSION };
+    let left_of = |until| if until == 0 { session } else { time_until(until) };
     let mut left = left_of(until);
     let pause = (left / 8).max(OFTEN);
     loop {
@@ -114,11 +118,16 @@ async fn keep(
     }
 }
 
+/// How long the agent's session lasts without a call. A lease that is bound to it has no deadline of its own.
+async fn session_time(space: &Space) -> Option<Duration> {
+    let (name, number) = space.agent.as_deref()?.split_once('@')?;
+    let shown = space.send(&agent::Show { agent: name.into() }).await.ok()?;
+    let own = shown.sessions.iter().find(|session| number.parse() == Ok(session.session))?;
+    Some(Duration::from_millis(own.ttl_ms).min(SESSION))
+}
+
 /// The time left until this timestamp, by the local clock.
-fn left_of(until: u64) -> Duration {
-    if until == 0 {
-        return SESSION;
-    }
+fn time_until(until: u64) -> Duration {
     let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default().as_millis() as u64;
     Duration::from_millis(until.saturating_sub(now))
 }

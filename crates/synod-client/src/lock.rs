@@ -14,7 +14,7 @@
 //! # async fn edit() {}
 //! ```
 
-use crate::error::Error;
+use crate::error::{Error, Refusal};
 use crate::guard::Guard;
 use crate::handles::Locks;
 use crate::options::options;
@@ -22,6 +22,14 @@ use crate::verbs::{self, Verb as _, lock, texts};
 use serde_json::Value;
 
 pub use lock::AcquireReply as Lock;
+
+/// How many enclosing locks the node takes.
+const INSIDE_MAX: usize = 64;
+
+tokio::task_local! {
+    /// The blocks of [`Locks::hold`] around the running future, the innermost last: the URL of the space, and the lock.
+    static BLOCKS: Vec<(String, u64)>;
+}
 
 options! {
     /// The terms of a lock. By default it is exclusive, fails at once when it is held, and has the space's default length.
@@ -57,6 +65,31 @@ impl Locks<'_> {
     /// Locks all of these names or none. Refused as `held`, with the holder, when one is held and not released in time.
     pub async fn acquire(&self, names: &[&str], terms: &Acquire) -> Result<Lock, Error> {
         self.space.send(&lock::Acquire { names: texts(names), ..terms.verb() }).await
+    }
+
+    /// Locks these names, renews the lock while `block` runs, and releases it.
+    ///
+    /// Blocks exclude each other, also those of one joined agent. A nested block re-enters, unless it is spawned as a task.
+    /// If the lock is lost, `block` is dropped, and the error is `stale`. If this future is dropped, the lock ends at its deadline.
+    pub async fn hold<F: Future>(
+        &self,
+        names: &[&str],
+        terms: &Acquire,
+        block: impl FnOnce(Lock) -> F,
+    ) -> Result<F::Output, Error> {
+        let url = format!("{}{}", self.space.synod.target().base, self.space.path(""));
+        let mut blocks = BLOCKS.try_with(Vec::clone).unwrap_or_default();
+        let here = blocks.iter().rev().filter(|(space, _)| *space == url);
+        let inside = here.map(|(_, lock)| *lock).take(INSIDE_MAX).collect();
+        let acquire = lock::Acquire { names: texts(names), separate: true, inside, ..terms.verb() };
+        let held = self.keep(self.space.send(&acquire).await?);
+        blocks.push((url, held.lock().lock));
+        tokio::select! {
+            output = BLOCKS.scope(blocks, block(held.lock().clone())) => held.release().await.map(|_| output),
+            detail = held.stale() => {
+                Err(Error::Refused(Box::new(Refusal { code: "stale".into(), detail, ..Refusal::default() })))
+            }
+        }
     }
 
     /// Renews a lock in the background until it is released or lost.

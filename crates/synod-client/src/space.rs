@@ -248,7 +248,7 @@ impl Agent {
 
     /// The same agent, for one command with a request key of your own.
     ///
-    /// The node carries out a key once. So a process that was killed can begin again and send the same commands, and nothing is done twice.
+    /// The node carries out a key once for each agent. So a process that was killed can begin again under the same name and send the same commands, and nothing is done twice.
     pub fn with_key(&self, key: &str) -> Agent {
         Agent { space: Space { key: Some(key.into()), ..self.space.clone() } }
     }

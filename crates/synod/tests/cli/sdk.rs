@@ -97,6 +97,49 @@ fn a_held_lock_is_kept_and_tells_when_it_is_lost() {
 }
 
 #[test]
+fn blocks_of_one_session_exclude_each_other_and_nested_ones_enter() {
+    let house = House::open();
+    let space = house.space();
+    block(async {
+        let heron = space.join(synod_client::Join::default()).await.unwrap();
+        let (locks, patient) = (heron.lock(), Acquire { wait_ms: 20_000, ..Acquire::default() });
+        let inside = std::cell::Cell::new(0);
+        let add = || {
+            locks.hold(&["n"], &patient, |_| async {
+                assert_eq!(inside.replace(1), 0, "two blocks are inside");
+                locks.hold(&["n"], &Acquire::default(), |_| async {}).await.unwrap();
+                inside.set(0);
+            })
+        };
+        let three = || async { tokio::try_join!(add(), add(), add()).unwrap() };
+        three().await;
+        locks.hold(&["n"], &patient, |_| three()).await.unwrap();
+        let short = Acquire { ttl_ms: 1_000, ..Acquire::default() };
+        let space = &space;
+        let broken = locks.hold(&["n"], &short, |lock| async move {
+            space.call("lock", "break", &json!({"lock": lock.lock, "reason": "enough"})).await.unwrap();
+            std::future::pending::<()>().await;
+        });
+        assert!(broken.await.unwrap_err().is("stale"));
+    });
+}
+
+#[test]
+fn a_lease_that_is_bound_to_a_short_session_keeps_it_alive() {
+    let house = House::open();
+    let space = house.space();
+    block(async {
+        let heron =
+            space.join(synod_client::Join { ttl_ms: Some(2_000), ..Default::default() }).await.unwrap();
+        let bound = Acquire { session: true, ..Acquire::default() };
+        let held = heron.lock().keep(heron.lock().acquire(&["n"], &bound).await.unwrap());
+        let patient = Acquire { wait_ms: 3_000, ..Acquire::default() };
+        assert!(space.agent("wren").lock().acquire(&["n"], &patient).await.unwrap_err().is("held"));
+        held.release().await.unwrap();
+    });
+}
+
+#[test]
 fn a_lead_is_kept_and_observed_and_tells_when_it_is_lost() {
     let house = House::open();
     let space = house.space();
