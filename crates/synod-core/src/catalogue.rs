@@ -3,6 +3,7 @@
 //! By rule: `queue.push` is `POST /v1/{space}/queue/push` (queries: `GET`), `synod queue push`, and `client.queue.push(…)`.
 //! A verb without a spec does not exist in any API; a test checks every API against the catalogue.
 
+use crate::impact::Impact;
 use crate::record::Field;
 use crate::refusal::Code;
 
@@ -45,6 +46,12 @@ pub struct Spec {
     pub class: Class,
     /// The role that a credential needs.
     pub right: Right,
+    /// What a command does; its guards follow from this. Empty for a query.
+    pub does: &'static [Impact],
+    /// The verb of the same machine whose effect it can have, and whose protection therefore includes it.
+    pub like: Option<&'static str>,
+    /// Whether it is about a name, to which a prefix can apply.
+    pub is_named: bool,
     /// One line for people: what it does.
     pub about: &'static str,
     /// One line for a model: when to use it and what to do next.
@@ -137,6 +144,8 @@ pub fn event(machine: u8, tag: u8) -> Option<&'static EventSpec> {
 
 /// Declares the commands or the queries of a machine: for each its tag, verb, variant, [`record!`](crate::record!), reply, and the rest of its spec. A record without fields here is declared elsewhere.
 ///
+/// A command declares what it `does`, as a list of [`Impact`]s, and may be `like` another verb: see [`Spec`].
+///
 /// Two clauses connect it to the machine:
 /// - `on` gives the name that rights are checked against: `[queue]` is that field of the record, or every name where it is left out; `[queue_of(task)]` calls the machine's method, `[queue_of(each tasks)]` and `[queue_of(task of leases)]` call it for every item of a list; `[own prefix]` is that field of a list that leaves out what the caller may not read; `[*]` is every name, `[]` none; `[|queues, it| …]` is computed.
 /// - `by` names the machine's method that carries out the verb, where it differs from the verb. A command's method takes context, record and [`Out`](crate::machine::Out); a query's takes [`View`](crate::machine::View) and record, and returns the reply.
@@ -146,7 +155,7 @@ pub fn event(machine: u8, tag: u8) -> Option<&'static EventSpec> {
 macro_rules! verbs {
     ($(#[doc = $doc:literal])* pub enum $name:ident<$lt:lifetime> of $machine:tt = $mtag:tt {
         $($(#[doc = $about:literal])* $tag:literal $verb:tt $variant:ident($ty:ty) -> $reply:ty: $class:ident $right:ident
-            args $args:tt refuses [$($code:ident),*] model $model:literal example $example:literal),* $(,)?
+            $(does [$($impact:ident),+])? $(like $like:ident)? $(named $named:expr;)? args $args:tt refuses [$($code:ident),*] model $model:literal example $example:literal),* $(,)?
     }) => {
         $(#[doc = $doc])*
         #[derive(Clone, Debug)]
@@ -182,6 +191,12 @@ macro_rules! verbs {
                 tag: $tag,
                 class: $crate::catalogue::Class::$class,
                 right: $crate::catalogue::Right::$right,
+                does: $crate::impact::declared(
+                    $crate::catalogue::Class::$class,
+                    &[$($($crate::impact::Impact::$impact),+)?],
+                ),
+                like: $crate::verbs!(@maybe $(stringify!($like))?),
+                is_named: false $(|| $named)?,
                 about: concat!($($about),*),
                 model: $model,
                 positional: &$args,
@@ -206,7 +221,8 @@ macro_rules! verbs {
     };
     ($(#[doc = $doc:literal])* pub enum $name:ident<$lt:lifetime> of $machine:ty {
         $($(#[doc = $about:literal])* $tag:literal $verb:ident $variant:ident($record:ident $(<$life:lifetime>)?) $({ $($fields:tt)* })?
-            -> $reply:ty: $class:ident $right:ident on $on:tt $(by $method:ident)? args $args:tt refuses $codes:tt
+            -> $reply:ty: $class:ident $right:ident $(does $does:tt)? $(like $like:ident)? on $on:tt $(by $method:ident)?
+            args $args:tt refuses $codes:tt
             model $model:literal example $example:literal),* $(,)?
     }) => {
         $($crate::verbs!(@record [$(#[doc = $about])*] $record $(<$life>)? $({ $($fields)* })?);)*
@@ -214,6 +230,7 @@ macro_rules! verbs {
             $(#[doc = $doc])*
             pub enum $name<$lt> of (<$machine as $crate::machine::Machine>::NAME) = (<$machine as $crate::machine::Machine>::TAG) {
                 $($(#[doc = $about])* $tag (stringify!($verb)) $variant($record $(<$life>)?) -> $reply: $class $right
+                    $(does $does)? $(like $like)? named $crate::verbs!(@is_named $on);
                     args $args refuses $codes model $model example $example),*
             }
         }
@@ -228,6 +245,10 @@ macro_rules! verbs {
 
         $crate::verbs!(@reach $name $machine { $($variant $reply, $verb $($method)?;)* });
     };
+    (@maybe) => { None };
+    (@maybe $value:expr) => { Some($value) };
+    (@is_named []) => { false };
+    (@is_named $on:tt) => { true };
     (@record [$($about:tt)*] $record:ident $(<$life:lifetime>)?) => {};
     (@record [$($about:tt)*] $record:ident $(<$life:lifetime>)? { $($fields:tt)* }) => {
         // `Debug` is for the check whether a refusal may repeat a name. Every further derive costs build time.

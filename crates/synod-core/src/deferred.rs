@@ -21,13 +21,15 @@
 //! Not supported on purpose: waiting (a command that would have to wait is refused), guards, request keys, and parts of artefacts.
 
 use crate::catalogue;
+use crate::causes::Origin;
 pub use crate::codec::Lent;
 use crate::codec::{Malformed, Reader, Wire};
 use crate::content::Piece;
 use crate::entry::{Detached, Envelope, Payload, Value};
+use crate::halt::Rank;
 use crate::ids::{Index, Serial};
 use crate::json::{NoBodies, Render};
-use crate::machine::{Context, Out};
+use crate::machine::{Context, Out, View};
 use crate::machines::Command;
 use crate::machines::space::Commands;
 use crate::record;
@@ -68,6 +70,18 @@ pub struct Told {
     pub commands: Box<[u8]>,
     /// Their payloads by ordinal within the request; `None` where the bytes were erased.
     pub payloads: Vec<(u32, Option<Box<[u8]>>)>,
+    /// The caller that runs it by hand.
+    pub(crate) fired: Option<Fired>,
+}
+
+/// A caller that runs stored commands by hand.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Fired {
+    pub principal: Box<str>,
+    pub agent: Box<str>,
+    pub rank: Rank,
+    /// Where the tasks come from that the commands push.
+    pub origin: Option<Origin>,
 }
 
 impl Deferred {
@@ -105,6 +119,7 @@ impl Deferred {
             agent: self.agent.clone(),
             commands: self.commands.clone(),
             payloads: self.bodies.iter().map(payload).collect(),
+            fired: None,
         }
     }
 
@@ -120,13 +135,13 @@ impl Deferred {
         names(&self.commands)
     }
 
-    /// Its commands as JSON; erased payloads are marked as such.
-    pub fn texts(&self, bodies: &Bodies) -> Vec<Box<str>> {
+    /// Its commands as JSON; erased payloads are marked as such. A command that the caller may not see has no fields.
+    pub fn texts(&self, bodies: &Bodies, view: &View<'_>) -> Vec<Box<str>> {
         let told = self.told(bodies);
         let payloads = told.detached();
         let mut from = Reader::with_payloads(&told.commands, &payloads);
         let count = from.count().unwrap_or(0);
-        (0..count).map_while(|_| text(&mut from).ok()).collect()
+        (0..count).map_while(|_| text(&mut from, view).ok()).collect()
     }
 
     /// Its size in bytes, for quotas: the commands, and the payloads at their original length.
@@ -145,6 +160,12 @@ impl Told {
     /// Its commands by name.
     pub fn names(&self) -> Vec<Box<str>> {
         names(&self.commands)
+    }
+
+    /// Passes its commands to `look`.
+    pub(crate) fn read<T>(&self, look: impl FnOnce(&Commands<'_>) -> T) -> T {
+        let payloads = self.detached();
+        look(&Commands::lent(&self.commands, &Lent { payloads: &payloads, index: self.index, base: LENT }))
     }
 
     /// The payloads by ordinal, as a [`Reader`] expects them.
@@ -168,12 +189,16 @@ fn names(commands: &[u8]) -> Vec<Box<str>> {
     (0..count).map_while(|_| name(&mut from)).collect()
 }
 
-fn text(from: &mut Reader<'_>) -> Result<Box<str>, Malformed> {
+fn text(from: &mut Reader<'_>, view: &View<'_>) -> Result<Box<str>, Malformed> {
     let bytes = from.bytes()?;
     let mut record = from.lend(bytes);
+    let is_shown = (view.shows)(record);
     let spec = catalogue::command(record.byte()?, record.byte()?).ok_or(Malformed("verb"))?;
     let mut text = format!("{{\"{}\":", spec.name());
-    Render::new(&NoBodies).object_from(spec.fields, record, &mut text)?;
+    match is_shown {
+        true => Render::new(&NoBodies).object_from(spec.fields, record, &mut text)?,
+        false => text.push_str("{}"),
+    }
     text.push('}');
     Ok(text.into())
 }

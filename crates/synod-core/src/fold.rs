@@ -23,13 +23,15 @@
 //! **Wake** handles at most `wake_max` deadlines per entry; correctness does not depend on it, because every use of a deadline checks the time.
 //! **Request keys** let a retry find the first result. **Rights** are checked here, at the request's index.
 //!
-//! Modules: [`request`](self) handles one request, `authority` resolves rights and names, `task_keys` request keys of tasks, `ask` answers queries, `space` has the commands of the space as a whole, `txn` transactions, `deferred` deferred transactions, `council` signed requests, `why` explanations that need several machines.
+//! Modules: [`request`](self) handles one request, `authority` resolves rights and names, `enrolled` credentials that come from others, `guards` and `fleet` pauses, budgets and protections, `task_keys` request keys of tasks, `ask` answers queries, `space` has the commands of the space as a whole, `txn` transactions, `deferred` deferred transactions, `council` signed requests, `why` explanations that need several machines.
 
 mod ask;
 mod authority;
 mod council;
 mod deferred;
+mod enrolled;
 mod fleet;
+mod guards;
 mod opened;
 mod parked;
 mod pending;
@@ -40,12 +42,15 @@ mod task_keys;
 mod txn;
 mod why;
 
+use crate::causes::Causes;
 use crate::effects::Effects;
+use crate::effort::Effort;
 use crate::entry::{Digest, Entry, Unreadable};
 use crate::history::Succession;
 use crate::ids::{Epoch, Index, Millis, Serial, Timestamp};
 use crate::lineage::Lineage;
 use crate::machine::{Caller, Out};
+use crate::machines::fleet::At;
 use crate::machines::{Machines, Rank};
 use crate::pauses::Gap;
 use crate::rights::Principal;
@@ -201,6 +206,9 @@ pub struct Fold {
     /// Number of payload aliases made at this index.
     lent: u32,
     memo: Memo,
+    /// The effort of the current request, and the tasks that it comes from.
+    effort: Effort,
+    causes: Causes,
     /// Requests that the operators agreed to skip on every replica. Not part of state, but replay needs the same list.
     skips: BTreeSet<Index>,
     /// The restores of this space, used only by queries.
@@ -265,6 +273,8 @@ impl Fold {
             deferred: Vec::new(),
             lent: 0,
             memo: Memo::default(),
+            effort: Effort::default(),
+            causes: Causes::default(),
             skips: BTreeSet::new(),
             lineage: Lineage::default(),
         }
@@ -406,12 +416,15 @@ impl Fold {
         let was = self.time;
         self.time = self.time.max(header.time);
         (self.epoch, self.seq) = (header.epoch, header.seq);
-        self.follow_version(header.fold_version);
+        let before = self.follow_version(header.fold_version);
         let first = self.index.next();
         self.out.effects.reset(first, self.time);
         let stood_still = requests.first().and_then(|first| first.as_ref()?.stood_still());
         if (newer || stood_still.is_some()) && self.about.is_some() {
             self.revive(was, stood_still);
+        }
+        if before != self.settings().rules() {
+            self.adapt(before);
         }
         // At the start of an epoch no client is connected, and the waits of the previous epoch are still queued: deadlines are handled with the next entry, after those waits have ended.
         if !newer && stood_still.is_none() {
@@ -453,12 +466,26 @@ impl Fold {
         self.machines.commit(self.time);
     }
 
-    /// Applies the rules of the fold version that wrote the entry.
-    fn follow_version(&mut self, version: u16) {
-        if self.settings().rules() != Rules(version) {
+    /// Applies the rules of the fold version that wrote the entry, and returns those before.
+    fn follow_version(&mut self, version: u16) -> Rules {
+        let before = self.settings().rules();
+        if before != Rules(version) {
             let settings = Settings { fold_version: version as u64, ..self.settings().clone() };
             self.space.settings.set(settings);
             self.space.commit();
+        }
+        before
+    }
+
+    /// After an upgrade: applies new rules to the budgets and credentials that exist.
+    fn adapt(&mut self, before: Rules) {
+        if !before.budgets_by_counter() && self.settings().rules().budgets_by_counter() {
+            let moment = Timestamp { index: self.index.next(), time: self.time };
+            let (at, out) = (At::of(moment, self.space.settings.get()), &mut self.out);
+            self.machines.with_fleet(|fleet| fleet.review_all(at, out));
+            self.narrow_enrolled();
+            self.follow(moment);
+            self.commit();
         }
     }
 

@@ -14,6 +14,7 @@
 //! Effects across patterns are a transaction, or a [`Reaction`] that the fold carries out in the same entry.
 
 use crate::catalogue::{EventSpec, Spec};
+use crate::causes::Causes;
 use crate::codec::{Malformed, Reader, Wire};
 use crate::commands::Commands;
 use crate::effects::{Effects, Outcome, What};
@@ -79,6 +80,8 @@ pub struct Context<'a> {
     pub stop: Option<&'a str>,
     /// Whether the caller may get more work.
     pub may_take: bool,
+    /// Tasks that the request ends or was caused by, for those that it pushes.
+    pub(crate) causes: Option<&'a Causes>,
     /// The fence under which the caller holds the task that a lock is to belong to.
     pub(crate) lease: Option<Fence>,
     /// The trace of the request.
@@ -105,6 +108,7 @@ impl<'a> Context<'a> {
             needs_yes: false,
             stop: None,
             may_take: true,
+            causes: None,
             lease: None,
             trace: None,
             settings,
@@ -282,6 +286,8 @@ pub struct View<'a> {
     pub scan: &'a Scan,
     /// Whether the caller may see the agent of this name.
     pub visible: &'a dyn Fn(&str) -> bool,
+    /// Whether the caller may see what this stored command contains.
+    pub shows: &'a dyn Fn(Reader<'_>) -> bool,
     /// The delivery state of the agent of this name, if it has an endpoint.
     pub pushed: &'a dyn Fn(&str) -> Option<Push>,
 }
@@ -440,6 +446,11 @@ pub trait Hooks: Machine {
         _settings: &Settings,
         _out: &mut Out,
     ) {
+    }
+
+    /// The estimated [effort](crate::effort) of a command in the present state.
+    fn effort(&self, _command: &Self::Command<'_>, _settings: &Settings) -> u64 {
+        0
     }
 
     /// The deferred commands inside a command of this machine.

@@ -231,6 +231,13 @@ macro_rules! machines {
                 }
             }
 
+            pub(crate) fn effort(&self, command: &Command<'_>, settings: &Settings) -> u64 {
+                match command {
+                    Command::Space(_) => 0,
+                    $(Command::$variant(command) => Hooks::effort(&self.$field, command, settings),)*
+                }
+            }
+
             /// The commands inside a command that are to be carried out later.
             pub(crate) fn carries<'c, 'a>(command: &'c Command<'a>) -> Vec<&'c space::Commands<'a>> {
                 match command {

@@ -9,7 +9,10 @@ use crate::catalogue::{Right, Spec};
 use crate::entry::Digest;
 use crate::ids::{Index, Millis};
 use crate::refusal::{self, Refusal};
-use crate::{choice, record};
+use crate::{choice, record, sort};
+
+/// A prefix that includes no name, because there is no such machine. An empty list includes all.
+const NO_NAMES: &str = "none:";
 
 choice! {
     /// The most that a principal may do.
@@ -123,14 +126,30 @@ impl Principal {
 
     /// Whether all of these prefixes are within these rights.
     pub fn includes(&self, prefixes: &[Box<str>]) -> bool {
-        let within = |inner: &str| {
-            self.prefixes.iter().any(|outer| match (outer.split_once(':'), inner.split_once(':')) {
-                (Some((of, outer)), Some((machine, inner))) => of == machine && inner.starts_with(outer),
-                (Some(_), None) => false,
-                (None, inner_of) => inner_of.map_or(inner, |(_, inner)| inner).starts_with(&**outer),
-            })
-        };
+        let within = |inner: &str| self.prefixes.iter().any(|outer| is_within(inner, outer));
         self.prefixes.is_empty() || (!prefixes.is_empty() && prefixes.iter().all(|inner| within(inner)))
+    }
+
+    /// These rights without what `above` lacks; `None` if they have nothing more.
+    pub(crate) fn narrowed_to(&self, above: &Principal) -> Option<Principal> {
+        let role = if above.role == Role::Reader { Role::Reader } else { self.role };
+        let until = [self.until, above.until].into_iter().flatten().min();
+        let is_included =
+            above.includes(&self.prefixes) || matches!(&self.prefixes[..], [only] if **only == *NO_NAMES);
+        if is_included && (role, until) == (self.role, self.until) {
+            return None;
+        }
+        let prefixes = match is_included {
+            true => self.prefixes.clone(),
+            false if self.prefixes.is_empty() => above.prefixes.clone(),
+            false => {
+                let pairs =
+                    self.prefixes.iter().flat_map(|own| above.prefixes.iter().map(move |other| (own, other)));
+                let shared = sort::distinct(pairs.filter_map(|(own, other)| shared(own, other)).collect());
+                if shared.is_empty() { vec![NO_NAMES.into()] } else { shared }
+            }
+        };
+        Some(Principal { role, until, prefixes, ..self.clone() })
     }
 
     /// Whether it may answer questions that agents ask people.
@@ -151,6 +170,29 @@ impl Principal {
             self.prefixes.join(", ")
         )))
     }
+}
+
+/// Whether a prefix includes all names of another.
+fn is_within(inner: &str, outer: &str) -> bool {
+    match (outer.split_once(':'), inner.split_once(':')) {
+        (Some((of, outer)), Some((machine, inner))) => of == machine && inner.starts_with(outer),
+        (Some(_), None) => false,
+        (None, inner_of) => inner_of.map_or(inner, |(_, inner)| inner).starts_with(outer),
+    }
+}
+
+/// The prefix of the names that two prefixes have in common.
+fn shared(one: &str, other: &str) -> Option<Box<str>> {
+    // `kv:a` and `ab` share `kv:ab`.
+    let in_machine = |of: &str, all: &str| {
+        let (machine, start) = of.split_once(':')?;
+        (!all.contains(':') && all.starts_with(start)).then(|| format!("{machine}:{all}").into())
+    };
+    let narrower = [(one, other), (other, one)].into_iter().find(|(inner, outer)| is_within(inner, outer));
+    narrower
+        .map(|(inner, _)| inner.into())
+        .or_else(|| in_machine(one, other))
+        .or_else(|| in_machine(other, one))
 }
 
 fn covers(prefix: &str, machine: &str, name: &str) -> bool {

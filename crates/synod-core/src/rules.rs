@@ -4,6 +4,7 @@
 //! A node writes the newest version that it supports as soon as it leads. So the leader of a cluster is upgraded last: a member stops at an entry that it cannot read.
 //!
 //! A release with a new state machine also has a new version, so that older members stop instead of skipping its commands: version 4 has `text` and `agent.report`, version 5 has `redis`, version 6 has `ledger` and councils.
+//! So does one with new fields in commands: version 7 has those of `lock.acquire`.
 //!
 //! Only this module compares versions: code that depends on the version calls one of the methods below, through [`Settings::rules`](crate::settings::Settings::rules).
 
@@ -65,12 +66,47 @@ impl Rules {
         self.0 >= 5
     }
 
+    /// Pauses, budgets and protections follow the [impact](crate::impact) that a command declares, also at the Redis port.
+    pub fn derives_guards(self) -> bool {
+        self.0 >= 7
+    }
+
+    /// The agent that causes a command is checked: one that fires a schedule, ends a pause, votes under a new name, or retries a task with an open question.
+    pub fn checks_causes(self) -> bool {
+        self.0 >= 7
+    }
+
+    /// A task that a transaction ends is the parent of those that it pushes, in any order.
+    pub fn ended_tasks_are_parents(self) -> bool {
+        self.0 >= 7
+    }
+
+    /// Each counter of a budget is set and inherited by itself.
+    pub fn budgets_by_counter(self) -> bool {
+        self.0 >= 7
+    }
+
+    /// An enrolled credential loses the rights that the one it comes from loses, and keeps its balance from that one.
+    pub fn narrows_enrolled(self) -> bool {
+        self.0 >= 7
+    }
+
+    /// The [effort](crate::effort) of a request is limited.
+    pub fn limits_effort(self) -> bool {
+        self.0 >= 7
+    }
+
+    /// A waiting lock request records whether its caller is limited to prefixes.
+    pub fn remembers_confined_waits(self) -> bool {
+        self.0 >= 7
+    }
+
     /// A request key can belong to a task.
     pub fn tasks_have_keys(self) -> bool {
         self.0 >= 7
     }
 
-    /// An agent without a session that asks for a name which it holds or waits for is taken for two processes, not for a deadlock.
+    /// In the search for deadlocks, the requests of an agent without a session may come from several processes.
     pub fn tells_processes_apart(self) -> bool {
         self.0 >= 7
     }

@@ -4,7 +4,7 @@
 //!
 //! ```text
 //!   > heron queue.push {"queue":"q"}           a command: agent, verb, JSON
-//!   > heron key=k1 queue.push {"queue":"q"}    under a request key
+//!   > heron key=k1 queue.push {"queue":"q"}    under a request key; `key=k1@7` belongs to task 7
 //!   > heron if_lock=src@7 kv.put {…}          only while heron holds the lock `src` under fence 7
 //!   > heron if_term=job@8 kv.put {…}          only while heron leads `job` under term 8
 //!   > build/heron queue.push {"queue":"q"}     as an agent of the principal `build`
@@ -29,7 +29,7 @@ use std::error::Error;
 use std::path::Path;
 use synod_core::catalogue;
 use synod_core::content;
-use synod_core::entry::Guard;
+use synod_core::entry::{self, Guard};
 use synod_core::fold::Applied;
 use synod_core::ids::{Fence, Index};
 use synod_core::machine::Machine;
@@ -398,6 +398,7 @@ impl Story {
     fn commands(&mut self, line: &str) -> Result<Applied, String> {
         let (mut requests, mut specs) = (Vec::new(), Vec::new());
         for part in line.split(" ;; ") {
+            let task_key;
             let mut words = part.splitn(2, ' ');
             let agent = words.next().unwrap_or_default();
             let mut rest = words.next().unwrap_or_default();
@@ -406,7 +407,10 @@ impl Story {
             let mut who = Who { principal, ..Who::agent(agent) };
             if let Some(keyed) = rest.strip_prefix("key=") {
                 let (key, after) = keyed.split_once(' ').expect("a verb after the key");
-                (who.key, rest) = (Some(key), after);
+                task_key = key
+                    .split_once('@')
+                    .map(|(key, task)| entry::task_key(task.parse().expect("a task"), key));
+                (who.key, rest) = (Some(task_key.as_deref().unwrap_or(key)), after);
             } else if let Some(keyed) = rest.strip_prefix("seq=") {
                 let (pair, after) = keyed.split_once(' ').expect("a verb after the number");
                 let (session, seq) = pair.split_once(':').expect("session:seq");

@@ -13,6 +13,7 @@ mod corpus;
 mod docs;
 mod elections;
 mod golden;
+mod guards;
 mod journals;
 mod locks;
 mod mailbox;

@@ -326,6 +326,9 @@ fn extremes(life: &Life, n: &dyn Fn(usize) -> u64) -> Vec<Vec<u8>> {
         ttl_ms: Some(n(2)),
         session: false,
         note: None,
+        separate: false,
+        inside: Vec::new(),
+        task: None,
     }));
     let (number, key) = life.locks.last().map_or((1, 1), |(lock, fence, _)| (*lock, *fence));
     lock(lock::Command::Renew(lock::Renew { lock: Serial(number), fence: Fence(key), ttl_ms: Some(n(3)) }));

@@ -4,8 +4,8 @@
 //! A new verb without a row fails the test, so its rights must be decided.
 //! Every answer and refusal for a principal limited to `in/` is searched for names and bodies from `out/`.
 
-mod stage;
-mod table;
+pub mod stage;
+pub mod table;
 
 use crate::common::{OWNER, Who, World};
 use stage::{SECRET, Stage};

@@ -4,6 +4,7 @@
 
 use std::fmt::Write;
 use synod_core::catalogue::{self, Class, EventSpec, Right, Spec};
+use synod_core::impact::Guards;
 use synod_core::record::{Field, Kind};
 use synod_core::refusal::Code;
 use synod_core::settings;
@@ -82,6 +83,7 @@ fn verb(page: &mut String, spec: &Spec) {
     part += &format!("    {way} /v1/SPACE/{machine}/{verb}\n    synod {machine} {spelt}{words}{more}\n\n");
     part += &format!("Example: `{}`\n\n", spec.example);
     part += &format!("Requires the right to {}.\n{}", right(spec.right), class(spec.class));
+    part += &guards(spec);
     part += &fields("Request fields", spec.fields);
     part += &fields("Reply fields", spec.reply);
     if !spec.refusals.is_empty() {
@@ -90,6 +92,23 @@ fn verb(page: &mut String, spec: &Spec) {
         part += &format!("\nRefusals: {}.\n", codes.join(", "));
     }
     page.push_str(&part);
+}
+
+/// What stops a command in a fleet with limits.
+fn guards(spec: &Spec) -> String {
+    let Guards { pause, budget, protection } = Guards::of(spec.does);
+    let mut text = String::from(match (pause, budget) {
+        (_, true) => "Refused during a pause, and while a budget is used up.\n",
+        (true, _) => "Refused during a pause.\n",
+        _ => "",
+    });
+    let like = spec.like.map(|verb| format!("`{}.{verb}`", spec.machine));
+    let machine = (protection && spec.machine != "blob").then(|| format!("`{}`", spec.machine));
+    let rules: Vec<String> = machine.into_iter().chain(like).collect();
+    if !rules.is_empty() {
+        text += &format!("A protection of {} includes it.\n", rules.join(" or of "));
+    }
+    text
 }
 
 fn right(right: Right) -> &'static str {

@@ -3,7 +3,7 @@
 use super::Fold;
 use crate::catalogue::{Right, Spec};
 use crate::machine::{Scan, View};
-use crate::machines::Query;
+use crate::machines::{Command, Machines, Query};
 use crate::refusal::{self, Code, Refusal};
 use crate::rights::Principal;
 use std::fmt;
@@ -47,6 +47,10 @@ impl Fold {
             rights,
             scan,
             visible: &|name| self.may_see_agent(principal, rights, name),
+            shows: &|mut from| {
+                rights.prefixes.is_empty()
+                    || Command::get(&mut from).is_ok_and(|it| self.is_within(rights, &it))
+            },
             // This combines two machines that do not know each other: agents, and mail.
             pushed: &|name| self.machines.mail.pushed(name),
         };
@@ -54,6 +58,15 @@ impl Fold {
             Query::Space(query) => self.ask_space(principal, rights, &query, answer),
             query => self.machines.ask(&view, query, answer),
         }
+    }
+
+    /// Whether a stored command, and all that it stores in turn, is about names within these rights.
+    fn is_within(&self, rights: &Principal, command: &Command<'_>) -> bool {
+        let name = self.machines.name_of(command);
+        let mut nested = Machines::carries(command).into_iter().flat_map(|it| it.parts().unwrap_or_default());
+        !name.is_empty()
+            && rights.reaches(command.spec().machine, name)
+            && nested.all(|part| Machines::carries(&part).is_empty() && self.is_within(rights, &part))
     }
 
     /// Whether a principal may see the agent of this name: its own agents, and those within its prefixes.

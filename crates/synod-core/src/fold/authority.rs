@@ -12,7 +12,6 @@
 use super::ask::allow;
 use super::{Fold, Memo};
 use crate::catalogue::Right;
-use crate::deferred::{LENT, Lent};
 use crate::entry::{Envelope, Guard};
 use crate::ids::Serial;
 use crate::machine::{Caller, Machine};
@@ -201,6 +200,7 @@ impl Fold {
         }
         match command {
             Command::Queue(queue::Command::Answer(answer)) => self.authorise_answer(answer.task),
+            Command::Ballot(ballot::Command::Cast(cast)) => self.authorise_vote(cast.ballot),
             Command::Schedule(schedule::Command::Fire(fire)) => self.authorise_schedule(fire.schedule),
             Command::Schedule(schedule::Command::Resume(resume)) => self.authorise_schedule(resume.schedule),
             _ => Ok(()),
@@ -250,15 +250,29 @@ impl Fold {
     /// Firing a schedule needs the rights for the commands of the schedule.
     fn authorise_schedule(&self, name: &str) -> Result<(), Refusal> {
         let Some(told) = self.machines.schedule.told(name) else { return Ok(()) };
-        let payloads = told.detached();
-        let lent = Lent { payloads: &payloads, index: told.index, base: LENT };
-        self.authorise_kept(&Commands::lent(&told.commands, &lent)).map_err(|_| {
+        told.read(|commands| self.authorise_kept(commands)).map_err(|_| {
             let Caller { principal: who, .. } = &self.memo.caller;
             refusal::denied(format!(
                 "the schedule `{name}` runs commands that `{who}` has no rights for; ask its owner `{}` or an admin",
                 told.agent
             ))
         })
+    }
+
+    /// A vote can run the commands of the ballot's author. So a voter that the author could not know must not be a name that any credential has taken since.
+    fn authorise_vote(&self, ballot: Serial) -> Result<(), Refusal> {
+        let Memo { caller, admin, line, .. } = &self.memo;
+        let is_known = *admin || caller.agent < ballot || !self.settings().rules().checks_causes();
+        let author = self.machines.ballot.runs_for(ballot, &caller.name).filter(|_| !is_known);
+        match author {
+            Some(author) if line.last() != Some(&caller.name) && !line.iter().any(|it| **it == *author) => {
+                Err(refusal::denied(format!(
+                    "ballot {ballot} runs commands as `{author}`, and the voter `{0}` did not exist when it was opened; vote with the token that an admin makes with `synod agent token {0}`",
+                    caller.name
+                )))
+            }
+            _ => Ok(()),
+        }
     }
 
     /// A question for people is answered by a person: an admin, or a principal with the right to answer; never by the agent that asked or one below it.

@@ -1,4 +1,5 @@
 //! Carries out deferred transactions with the rights that their author has at that time.
+//! A schedule that is fired by hand runs as the caller, unless its author gives the caller nothing that it lacks.
 //!
 //! ```text
 //!   wake, a request, its reactions ──▶ deferred ── end of the request ──▶ each in turn, at the request's index:
@@ -24,9 +25,10 @@ use crate::machine::Machine;
 use crate::machines::ballot::Ballots;
 use crate::machines::fleet::Fleet;
 use crate::machines::space::Commands;
-use crate::machines::{Command, Machines};
+use crate::machines::{Command, Machines, Rank};
 use crate::reaction::{Notice, Reaction};
 use crate::refusal::{self, Refusal};
+use crate::rights::Principal;
 use crate::tables::{Map, Ordered};
 use crate::{record, tables};
 
@@ -110,7 +112,7 @@ impl Fold {
             }
             for due in std::mem::take(&mut self.deferred) {
                 let mark = self.out.mark();
-                let envelope = due.told.envelope();
+                let envelope = self.runs_as(&due.told);
                 let outcome = self.deferred(&due.told, &envelope, due.machine).map_err(|refusal| {
                     self.undo(mark);
                     self.raise(refusal, &envelope, None)
@@ -129,6 +131,20 @@ impl Fold {
         self.deferred.clear();
     }
 
+    /// Who sends the commands. A person may use their author, and so may an agent that could act as it, if that is no person.
+    fn runs_as<'t>(&self, told: &'t Told) -> Envelope<'t> {
+        let Some(by) = told.fired.as_ref().filter(|by| by.rank < Rank::Person) else {
+            return told.envelope();
+        };
+        let is_person =
+            told.agent == told.principal && self.rights(&told.principal).is_ok_and(Principal::may_answer);
+        let is_own = by.principal == told.principal || self.acts_as_any(&by.principal, &told.agent);
+        match is_own && !is_person {
+            true => told.envelope(),
+            false => Envelope { principal: &by.principal, agent: &by.agent, ..Envelope::default() },
+        }
+    }
+
     fn deferred(&mut self, told: &Told, envelope: &Envelope<'_>, machine: u8) -> Result<(), Refusal> {
         let payloads = told.detached();
         let base = LENT.saturating_add(self.lent);
@@ -141,12 +157,15 @@ impl Fold {
         self.identify(envelope)?;
         (self.memo.deferred, self.memo.agreed) = (true, machine == Fleet::TAG);
         // A principal of this name that was created later is another one.
-        if self.rights(&told.principal)?.since.is_some_and(|since| since > told.index) {
+        let is_author = *envelope.principal == *told.principal;
+        if is_author && self.rights(&told.principal)?.since.is_some_and(|since| since > told.index) {
             return Err(refusal::denied(format!(
                 "the principal `{}` was revoked after it submitted this, and the name now belongs to a new principal; submit it again",
                 told.principal
             )));
         }
+        self.begin_request();
+        self.causes.usual = told.fired.as_ref().and_then(|by| by.origin);
         let mut replies = Vec::new();
         self.all(&parts, self.index, &mut replies)?;
         self.machines.refer(self.time, true)?;

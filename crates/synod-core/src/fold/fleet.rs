@@ -1,129 +1,21 @@
-//! Checks the limits of the fleet before each command, and carries out pauses.
-//!
-//! ```text
-//!   command ─▶ paused? ─▶ protected? ─▶ usage into accounts ─▶ budget used up? ─▶ machine
-//!                 │            │                                    │
-//!                 └────────────┴──── refusal, perhaps with a question for a person ────┘
-//! ```
+//! Carries out what the limits of the fleet decide: charges usage, asks people, keeps protected commands, and stops agents.
 //!
 //! A refusal leaves no trace in state. The question that comes with one is put to people afterwards, so that it stays.
 
 use super::Decoded;
 use super::{Fold, Memo};
-use crate::catalogue::Class;
 use crate::codec::{Late, put_bytes, put_varint};
 use crate::entry::Envelope;
 use crate::ids::{Serial, Timestamp};
 use crate::json::{NoBodies, Render};
 use crate::machine::Context;
-use crate::machines::fleet::{self, Paused, target};
+use crate::machines::fleet::{self, At, Paused, target};
 use crate::machines::space::Commands;
-use crate::machines::{Command, EVERY, Of, Question, Rank, Spent, lock, queue};
+use crate::machines::{Command, Of, Question, Rank, Spent, queue};
 use crate::reaction::Reaction;
 use crate::refusal::{self, Code, Consequence, Refusal};
 
-/// When a caller that gets no work should ask again, in milliseconds.
-const AGAIN_MS: u64 = 10_000;
-
-/// What a machine has to know about the limits.
-#[derive(Default)]
-pub(super) struct Limits {
-    pub needs_yes: bool,
-    pub stop: Option<String>,
-    pub barred: bool,
-    /// Usage that counts even if the command is refused because the lease is lost.
-    pub late: Vec<Spent>,
-}
-
 impl Fold {
-    /// Checks the limits for a command, which is sent alone unless it is part of a transaction.
-    pub(super) fn check_limits(&mut self, command: &Command<'_>, is_alone: bool) -> Result<Limits, Refusal> {
-        let mut limits = Limits::default();
-        if !self.settings().rules().limits_fleets() {
-            return Ok(limits);
-        }
-        let spending = self.machines.spending(command, self.memo.caller.agent);
-        if spending.is_empty() && self.machines.fleet.is_idle() {
-            return Ok(limits);
-        }
-        let spec = command.spec();
-        let is_person = self.memo.rank >= Rank::Person;
-        let is_exempt = matches!(command, Command::Mail(_) | Command::Agent(_) | Command::Fleet(_));
-        // What a person has agreed to is carried out even if its author was paused since.
-        let paused = self.paused().filter(|_| !self.memo.agreed);
-        if let Some((what, paused)) = paused {
-            // To finish what it holds, an agent may have to store or push something.
-            let agent = self.memo.caller.agent;
-            let may_finish = paused.gently
-                && !hands_out(command)
-                && (self.machines.queue.is_busy(agent) || self.machines.pipeline.is_busy(agent));
-            if spec.class == Class::Normal && !is_exempt && !may_finish {
-                return Err(refusal::held(format!("{what}; wait until it is resumed")).retry_after(AGAIN_MS));
-            }
-            limits.stop = Some(format!("{what}; finish what you hold")).filter(|_| paused.gently);
-            limits.barred = true;
-        }
-        if !is_person && !self.memo.agreed && self.is_protected(command) {
-            match command {
-                Command::Queue(
-                    queue::Command::Push(_) | queue::Command::PushAll(_) | queue::Command::Retry(_),
-                ) => limits.needs_yes = true,
-                _ if is_alone => {
-                    let text = format!(
-                        "{} needs a person's yes here, and is carried out as soon as a person agrees",
-                        spec.name()
-                    );
-                    return Err(refusal::denied(text).then(Consequence::Hold));
-                }
-                _ => {
-                    return Err(refusal::denied(format!(
-                        "{} needs a person's yes here, so it cannot be part of a transaction or a schedule; send it alone",
-                        spec.name()
-                    )));
-                }
-            }
-        }
-        let moment = self.moment();
-        self.charge(&spending, moment);
-        limits.late = spending.into_iter().filter(|spent| spent.late.is_some()).collect();
-        let mut accounts = self.own_accounts();
-        self.close_queues(moment);
-        accounts.extend(self.machines.places(command));
-        let closed =
-            |(of, name): &(Of, Box<str>)| Some((*of, self.machines.fleet.closed(*of, name, moment.time)?));
-        if let Some((of, spent)) = accounts.iter().find_map(closed) {
-            // Usage in the same transaction would be undone with a refusal: it gets an empty answer.
-            let takes = is_alone || !matches!(command, Command::Queue(_) | Command::Pipeline(_));
-            if hands_out(command) && takes {
-                return Err(refusal::held(format!(
-                    "{spent}; nothing is handed out until a person allows more"
-                ))
-                .retry_after(AGAIN_MS));
-            }
-            // Other tasks have budgets of their own.
-            limits.barred |= of != Of::Task;
-            limits.stop = Some(format!("{spent}; finish what you hold"));
-        }
-        Ok(limits)
-    }
-
-    /// Whether a command needs a person's yes. A retry puts a task into its queue again, so it counts as a push.
-    fn is_protected(&self, command: &Command<'_>) -> bool {
-        let name = self.machines.name_of(command);
-        let spec = match command {
-            Command::Queue(queue::Command::Retry(_)) => crate::catalogue::find("queue", "push"),
-            _ => Some(command.spec()),
-        };
-        let rules = self.settings().rules();
-        let meets = |prefix: &str| match command {
-            Command::Lock(lock::Command::Acquire(acquire)) => {
-                acquire.names.iter().any(|name| lock::reaches(rules, name, prefix))
-            }
-            _ => name == EVERY || name.starts_with(prefix),
-        };
-        spec.is_some_and(|spec| self.machines.fleet.is_protected(spec, meets))
-    }
-
     /// Refuses to limit what does not exist: probably a typing error.
     pub(super) fn check_target(&self, command: &Command<'_>) -> Result<(), Refusal> {
         if let Command::Fleet(fleet::Command::Budget(budget)) = command
@@ -154,7 +46,7 @@ impl Fold {
     }
 
     /// The accounts of the caller.
-    fn own_accounts(&self) -> Vec<(Of, Box<str>)> {
+    pub(super) fn own_accounts(&self) -> Vec<(Of, Box<str>)> {
         let credentials = self.memo.line.iter().map(|name| (Of::Credential, name.clone()));
         [(Of::Space, "".into()), (Of::Agent, self.memo.caller.name.clone())]
             .into_iter()
@@ -163,20 +55,21 @@ impl Fold {
     }
 
     /// The pause that stops the caller.
-    fn paused(&self) -> Option<(String, &Paused)> {
+    pub(super) fn paused(&self) -> Option<(String, &Paused)> {
         let Memo { caller, line, rank, .. } = &self.memo;
         self.machines.fleet.paused(&caller.name, line, *rank >= Rank::Person)
     }
 
     /// Adds what the caller has used to all accounts that it concerns, and asks people about budgets that are used up now.
-    fn charge(&mut self, spending: &[Spent], moment: Timestamp) {
+    pub(super) fn charge(&mut self, spending: &[Spent], moment: Timestamp) {
         for Spent { places, usage, late } in spending {
             if let Some(lost) = late {
                 self.machines.forget_lost(*lost);
             }
             let accounts: Vec<_> = self.own_accounts().into_iter().chain(places.iter().cloned()).collect();
+            let at = At::of(moment, self.space.settings.get());
             let (name, out) = (&self.memo.caller.name, &mut self.out);
-            self.machines.with_fleet(|fleet| fleet.charge(&accounts, usage, name, moment.time, out));
+            self.machines.with_fleet(|fleet| fleet.charge(&accounts, usage, name, at, out));
         }
     }
 
@@ -188,7 +81,7 @@ impl Fold {
     }
 
     /// Lets the queues know at once which budgets are used up, so that the command itself gets no more work there.
-    fn close_queues(&mut self, moment: Timestamp) {
+    pub(super) fn close_queues(&mut self, moment: Timestamp) {
         for reaction in self.out.reactions.clone() {
             if let Reaction::Budget { of, name, used_up } = reaction {
                 let (settings, out) = (self.space.settings.get(), &mut self.out);
@@ -347,16 +240,4 @@ pub(super) fn of_queue<'a>(command: &Command<'a>) -> Option<Command<'a>> {
         }
         _ => queue::Command::Resume(queue::Resume { queue }),
     }))
-}
-
-/// Whether a command hands out work.
-fn hands_out(command: &Command<'_>) -> bool {
-    use crate::machines::{auction, pipeline, topic};
-    matches!(
-        command,
-        Command::Queue(queue::Command::Claim(_))
-            | Command::Pipeline(pipeline::Command::Take(_))
-            | Command::Topic(topic::Command::Fetch(_))
-            | Command::Auction(auction::Command::Bid(_) | auction::Command::Attend(_))
-    )
 }

@@ -59,8 +59,9 @@ impl Fold {
         if let Some((what, paused)) = fleet.paused(agent, &line, false) {
             return (Some(what), !paused.gently);
         }
+        let at = crate::machines::fleet::At::of(self.moment(), self.settings());
         let credentials = line.iter().map(|name| (Of::Credential, &**name));
         let mut accounts = [(Of::Space, ""), (Of::Agent, agent)].into_iter().chain(credentials);
-        (accounts.find_map(|(of, name)| fleet.closed(of, name, self.time)), false)
+        (accounts.find_map(|(of, name)| fleet.closed(of, name, at)), false)
     }
 }

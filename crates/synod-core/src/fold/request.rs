@@ -1,6 +1,7 @@
 //! Handles one request.
 
-use super::fleet::{self, Limits};
+use super::fleet;
+use super::guards::Limits;
 use super::{Decoded, Fold, Memo, Opened};
 use crate::catalogue::Right;
 use crate::codec::{Wire, put_varint};
@@ -8,7 +9,7 @@ use crate::effects::{Outcome, What};
 use crate::entry::Envelope;
 use crate::ids::{Index, Serial, Timestamp};
 use crate::machine::{Caller, Context, Done, Verdict};
-use crate::machines::{Command, agent, space as verbs};
+use crate::machines::{Command, agent, schedule, space as verbs};
 use crate::refusal::{self, Refusal};
 use crate::settings::Settings;
 use crate::window::{Key, Known};
@@ -61,6 +62,7 @@ impl Fold {
         let Way::Go(fresh, ticket) = self.look(&decoded) else { return };
         let [machine, _] = decoded.command.tags();
         let mark = self.out.mark();
+        self.begin_request();
         let verdict = self.execute(&decoded, ticket.unwrap_or(self.index), fresh);
         // Only now is it known which blobs a whole transaction stored and mentioned.
         match verdict.and_then(|done| self.machines.refer(self.time, true).map(|()| done)) {
@@ -103,6 +105,12 @@ impl Fold {
                 self.out.effects.refuse(self.index, refusal);
             }
         }
+    }
+
+    /// Resets what is counted and noted for one request or deferred transaction.
+    pub(super) fn begin_request(&mut self) {
+        (self.effort, self.causes.usual) = (Default::default(), None);
+        self.causes.ended.clear();
     }
 
     /// Looks up the request key, if the request has one.
@@ -226,12 +234,23 @@ impl Fold {
             self.machines.fleet.check_repeated(key)?;
         }
         let Limits { needs_yes, stop, barred, late } = self.check_limits(command, may_wait)?;
-        if let Command::Lock(_) = command {
-            self.machines.inherit_locks(&self.memo.caller, self.time);
+        self.effort.spend(self.effort_of(command))?;
+        match command {
+            Command::Lock(_) => self.machines.inherit_locks(&self.memo.caller, self.time),
+            // The tasks of the run come from the task of the agent that fires it.
+            Command::Schedule(schedule::Command::Fire(_)) if self.settings().rules().checks_causes() => {
+                if let (None, [task]) =
+                    (self.causes.usual, &self.machines.queue.held_by(self.memo.caller.agent)[..])
+                {
+                    self.causes.usual = Some(self.machines.queue.origin_from(*task));
+                }
+            }
+            _ => {}
         }
         let cx = Context {
             key,
             admin,
+            causes: Some(&self.causes),
             lease: self.machines.lease_named(command, self.memo.caller.agent),
             needs_yes,
             stop: stop.as_deref(),

@@ -206,6 +206,9 @@ impl Fold {
             self.rights_changed(grant.principal, Some(rights));
         }
         self.out.event(&verbs::Granted { principal: grant.principal, role: grant.role });
+        if old.is_some() {
+            self.narrow_enrolled();
+        }
         self.out.reply(&verbs::Nothing {})
     }
 
@@ -242,12 +245,12 @@ impl Fold {
     }
 
     /// The index of the current request, as the one that creates a principal.
-    fn made_here(&self) -> Option<Index> {
+    pub(super) fn made_here(&self) -> Option<Index> {
         Some(self.index).filter(|_| self.guards_everything())
     }
 
     /// Lets the machines check again what agents of this principal have offered to do.
-    fn rights_changed(&mut self, principal: &str, rights: Option<Principal>) {
+    pub(super) fn rights_changed(&mut self, principal: &str, rights: Option<Principal>) {
         if self.guards_everything() {
             let agents = self.machines.agent.of_principal(principal);
             self.out.react(Reaction::RightsChanged { agents, rights: rights.map(Box::new) });
@@ -255,7 +258,7 @@ impl Fold {
     }
 
     /// An admin limited to prefixes manages only principals within its prefixes, and cannot grant more rights than it has.
-    fn check_reign(&self, principal: &str, given: Option<&[Box<str>]>) -> Result<(), Refusal> {
+    pub(super) fn check_reign(&self, principal: &str, given: Option<&[Box<str>]>) -> Result<(), Refusal> {
         let Some(own) = &self.memo.confined else { return Ok(()) };
         let who = &self.memo.caller.principal;
         let within = match self.space.principals.get(principal) {
@@ -306,69 +309,8 @@ impl Fold {
         self.machines.erase(index, ordinals) + self.space.erase(index, ordinals)
     }
 
-    /// Creates a principal for an agent, with at most the caller's rights.
-    fn enroll(&mut self, enroll: &verbs::Enroll<'_>) -> Verdict {
-        let name = enroll.agent;
-        let caller = self.memo.caller.clone();
-        let admin = self.acts_as_any(&caller.principal, name);
-        self.check_token(name, Some(enroll.token))?;
-        let old = self.space.principals.get(name).cloned();
-        if old.as_ref().is_some_and(|row| row.role != Role::Agent) {
-            return Err(refusal::conflict(format!(
-                "`{name}` is a principal with another role; ask an admin to give it a new token with `synod space grant`"
-            )));
-        }
-        if !admin {
-            self.check_free(&caller.principal, name)?;
-            self.check_lent(&caller.principal, name)?;
-            if old.is_none() && self.machines.ledger.has_balance(name) {
-                return Err(refusal::denied(format!(
-                    "the account `{name}` has a balance in a ledger; use another name, or ask an admin to run `synod space grant`"
-                )));
-            }
-        } else if old.is_some() {
-            self.check_reign(name, None)?;
-        }
-        let (now, settings) = (self.time, self.space.settings.get());
-        let id = self.machines.agent.enroll(&caller, name, admin, now, settings, &mut self.out)?;
-        let above = self.rights(&caller.principal)?;
-        let fresh = Principal {
-            prefixes: above.prefixes.clone(),
-            by: Some(caller.principal.clone()).filter(|by| **by != *name),
-            since: self.made_here(),
-            owner: above.owner.clone(),
-            ..Principal::new(Role::Agent)
-        };
-        let terms = enroll.terms.0.as_ref();
-        // It cannot outlive the credential that it comes from.
-        let limit = above.until;
-        let mut row = old.unwrap_or(fresh);
-        let until = self.expiry(name, terms.and_then(|terms| terms.ttl_ms), row.until)?;
-        row.until = [until, limit].into_iter().flatten().min();
-        row.renew(enroll.token, terms.and_then(|terms| terms.overlap_ms).unwrap_or(0), self.time);
-        if let Some(owner) = terms.and_then(|terms| terms.owner) {
-            row.owner = Some(owner.into());
-        }
-        let prefixes = row.prefixes.clone();
-        self.space.principals.put(name.into(), row);
-        self.memo.valid = false;
-        self.end_waits_as(id);
-        self.out.event(&verbs::AgentEnrolled { agent: name, by: &caller.principal });
-        self.out.reply(&verbs::Enrolled { principal: name.into(), id, prefixes })
-    }
-
-    /// The caller cannot take over rights that an admin granted, even for its own agent: they may exceed the caller's.
-    fn check_lent(&self, caller: &str, name: &str) -> Result<(), Refusal> {
-        match self.space.principals.get(name) {
-            Some(row) if row.by.is_none() && *caller != *name => Err(refusal::denied(format!(
-                "an admin granted the rights of `{name}`; ask an admin for a new token with `synod space grant`, or send this as `{name}`"
-            ))),
-            _ => Ok(()),
-        }
-    }
-
     /// When a credential expires: after `ttl_ms`, never for 0, and as before if that is left out.
-    fn expiry(
+    pub(super) fn expiry(
         &self,
         principal: &str,
         ttl_ms: Option<u64>,
@@ -385,7 +327,7 @@ impl Fold {
     }
 
     /// A token belongs to one principal. A public key need not: every member could block a key by using it first.
-    fn check_token(&self, principal: &str, token: Option<Digest>) -> Result<(), Refusal> {
+    pub(super) fn check_token(&self, principal: &str, token: Option<Digest>) -> Result<(), Refusal> {
         let mut others = self.space.principals.iter().filter(|(name, _)| ***name != *principal);
         let is_used =
             |row: &Principal| row.token == token || row.former.as_ref().map(|former| former.token) == token;

@@ -95,11 +95,11 @@ verbs! {
             ttl_ms: Option<u64> [100..=86_400_000],
             /// Signs messages that are pushed to `endpoint`: `whsec_` and 24 to 64 bytes as base64. The previous secret stays valid for `push_overlap_ms`.
             secret: Option<&'a str> [1..=400],
-        } -> Joined: Reserved Write on [|_, it| it.name.unwrap_or_default()] args ["name"] refuses [Denied, Exhausted, NotFound]
+        } -> Joined: Reserved Write does [Talks] on [|_, it| it.name.unwrap_or_default()] args ["name"] refuses [Denied, Exhausted, NotFound]
             model "Join once at the start, then send the returned `handle` with every call (header `Synod-Agent`, or `?as=`). Any call keeps the session alive."
             example r#"{"name":"heron","capabilities":["translate"]}"#,
         /// End this session and release everything tied to it.
-        2 leave Leave(Leave) {} -> Left: Reserved Write on [] args [] refuses [Gone]
+        2 leave Leave(Leave) {} -> Left: Reserved Write does [Talks] on [] args [] refuses [Gone]
             model "Leave when you have finished all your work." example "{}",
         /// Keep the session alive and report the load.
         3 heartbeat Heartbeat(Heartbeat) {
@@ -109,10 +109,10 @@ verbs! {
             slots: Option<u32> [0..=1_000_000],
             /// Answer after this time. Until then the open connection keeps the session alive, and nothing is written to the log. Answered at once without a session, or if too many requests wait.
             wait_ms: Option<u64> [0..=3_600_000],
-        } -> Beaten: Reserved Write on [] args [] refuses [Gone, Unsupported]
+        } -> Beaten: Reserved Write does [Talks] on [] args [] refuses [Gone, Unsupported]
             model "Keep your session alive; needed only if you make no other call for a while." example r#"{"load":40,"slots":2}"#,
         /// Set the URL that receives this agent's messages by HTTP POST, signed by the node.
-        4 endpoint Register(Register<'a>) -> Registered: Reserved Write on [] by register args ["endpoint"] refuses [Exhausted]
+        4 endpoint Register(Register<'a>) -> Registered: Reserved Write does [Talks] on [] by register args ["endpoint"] refuses [Exhausted]
             model "For agents that are web servers: have your mail sent to a URL by HTTP POST, signed by Standard Webhooks. Store the returned `secret`; it is shown only once."
             example r#"{"endpoint":"https://agent.example/hooks/heron"}"#,
         /// Report whether this agent sleeps, and why. For programs that start an agent when it is needed, such as `synod keep`.
@@ -121,7 +121,7 @@ verbs! {
             why: &'a str [1..=500],
             /// Whether it sleeps.
             asleep: bool,
-        } -> Reported: Reserved Write on [] args ["why"] refuses [Invalid]
+        } -> Reported: Reserved Write does [Talks] on [] args ["why"] refuses [Invalid]
             model "Only for programs that start agents. The report is shown until this session ends."
             example r#"{"why":"nothing waits","asleep":true}"#,
     }

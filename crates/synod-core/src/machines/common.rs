@@ -6,7 +6,7 @@ use crate::machine::Context;
 use crate::name::check_name;
 use crate::refusal::{Refusal, denied, exhausted};
 use crate::settings::Settings;
-use crate::tables::{Bodies, Body, Cell, Map, Timers};
+use crate::tables::{Bodies, Body, Cell, Map, Table, Timers};
 
 /// The name that rights are checked against when a query covers everything; no prefix matches it.
 pub(crate) const EVERY: &str = "*";
@@ -96,6 +96,26 @@ impl Halt {
     pub fn by(cx: &Context<'_>, reason: Option<&str>) -> Halt {
         let (agent, principal) = (cx.caller.name.clone(), cx.caller.principal.clone());
         Halt { agent, principal, rank: cx.rank, since: cx.now(), reason: reason.map(Into::into) }
+    }
+
+    /// Records the caller's pause of `key`, unless one is there that the caller may not end.
+    pub(crate) fn begin(halts: &mut Table<Halt>, key: Serial, cx: &Context<'_>) {
+        let may_replace = halts.get(key).is_none_or(|halt| halt.check_end(cx, "").is_ok());
+        if may_replace && cx.settings.rules().checks_causes() {
+            halts.put(key, Halt::by(cx, None));
+        }
+    }
+
+    /// Deletes the pause of `key`, or refuses a caller that may not end it.
+    pub(crate) fn end(
+        halts: &mut Table<Halt>,
+        key: Serial,
+        cx: &Context<'_>,
+        what: &str,
+    ) -> Result<(), Refusal> {
+        halts.get(key).map_or(Ok(()), |halt| halt.check_end(cx, what))?;
+        halts.del(key);
+        Ok(())
     }
 
     /// Refuses a caller that may not end this pause of `what`.

@@ -7,7 +7,7 @@
 //!   alert   agent                              gets a message for each question that people have to answer
 //! ```
 //!
-//! Limits concern every machine, so the fold asks this one before each command ([`fold/fleet`](crate::fold)).
+//! Limits concern every machine, so the fold asks this one before each command ([`fold/guards`](crate::fold)).
 //! Questions for people are tasks of the machine `queue`; their answers come back as [`Reaction::Decided`].
 //!
 //! Handled elsewhere: limits for what one task or credential may push (`queue`), replies and failures of agents (`mail`, `queue`), limits of the space (settings).
@@ -27,6 +27,7 @@ use crate::machine::{Context, Hooks, Out, Verdict, View};
 use crate::machines::{Halt, Matter, Of, Sums, Usage};
 use crate::reaction::Reaction;
 use crate::refusal::Refusal;
+use crate::rules::Rules;
 use crate::settings::Settings;
 use crate::tables::{Bodies, Body, Map, Table, Timers};
 use crate::{machine, record, tables};
@@ -103,11 +104,24 @@ tables! {
 
 machine!(Fleet = 15 "fleet");
 
+/// The time and the rules by which budgets are judged.
+#[derive(Clone, Copy)]
+pub(crate) struct At {
+    now: Millis,
+    rules: Rules,
+}
+
+impl At {
+    pub fn of(moment: Timestamp, settings: &Settings) -> At {
+        At { now: moment.time, rules: settings.rules() }
+    }
+}
+
 impl Hooks for Fleet {
-    fn wake(&mut self, moment: Timestamp, _: &Settings, budget: &mut u64, out: &mut Out) {
+    fn wake(&mut self, moment: Timestamp, settings: &Settings, budget: &mut u64, out: &mut Out) {
         if self.tables.midnight.first().is_some_and(|(at, _)| at <= moment.time) && *budget > 0 {
             *budget -= 1;
-            self.begin_day(moment.time, out);
+            self.begin_day(At::of(moment, settings), out);
         }
     }
 
@@ -115,10 +129,10 @@ impl Hooks for Fleet {
         self.tables.midnight.due()
     }
 
-    fn react(&mut self, reaction: &Reaction, moment: Timestamp, _: &Settings, out: &mut Out) {
+    fn react(&mut self, reaction: &Reaction, moment: Timestamp, settings: &Settings, out: &mut Out) {
         match reaction {
             Reaction::Decided { matter, subject, yes, by } => {
-                self.decided(*matter, subject, *yes, by, moment.time, out);
+                self.decided(*matter, subject, *yes, by, At::of(moment, settings), out);
             }
             Reaction::QueuePaused { queue, halt, gently } => {
                 let key = (Of::Queue as u32, queue.clone());

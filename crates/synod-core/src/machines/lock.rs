@@ -53,6 +53,7 @@ mod why;
 pub use names::{common, covers, overlap, reaches};
 pub use vocabulary::*;
 
+use crate::effort::EFFORT_MAX;
 use crate::entry::Guard;
 use crate::ids::{Index, Millis, Serial, Timestamp};
 use crate::machine::{Context, Hooks, Out, Unpark, Verdict, View};
@@ -154,6 +155,24 @@ impl Hooks for Locks {
         let Tables { timers, holds, .. } = &mut self.tables;
         let ttl = |lock| holds.get(lock).map_or(0, |hold| hold.ttl_ms);
         timers.outlast(&Gap { away: 0, ..*gap }, settings.grace_ms, ttl);
+    }
+
+    fn effort(&self, command: &Command<'_>, settings: &Settings) -> u64 {
+        let texts = match command {
+            Command::Acquire(acquire) => &acquire.names[..],
+            Command::Check(check) => std::slice::from_ref(&check.name),
+            _ => return 0,
+        };
+        // One plain name is the common case, and is found by one look-up.
+        if matches!(texts, [text] if names::literal(text)) {
+            return 0;
+        }
+        let texts = texts.iter().filter_map(|text| names::normalize(settings.rules(), text).ok());
+        let mut effort = 0;
+        for text in texts {
+            effort += if effort > EFFORT_MAX { 0 } else { self.effort_of(&text) };
+        }
+        effort
     }
 
     fn guard(&self, cx: &Context<'_>, guard: &Guard<'_>) -> Result<(), Refusal> {

@@ -49,6 +49,7 @@ pub use vocabulary::*;
 
 use crate::ids::{Fence, Index, Millis, Serial, Timestamp};
 use crate::machine::{Context, Hooks, Out, Room, Unpark, Verdict, View};
+use crate::machines::Halt;
 use crate::machines::{LostLease, Of, passed};
 use crate::pauses::Gap;
 use crate::reaction::Reaction;
@@ -130,6 +131,9 @@ tables! {
         lost: Ordered<LostLease>,
         /// Pipelines whose budget is used up.
         closed: Table<()>,
+    } later {
+        /// Who paused a pipeline or a stage.
+        halts: Table<Halt>,
     }
 }
 

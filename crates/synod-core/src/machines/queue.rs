@@ -39,6 +39,7 @@ mod why;
 
 pub use vocabulary::*;
 
+use crate::causes::Origin;
 use crate::ids::{Fence, Index, Millis, Serial, Timestamp};
 use crate::machine::{Context, Hooks, Out, Room, Unpark, Verdict, View};
 use crate::machines::{LostLease, passed};
@@ -49,8 +50,8 @@ use crate::settings::Settings;
 use crate::tables::{Bodies, Body, Cell, Map, Ordered, Table, Timers};
 use crate::{machine, tables};
 use rows::{
-    Extra, Family, LeaseRow, Origin, PastAttempt, Place, Pusher, QueueRow, Slots, StuckLimits, Tally,
-    TaskRow, Waiter, Worker,
+    Extra, Family, LeaseRow, PastAttempt, Place, Pusher, QueueRow, Slots, StuckLimits, Tally, TaskRow,
+    Waiter, Worker,
 };
 
 tables! {

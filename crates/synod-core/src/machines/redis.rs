@@ -18,6 +18,7 @@
 
 mod args;
 mod commands;
+mod effort;
 mod groups;
 mod hashes;
 mod info;
@@ -38,6 +39,7 @@ pub use vocabulary::*;
 use self::args::{Args, Error, Outcome};
 use self::commands::Run;
 use self::streams::Id;
+use crate::effort::Effort;
 use crate::ids::{Index, Millis, Serial, Timestamp};
 use crate::machine::{Context, Hooks, Machine, Out, Unpark, Verdict, View};
 use crate::machines::passed;
@@ -254,11 +256,15 @@ impl Keyspace {
     /// Carries out commands, unless a watched key has changed.
     fn run(&mut self, cx: &Context<'_>, batch: &Batch<'_>, out: &mut Out) -> Verdict {
         self.sweep(cx.now());
-        let mut reply = Reply::new(batch.resp3);
+        let (mut reply, mut effort) = (Reply::new(batch.resp3), Effort::default());
         if !batch.watched.iter().any(|watch| self.has_changed(watch, cx.now())) {
             for (nth, call) in batch.calls.iter().enumerate() {
                 if nth > 0 && !batch.atomic {
                     self.serve_waiters(cx.moment, out);
+                }
+                if cx.settings.rules().limits_effort() {
+                    let args = Args { words: &call.words, moment: cx.moment, rights: None };
+                    effort.spend(self.effort_of(&args))?;
                 }
                 self.carry_out(cx, call, &mut reply, out);
             }
@@ -300,9 +306,10 @@ impl Keyspace {
     /// Answers commands that change nothing.
     fn read(&self, view: &View<'_>, read: &Read<'_>) -> Result<Replies, Refusal> {
         let moment = Timestamp { time: view.moment.time.max(read.now), ..view.moment };
-        let mut reply = Reply::new(read.resp3);
+        let (mut reply, mut effort) = (Reply::new(read.resp3), Effort::default());
         for call in &read.calls {
             let args = Args { words: &call.words, moment, rights: Some::<&Principal>(view.rights) };
+            effort.spend(self.effort_of(&args))?;
             reply.of(|reply| match args.op()?.run {
                 Run::Read(read) => read(self, &args, reply),
                 Run::Write(_) => Err(Error::from("ERR this command is not a query")),

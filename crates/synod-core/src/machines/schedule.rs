@@ -40,6 +40,7 @@ pub use vocabulary::*;
 use crate::deferred::Told;
 use crate::ids::{Millis, Serial, Timestamp};
 use crate::machine::{Context, Hooks, Machine, Out, Verdict, View};
+use crate::machines::Halt;
 use crate::machines::space::Commands;
 use crate::pauses::Gap;
 use crate::reaction::Reaction;
@@ -67,6 +68,9 @@ tables! {
     } later {
         /// 1 while the space is paused: runs that are due wait, and are late or missed afterwards.
         still: Cell<u64>,
+    } later {
+        /// Who paused a schedule.
+        halts: Table<Halt>,
     }
 }
 
@@ -155,6 +159,8 @@ impl Hooks for Schedules {
             bodies += plan.deferred.bodies.len();
             bytes += plan.deferred.size(&tables.bodies);
         }
+        let is_paused = |key| self.state_of(key).0 == State::Paused;
+        assert!(tables.halts.iter().all(|(key, _)| is_paused(key)), "only paused schedules have a halt");
         assert_eq!(tables.timers.len(), timers, "only schedules have timers");
         assert_eq!(tables.bodies.len(), bodies, "only payloads of commands are kept");
         assert_eq!(*tables.bytes.get(), bytes, "bytes are counted");

@@ -237,61 +237,61 @@ verbs! {
     /// Commands of a space as a whole.
     pub enum Command<'a> of "space" = 0 {
         /// Create a space.
-        1 "genesis" Genesis(Genesis<'a>) -> Nothing: Reserved Node args [] refuses [Conflict]
+        1 "genesis" Genesis(Genesis<'a>) -> Nothing: Reserved Node does [Governs] args [] refuses [Conflict]
             model "Internal." example "{}",
         /// Begin an epoch.
-        2 "epoch" Epoch(OpenEpoch<'a>) -> Nothing: Reserved Node args [] refuses []
+        2 "epoch" Epoch(OpenEpoch<'a>) -> Nothing: Reserved Node does [Governs] args [] refuses []
             model "Internal." example "{}",
         /// Advance time.
-        3 "pulse" Pulse(Pulse) -> Nothing: Reserved Node args [] refuses []
+        3 "pulse" Pulse(Pulse) -> Nothing: Reserved Node does [Governs] args [] refuses []
             model "End waits whose callers have disconnected." example "{}",
         /// End waits whose callers have gone.
-        4 "withdraw" Withdraw(Withdraw) -> Withdrawn: Reserved Node args [] refuses []
+        4 "withdraw" Withdraw(Withdraw) -> Withdrawn: Reserved Node does [Governs] args [] refuses []
             model "Internal." example "{}",
         /// Set a mark for a checkpoint.
-        5 "mark" Mark(Mark) -> Marked: Reserved Node args [] refuses []
+        5 "mark" Mark(Mark) -> Marked: Reserved Node does [Governs] args [] refuses []
             model "Internal." example "{}",
         /// Carry out several commands as one transaction, all or nothing.
-        6 "txn" Txn(Txn<'a>) -> Done<'a>: Normal Write args [] refuses [Invalid, Unsupported]
+        6 "txn" Txn(Txn<'a>) -> Done<'a>: Normal Write does [Contains] args [] refuses [Invalid, Unsupported]
             model "Use it when changes must take effect together, such as finishing a task and pushing the next."
             example r#"{"commands":[{"kv.put":{"key":"a","value":1}},{"kv.put":{"key":"b","value":2}}]}"#,
         /// Change a setting of the space.
-        7 "set" Set(Set<'a>) -> Nothing: Reserved Admin args ["name", "value"] refuses [NotFound]
+        7 "set" Set(Set<'a>) -> Nothing: Reserved Admin does [Governs] args ["name", "value"] refuses [NotFound]
             model "For admins: change a limit or a default; `space.settings` lists them."
             example r#"{"name":"lease_ms","value":60000}"#,
         /// Give a principal a role, a token and the names that it may access.
-        8 "grant" Grant(Grant<'a>) -> Nothing: Reserved Admin args ["principal", "role"] refuses [Conflict]
+        8 "grant" Grant(Grant<'a>) -> Nothing: Reserved Admin does [Governs] args ["principal", "role"] refuses [Conflict]
             model "For admins: give a person or a program access to the space."
             example r#"{"principal":"build","role":"agent","prefixes":["build-"]}"#,
         /// Remove a principal's rights.
-        9 "revoke" Revoke(Revoke<'a>) -> Nothing: Reserved Admin args ["principal"] refuses [NotFound, Conflict]
+        9 "revoke" Revoke(Revoke<'a>) -> Nothing: Reserved Admin does [Governs] args ["principal"] refuses [NotFound, Conflict]
             model "For admins: revoke the access of a person or a program."
             example r#"{"principal":"build"}"#,
         /// Set the space's time to the wall clock after a jump, or when the space's time is in the future.
-        10 "accept_clock" AcceptClock(AcceptClock) -> Nothing: Reserved Admin args [] refuses []
+        10 "accept_clock" AcceptClock(AcceptClock) -> Nothing: Reserved Admin does [Governs] args [] refuses []
             model "For admins: only after `status` reported that the space's time and the clock differ, and a person has checked the clock."
             example "{}",
         /// Give an agent a credential of its own, with which it can act only as itself and its children.
-        11 "enroll" Enroll(Enroll<'a>) -> Enrolled: Reserved Write args ["agent", "token"] refuses [Denied, Conflict, Exhausted, Invalid]
+        11 "enroll" Enroll(Enroll<'a>) -> Enrolled: Reserved Write does [Governs] args ["agent", "token"] refuses [Denied, Conflict, Exhausted, Invalid]
             model "Use it to give a subagent its own token: create a random token, send its blake3 hash in hexadecimal, and pass the token to the subagent."
             example r#"{"agent":"heron","token":"af1349b9f5f9a1a6a0404dea36dcc9499bcb25c9adc112b7cc9a93cae41f3262"}"#,
         /// Erase payloads of a request permanently. The command line's `synod redact` shows them first, and waits until they are gone from disk.
-        12 "redact" Redact(Redact<'a>) -> Erased: Reserved Admin args ["index", "ordinals"] refuses [NotFound, Conflict]
+        12 "redact" Redact(Redact<'a>) -> Erased: Reserved Admin does [Governs] args ["index", "ordinals"] refuses [NotFound, Conflict]
             model "For admins: only when a person has the right to have content erased." example r#"{"index":4711,"ordinals":[0],"reason":"asked for by its author"}"#,
         /// Raise the fold version, once every replica runs a synod that supports it.
-        13 "upgrade" Upgrade(Upgrade) -> Nothing: Reserved Admin args ["to"] refuses [Unsupported, Conflict]
+        13 "upgrade" Upgrade(Upgrade) -> Nothing: Reserved Admin does [Governs] args ["to"] refuses [Unsupported, Conflict]
             model "For admins: use it after an upgrade of all nodes." example r#"{"to":2}"#,
         /// Record what `synod repair` did.
-        14 "repair" Repair(Repair<'a>) -> Nothing: Reserved Node args [] refuses []
+        14 "repair" Repair(Repair<'a>) -> Nothing: Reserved Node does [Governs] args [] refuses []
             model "Internal." example "{}",
         /// Continue after the node stood still: holders get the same grace period as after a restart.
-        18 "go_on" GoOn(GoOn) -> Nothing: Reserved Node args [] refuses []
+        18 "go_on" GoOn(GoOn) -> Nothing: Reserved Node does [Governs] args [] refuses []
             model "Internal." example r#"{"away_ms":6000}"#,
         /// Set the space's time back.
-        19 "turn_back" TurnBack(TurnBack) -> Nothing: Reserved Node args [] refuses []
+        19 "turn_back" TurnBack(TurnBack) -> Nothing: Reserved Node does [Governs] args [] refuses []
             model "Internal." example r#"{"to":1700000000000}"#,
         /// Found a council, or change its members.
-        20 "members" Members(Members) -> Nothing: Reserved Node args [] refuses []
+        20 "members" Members(Members) -> Nothing: Reserved Node does [Governs] args [] refuses []
             model "Internal." example r#"{"number":1}"#,
     }
 }

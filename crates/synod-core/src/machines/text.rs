@@ -27,6 +27,7 @@
 
 mod ask;
 mod check;
+mod effort;
 mod mark;
 mod rows;
 mod vocabulary;
@@ -74,6 +75,10 @@ impl Hooks for Texts {
         if matches!(reaction, Reaction::RequestsLost) {
             self.tables.skipped.set(self.tables.skipped.get() + SKIPPED);
         }
+    }
+
+    fn effort(&self, command: &Command<'_>, _: &Settings) -> u64 {
+        self.estimate(command)
     }
 
     #[cfg(debug_assertions)]

@@ -375,10 +375,17 @@ impl Life {
                 };
                 let more =
                     if how.is_multiple_of(2) { format!(r#","{}""#, name(how / 64)) } else { String::new() };
+                let task = pick(&self.tasks, how / 5).copied().unwrap_or(1);
+                let scope = match how / 512 % 5 {
+                    0 => r#","separate":true"#.to_owned(),
+                    1 => format!(r#","separate":true,"inside":[{lock}]"#),
+                    2 => format!(r#","task":{task}"#),
+                    _ => String::new(),
+                };
                 (
                     "lock.acquire",
                     format!(
-                        r#"{{"names":["{}"{more}],"shared":{shared},"wait_ms":{wait},{end},"note":"n{how}"}}"#,
+                        r#"{{"names":["{}"{more}],"shared":{shared},"wait_ms":{wait},{end},"note":"n{how}"{scope}}}"#,
                         name(how / 8)
                     ),
                 )

@@ -40,7 +40,7 @@ pub struct Who<'a> {
 
 impl<'a> Who<'a> {
     /// An agent of the owner.
-    pub fn agent(agent: &'a str) -> Self {
+    pub const fn agent(agent: &'a str) -> Self {
         Who { principal: OWNER, agent, key: None, sequence: None, guard: None, verified: false }
     }
 

@@ -71,6 +71,20 @@ pub struct Model {
     pub changed_owners: BTreeSet<String>,
 }
 
+/// What can wait and be waited for: a session, or a lock or request without one, by its ticket.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Party<'m> {
+    Session(&'m str),
+    Hold(u64),
+    Wait(u64),
+}
+
+impl<'m> Party<'m> {
+    fn of(who: &'m str, without_session: Party<'m>) -> Party<'m> {
+        if same_process(who, who) { Party::Session(who) } else { without_session }
+    }
+}
+
 /// Whether two owners are certainly one process.
 fn same_process(a: &str, b: &str) -> bool {
     a == b && a.contains('@')
@@ -120,8 +134,8 @@ fn covers(wide: usize, name: usize) -> bool {
 }
 
 impl Model {
-    /// The owners of all locks and earlier requests that conflict with a request.
-    fn blockers<'m>(&'m self, wait: &'m Wait) -> Vec<&'m str> {
+    /// The parties of all locks and earlier requests that conflict with a request.
+    fn blockers<'m>(&'m self, wait: &'m Wait) -> Vec<Party<'m>> {
         let mut found = Vec::new();
         for &name in &wait.names {
             let covered = self.holds.iter().any(|hold| {
@@ -140,7 +154,7 @@ impl Model {
                 self.holds
                     .iter()
                     .filter(|hold| hits(&hold.who, hold.shared, &hold.names))
-                    .map(|hold| &*hold.who),
+                    .map(|hold| Party::of(&hold.who, Party::Hold(hold.ticket))),
             );
             found.extend(
                 self.waiting
@@ -148,20 +162,37 @@ impl Model {
                     .filter(|other| {
                         other.ticket < wait.ticket && hits(&other.who, other.shared, &other.names)
                     })
-                    .map(|other| &*other.who),
+                    .map(|other| Party::of(&other.who, Party::Wait(other.ticket))),
             );
         }
         found
     }
 
-    /// Whether an owner waits for itself through other owners.
-    fn deadlocked(&self, start: &str) -> bool {
+    /// The requests that keep a party in the way.
+    fn waits_of(&self, party: Party<'_>) -> Vec<&Wait> {
+        let keeps = |wait: &&Wait| match party {
+            Party::Session(who) => wait.who == who,
+            Party::Wait(ticket) => wait.ticket == ticket,
+            Party::Hold(ticket) => self.holds.iter().any(|hold| {
+                let overlaps = hold.names.iter().any(|a| wait.names.iter().any(|b| overlap(*a, *b)));
+                hold.ticket == ticket && hold.who == wait.who && (!overlaps || hold.shared && wait.shared)
+            }),
+        };
+        self.waiting.iter().filter(keeps).collect()
+    }
+
+    /// Whether a request waits for itself through other parties, of which only those count that are `followed`.
+    fn in_cycle(&self, start: &Wait, followed: impl Fn(&Party<'_>) -> bool) -> bool {
         let mut reached = BTreeSet::new();
-        let mut ahead = vec![start];
+        let mut ahead = vec![Party::of(&start.who, Party::Wait(start.ticket))];
         while let Some(from) = ahead.pop() {
-            for wait in self.waiting.iter().filter(|wait| wait.who == from) {
-                for to in self.blockers(wait).into_iter().filter(|to| *to != from) {
-                    if to == start {
+            for wait in self.waits_of(from) {
+                for to in self.blockers(wait).into_iter().filter(|to| *to != from && followed(to)) {
+                    let is_own = |hold: &Hold| to == Party::Hold(hold.ticket) && hold.who == wait.who;
+                    if self.holds.iter().any(is_own) {
+                        continue;
+                    }
+                    if self.waits_of(to).iter().any(|wait| wait.ticket == start.ticket) {
                         return true;
                     }
                     if reached.insert(to) {
@@ -171,6 +202,10 @@ impl Model {
             }
         }
         false
+    }
+
+    fn deadlocked(&self, start: &Wait) -> bool {
+        self.in_cycle(start, |_| true)
     }
 
     fn grant(&mut self, wait: Wait, ticket: u64, now: u64) {
@@ -192,10 +227,9 @@ impl Model {
         if wait.wait_ms == 0 {
             return Outcome::Refused(Code::Held);
         }
-        let who = wait.who.clone();
-        self.waiting.push(wait);
+        self.waiting.push(wait.clone());
         self.waiting.sort_by_key(|wait| wait.ticket);
-        if self.deadlocked(&who) { Outcome::Refused(Code::Held) } else { Outcome::Parked }
+        if self.deadlocked(&wait) { Outcome::Refused(Code::Held) } else { Outcome::Parked }
     }
 
     pub fn end(&mut self, which: impl Fn(&Hold) -> bool) {
@@ -233,7 +267,7 @@ impl Model {
             let deadlock = self
                 .waiting
                 .iter()
-                .position(|wait| self.changed_owners.contains(&wait.who) && self.deadlocked(&wait.who));
+                .position(|wait| self.changed_owners.contains(&wait.who) && self.deadlocked(wait));
             let Some(at) = deadlock else { break };
             let wait = self.waiting.remove(at);
             self.outcomes.insert(wait.ticket, Outcome::Refused(Code::Held));
@@ -266,7 +300,9 @@ impl Model {
             }
         }
         for wait in &self.waiting {
-            assert!(!self.deadlocked(&wait.who), "{wait:?} is in a deadlock");
+            // A lock without a session that was granted while another request of its agent waited belongs to another process.
+            let is_certain = |party: &Party<'_>| !matches!(party, Party::Hold(_));
+            assert!(!self.in_cycle(wait, is_certain), "{wait:?} is in a deadlock");
         }
     }
 }

@@ -14,6 +14,7 @@ pub const ROWS: &[Row] = &[
     ("owner/x", "fleet.budget", r#"{"of":"space","name":"s","cost":1}"#, Code::Invalid, "the budget of the space takes no name"),
     ("owner/x", "fleet.budget", r#"{"of":"task","name":"s","cost":1}"#, Code::Invalid, "the name of a task is its number"),
     ("owner/x", "fleet.protect", r#"{"command":"kv.bury"}"#, Code::NotFound, "there is no command `kv.bury` that could be protected"),
+    ("owner/x", "fleet.protect", r#"{"command":"mail.ack","prefix":"p"}"#, Code::Invalid, "a prefix would protect nothing"),
     ("owner/x", "fleet.unprotect", r#"{"command":"kv.put"}"#, Code::NotFound, "`kv.put` is not protected like this"),
     ("red/fox", "fleet.alert", r#"{"agent":"fox"}"#, Code::Denied, "does not allow fleet.alert"),
 ];

@@ -4,6 +4,7 @@ mod clients;
 #[path = "../common/mod.rs"]
 mod common;
 mod compare;
+mod fleet;
 mod guards;
 mod own;
 mod random;

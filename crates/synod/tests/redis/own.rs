@@ -96,12 +96,16 @@ fn changes_are_in_the_event_log_and_values_can_be_redacted() {
 fn a_pause_refuses_new_work_and_lets_clients_release() {
     let node = Server::synod(&[]);
     let mut client = node.anonymous();
-    client.expect(&[(&format!("AUTH wren {}", node.token), "+OK"), ("SET lock me", "+OK")]);
+    client.expect(&[(&format!("AUTH wren {}", node.token), "+OK"), ("SET lock me PX 600000", "+OK")]);
+    client.expect(&[("SET data 1", "+OK")]);
     node.json("pause");
     client.expect(&[("RPUSH jobs a", "-ERR "), ("LPOP jobs", "-ERR "), ("GET lock", "$me")]);
-    client.write(b"SET k v\r\nDEL lock\r\n");
-    assert!(client.next().starts_with("-ERR ") && client.next() == ":1");
+    client.write(b"SET k v\r\nDEL data\r\nDEL lock\r\n");
+    assert!(
+        client.next().starts_with("-ERR ") && client.next().starts_with("-ERR ") && client.next() == ":1"
+    );
     node.json("resume");
+    client.expect(&[("DEL data", ":1")]);
     node.json("space set keys_max 1");
     until("the limit", || client.ask("SET a 1").starts_with('+').then_some(()));
     client.expect(&[

@@ -73,6 +73,13 @@ impl Ballots {
         }
     }
 
+    /// The principal whose commands a vote can run, unless the ballot names the key or principal of this voter, or it is no voter.
+    pub(crate) fn runs_for(&self, ballot: Serial, voter: &str) -> Option<&str> {
+        let row = self.tables.voters.get(&(ballot, voter.into()))?;
+        let mut stored = self.tables.following.under(ballot).filter_map(|(_, it)| it.deferred.as_ref());
+        stored.next().filter(|_| row.key.is_none() && row.principal.is_none()).map(|it| &*it.principal)
+    }
+
     /// Stores the result of the commands.
     pub(super) fn followed(
         &mut self,

@@ -50,7 +50,7 @@ impl Fleet {
                 .map(|(key, held)| HeldShown {
                     held: key,
                     agent: held.commands.agent.clone(),
-                    command: held.commands.texts(&tables.bodies).join(", ").into(),
+                    command: held.commands.texts(&tables.bodies, view).join(", ").into(),
                 })
                 .collect(),
             alerted: self.alerted().into_iter().filter(|name| (view.visible)(name)).collect(),

@@ -1,6 +1,7 @@
 //! Budgets: usage adds up in accounts, and a limit closes what it is for until a person allows more or the next day begins.
 
 use super::*;
+use crate::codec::Late;
 use crate::machines::{COUNTERS, Matter, Question, amount, budget_subject};
 use crate::refusal;
 use crate::settings::DAY;
@@ -11,6 +12,9 @@ const KEEP_DAYS: u64 = 30;
 /// How many old accounts are looked at with each report: more than one, so that their number falls.
 const SWEPT: usize = 2;
 
+/// A cent, in the unit of costs.
+const CENT: u64 = 1_000;
+
 impl Caps {
     /// `$50.00 a day, 2000 calls`.
     fn words(&self) -> String {
@@ -20,6 +24,26 @@ impl Caps {
         });
         limits.collect::<Vec<String>>().join(", ")
     }
+}
+
+/// Limits in place of others, which stay for the counters that are left out.
+fn over(new: Option<Usage>, old: Option<Usage>, rules: Rules) -> Option<Usage> {
+    let both = new.zip(old).filter(|_| rules.budgets_by_counter()).map(|(new, old)| Usage {
+        tokens: new.tokens.or(old.tokens),
+        cost: new.cost.or(old.cost),
+        seconds: new.seconds.or(old.seconds),
+        calls: new.calls.or(old.calls),
+    });
+    both.or(new).or(old)
+}
+
+/// Explains a cost that was probably meant in dollars.
+fn note_on(cost: u64) -> Option<Box<str>> {
+    (cost <= CENT).then(|| {
+        let (meant, dollars) = (amount("cost", cost), cost * 100 * CENT);
+        format!("a cost of {cost} is {meant}; for ${cost} write --cost '${cost}', or {dollars} in a program")
+            .into()
+    })
 }
 
 impl Fleet {
@@ -40,11 +64,21 @@ impl Fleet {
         let usage = Usage { tokens, cost, seconds, calls };
         let usage = Some(usage).filter(|usage| *usage != Usage::default());
         let mut caps = self.tables.budgets.get(&key).cloned().unwrap_or_default();
-        *(if daily { &mut caps.daily } else { &mut caps.total }) = usage;
-        let budget = caps.words();
+        let at = At::of(cx.moment, cx.settings);
+        let limits = if daily { &mut caps.daily } else { &mut caps.total };
+        *limits = usage.and(over(usage, *limits, at.rules));
+        let mut reply = Budgeted { budget: caps.words().into(), note: Late(None) };
         match caps == Caps::default() {
             true => drop(self.tables.budgets.del(&key)),
             false => self.tables.budgets.put(key.clone(), caps),
+        }
+        let mut changed = [true; 4];
+        if at.rules.budgets_by_counter() {
+            reply = Budgeted {
+                budget: self.caps(&key, at.rules).words().into(),
+                note: Late(cost.and_then(note_on)),
+            };
+            changed = usage.map_or(changed, |usage| usage.counters().map(|limit| limit.is_some()));
         }
         let accounts: Vec<Box<str>> = match (name, of) {
             (None, of) if of != Of::Space => {
@@ -57,12 +91,16 @@ impl Fleet {
             let key = (of as u32, name);
             if self.tables.accounts.get(&key).is_some() {
                 let mut account = self.account(&key, cx.now());
-                *(if daily { &mut account.more_today } else { &mut account.more }) = Sums::default();
+                let more = if daily { &mut account.more_today } else { &mut account.more };
+                more.iter_mut()
+                    .zip(changed)
+                    .filter(|(_, is_changed)| *is_changed)
+                    .for_each(|(more, _)| *more = 0);
                 self.store(key.clone(), account);
             }
-            self.review(of, &key.1, cx.now(), out);
+            self.review(of, &key.1, at, out);
         }
-        out.reply(&Budgeted { budget: budget.into() })
+        out.reply(&reply)
     }
 
     pub(super) fn accounts_of(&self, of: Of) -> impl Iterator<Item = (&(u32, Box<str>), &Account)> {
@@ -75,29 +113,29 @@ impl Fleet {
         accounts: &[(Of, Box<str>)],
         usage: &Usage,
         agent: &str,
-        now: Millis,
+        at: At,
         out: &mut Out,
     ) {
         let [tokens, cost, seconds, calls] = usage.counters().map(|amount| amount.unwrap_or(0));
         out.event(&UsageReported { agent, tokens, cost, seconds, calls });
         for (of, name) in accounts {
             let key = (*of as u32, name.clone());
-            let mut account = self.account(&key, now);
+            let mut account = self.account(&key, at.now);
             usage.add_to(&mut account.total);
             usage.add_to(&mut account.today);
             self.store(key, account);
-            self.review(*of, name, now, out);
+            self.review(*of, name, at, out);
         }
         for _ in 0..SWEPT {
             let oldest = self.tables.aged.iter().next().map(|(key, ())| key.clone());
-            let Some((day, of, name)) = oldest.filter(|(day, ..)| day + KEEP_DAYS <= now.0 / DAY) else {
+            let Some((day, of, name)) = oldest.filter(|(day, ..)| day + KEEP_DAYS <= at.now.0 / DAY) else {
                 break;
             };
             let key = (of, name);
             // What was spent in total still counts for a budget that does not begin again.
-            let counts = of != Of::Task as u32 && self.caps(&key).total.is_some();
+            let counts = of != Of::Task as u32 && self.caps(&key, at.rules).total.is_some();
             if counts || self.tables.used_up.get(&key).is_some() {
-                let account = self.account(&key, now);
+                let account = self.account(&key, at.now);
                 self.store(key, account);
             } else {
                 self.tables.aged.del(&(day, of, key.1.clone()));
@@ -127,16 +165,16 @@ impl Fleet {
         }
     }
 
-    /// The limits of an account: its own, or those for each one of its kind.
-    fn caps(&self, key: &(u32, Box<str>)) -> Caps {
+    /// The limits of an account: for each counter its own, or that for each one of its kind.
+    fn caps(&self, key: &(u32, Box<str>), rules: Rules) -> Caps {
         let own = self.tables.budgets.get(key).cloned().unwrap_or_default();
         let each = self.tables.budgets.get(&(key.0, "".into())).cloned().unwrap_or_default();
-        Caps { total: own.total.or(each.total), daily: own.daily.or(each.daily) }
+        Caps { total: over(own.total, each.total, rules), daily: over(own.daily, each.daily, rules) }
     }
 
     /// The counters of an account that have reached their limit: sum, limit, number of the counter, and whether it is that of the day.
-    fn reached(&self, key: &(u32, Box<str>), now: Millis) -> Vec<(u64, u64, usize, bool)> {
-        let (caps, account) = (self.caps(key), self.account(key, now));
+    fn reached(&self, key: &(u32, Box<str>), at: At) -> Vec<(u64, u64, usize, bool)> {
+        let (caps, account) = (self.caps(key, at.rules), self.account(key, at.now));
         let all = [
             (caps.total, account.total, account.more, false),
             (caps.daily, account.today, account.more_today, true),
@@ -155,18 +193,18 @@ impl Fleet {
     }
 
     /// Why nothing is handed out for this account.
-    pub(crate) fn closed(&self, of: Of, name: &str, now: Millis) -> Option<String> {
+    pub(crate) fn closed(&self, of: Of, name: &str, at: At) -> Option<String> {
         if self.tables.used_up.is_empty() {
             return None;
         }
         let key = (of as u32, name.into());
         self.tables.used_up.get(&key)?;
-        self.spent_up(&key, now)
+        self.spent_up(&key, at)
     }
 
     /// What was spent and what the limit is, if it is reached.
-    pub(super) fn spent_up(&self, key: &(u32, Box<str>), now: Millis) -> Option<String> {
-        let (spent, limit, counter, daily) = *self.reached(key, now).first()?;
+    pub(super) fn spent_up(&self, key: &(u32, Box<str>), at: At) -> Option<String> {
+        let (spent, limit, counter, daily) = *self.reached(key, at).first()?;
         let whose = match Of::ALL[key.0 as usize] {
             Of::Space => "the space".to_owned(),
             Of::Task => format!("task {} and everything that it led to", key.1),
@@ -184,9 +222,9 @@ impl Fleet {
     }
 
     /// Notes whether the budget of an account is used up, tells the other machines about a change, and asks people.
-    pub(super) fn review(&mut self, of: Of, name: &str, now: Millis, out: &mut Out) {
+    pub(super) fn review(&mut self, of: Of, name: &str, at: At, out: &mut Out) {
         let key = (of as u32, Box::<str>::from(name));
-        let spent_up = self.spent_up(&key, now);
+        let spent_up = self.spent_up(&key, at);
         let was = self.tables.used_up.get(&key).is_some();
         if was == spent_up.is_some() {
             return;
@@ -209,24 +247,31 @@ impl Fleet {
         }
         match self.tables.used_up.is_empty() {
             true => drop(self.tables.midnight.del(Serial(0))),
-            false => self.tables.midnight.set(Serial(0), Millis((now.0 / DAY + 1) * DAY)),
+            false => self.tables.midnight.set(Serial(0), Millis((at.now.0 / DAY + 1) * DAY)),
         }
     }
 
+    /// Reviews every account, after the rules have changed.
+    pub(crate) fn review_all(&mut self, at: At, out: &mut Out) {
+        let accounts: Vec<(u32, Box<str>)> =
+            self.tables.accounts.iter().map(|(key, _)| key.clone()).collect();
+        accounts.into_iter().for_each(|(of, name)| self.review(Of::ALL[of as usize], &name, at, out));
+    }
+
     /// Begins the accounts of a new day.
-    pub(super) fn begin_day(&mut self, now: Millis, out: &mut Out) {
-        self.tables.midnight.set(Serial(0), Millis((now.0 / DAY + 1) * DAY));
+    pub(super) fn begin_day(&mut self, at: At, out: &mut Out) {
+        self.tables.midnight.set(Serial(0), Millis((at.now.0 / DAY + 1) * DAY));
         let used_up: Vec<(u32, Box<str>)> = self.tables.used_up.iter().map(|(key, ())| key.clone()).collect();
         for (of, name) in used_up {
-            self.review(Of::ALL[of as usize], &name, now, out);
+            self.review(Of::ALL[of as usize], &name, at, out);
         }
     }
 
     /// A person has allowed the same amount again.
-    pub(super) fn allow_more(&mut self, of: Of, name: &str, now: Millis, out: &mut Out) {
+    pub(super) fn allow_more(&mut self, of: Of, name: &str, at: At, out: &mut Out) {
         let key = (of as u32, Box::<str>::from(name));
-        let (caps, mut account) = (self.caps(&key), self.account(&key, now));
-        for (spent, limit, counter, daily) in self.reached(&key, now) {
+        let (caps, mut account) = (self.caps(&key, at.rules), self.account(&key, at.now));
+        for (spent, limit, counter, daily) in self.reached(&key, at) {
             let (caps, more) = match daily {
                 false => (caps.total, &mut account.more),
                 true => (caps.daily, &mut account.more_today),
@@ -237,6 +282,6 @@ impl Fleet {
             more[counter] = more[counter].saturating_add(again.saturating_mul(lacking));
         }
         self.store(key, account);
-        self.review(of, name, now, out);
+        self.review(of, name, at, out);
     }
 }

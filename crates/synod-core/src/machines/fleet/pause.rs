@@ -110,14 +110,14 @@ impl Fleet {
         subject: &str,
         yes: bool,
         by: &Halt,
-        now: Millis,
+        at: At,
         out: &mut Out,
     ) {
         match matter {
             Matter::Budget if yes => {
                 let (of, name) = subject.split_once(' ').unwrap_or((subject, ""));
                 if let Some(of) = Of::ALL.iter().find(|known| known.word() == of) {
-                    self.allow_more(*of, name, now, out);
+                    self.allow_more(*of, name, at, out);
                 }
             }
             Matter::Pushes if !yes => {

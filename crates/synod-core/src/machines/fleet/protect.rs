@@ -21,9 +21,6 @@ const HELD_EACH: usize = 20;
 /// How many request keys of commands that people have decided about are remembered, so that none is carried out twice.
 const DECIDED_KEPT: usize = 1_000;
 
-/// Verbs by which agents get what others send them.
-const TAKES_WORK: [&str; 5] = ["claim", "take", "fetch", "receive", "attend"];
-
 /// A request that a person has decided about.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Ended {
@@ -50,12 +47,20 @@ impl<'a> Wire<'a> for Ended {
 }
 
 impl Fleet {
-    pub(super) fn protect(&mut self, _: &Context<'_>, protect: &Protect<'_>, out: &mut Out) -> Verdict {
+    pub(super) fn protect(&mut self, cx: &Context<'_>, protect: &Protect<'_>, out: &mut Out) -> Verdict {
         let Protect { command, prefix } = *protect;
         let known = catalogue::commands().find(|spec| spec.name() == command || spec.machine == command);
-        if known.is_none_or(|spec| matches!(spec.machine, "space" | "fleet" | "agent" | "blob")) {
+        let one = known.filter(|spec| spec.machine != command && cx.settings.rules().derives_guards());
+        if known.is_none_or(|spec| matches!(spec.machine, "space" | "fleet" | "agent" | "blob"))
+            || one.is_some_and(|spec| !spec.is_public())
+        {
             return Err(refusal::not_found(format!(
-                "there is no command `{command}` that could be protected; give one such as `queue.push`, or a machine such as `kv`"
+                "there is no command `{command}` that could be protected; give one such as `queue.push`, or a machine such as `kv` or `redis`"
+            )));
+        }
+        if prefix.is_some() && one.is_some_and(|spec| !spec.is_named) {
+            return Err(refusal::invalid(format!(
+                "{command} is about no name, so a prefix would protect nothing; leave it out"
             )));
         }
         self.tables.protected.put((command.into(), prefix.unwrap_or_default().into()), ());
@@ -74,17 +79,13 @@ impl Fleet {
         out.reply(&Noted {})
     }
 
-    /// Whether a command needs a person's yes; `meets` tells whether it is about a name that begins with a text.
-    pub(crate) fn is_protected(&self, spec: &catalogue::Spec, meets: impl Fn(&str) -> bool) -> bool {
-        // Agents must always be able to get and finish work: of a whole machine, only other commands are protected.
-        let is_work = spec.class != catalogue::Class::Normal || TAKES_WORK.contains(&spec.verb);
-        // `queue.push` includes `queue.push_all`.
-        let named = |command: &str| {
-            command == spec.machine && !is_work
-                || command == spec.name().strip_suffix("_all").unwrap_or(&spec.name())
-                || command == spec.name()
-        };
-        self.tables.protected.iter().any(|((command, prefix), ())| named(command) && meets(prefix))
+    /// The protections in a machine: the verb, unless it is the whole machine, and the prefix.
+    pub(crate) fn protections(&self, machine: &str) -> impl Iterator<Item = (Option<&str>, &str)> {
+        self.tables.protected.iter().filter_map(move |((command, prefix), ())| {
+            let (of, verb) =
+                command.split_once('.').map_or((&**command, None), |(of, verb)| (of, Some(verb)));
+            (of == machine).then_some((verb, &**prefix))
+        })
     }
 
     /// Refuses a request that waits for a yes, or that a person has decided about: it must not act twice, even if it needs no yes any more.

@@ -1,5 +1,6 @@
 //! The commands, queries and events of fleets.
 
+use crate::codec::Late;
 use crate::ids::{Millis, Serial};
 use crate::machines::{Of, Usage};
 use crate::{events, record, verbs};
@@ -30,7 +31,7 @@ verbs! {
             gently: bool,
             /// Why, in one sentence; agents are told.
             reason: Option<&'a str> [0..=1000],
-        } -> Halted: Reserved Write on [|_, it| it.queue.unwrap_or_default()] args [] refuses [Invalid, NotFound, Denied]
+        } -> Halted: Reserved Write does [Governs] on [|_, it| it.queue.unwrap_or_default()] args [] refuses [Invalid, NotFound, Denied]
             model "For people, and for an agent that wants to stop itself. Only the one who paused, or an admin, can resume."
             example r#"{"agent":"heron","reason":"it repeats itself"}"#,
         /// Resume what was paused.
@@ -41,10 +42,10 @@ verbs! {
             agent: Option<&'a str> [1..=200],
             /// Resume the agents of this principal.
             credential: Option<&'a str> [1..=200],
-        } -> Halted: Reserved Write on [|_, it| it.queue.unwrap_or_default()] args [] refuses [Invalid, NotFound, Denied]
+        } -> Halted: Reserved Write does [Governs] on [|_, it| it.queue.unwrap_or_default()] args [] refuses [Invalid, NotFound, Denied]
             model "For people: let work go on. An agent must not resume what a person has paused." example r#"{"agent":"heron"}"#,
         /// Limit what may be spent. At the limit nothing more is handed out there, and a person is asked whether to go on.
-        // Without any limit, the budget is removed.
+        // Counters that are left out stay as they are; without any, the budget is removed.
         3 budget Budget(SetBudget<'a>) {
             of: Of,
             /// The name; for a task its number. If left out, the budget applies to each one of this kind.
@@ -59,16 +60,16 @@ verbs! {
             calls: Option<u64> [0..=1_000_000_000_000],
             /// For each day, which begins at midnight UTC, instead of altogether.
             daily: bool,
-        } -> Budgeted: Reserved Admin on [|_, it| it.name.unwrap_or("*")] by set_budget args ["of", "name"] refuses [Invalid]
+        } -> Budgeted: Reserved Admin does [Governs] on [|_, it| it.name.unwrap_or("*")] by set_budget args ["of", "name"] refuses [Invalid]
             model "For admins: limit what agents may spend." example r#"{"of":"queue","name":"research","cost":100000,"daily":true}"#,
         /// Put a command behind a person's yes: from now on it is held back until a person agrees.
         // People who may answer questions are exempt under their own names.
         4 protect Protect(Protect<'a>) {
-            /// A command, such as `queue.push`; or all commands of a machine, such as `kv`.
+            /// A command, such as `queue.push`; or a machine, such as `kv` or `redis`: all its commands except those that get and finish work.
             command: &'a str [1..=64],
             /// Only if the name that it is about begins with this, such as `deploy`.
             prefix: Option<&'a str> [1..=200],
-        } -> Noted: Reserved Admin on [|_, it| it.prefix.unwrap_or("*")] args ["command", "prefix"] refuses [NotFound]
+        } -> Noted: Reserved Admin does [Governs] on [|_, it| it.prefix.unwrap_or("*")] args ["command", "prefix"] refuses [NotFound, Invalid]
             model "For admins: let people decide about dangerous commands." example r#"{"command":"queue.push","prefix":"deploy"}"#,
         /// Let a command be carried out without a person's yes again.
         5 unprotect Unprotect(Unprotect<'a>) {
@@ -76,7 +77,7 @@ verbs! {
             command: &'a str [1..=64],
             /// The prefix, as it was protected.
             prefix: Option<&'a str> [1..=200],
-        } -> Noted: Reserved Admin on [|_, it| it.prefix.unwrap_or("*")] args ["command", "prefix"] refuses [NotFound]
+        } -> Noted: Reserved Admin does [Governs] on [|_, it| it.prefix.unwrap_or("*")] args ["command", "prefix"] refuses [NotFound]
             model "For admins: remove a protection." example r#"{"command":"queue.push","prefix":"deploy"}"#,
         /// Send an agent a message for each question that people have to answer; with an endpoint, it reaches a webhook.
         6 alert Alert(Alert<'a>) {
@@ -84,7 +85,7 @@ verbs! {
             agent: &'a str [1..=200],
             /// Stop sending them.
             off: bool,
-        } -> Noted: Reserved Admin on [agent] args ["agent"] refuses []
+        } -> Noted: Reserved Admin does [Governs] on [agent] args ["agent"] refuses []
             model "For admins: let people know when agents need them." example r#"{"agent":"pager"}"#,
     }
 }
@@ -114,8 +115,10 @@ record! {
     }
     /// A budget was set.
     pub struct Budgeted {
-        /// What may be spent now, in words; empty without a limit.
+        /// All limits that now hold for it, in words, also those for each one of its kind; empty without a limit.
         budget: Box<str>,
+        /// What a very small cost means, and how to write dollars.
+        note: Late<Box<str>>,
     }
     /// A command that needs a person's yes.
     pub struct ProtectionShown {

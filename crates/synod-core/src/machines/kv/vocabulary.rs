@@ -49,7 +49,7 @@ verbs! {
             ttl_ms: Option<u64> [100..=31_536_000_000],
             /// Delete the key when this session ends. Needs a joined agent.
             session: bool,
-        } -> Written: Normal Write on [key] args ["key", "value"] refuses [Invalid, Conflict, Exhausted]
+        } -> Written: Normal Write does [Writes] on [key] args ["key", "value"] refuses [Invalid, Conflict, Exhausted]
             model "Share a value. To change a value that you read, send its `revision` as `if_revision`, so that you do not overwrite another agent's change."
             example r#"{"key":"k","value":1,"if_revision":7}"#,
         /// Delete a key and its history.
@@ -57,7 +57,7 @@ verbs! {
             key: &'a str [1..=512],
             /// Delete only if the key is at this revision.
             if_revision: Option<Revision>,
-        } -> Deleted: Reserved Write on [key] args ["key"] refuses [Conflict]
+        } -> Deleted: Reserved Write does [Destroys] on [key] args ["key"] refuses [Conflict]
             model "Delete a shared value. Deleting a missing key succeeds." example r#"{"key":"k"}"#,
         /// Add to a whole number; a missing key counts as 0.
         // The key's time to live and its session stay as they are.
@@ -65,7 +65,7 @@ verbs! {
             key: &'a str [1..=512],
             /// How much to add; a negative number subtracts. Default 1.
             by: Option<i64>,
-        } -> Counted: Normal Write on [key] args ["key", "by"] refuses [Conflict, Exhausted]
+        } -> Counted: Normal Write does [Writes] like put on [key] args ["key", "by"] refuses [Conflict, Exhausted]
             model "Change a shared counter without reading it first." example r#"{"key":"k","by":2}"#,
         /// Check that a key exists, is absent, or is at a revision.
         // Of use in a transaction: if the check fails, none of the transaction's commands takes effect.
@@ -75,7 +75,7 @@ verbs! {
             revision: Option<Revision>,
             /// The key must not exist.
             absent: bool,
-        } -> Checked: Reserved Write on [key] by verify args ["key", "revision"] refuses [Invalid, Conflict]
+        } -> Checked: Reserved Write does [Reads] on [key] by verify args ["key", "revision"] refuses [Invalid, Conflict]
             model "Put this first in a transaction: the other commands take effect only if the key is still as you read it."
             example r#"{"key":"k","revision":7}"#,
     }

@@ -33,7 +33,7 @@ verbs! {
             amount: u64 [1..=9_007_199_254_740_991],
             /// What it is for. It is kept permanently.
             memo: Option<&'a str> [1..=200],
-        } -> Issued: Normal Admin on [ledger] args ["ledger", "to", "amount"] refuses [NotFound, Exhausted]
+        } -> Issued: Normal Admin does [Writes] on [ledger] args ["ledger", "to", "amount"] refuses [NotFound, Exhausted]
             model "For admins: give an account an amount that it can transfer."
             example r#"{"ledger":"credits","to":"heron","amount":100}"#,
         /// Move an amount from your own account to another.
@@ -45,7 +45,7 @@ verbs! {
             amount: u64 [1..=9_007_199_254_740_991],
             /// What it is for. It is kept permanently.
             memo: Option<&'a str> [1..=200],
-        } -> Transferred: Normal Write on [ledger] args ["ledger", "to", "amount"] refuses [Invalid, NotFound, Conflict]
+        } -> Transferred: Normal Write does [Writes] on [ledger] args ["ledger", "to", "amount"] refuses [Invalid, NotFound, Conflict]
             model "Pay another agent. A transfer cannot be undone. In a transaction, it takes effect together with the other commands."
             example r#"{"ledger":"credits","to":"wren","amount":5,"memo":"review of task 812"}"#,
     }

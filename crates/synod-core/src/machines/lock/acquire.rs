@@ -53,6 +53,7 @@ impl Locks {
             note: acquire.note.filter(|note| !note.is_empty()).map(Into::into),
             behind: conflict.as_ref().map_or(Blocker::Wait(ticket), |conflict| conflict.by),
             scope,
+            confined: cx.confined.is_some() && cx.settings.rules().remembers_confined_waits(),
         };
         match conflict {
             None => {

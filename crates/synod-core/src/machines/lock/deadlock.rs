@@ -14,11 +14,10 @@
 //! The search follows only the nearest conflicts of each owner; it reaches the others through them.
 //! If no other owner waits for the requesting owner, there is no cycle and the search is skipped. This is the common case.
 //!
-//! An owner is assumed to work sequentially: while one of its requests waits, it releases nothing.
-//! Two requests of one agent without a session may come from two processes, so an agent that waits for itself is not a deadlock; such a wait ends by its timeout.
-//! That also holds if other requests wait between the two.
-//!
-//! The locks of a task count as one owner. So does a separate lock: it waits for what is requested inside of it.
+//! An owner in a session is assumed to work sequentially: while one of its requests waits, it releases nothing.
+//! A separate lock is kept while a request inside of it waits.
+//! Requests of one agent without a session may come from several processes. So each waits by itself, and a lock is assumed to be kept only while a request waits that is for the same task and for other names.
+//! An agent that waits for its own lock is not a deadlock; such a wait ends by its timeout.
 
 use super::waiting::LockRequest;
 use super::*;
@@ -29,13 +28,13 @@ use std::collections::{BTreeMap, VecDeque};
 /// Steps of a cycle that are described; the rest are only counted.
 const STEPS_SHOWN: usize = 8;
 
-/// What works sequentially.
+/// What can wait and be waited for.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Party {
-    /// An owner; without a session, its part that works on this task.
-    Owner(Owner, Option<Serial>),
-    /// A separate lock, or the request for one.
-    Block(Blocker),
+    /// An owner that works sequentially.
+    Owner(Owner),
+    /// One lock or request.
+    One(Blocker),
 }
 
 /// One party waits for another.
@@ -46,20 +45,30 @@ struct Step {
     name: Serial,
 }
 
+/// The graph of parties at one moment.
+struct Graph<'l> {
+    locks: &'l Locks,
+    now: Millis,
+    rules: Rules,
+}
+
 impl Locks {
     /// The refusal of a waiting request, if it completes a cycle.
     pub(super) fn deadlock(&self, ticket: Index, now: Millis, rules: Rules) -> Option<Refusal> {
-        let waiter = self.tables.waiters.get(Serial(ticket.0))?;
+        let (graph, waiter) = (Graph { locks: self, now, rules }, self.tables.waiters.get(Serial(ticket.0))?);
+        let is_plain = |lock| graph.party(Blocker::Lock(lock)) == Party::Owner(waiter.owner);
         let blocks_others = match waiter.scope.as_deref() {
             None => self.blocks_others(waiter.owner),
-            Some(scope) => !scope.separate || !scope.inside.is_empty() || self.has_plain_locks(waiter.owner),
+            Some(scope) => {
+                !scope.separate || !scope.inside.is_empty() || self.locks_of(waiter.owner).any(is_plain)
+            }
         };
         if !blocks_others {
             return None;
         }
-        let steps = self.find_cycle(&self.request(ticket, waiter), now, rules)?;
+        let steps = graph.find_cycle(ticket)?;
         let shown: Vec<String> =
-            steps.iter().take(STEPS_SHOWN).map(|step| self.describe_step(step)).collect();
+            steps.iter().take(STEPS_SHOWN).map(|step| self.describe_step(step, waiter)).collect();
         let more = match steps.len().saturating_sub(STEPS_SHOWN) {
             0 => String::new(),
             n => format!("; and {n} more"),
@@ -72,142 +81,6 @@ impl Locks {
             ))
             .held_by(next),
         )
-    }
-
-    /// The shortest cycle from a waiting request over other parties back to one that waits for it.
-    fn find_cycle(&self, request: &LockRequest<'_>, now: Millis, rules: Rules) -> Option<Vec<Step>> {
-        let start = self.party(Blocker::Wait(request.before));
-        let mut reached: BTreeMap<Party, Step> = BTreeMap::new();
-        let mut queue = VecDeque::from([start]);
-        while let Some(from) = queue.pop_front() {
-            for (by, name) in self.nearest_conflicts(from, now) {
-                let (to, step) = (self.party(by), Step { from, by, name });
-                if to == from || reached.contains_key(&to) {
-                    continue;
-                }
-                if !self.is_wait_in(to, request.before) {
-                    reached.insert(to, step);
-                    queue.push_back(to);
-                } else if !(rules.tells_processes_apart() && self.is_rival(request, by, name)) {
-                    return Some(walk(&reached, step));
-                }
-            }
-        }
-        None
-    }
-
-    /// Whether a request itself has to wait for a lock or request of its own owner, which therefore belongs to another process.
-    fn is_rival(&self, request: &LockRequest<'_>, by: Blocker, name: Serial) -> bool {
-        let mode = match by {
-            Blocker::Lock(lock) => self.tables.holds.get(lock).map(|hold| hold.mode),
-            Blocker::Wait(ticket) => self.tables.waiters.get(Serial(ticket.0)).map(|waiter| waiter.mode),
-        };
-        let is_one =
-            request.owner.in_session().is_some() && self.scope(Blocker::Wait(request.before)).is_none();
-        let is_entered = matches!(by, Blocker::Lock(_)) && self.passes(request, by, self.who(by).0);
-        !is_one
-            && !is_entered
-            && by != Blocker::Wait(request.before)
-            && mode.is_some_and(|mode| request.mode.against().contains(&mode))
-            && request.names.iter().any(|text| names::overlap(text, self.text(name)))
-    }
-
-    fn party(&self, of: Blocker) -> Party {
-        let (owner, scope) = (self.who(of).0, self.scope(of));
-        match scope {
-            Some(scope) if scope.separate => Party::Block(of),
-            _ if owner.in_session().is_some() => Party::Owner(owner, None),
-            _ => Party::Owner(owner, scope.and_then(|scope| Some(scope.task?.0))),
-        }
-    }
-
-    /// Whether a party releases nothing while this request waits.
-    fn is_wait_in(&self, party: Party, ticket: Index) -> bool {
-        let wait = Blocker::Wait(ticket);
-        match party {
-            Party::Block(Blocker::Lock(lock)) => self.scope(wait).is_some_and(|it| it.inside.contains(&lock)),
-            Party::Owner(owner, _) if owner.is_one_with(self.owner_of_wait(ticket)) => true,
-            party => self.party(wait) == party,
-        }
-    }
-
-    fn waits_in(&self, party: Party) -> Vec<Index> {
-        let is_in = |ticket: &Index| self.is_wait_in(party, *ticket);
-        match party {
-            Party::Owner(owner, _) => self.waits_of(owner).filter(is_in).collect(),
-            Party::Block(Blocker::Wait(ticket)) => vec![ticket],
-            Party::Block(lock) => self.waits_of_agent(self.who(lock).0.agent).filter(is_in).collect(),
-        }
-    }
-
-    /// Whether a session holds a lock that its separate ones are nested in.
-    fn has_plain_locks(&self, owner: Owner) -> bool {
-        let is_plain = |lock| self.party(Blocker::Lock(lock)) == Party::Owner(owner, None);
-        owner.in_session().is_some() && self.locks_of(owner).any(is_plain)
-    }
-
-    /// The nearest conflicts of all waiting requests of a party.
-    fn nearest_conflicts(&self, party: Party, now: Millis) -> Vec<(Blocker, Serial)> {
-        let mut found = Vec::new();
-        for ticket in self.waits_in(party) {
-            let Some(waiter) = self.tables.waiters.get(Serial(ticket.0)) else { continue };
-            let request = self.request(ticket, waiter);
-            for &text in &request.names {
-                let near = self.overlapping(text);
-                let is_covered = self.covered(text, &near, &request, now);
-                for name in near {
-                    if is_covered {
-                        let nested = self.conflicting_locks(name, &request, true, now);
-                        found.extend(nested.map(|lock| (Blocker::Lock(lock), name)));
-                    } else {
-                        self.nearest_at(name, &request, now, &mut found);
-                    }
-                }
-            }
-        }
-        found
-    }
-
-    /// Adds the nearest conflicts on one name.
-    ///
-    /// An exclusive request waits for all earlier requests for the name, so the search can stop there.
-    /// It cannot stop if that request's owner already holds the name and waits only for its other names.
-    fn nearest_at(
-        &self,
-        name: Serial,
-        request: &LockRequest<'_>,
-        now: Millis,
-        found: &mut Vec<(Blocker, Serial)>,
-    ) {
-        let own = self.party(Blocker::Wait(request.before));
-        let other =
-            |ticket: &Index| self.party(Blocker::Wait(*ticket)) != own && self.is_behind(request, *ticket);
-        let mut end = None;
-        for ticket in self.waiters_for(name, Mode::Exclusive, request.before).rev().filter(other) {
-            found.push((Blocker::Wait(ticket), name));
-            if !self.holds_already(ticket, name, now) {
-                end = Some(ticket);
-                break;
-            }
-        }
-        if request.mode == Mode::Exclusive {
-            let since = end.unwrap_or_default();
-            let sharing =
-                self.waiters_for(name, Mode::Shared, request.before).rev().take_while(|at| *at > since);
-            found.extend(sharing.map(|ticket| (Blocker::Wait(ticket), name)));
-        }
-        if end.is_none() {
-            let locks = self.conflicting_locks(name, request, false, now);
-            found.extend(locks.map(|lock| (Blocker::Lock(lock), name)));
-        }
-    }
-
-    fn holds_already(&self, ticket: Index, name: Serial, now: Millis) -> bool {
-        let text = self.text(name);
-        let waiter = self.tables.waiters.get(Serial(ticket.0));
-        waiter.is_some_and(|waiter| {
-            self.covered(text, &self.overlapping(text), &self.request(ticket, waiter), now)
-        })
     }
 
     /// Whether another owner waits for a lock or for a waiting request of this owner.
@@ -246,13 +119,151 @@ impl Locks {
         found.unwrap_or((Owner::first(Serial(0)), ""))
     }
 
-    fn describe_step(&self, step: &Step) -> String {
-        let from = self.waits_in(step.from).first().map_or("", |ticket| self.who(Blocker::Wait(*ticket)).1);
+    fn describe_step(&self, step: &Step, to_whom: &Waiter) -> String {
+        let from = match step.from {
+            Party::Owner(owner) => {
+                self.waits_of(owner).next().map_or("", |ticket| self.who(Blocker::Wait(ticket)).1)
+            }
+            Party::One(one) => self.who(one).1,
+        };
         let (to, name) = (self.who(step.by).1, self.text(step.name));
+        let is_known = !to_whom.confined
+            || self.who(step.by).0.agent == to_whom.owner.agent
+            || self.texts(&to_whom.names).any(|own| names::overlap(own, name));
+        let name = if is_known { format!("`{name}`") } else { "another name".to_owned() };
         match step.by {
-            Blocker::Lock(_) => format!("`{from}` waits for `{to}`, which holds `{name}`"),
-            Blocker::Wait(_) => format!("`{from}` waits for `{to}`, which asked earlier for `{name}`"),
+            Blocker::Lock(_) => format!("`{from}` waits for `{to}`, which holds {name}"),
+            Blocker::Wait(_) => format!("`{from}` waits for `{to}`, which asked earlier for {name}"),
         }
+    }
+}
+
+impl Graph<'_> {
+    /// The shortest cycle from a waiting request over other parties back to one that waits for it.
+    fn find_cycle(&self, ticket: Index) -> Option<Vec<Step>> {
+        let mut reached: BTreeMap<Party, Step> = BTreeMap::new();
+        let mut queue = VecDeque::from([self.party(Blocker::Wait(ticket))]);
+        while let Some(from) = queue.pop_front() {
+            for (by, name) in self.nearest_conflicts(from) {
+                let (to, step) = (self.party(by), Step { from, by, name });
+                if to == from || reached.contains_key(&to) {
+                    continue;
+                }
+                if self.is_kept_by(to, ticket) {
+                    return Some(walk(&reached, step));
+                }
+                reached.insert(to, step);
+                queue.push_back(to);
+            }
+        }
+        None
+    }
+
+    fn party(&self, of: Blocker) -> Party {
+        let owner = self.locks.who(of).0;
+        let is_sequential = owner.in_session().is_some() || !self.rules.tells_processes_apart();
+        if is_sequential && !self.is_separate(of) { Party::Owner(owner) } else { Party::One(of) }
+    }
+
+    fn is_separate(&self, of: Blocker) -> bool {
+        self.locks.scope(of).is_some_and(|scope| scope.separate)
+    }
+
+    /// Whether a lock and a request without a session may come from the same process.
+    fn are_kin(&self, lock: Serial, ticket: Index) -> bool {
+        let side = |of: Blocker| {
+            let task = self.locks.scope(of).and_then(|scope| Some(scope.task?.0));
+            (!self.is_separate(of)).then_some((self.locks.who(of).0, task))
+        };
+        side(Blocker::Lock(lock)).is_some_and(|own| Some(own) == side(Blocker::Wait(ticket)))
+    }
+
+    /// Whether a party stays in the way as long as this request waits.
+    fn is_kept_by(&self, party: Party, ticket: Index) -> bool {
+        let Tables { holds, waiters, .. } = &self.locks.tables;
+        let Some(waiter) = waiters.get(Serial(ticket.0)) else { return false };
+        let waits_for = |hold: &Hold| {
+            let overlaps = |text| self.locks.texts(&hold.names).any(|held| names::overlap(held, text));
+            waiter.mode.against().contains(&hold.mode) && self.locks.texts(&waiter.names).any(overlaps)
+        };
+        match party {
+            Party::Owner(owner) => owner == waiter.owner,
+            Party::One(Blocker::Wait(own)) => own == ticket,
+            Party::One(Blocker::Lock(lock)) => {
+                waiter.scope.as_ref().is_some_and(|scope| scope.inside.contains(&lock))
+                    || self.are_kin(lock, ticket) && !holds.get(lock).is_some_and(waits_for)
+            }
+        }
+    }
+
+    fn waits_of(&self, party: Party) -> Vec<Index> {
+        match party {
+            Party::Owner(owner) => self.locks.waits_of(owner).collect(),
+            Party::One(Blocker::Wait(ticket)) => vec![ticket],
+            Party::One(lock) => {
+                let waits = self.locks.waits_of_agent(self.locks.who(lock).0.agent);
+                waits.filter(|ticket| self.is_kept_by(party, *ticket)).collect()
+            }
+        }
+    }
+
+    /// The nearest conflicts of all waiting requests of a party.
+    fn nearest_conflicts(&self, party: Party) -> Vec<(Blocker, Serial)> {
+        let (locks, mut found) = (self.locks, Vec::new());
+        for ticket in self.waits_of(party) {
+            let Some(waiter) = locks.tables.waiters.get(Serial(ticket.0)) else { continue };
+            let request = locks.request(ticket, waiter);
+            for &text in &request.names {
+                let near = locks.overlapping(text);
+                let is_covered = locks.covered(text, &near, &request, self.now);
+                for name in near {
+                    if is_covered || self.nearest_waits(name, &request, &mut found) {
+                        let held = locks.conflicting_locks(name, &request, is_covered, self.now);
+                        let held = held.filter(|lock| !self.are_kin(*lock, ticket));
+                        found.extend(held.map(|lock| (Blocker::Lock(lock), name)));
+                    }
+                }
+            }
+        }
+        found
+    }
+
+    /// Adds the nearest earlier requests for one name. Returns whether the locks on it may not be reached through them.
+    ///
+    /// An exclusive request waits for all earlier requests for the name, so the search can stop there.
+    /// It cannot stop if that request's owner already holds the name and waits only for its other names.
+    fn nearest_waits(
+        &self,
+        name: Serial,
+        request: &LockRequest<'_>,
+        found: &mut Vec<(Blocker, Serial)>,
+    ) -> bool {
+        let (locks, own) = (self.locks, self.party(Blocker::Wait(request.before)));
+        let other =
+            |ticket: &Index| self.party(Blocker::Wait(*ticket)) != own && locks.is_behind(request, *ticket);
+        let mut end = None;
+        for ticket in locks.waiters_for(name, Mode::Exclusive, request.before).rev().filter(other) {
+            found.push((Blocker::Wait(ticket), name));
+            if !self.holds_already(ticket, name) {
+                end = Some(ticket);
+                break;
+            }
+        }
+        if request.mode == Mode::Exclusive {
+            let since = end.unwrap_or_default();
+            let sharing =
+                locks.waiters_for(name, Mode::Shared, request.before).rev().take_while(|at| *at > since);
+            found.extend(sharing.filter(other).map(|ticket| (Blocker::Wait(ticket), name)));
+        }
+        end.is_none_or(|end| matches!(self.party(Blocker::Wait(end)), Party::One(_)))
+    }
+
+    fn holds_already(&self, ticket: Index, name: Serial) -> bool {
+        let (locks, text) = (self.locks, self.locks.text(name));
+        let waiter = locks.tables.waiters.get(Serial(ticket.0));
+        waiter.is_some_and(|it| {
+            locks.covered(text, &locks.overlapping(text), &locks.request(ticket, it), self.now)
+        })
     }
 }
 

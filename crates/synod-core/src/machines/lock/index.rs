@@ -91,11 +91,22 @@ impl Locks {
 
     /// All names in use that overlap with `text`.
     pub(super) fn overlapping(&self, text: &str) -> Vec<Serial> {
-        let own = names::prefix(text);
         let mut found = Vec::new();
-        let mut collect = |prefix: Serial| {
-            found.extend(self.names_under(prefix).filter(|name| names::overlap(self.text(*name), text)));
-        };
+        self.near(text, &mut |name| found.extend(names::overlap(self.text(name), text).then_some(name)));
+        found
+    }
+
+    /// The [effort](crate::effort) of finding the names that overlap with `text`.
+    pub(super) fn effort_of(&self, text: &str) -> u64 {
+        let mut effort = 0;
+        self.near(text, &mut |name| effort += names::effort(self.text(name), text));
+        effort
+    }
+
+    /// Visits the names in use whose prefix lets them overlap with `text`.
+    fn near(&self, text: &str, visit: &mut dyn FnMut(Serial)) {
+        let own = names::prefix(text);
+        let mut collect = |prefix: Serial| self.names_under(prefix).for_each(&mut *visit);
         // Backwards through the prefixes that `own` begins with. One that does not match tells how far to skip.
         let mut below = Bound::Included(own);
         while let Some((prefix, number)) =
@@ -112,6 +123,5 @@ impl Locks {
             let longer = self.tables.prefixes.range::<str>((Bound::Excluded(own), Bound::Unbounded));
             longer.take_while(|(prefix, _)| prefix.starts_with(own)).for_each(|(_, number)| collect(*number));
         }
-        found
     }
 }

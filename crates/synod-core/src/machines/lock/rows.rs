@@ -120,6 +120,8 @@ record! {
         behind: Blocker,
         /// The part of its owner that it belongs to.
         scope: Option<Box<Scope>>,
+        /// Whether its caller is limited to prefixes, so that a refusal must not show other names.
+        confined: bool,
     }
     /// A name that is locked or waited for.
     pub(crate) struct NameRow {

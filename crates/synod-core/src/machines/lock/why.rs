@@ -2,7 +2,7 @@
 
 use super::waiting::{Conflict, LockRequest};
 use super::*;
-use crate::machine::Cut;
+use crate::machine::{Cut, Machine as _};
 use crate::machines::clock;
 use crate::owner::{cut_short, quoted};
 use crate::refusal::held;
@@ -40,7 +40,7 @@ impl Locks {
         let text = match by {
             Blocker::Lock(lock) => format!(
                 "{what} is locked by `{name}`{same} ({}); {advice}, ask `{name}`, or do other work first",
-                self.details(*lock)
+                self.details(*lock, true)
             ),
             Blocker::Wait(_) => {
                 format!("{what} is already requested by `{name}`{same}; {advice}, or do other work first")
@@ -54,14 +54,18 @@ impl Locks {
         }
     }
 
-    /// Since when a lock is held, until when, and what for.
-    fn details(&self, lock: Serial) -> String {
+    /// Since when a lock is held, until when, and perhaps what for.
+    fn details(&self, lock: Serial, with_note: bool) -> String {
         let Some(hold) = self.tables.holds.get(lock) else { return String::new() };
         let end = match self.tables.timers.get(lock) {
             Some(at) => format!("until {} unless renewed", clock(at)),
             None => "until its session ends".to_owned(),
         };
-        let note = hold.note.as_deref().map_or(String::new(), |note| format!(", note: {}", quoted(note)));
+        let note = hold
+            .note
+            .as_deref()
+            .filter(|_| with_note)
+            .map_or(String::new(), |note| format!(", note: {}", quoted(note)));
         format!("since {}, {end}{note}", clock(hold.since))
     }
 
@@ -109,14 +113,14 @@ impl Locks {
                 "`{text}` is free and no agent waits for it; `synod lock acquire {text}` locks it"
             ));
         }
-        because.extend(locks.iter().take(ROWS_SHOWN).map(|lock| self.describe_lock(*lock)));
+        because.extend(locks.iter().take(ROWS_SHOWN).map(|lock| self.describe_lock(view, *lock)));
         if locks.len() > ROWS_SHOWN {
             because.push(format!(
                 "{} more locks overlap with it; `synod lock list {text}` lists all",
                 locks.len() - ROWS_SHOWN
             ));
         }
-        because.extend(waits.iter().take(ROWS_SHOWN).map(|ticket| self.describe_wait(*ticket)));
+        because.extend(waits.iter().take(ROWS_SHOWN).map(|ticket| self.describe_wait(view, *ticket)));
         if waits.len() > ROWS_SHOWN {
             because.push(format!(
                 "{} more agents wait for it; `synod lock waits` lists all",
@@ -136,20 +140,24 @@ impl Locks {
         Ok(Because { state, because, next })
     }
 
-    fn describe_lock(&self, lock: Serial) -> String {
+    fn describe_lock(&self, view: &View<'_>, lock: Serial) -> String {
         let Some(hold) = self.tables.holds.get(lock) else { return String::new() };
         let shares = if hold.mode == Mode::Shared { "shares" } else { "holds" };
-        let names = self.list_names(&hold.names);
-        format!("`{}` {shares} {names} as lock {lock} ({})", hold.agent, self.details(lock))
+        let details = self.details(lock, view.rights.reaches(Self::NAME, self.covers(lock)));
+        format!(
+            "`{}` {shares} {} as lock {lock} ({details})",
+            hold.agent,
+            self.list_visible(view, &hold.names)
+        )
     }
 
-    fn describe_wait(&self, ticket: Index) -> String {
+    fn describe_wait(&self, view: &View<'_>, ticket: Index) -> String {
         let Some(waiter) = self.tables.waiters.get(Serial(ticket.0)) else { return String::new() };
         let (_, behind) = self.who(waiter.behind);
         format!(
             "`{}` waits for {} behind `{behind}` (since {}, until {})",
             waiter.agent,
-            self.list_names(&waiter.names),
+            self.list_visible(view, &waiter.names),
             clock(waiter.since),
             clock(waiter.until)
         )
@@ -163,5 +171,16 @@ impl Locks {
             shown.push(format!("{} more", names.len() - NAMES_SHOWN));
         }
         shown.join(", ")
+    }
+
+    /// The same for a caller that may be limited to prefixes.
+    fn list_visible(&self, view: &View<'_>, names: &[Serial]) -> String {
+        let is_visible = |name: &Serial| view.rights.reaches(Self::NAME, common([self.text(*name)]));
+        let visible: Vec<Serial> = names.iter().copied().filter(is_visible).collect();
+        match visible.len() {
+            all if all == names.len() => self.list_names(names),
+            0 => "names beyond your prefixes".to_owned(),
+            _ => format!("{} and names beyond your prefixes", self.list_names(&visible)),
+        }
     }
 }

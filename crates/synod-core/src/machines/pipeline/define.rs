@@ -152,6 +152,7 @@ impl Pipelines {
                 let key = (pipeline, row.name.clone());
                 self.tables.stage_names.del(&key);
                 self.tables.stages.del(stage);
+                self.tables.halts.del(stage);
                 self.tables.job_tallies.del(stage);
                 self.tables.touched.put(stage);
             }

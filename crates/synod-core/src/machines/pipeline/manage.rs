@@ -7,33 +7,41 @@ use crate::refusal::conflict;
 const DELETE_JOBS: u64 = 10_000;
 
 impl Pipelines {
-    pub(super) fn pause(&mut self, _: &Context<'_>, pause: &Pause<'_>, out: &mut Out) -> Verdict {
-        self.set_paused(pause.pipeline, pause.stage, true)?;
+    pub(super) fn pause(&mut self, cx: &Context<'_>, pause: &Pause<'_>, out: &mut Out) -> Verdict {
+        self.set_paused(cx, pause.pipeline, pause.stage, true)?;
         out.event(&PipelinePaused { pipeline: pause.pipeline, stage: pause.stage });
         out.reply(&Paused { paused: true })
     }
 
-    pub(super) fn resume(&mut self, _: &Context<'_>, resume: &Resume<'_>, out: &mut Out) -> Verdict {
-        let pipeline = self.set_paused(resume.pipeline, resume.stage, false)?;
+    pub(super) fn resume(&mut self, cx: &Context<'_>, resume: &Resume<'_>, out: &mut Out) -> Verdict {
+        let pipeline = self.set_paused(cx, resume.pipeline, resume.stage, false)?;
         self.touch_all(pipeline);
         out.event(&PipelineResumed { pipeline: resume.pipeline, stage: resume.stage });
         out.reply(&Paused { paused: false })
     }
 
-    fn set_paused(&mut self, name: &str, stage: Option<&str>, paused: bool) -> Result<Serial, Refusal> {
+    fn set_paused(
+        &mut self,
+        cx: &Context<'_>,
+        name: &str,
+        stage: Option<&str>,
+        paused: bool,
+    ) -> Result<Serial, Refusal> {
         let pipeline = self.find_pipeline(name)?;
-        match stage {
-            None => {
-                if let Some(row) = self.tables.pipelines.edit(pipeline) {
-                    row.paused = paused;
-                }
-            }
-            Some(name) => {
-                let stage = self.find_stage(pipeline, name)?;
-                if let Some(row) = self.tables.stages.edit(stage) {
-                    row.paused = paused;
-                }
-            }
+        let (key, what) = match stage {
+            None => (pipeline, format!("the pipeline `{name}`")),
+            Some(stage) => (self.find_stage(pipeline, stage)?, format!("the stage `{stage}`")),
+        };
+        match paused {
+            true => Halt::begin(&mut self.tables.halts, key, cx),
+            false => Halt::end(&mut self.tables.halts, key, cx, &what)?,
+        }
+        let flag = match stage {
+            None => self.tables.pipelines.edit(key).map(|row| &mut row.paused),
+            Some(_) => self.tables.stages.edit(key).map(|row| &mut row.paused),
+        };
+        if let Some(flag) = flag {
+            *flag = paused;
         }
         Ok(pipeline)
     }
@@ -116,8 +124,13 @@ impl Pipelines {
         out.reply(&reply)
     }
 
-    pub(super) fn delete(&mut self, _: &Context<'_>, delete: &Delete<'_>, out: &mut Out) -> Verdict {
+    pub(super) fn delete(&mut self, cx: &Context<'_>, delete: &Delete<'_>, out: &mut Out) -> Verdict {
         let pipeline = self.find_pipeline(delete.pipeline)?;
+        for paused in self.stages_of(pipeline).map(|(_, stage)| stage).chain([pipeline]) {
+            if let Some(halt) = self.tables.halts.get(paused) {
+                halt.check_end(cx, &format!("the pipeline `{}`", delete.pipeline))?;
+            }
+        }
         let tally = self.tables.item_tallies.get(pipeline).copied().unwrap_or_default();
         let open = tally.counts[ItemState::Running as usize] + tally.counts[ItemState::Stalled as usize];
         if open > 0 {
@@ -149,6 +162,7 @@ impl Pipelines {
         self.tables.pipelines.del(pipeline);
         self.tables.item_tallies.del(pipeline);
         self.tables.kept.del(pipeline);
+        self.tables.halts.del(pipeline);
         self.tables.keep.del(pipeline);
     }
 }

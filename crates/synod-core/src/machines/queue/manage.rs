@@ -7,6 +7,9 @@ use crate::refusal;
 /// Maximum number of tasks that one purge handles.
 const PURGE_MAX: usize = 1_000;
 
+/// A question, its options, and the agent that asked.
+type OpenQuestion = (Box<str>, Vec<Box<str>>, Option<Serial>);
+
 impl Queues {
     pub(super) fn answer(&mut self, cx: &Context<'_>, answer: &Answer<'_>, out: &mut Out) -> Verdict {
         let row =
@@ -120,7 +123,15 @@ impl Queues {
                 None => {}
             }
             self.revive_task(task, cx.now(), out)?;
+            let open = self.open_question(cx, task);
+            match open {
+                Some(_) => self.shift(task, State::Parked, cx.now(), out),
+                None => drop(self.resume_task(task, cx.now(), out)),
+            }
             out.event(&TaskRetried { task });
+            if let Some((question, options, asker)) = open {
+                self.question(task, &question, options, asker, None, out);
+            }
             reply.tasks.push(task);
         }
         out.reply(&reply)
@@ -147,8 +158,15 @@ impl Queues {
         if let Some(row) = self.tables.tasks.edit(task) {
             row.attempts = 0;
         }
-        self.resume_task(task, now, out);
         Ok(())
+    }
+
+    /// Takes the question that a retried task was cancelled with, its options and its asker. Only a person's retry drops it.
+    fn open_question(&mut self, cx: &Context<'_>, task: Serial) -> Option<OpenQuestion> {
+        self.tables.extras.get(task)?.question.as_ref().filter(|_| cx.settings.rules().checks_causes())?;
+        let extra = self.tables.extras.edit(task)?;
+        let open = (extra.question.take()?, std::mem::take(&mut extra.options), extra.asker.take());
+        (cx.rank < Rank::Person).then_some(open)
     }
 
     /// Moves a parked or ended task back to waiting, and on to ready if it can be claimed.

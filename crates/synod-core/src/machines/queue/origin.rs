@@ -5,7 +5,7 @@
 //!      └─────push──▶ 21                   task 17 has led to 3 tasks
 //! ```
 //!
-//! A task comes from the one that its pusher holds. If it holds several, it names one of them.
+//! A task comes from the one that its pusher holds. If it holds several, it names one of them. In a transaction, it comes from the task that this ends.
 //! A task that leads to too many others, or through too many generations, leads to no more until a person agrees; so a task that keeps pushing copies of itself stops.
 //! A credential may push only so many tasks in a minute, and have only so many open ones. Admins are not limited.
 //!
@@ -23,6 +23,13 @@ impl Queues {
     pub(super) fn origin(&self, cx: &Context<'_>, parent: Option<Serial>) -> Result<Option<Origin>, Refusal> {
         if !cx.settings.rules().limits_fleets() {
             return Ok(None);
+        }
+        let noted = cx.causes.and_then(|causes| match parent {
+            None => causes.usual,
+            Some(task) => causes.ended.iter().copied().find(|origin| origin.parent == task),
+        });
+        if let Some(origin) = noted {
+            return self.check_family(cx, origin.root, origin.generation).map(|()| noted);
         }
         let held = self.held_by(cx.caller.agent);
         let parent = match (parent, &held[..]) {
@@ -43,11 +50,32 @@ impl Queues {
                 "there is no task {parent} that this one could come from; leave out `parent` (ended tasks are deleted after `task_keep_ms`)"
             )));
         }
+        let origin = self.origin_from(parent);
+        self.check_family(cx, origin.root, origin.generation)?;
+        Ok(Some(origin))
+    }
+
+    /// The origin of the tasks that this one leads to.
+    pub(crate) fn origin_from(&self, parent: Serial) -> Origin {
         let above = self.tables.origins.get(parent);
         let root = above.map_or(parent, |above| above.root);
-        let generation = above.map_or(1, |above| above.generation.saturating_add(1));
-        self.check_family(cx, root, generation)?;
-        Ok(Some(Origin { parent, root, generation }))
+        Origin { parent, root, generation: above.map_or(1, |above| above.generation.saturating_add(1)) }
+    }
+
+    /// The origins from the tasks whose lease this command of their holder ends.
+    pub(crate) fn ended_by(&self, command: &Command<'_>, agent: Serial) -> Vec<Origin> {
+        let tasks = match command {
+            Command::Finish(Finish { task, .. })
+            | Command::Fail(Fail { task, .. })
+            | Command::Release(Release { task, .. })
+            | Command::Park(Park { task, .. }) => vec![*task],
+            Command::FinishAll(all) => all.tasks.iter().map(|done| done.task).collect(),
+            Command::ReleaseAll(all) => all.leases.iter().map(|lease| lease.task).collect(),
+            Command::Cancel(cancel) => cancel.tasks.clone(),
+            _ => return Vec::new(),
+        };
+        let held = tasks.into_iter().filter(|task| self.lease(*task).is_some_and(|(by, _)| by == agent));
+        held.map(|task| self.origin_from(task)).collect()
     }
 
     /// Refuses a task that would be one too many for its family.

@@ -154,16 +154,6 @@ record! {
         /// The trace that it was pushed in.
         trace: Option<Box<str>>,
     }
-    /// Where a task comes from.
-    #[derive(Copy)]
-    pub(crate) struct Origin {
-        /// The task that led to it.
-        parent: Serial,
-        /// The first of these tasks, which no other task led to.
-        root: Serial,
-        /// The number of tasks between that one and this one, itself included.
-        generation: u32,
-    }
     /// A task and everything that it led to.
     #[derive(Default)]
     pub(crate) struct Family {

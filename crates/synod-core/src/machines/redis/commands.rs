@@ -1,8 +1,10 @@
 //! The table of commands, and how the arguments of one become a [`Call`].
 
 use super::args::{Args, Outcome, integer};
-use super::{Call, Keyspace, Reply, Word};
+use super::{Call, Command, Keyspace, Reply, Type, Word};
 use crate::entry::{Payload, RAW, Request};
+use crate::ids::Timestamp;
+use crate::impact::Impact;
 use crate::machine::Out;
 
 /// The longest key, field, name or option, in bytes.
@@ -31,6 +33,8 @@ pub struct Op {
     values: Positions,
     /// Whether it brings new data or work.
     pub stores: bool,
+    /// What it does; its guards follow from this.
+    pub does: &'static [Impact],
     pub(super) run: Run,
 }
 
@@ -43,7 +47,7 @@ const ALL: Positions = (1, -1, 1);
 const LOCKS: Positions = (3, -1, 1);
 
 macro_rules! commands {
-    ($($name:literal $arity:literal $keys:expr, $values:expr, $how:ident $method:ident;)*) => {
+    ($($name:literal $arity:literal $keys:expr, $values:expr, $how:ident $method:ident [$($impact:ident),+];)*) => {
         /// All commands, by name.
         pub static COMMANDS: &[Op] = &[$(Op {
             name: $name,
@@ -51,6 +55,7 @@ macro_rules! commands {
             keys: $keys,
             values: $values,
             stores: commands!(@stores $how),
+            does: &[$(Impact::$impact),+],
             run: commands!(@run $how $method),
         }),*];
     };
@@ -61,73 +66,73 @@ macro_rules! commands {
 }
 
 commands! {
-    "blmove" 6 (1, 2, 1), NONE, changes lmove;
-    "blpop" -3 (1, -2, 1), NONE, changes blpop;
-    "brpop" -3 (1, -2, 1), NONE, changes blpop;
-    "decr" 2 FIRST, NONE, stores incr;
-    "decrby" 3 FIRST, NONE, stores incr;
-    "del" -2 ALL, NONE, changes del;
-    "exists" -2 ALL, NONE, reads exists;
-    "expire" -3 FIRST, NONE, changes expire;
-    "get" 2 FIRST, NONE, reads get;
-    "getdel" 2 FIRST, NONE, changes getdel;
-    "getex" -2 FIRST, NONE, changes getex;
-    "hdel" -3 FIRST, NONE, changes hdel;
-    "hexists" 3 FIRST, NONE, reads hexists;
-    "hget" 3 FIRST, NONE, reads hget;
-    "hgetall" 2 FIRST, NONE, reads hgetall;
-    "hincrby" 4 FIRST, NONE, stores hincrby;
-    "hlen" 2 FIRST, NONE, reads hlen;
-    "hmget" -3 FIRST, NONE, reads hget;
-    "hset" -4 FIRST, (3, -1, 2), stores hset;
-    "hsetnx" 4 FIRST, THIRD, stores hset;
-    "incr" 2 FIRST, NONE, stores incr;
-    "incrby" 3 FIRST, NONE, stores incr;
-    "keys" 2 NONE, NONE, reads keys;
-    "llen" 2 FIRST, NONE, reads llen;
-    "lmove" 5 (1, 2, 1), NONE, changes lmove;
-    "lpop" -2 FIRST, NONE, changes lpop;
-    "lpush" -3 FIRST, (2, -1, 1), stores push;
-    "lrange" 4 FIRST, NONE, reads lrange;
-    "lrem" 4 FIRST, THIRD, changes lrem;
-    "mget" -2 ALL, NONE, reads mget;
-    "mset" -3 (1, -1, 2), (2, -1, 2), stores mset;
-    "persist" 2 FIRST, NONE, changes persist;
-    "pexpire" -3 FIRST, NONE, changes expire;
-    "pttl" 2 FIRST, NONE, reads ttl;
-    "publish" 3 FIRST, SECOND, stores publish;
-    "rpop" -2 FIRST, NONE, changes lpop;
-    "rpush" -3 FIRST, (2, -1, 1), stores push;
-    "scan" -2 NONE, NONE, reads scan;
-    "script.acquire" -4 LOCKS, FIRST, stores acquire;
-    "script.add" -4 LOCKS, FIRST, changes extend;
-    "script.extend" -4 LOCKS, FIRST, changes extend;
-    "script.release" -4 LOCKS, FIRST, changes release;
-    "script.replace" -4 LOCKS, FIRST, changes extend;
-    "set" -3 FIRST, SECOND, stores set;
-    "ttl" 2 FIRST, NONE, reads ttl;
-    "type" 2 FIRST, NONE, reads kind;
-    "watch" -2 ALL, NONE, reads watch;
-    "xack" -4 FIRST, NONE, changes xack;
-    "xadd" -5 FIRST, NONE, stores xadd;
-    "xautoclaim" -6 FIRST, NONE, changes xautoclaim;
-    "xclaim" -6 FIRST, NONE, changes xclaim;
-    "xdel" -3 FIRST, NONE, changes xdel;
-    "xgroup|create" -5 SECOND, NONE, stores xgroup;
-    "xgroup|createconsumer" 5 SECOND, NONE, stores xgroup;
-    "xgroup|delconsumer" 5 SECOND, NONE, changes xgroup;
-    "xgroup|destroy" 4 SECOND, NONE, changes xgroup;
-    "xgroup|setid" -5 SECOND, NONE, changes xgroup;
-    "xinfo|consumers" 4 SECOND, NONE, reads xinfo_consumers;
-    "xinfo|groups" 3 SECOND, NONE, reads xinfo_groups;
-    "xinfo|stream" -3 SECOND, NONE, reads xinfo_stream;
-    "xlen" 2 FIRST, NONE, reads xlen;
-    "xpending" -3 FIRST, NONE, reads xpending;
-    "xrange" -4 FIRST, NONE, reads xrange;
-    "xread" -4 NONE, NONE, reads xread;
-    "xreadgroup" -7 NONE, NONE, changes xreadgroup;
-    "xrevrange" -4 FIRST, NONE, reads xrange;
-    "xtrim" -4 FIRST, NONE, changes xtrim;
+    "blmove" 6 (1, 2, 1), NONE, changes lmove [HandsOut, Destroys];
+    "blpop" -3 (1, -2, 1), NONE, changes blpop [HandsOut, Destroys];
+    "brpop" -3 (1, -2, 1), NONE, changes blpop [HandsOut, Destroys];
+    "decr" 2 FIRST, NONE, stores incr [Writes];
+    "decrby" 3 FIRST, NONE, stores incr [Writes];
+    "del" -2 ALL, NONE, changes del [Destroys];
+    "exists" -2 ALL, NONE, reads exists [Reads];
+    "expire" -3 FIRST, NONE, changes expire [Destroys];
+    "get" 2 FIRST, NONE, reads get [Reads];
+    "getdel" 2 FIRST, NONE, changes getdel [Destroys];
+    "getex" -2 FIRST, NONE, changes getex [Destroys];
+    "hdel" -3 FIRST, NONE, changes hdel [Destroys];
+    "hexists" 3 FIRST, NONE, reads hexists [Reads];
+    "hget" 3 FIRST, NONE, reads hget [Reads];
+    "hgetall" 2 FIRST, NONE, reads hgetall [Reads];
+    "hincrby" 4 FIRST, NONE, stores hincrby [Writes];
+    "hlen" 2 FIRST, NONE, reads hlen [Reads];
+    "hmget" -3 FIRST, NONE, reads hget [Reads];
+    "hset" -4 FIRST, (3, -1, 2), stores hset [Writes];
+    "hsetnx" 4 FIRST, THIRD, stores hset [Writes];
+    "incr" 2 FIRST, NONE, stores incr [Writes];
+    "incrby" 3 FIRST, NONE, stores incr [Writes];
+    "keys" 2 NONE, NONE, reads keys [Reads];
+    "llen" 2 FIRST, NONE, reads llen [Reads];
+    "lmove" 5 (1, 2, 1), NONE, changes lmove [HandsOut, Destroys];
+    "lpop" -2 FIRST, NONE, changes lpop [HandsOut, Destroys];
+    "lpush" -3 FIRST, (2, -1, 1), stores push [Writes];
+    "lrange" 4 FIRST, NONE, reads lrange [Reads];
+    "lrem" 4 FIRST, THIRD, changes lrem [EndsWork, Destroys];
+    "mget" -2 ALL, NONE, reads mget [Reads];
+    "mset" -3 (1, -1, 2), (2, -1, 2), stores mset [Writes];
+    "persist" 2 FIRST, NONE, changes persist [Writes];
+    "pexpire" -3 FIRST, NONE, changes expire [Destroys];
+    "pttl" 2 FIRST, NONE, reads ttl [Reads];
+    "publish" 3 FIRST, SECOND, stores publish [Writes];
+    "rpop" -2 FIRST, NONE, changes lpop [HandsOut, Destroys];
+    "rpush" -3 FIRST, (2, -1, 1), stores push [Writes];
+    "scan" -2 NONE, NONE, reads scan [Reads];
+    "script.acquire" -4 LOCKS, FIRST, stores acquire [Writes];
+    "script.add" -4 LOCKS, FIRST, changes extend [EndsWork];
+    "script.extend" -4 LOCKS, FIRST, changes extend [EndsWork];
+    "script.release" -4 LOCKS, FIRST, changes release [EndsWork];
+    "script.replace" -4 LOCKS, FIRST, changes extend [EndsWork];
+    "set" -3 FIRST, SECOND, stores set [Writes];
+    "ttl" 2 FIRST, NONE, reads ttl [Reads];
+    "type" 2 FIRST, NONE, reads kind [Reads];
+    "watch" -2 ALL, NONE, reads watch [Reads];
+    "xack" -4 FIRST, NONE, changes xack [EndsWork];
+    "xadd" -5 FIRST, NONE, stores xadd [Writes];
+    "xautoclaim" -6 FIRST, NONE, changes xautoclaim [HandsOut];
+    "xclaim" -6 FIRST, NONE, changes xclaim [HandsOut];
+    "xdel" -3 FIRST, NONE, changes xdel [EndsWork, Destroys];
+    "xgroup|create" -5 SECOND, NONE, stores xgroup [Writes];
+    "xgroup|createconsumer" 5 SECOND, NONE, stores xgroup [Writes];
+    "xgroup|delconsumer" 5 SECOND, NONE, changes xgroup [Destroys];
+    "xgroup|destroy" 4 SECOND, NONE, changes xgroup [Destroys];
+    "xgroup|setid" -5 SECOND, NONE, changes xgroup [Destroys];
+    "xinfo|consumers" 4 SECOND, NONE, reads xinfo_consumers [Reads];
+    "xinfo|groups" 3 SECOND, NONE, reads xinfo_groups [Reads];
+    "xinfo|stream" -3 SECOND, NONE, reads xinfo_stream [Reads];
+    "xlen" 2 FIRST, NONE, reads xlen [Reads];
+    "xpending" -3 FIRST, NONE, reads xpending [Reads];
+    "xrange" -4 FIRST, NONE, reads xrange [Reads];
+    "xread" -4 NONE, NONE, reads xread [Reads];
+    "xreadgroup" -7 NONE, NONE, changes xreadgroup [HandsOut];
+    "xrevrange" -4 FIRST, NONE, reads xrange [Reads];
+    "xtrim" -4 FIRST, NONE, changes xtrim [Destroys];
 }
 
 /// The command of this name, in lower case.
@@ -153,10 +158,9 @@ impl Op {
         self.name.starts_with('b') || self.name.starts_with("xread") && has_option()
     }
 
-    /// Whether it only ends or extends what exists, so that it is accepted under overload and during a pause.
+    /// Whether it only ends or extends what exists, so that it is accepted under overload.
     pub fn releases(&self) -> bool {
-        let takes = ["pop", "move", "readgroup", "claim"].iter().any(|ending| self.name.ends_with(ending));
-        !self.stores && !takes
+        !self.stores && !self.does.contains(&Impact::HandsOut)
     }
 
     /// Fails if an argument is too long, or is binary and no value.
@@ -189,6 +193,48 @@ impl Op {
         let positions =
             (1..args.len()).filter(move |at| is_among(self.keys, *at, args.len()) || streams.contains(at));
         positions.map(|at| args.text(at))
+    }
+}
+
+impl<'a> Command<'a> {
+    /// The Redis commands that it consists of.
+    pub(crate) fn calls(&self) -> &[Call<'a>] {
+        match self {
+            Command::Run(batch) | Command::Release(batch) => &batch.calls,
+            Command::Block(block) => std::slice::from_ref(&block.call),
+        }
+    }
+}
+
+impl Keyspace {
+    /// What a command does. Clients use strings that expire as locks, so to delete or extend one ends work.
+    pub(crate) fn impacts(&self, call: &Call<'_>, moment: Timestamp) -> &'static [Impact] {
+        let (Some(op), args) = (call.op(), Args { words: &call.words, moment, rights: None }) else {
+            return &[];
+        };
+        let is_lock = |name| {
+            let found = self.lookup(name, moment.time);
+            found.is_some_and(|(key, row)| row.kind == Type::String && self.tables.timers.get(key).is_some())
+        };
+        match op.name {
+            "del" | "expire" | "pexpire" if op.keys(&args).all(is_lock) => {
+                &[Impact::EndsWork, Impact::Destroys]
+            }
+            _ => op.does,
+        }
+    }
+}
+
+impl Call<'_> {
+    /// Its command, if that exists.
+    pub(crate) fn op(&self) -> Option<&'static Op> {
+        find(self.words.first()?.text?)
+    }
+
+    /// Whether one of its keys begins with this text.
+    pub(crate) fn has_key(&self, prefix: &str) -> bool {
+        let args = Args { words: &self.words, moment: Default::default(), rights: None };
+        self.op().is_some_and(|op| op.keys(&args).any(|key| key.starts_with(prefix)))
     }
 }
 

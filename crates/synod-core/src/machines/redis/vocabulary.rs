@@ -48,10 +48,10 @@ verbs! {
     /// Commands of the Redis keys.
     pub enum Command<'a> of crate::machines::redis::Keyspace {
         /// Carry out Redis commands.
-        1 run Run(Batch<'a>) -> Replies: Normal Write on [] args [] refuses []
+        1 run Run(Batch<'a>) -> Replies: Normal Write does [Contains] on [] args [] refuses []
             model "Only for the Redis port." example r#"{"calls":[{"words":[{"text":"incr"},{"text":"k"}]}]}"#,
         /// Carry out Redis commands that only delete, acknowledge or extend.
-        2 release Release(Batch<'a>) -> Replies: Reserved Write on [] by run args [] refuses []
+        2 release Release(Batch<'a>) -> Replies: Reserved Write does [Contains] on [] by run args [] refuses []
             model "Only for the Redis port." example r#"{"calls":[{"words":[{"text":"del"},{"text":"k"}]}]}"#,
         /// Carry out a Redis command that may block.
         3 block Block(Block<'a>) {
@@ -61,7 +61,7 @@ verbs! {
             resp3: bool,
             /// The longest wait, if the command's own time limit is longer or missing.
             wait_ms: u64,
-        } -> Replies: Normal Write on [] args [] refuses [Exhausted]
+        } -> Replies: Normal Write does [Contains] on [] args [] refuses [Exhausted]
             model "Only for the Redis port."
             example r#"{"call":{"words":[{"text":"blpop"},{"text":"k"},{"text":"1"}]},"wait_ms":1000}"#,
     }

@@ -31,7 +31,7 @@ impl Schedules {
             agent: plan.deferred.agent.clone(),
             principal: plan.deferred.principal.clone(),
             since: plan.since,
-            commands: plan.deferred.texts(&self.tables.bodies),
+            commands: plan.deferred.texts(&self.tables.bodies, view),
             next: self.next_runs(key, count),
             fired: run.fired,
             refused: run.refused,

@@ -1,6 +1,7 @@
 //! Pausing, resuming, running by hand and deleting schedules.
 
 use super::*;
+use crate::deferred;
 use crate::refusal::{gone, not_found};
 
 impl Schedules {
@@ -8,6 +9,7 @@ impl Schedules {
         let key = self.find_active(pause.schedule)?;
         let Some(run) = self.tables.runs.edit(key) else { return Err(unknown(pause.schedule)) };
         let again = std::mem::replace(&mut run.state, State::Paused) == State::Paused;
+        Halt::begin(&mut self.tables.halts, key, cx);
         if !again {
             self.tables.timers.del(key);
             out.event(&SchedulePaused { schedule: pause.schedule, agent: &cx.caller.name });
@@ -18,6 +20,7 @@ impl Schedules {
     pub(super) fn resume(&mut self, cx: &Context<'_>, resume: &Resume<'_>, out: &mut Out) -> Verdict {
         let schedule = resume.schedule;
         let key = self.find_active(schedule)?;
+        Halt::end(&mut self.tables.halts, key, cx, &format!("the schedule `{schedule}`"))?;
         let Some(run) = self.tables.runs.edit(key) else { return Err(unknown(schedule)) };
         let again = std::mem::replace(&mut run.state, State::Running) == State::Running;
         if !again {
@@ -57,13 +60,23 @@ impl Schedules {
 
     pub(super) fn fire(&mut self, cx: &Context<'_>, fire: &Fire<'_>, out: &mut Out) -> Verdict {
         let key = self.find(fire.schedule).ok_or_else(|| unknown(fire.schedule))?;
+        if let Some(halt) = self.tables.halts.get(key) {
+            halt.check_end(cx, &format!("the schedule `{}`", fire.schedule))?;
+        }
+        let fired = cx.settings.rules().checks_causes().then(|| deferred::Fired {
+            principal: cx.caller.principal.clone(),
+            agent: cx.caller.name.clone(),
+            rank: cx.rank,
+            origin: cx.causes.and_then(|causes| causes.usual),
+        });
         out.event(&FiredByHand { schedule: fire.schedule, agent: &cx.caller.name });
-        self.carry_out(key, Millis(0), cx.moment, out);
+        self.carry_out(key, Millis(0), fired, cx.moment, out);
         out.reply(&Fired { next: self.state_of(key).1 })
     }
 
     pub(super) fn delete(&mut self, cx: &Context<'_>, delete: &Delete<'_>, out: &mut Out) -> Verdict {
         let key = self.find(delete.schedule).ok_or_else(|| unknown(delete.schedule))?;
+        Halt::end(&mut self.tables.halts, key, cx, &format!("the schedule `{}`", delete.schedule))?;
         let fired = self.tables.runs.get(key).map_or(0, |run| run.fired);
         self.forget(key);
         out.event(&ScheduleDeleted { schedule: delete.schedule, agent: &cx.caller.name });

@@ -10,6 +10,7 @@
 
 use super::times::Due;
 use super::*;
+use crate::deferred;
 use crate::reaction::Reaction;
 
 /// How many due runs cost one item of `wake_max` when they are counted.
@@ -95,13 +96,20 @@ impl Schedules {
         // Each command of a run counts as an item.
         *budget = budget.saturating_sub(plan.deferred.names().len().saturating_sub(1) as u64);
         out.event(&Ticked { schedule: &plan.name, tick, at: moment.time, missed });
-        self.carry_out(key, tick, moment, out);
+        self.carry_out(key, tick, None, moment, out);
     }
 
     /// Passes the commands to the fold.
-    pub(super) fn carry_out(&mut self, key: Serial, tick: Millis, moment: Timestamp, out: &mut Out) {
+    pub(super) fn carry_out(
+        &mut self,
+        key: Serial,
+        tick: Millis,
+        fired: Option<deferred::Fired>,
+        moment: Timestamp,
+        out: &mut Out,
+    ) {
         let Some(plan) = self.tables.plans.get(key) else { return };
-        let told = Box::new(plan.deferred.told(&self.tables.bodies));
+        let told = Box::new(Told { fired, ..plan.deferred.told(&self.tables.bodies) });
         out.react(Reaction::Deferred { machine: Self::TAG, key, told });
         if let Some(run) = self.tables.runs.edit(key) {
             run.fired = run.fired.saturating_add(1);

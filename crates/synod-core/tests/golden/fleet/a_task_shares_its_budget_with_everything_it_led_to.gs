@@ -12,7 +12,7 @@
 > wren queue.claim {"queue":"q","max":9}
 ---
   agent.met {"agent":"owner","id":1}
-{"budget":"$0.001"}
+{"budget":"$0.001","note":"a cost of 100 is $0.001; for $100 write --cost '$100', or 10000000 in a program"}
   queue.pushed {"queue":"q","task":2,"state":"ready"}
 {"task":2,"state":"ready","existing":false}
   agent.met {"agent":"heron","id":3}

@@ -35,6 +35,6 @@ denied: `red` is the name of another principal; use another name
 {"balance":5,"issued":15}
   space.revoked {"principal":"green"}
 {}
-denied: the account `green` has a balance in a ledger; use another name, or ask an admin to run `synod space grant`
+denied: the account `green` has a balance in a ledger, and a new token could spend it; use another name, send this as `green`, or ask an admin to run `synod space grant`
 conflict: `blue` has 4 in `credits`, not 5; transfer less, or wait until more arrives [number 4]
 {"ledger":"credits","issued":15,"balances":[{"account":"blue","balance":4,"movements":1},{"account":"green","balance":5,"movements":1},{"account":"red","balance":6,"movements":2}]}

@@ -32,7 +32,7 @@ parked as #8
   lock.blocked {"agent":"owl","names":["b.rs"],"behind":"heron"}
 parked as #10
 held: deadlock: `robin` waits for `heron`, which holds `a.rs`; `heron` waits for `wren`, which holds `b.rs`; `wren` waits for `robin`, which holds `c.rs`; release your locks, or lock all names in one `acquire` [holder heron]
-held: deadlock: `robin` waits for `owl`, which holds `d.rs`; `owl` waits for `heron`, which asked earlier for `b.rs`; `heron` waits for `wren`, which holds `b.rs`; `wren` waits for `robin`, which holds `c.rs`; release your locks, or lock all names in one `acquire` [holder owl]
+held: deadlock: `robin` waits for `owl`, which holds `d.rs`; `owl` waits for `wren`, which holds `b.rs`; `wren` waits for `robin`, which holds `c.rs`; release your locks, or lock all names in one `acquire` [holder owl]
 
 # Without waiting there is no circle, only a name that is held.
 > robin lock.acquire {"names":["a.rs"]}

@@ -302,14 +302,12 @@ impl<'s> Session<'s> {
             return Ok(());
         }
         let mut calls = std::mem::take(&mut self.batch).0;
-        let runs =
-            calls.chunk_by(|a, b| (a.op.is_read(), a.op.releases()) == (b.op.is_read(), b.op.releases()));
         match self.send(&calls, None).await? {
-            // Nothing was carried out. Reads and releases may be allowed although other commands are not.
-            Err(_) if runs.clone().count() > 1 => {
-                for run in runs.collect::<Vec<_>>() {
-                    let replied = Box::pin(self.send(run, None)).await?;
-                    self.relay_all(run, replied);
+            // Nothing was carried out. The commands of a pipeline are independent, and each may be allowed alone.
+            Err(_) if calls.len() > 1 => {
+                for call in calls.chunks(1) {
+                    let replied = Box::pin(self.send(call, None)).await?;
+                    self.relay_all(call, replied);
                 }
             }
             replied => self.relay_all(&calls, replied),

@@ -190,7 +190,7 @@ verbs! {
             present: bool,
             /// In each round, mail every invited agent that you may write to: a message from you with the auction's number, which expires at `reply_by`.
             mail: bool,
-        } -> Asked: Normal Write on [market] args ["market", "task"] refuses [Invalid, Exhausted]
+        } -> Asked: Normal Write does [Writes] on [market] args ["market", "task"] refuses [Invalid, Exhausted]
             model "Open an auction for a task: agents bid, and the best bid wins at `reply_by`; then wait for the result with auction.show."
             example r#"{"market":"translations","task":{"text":"Guten Tag"},"capability":"german","reply_ms":5000}"#,
         /// Bid in an auction.
@@ -210,7 +210,7 @@ verbs! {
             valid_ms: Option<u64> [1..=2_592_000_000],
             /// Tie the bid and the award to this session: both end with it. Needs a joined agent.
             session: bool,
-        } -> Bidden: Normal Write on [market_of(auction)] args ["auction", "cost"] refuses [Invalid, Denied, NotFound, Conflict, Expired, Exhausted]
+        } -> Bidden: Normal Write does [HandsOut, Writes] on [market_of(auction)] args ["auction", "cost"] refuses [Invalid, Denied, NotFound, Conflict, Expired, Exhausted]
             model "Bid your cost for an auctioned task. A bid is binding; auction.attend reports whether you won."
             example r#"{"auction":871,"cost":120,"time_ms":30000}"#,
         /// Decline to bid in an auction.
@@ -219,7 +219,7 @@ verbs! {
             auction: Serial,
             /// The reason.
             reason: Option<&'a str> [0..=1000],
-        } -> Noted: Reserved Write on [market_of(auction)] args ["auction", "reason"] refuses [Denied, NotFound, Conflict, Expired, Exhausted]
+        } -> Noted: Reserved Write does [EndsWork] on [market_of(auction)] args ["auction", "reason"] refuses [Denied, NotFound, Conflict, Expired, Exhausted]
             model "Decline an auction that you will not bid in, so that it can close earlier."
             example r#"{"auction":871,"reason":"busy"}"#,
         /// Report that a task is unclear, instead of bidding on it.
@@ -228,7 +228,7 @@ verbs! {
             auction: Serial,
             /// What is unclear.
             reason: Option<&'a str> [0..=1000],
-        } -> Noted: Reserved Write on [market_of(auction)] args ["auction", "reason"] refuses [Denied, NotFound, Conflict, Expired, Exhausted]
+        } -> Noted: Reserved Write does [EndsWork] on [market_of(auction)] args ["auction", "reason"] refuses [Denied, NotFound, Conflict, Expired, Exhausted]
             model "Report that you do not understand an auctioned task, and what is unclear."
             example r#"{"auction":871,"reason":"which language?"}"#,
         /// Show new awards and auctions that you may bid in, and wait for them.
@@ -239,7 +239,7 @@ verbs! {
             max: Option<u32> [1..=100],
             /// How long to wait if there is nothing new. Default: do not wait.
             wait_ms: Option<u64> [0..=3_600_000],
-        } -> Attended: Normal Write on [market] args ["market"] refuses [Invalid, Exhausted, Unsupported]
+        } -> Attended: Normal Write does [HandsOut] on [market] args ["market"] refuses [Invalid, Exhausted, Unsupported]
             model "Wait for auctions that you may bid in and for awards. Answer each ask with auction.bid or auction.decline; do the task of each award."
             example r#"{"market":"translations","wait_ms":50000}"#,
         /// Read bids before the award: all of them in your own auction, only yours in another's.
@@ -249,7 +249,7 @@ verbs! {
             /// Only bids after this one: `next` of the previous page.
             after: Option<Serial>,
             limit: Option<u64> [1..=1000],
-        } -> Reviewed: Normal Write on [market_of(auction)] args ["auction"] refuses [NotFound]
+        } -> Reviewed: Normal Write does [Writes] on [market_of(auction)] args ["auction"] refuses [NotFound]
             model "Read sealed bids in an auction that you opened; an event records that you did." example r#"{"auction":871}"#,
         /// Award the auction now, to the best bids or to bids that you choose.
         7 award Award(AwardNow) {
@@ -257,7 +257,7 @@ verbs! {
             auction: Serial,
             /// The winning bids. Default: the best ones by the auction's scoring.
             bids: Vec<Serial> [0..=100],
-        } -> Awarded: Reserved Write on [market_of(auction)] args ["auction"] refuses [Invalid, Denied, NotFound, Conflict, Expired]
+        } -> Awarded: Reserved Write does [Writes] on [market_of(auction)] args ["auction"] refuses [Invalid, Denied, NotFound, Conflict, Expired]
             model "End bidding and choose the winning bids; without `bids`, the best ones win." example r#"{"auction":871,"bids":[874]}"#,
         /// Reject all bids, and open a new round.
         8 iterate Iterate(Iterate) {
@@ -267,7 +267,7 @@ verbs! {
             reply_ms: Option<u64> [1..=2_592_000_000],
             /// Highest cost that is accepted from now on. Default: unchanged.
             reserve: Option<u64>,
-        } -> Iterated: Normal Write on [market_of(auction)] args ["auction"] refuses [Denied, NotFound, Conflict, Exhausted]
+        } -> Iterated: Normal Write does [Writes] on [market_of(auction)] args ["auction"] refuses [Denied, NotFound, Conflict, Exhausted]
             model "Ask for better bids, if the auction has rounds left." example r#"{"auction":871,"reserve":100}"#,
         /// Extend the lease of an award.
         9 extend Extend(Extend) {
@@ -277,7 +277,7 @@ verbs! {
             fence: Fence,
             /// New length of the lease, from now. Default: the length it was awarded with.
             lease_ms: Option<u64> [100..=86_400_000],
-        } -> Extended: Reserved Write on [market_of(auction)] args ["auction", "fence"] refuses [NotFound, Stale]
+        } -> Extended: Reserved Write does [EndsWork] on [market_of(auction)] args ["auction", "fence"] refuses [NotFound, Stale]
             model "Extend an award before its lease ends, when the work takes longer." example r#"{"auction":871,"fence":880}"#,
         /// Report that the work is done.
         10 done Done(Finish<'a>) {
@@ -287,7 +287,7 @@ verbs! {
             fence: Fence,
             /// The result: any JSON.
             result: Option<Payload<'a>>,
-        } -> Noted: Reserved Write on [market_of(auction)] args ["auction", "fence", "result"] refuses [Invalid, NotFound, Stale]
+        } -> Noted: Reserved Write does [EndsWork] on [market_of(auction)] args ["auction", "fence", "result"] refuses [Invalid, NotFound, Stale]
             model "Deliver the result of an auction that you won. `stale` means that you no longer hold the award: stop." example r#"{"auction":871,"fence":880,"result":{}}"#,
         /// Give up an award.
         11 fail Fail(Fail<'a>) {
@@ -297,7 +297,7 @@ verbs! {
             fence: Fence,
             /// The reason, in a sentence.
             reason: Option<&'a str> [0..=1000],
-        } -> Noted: Reserved Write on [market_of(auction)] args ["auction", "fence"] refuses [NotFound, Stale]
+        } -> Noted: Reserved Write does [EndsWork] on [market_of(auction)] args ["auction", "fence"] refuses [NotFound, Stale]
             model "Give up a task that you won and cannot do; the next best bid wins." example r#"{"auction":871,"fence":880,"reason":"the text is empty"}"#,
         /// Cancel an auction.
         // A winner at work gets `stale` with its next command.
@@ -306,7 +306,7 @@ verbs! {
             auction: Serial,
             /// The reason, in a sentence.
             reason: Option<&'a str> [0..=1000],
-        } -> Noted: Reserved Write on [market_of(auction)] args ["auction"] refuses [Denied, NotFound, Conflict]
+        } -> Noted: Reserved Write does [Destroys] on [market_of(auction)] args ["auction"] refuses [Denied, NotFound, Conflict]
             model "Cancel an auction that you opened." example r#"{"auction":871,"reason":"not needed any more"}"#,
     }
 }

@@ -112,7 +112,7 @@ verbs! {
             shared_principals: bool,
             /// Commands that run once, when an option wins.
             then: Vec<Then<'a>> [0..=64],
-        } -> Opened: Normal Write on [name] args ["name", "question"] refuses [Invalid, Exhausted, Unsupported]
+        } -> Opened: Normal Write does [Writes] on [name] args ["name", "question"] refuses [Invalid, Exhausted, Unsupported]
             model "Let several agents decide a question. List all voters; the commands in `then` run when their option wins."
             example r#"{"name":"release","question":"ship 1.4?","voters":["heron","wren","robin"],"rule":"two-thirds","deadline_ms":600000}"#,
         /// Vote in a ballot.
@@ -128,19 +128,19 @@ verbs! {
             key: Option<&'a str> [1..=100],
             /// For a signed vote: the Ed25519 signature over the canonical statement.
             signature: Option<[u8; 64]>,
-        } -> Counted: Normal Write on [name(ballot)] args ["ballot", "choice"] refuses [Invalid, Denied, NotFound, Conflict, Expired, Unsupported]
+        } -> Counted: Normal Write does [Writes, Runs] on [name(ballot)] args ["ballot", "choice"] refuses [Invalid, Denied, NotFound, Conflict, Expired, Unsupported]
             model "Vote for one of the ballot's options. Votes are final unless the ballot allows `changes`." example r#"{"ballot":17,"choice":"yes"}"#,
         /// Close a ballot and count its votes.
         3 close Close(Close) {
             ballot: Serial,
-        } -> Ended: Reserved Write on [name(ballot)] args ["ballot"] refuses [Denied, NotFound, Conflict]
+        } -> Ended: Reserved Write does [Writes, Runs] on [name(ballot)] args ["ballot"] refuses [Denied, NotFound, Conflict]
             model "End a ballot that you opened before its deadline, and count the votes." example r#"{"ballot":17}"#,
         /// Cancel a ballot.
         4 cancel Cancel(Cancel<'a>) {
             ballot: Serial,
             /// The reason; it appears in the event.
             reason: Option<&'a str> [0..=1000],
-        } -> Ended: Reserved Write on [name(ballot)] args ["ballot"] refuses [Denied, NotFound, Conflict]
+        } -> Ended: Reserved Write does [Destroys] on [name(ballot)] args ["ballot"] refuses [Denied, NotFound, Conflict]
             model "Cancel a ballot that you opened, without a decision." example r#"{"ballot":17,"reason":"asked too early"}"#,
         /// Start a new round of a ballot that failed or lapsed.
         5 again Again(Again) {
@@ -148,12 +148,12 @@ verbs! {
             ballot: Serial,
             /// How long votes are accepted. Default: as long as before.
             deadline_ms: Option<u64> [1..=7_776_000_000],
-        } -> Opened: Normal Write on [name(ballot)] args ["ballot"] refuses [Denied, NotFound, Conflict]
+        } -> Opened: Normal Write does [Writes] on [name(ballot)] args ["ballot"] refuses [Denied, NotFound, Conflict]
             model "Repeat a ballot that ended without a decision: same question and voters, no votes." example r#"{"ballot":17,"deadline_ms":600000}"#,
         /// Delete an ended ballot before its retention time is over.
         6 forget Forget(Forget) {
             ballot: Serial,
-        } -> Forgotten: Reserved Write on [name(ballot)] args ["ballot"] refuses [Denied, NotFound, Conflict]
+        } -> Forgotten: Reserved Write does [Destroys] on [name(ballot)] args ["ballot"] refuses [Denied, NotFound, Conflict]
             model "Delete an ended ballot of yours to make room for others." example r#"{"ballot":17}"#,
     }
 }

@@ -74,7 +74,7 @@ verbs! {
             keep_ms: Option<u64> [1_000..=315_360_000_000],
             /// Length of every part except the last: a power of two. Default: chosen by the node and returned in the reply.
             part_bytes: Option<u64> [1_024..=8_388_608],
-        } -> Begun: Normal Write on [] args [] refuses [Invalid, Exhausted]
+        } -> Begun: Normal Write does [Writes] on [] args [] refuses [Invalid, Exhausted]
             model "Start an upload of more than one part: send `blob` if you know the hash, then send the parts with blob.part from `offset` on."
             example r#"{"name":"report.pdf","media_type":"application/pdf","size":300000}"#,
         /// Send the next part of an upload.
@@ -84,7 +84,7 @@ verbs! {
             offset: u64,
             /// The content: text, or any bytes as base64 in `content_base64`.
             content: Piece<'a>,
-        } -> Taken: Normal Write on [] args ["upload", "offset"] refuses [Invalid, NotFound, Conflict, Exhausted]
+        } -> Taken: Normal Write does [Writes] on [] args ["upload", "offset"] refuses [Invalid, NotFound, Conflict, Exhausted]
             model "Send the parts of an upload in order; after a conflict, continue from the returned `current`."
             example r#"{"upload":12,"offset":0,"content":"some text"}"#,
         /// Finish an upload and store its parts as a blob.
@@ -93,7 +93,7 @@ verbs! {
             upload: Serial,
             /// Expected hash, as `blake3:HEX`.
             blob: Option<&'a str> [64..=76],
-        } -> Stored: Normal Write on [] args ["upload"] refuses [Invalid, NotFound, Conflict, Exhausted]
+        } -> Stored: Normal Write does [Writes] on [] args ["upload"] refuses [Invalid, NotFound, Conflict, Exhausted]
             model "Finish an upload. To publish the blob together with the task or message that refers to it, use one transaction with queue.push or mail.send."
             example r#"{"upload":12}"#,
         /// Store a blob that fits into one part.
@@ -108,33 +108,33 @@ verbs! {
             name: Option<&'a str> [1..=200],
             /// How long the blob is kept if nothing refers to it. Default: the setting `blob_keep_ms`.
             keep_ms: Option<u64> [1_000..=315_360_000_000],
-        } -> Stored: Normal Write on [] args [] refuses [Invalid, Conflict, Exhausted]
+        } -> Stored: Normal Write does [Writes] on [] args [] refuses [Invalid, Conflict, Exhausted]
             model "Store a short file or text; then refer to it in any task, message or value as `blob:` and its name."
             example r#"{"content":"some text","media_type":"text/plain"}"#,
         /// Abort an upload.
         5 abort Abort(Abort) {
             upload: Serial,
-        } -> Aborted: Reserved Write on [] args ["upload"] refuses []
+        } -> Aborted: Reserved Write does [EndsWork] on [] args ["upload"] refuses []
             model "Abort an upload that you will not finish; repeating this is harmless." example r#"{"upload":12}"#,
         /// Delete a blob that nothing refers to.
         6 delete Delete(Delete<'a>) {
             /// Name of the blob, `blake3:HEX`.
             blob: &'a str [64..=76],
-        } -> Deleted: Reserved Write on [stored_by(blob)] args ["blob"] refuses [Invalid, Held]
+        } -> Deleted: Reserved Write does [Destroys] on [stored_by(blob)] args ["blob"] refuses [Invalid, Held]
             model "Delete a blob that is no longer needed; refused while a task, message or value refers to it."
             example r#"{"blob":"blake3:af1349b9f5f9a1a6a0404dea36dcc9499bcb25c9adc112b7cc9a93cae41f3262"}"#,
         /// Keep a blob even if nothing refers to it.
         7 pin Pin(Pin<'a>) {
             /// Name of the blob, `blake3:HEX`.
             blob: &'a str [64..=76],
-        } -> Kept: Reserved Write on [] args ["blob"] refuses [Invalid, NotFound]
+        } -> Kept: Reserved Write does [Writes] on [] args ["blob"] refuses [Invalid, NotFound]
             model "Pin a blob that is needed later but that nothing refers to yet."
             example r#"{"blob":"blake3:af1349b9f5f9a1a6a0404dea36dcc9499bcb25c9adc112b7cc9a93cae41f3262"}"#,
         /// Stop keeping a blob that nothing refers to.
         8 unpin Unpin(Unpin<'a>) {
             /// Name of the blob, `blake3:HEX`.
             blob: &'a str [64..=76],
-        } -> Kept: Reserved Write on [stored_by(blob)] args ["blob"] refuses [Invalid, NotFound]
+        } -> Kept: Reserved Write does [Destroys] on [stored_by(blob)] args ["blob"] refuses [Invalid, NotFound]
             model "Undo blob.pin: the blob is deleted after its retention time, unless something refers to it."
             example r#"{"blob":"blake3:af1349b9f5f9a1a6a0404dea36dcc9499bcb25c9adc112b7cc9a93cae41f3262"}"#,
     }

@@ -100,7 +100,7 @@ verbs! {
             rule: Option<Rule>,
             /// Rules of single keys.
             rules: Vec<KeyRule<'a>> [0..=1000],
-        } -> Created: Normal Write on [doc] args ["doc"] refuses [Invalid, Conflict, Exhausted]
+        } -> Created: Normal Write does [Writes] on [doc] args ["doc"] refuses [Invalid, Conflict, Exhausted]
             model "Create a document that many agents can write at once without overwriting each other; each key merges by a rule."
             example r#"{"doc":"review-17","rules":[{"key":"tokens","rule":"sum"},{"key":"done","rule":"set"}]}"#,
         /// Set the merge rule of a key.
@@ -110,7 +110,7 @@ verbs! {
             key: &'a str [1..=200],
             /// The merge rule.
             rule: Rule,
-        } -> Declared: Normal Write on [doc] args ["doc", "key", "rule"] refuses [Invalid, NotFound, Conflict, Exhausted]
+        } -> Declared: Normal Write does [Writes] on [doc] args ["doc", "key", "rule"] refuses [Invalid, NotFound, Conflict, Exhausted]
             model "Set the merge rule of a key before its first write: `sum` adds numbers, `set` collects elements, `max` keeps the largest number." example r#"{"doc":"review-17","key":"tokens","rule":"sum"}"#,
         /// Write a key of a doc; its rule decides how.
         // `sum` adds the value, `set` adds it as an element, `last` replaces the previous value.
@@ -119,7 +119,7 @@ verbs! {
             key: &'a str [1..=200],
             /// The value: at most 1024 bytes of canonical JSON with whole numbers only. It cannot be redacted: store long or confidential content in a blob or key-value entry, and write its name here.
             value: Json<'a> [1..=1024],
-        } -> Written: Normal Write on [doc] args ["doc", "key", "value"] refuses [Invalid, NotFound, Exhausted]
+        } -> Written: Normal Write does [Writes] on [doc] args ["doc", "key", "value"] refuses [Invalid, NotFound, Exhausted]
             model "Write a key of a shared document. Send only your contribution: writing 40 to a `sum` adds 40." example r#"{"doc":"review-17","key":"tokens","value":40}"#,
         /// Remove a key of a doc, or one of its values.
         // Values that another copy writes at the same time stay.
@@ -128,7 +128,7 @@ verbs! {
             key: &'a str [1..=200],
             /// The element of a set to remove. Default: all values.
             value: Option<Json<'a>> [1..=1024],
-        } -> Removed: Reserved Write on [doc] args ["doc", "key", "value"] refuses [Invalid, NotFound]
+        } -> Removed: Reserved Write does [Destroys] on [doc] args ["doc", "key", "value"] refuses [Invalid, NotFound]
             model "Remove an element from a set, or clear a key." example r#"{"doc":"review-17","key":"done","value":"src/a.rs"}"#,
         /// Merge a copy that was edited offline.
         // Repeating a merge changes nothing.
@@ -148,7 +148,7 @@ verbs! {
             tip: Option<Tip>,
             /// Accept edits of other agents that the node has not seen; only for admins, to restore a doc.
             relay: bool,
-        } -> Merged: Normal Write on [doc] args ["doc"] refuses [Invalid, Denied, NotFound, Gone, Conflict, Exhausted]
+        } -> Merged: Normal Write does [Writes] like write on [doc] args ["doc"] refuses [Invalid, Denied, NotFound, Gone, Conflict, Exhausted]
             model "Merge a copy that was edited offline; the SDK does this with `sync`."
             example r#"{"doc":"review-17","entries":[{"actor":"owner@laptop","n":1,"key":"tokens","rule":"sum","value":40}],"seen":[{"actor":"owner@laptop","from":1,"to":1}]}"#,
         /// Delete a doc.
@@ -157,7 +157,7 @@ verbs! {
             doc: &'a str [1..=200],
             /// Delete the doc only if it has this number.
             id: Option<Serial>,
-        } -> Deleted: Reserved Write on [doc] args ["doc"] refuses [Gone]
+        } -> Deleted: Reserved Write does [Destroys] on [doc] args ["doc"] refuses [Gone]
             model "Delete a shared document that is no longer needed; offline copies can no longer be merged then." example r#"{"doc":"review-17"}"#,
     }
 }

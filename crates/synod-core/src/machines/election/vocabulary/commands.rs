@@ -67,7 +67,7 @@ verbs! {
             session: bool,
             /// A note that others can read while you lead, such as your address.
             value: Option<&'a str> [0..=1000],
-        } -> Elected: Normal Write on [election] args ["election"] refuses [Invalid, Conflict, Held, Exhausted, Unsupported]
+        } -> Elected: Normal Write does [Writes] on [election] args ["election"] refuses [Invalid, Conflict, Held, Exhausted, Unsupported]
             model "Become the only agent that does a job. Send `wait_ms` to wait for your turn; act only while your `term` is valid."
             example r#"{"election":"nightly-job","wait_ms":50000,"value":"http://10.0.0.7:80"}"#,
         /// Extend your term as leader.
@@ -77,7 +77,7 @@ verbs! {
             term: Fence,
             /// New length of the term, from now. Default: the length you campaigned with.
             ttl_ms: Option<u64> [100..=86_400_000],
-        } -> Renewed: Reserved Write on [election] args ["election", "term"] refuses [Stale]
+        } -> Renewed: Reserved Write does [EndsWork] on [election] args ["election", "term"] refuses [Stale]
             model "Renew your leadership before the term ends. `stale` means that you no longer lead: stop at once."
             example r#"{"election":"nightly-job","term":871}"#,
         /// Resign as leader.
@@ -85,7 +85,7 @@ verbs! {
             election: &'a str [1..=200],
             /// Your term.
             term: Fence,
-        } -> Resigned: Reserved Write on [election] args ["election", "term"] refuses [Stale]
+        } -> Resigned: Reserved Write does [EndsWork] on [election] args ["election", "term"] refuses [Stale]
             model "Resign when you are done; the next candidate leads at once." example r#"{"election":"nightly-job","term":871}"#,
         /// Resign in favour of a certain candidate.
         // Candidates that came earlier keep waiting.
@@ -95,7 +95,7 @@ verbs! {
             term: Fence,
             /// Name of the candidate.
             to: &'a str [1..=200],
-        } -> Transferred: Reserved Write on [election] args ["election", "term", "to"] refuses [NotFound, Stale]
+        } -> Transferred: Reserved Write does [EndsWork] on [election] args ["election", "term", "to"] refuses [NotFound, Stale]
             model "Make a certain candidate the leader; it has to be waiting in `campaign`." example r#"{"election":"nightly-job","term":871,"to":"wren"}"#,
         /// Set the note that others can read while you lead.
         5 proclaim Proclaim(Proclaim<'a>) {
@@ -104,7 +104,7 @@ verbs! {
             term: Fence,
             /// The note, such as your address; empty for none.
             value: &'a str [0..=1000],
-        } -> Proclaimed: Normal Write on [election] args ["election", "term", "value"] refuses [Stale]
+        } -> Proclaimed: Normal Write does [Writes] on [election] args ["election", "term", "value"] refuses [Stale]
             model "Publish a note about the leader, such as the address where it can be reached." example r#"{"election":"nightly-job","term":871,"value":"http://10.0.0.7:80"}"#,
         /// Check that you still lead.
         // In a transaction, the other commands run only if the check succeeds.
@@ -112,7 +112,7 @@ verbs! {
             election: &'a str [1..=200],
             /// Your term.
             term: Fence,
-        } -> Checked: Reserved Write on [election] by check_term args ["election", "term"] refuses [Stale]
+        } -> Checked: Reserved Write does [Reads] on [election] by check_term args ["election", "term"] refuses [Stale]
             model "Check that you still lead; put first in a transaction, it lets the other commands run only then." example r#"{"election":"nightly-job","term":871}"#,
         /// Remove the leader of an election.
         // The former leader gets `stale` with its next request under the term.
@@ -120,7 +120,7 @@ verbs! {
             election: &'a str [1..=200],
             /// The reason; it appears in the event.
             reason: Option<&'a str> [0..=1000],
-        } -> Deposed: Reserved Admin on [election] args ["election"] refuses [NotFound]
+        } -> Deposed: Reserved Admin does [Destroys] on [election] args ["election"] refuses [NotFound]
             model "Remove a leader that does not resign; for admins." example r#"{"election":"nightly-job","reason":"its machine is gone"}"#,
     }
 }

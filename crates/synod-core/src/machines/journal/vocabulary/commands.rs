@@ -80,7 +80,7 @@ verbs! {
             expected: Option<Expected>,
             /// The revision that the journal's newest event must have. Cannot be combined with `expected`.
             expected_revision: Option<u64>,
-        } -> Appended: Normal Write on [journal] args ["journal", "events"] refuses [Invalid, Conflict, Gone, Exhausted]
+        } -> Appended: Normal Write does [Writes] on [journal] args ["journal", "events"] refuses [Invalid, Conflict, Gone, Exhausted]
             model "Record what happened. Send the revision that you read as `expected_revision`; on `conflict`, load the journal and decide again."
             example r#"{"journal":"order-4711","events":[{"type":"OrderPlaced","data":{"total":12}}],"expected":"none"}"#,
         /// Store the state that results from a journal's events up to a revision.
@@ -92,7 +92,7 @@ verbs! {
             state: Payload<'a>,
             /// The format of the state: a name and version chosen by your program. The newest three snapshots of each type are kept.
             r#type: Option<&'a str> [1..=200],
-        } -> Snapshotted: Normal Write on [journal] args ["journal", "revision", "state"] refuses [Invalid, NotFound, Conflict, Gone, Exhausted]
+        } -> Snapshotted: Normal Write does [Writes] on [journal] args ["journal", "revision", "state"] refuses [Invalid, NotFound, Conflict, Gone, Exhausted]
             model "Store the state that you computed, so that the next `load` reads fewer events."
             example r#"{"journal":"order-4711","revision":41,"state":{"total":12},"type":"order.v1"}"#,
         /// Remove a journal's events before a revision; the others keep their revisions.
@@ -100,7 +100,7 @@ verbs! {
             journal: &'a str [1..=200],
             /// The first revision to keep.
             before: u64,
-        } -> Truncated: Reserved Write on [journal] args ["journal", "before"] refuses [NotFound, Conflict, Gone]
+        } -> Truncated: Reserved Write does [Destroys] like delete on [journal] args ["journal", "before"] refuses [NotFound, Conflict, Gone]
             model "Remove old events after you have stored a snapshot that includes them."
             example r#"{"journal":"order-4711","before":42}"#,
         /// Delete a journal with all its events.
@@ -111,7 +111,7 @@ verbs! {
             expected_revision: Option<u64>,
             /// Refuse later appends under this name, as long as the deletion is remembered (setting `journals_deleted_max`).
             forever: bool,
-        } -> Deleted: Reserved Write on [journal] args ["journal"] refuses [Conflict]
+        } -> Deleted: Reserved Write does [Destroys] on [journal] args ["journal"] refuses [Conflict]
             model "Delete a journal. Deleting a missing journal succeeds; a writer that expects an old revision gets `conflict`."
             example r#"{"journal":"order-4711","expected_revision":41}"#,
         /// Define a projection: a count, sum or last value that the node computes from events.
@@ -133,14 +133,14 @@ verbs! {
             by: Option<&'a str> [1..=500],
             /// Only events of these types. Default: all.
             types: Vec<&'a str> [0..=64],
-        } -> Defined: Normal Write on [|_, it| over(it.journal, it.category, it.pattern)] args ["name", "fold"] refuses [Invalid, Exhausted]
+        } -> Defined: Normal Write does [Writes] on [|_, it| over(it.journal, it.category, it.pattern)] args ["name", "fold"] refuses [Invalid, Exhausted]
             model "Let the node count events, sum a number or keep last values; read the result with `projection`."
             example r#"{"name":"sales","fold":"sum","category":"order","field":"/total","by":"/customer","types":["OrderPlaced"]}"#,
         /// Remove a projection; the events stay.
         6 unproject Unproject(Unproject<'a>) {
             /// The projection's name.
             name: &'a str [1..=200],
-        } -> Undefined: Reserved Write on [over(name)] args ["name"] refuses []
+        } -> Undefined: Reserved Write does [Destroys] on [over(name)] args ["name"] refuses []
             model "Remove a projection. Removing a missing projection succeeds." example r#"{"name":"sales"}"#,
     }
 }

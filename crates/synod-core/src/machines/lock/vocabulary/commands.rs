@@ -81,7 +81,7 @@ verbs! {
             inside: Vec<Serial> [0..=64],
             /// The task or job that you hold and that the lock belongs to. The holder of its next attempt gets the lock, and need not wait for it to expire.
             task: Option<Serial>,
-        } -> Acquired: Normal Write on [|_, it| common(it.names.iter().copied())] args ["names"] refuses [Invalid, Held, Exhausted, Unsupported]
+        } -> Acquired: Normal Write does [Writes] on [|_, it| common(it.names.iter().copied())] args ["names"] refuses [Invalid, Held, Exhausted, Unsupported]
             model "Lock the files that you are about to change, all in one call. The refusal `held` names the holder; send `wait_ms` to wait for the lock."
             example r#"{"names":["src/auth/**"],"wait_ms":1000,"note":"new login"}"#,
         /// Extend a lock that you hold.
@@ -92,7 +92,7 @@ verbs! {
             fence: Fence,
             /// New duration, counted from now. Default: the duration that the lock was acquired for. Never shortens the lock.
             ttl_ms: Option<u64> [100..=86_400_000],
-        } -> Renewed: Reserved Write on [covers(lock)] args ["lock", "fence"] refuses [Stale]
+        } -> Renewed: Reserved Write does [EndsWork] on [covers(lock)] args ["lock", "fence"] refuses [Stale]
             model "Call this before the lock expires if you need more time. `stale` means that you no longer hold the lock: stop writing."
             example r#"{"lock":871,"fence":880}"#,
         /// Release a lock.
@@ -101,13 +101,13 @@ verbs! {
             lock: Serial,
             /// The lock's fence, as returned by `acquire`.
             fence: Fence,
-        } -> Released: Reserved Write on [covers(lock)] args ["lock", "fence"] refuses [Stale]
+        } -> Released: Reserved Write does [EndsWork] on [covers(lock)] args ["lock", "fence"] refuses [Stale]
             model "Release a lock as soon as you are done; the next agent that waits for it gets it at once." example r#"{"lock":871,"fence":880}"#,
         /// Release several locks.
         4 release_all ReleaseAll(ReleaseAll) {
             /// The locks and their fences.
             locks: Vec<Key> [1..=1000],
-        } -> ReleasedAll: Reserved Write on [|locks, it| locks.common_name(it.locks.iter().map(|key| key.lock))] args [] refuses []
+        } -> ReleasedAll: Reserved Write does [EndsWork] like release on [|locks, it| locks.common_name(it.locks.iter().map(|key| key.lock))] args [] refuses []
             model "Release several locks in one call." example r#"{"locks":[{"lock":871,"fence":880}]}"#,
         /// Check that you hold a lock on a name.
         // Of use in a transaction: if the check fails, none of the transaction's commands takes effect.
@@ -116,7 +116,7 @@ verbs! {
             name: &'a str [1..=512],
             /// The lock's fence, as returned by `acquire`.
             fence: Fence,
-        } -> Checked: Reserved Write on [|_, it| common([it.name])] by verify args ["name", "fence"] refuses [Invalid, Stale]
+        } -> Checked: Reserved Write does [Reads] on [|_, it| common([it.name])] by verify args ["name", "fence"] refuses [Invalid, Stale]
             model "Put this first in a transaction: the other commands take effect only if you still hold the lock."
             example r#"{"name":"src/auth/login.rs","fence":880}"#,
         /// Take a lock away from its holder, which then gets `stale`.
@@ -125,7 +125,7 @@ verbs! {
             lock: Serial,
             /// The reason, for the event `lock.broken`.
             reason: Option<&'a str> [0..=1000],
-        } -> Broken: Reserved Admin on [covers(lock)] by break_lock args ["lock"] refuses [NotFound]
+        } -> Broken: Reserved Admin does [Destroys] on [covers(lock)] by break_lock args ["lock"] refuses [NotFound]
             model "For administrators: free a lock that its holder does not release." example r#"{"lock":871,"reason":"its machine is gone"}"#,
     }
 }

@@ -199,7 +199,7 @@ verbs! {
             correlation: Option<&'a str> [1..=200],
             /// Give the message up if it is still unread after this long. Default: the setting `mail_expire_ms`.
             expires_ms: Option<u64> [1..=31_536_000_000],
-        } -> Sent: Normal Write on [to] args ["to", "body"] refuses [Invalid, NotFound, Exhausted]
+        } -> Sent: Normal Write does [Sends] on [to] args ["to", "body"] refuses [Invalid, NotFound, Exhausted]
             model "Send a message to another agent; it stays in the mailbox until that agent receives it. Use `request` if you need an answer now."
             example r#"{"to":"wren","body":{"text":"the build is green"}}"#,
         /// Receive the next messages from your mailbox, optionally waiting for them.
@@ -212,7 +212,7 @@ verbs! {
             lease_ms: Option<u64> [100..=86_400_000],
             /// Hold the leases until this session ends. Needs a joined agent.
             session: bool,
-        } -> Received: Normal Write on [] args [] refuses [Invalid, Exhausted, Unsupported]
+        } -> Received: Normal Write does [Talks] on [] args [] refuses [Invalid, Exhausted, Unsupported]
             model "Read your mail. Acknowledge each message with its fence when you have processed it; otherwise it is delivered again."
             example r#"{"max":10,"wait_ms":1000}"#,
         /// Acknowledge a message.
@@ -221,14 +221,14 @@ verbs! {
             message: Serial,
             /// The message's fence, as returned by `receive`.
             fence: Fence,
-        } -> Moved: Reserved Write on [] args ["message", "fence"] refuses [NotFound, Stale]
+        } -> Moved: Reserved Write does [EndsWork] on [] args ["message", "fence"] refuses [NotFound, Stale]
             model "Call this when you have processed a message, so that it is not delivered again."
             example r#"{"message":871,"fence":880}"#,
         /// Acknowledge several messages.
         4 ack_all AckAll(AckAll) {
             /// The messages and their fences.
             messages: Vec<Lease> [1..=1000],
-        } -> Kept: Reserved Write on [] args [] refuses []
+        } -> Kept: Reserved Write does [EndsWork] like ack on [] args [] refuses []
             model "Acknowledge several messages in one call. The reply lists under `stale` those that you no longer held."
             example r#"{"messages":[{"message":871,"fence":880}]}"#,
         /// Return a message to your mailbox; it is delivered again before all later ones.
@@ -241,7 +241,7 @@ verbs! {
             reason: Option<&'a str> [0..=1000],
             /// Delay before the next delivery; later messages wait, too. Default: the setting `backoff_ms`, doubled with each attempt.
             retry_ms: Option<u64> [0..=31_536_000_000],
-        } -> Nacked: Reserved Write on [] args ["message", "fence"] refuses [NotFound, Stale]
+        } -> Nacked: Reserved Write does [EndsWork] on [] args ["message", "fence"] refuses [NotFound, Stale]
             model "Call this if you cannot process a message now. After `mail_attempts_max` attempts it becomes a dead letter."
             example r#"{"message":871,"fence":880,"reason":"the database is away"}"#,
         /// Extend the lease on a message.
@@ -252,7 +252,7 @@ verbs! {
             fence: Fence,
             /// New duration, counted from now. Default: the duration that it was received for. Never shortens the lease.
             lease_ms: Option<u64> [100..=86_400_000],
-        } -> Extended: Reserved Write on [] args ["message", "fence"] refuses [NotFound, Stale]
+        } -> Extended: Reserved Write does [EndsWork] on [] args ["message", "fence"] refuses [NotFound, Stale]
             model "Call this before the lease ends if you need more time for a message."
             example r#"{"message":871,"fence":880}"#,
         /// Reply to a message, and acknowledge it if you send its fence.
@@ -265,7 +265,7 @@ verbs! {
             body: Payload<'a>,
             /// The subject, in a few words.
             subject: Option<&'a str> [0..=200],
-        } -> Sent: Normal Write on [sender_of(message)] args ["message", "body"] refuses [Invalid, NotFound, Stale, Exhausted]
+        } -> Sent: Normal Write does [Sends] like send on [sender_of(message)] args ["message", "body"] refuses [Invalid, NotFound, Stale, Exhausted]
             model "Answer a message that you received. Send its fence, too, to acknowledge it in the same call."
             example r#"{"message":871,"fence":880,"body":{"answer":42}}"#,
         /// Send a message and wait for the reply.
@@ -280,20 +280,20 @@ verbs! {
             correlation: Option<&'a str> [1..=200],
             /// How long to wait for the reply. A later reply arrives in your mailbox.
             wait_ms: u64 [1..=3_600_000],
-        } -> Requested: Normal Write on [to] args ["to", "body"] refuses [Invalid, Exhausted, Unsupported]
+        } -> Requested: Normal Write does [Sends] like send on [to] args ["to", "body"] refuses [Invalid, Exhausted, Unsupported]
             model "Ask another agent a question and wait for the answer. If none comes in time, `state` tells whether your message was read."
             example r#"{"to":"wren","body":{"question":"which port?"},"wait_ms":1000}"#,
         /// Cancel a message that has not been received yet.
         9 cancel Cancel(Cancel) {
             /// The message. You must be its sender.
             message: Serial,
-        } -> Moved: Reserved Write on [] args ["message"] refuses [NotFound, Held, Conflict]
+        } -> Moved: Reserved Write does [Destroys] on [] args ["message"] refuses [NotFound, Held, Conflict]
             model "Take back a message that you sent, if its recipient has not received it yet."
             example r#"{"message":871}"#,
         /// Put dead messages back into their mailboxes.
         10 retry Retry(Retry) {
             messages: Vec<Serial> [1..=1000],
-        } -> Retried: Normal Write on [box_of(each messages)] args ["messages"] refuses [NotFound, Exhausted]
+        } -> Retried: Normal Write does [Writes, Sends] like send on [box_of(each messages)] args ["messages"] refuses [NotFound, Exhausted]
             model "Deliver dead letters again, with a new set of attempts, after you have fixed the cause."
             example r#"{"messages":[871]}"#,
         /// Take the next messages to push to endpoints. Only for the node's webhook sender.
@@ -302,7 +302,7 @@ verbs! {
             max: u32 [1..=1000],
             /// How long to wait if there is nothing to push. Default: do not wait.
             wait_ms: Option<u64> [0..=3_600_000],
-        } -> Carried: Reserved Node on [] args [] refuses []
+        } -> Carried: Reserved Node does [Talks] on [] args [] refuses []
             model "Not for agents." example r#"{"max":64}"#,
         /// Report the result of a push. Only for the node's webhook sender.
         12 report Report(Report<'a>) {
@@ -322,7 +322,7 @@ verbs! {
             retry_after_ms: Option<u64>,
             /// A random number from 0 to 4,294,967,295: the fraction of the maximum delay to wait before the next attempt.
             chance: u64 [0..=4_294_967_295],
-        } -> Reported: Reserved Node on [] args [] refuses [Stale]
+        } -> Reported: Reserved Node does [Talks] on [] args [] refuses [Stale]
             model "Not for agents." example r#"{"message":871,"fence":880,"came":"delivered","status":200,"took_ms":12,"chance":0}"#,
     }
 }

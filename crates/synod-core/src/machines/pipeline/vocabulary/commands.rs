@@ -145,7 +145,7 @@ verbs! {
             pipeline: &'a str [1..=200],
             /// Its stages; the first one gets the body of each item.
             stages: Vec<Stage<'a>> [1..=100],
-        } -> Defined: Normal Write on [pipeline] args ["pipeline"] refuses [Invalid, Exhausted]
+        } -> Defined: Normal Write does [Writes] on [pipeline] args ["pipeline"] refuses [Invalid, Exhausted]
             model "Use it to set up multi-stage work: `fan_out` splits an item into jobs, `gather` waits for all of them."
             example r#"{"pipeline":"review","stages":[{"name":"split","fan_out":true},{"name":"read","capability":"review","attempts_max":3},{"name":"vote","gather":"split"}]}"#,
         /// Start an item: send a body through the stages of a pipeline.
@@ -154,7 +154,7 @@ verbs! {
             pipeline: &'a str [1..=200],
             /// Content for the first stage: any JSON.
             body: Option<Payload<'a>>,
-        } -> Started: Normal Write on [pipeline] args ["pipeline", "body"] refuses [Invalid, NotFound, Exhausted]
+        } -> Started: Normal Write does [Writes] on [pipeline] args ["pipeline", "body"] refuses [Invalid, NotFound, Exhausted]
             model "Use it to give work to a pipeline; follow the item with `pipeline.show`." example r#"{"pipeline":"review","body":{"change":17}}"#,
         /// Take jobs from a pipeline, and wait for one if there are none.
         3 take Take(Take<'a>) {
@@ -170,7 +170,7 @@ verbs! {
             wait_ms: Option<u64> [0..=3_600_000],
             /// Bind the leases to your session: they last as long as it does. Requires a joined agent.
             session: bool,
-        } -> Taken: Normal Write on [pipeline] args ["pipeline", "stage"] refuses [Invalid, NotFound, Exhausted, Unsupported]
+        } -> Taken: Normal Write does [HandsOut] on [pipeline] args ["pipeline", "stage"] refuses [Invalid, NotFound, Exhausted, Unsupported]
             model "Use it to get your next job; finish, fail or extend it with its fence before the lease ends."
             example r#"{"pipeline":"review","stage":"read","wait_ms":50000}"#,
         /// Extend the lease of a job that you hold.
@@ -181,7 +181,7 @@ verbs! {
             fence: Fence,
             /// New duration of the lease from now, in milliseconds. Default: the duration it was taken with.
             lease_ms: Option<u64> [100..=86_400_000],
-        } -> Extended: Reserved Write on [pipeline_of_job(job)] args ["job", "fence"] refuses [NotFound, Stale]
+        } -> Extended: Reserved Write does [EndsWork] on [pipeline_of_job(job)] args ["job", "fence"] refuses [NotFound, Stale]
             model "Call it before the lease ends when the work takes longer; `stale` means that you lost the lease and must stop." example r#"{"job":871,"fence":872}"#,
         /// Finish a job that you hold and pass its output to the next stages.
         5 finish Finish(Finish<'a>) {
@@ -197,7 +197,7 @@ verbs! {
             then_take: Option<u32> [1..=1000],
             /// What the job has used, such as `{"tokens":1200,"cost":3500}`.
             usage: Option<Usage>,
-        } -> Finished: Reserved Write on [pipeline_of_job(job)] args ["job", "fence", "output"] refuses [Invalid, NotFound, Exhausted, Stale]
+        } -> Finished: Reserved Write does [EndsWork] on [pipeline_of_job(job)] args ["job", "fence", "output"] refuses [Invalid, NotFound, Exhausted, Stale]
             model "Use it when the job is done; the next stages get the output in the same step." example r#"{"job":871,"fence":872,"output":{"votes":3}}"#,
         /// Report that an attempt failed.
         6 fail Fail(Fail<'a>) {
@@ -213,7 +213,7 @@ verbs! {
             retry_ms: Option<u64> [0..=31_536_000_000],
             /// What the attempt has used.
             usage: Option<Usage>,
-        } -> Failed: Reserved Write on [pipeline_of_job(job)] args ["job", "fence", "reason"] refuses [NotFound, Stale]
+        } -> Failed: Reserved Write does [EndsWork] on [pipeline_of_job(job)] args ["job", "fence", "reason"] refuses [NotFound, Stale]
             model "Use it when you cannot do the job; set `fatal` if another attempt would fail too." example r#"{"job":871,"fence":872,"reason":"no such file"}"#,
         /// Release a job that you hold; the attempt does not count.
         7 release Release(Release) {
@@ -221,7 +221,7 @@ verbs! {
             job: Serial,
             /// The fence that came with the job.
             fence: Fence,
-        } -> Released: Reserved Write on [pipeline_of_job(job)] args ["job", "fence"] refuses [NotFound, Stale]
+        } -> Released: Reserved Write does [EndsWork] on [pipeline_of_job(job)] args ["job", "fence"] refuses [NotFound, Stale]
             model "Use it when you will not work on the job; another worker can take it at once." example r#"{"job":871,"fence":872}"#,
         /// Pause a pipeline or a stage: no job can be taken until `resume`.
         8 pause Pause(Pause<'a>) {
@@ -229,7 +229,7 @@ verbs! {
             pipeline: &'a str [1..=200],
             /// Only pause this stage.
             stage: Option<&'a str> [1..=200],
-        } -> Paused: Reserved Write on [pipeline] args ["pipeline", "stage"] refuses [NotFound]
+        } -> Paused: Reserved Write does [Writes] on [pipeline] args ["pipeline", "stage"] refuses [NotFound]
             model "Use it to stop new work; jobs that are leased can still be finished." example r#"{"pipeline":"review","stage":"read"}"#,
         /// Resume a paused pipeline or stage.
         9 resume Resume(Resume<'a>) {
@@ -237,34 +237,34 @@ verbs! {
             pipeline: &'a str [1..=200],
             /// Only resume this stage.
             stage: Option<&'a str> [1..=200],
-        } -> Paused: Normal Write on [pipeline] args ["pipeline", "stage"] refuses [NotFound]
+        } -> Paused: Normal Write does [Writes] on [pipeline] args ["pipeline", "stage"] refuses [NotFound]
             model "Use it to let workers take jobs again." example r#"{"pipeline":"review","stage":"read"}"#,
         /// Retry the dead letters of items.
         // For a failed or cancelled item, its cancelled jobs are retried too, with new attempts.
         10 retry Retry(Retry) {
             items: Vec<Serial> [1..=100],
-        } -> Retried: Normal Write on [pipeline_of(each items)] args ["items"] refuses [NotFound, Exhausted]
+        } -> Retried: Normal Write does [Writes] like start on [pipeline_of(each items)] args ["items"] refuses [NotFound, Exhausted]
             model "Use it when the cause of the failure is fixed." example r#"{"items":[870]}"#,
         /// Skip a dead letter: its item continues without it.
         // The next jobs get the remaining inputs.
         11 skip Skip(Skip) {
             /// Number of the dead job.
             job: Serial,
-        } -> Skipped: Reserved Write on [pipeline_of_job(job)] args ["job"] refuses [NotFound, Conflict]
+        } -> Skipped: Reserved Write does [Destroys] on [pipeline_of_job(job)] args ["job"] refuses [NotFound, Conflict]
             model "Use it when the item can do without this job; gathering jobs get the remaining inputs." example r#"{"job":871}"#,
         /// Cancel items with all their jobs.
         12 cancel Cancel(Cancel<'a>) {
             items: Vec<Serial> [1..=100],
             /// Why, in one sentence; published with the event.
             reason: Option<&'a str> [0..=1000],
-        } -> Cancelled: Reserved Write on [pipeline_of(each items)] args ["items"] refuses [NotFound]
+        } -> Cancelled: Reserved Write does [Destroys] on [pipeline_of(each items)] args ["items"] refuses [NotFound]
             model "Use it when an item is no longer needed; holders of its jobs get `stale`." example r#"{"items":[870],"reason":"not wanted any more"}"#,
         /// Delete a pipeline and its ended items.
         // No item may be running or stalled.
         13 delete Delete(Delete<'a>) {
             /// The pipeline's name.
             pipeline: &'a str [1..=200],
-        } -> Deleted: Reserved Write on [pipeline] args ["pipeline"] refuses [NotFound, Conflict]
+        } -> Deleted: Reserved Write does [Destroys] on [pipeline] args ["pipeline"] refuses [NotFound, Conflict]
             model "Use it for a pipeline whose items have all ended; repeat it until `deleted` is true." example r#"{"pipeline":"review"}"#,
     }
 }

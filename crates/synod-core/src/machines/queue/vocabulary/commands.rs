@@ -221,7 +221,7 @@ verbs! {
             capability: Option<&'a str> [1..=200],
             /// The task that led to this one. Default: the one that you hold, if it is exactly one.
             parent: Option<Serial>,
-        } -> Pushed: Normal Write on [queue] args ["queue", "body"] refuses [Invalid, NotFound, Exhausted]
+        } -> Pushed: Normal Write does [Writes] on [queue] args ["queue", "body"] refuses [Invalid, NotFound, Exhausted]
             model "Use it to hand work to another agent; set `unique` so that a repeated push adds no second task."
             example r#"{"queue":"q","body":{"n":1}}"#,
         /// Add several tasks to a queue, all or none.
@@ -230,7 +230,7 @@ verbs! {
             queue: &'a str [1..=200],
             /// The tasks, in order.
             tasks: Vec<NewTask<'a>> [1..=1000],
-        } -> PushedAll: Normal Write on [queue] args ["queue", "tasks"] refuses [Invalid, NotFound, Exhausted]
+        } -> PushedAll: Normal Write does [Writes] like push on [queue] args ["queue", "tasks"] refuses [Invalid, NotFound, Exhausted]
             model "Use it instead of many single pushes."
             example r#"{"queue":"q","tasks":[{"body":1},{"body":2}]}"#,
         /// Claim tasks from a queue, and wait for one if there are none.
@@ -245,7 +245,7 @@ verbs! {
             wait_ms: Option<u64> [0..=3_600_000],
             /// Bind the leases to your session: they last as long as it does, and each of its calls renews them. Requires a joined agent.
             session: bool,
-        } -> Claimed: Normal Write on [queue] args ["queue"] refuses [Invalid, Exhausted, Held, Unsupported]
+        } -> Claimed: Normal Write does [HandsOut] on [queue] args ["queue"] refuses [Invalid, Exhausted, Held, Unsupported]
             model "Use it to get your next task; finish, fail or extend it with its fence before the lease ends."
             example r#"{"queue":"q","max":1,"lease_ms":30000,"wait_ms":1000}"#,
         /// Extend the lease of a task that you hold.
@@ -256,7 +256,7 @@ verbs! {
             fence: Fence,
             /// New duration of the lease from now, in milliseconds. Default: the duration it was claimed with.
             lease_ms: Option<u64> [100..=86_400_000],
-        } -> Extended: Reserved Write on [queue_of(task)] args ["task", "fence"] refuses [NotFound, Stale]
+        } -> Extended: Reserved Write does [EndsWork] on [queue_of(task)] args ["task", "fence"] refuses [NotFound, Stale]
             model "Call it before the lease ends when the work takes longer."
             example r#"{"task":871,"fence":880}"#,
         /// Extend the leases of several tasks that you hold.
@@ -265,7 +265,7 @@ verbs! {
             leases: Vec<Lease> [1..=1000],
             /// New duration of the leases from now, in milliseconds. Default: the duration each was claimed with.
             lease_ms: Option<u64> [100..=86_400_000],
-        } -> Kept: Reserved Write on [queue_of(task of leases)] args [] refuses []
+        } -> Kept: Reserved Write does [EndsWork] like extend on [queue_of(task of leases)] args [] refuses []
             model "Stop working on the tasks that it returns as `stale`."
             example r#"{"leases":[{"task":871,"fence":880}]}"#,
         /// Finish a task that you hold.
@@ -282,13 +282,13 @@ verbs! {
             lease_ms: Option<u64> [100..=86_400_000],
             /// What the task has used since the last report, such as `{"tokens":1200,"cost":3500}`.
             usage: Option<Usage>,
-        } -> Finished: Reserved Write on [queue_of(task)] args ["task", "fence"] refuses [NotFound, Stale, Invalid]
+        } -> Finished: Reserved Write does [EndsWork] on [queue_of(task)] args ["task", "fence"] refuses [NotFound, Stale, Invalid]
             model "Use it when the work is done; `stale` means that you lost the lease and must stop."
             example r#"{"task":871,"fence":880,"result":{}}"#,
         /// Finish several tasks that you hold.
         7 finish_all FinishAll(FinishAll<'a>) {
             tasks: Vec<DoneTask<'a>> [1..=1000],
-        } -> Kept: Reserved Write on [queue_of(task of tasks)] args [] refuses []
+        } -> Kept: Reserved Write does [EndsWork] like finish on [queue_of(task of tasks)] args [] refuses []
             model "Use it to return many results in one step."
             example r#"{"tasks":[{"task":871,"fence":880,"result":1}]}"#,
         /// Report that an attempt failed.
@@ -305,7 +305,7 @@ verbs! {
             retry_ms: Option<u64> [0..=31_536_000_000],
             /// What the attempt has used since the last report.
             usage: Option<Usage>,
-        } -> Failed: Reserved Write on [queue_of(task)] args ["task", "fence"] refuses [NotFound, Stale]
+        } -> Failed: Reserved Write does [EndsWork] on [queue_of(task)] args ["task", "fence"] refuses [NotFound, Stale]
             model "Use it when you cannot do the task; it is tried again later unless `fatal` is set or its attempts are used up."
             example r#"{"task":871,"fence":880,"reason":"the file is locked"}"#,
         /// Release a task that you hold; the attempt does not count.
@@ -314,14 +314,14 @@ verbs! {
             task: Serial,
             /// The fence that came with the claim.
             fence: Fence,
-        } -> Moved: Reserved Write on [queue_of(task)] args ["task", "fence"] refuses [NotFound, Stale]
+        } -> Moved: Reserved Write does [EndsWork] on [queue_of(task)] args ["task", "fence"] refuses [NotFound, Stale]
             model "Use it when you will not work on the task; another worker can claim it at once."
             example r#"{"task":871,"fence":880}"#,
         /// Release several tasks that you hold; the attempts do not count.
         10 release_all ReleaseAll(ReleaseAll) {
             /// The tasks with their fences.
             leases: Vec<Lease> [1..=1000],
-        } -> Kept: Reserved Write on [queue_of(task of leases)] args [] refuses []
+        } -> Kept: Reserved Write does [EndsWork] like release on [queue_of(task of leases)] args [] refuses []
             model "Use it to return many tasks unfinished."
             example r#"{"leases":[{"task":871,"fence":880}]}"#,
         /// Save a progress note for a task that you hold, and extend its lease.
@@ -334,7 +334,7 @@ verbs! {
             note: Payload<'a>,
             /// What the task has used since the last report.
             usage: Late<Usage>,
-        } -> Extended: Reserved Write on [queue_of(task)] args ["task", "fence", "note"] refuses [NotFound, Stale, Invalid]
+        } -> Extended: Reserved Write does [EndsWork] on [queue_of(task)] args ["task", "fence", "note"] refuses [NotFound, Stale, Invalid]
             model "Use it during long work: if you fail, the next holder gets the note."
             example r#"{"task":871,"fence":880,"note":{"done":3}}"#,
         /// Park a task that you hold until a person answers a question.
@@ -346,7 +346,7 @@ verbs! {
             question: &'a str [1..=4000],
             /// Suggested answers; other answers are accepted too.
             options: Vec<Box<str>> [0..=32],
-        } -> Moved: Reserved Write on [queue_of(task)] args ["task", "fence", "question"] refuses [NotFound, Stale]
+        } -> Moved: Reserved Write does [EndsWork] on [queue_of(task)] args ["task", "fence", "question"] refuses [NotFound, Stale]
             model "Use it when a person must decide; the worker that claims the task after the answer gets the answer with it."
             example r#"{"task":871,"fence":880,"question":"delete the old index?","options":["yes","no"]}"#,
         /// Answer the question about a parked task. Requires an admin or a principal granted `answers`; the agent that asked cannot answer.
@@ -357,19 +357,19 @@ verbs! {
             answer: Payload<'a>,
             /// The number of the suggested answer that this is, from 1. The node adds it if the answer is the text of one.
             choice: Late<u32>,
-        } -> Moved: Reserved Write on [queue_of(task)] args ["task", "answer"] refuses [NotFound, Conflict, Invalid]
+        } -> Moved: Reserved Write does [Governs, Runs] on [queue_of(task)] args ["task", "answer"] refuses [NotFound, Conflict, Invalid]
             model "For people only: an agent must not answer a question that was put to a person." example r#"{"task":871,"answer":"yes"}"#,
         /// Cancel tasks, also those that are leased.
         14 cancel Cancel(Cancel<'a>) {
             tasks: Vec<Serial> [1..=1000],
             /// Why, in one sentence.
             reason: Option<&'a str> [0..=1000],
-        } -> Cancelled: Reserved Write on [queue_of(each tasks)] args ["tasks"] refuses [NotFound]
+        } -> Cancelled: Reserved Write does [Destroys] on [queue_of(each tasks)] args ["tasks"] refuses [NotFound]
             model "Use it when work is no longer needed; the holder of a cancelled task gets `stale`." example r#"{"tasks":[871]}"#,
         /// Retry dead or cancelled tasks.
         15 retry Retry(Retry) {
             tasks: Vec<Serial> [1..=1000],
-        } -> Retried: Normal Write on [queue_of(each tasks)] args ["tasks"] refuses [NotFound, Conflict]
+        } -> Retried: Normal Write does [Writes] like push on [queue_of(each tasks)] args ["tasks"] refuses [NotFound, Conflict]
             model "Use it when the cause of the failure is fixed: the tasks get new attempts." example r#"{"tasks":[871]}"#,
         /// Pause a queue: no task can be claimed until `resume`.
         16 pause Pause(Pause<'a>) {
@@ -377,13 +377,13 @@ verbs! {
             queue: &'a str [1..=200],
             /// Terms: a reason, and whether leased tasks come back.
             how: Late<HowPaused<'a>>,
-        } -> Paused: Reserved Write on [queue] args ["queue"] refuses [NotFound, Denied]
+        } -> Paused: Reserved Write does [Writes] on [queue] args ["queue"] refuses [NotFound, Denied]
             model "Use it to stop new claims; tasks that are leased can still be finished." example r#"{"queue":"q"}"#,
         /// Resume a paused queue.
         17 resume Resume(Resume<'a>) {
             /// The queue's name.
             queue: &'a str [1..=200],
-        } -> Paused: Reserved Write on [queue] args ["queue"] refuses [NotFound, Denied]
+        } -> Paused: Reserved Write does [Writes] on [queue] args ["queue"] refuses [NotFound, Denied]
             model "Use it to let workers claim from the queue again." example r#"{"queue":"q"}"#,
         /// Cancel the ready and waiting tasks of a queue, or delete its ended tasks.
         18 purge Purge(Purge<'a>) {
@@ -391,7 +391,7 @@ verbs! {
             queue: &'a str [1..=200],
             /// Delete tasks that are done, dead or cancelled instead.
             ended: bool,
-        } -> Purged: Reserved Write on [queue] args ["queue"] refuses [NotFound, Denied]
+        } -> Purged: Reserved Write does [Destroys] like cancel on [queue] args ["queue"] refuses [NotFound, Denied]
             model "Repeat it until it returns 0: one purge handles at most 1000 tasks." example r#"{"queue":"q"}"#,
     }
 }

@@ -96,28 +96,28 @@ verbs! {
             end: Option<Millis>,
             /// Fail if the schedule exists.
             if_absent: bool,
-        } -> Planned: Normal Write on [schedule] args ["schedule", "cron"] refuses [Invalid, Conflict, Exhausted, Unsupported]
+        } -> Planned: Normal Write does [Writes] on [schedule] args ["schedule", "cron"] refuses [Invalid, Conflict, Exhausted, Unsupported]
             model "Use it to have commands carried out at certain times, exactly once for each; it is safe to set the same schedule again at every start."
             example r#"{"schedule":"nightly","cron":"0 2 * * *","zone":"Europe/Berlin","commands":[{"queue.push":{"queue":"nightly","body":{"n":1}}}]}"#,
         /// Pause a schedule: its runs are skipped until it is resumed.
         2 pause Pause(Pause<'a>) {
             schedule: &'a str [1..=200],
-        } -> Paused: Reserved Write on [schedule] args ["schedule"] refuses [NotFound, Gone]
+        } -> Paused: Reserved Write does [Writes] on [schedule] args ["schedule"] refuses [NotFound, Gone]
             model "Use it to stop a schedule for a while; runs during the pause are not made up." example r#"{"schedule":"nightly"}"#,
         /// Resume a paused schedule.
         3 resume Resume(Resume<'a>) {
             schedule: &'a str [1..=200],
-        } -> Resumed: Reserved Write on [schedule] args ["schedule"] refuses [NotFound, Gone]
+        } -> Resumed: Reserved Write does [Writes] on [schedule] args ["schedule"] refuses [NotFound, Gone]
             model "Use it to let a paused schedule run again, from its next planned time." example r#"{"schedule":"nightly"}"#,
         /// Delete a schedule.
         4 delete Delete(Delete<'a>) {
             schedule: &'a str [1..=200],
-        } -> Deleted: Reserved Write on [schedule] args ["schedule"] refuses [NotFound]
+        } -> Deleted: Reserved Write does [Destroys] on [schedule] args ["schedule"] refuses [NotFound]
             model "Use it when a schedule is no longer needed." example r#"{"schedule":"nightly"}"#,
-        /// Run a schedule now, with its author's rights; planned runs stay as they are.
+        /// Run a schedule now: as its author if you are a person or could act as that agent, otherwise as yourself. Planned runs stay as they are.
         5 fire Fire(Fire<'a>) {
             schedule: &'a str [1..=200],
-        } -> Fired: Normal Write on [schedule] args ["schedule"] refuses [NotFound]
+        } -> Fired: Normal Write does [Runs] on [schedule] args ["schedule"] refuses [NotFound]
             model "Use it to test a schedule or to repeat a run; `schedule.show` returns the outcome." example r#"{"schedule":"nightly"}"#,
     }
 }

@@ -74,7 +74,7 @@ verbs! {
             content: &'a str [0..=8388608],
             /// The version that the new text was made from. Needed if the text exists.
             base: Option<Revision>,
-        } -> Edited: Normal Write on [text] args ["text"] refuses [Invalid, NotFound, Gone, Conflict, Exhausted]
+        } -> Edited: Normal Write does [Writes] on [text] args ["text"] refuses [Invalid, NotFound, Gone, Conflict, Exhausted]
             model "Write a whole text, such as a file that other agents edit too. Send the version that you read as `base`; edits of others stay."
             example r#"{"text":"notes.md","content":"Buy milk.\n"}"#,
         /// Replace parts of a text.
@@ -85,7 +85,7 @@ verbs! {
             edits: Vec<Replacement<'a>> [1..=100],
             /// The version that was read. Default: the newest.
             base: Option<Revision>,
-        } -> Edited: Normal Write on [text] args ["text"] refuses [Invalid, NotFound, Gone, Conflict, Exhausted]
+        } -> Edited: Normal Write does [Writes] like write on [text] args ["text"] refuses [Invalid, NotFound, Gone, Conflict, Exhausted]
             model "Replace parts of a shared text; quote each old part exactly, with enough of its surroundings that it occurs once."
             example r#"{"text":"notes.md","edits":[{"old_text":"milk","new_text":"oat milk"}]}"#,
         /// Apply an edit that was made by positions.
@@ -98,7 +98,7 @@ verbs! {
             steps: Vec<StepSent<'a>> [1..=100000],
             /// What positions and lengths count. Default: `code_points`.
             unit: Option<Unit>,
-        } -> Edited: Normal Write on [text] args ["text"] refuses [Invalid, NotFound, Gone, Exhausted]
+        } -> Edited: Normal Write does [Writes] like write on [text] args ["text"] refuses [Invalid, NotFound, Gone, Exhausted]
             model "Apply an edit by positions to a shared text; the SDK does this for copies. Use text.replace to change a part that you can quote."
             example r#"{"text":"notes.md","base":3,"steps":[{"retain":4},{"insert":"oat "}]}"#,
         /// Undo one edit, and keep all later ones.
@@ -107,7 +107,7 @@ verbs! {
             text: &'a str [1..=200],
             /// The version to undo. Default: your newest edit that is not undone.
             version: Option<Revision>,
-        } -> Edited: Normal Write on [text] args ["text", "version"] refuses [NotFound, Gone, Conflict, Exhausted]
+        } -> Edited: Normal Write does [Writes] like write on [text] args ["text", "version"] refuses [NotFound, Gone, Conflict, Exhausted]
             model "Undo one edit of a shared text, yours or another agent's; later edits stay." example r#"{"text":"notes.md"}"#,
         /// Set a named mark that moves with the text.
         5 mark Mark(MarkSent<'a>) {
@@ -126,19 +126,19 @@ verbs! {
             base: Option<Revision>,
             /// What positions count. Default: `code_points`.
             unit: Option<Unit>,
-        } -> Marked: Normal Write on [text] args ["text", "mark"] refuses [Invalid, NotFound, Gone, Exhausted]
+        } -> Marked: Normal Write does [Writes] on [text] args ["text", "mark"] refuses [Invalid, NotFound, Gone, Exhausted]
             model "Mark a part of a shared text, for example the paragraph that you work on; the mark moves when others edit the text." example r#"{"text":"notes.md","mark":"todo","old_text":"milk"}"#,
         /// Remove a mark.
         6 unmark Unmark(Unmark<'a>) {
             text: &'a str [1..=200],
             /// Name of the mark.
             mark: &'a str [1..=200],
-        } -> Unmarked: Reserved Write on [text] args ["text", "mark"] refuses [NotFound]
+        } -> Unmarked: Reserved Write does [Destroys] on [text] args ["text", "mark"] refuses [NotFound]
             model "Remove a mark from a shared text." example r#"{"text":"notes.md","mark":"todo"}"#,
         /// Delete a text with its versions.
         7 delete Delete(Delete<'a>) {
             text: &'a str [1..=200],
-        } -> Deleted: Reserved Write on [text] args ["text"] refuses []
+        } -> Deleted: Reserved Write does [Destroys] on [text] args ["text"] refuses []
             model "Delete a shared text that is no longer needed." example r#"{"text":"notes.md"}"#,
     }
 }

@@ -82,7 +82,7 @@ verbs! {
             r#type: Option<&'a str> [1..=100],
             /// Additional headers; 4 KiB in all.
             headers: Vec<Header<'a>> [0..=32],
-        } -> Published: Normal Write on [topic] args ["topic", "body"] refuses [Invalid, Exhausted]
+        } -> Published: Normal Write does [Writes] on [topic] args ["topic", "body"] refuses [Invalid, Exhausted]
             model "Use it to inform all readers of a topic; use mail for one agent, and a queue for work that one agent should do."
             example r#"{"topic":"orders.eu.new","body":{"order":17},"key":"customer-4"}"#,
         /// Publish several messages to a topic, all or none.
@@ -91,7 +91,7 @@ verbs! {
             topic: &'a str [1..=200],
             /// The messages, in order.
             messages: Vec<Message<'a>> [1..=1000],
-        } -> Published: Normal Write on [topic] args ["topic"] refuses [Invalid, Exhausted]
+        } -> Published: Normal Write does [Writes] like publish on [topic] args ["topic"] refuses [Invalid, Exhausted]
             model "Use it to publish many messages in one step; they get consecutive offsets."
             example r#"{"topic":"orders.eu.new","messages":[{"body":{"order":17}},{"body":{"order":18}}]}"#,
         /// Create a topic with its own retention limits.
@@ -104,7 +104,7 @@ verbs! {
             max_bytes: Option<u64>,
             /// How many messages are kept; the oldest are deleted first; 0: no limit. Default: the setting `topic_max_count`.
             max_count: Option<u64>,
-        } -> Kept: Normal Write on [topic] args ["topic"] refuses [Invalid, Conflict, Exhausted]
+        } -> Kept: Normal Write does [Writes] on [topic] args ["topic"] refuses [Invalid, Conflict, Exhausted]
             model "Use it only for a topic with special limits; publishing creates a topic with the defaults."
             example r#"{"topic":"orders.eu.new","max_count":1000}"#,
         /// Change the retention limits of a topic; limits that are left out stay.
@@ -116,13 +116,13 @@ verbs! {
             max_bytes: Option<u64>,
             /// How many messages are kept; the oldest are deleted first; 0: no limit.
             max_count: Option<u64>,
-        } -> Kept: Reserved Write on [topic] args ["topic"] refuses [NotFound]
+        } -> Kept: Reserved Write does [Destroys] on [topic] args ["topic"] refuses [NotFound]
             model "Use it to keep more or fewer messages; messages beyond the new limits are deleted at once."
             example r#"{"topic":"orders.eu.new","max_age_ms":86400000}"#,
         /// Delete a topic with its messages and its groups.
         5 delete Delete(Delete<'a>) {
             topic: &'a str [1..=200],
-        } -> Deleted: Reserved Write on [topic] args ["topic"] refuses [NotFound]
+        } -> Deleted: Reserved Write does [Destroys] on [topic] args ["topic"] refuses [NotFound]
             model "Use it to remove a topic permanently; cursors of the old topic do not work for a new one with the same name."
             example r#"{"topic":"orders.eu.new"}"#,
         /// Join a consumer group; the first member creates it.
@@ -137,7 +137,7 @@ verbs! {
             since: Option<Millis>,
             /// How often a message is delivered before it becomes a dead letter. Default: the setting `topic_attempts_max`.
             attempts_max: Option<u32> [1..=10_000],
-        } -> Joined: Normal Write on [|_, it| within(it.topic)] args ["group", "topic"] refuses [Invalid, NotFound, Conflict, Gone, Exhausted]
+        } -> Joined: Normal Write does [Writes] on [|_, it| within(it.topic)] args ["group", "topic"] refuses [Invalid, NotFound, Conflict, Gone, Exhausted]
             model "Use it to share the messages of a topic with the other members of a group; then call `topic.fetch`."
             example r#"{"group":"billing","topic":"orders.eu.new"}"#,
         /// Fetch the next messages of a group, and wait for one if there are none.
@@ -149,7 +149,7 @@ verbs! {
             wait_ms: Option<u64> [0..=3_600_000],
             /// Duration of the leases in milliseconds; they end earlier if your session ends. Default: the setting `lease_ms`.
             lease_ms: Option<u64> [100..=86_400_000],
-        } -> Fetched: Normal Write on [read_by(group)] args ["group"] refuses [NotFound, Exhausted, Unsupported]
+        } -> Fetched: Normal Write does [HandsOut] on [read_by(group)] args ["group"] refuses [NotFound, Exhausted, Unsupported]
             model "Use it to get your next messages; acknowledge each with its fence before its lease ends, or another member gets it."
             example r#"{"group":"billing","max":10,"wait_ms":1000}"#,
         /// Acknowledge a message: the group is done with it.
@@ -161,7 +161,7 @@ verbs! {
             fence: Fence,
             /// Its topic; can be left out if the group reads a single topic.
             topic: Option<&'a str> [1..=200],
-        } -> Handled: Reserved Write on [read_by(group)] args ["group", "offset", "fence"] refuses [Invalid, NotFound, Stale]
+        } -> Handled: Reserved Write does [EndsWork] on [read_by(group)] args ["group", "offset", "fence"] refuses [Invalid, NotFound, Stale]
             model "Use it when a message is handled; put it into one transaction with the effect to handle the message exactly once."
             example r#"{"group":"billing","offset":17,"fence":880}"#,
         /// Acknowledge several messages.
@@ -169,7 +169,7 @@ verbs! {
             group: &'a str [1..=200],
             /// The messages and their fences.
             messages: Vec<Lease<'a>> [1..=1000],
-        } -> Acked: Reserved Write on [read_by(group)] args ["group"] refuses [NotFound]
+        } -> Acked: Reserved Write does [EndsWork] like ack on [read_by(group)] args ["group"] refuses [NotFound]
             model "Use it to acknowledge many messages in one step; messages returned as `stale` are delivered to another member."
             example r#"{"group":"billing","messages":[{"offset":17,"fence":880}]}"#,
         /// Return a message that you did not handle, for redelivery.
@@ -185,7 +185,7 @@ verbs! {
             reason: Option<&'a str> [0..=1000],
             /// Delay before the redelivery, in milliseconds; later messages of its key wait for it. Default: the setting `backoff_ms`, doubled with each attempt.
             retry_ms: Option<u64> [0..=31_536_000_000],
-        } -> Nacked: Reserved Write on [read_by(group)] args ["group", "offset", "fence"] refuses [Invalid, NotFound, Stale]
+        } -> Nacked: Reserved Write does [EndsWork] on [read_by(group)] args ["group", "offset", "fence"] refuses [Invalid, NotFound, Stale]
             model "Use it when you cannot handle a message now; after the group's last attempt it becomes a dead letter."
             example r#"{"group":"billing","offset":17,"fence":880,"reason":"the database is away"}"#,
         /// Extend the lease of a message.
@@ -199,7 +199,7 @@ verbs! {
             topic: Option<&'a str> [1..=200],
             /// New duration of the lease from now, in milliseconds. Default: the duration it was fetched with.
             lease_ms: Option<u64> [100..=86_400_000],
-        } -> Extended: Reserved Write on [read_by(group)] args ["group", "offset", "fence"] refuses [Invalid, NotFound, Stale]
+        } -> Extended: Reserved Write does [EndsWork] on [read_by(group)] args ["group", "offset", "fence"] refuses [Invalid, NotFound, Stale]
             model "Call it before the lease ends when a message takes longer."
             example r#"{"group":"billing","offset":17,"fence":880}"#,
         /// Take over messages from members that have become silent.
@@ -213,7 +213,7 @@ verbs! {
             max: Option<u32> [1..=1000],
             /// Duration of the leases in milliseconds. Default: the setting `lease_ms`.
             lease_ms: Option<u64> [100..=86_400_000],
-        } -> Fetched: Normal Write on [read_by(group)] args ["group"] refuses [NotFound, Exhausted]
+        } -> Fetched: Normal Write does [HandsOut] on [read_by(group)] args ["group"] refuses [NotFound, Exhausted]
             model "Use it when a member without a session has died and its leases have not ended yet."
             example r#"{"group":"billing","idle_ms":60000,"max":10}"#,
         /// Move a group to another position in its topics.
@@ -223,26 +223,26 @@ verbs! {
             to: Option<&'a str> [1..=60],
             /// Move to the first message that is not older than this time; instead of `to`.
             since: Option<Millis>,
-        } -> Moved: Reserved Write on [read_by(group)] args ["group", "to"] refuses [Invalid, NotFound, Gone]
+        } -> Moved: Reserved Write does [Destroys] on [read_by(group)] args ["group", "to"] refuses [Invalid, NotFound, Gone]
             model "Use it to process messages again or to skip to the end; members lose the messages they hold."
             example r#"{"group":"billing","to":"start"}"#,
         /// Leave a group and return the messages that you hold.
         14 leave Leave(Leave<'a>) {
             group: &'a str [1..=200],
-        } -> Left: Reserved Write on [read_by(group)] args ["group"] refuses [NotFound]
+        } -> Left: Reserved Write does [EndsWork] on [read_by(group)] args ["group"] refuses [NotFound]
             model "Call it when you stop, so that other members get your messages at once."
             example r#"{"group":"billing"}"#,
         /// Delete a group with its position and its dead letters.
         15 delete_group DeleteGroup(DeleteGroup<'a>) {
             group: &'a str [1..=200],
-        } -> GroupDeleted: Reserved Write on [read_by(group)] args ["group"] refuses [NotFound]
+        } -> GroupDeleted: Reserved Write does [Destroys] on [read_by(group)] args ["group"] refuses [NotFound]
             model "Use it to remove a group permanently; its topics stay." example r#"{"group":"billing"}"#,
         /// Retry dead letters of a group.
         16 retry Retry(Retry<'a>) {
             group: &'a str [1..=200],
             /// The dead letters.
             messages: Vec<Letter<'a>> [1..=100],
-        } -> Retried: Reserved Write on [read_by(group)] args ["group"] refuses [NotFound]
+        } -> Retried: Reserved Write does [Writes] on [read_by(group)] args ["group"] refuses [NotFound]
             model "Use it when the cause of the failure is fixed: the messages get new attempts."
             example r#"{"group":"billing","messages":[{"offset":17}]}"#,
     }

@@ -1,0 +1,26 @@
+//! Which task a request comes from, if the tasks that its caller holds do not tell: one that the same transaction ends, or that of the agent that fired a schedule.
+
+use crate::ids::Serial;
+use crate::record;
+
+record! {
+    /// Where a task comes from.
+    #[derive(Copy)]
+    pub(crate) struct Origin {
+        /// The task that led to it.
+        parent: Serial,
+        /// The first of these tasks, which no other task led to.
+        root: Serial,
+        /// The number of tasks between that one and this one, itself included.
+        generation: u32,
+    }
+}
+
+/// The origins for the tasks that a command pushes. They are noted in advance, because an ended task may be deleted at once.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Causes {
+    /// The origin of a task that names no parent.
+    pub usual: Option<Origin>,
+    /// The origins from all tasks that the transaction ends.
+    pub ended: Vec<Origin>,
+}
