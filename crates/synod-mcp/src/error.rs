@@ -11,6 +11,9 @@
 
 use synod_client::{Error, Fault};
 
+/// Part of every refusal of a protected command.
+const YES: &str = "a person's yes";
+
 /// An error: its code, what failed, and what to call next.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ToolError {
@@ -64,9 +67,9 @@ impl ToolError {
         self
     }
 
-    /// Replaces the advice if the error has this code.
+    /// Replaces the advice if the error has this code, and is not about a person's yes.
     pub fn then_if(self, code: &str, next: impl Into<String>) -> ToolError {
-        if self.code == code { self.then(next) } else { self }
+        if self.code == code && !self.what.contains(YES) { self.then(next) } else { self }
     }
 
     /// Adds the usual advice for the code unless the error has its own; `tool` is the tool that failed.
@@ -74,7 +77,7 @@ impl ToolError {
         let wait = self.retry_after_ms.map_or(5, |ms| ms.div_ceil(1000).clamp(1, 50));
         self.next.get_or_insert_with(|| match self.code.as_str() {
             "invalid" => format!("correct this and call {tool} again"),
-            "unauthenticated" => "ask a person to check the token, then call join {}".into(),
+            "unauthenticated" => "ask a person for a new token, then call join {}".into(),
             "denied" => "ask a person for the missing right, then call join {}".into(),
             "not_found" => "call why {\"about\":\"me\"} to see what there is".into(),
             "conflict" => format!("read the current state, then call {tool} again"),
@@ -98,12 +101,18 @@ impl From<Error> for ToolError {
     fn from(error: Error) -> ToolError {
         match error {
             Error::Refused(refusal) => {
-                let cut = refusal.next.as_deref().and_then(|next| {
+                // The last event of a stream has no `next`.
+                let last = refusal.detail.rsplit("; ").next().filter(|_| refusal.code == "unauthenticated");
+                let cut = refusal.next.as_deref().or(last).and_then(|next| {
                     refusal.detail.trim_end_matches('.').strip_suffix(next)?.strip_suffix("; ")
                 });
+                let (what, next) = match about_people(&refusal.detail) {
+                    Some((true, next)) => (&*refusal.detail, Some(next.to_owned())),
+                    other => (cut.unwrap_or(&refusal.detail), other.map(|(_, next)| next.to_owned())),
+                };
                 ToolError {
-                    what: crate::quote::plain(cut.unwrap_or(&refusal.detail)),
-                    next: None,
+                    what: crate::quote::plain(what),
+                    next,
                     retry_after_ms: refusal.retry_after_ms,
                     current: refusal.current.as_ref().and_then(serde_json::Value::as_i64),
                     revision: refusal.revision,
@@ -113,6 +122,25 @@ impl From<Error> for ToolError {
             Error::Fault(fault) => ToolError::from(fault),
         }
     }
+}
+
+/// For a refusal that people decide about: whether the end of its text is news and not advice, and what to call next.
+fn about_people(detail: &str) -> Option<(bool, &'static str)> {
+    let (is_protected, last) = (detail.contains(YES), detail.rsplit("; ").next().unwrap_or_default());
+    let outcome = "do not repeat it: call wait {\"for\":[\"mail\"]} for the outcome";
+    Some(match () {
+        () if last.contains("has said no") => (true, "do not repeat it: call next_work {}"),
+        () if last.contains("has been asked") && !is_protected => {
+            (true, "call wait {\"seconds\":50} before you repeat it")
+        }
+        () if is_protected && last.starts_with("send it") => {
+            (false, "no person has been asked yet: call it again without `wait_s`, `if_lock` and `if_term`")
+        }
+        () if is_protected && (last.contains("has been asked") || last.contains("message")) => {
+            (true, outcome)
+        }
+        () => return None,
+    })
 }
 
 impl From<Fault> for ToolError {

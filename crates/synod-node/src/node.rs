@@ -26,6 +26,7 @@
 //!
 //! A node does not decide anything (the fold does), does not retry a failed flush and speaks no protocol itself.
 
+mod access;
 pub(crate) mod chance;
 mod channel;
 mod checkpointer;
@@ -71,6 +72,7 @@ mod ties;
 mod verifier;
 
 pub use crate::files::write_durably;
+pub(crate) use access::Login;
 pub(crate) use chance::dice;
 pub use config::{Config, FATAL};
 pub(crate) use fault::panic_text;
@@ -287,7 +289,12 @@ impl Node {
             cluster: self.cluster.clone().filter(|_| !self.config.parts_in_log),
         };
         let (space, restart) = opening.open(|log| self.sequencer(name, &dir, founder, &channel, log))?;
-        let handle = Handle { shared: space.shared.clone(), channel: channel.clone(), reads_stale: false };
+        let handle = Handle {
+            shared: space.shared.clone(),
+            channel: channel.clone(),
+            reads_stale: false,
+            access: None,
+        };
         let opened = Message::Open(Box::new(space));
         match &mut *locked(&self.waiting) {
             Some(waiting) => waiting.push((channel.clone(), opened)),
@@ -312,7 +319,7 @@ impl Node {
         let mut shared = Shared::new(name, &dir, logs, source, limits, batch_bytes, readers);
         shared.verifier = self.verifier.clone();
         let (shared, channel) = remote::start(shared, remote, self.home.token_hash(), &self.runtimes[0]);
-        Ok(Handle { shared, channel, reads_stale: false })
+        Ok(Handle { shared, channel, reads_stale: false, access: None })
     }
 
     /// What decides the order of a space's entries.

@@ -115,7 +115,7 @@ async fn wait(cx: Cx, args: Args) -> Result<Reply, ToolError> {
             false
         }
         found = decided::next(&cx, decides) => {
-            came.decided = found;
+            came.decided = found?;
             false
         }
         () = tokio::time::sleep(limit) => true,

@@ -16,6 +16,9 @@ export class Refusal extends Error {
 /** @param {number} ms */
 export const sleep = (ms) => new Promise((done) => setTimeout(done, ms));
 
+/** Whether this browser has signed in, and not signed out since. */
+export const hadSession = () => localStorage.getItem(HALF) !== null;
+
 const session = () => ({ "synod-console": localStorage.getItem(HALF) ?? "" });
 
 /**

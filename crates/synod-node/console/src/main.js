@@ -4,7 +4,7 @@
 //                                                  ▲
 //                               server-sent events ┘
 
-import { Refusal, follow, request, signIn, sleep } from "./api.js";
+import { Refusal, follow, hadSession, request, signIn, sleep } from "./api.js";
 import { announce, find, h, update } from "./dom.js";
 import { header, markDifferences, moment, travel } from "./frame.js";
 import { events } from "./history.js";
@@ -131,6 +131,10 @@ function failed(error) {
   if (error instanceof Refusal && error.code === "unauthenticated") {
     visit.abort();
     [aside.hidden, main.ariaBusy] = [true, "false"];
+    if (hadSession()) {
+      message("Sign in", "This session or its token has ended. Ask the person who runs the node for a new link.");
+      return;
+    }
     message(
       "Sign in",
       "Run ",

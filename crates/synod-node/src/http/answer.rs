@@ -49,7 +49,7 @@ pub(super) async fn exchange(
     let goes_on = match response.body() {
         Body::Full(..) => false,
         Body::Stream(_) => true,
-        Body::Mcp(body, _) => !hyper::body::Body::is_end_stream(body),
+        Body::Mcp(body, ..) => !hyper::body::Body::is_end_stream(body),
         Body::Forwarded(answer, _) => !hyper::body::Body::is_end_stream(&answer.0),
     };
     if !goes_on {
@@ -160,8 +160,7 @@ impl Server {
             Route::Audit => {
                 let token = self.authenticate(&parts.headers)?;
                 if !crate::node::copy::allows(&self.node, &token) {
-                    let why =
-                        "the audit log names callers of every space; use the token of an admin of all spaces";
+                    let why = "the audit log names callers of every space, so only an admin of all spaces may read it; ask such a person";
                     return Err(Problem::of("denied", why));
                 }
                 Ok(health::text(self.audit.read()))
@@ -216,7 +215,8 @@ impl Server {
         let options = RequestOptions::read(&parts.headers, parts.uri.query())?;
         let handle = self.space(space, &token, may_begin).await?;
         self.begun(&handle).await?;
-        Caller::new(handle, &token, options)
+        let caller = Caller::new(handle, &token, options)?;
+        Ok(Caller { handle: caller.handle.with_login(parts.extensions.get()), ..caller })
     }
 
     /// The space of this name. The owner's first command creates a missing one.
@@ -282,17 +282,17 @@ impl Server {
         super::copy::pause(spec, fields).await;
         let fields = &*choice::noted(handle, principal, spec, fields).await;
         let pending = handle.submit(caller.command(options.key, options.sequence, spec, fields)?);
-        let mut settled = if spec.waits() { self.unless_stopping(pending).await? } else { pending.await }?;
+        let mut settled = if spec.waits() { self.wait(handle, pending).await? } else { pending.await }?;
         handle.opened(spec, &mut settled)?;
         behind::explain(handle, principal, spec, fields, &mut settled).await;
         Ok(settled)
     }
 
-    /// The result of a wait, or an error if the node stops first.
-    pub(super) async fn unless_stopping<T>(&self, wait: impl Future<Output = T>) -> Result<T, No> {
+    /// The result of a wait, or an error if the node stops or the caller's token ends first.
+    pub(super) async fn wait<T>(&self, handle: &Handle, wait: impl Future<Output = T>) -> Result<T, No> {
         let mut stopping = self.stopping();
         tokio::select! {
-            ended = wait => Ok(ended),
+            ended = handle.while_valid(wait) => Ok(ended?),
             _ = stopping.wait_for(|stopping| *stopping) => {
                 Err(Problem::of("unavailable", "the node is stopping; retry with the same request key").retry_after(1_000))
             }
@@ -317,11 +317,12 @@ impl Server {
         let answer = match options.at {
             None if spec.waits() => {
                 let asked = patient::ask(handle, principal, query, spec, options.min_index);
-                Box::pin(self.unless_stopping(asked)).await?
+                Box::pin(self.wait(handle, asked)).await?
             }
             None => page::ask(handle, principal, query, spec, options.min_index).await,
             Some(at) => Box::pin(self.past(handle.clone(), principal.clone(), query, spec, at)).await?,
         };
+        handle.valid_until()?;
         Ok(answer?)
     }
 

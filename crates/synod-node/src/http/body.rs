@@ -4,6 +4,7 @@ use super::pace::{Leaving, Pace, Phase};
 use super::relay::Passed;
 use crate::cluster::Lease;
 use crate::mutex::locked;
+use crate::task::Work;
 use bytes::Bytes;
 use http_body_util::combinators::BoxBody;
 use hyper::body::{Frame, Incoming, SizeHint};
@@ -59,8 +60,8 @@ pub enum Body {
     Full(Option<Bytes>, Option<Box<(Vec<Leaving>, Arc<Pace>)>>),
     /// Events until one side disconnects, or the bytes of a blob.
     Stream(Box<Stream>),
-    /// A response of the MCP server: JSON, or a stream of messages.
-    Mcp(BoxBody<Bytes, Infallible>, Arc<Pace>),
+    /// A response of the MCP server: JSON, or a stream of messages, which the future ends.
+    Mcp(BoxBody<Bytes, Infallible>, Arc<Pace>, Option<Work>),
     /// The answer of another member of the cluster, its connection, and what to confirm if it grants something.
     Forwarded(Box<(Incoming, Lease, Option<Passed>)>, Arc<Pace>),
 }
@@ -98,7 +99,10 @@ impl hyper::body::Body for Body {
             full @ Body::Full(..) => Poll::Ready(
                 Some(full.take_full()).filter(|bytes| !bytes.is_empty()).map(|bytes| Ok(Frame::data(bytes))),
             ),
-            Body::Mcp(body, pace) => {
+            Body::Mcp(body, pace, ended) => {
+                if ended.take_if(|ended| ended.as_mut().poll(cx).is_ready()).is_some() {
+                    *body = BoxBody::default();
+                }
                 let poll = Pin::new(&mut *body).poll_frame(cx);
                 // When the body is complete, the normal time limits apply to the connection again.
                 if body.is_end_stream() || matches!(poll, Poll::Ready(None)) {
@@ -126,7 +130,7 @@ impl hyper::body::Body for Body {
         match self {
             Body::Full(bytes, _) => bytes.as_ref().is_none_or(|bytes| bytes.is_empty()),
             Body::Stream(stream) => stream.left == Some(0),
-            Body::Mcp(body, _) => body.is_end_stream(),
+            Body::Mcp(body, ..) => body.is_end_stream(),
             Body::Forwarded(answer, _) => answer.0.is_end_stream(),
         }
     }
@@ -137,7 +141,7 @@ impl hyper::body::Body for Body {
                 SizeHint::with_exact(bytes.as_ref().map_or(0, |bytes| bytes.len() as u64))
             }
             Body::Stream(stream) => stream.left.map_or_else(SizeHint::default, SizeHint::with_exact),
-            Body::Mcp(body, _) => body.size_hint(),
+            Body::Mcp(body, ..) => body.size_hint(),
             Body::Forwarded(answer, _) => answer.0.size_hint(),
         }
     }

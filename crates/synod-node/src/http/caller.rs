@@ -23,7 +23,7 @@ impl<'r> Caller<'r> {
     pub fn new(handle: Handle, token: &[u8; 32], options: RequestOptions<'r>) -> Result<Self, No> {
         let handle = if options.stale { handle.stale() } else { handle };
         let principal = handle.principal(token).ok_or_else(guard::unauthenticated)?;
-        Ok(Caller { handle, principal, options })
+        Ok(Caller { handle: handle.with_token(*token), principal, options })
     }
 
     /// The agent that it acts as.

@@ -5,19 +5,44 @@
 use super::page;
 use crate::node::Handle;
 use serde_json::Value;
+use serde_json::value::RawValue;
 use std::borrow::Cow;
+use std::collections::BTreeMap;
 use synod_core::catalogue::{self, Spec};
 use synod_core::machines::Matter;
 
-/// Adds `choice` to the fields of `queue.answer` if the answer is an option of a question that the node asks.
+const ANSWER: &str = "queue.answer";
+
+/// Adds `choice` to the fields of `queue.answer`, alone or in a transaction, if the answer is an option of a question that the node asks.
 pub async fn noted<'f>(handle: &Handle, principal: &str, spec: &Spec, fields: &'f str) -> Cow<'f, str> {
-    if (spec.machine, spec.verb) != ("queue", "answer") {
-        return Cow::Borrowed(fields);
+    let noted = match (spec.machine, spec.verb) {
+        ("queue", "answer") => chosen(handle, principal, fields).await.map(|said| said.to_string()),
+        // Names may be written with escapes.
+        ("space", "txn") if fields.contains(ANSWER) || fields.contains("\\u") => {
+            Box::pin(within(handle, principal, fields)).await
+        }
+        _ => None,
+    };
+    noted.map_or(Cow::Borrowed(fields), Cow::Owned)
+}
+
+/// A transaction with the choices of its answers. All other text stays as it is, because payloads are stored as written.
+async fn within(handle: &Handle, principal: &str, fields: &str) -> Option<String> {
+    #[derive(serde::Deserialize)]
+    struct Txn<'f> {
+        #[serde(borrow)]
+        commands: Vec<BTreeMap<String, &'f RawValue>>,
     }
-    match chosen(handle, principal, fields).await {
-        Some(said) => Cow::Owned(said.to_string()),
-        None => Cow::Borrowed(fields),
+    let Txn { commands } = serde_json::from_str(fields).ok()?;
+    let (mut noted, mut copied) = (String::new(), 0);
+    for answer in commands.iter().filter_map(|command| command.get(ANSWER)).map(|answer| answer.get()) {
+        let Some(said) = chosen(handle, principal, answer).await else { continue };
+        // The answer is a slice of the fields.
+        let start = answer.as_ptr().addr() - fields.as_ptr().addr();
+        noted.extend([&fields[copied..start], &said.to_string()]);
+        copied = start + answer.len();
     }
+    (copied > 0).then(|| noted + &fields[copied..])
 }
 
 async fn chosen(handle: &Handle, principal: &str, fields: &str) -> Option<Value> {

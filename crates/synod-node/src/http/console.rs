@@ -58,9 +58,12 @@ impl Server {
         let path = parts.uri.path();
         let is_open =
             path.starts_with("/v1/") || path.starts_with("/console/") && parts.method == Method::GET;
-        let token = is_open.then(|| self.sessions.token(&session, now_ms())).flatten();
-        if let Some(bearer) = token.and_then(|token| format!("Bearer {token}").try_into().ok()) {
+        let Some((token, login)) = is_open.then(|| self.sessions.token(&session, now_ms())).flatten() else {
+            return;
+        };
+        if let Ok(bearer) = format!("Bearer {token}").try_into() {
             parts.headers.insert(header::AUTHORIZATION, bearer);
+            parts.extensions.insert(login);
         }
     }
 
@@ -103,7 +106,7 @@ impl Server {
                 let session = session.ok_or_else(|| {
                     Problem::of(
                         "unauthenticated",
-                        "this link was used already or has expired; get a new one with `synod open`",
+                        "this link was used already or has expired; ask the person who runs the node for a new one",
                     )
                 })?;
                 let (own, half) = session.split_at(session.len() / 2);

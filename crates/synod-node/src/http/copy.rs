@@ -64,7 +64,7 @@ impl Server {
         if !copy::allows(&self.node, &token) {
             return Err(Problem::of(
                 "denied",
-                "a backup contains every space and the owner's token; use the token of an admin of all spaces",
+                "a backup contains every space, so only an admin of all spaces may make one; ask such a person",
             ));
         }
         self.copy_of(&options, true).await

@@ -16,13 +16,14 @@
 //!
 //! There is no queue for slow readers: events are read from the event log as fast as the client takes them.
 //! If the event log no longer contains the events after the cursor, the stream ends with an event `end`; a new request with such a cursor gets a 410.
+//! It ends in the same way with its token, and follows changes of rights.
 
 use super::Server;
 use super::body::Stream;
 use super::from_wire::RequestOptions;
 use super::pace::Pace;
 use super::problem::{No, Problem, invalid, quoted};
-use crate::node::{Cursor, Event, Handle, Listener, Silence};
+use crate::node::{Cursor, Event, Fault, Handle, Listener, Silence};
 use crate::stamp::stamp;
 use bytes::Bytes;
 use std::fmt::Write;
@@ -234,10 +235,20 @@ impl Writer {
                 "event: end\ndata: {{\"code\":\"gone\",\"cursor\":\"{cursor}\",\"floor\":{floor},\"detail\":\"events after the cursor are no longer kept; read the state and listen from `floor`\"}}\n\n"
             );
         }
+        if let Silence::Fault(fault @ Fault::Unauthenticated) = silence {
+            let cursor = self.lineage.mark(self.listener.cursor()).to_string();
+            out.push_str(&end_event(&cursor, fault.code(), &fault.to_string()));
+        }
         if !out.is_empty() {
             let _ = self.sender.send(out.into()).await;
         }
     }
+}
+
+/// The last event of a stream: why it ends, and where to continue.
+pub(super) fn end_event(cursor: &str, code: &str, detail: &str) -> String {
+    let [code, cursor, detail] = [code, cursor, detail].map(quoted);
+    format!("event: end\ndata: {{\"code\":{code},\"cursor\":{cursor},\"detail\":{detail}}}\n\n")
 }
 
 /// The subject of an event: its first field.

@@ -66,7 +66,7 @@ impl Server {
         }
         // Submit only if all commands are valid.
         let mut waits: Vec<_> = prepared.into_iter().map(|one| Some(handle.submit(one))).collect();
-        let ended = self.unless_stopping(first(&mut waits)).await?;
+        let ended = self.wait(handle, first(&mut waits)).await?;
         drop(waits);
         Ok(response(ended, options.pretty, pace))
     }

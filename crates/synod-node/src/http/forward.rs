@@ -14,7 +14,7 @@ use super::problem::No;
 use super::relay::{self, Passed};
 use super::routes::Route;
 use crate::cluster::{Cluster, Leader};
-use crate::node::{Handle, dice};
+use crate::node::{Fault, Handle, Login, dice};
 use crate::task::{blocking, spawn};
 use http_body_util::BodyExt;
 use hyper::body::Incoming;
@@ -209,6 +209,8 @@ impl Server {
             answer = cluster.peers.send(member, request) => answer,
             // A stopped machine may keep the connection open forever.
             () = replaced(cluster, space, member) => Err(std::io::ErrorKind::TimedOut.into()),
+            // The leader checks the token, but does not know the sessions of this member.
+            () = Login::closed(parts.extensions.get()) => return Err(Fault::Unauthenticated.into()),
         };
         let answer = answer.map_err(|_| unavailable("the leader of the space does not answer"))?;
         let (answer, lease) = answer;

@@ -5,6 +5,7 @@
 //! Pages of other origins are refused, unless the options name them (`cors`).
 
 use super::problem::{No, Problem, invalid};
+use crate::node::Fault;
 use hyper::HeaderMap;
 use hyper::header::{AUTHORIZATION, HOST, ORIGIN};
 use std::net::{IpAddr, SocketAddr};
@@ -106,11 +107,10 @@ pub fn token(headers: &HeaderMap) -> Result<[u8; 32], No> {
 
 /// The bearer token itself, for the MCP server.
 pub fn bearer(headers: &HeaderMap) -> Result<&str, No> {
-    let header =
-        headers.get(AUTHORIZATION).ok_or_else(unauthenticated)?.to_str().map_err(|_| unauthenticated())?;
-    let (scheme, token) = header.split_at_checked(7).ok_or_else(unauthenticated)?;
+    let header = headers.get(AUTHORIZATION).ok_or_else(missing)?.to_str().map_err(|_| unauthenticated())?;
+    let (scheme, token) = header.split_at_checked(7).ok_or_else(missing)?;
     if !scheme.eq_ignore_ascii_case("Bearer ") {
-        return Err(unauthenticated());
+        return Err(missing());
     }
     let token = token.trim_ascii();
     if token.is_empty() || token.len() > TOKEN_MAX {
@@ -119,12 +119,18 @@ pub fn bearer(headers: &HeaderMap) -> Result<&str, No> {
     Ok(token)
 }
 
-/// The error for a missing or unknown credential. It is the same for both, so that guessing reveals nothing.
+/// The error for a token that has ended or is unknown.
 #[cold]
 pub fn unauthenticated() -> No {
+    Fault::Unauthenticated.into()
+}
+
+/// The error for a request without a token. It does not name the owner's token, because agents follow such advice.
+#[cold]
+fn missing() -> No {
     Problem::of(
         "unauthenticated",
-        "missing or unknown token; send `Authorization: Bearer TOKEN` with the token from the file `token` in the data directory",
+        "missing token; send `Authorization: Bearer TOKEN` with a token from the person who runs the node",
     )
 }
 

@@ -9,6 +9,8 @@ use super::from_wire::RequestOptions;
 use super::guard;
 use super::pace::Pace;
 use super::problem::{No, Problem, invalid};
+use crate::node::Handle;
+use crate::task::Work;
 use bytes::Bytes;
 use hyper::body::Incoming;
 use hyper::http::request::Parts;
@@ -25,14 +27,23 @@ impl Server {
         incoming: Incoming,
         announced: Option<usize>,
     ) -> Result<Response<Body>, No> {
-        self.authenticate(&parts.headers)?;
+        let token = self.authenticate(&parts.headers)?;
         let caller = caller(parts, || self.home())?;
         let body = match parts.method {
             Method::POST => self.body(&parts.headers, incoming, announced, pace).await?,
             _ => Bytes::new(),
         };
+        // A call ends with an error when its requests to the node do. The stream of a GET has no such requests.
+        let space = (parts.method == Method::GET).then(|| self.space_of(&token, &caller.space)).flatten();
+        let ended = space.map(|space| Box::pin(async move { space.ended().await }) as Work);
         let response = self.mcp.answer(caller, parts.clone(), body).await;
-        Ok(response.map(|body| Body::Mcp(body, pace.clone())))
+        Ok(response.map(|body| Body::Mcp(body, pace.clone(), ended)))
+    }
+
+    /// A space in which the token is valid, if possible that of this name.
+    fn space_of(&self, token: &[u8; 32], name: &str) -> Option<Handle> {
+        let mut spaces = self.node.handle(name).into_iter().chain(self.node.handles());
+        spaces.find(|space| space.principal(token).is_some()).map(|space| space.with_token(*token))
     }
 
     /// The default space: the only one, or `default`.

@@ -42,7 +42,9 @@ pub(super) async fn asked(
     min_index: Option<u64>,
 ) -> Result<Answer, AskError> {
     let query = encode_query(spec, fields).map_err(AskError::Refused)?;
-    handle.ask(principal, query, spec, min_index).await
+    let answer = handle.ask(principal, query, spec, min_index).await;
+    handle.valid_until()?;
+    answer
 }
 
 /// Runs a query; a list has as many rows as requested, or all that exist.

@@ -63,7 +63,7 @@ pub(super) async fn ask(
     }
 }
 
-/// Waits until the machine of a query has emitted an event after an index. False if the node is stopping.
+/// Waits until the machine of a query has emitted an event after an index, or rights may have changed. False if the node is stopping.
 pub(super) async fn wait_for_event(
     handle: &Handle,
     news: &mut watch::Receiver<u64>,
@@ -74,7 +74,7 @@ pub(super) async fn wait_for_event(
         if let crowd @ 1.. = handle.readers().saturating_sub(CROWD) {
             sleep(EACH * crowd as u32).await;
         }
-        if handle.announced(spec.machine_tag) > since {
+        if handle.announced(spec.machine_tag).max(handle.rights_announced()) > since {
             return true;
         }
         if news.changed().await.is_err() {

@@ -12,7 +12,7 @@
 //! Before the first record an empty event with the cursor is sent, so that a client that loses its connection early can continue at the same place.
 //!
 //! For a slow reader, only a few pieces of the stream are buffered.
-//! The stream ends with an event `end` and the cursor if the client is too slow, the cursor is no longer kept, or the caller may no longer read.
+//! The stream ends with an event `end` and the cursor if the client is too slow, the cursor is no longer kept, the caller may no longer read, or its token has ended.
 //!
 //! To turn another query into a stream, add a row to [`FEEDS`]. Its answer must contain a list of records, the cursor `next`, and `waiting` if there are no newer records.
 
@@ -20,7 +20,7 @@ use super::Server;
 use super::body::{LastWord, Stream};
 use super::from_wire::RequestOptions;
 use super::pace::Pace;
-use super::problem::{No, invalid, quoted};
+use super::problem::{No, invalid};
 use super::{page, patient};
 use crate::mutex::locked;
 use crate::node::{Answer, AskError, Handle};
@@ -364,6 +364,8 @@ impl Writer {
                         // Handle the events of many entries together.
                         tokio::time::sleep(patient::PAUSE).await;
                     }
+                    // The next query is refused, which ends the stream.
+                    () = follower.handle.ended() => {}
                     () = sender.closed() => return,
                     _ = stopping.changed() => return,
                     () = tokio::time::sleep(*heartbeat) => out.push_str(": alive\n\n"),
@@ -374,12 +376,6 @@ impl Writer {
 
     /// Sends the final event after everything that is buffered.
     fn end(self, cursor: &str, (code, detail): End) {
-        let text = format!(
-            "event: end\ndata: {{\"code\":{},\"cursor\":{},\"detail\":{}}}\n\n",
-            quoted(&code),
-            quoted(cursor),
-            quoted(&detail)
-        );
-        *locked(&self.last_word) = Some(text.into());
+        *locked(&self.last_word) = Some(super::events::end_event(cursor, &code, &detail).into());
     }
 }

@@ -50,6 +50,9 @@ pub enum Fault {
         /// The limit in bytes.
         max: usize,
     },
+    /// The caller's token is not valid, or has ended during the request. The text is the same for an unknown token, so that guessing reveals nothing.
+    #[error("the token has ended or is unknown; ask a person for a new one")]
+    Unauthenticated,
     /// No space has this name.
     #[error(
         "no space named `{0}`; its first command creates it, for example a push; or choose another with --space"
@@ -58,13 +61,14 @@ pub enum Fault {
 }
 
 impl Fault {
-    /// The code for programs: `unavailable`, `overloaded`, `exhausted` or `unknown`.
+    /// The code for programs: `unavailable`, `overloaded`, `exhausted`, `unauthenticated` or `unknown`.
     pub fn code(&self) -> &'static str {
         match self {
             Fault::Unavailable(_) | Fault::Full(_) | Fault::NoSpace(_) | Fault::TooLarge { .. } => {
                 "unavailable"
             }
             Fault::Exhausted { .. } => "exhausted",
+            Fault::Unauthenticated => "unauthenticated",
             Fault::Overloaded { .. } | Fault::Deadline => "overloaded",
             Fault::Unknown | Fault::Undecided(_) => "unknown",
         }

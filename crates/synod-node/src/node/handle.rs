@@ -1,5 +1,6 @@
 //! Access to a space for protocols: submit, ask, listen.
 
+use super::access::Access;
 use super::channel::LoopChannel;
 use super::listen::{Cursor, Listener};
 use super::past::At;
@@ -69,6 +70,8 @@ pub struct Handle {
     pub(super) channel: LoopChannel,
     /// Queries may be answered from older state.
     pub(super) reads_stale: bool,
+    /// The caller's token; `None` for the node itself.
+    pub(super) access: Option<Access>,
 }
 
 /// The endpoints that a command contains, directly or within a transaction.
@@ -239,7 +242,10 @@ impl Handle {
 
     /// Submits a request. Its outcome is durable when the returned future resolves.
     pub fn submit(&self, submission: Submission) -> Pending {
-        self.shared.admit(&self.channel, submission)
+        match self.valid_until() {
+            Ok(until) => self.shared.admit(&self.channel, submission, until),
+            Err(ended) => Pending::early(ended),
+        }
     }
 
     /// Runs a query: `query` is machine tag, verb tag and record, as `json::encode` writes them.
@@ -268,7 +274,7 @@ impl Handle {
 
     /// Durable events after `from` that `principal` may read, in order, without gaps or repeats.
     pub fn listen(&self, principal: &str, from: Cursor) -> Listener {
-        Listener::new(self.shared.clone(), &self.channel, principal, from)
+        Listener::new(self.clone(), principal, from)
     }
 
     /// The events of each entry from `index` on, for `log show`.
@@ -326,6 +332,12 @@ impl Handle {
     /// The newest durable index at which the machine with this tag emitted an event since the node started.
     pub fn announced(&self, machine: u8) -> Index {
         Index(self.shared.announced.get(machine as usize).map_or(0, |count| count.get()))
+    }
+
+    /// An index at or after the last change of rights since the node started.
+    pub(crate) fn rights_announced(&self) -> Index {
+        // The machine `space` has the tag 0.
+        self.announced(0)
     }
 
     /// Passes what the log recorded at an index (the caller, the command, its payloads) to `look`. `None` if it is no longer kept. Blocks and reads from disk; never called by the loop.

@@ -16,6 +16,8 @@ pub(super) struct Item {
     pub id: u64,
     pub submission: Submission,
     pub answer: oneshot::Sender<Ended>,
+    /// When the caller's token ends, in milliseconds since 1970.
+    pub until: u64,
 }
 
 impl Item {
@@ -176,7 +178,7 @@ mod tests {
             deadline: None,
             spec,
         };
-        Item { id, submission, answer: oneshot::channel().0 }
+        Item { id, submission, answer: oneshot::channel().0, until: u64::MAX }
     }
 
     fn take(line: &mut FairQueue, requests: usize, bytes: usize) -> Vec<u64> {

@@ -3,13 +3,12 @@
 //! A listener has no queue of its own. It reads the event log and is woken when more of it is durable.
 //! So catching up and following live work the same way, and a slow listener costs the loop nothing. A listener that falls behind the oldest kept event gets [`Silence::Gone`].
 
-use super::Fault;
-use super::channel::{LoopChannel, Message};
+use super::channel::Message;
 use super::event_log::{Frame, Lost, Reader};
-use super::shared::{Published, Shared};
+use super::shared::Published;
+use super::{Fault, Handle};
 use std::collections::VecDeque;
 use std::fmt;
-use std::sync::Arc;
 use tokio::sync::{mpsc, watch};
 
 /// A position in the event stream: everything up to the `n`th event of `index` was read.
@@ -103,7 +102,7 @@ pub enum Silence {
     /// The node is stopping. Listen again from the cursor after it has restarted.
     #[error("the node is stopping; listen again from {0}")]
     Stopped(Cursor),
-    /// The event log cannot be read.
+    /// The event log cannot be read, or the listener's token has ended.
     #[error("{0}")]
     Fault(Fault),
 }
@@ -111,7 +110,7 @@ pub enum Silence {
 /// Reads all events that a principal may read. See the [module](self).
 #[derive(Debug)]
 pub struct Listener {
-    shared: Arc<Shared>,
+    handle: Handle,
     principal: Box<str>,
     cursor: Cursor,
     reader: Reader,
@@ -124,7 +123,8 @@ pub struct Listener {
 }
 
 impl Listener {
-    pub(super) fn new(shared: Arc<Shared>, channel: &LoopChannel, principal: &str, from: Cursor) -> Listener {
+    pub(super) fn new(handle: Handle, principal: &str, from: Cursor) -> Listener {
+        let Handle { shared, channel, .. } = &handle;
         shared.numbers.listeners.add(1);
         let news = shared.published.subscribe();
         // Earlier events may still be in the loop's buffer.
@@ -132,8 +132,8 @@ impl Listener {
         let wanted = if from.n == u64::MAX { from.index.saturating_add(1) } else { from.index };
         let reader = Reader::new(&shared.event_log_dir(), wanted);
         Listener {
-            remote: shared.proxy.as_ref().map(|proxy| proxy.listen(&shared, from)),
-            shared,
+            remote: shared.proxy.as_ref().map(|proxy| proxy.listen(shared, from)),
+            handle,
             principal: principal.into(),
             cursor: from,
             reader,
@@ -164,7 +164,8 @@ impl Listener {
                 return Ok(event);
             }
             if let Some(remote) = &mut self.remote {
-                self.ready.push_back(remote.recv().await.ok_or(Silence::Stopped(self.cursor))?);
+                let event = self.handle.while_valid(remote.recv()).await.map_err(Silence::Fault)?;
+                self.ready.push_back(event.ok_or(Silence::Stopped(self.cursor))?);
                 continue;
             }
             let frame = self.next_frame().await?;
@@ -199,7 +200,8 @@ impl Listener {
             if let Some(frame) = self.try_next_frame()? {
                 return Ok(frame);
             }
-            if stopped || self.news.changed().await.is_err() {
+            if stopped || self.handle.while_valid(self.news.changed()).await.map_err(Silence::Fault)?.is_err()
+            {
                 return Err(Silence::Stopped(self.cursor));
             }
         }
@@ -222,7 +224,8 @@ impl Listener {
                 frame.first()
             )))
         })?;
-        let rights = self.shared.rights();
+        self.handle.valid_until().map_err(Silence::Fault)?;
+        let rights = self.handle.shared.rights();
         let after = self.cursor;
         self.ready.extend(events.into_iter().filter(|event| {
             event.cursor > after && rights.may_hear(&self.principal, event.machine, || name_in(event))
@@ -236,7 +239,7 @@ impl Listener {
 
 impl Drop for Listener {
     fn drop(&mut self) {
-        self.shared.numbers.listeners.sub(1);
+        self.handle.shared.numbers.listeners.sub(1);
     }
 }
 

@@ -4,6 +4,7 @@
 //!   outcome of a request ──▶ its caller          parked ──▶ stored under its ticket ──▶ answer ──▶ all its callers
 //!   all callers gone ──────▶ absent ─▶ space.withdraw, batched
 //!   grant not delivered ───▶ absent
+//!   its token has ended ───▶ the caller counts as gone
 //! ```
 //!
 //! A retried claim with the same request key attaches to the ticket of the first attempt, so several callers may wait for one ticket. The wait ends when the last of them disconnects.
@@ -35,13 +36,15 @@ pub(super) struct Waiter {
     key: Option<String>,
     spec: &'static Spec,
     answer: oneshot::Sender<Ended>,
+    /// When its token ends, in milliseconds since 1970.
+    until: u64,
 }
 
 impl Waiter {
     /// The caller of a request that was written to an entry.
     pub fn of(item: Item) -> Waiter {
-        let Item { id, submission, answer } = item;
-        Waiter { id, agent: submission.agent, key: submission.key, spec: submission.spec, answer }
+        let Item { id, submission, answer, until } = item;
+        Waiter { id, agent: submission.agent, key: submission.key, spec: submission.spec, answer, until }
     }
 
     /// Answers that the outcome is unknown.
@@ -138,6 +141,8 @@ pub(super) struct PendingReplies {
     grants_swept: usize,
     /// Waits and grants to withdraw.
     absent: Vec<Absent>,
+    /// No token of a waiting caller ends before this time.
+    valid_until: u64,
 }
 
 impl PendingReplies {
@@ -149,6 +154,7 @@ impl PendingReplies {
             grants: HashMap::new(),
             grants_swept: 1024,
             absent: Vec::new(),
+            valid_until: u64::MAX,
         }
     }
 
@@ -170,14 +176,37 @@ impl PendingReplies {
     /// The caller of submission `id` is gone.
     pub fn gone(&mut self, id: u64) {
         // If it is not here, it is either not written yet, which the intake notices, or answered, which its guard notices.
-        let Some(ticket) = self.tickets.remove(&id) else { return };
-        let Some(waiters) = self.waiting.get_mut(&ticket) else { return };
-        let Some(at) = waiters.iter().position(|waiter| waiter.id == id) else { return };
+        self.remove(id);
+    }
+
+    /// Ends the waits whose tokens have ended at this time. Callers notice that too, but possibly after the next entry has granted them something.
+    pub fn expire(&mut self, now: impl FnOnce() -> u64) {
+        let Some(now) = (self.valid_until != u64::MAX).then(now).filter(|now| *now >= self.valid_until)
+        else {
+            return;
+        };
+        let waiters = self.waiting.values().flatten();
+        let ended: Vec<u64> = waiters.filter(|waiter| waiter.until <= now).map(|waiter| waiter.id).collect();
+        for id in ended {
+            if let Some(waiter) = self.remove(id) {
+                let _ = waiter.answer.send(Err(super::Fault::Unauthenticated));
+            }
+        }
+        self.valid_until =
+            self.waiting.values().flatten().map(|waiter| waiter.until).min().unwrap_or(u64::MAX);
+    }
+
+    /// Removes a waiting caller. After the last one, its request is withdrawn.
+    fn remove(&mut self, id: u64) -> Option<Waiter> {
+        let ticket = self.tickets.remove(&id)?;
+        let waiters = self.waiting.get_mut(&ticket)?;
+        let at = waiters.iter().position(|waiter| waiter.id == id)?;
         let waiter = waiters.swap_remove(at);
         if waiters.is_empty() {
             self.waiting.remove(&ticket);
             self.absent.push(waiter.absent(Index(ticket)));
         }
+        Some(waiter)
     }
 
     /// A reply with a grant was dropped before it was delivered.
@@ -258,6 +287,7 @@ impl PendingReplies {
         // A caller waits again: cancel a withdrawal that is not written yet.
         self.absent.retain(|absent| absent.ticket != ticket);
         self.tickets.insert(waiter.id, ticket.0);
+        self.valid_until = self.valid_until.min(waiter.until);
         self.waiting.entry(ticket.0).or_default().push(waiter);
     }
 

@@ -79,7 +79,12 @@ impl Rights {
         self.by_token.get(token).filter(|(_, until)| *until > now).map(|(name, _)| name)
     }
 
-    /// The rights of that principal.
+    /// When a token ends, in milliseconds since 1970; zero if it is unknown.
+    pub fn until(&self, token: &[u8; 32]) -> u64 {
+        self.by_token.get(token).map_or(0, |(_, until)| *until)
+    }
+
+    /// The rights of the principal of a token that is valid at this time.
     pub fn of_token(&self, token: &[u8; 32], now: u64) -> Option<&Principal> {
         self.by_name.get(&**self.holder(token, now)?)
     }
@@ -146,6 +151,8 @@ pub(super) struct Shared {
     pub logs: Arc<dyn Logs>,
     pub source: Arc<dyn Source>,
     rights: RwLock<Arc<Rights>>,
+    /// Notifies after each change of `rights`.
+    pub rights_changed: watch::Sender<()>,
     pub normal: Depth,
     pub reserved: Depth,
     pub questions: Depth,
@@ -212,6 +219,7 @@ impl Shared {
             logs,
             source,
             rights: RwLock::default(),
+            rights_changed: watch::Sender::default(),
             normal: Depth::new(limits),
             reserved: Depth::new(limits),
             questions: Depth::new(limits),
@@ -266,6 +274,7 @@ impl Shared {
 
     pub fn publish_rights(&self, rights: Rights) {
         *self.rights.write().unwrap_or_else(PoisonError::into_inner) = Arc::new(rights);
+        self.rights_changed.send_replace(());
     }
 
     /// Sets or clears the problem with the subject `about`.
@@ -294,8 +303,8 @@ impl Shared {
         Fault::Unavailable("the node is stopping; retry when it has restarted".to_owned())
     }
 
-    /// Accepts a request, or returns a fault at once.
-    pub fn admit(self: &Arc<Self>, channel: &LoopChannel, mut submission: Submission) -> Pending {
+    /// Accepts a request, or returns a fault at once. It waits no longer than `until`, the end of its token.
+    pub fn admit(self: &Arc<Self>, channel: &LoopChannel, mut submission: Submission, until: u64) -> Pending {
         let is_signed = verifier::concerns(&mut submission.request);
         let bytes = submission.request.size();
         if self.stopping.load(Relaxed) {
@@ -319,7 +328,7 @@ impl Shared {
         let (answer, settled) = oneshot::channel();
         let id = self.submissions.fetch_add(1, Relaxed);
         let gone = submission.spec.waits().then(|| (channel.clone(), id));
-        let item = Box::new(Item { id, submission, answer });
+        let item = Box::new(Item { id, submission, answer, until });
         let is_sent = match &self.cluster {
             Some(cluster) if parts::may_carry(&item.submission) => {
                 cluster.spawn(parts::submit(self.clone(), channel.clone(), item, is_signed));

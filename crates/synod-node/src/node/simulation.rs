@@ -164,7 +164,7 @@ impl Machine {
 
     fn handle(&self) -> Handle {
         let shared = self.space.as_ref().unwrap().shared.clone();
-        Handle { shared, channel: self.channel.clone(), reads_stale: false }
+        Handle { shared, channel: self.channel.clone(), reads_stale: false, access: None }
     }
 
     /// Index, state and event log, which must be equal on all replicas.

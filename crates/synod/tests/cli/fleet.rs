@@ -170,7 +170,7 @@ fn a_partner_sees_only_its_own_and_every_other_try_is_noted() {
     ] {
         assert!(tried(path, who), "{path}: {audit:?}");
     }
-    partner.is_refused(&["audit"], "denied", "use the token of an admin");
+    partner.is_refused(&["audit"], "denied", "only an admin of all spaces");
 }
 
 #[test]

@@ -1,6 +1,7 @@
-//! Calls that cannot succeed are tried once.
+//! Calls that cannot succeed are tried once, and say why.
 
 use crate::house::House;
+use crate::wire::Proxy;
 use serde_json::{Value, json};
 use std::io::{BufRead, BufReader, Write};
 use std::process::Stdio;
@@ -45,4 +46,23 @@ fn a_refused_join_is_not_repeated() {
         let tries = index() - before;
         assert!(tries <= 2, "{who}: {tries} requests in the log");
     }
+}
+
+#[test]
+fn a_protected_command_says_whether_a_person_has_been_asked() {
+    let house = House::open();
+    house.ask("fleet protect kv.put");
+    house.ask("fleet protect lock.acquire prod");
+    let mut proxy = Proxy::open(&house, &["--tools", "share", "--as", "wren"]);
+    let told = proxy.call("put", json!({"key": "k", "value": 1}));
+    assert!(told.error && told.text.contains("; a person has been asked (task "), "{told:?}");
+    assert!(
+        told.text.ends_with(r#"do not repeat it: call wait {"for":["mail"]} for the outcome"#),
+        "{told:?}"
+    );
+    let lock = proxy.call("lock", json!({"paths": ["own"]})).data["lock"].take();
+    let told = proxy.call("put", json!({"key": "k", "value": 1, "if_lock": lock}));
+    assert!(told.error && told.text.contains("no person has been asked yet"), "{told:?}");
+    let told = proxy.call("lock", json!({"paths": ["prod"]}));
+    assert!(told.error && told.text.contains("; a person has been asked (task "), "{told:?}");
 }

@@ -267,6 +267,7 @@ fn codes() -> BTreeSet<&'static str> {
         | Fault::Full(_)
         | Fault::Exhausted { .. }
         | Fault::TooLarge { .. }
+        | Fault::Unauthenticated
         | Fault::NoSpace(_) => fault.code(),
     };
     let faults = [
@@ -278,6 +279,7 @@ fn codes() -> BTreeSet<&'static str> {
         Fault::Full(String::new()),
         Fault::Exhausted { used: 0, allowed: 0 },
         Fault::TooLarge { bytes: 0, max: 0 },
+        Fault::Unauthenticated,
         Fault::NoSpace(String::new()),
     ];
     Code::ALL.iter().map(|code| code.word()).chain(faults.map(of)).collect()

@@ -210,3 +210,34 @@ fn only_the_port_sends_commands_of_the_machine() {
     node.client()
         .expect(&[(&format!("SPACE.TXN {{\"commands\":[{run}]}}"), "-UNSUPPORTED "), ("GET k", "$-1")]);
 }
+
+#[test]
+fn blocked_commands_and_subscriptions_end_with_their_token() {
+    for (before, after) in
+        [("", "space revoke wren"), ("", "agent token wren"), ("agent token wren --overlap 4s", "")]
+    {
+        let node = Server::synod(&[]);
+        let run = |line: &str| drop((!line.is_empty()).then(|| node.json(line)));
+        let auth = format!("AUTH {}", node.json("agent token wren")["token"].as_str().unwrap());
+        run(before);
+        let start = |line: &str| {
+            let mut client = node.anonymous();
+            client.expect(&[(&auth, "+OK")]);
+            client.send(line);
+            client
+        };
+        let mut subscriber = start("SUBSCRIBE news");
+        subscriber.next();
+        let blocked =
+            ["BLPOP list 0", "XREAD BLOCK 0 STREAMS stream $", "QUEUE.CLAIM queue q wait_ms 600000"]
+                .map(start);
+        node.blocked(blocked.len());
+        run(after);
+        for mut client in blocked {
+            let error = client.next();
+            assert!(error.starts_with('-') && error.contains("ask a person"), "{before}{after}: {error}");
+        }
+        assert!(subscriber.rest().starts_with("-NOAUTH the token has ended"));
+        node.client().expect(&[("RPUSH list x", ":1"), ("LLEN list", ":1")]);
+    }
+}

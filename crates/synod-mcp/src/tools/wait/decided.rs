@@ -2,6 +2,7 @@
 //!
 //! Each change is reported once. It is read from state; events only trigger the next look, so waiting writes nothing to the log.
 
+use crate::error::ToolError;
 use crate::handle::agent_name;
 use crate::member::Role;
 use crate::quote::{rows, short, word};
@@ -64,8 +65,8 @@ impl News {
     }
 }
 
-/// Waits for a change.
-pub(super) async fn next(cx: &Cx, wants: Wants) -> News {
+/// Waits for a change. Fails when the token has ended.
+pub(super) async fn next(cx: &Cx, wants: Wants) -> Result<News, ToolError> {
     let Ok(agent) = cx.member.agent(&cx.client).await else { return std::future::pending().await };
     let machines = match (wants.vote, wants.auction) {
         (true, true) => "ballot,auction",
@@ -75,16 +76,18 @@ pub(super) async fn next(cx: &Cx, wants: Wants) -> News {
     };
     // Subscribe before the first look, so that no change is missed.
     let mut events = agent.events(None, &[("machine", machines)]);
-    let Ok(()) = events.begin().await else { return std::future::pending().await };
-    loop {
+    let mut heard = events.begin().await;
+    while heard.is_ok() {
         let news = look(cx, wants).await;
         if !news.is_empty() {
-            return news;
+            return Ok(news);
         }
+        heard = events.next().await.map(drop);
+    }
+    match heard {
+        Err(error) if error.is("unauthenticated") => Err(error.into()),
         // Without the right to read events, changes cannot be waited for.
-        if events.next().await.is_err() {
-            return std::future::pending().await;
-        }
+        _ => std::future::pending().await,
     }
 }
 

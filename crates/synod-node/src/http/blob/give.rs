@@ -145,10 +145,13 @@ async fn open(caller: &Caller<'_>, name: &str, range: Range<u64>, pace: &Arc<Pac
     let (sender, pieces) = mpsc::channel(AHEAD);
     let left = range.end - range.start;
     let (handle, principal) = (caller.handle.clone(), caller.principal.clone());
-    let mut reader = Reader { handle, principal, name: name.into(), range, parts: VecDeque::new() };
+    let mut reader =
+        Reader { handle, principal, name: name.into(), range, parts: VecDeque::new(), asked: Index(0) };
     let mut bytes = reader.next().await?;
     spawn(async move {
-        while sender.send(bytes).await.is_ok() && !reader.range.is_empty() {
+        while matches!(reader.handle.while_valid(sender.send(bytes)).await, Ok(Ok(())))
+            && !reader.range.is_empty()
+        {
             let Ok(next) = reader.next().await else { return };
             bytes = next;
         }
@@ -164,14 +167,17 @@ struct Reader {
     range: Range<u64>,
     /// The next parts, and whether each is redacted.
     parts: VecDeque<(Part, bool)>,
+    /// An index whose rights allowed these parts.
+    asked: Index,
 }
 
 impl Reader {
-    /// The bytes of the range in its next part. Fails if the blob has been deleted.
+    /// The bytes of the range in its next part. Fails if the blob has been deleted, or the caller may no longer read it.
     async fn next(&mut self) -> Result<Bytes, No> {
-        let Reader { handle, principal, name, range, parts } = self;
-        if parts.is_empty() {
-            parts.extend(Page::of(handle, principal, name, range.start, PAGE).await?.parts());
+        let Reader { handle, principal, name, range, parts, asked } = self;
+        if parts.is_empty() || handle.rights_announced() > *asked {
+            *asked = handle.index();
+            *parts = Page::of(handle, principal, name, range.start, PAGE).await?.parts().collect();
         }
         let (part, is_redacted) = parts.pop_front().ok_or_else(undecodable)?;
         let offset = part.id.offset;
@@ -188,6 +194,7 @@ impl Reader {
             Missing::Lost => gone("is on no node"),
             _ => Problem::of("unavailable", missing.to_string()).retry_after(1_000),
         })?;
+        handle.valid_until()?;
         let end = range.end.min(offset + bytes.len() as u64);
         let within = (range.start - offset) as usize..(end - offset) as usize;
         range.start = end;

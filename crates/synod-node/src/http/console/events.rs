@@ -35,6 +35,7 @@ pub(super) fn scan(
                     }
                 }
                 Err(Silence::Gone { floor, .. }) if floor > first => break floor,
+                Err(Silence::Fault(fault)) => return Err(fault.into()),
                 Err(silence) => return Err(Problem::of("unavailable", silence.to_string())),
             }
         };

@@ -55,6 +55,7 @@ fn refused(refusal: &Refusal) -> Error {
 fn failed(fault: &Fault) -> Result<Replied, Closed> {
     let code = match fault {
         Fault::Unknown => return Err(Closed),
+        Fault::Unauthenticated => "NOAUTH",
         Fault::Exhausted { .. } => "OOM",
         Fault::Full(_) => "MISCONF",
         Fault::Unavailable(_) | Fault::Overloaded { .. } | Fault::Deadline => "TRYAGAIN",
@@ -63,11 +64,21 @@ fn failed(fault: &Fault) -> Result<Replied, Closed> {
     Ok(Err(format!("{code} {fault}")))
 }
 
+/// The error for a token that has ended since `AUTH`.
+pub fn no_auth() -> Error {
+    format!("NOAUTH {}", Fault::Unauthenticated)
+}
+
+/// Whether a command that may block has found nothing.
+fn is_nothing(replies: &[Vec<u8>]) -> bool {
+    replies.first().is_some_and(|reply| matches!(&reply[..], b"*-1\r\n" | b"$-1\r\n" | b"_\r\n"))
+}
+
 impl Session<'_> {
     /// The principal of the connection's token, which may have been revoked since `AUTH`.
     pub fn principal(&self) -> Result<Arc<str>, Error> {
         let principal = self.user.as_ref().and_then(|user| self.handle.principal(&user.token));
-        principal.ok_or_else(|| "NOAUTH the token is no longer valid; authenticate with another one".into())
+        principal.ok_or_else(no_auth)
     }
 
     /// Carries out a pipeline, or a transaction with its watched keys; there are no replies if one of them has changed.
@@ -144,11 +155,17 @@ impl Session<'_> {
                 tokio::select! {
                     biased;
                     settled = pending => settled,
+                    () = self.handle.ended() => Err(Fault::Unauthenticated),
                     () = hung_up(&mut self.io, &mut self.input) => return Err(Closed),
                 }
             }
         };
         match settled.map(|settled| (settled.index, settled.outcome)) {
+            // An element cannot be put back, so one that was popped before the end of the token is delivered.
+            Ok((index, Outcome::Resp(replies))) if !spec.waits() || !is_nothing(&replies) => {
+                Ok(Ok((replies, index)))
+            }
+            Ok(_) if self.handle.valid_until().is_err() => Ok(Err(no_auth())),
             Ok((index, Outcome::Resp(replies))) => Ok(Ok((replies, index))),
             Ok((_, Outcome::Refused { refusal, .. })) => Ok(Err(refused(&refusal))),
             Ok(_) => Ok(Err("ERR the request was logged but could not be decoded; report this bug".into())),
@@ -159,12 +176,9 @@ impl Session<'_> {
     /// Carries out `WATCH`, or a command that may block.
     pub async fn run_alone(&mut self, call: Call) -> Result<(), Closed> {
         let (calls, resp3) = (std::slice::from_ref(&call), self.out.resp3);
-        let is_nothing = |(replies, _): &(Vec<Vec<u8>>, Index)| {
-            replies.first().is_some_and(|reply| matches!(&reply[..], b"*-1\r\n" | b"_\r\n"))
-        };
         let read = if call.op.is_read() { Some(self.read(calls).await?) } else { None };
         let replied = match read {
-            Some(read) if !read.as_ref().is_ok_and(is_nothing) => read,
+            Some(read) if !read.as_ref().is_ok_and(|(replies, _)| is_nothing(replies)) => read,
             _ => {
                 self.flush().await?;
                 let put = |mut calls: Vec<redis::Call<'_>>, bytes: &mut Vec<u8>| {

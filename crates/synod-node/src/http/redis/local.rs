@@ -101,6 +101,7 @@ impl Session<'_> {
         let agent =
             (!agent.is_empty() && agent != b"default").then(|| String::from_utf8_lossy(agent).into_owned());
         self.subscriber.iter().for_each(|subscriber| subscriber.authenticate(token));
+        self.handle = self.handle.clone().with_token(token);
         self.user = Some(User { token, agent });
         Ok(&mut self.out)
     }

@@ -3,7 +3,7 @@
 //! Commands about keys that arrive together form one request, so a pipeline waits for one flush. Anything else is carried out after those before it.
 
 use super::channels::Subscriber;
-use super::keys::{Call, Replied};
+use super::keys::{Call, Replied, no_auth};
 use super::parse::{Parser, Words};
 use super::{Io, local, support, verbs};
 use crate::http::Server;
@@ -182,7 +182,7 @@ impl<'s> Session<'s> {
         }
     }
 
-    /// Waits for bytes from the client, or for messages to it.
+    /// Waits for bytes from the client, or for messages to it. A subscriber is disconnected when its token ends.
     async fn wait(&mut self) -> Result<(), Closed> {
         let bytes = read(&mut self.io, &mut self.input);
         let Some(subscriber) = &self.subscriber else { return bytes.await.ok_or(Closed) };
@@ -191,6 +191,10 @@ impl<'s> Session<'s> {
             () = subscriber.has_mail() => {
                 subscriber.take_mail(&mut self.out);
                 Ok(())
+            }
+            () = self.handle.ended() => {
+                self.out.error(&no_auth());
+                Err(Closed)
             }
         }
     }

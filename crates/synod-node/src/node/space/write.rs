@@ -33,6 +33,7 @@ struct Draft {
 impl Lead {
     /// Takes the waiting requests that fit into one entry.
     fn draft(&mut self, mut room: super::Batch, shared: &Shared) -> Draft {
+        self.replies.expire(|| shared.source.wall_ms());
         let withdrawn = self.replies.take_absent(WITHDRAW_MAX);
         let (now, mut chosen) = (Instant::now(), Vec::new());
         self.reserved.take(&mut room, &mut chosen);
