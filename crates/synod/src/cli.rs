@@ -57,6 +57,7 @@ mod redact;
 mod redis_check;
 mod repair;
 mod restore;
+mod rights;
 mod run;
 mod schedule;
 mod serve;
@@ -94,7 +95,9 @@ use tokio::runtime::Runtime;
 pub const VERSION: &str = env!("CARGO_PKG_VERSION");
 
 /// Replaces the node's text when it does not know a token that came from the environment; only this process knows where the token came from.
-const UNKNOWN_TOKEN: &str = "unauthenticated: the node does not know the token in $SYNOD_TOKEN (expired, or for another node); set a valid one, or unset it to use the token of the data directory";
+const UNKNOWN_TOKEN: &str = "unauthenticated: the token in $SYNOD_TOKEN has ended or is unknown to this node; ask a person for a new one";
+/// The same with `--data`, whose user may not expect that token to be used.
+const UNKNOWN_WITH_DATA: &str = "unauthenticated: the token in $SYNOD_TOKEN, which is also used with --data, has ended or is unknown to this node; ask a person for a new one";
 
 /// Commands of the machine `fleet` that are needed in a hurry, so that its name can be left out.
 const PAUSES: [&str; 2] = ["pause", "resume"];
@@ -129,10 +132,9 @@ pub fn main(words: Vec<OsString>) -> ExitCode {
     match dispatch(&matches) {
         Ok(exit) => exit.into(),
         Err(mut failure) => {
-            let of_env = matches.word("data").is_none()
-                && std::env::var_os("SYNOD_TOKEN").is_some_and(|token| !token.is_empty());
-            if of_env && failure.text.starts_with("unauthenticated: ") {
-                failure.text = UNKNOWN_TOKEN.to_owned();
+            if failure.is_unauthenticated() && place::node(&matches).token.is_some() {
+                failure.text =
+                    if matches.word("data").is_some() { UNKNOWN_WITH_DATA } else { UNKNOWN_TOKEN }.to_owned();
             }
             failure.tell(matches.get_flag("json"));
             failure.exit.into()

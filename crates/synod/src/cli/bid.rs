@@ -25,6 +25,7 @@ use super::args::{Typed, option, program};
 use super::exit::{Exit, Failure};
 use super::place::Place;
 use super::process::{Signals, Task, stop_requested};
+use super::rights;
 use super::show::{self, paint::Paint};
 use super::work::child::Child;
 use super::work::source::{self, AWARD, End, Guard, Held, Piece};
@@ -95,6 +96,7 @@ pub async fn run(place: &Place, matches: &ArgMatches) -> Result<Exit, Failure> {
     // A node that is missing at the start is an error; one that goes away later is waited for.
     place.synod()?.space(&place.space).join(join.clone()).await?.leave().await?;
     let space = place.patient(PATIENCE)?;
+    rights::warn_of_admin(place, "the programs").await;
     let bidder = Arc::new(Bidder {
         agent: space.agent(&plan.name),
         places: Semaphore::new(plan.concurrency as usize),
@@ -104,11 +106,16 @@ pub async fn run(place: &Place, matches: &ArgMatches) -> Result<Exit, Failure> {
     });
     let (tell, stop) = watch::channel(false);
     let mut signals = Signals::new()?;
-    let mut bidding = tokio::spawn(Box::pin(bid(bidder, space, join, stop)) as Task);
+    let mut bidding = tokio::spawn(Box::pin(bid(bidder, space.clone(), join, stop)) as Task);
+    let (mut token_ended, mut outcome) = (Box::pin(rights::token_ended(&space)), Ok(Exit::Done));
     loop {
         tokio::select! {
+            failure = &mut token_ended, if outcome.is_ok() => {
+                outcome = Err(failure);
+                tell.send_replace(true);
+            }
             ended = &mut bidding => return match ended {
-                Ok(ended) => ended.map(|()| Exit::Done),
+                Ok(ended) => ended.and(outcome),
                 Err(panic) => Err(Failure::fault(panic.to_string())),
             },
             _ = signals.next() => drop(tell.send_replace(true)),
@@ -165,6 +172,11 @@ async fn bid(
             Err(error) if error.is("gone") => {
                 session = space.join(join.clone()).await?;
                 continue;
+            }
+            // The programs of awards are ended first.
+            Err(error) if error.is("unauthenticated") => {
+                outcome = Err(error.into());
+                break;
             }
             Err(error) => return Err(error.into()),
         };

@@ -66,7 +66,9 @@ pub fn run(place: &Place) -> Result<Exit, Failure> {
     let dir = place.options.data_dir();
     let mut lines = vec![version()];
     if place.options.url.is_none() {
-        lines.extend(directory(&dir));
+        // The owner's token is no concern of a caller that has another one.
+        let is_shown = |line: &Line| line.about != "token" || place.options.token.is_none();
+        lines.extend(directory(&dir).into_iter().filter(is_shown));
         lines.extend(
             place
                 .spaces()
@@ -303,10 +305,14 @@ async fn node(place: &Place) -> Vec<Line> {
             lines.push(clock(about["time"].as_u64().unwrap_or(0), time::now()));
         }
         Err(error) if error.is("unauthenticated") => {
-            lines.push(fail(
-                "access",
-                "the node does not know this token; set SYNOD_TOKEN, or name its data directory with --data; if that directory's token is refused, create a new one with: synod repair token",
-            ));
+            let is_owners = place.options.token.is_none() && super::start::is_possible(&place.options);
+            let why = match is_owners {
+                true => {
+                    "the node does not know the token of its data directory; create a new one with: synod repair token"
+                }
+                false => "the token has ended or is unknown to this node; ask a person for a new one",
+            };
+            lines.push(fail("access", why));
         }
         Err(error) => lines.push(warn("access", error.to_string())),
     }

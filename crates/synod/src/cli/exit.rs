@@ -118,6 +118,11 @@ impl Failure {
         Failure::new(Exit::Wrong, text)
     }
 
+    /// Whether the node has refused the token.
+    pub fn is_unauthenticated(&self) -> bool {
+        self.text.starts_with("unauthenticated: ")
+    }
+
     /// Prints the error on standard error. Refusals may quote text of other agents, so control characters are escaped.
     pub fn tell(&self, json: bool) {
         if self.text.is_empty() {

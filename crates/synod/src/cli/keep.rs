@@ -8,15 +8,18 @@
 //!
 //! The keeper only looks: it receives and claims nothing. So nothing is lost or counts as read when it dies, or when a turn does nothing.
 //!
-//! Modules: `plan` options and the fleet file · `agent` decides when one agent runs · `pace` limits how often · `turn` one run of its command.
+//! Modules: `plan` options and the fleet file · `agent` decides when one agent runs · `pace` limits how often · `turn` one run of its command · `token` and `home` the credential of turns.
 
 mod agent;
+mod home;
 mod pace;
 mod plan;
+mod token;
 mod turn;
 
 use self::agent::Kept;
 use self::plan::{FleetFile, Plan};
+use self::token::Policy;
 use super::args::{Typed, program, word};
 use super::exit::{Exit, Failure};
 use super::place::Place;
@@ -24,6 +27,7 @@ use super::process::Signals;
 use super::{show, start};
 use clap::{ArgMatches, Command};
 use serde_json::{Value, json};
+use std::collections::HashMap;
 use std::time::Duration;
 use synod_client::Space;
 use synod_node::task::spawn;
@@ -41,7 +45,7 @@ pub fn command() -> Command {
         .arg(word("name", "NAME|FILE", "The agent's name; without CMD, a fleet file such as fleet.toml"))
         .arg(program("One turn of the agent: a program and its arguments"))
         .args(plan::args())
-        .after_help("CMD gets a text of what waits on standard input and in $SYNOD_PROMPT, the same as JSON in $SYNOD_PENDING, and $SYNOD_AGENT and $SYNOD_SPACE.\nIt fetches its mail and tasks itself.\n\nA fleet file has a table for each agent, with `command` and the options above; changes apply while it runs:\n  [agents.coder]\n  command = 'claude -p \"$SYNOD_PROMPT\"'\n  count = 10\n  worktree = true\n\nExample: synod keep wren --queues review -- ./review.sh")
+        .after_help("CMD gets a text of what waits on standard input and in $SYNOD_PROMPT, the same as JSON in $SYNOD_PENDING, and $SYNOD_AGENT and $SYNOD_SPACE.\nIt fetches its mail and tasks itself.\nIt gets the token in $SYNOD_TOKEN; without one, an agent token if the space has budgets or protections, else the owner's.\n\nA fleet file has a table for each agent, with `command` and the options above; changes apply while it runs:\n  [agents.coder]\n  command = 'claude -p \"$SYNOD_PROMPT\"'\n  count = 10\n  worktree = true\n\nExample: synod keep wren --queues review -- ./review.sh")
 }
 
 /// What the loop hears from its background tasks.
@@ -56,6 +60,7 @@ enum News {
 struct Context {
     place: Place,
     space: Space,
+    policy: Policy,
     news: UnboundedSender<News>,
 }
 
@@ -73,7 +78,9 @@ pub async fn run(place: &Place, matches: &ArgMatches) -> Result<Exit, Failure> {
     start::for_person(&place).await?;
     let mut signals = Signals::new()?;
     let (tell, mut news) = mpsc::unbounded_channel();
-    let context = Context { space: place.space()?, place, news: tell };
+    let space = place.space()?;
+    let policy = Policy::of(&space, place.options.token.is_some()).await?;
+    let context = Context { space, policy, place, news: tell };
     let mut agents: Vec<Kept> = plans.into_iter().map(Kept::new).collect();
     let outcome = tokio::select! {
         outcome = watch(&context, &mut agents, &mut file, &mut news) => outcome,
@@ -86,7 +93,9 @@ pub async fn run(place: &Place, matches: &ArgMatches) -> Result<Exit, Failure> {
             _ = signals.next() => break,
         }
     }
-    for leaving in agents.into_iter().map(|agent| spawn(agent.leave())).collect::<Vec<_>>() {
+    for leaving in
+        agents.into_iter().map(|agent| spawn(agent.leave(context.space.clone()))).collect::<Vec<_>>()
+    {
         let _ = leaving.await;
     }
     outcome
@@ -102,6 +111,7 @@ async fn watch(
     for agent in agents.iter_mut() {
         agent.begin(context).await?;
     }
+    context.policy.update(&context.space).await?;
     let index = context.space.call("space", "show", &json!({})).await?["index"].to_string();
     spawn(follow(context.space.clone(), index, context.news.clone()));
     loop {
@@ -114,7 +124,7 @@ async fn watch(
         }
         while let Some(at) = agents.iter().position(|agent| agent.retired && !agent.is_running()) {
             agents[at].print(context, "removed", "it is no longer in the fleet file");
-            agents.remove(at).leave().await;
+            agents.remove(at).leave(context.space.clone()).await;
         }
         look(context, agents).await;
         tokio::time::sleep(CALM).await;
@@ -132,6 +142,9 @@ async fn look(context: &Context, agents: &mut [Kept]) {
     for agent in agents {
         if let Err(failure) = agent.look(context, &mut expected).await {
             agent.complain(context, &failure.text);
+            if failure.is_unauthenticated() {
+                agent.interrupt();
+            }
             // The node is away for the others, too.
             if failure.exit == Exit::Fault {
                 return;
@@ -141,13 +154,14 @@ async fn look(context: &Context, agents: &mut [Kept]) {
 }
 
 /// Applies a changed fleet file.
-fn replan(agents: &mut Vec<Kept>, mut plans: Vec<Plan>) {
+fn replan(agents: &mut Vec<Kept>, plans: Vec<Plan>) {
     show::note(format!("the fleet file has changed: {}", show::counted(plans.len(), "agent")));
+    let places: HashMap<String, usize> = plans.iter().map(|plan| plan.name.clone()).zip(0..).collect();
+    let mut plans: Vec<Option<Plan>> = plans.into_iter().map(Some).collect();
     for agent in agents.iter_mut() {
-        let at = plans.iter().position(|plan| plan.name == agent.plan.name);
-        agent.replan(at.map(|at| plans.remove(at)));
+        agent.replan(places.get(&agent.plan.name).and_then(|at| plans[*at].take()));
     }
-    agents.extend(plans.into_iter().map(Kept::new));
+    agents.extend(plans.into_iter().flatten().map(Kept::new));
 }
 
 /// Passes on the events after this index.
@@ -155,7 +169,7 @@ async fn follow(space: Space, index: String, news: UnboundedSender<News>) {
     let mut after = Some(index);
     loop {
         let mut events =
-            space.events(after.as_deref(), &[("machine", "mail,queue,lock,auction,ballot,fleet")]);
+            space.events(after.as_deref(), &[("machine", "mail,queue,lock,auction,ballot,fleet,space")]);
         let error = loop {
             match events.next().await {
                 Ok(event) => drop(news.send(News::Event(event.json()))),

@@ -54,7 +54,7 @@ pub async fn run(place: &Place, matches: &ArgMatches) -> Result<Exit, Failure> {
     }
     groups.extend(pending::is_turn_to_decide().then_some(Group::Decide));
     let mut options = place.options.clone();
-    let may_start = !matches.is("no-start") && options.url.is_none();
+    let may_start = !matches.is("no-start") && start::is_possible(&options);
     options.patience = options.patience.max(if may_start { PATIENCE } else { PATIENCE_WITH_OTHERS });
     let paths = std::env::current_dir().ok().map(|here| Paths::of(&here));
     let repository = paths.as_ref().and_then(Paths::repository);

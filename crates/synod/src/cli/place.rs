@@ -2,7 +2,7 @@
 
 use super::args::{Typed, flag, option};
 use super::exit::{Exit, Failure};
-use super::show::{harmless, time};
+use super::show::{harmless, note, time};
 use super::{process, words};
 use clap::{Arg, ArgMatches};
 use std::fmt::Display;
@@ -10,7 +10,7 @@ use std::io::Write;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 use synod_client::repository::Repository;
-use synod_client::{Join, Options, Space, Synod};
+use synod_client::{Fault, Join, Options, Space, Synod};
 
 /// How long a command waits for a node that does not answer: long enough for a restart, short enough for a person.
 const PATIENCE: Duration = Duration::from_secs(2);
@@ -32,7 +32,7 @@ pub fn args() -> [Arg; 7] {
             "AGENT",
             "Agent to act as: a name, or the handle that `agent join` returned; default: $SYNOD_AGENT",
         ),
-        option("data", "DIR", "Data directory of the node; default: $SYNOD_DATA, else ~/.local/state/synod"),
+        option("data", "DIR", "Data directory of the node, in place of $SYNOD_URL; $SYNOD_TOKEN still applies, unless that URL names another node; default: $SYNOD_DATA, else ~/.local/state/synod"),
         option(
             "url",
             "URL",
@@ -76,14 +76,11 @@ impl Place {
 
     fn guessing(matches: &ArgMatches, space_here: fn(&Path) -> String) -> Result<Place, Failure> {
         let env = |name: &str| std::env::var(name).ok().filter(|word| !word.is_empty());
-        let mut options = Options::from_env();
-        options.patience = matches.span("patience")?.map_or(PATIENCE, Duration::from_millis);
-        if let Some(dir) = matches.word("data") {
-            // --data takes precedence over the environment.
-            (options.data, options.url, options.token) = (Some(dir.into()), None, None);
+        let mut options = node(matches);
+        if options.token.is_none() && env("SYNOD_TOKEN").is_some() {
+            note("$SYNOD_URL names another node than --data, so its $SYNOD_TOKEN is not used");
         }
-        options.url = matches.word("url").map(str::to_owned).or(options.url);
-        options.ca = matches.word("ca").map(PathBuf::from).or(options.ca);
+        options.patience = matches.span("patience")?.map_or(PATIENCE, Duration::from_millis);
         let named = matches.word("space").map(str::to_owned).or_else(|| env("SYNOD_SPACE"));
         let data = options.data_dir();
         Ok(Place {
@@ -184,6 +181,28 @@ impl Place {
         let space = synod.space(&self.space);
         self.agent.as_ref().map_or(space.clone(), |agent| (*space.agent(agent)).clone())
     }
+}
+
+/// The node and the token of a command line and its environment.
+pub fn node(matches: &ArgMatches) -> Options {
+    let mut options = Options::from_env();
+    if let Some(dir) = matches.word("data") {
+        // The token of another node must not be sent to this one.
+        let is_foreign = options.url.take().is_some_and(|urls| are_foreign(&urls, dir.as_ref()));
+        options.token.take_if(|_| is_foreign && matches.word("url").is_none());
+        options.data = Some(dir.into());
+    }
+    options.url = matches.word("url").map(str::to_owned).or(options.url);
+    options.ca = matches.word("ca").map(PathBuf::from).or(options.ca);
+    options
+}
+
+/// Whether a data directory names a node that has none of these addresses.
+fn are_foreign(urls: &str, dir: &Path) -> bool {
+    let target = |url: Option<&str>| {
+        Options { url: url.map(str::to_owned), data: Some(dir.into()), ..Options::default() }.target()
+    };
+    target(None).is_ok() && urls.split(',').all(|url| matches!(target(Some(url)), Err(Fault::NoToken(_))))
 }
 
 fn say(said: String) -> Result<Exit, Failure> {

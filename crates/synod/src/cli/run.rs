@@ -75,6 +75,7 @@ pub async fn run(place: &Place, matches: &ArgMatches) -> Result<Exit, Failure> {
     // A node that is missing at the start is an error; one that goes away later is waited for.
     let session = place.synod()?.space(&place.space).join(join).await?;
     let agent = place.patient(PATIENCE)?.agent(session.handle());
+    super::rights::warn_of_admin(place, "the program").await;
     let ended = under(place, &plan, wants, &agent, &mut signals).await;
     // If the release failed, the end of the session releases everything.
     let _ = tokio::time::timeout(Duration::from_secs(1), session.leave()).await;

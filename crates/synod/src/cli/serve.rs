@@ -81,6 +81,11 @@ pub fn run(matches: &ArgMatches, is_proxy: bool) -> Result<Exit, Failure> {
     let memory = matches.number("memory");
     tune_allocator(memory);
     let data = matches.word("data").map_or_else(synod_client::data_dir, PathBuf::from);
+    if data.join(super::start::BORROWED).exists() {
+        return Err(Failure::usage(
+            "this data directory belongs to a turn of `synod keep`; ask a person to start the node",
+        ));
+    }
     let addr = address(matches.text("http"), PORT)?;
     let redis = matches.word("redis").map(|word| address(word, REDIS_PORT)).transpose()?;
     if matches.is("keeper") && matches.word("log").is_none() && Identity::read(&data)?.is_none() {

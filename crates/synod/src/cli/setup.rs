@@ -38,6 +38,7 @@ use clap::builder::PossibleValuesParser;
 use clap::{Arg, ArgMatches, Command};
 use serde_json::{Value, json};
 use std::path::{Path, PathBuf};
+use std::time::Duration;
 use synod_client::repository::Repository;
 
 /// Defines the command.
@@ -136,6 +137,15 @@ pub fn run(place: &Place, matches: &ArgMatches) -> Result<Exit, Failure> {
         .collect();
     let report = json!({ "changes": rows, "written": write, "backup": backup, "kept": kept });
     let told = tell(&changes, write, backup.as_deref(), &options, on_path, &clients);
+    if !options.remove {
+        let mut place = place.clone();
+        // Setting up needs no node, so it does not wait for one.
+        (place.options.patience, place.options.timeout) = (Duration::ZERO, Duration::from_secs(1));
+        super::quick(async {
+            super::rights::warn_of_admin(&place, "coding agents that start without $SYNOD_TOKEN").await;
+            Ok(())
+        })?;
+    }
     place.say(report, kept.into_iter().chain(told).collect::<Vec<_>>().join("\n"))
 }
 

@@ -34,6 +34,14 @@ const LOOK: Duration = Duration::from_millis(20);
 /// How long a running node may take to answer.
 const ANSWER: Duration = Duration::from_millis(500);
 
+/// The file that marks a data directory which only leads to the node of another one.
+pub(super) const BORROWED: &str = "borrowed";
+
+/// Whether a node may be started for these options: not on another machine, and not from the directory of a turn.
+pub(super) fn is_possible(options: &Options) -> bool {
+    options.url.is_none() && !options.data_dir().join(BORROWED).exists()
+}
+
 /// Why no node answers, and the command that shows more.
 pub(super) type Why = (String, &'static str);
 
@@ -71,8 +79,7 @@ pub(super) async fn ensure(options: &Options, space: &str) -> Result<bool, Why> 
 
 /// Starts a node if none runs and a person is at the terminal, who then reads how to stop it.
 pub(super) async fn for_person(place: &Place) -> Result<(), Failure> {
-    // A remote node cannot be started from here.
-    let own = place.options.url.is_none() && io::stdout().is_terminal();
+    let own = is_possible(&place.options) && io::stdout().is_terminal();
     let begun = if own { ensure(&place.options, &place.space).await } else { Ok(false) };
     if begun.map_err(|(why, run)| Failure::fault(format!("{why}; run {run}")))? {
         let data = place.options.data_dir();

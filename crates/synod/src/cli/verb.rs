@@ -5,7 +5,7 @@ use super::exit::{Exit, Failure};
 use super::place::{self, Place};
 use super::show::{self, paint::Paint};
 use super::work::source::Source;
-use super::{grammar, list, words};
+use super::{grammar, list, rights, words};
 use clap::ArgMatches;
 use serde_json::Value;
 use std::io::Write;
@@ -49,6 +49,9 @@ pub async fn send_body(
     }
     let text = call.at(at.as_deref()).body(body.clone()).send().await?;
     let exit = answer(place, spec, &text)?;
+    if matches!((spec.machine, spec.verb), ("fleet", "budget" | "protect")) && !place.json {
+        rights::warn_without_agents(&space).await;
+    }
     if spec.name() == "queue.claim" && exit == Exit::Nothing && !place.json {
         note_other_spaces(&space, &body).await;
     }

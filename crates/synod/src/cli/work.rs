@@ -8,6 +8,7 @@
 //! ```
 //!
 //! The worker joins as an agent, so that `top` shows it. Its leases have deadlines of their own.
+//! When its token ends, it ends the programs and exits.
 //! If the node goes away, the worker waits for it and the program continues: without a node no other worker can claim its task.
 //!
 //! There is no limit on the run time of CMD (set the task's `timeout_ms`) and no shell (write `-- sh -c '…'`). CMD is not killed if this process is killed with SIGKILL; then the fence keeps its late result from counting.
@@ -23,6 +24,7 @@ use super::args::{Typed, flag, option, program, word};
 use super::exit::{Exit, Failure};
 use super::place::Place;
 use super::process::{Signals, Task, stop_requested};
+use super::rights;
 use super::show::{self, paint::Paint, time};
 use clap::{ArgAction, ArgMatches, Command};
 use serde_json::{Value, json};
@@ -114,7 +116,8 @@ pub async fn work(place: &Place, matches: &ArgMatches, source: Source) -> Result
     let session = place.synod()?.space(&place.space).join(join.clone()).await?;
     let space = place.patient(PATIENCE)?;
     let agent = space.agent(&name);
-    let heart = spawn(heart(session.clone(), space, join));
+    let heart = spawn(heart(session.clone(), space.clone(), join));
+    rights::warn_of_admin(place, "the program").await;
 
     if let Some(missing) = plan.source.missing(&agent).await {
         let then = if plan.drain { "nothing to do" } else { "waiting for its first task" };
@@ -127,8 +130,10 @@ pub async fn work(place: &Place, matches: &ArgMatches, source: Source) -> Result
     }
     let mut outcome = Ok(Exit::Done);
     let mut signals = Signals::new()?;
+    let mut token_ended = Box::pin(rights::token_ended(&space));
     loop {
         let ended = tokio::select! {
+            failure = &mut token_ended, if outcome.is_ok() => Some(Ok(Err(failure))),
             ended = slots.join_next() => ended,
             _ = signals.next() => {
                 tell.send_replace(true);

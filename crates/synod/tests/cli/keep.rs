@@ -7,11 +7,11 @@ use std::fs;
 use std::process::Stdio;
 
 /// Receives one message and acknowledges it.
-const READ: &str = r#"synod mail ack $(synod mail receive --json | sed 's/.*"message":\([0-9]*\),"fence":\([0-9]*\).*/\1 \2/')"#;
+pub const READ: &str = r#"synod mail ack $(synod mail receive --json | sed 's/.*"message":\([0-9]*\),"fence":\([0-9]*\).*/\1 \2/')"#;
 /// Records its process and stays.
-const STAY: &str = r#"echo $$ >> pids; exec sleep 100"#;
+pub const STAY: &str = r#"echo $$ >> pids; exec sleep 100"#;
 
-fn keep(house: &House, options: &str, script: &str) -> Running {
+pub fn keep(house: &House, options: &str, script: &str) -> Running {
     let mut keep = house.command(&["keep"]);
     keep.args(options.split(' ')).env("PATH", search_path()).stdin(Stdio::null());
     if !script.is_empty() {
@@ -24,19 +24,19 @@ fn shown(house: &House, agent: &str) -> Value {
     serde_json::from_str(&house.run(&["agent", "show", agent, "--json"]).out).unwrap_or_default()
 }
 
-fn sleeps(house: &House, agent: &str, why: &str) {
+pub fn sleeps(house: &House, agent: &str, why: &str) {
     until(&format!("{agent} sleeps: {why}"), || {
         let kept = &shown(house, agent)["kept"];
         kept["asleep"] == true && kept["why"].as_str().unwrap().contains(why)
     });
 }
 
-fn has_lines(house: &House, file: &str, count: usize) -> Vec<String> {
+pub fn has_lines(house: &House, file: &str, count: usize) -> Vec<String> {
     until(&format!("{file} has {count} lines"), || house.lines(file).len() >= count);
     house.lines(file)
 }
 
-fn lives(pid: &str) -> bool {
+pub fn lives(pid: &str) -> bool {
     fs::read_to_string(format!("/proc/{pid}/stat")).is_ok_and(|stat| !stat.contains(") Z "))
 }
 

@@ -41,5 +41,7 @@ mod setup;
 mod streams;
 mod terminal;
 mod text;
+mod tokens;
+mod turn_tokens;
 mod votes;
 mod work;

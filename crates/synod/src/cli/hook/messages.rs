@@ -101,6 +101,9 @@ pub fn changed(standing: &[Standing<'_>], require: bool, near: impl Fn(&str) -> 
 /// The message if the node cannot be queried.
 pub fn unasked(why: &Error, strict: bool) -> String {
     match strict {
+        true if why.is("unauthenticated") => {
+            format!("synod: cannot check locks; refused because of --strict: {why}")
+        }
         true => format!(
             "synod: cannot check locks; refused because of --strict: {why}. Wait a moment and try again; a person can start the node with `synod serve`."
         ),

@@ -3,8 +3,10 @@
 //! A coding agent needs seconds from its start to its first call. In that time its task still waits, but must not wake the next agent.
 //! So each turn is *expected* to take one task, and the mail, awards and ballots that it was started for; only what is left starts another turn.
 
+use super::home::Home;
 use super::pace::Pace;
 use super::plan::Plan;
+use super::token::OwnToken;
 use super::{Context, News, turn};
 use crate::cli::exit::Failure;
 use crate::cli::group::FileLock;
@@ -14,7 +16,7 @@ use crate::cli::show::{self, time};
 use crate::cli::{items, process};
 use serde_json::{Value, json};
 use std::time::{Duration, Instant};
-use synod_client::Join;
+use synod_client::{Join, Space};
 use synod_node::task::spawn;
 use tokio::sync::watch;
 
@@ -28,6 +30,8 @@ const CLAIM: Duration = Duration::from_secs(60);
 const STABLE: Duration = Duration::from_secs(60);
 /// How long after its end a turn is judged, so that its events have arrived. Later ones still end the pause.
 const SETTLE: Duration = Duration::from_millis(50);
+/// Why an agent sleeps after a person has ended the keeper's token for it.
+const REVOKED: &str = "its token was revoked or replaced; restart `synod keep` to make a new one";
 /// The events that show that an agent has dealt with something.
 const ACHIEVEMENTS: [&str; 8] = [
     "mail.read",
@@ -56,6 +60,8 @@ struct Turn {
     items: Vec<Item>,
     expected: Vec<Expected>,
     achieved: bool,
+    /// It has the token of the keeper itself.
+    has_keepers_token: bool,
     stop: watch::Sender<bool>,
 }
 
@@ -67,6 +73,7 @@ pub struct Kept {
     pub retired: bool,
     lock: Option<FileLock>,
     session: Option<Session>,
+    token: OwnToken,
     turns: Vec<Turn>,
     pace: Pace,
     /// The highest number of a message, award or ballot that it was started for.
@@ -162,7 +169,8 @@ impl Kept {
         Ok(())
     }
 
-    pub async fn leave(self) {
+    pub async fn leave(mut self, space: Space) {
+        self.token.end(&space).await;
         if let Some(session) = self.session {
             session.close().await;
         }
@@ -172,6 +180,7 @@ impl Kept {
     pub async fn look(&mut self, context: &Context, expected: &mut Vec<Expected>) -> Result<(), Failure> {
         let lock = self.lock(context)?;
         self.join(context).await?;
+        self.tend_token(context).await?;
         let Pending { mut items, stop, recalled } =
             Pending::of(&context.space, &self.plan.name, &self.plan.queues).await?;
         items.extend(self.free_lock(context).await);
@@ -194,12 +203,48 @@ impl Kept {
                 .fold(self.newest, |max, item| max.max(item.newest));
             obstacle = self.pace.obstacle(&self.plan, Instant::now(), newest > self.newest);
             if obstacle.is_none() {
+                let home = self.home(context).await?;
+                if self.token.is_revoked {
+                    break;
+                }
                 self.newest = newest;
                 expected.extend_from_slice(&left);
-                self.start(context, items.clone(), left, lock.clone());
+                self.start(context, items.clone(), left, lock.clone(), home);
             }
         }
-        self.report(context, obstacle).await
+        self.report(context, self.token.is_revoked.then(|| REVOKED.to_owned()).or(obstacle)).await
+    }
+
+    /// Ends the token after the last turn, and ends turns that must not go on with theirs.
+    async fn tend_token(&mut self, context: &Context) -> Result<(), Failure> {
+        if !self.is_running() {
+            self.token.end(&context.space).await;
+            return Ok(());
+        }
+        self.token.check(context, &self.plan).await?;
+        if self.token.is_revoked {
+            self.interrupt();
+        }
+        // A long-running agent would never start again with a token of its own.
+        if self.plan.restart && self.turns.iter().any(|turn| turn.has_keepers_token) {
+            context.policy.update(&context.space).await?;
+            if context.policy.makes_token(&self.plan) {
+                self.interrupt();
+            }
+        }
+        Ok(())
+    }
+
+    /// The data directory of a turn that starts now; `None` for that of the keeper.
+    async fn home(&mut self, context: &Context) -> Result<Option<Home>, Failure> {
+        let Context { place, space, policy, .. } = context;
+        // After the query for what waits, so that a limit holds for all that comes after it.
+        policy.update(space).await?;
+        let token = match policy.makes_token(&self.plan) {
+            true => self.token.issue(context, &self.plan).await?,
+            false => place.options.token.clone().filter(|_| policy.is_restricted()),
+        };
+        token.map(|token| Home::new(place, &token)).transpose()
     }
 
     /// The lock that the agent waited for when its turn ended, if it is free now.
@@ -228,17 +273,35 @@ impl Kept {
         others.filter(|all| !expected.contains(all)).chain(task).collect()
     }
 
-    fn start(&mut self, context: &Context, items: Vec<Item>, expected: Vec<Expected>, lock: FileLock) {
+    fn start(
+        &mut self,
+        context: &Context,
+        items: Vec<Item>,
+        expected: Vec<Expected>,
+        lock: FileLock,
+        home: Option<Home>,
+    ) {
         let slot =
             (0..self.plan.slots).find(|slot| self.turns.iter().all(|turn| turn.slot != *slot)).unwrap_or(0);
         let ((stop, stopped), since) = (watch::channel(false), Instant::now());
         self.print(context, "started", &self.cause(&items));
         self.pace.started(since);
         self.wanted.take_if(|_| items.iter().any(|item| item.kind == "lock"));
-        self.turns.push(Turn { slot, since, items: items.clone(), expected, achieved: false, stop });
-        let (plan, env, news) = (self.plan.clone(), context.place.env(&self.plan.name), context.news.clone());
+        let has_keepers_token = home.is_none();
+        self.turns.push(Turn {
+            slot,
+            since,
+            items: items.clone(),
+            expected,
+            achieved: false,
+            has_keepers_token,
+            stop,
+        });
+        let place = home.as_ref().map_or_else(|| context.place.clone(), |home| home.place(&context.place));
+        let (plan, env, news) = (self.plan.clone(), place.env(&self.plan.name), context.news.clone());
         spawn(async move {
             let outcome = turn::run(&plan, slot, &items, env, &lock, stopped).await;
+            drop(home);
             tokio::time::sleep(SETTLE).await;
             let _ = news.send(News::Ended(plan.name, slot, outcome));
         });

@@ -6,12 +6,13 @@ use crate::cli::pending::KINDS;
 use crate::cli::worktree::Git;
 use crate::cli::{input, process, words};
 use clap::{Arg, ArgAction, ArgMatches};
+use std::collections::HashSet;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 use toml_edit::{DocumentMut, Item, Value};
 
 /// The options: name, kind of value (empty for a flag), and help.
-const OPTIONS: [(&str, &str, &str); 12] = [
+const OPTIONS: [(&str, &str, &str); 13] = [
     ("queues", "QUEUE,…", "Queues whose tasks wake the agent, besides its own `for/NAME`; default: work"),
     ("capabilities", "WORD,…", "Capabilities of the agent, which tasks may require"),
     (
@@ -28,6 +29,7 @@ const OPTIONS: [(&str, &str, &str); 12] = [
     ("timeout", "TIME", "End a turn after this long; default: 1h, with --restart none"),
     ("turns-per-hour", "N", "Most turns of one agent in an hour; default: 120"),
     ("pause-max", "TIME", "Longest pause after turns that achieved nothing; default: 15m"),
+    ("admin", "", "Give turns the owner's token even if the space has budgets or protections"),
 ];
 
 /// The options for the command line.
@@ -57,6 +59,7 @@ pub struct Plan {
     pub timeout: Option<Duration>,
     pub turns_per_hour: usize,
     pub pause_max: Duration,
+    pub admin: bool,
 }
 
 impl Plan {
@@ -93,6 +96,7 @@ impl Plan {
             "count" => self.count = Some(number(0, 200)?),
             "slots" => self.slots = number(1, 100)?,
             "restart" => self.restart = flag()?,
+            "admin" => self.admin = flag()?,
             "timeout" => self.timeout = Some(time()?),
             "turns-per-hour" => self.turns_per_hour = number(1, 1_000_000)?,
             "pause-max" => self.pause_max = time()?,
@@ -215,14 +219,14 @@ fn parse(text: &str, folder: &Path) -> Result<Vec<Plan>, String> {
     let mut defaults = Plan::new("");
     file.iter().filter(|(key, _)| *key != "agents").try_for_each(|(key, item)| defaults.read(key, item))?;
     let tables = file.get("agents").and_then(Item::as_table_like).filter(|tables| !tables.is_empty());
-    let mut plans: Vec<Plan> = Vec::new();
+    let (mut plans, mut names) = (Vec::new(), HashSet::new());
     for (name, table) in tables.ok_or("no agents; add a table [agents.NAME] with a `command`")?.iter() {
         let table =
             table.as_table_like().ok_or(format!("`agents.{name}` is not a table; write [agents.NAME]"))?;
         let mut plan = Plan { name: name.to_owned(), ..defaults.clone() };
         let read = table.iter().try_for_each(|(key, item)| plan.read(key, item));
         for plan in read.and_then(|()| plan.agents(folder)).map_err(|why| format!("agent `{name}`: {why}"))? {
-            if plans.iter().any(|other| other.name == plan.name) {
+            if !names.insert(plan.name.clone()) {
                 return Err(format!("two agents are named `{}`; rename one", plan.name));
             }
             plans.push(plan);
@@ -242,6 +246,15 @@ mod tests {
         let plans = parse(text, Path::new(".")).unwrap();
         let read: Vec<_> = plans.iter().map(|plan| (&*plan.name, plan.slots, plan.queues.len())).collect();
         assert_eq!(read, [("a-1", 2, 1), ("a-2", 2, 1), ("b", 3, 0)]);
+    }
+
+    #[test]
+    fn many_agents_are_read_in_linear_time() {
+        let tables: String = (0..1_000).map(|n| format!("[agents.a{n:04}]\n")).collect();
+        let begun = std::time::Instant::now();
+        let plans = parse(&format!("command = 'true'\ncount = 200\n{tables}"), Path::new(".")).unwrap();
+        assert_eq!(plans.len(), 200_000);
+        assert!(begun.elapsed() < Duration::from_secs(20), "comparing all pairs of names takes minutes");
     }
 
     #[test]

@@ -47,6 +47,8 @@ impl Log {
 /// A process that lands branches, or waits to do so.
 pub struct Lander {
     space: Space,
+    /// The agent that started it.
+    agent: Option<String>,
     git: Git,
     log: Rc<Log>,
     /// Present while it has the worktree and leads.
@@ -56,7 +58,8 @@ pub struct Lander {
 impl Lander {
     pub fn new(place: &Place, git: Git, name: String, serves: bool) -> Result<Lander, Failure> {
         let log = Log { place: serves.then(|| place.clone()), name, last: RefCell::default() };
-        Ok(Lander { space: place.patient(PATIENCE)?, git, log: Rc::new(log), rounds: None })
+        let agent = place.agent.as_ref().and_then(|handle| handle.split('@').next()).map(str::to_owned);
+        Ok(Lander { space: place.patient(PATIENCE)?, agent, git, log: Rc::new(log), rounds: None })
     }
 
     /// Runs until this task has ended, and returns the reply of `queue.await`.
@@ -83,6 +86,7 @@ impl Lander {
                 Err(failure) if failure.exit == Exit::Refused && failure.text.starts_with("denied") => {
                     return Err(failure);
                 }
+                Err(failure) if failure.is_unauthenticated() => return Err(failure),
                 Err(failure) => {
                     self.log.print("waiting", &failure.text);
                     RETRY
@@ -109,7 +113,13 @@ impl Lander {
             ttl_ms: Some(SESSION_MS),
             ..Join::default()
         };
-        let session = Session::open(&self.space, join).await?;
+        let session = match Session::open(&self.space, join.clone()).await {
+            // The lander's name stays with the token that used it first, which may have been an admin's.
+            Err(error) if error.is("denied") && self.agent.is_some() => {
+                Session::open(&self.space, Join { name: self.agent.clone(), ..join }).await?
+            }
+            session => session?,
+        };
         // A killed lander loses its leadership and its tasks together, so no later branch overtakes them.
         let campaign = json!({"election": QUEUE, "session": true, "wait_ms": SESSION_MS, "value": show::within(&place, 1_000)});
         session.call("election", "campaign", &campaign).await?;

@@ -1,6 +1,6 @@
 //! A lock or an election held by this process: acquiring, keeping, losing and releasing it.
 //!
-//! The loss is reported by an event (it was revoked or expired), or by the end of the session, which the next heartbeat detects.
+//! The loss is reported by an event (it was revoked or expired), by the end of the token, or by the end of the session, which the next heartbeat detects.
 //! A node that does not answer is no loss: without a node no other agent can acquire it, and a restart extends the deadlines.
 
 use super::super::exit::{Exit, Failure};
@@ -220,8 +220,14 @@ async fn heart(agent: Agent, tell: watch::Sender<Option<String>>) {
 
 /// Watches for the event that ends it; `field` of the event holds its number.
 async fn listen(mut events: Events, field: &str, number: u64, tell: watch::Sender<Option<String>>) {
-    while let Ok(event) = events.next().await {
-        let event = event.json();
+    loop {
+        let event = match events.next().await {
+            Ok(event) => event.json(),
+            Err(error) if error.is("unauthenticated") => {
+                return drop(tell.send_replace(Some(error.to_string())));
+            }
+            Err(_) => return,
+        };
         if event["data"][field].as_u64() == Some(number) {
             tell.send_replace(Some(why(&event)));
             return;
