@@ -20,18 +20,6 @@ export function parse(text: string): unknown {
   );
 }
 
-/** Throws for a value that `stringify` would write as something else: `null` for NaN, `{}` for a `Map`, nothing for a function. */
-export function checkStorable(value: unknown): void {
-  if (value instanceof Uint8Array) return;
-  JSON.stringify(value, (name, own: unknown) => {
-    const isEmptied = own instanceof Map || own instanceof Set || own instanceof Promise;
-    const isDropped = own === value && (typeof own === "function" || typeof own === "symbol");
-    if (!isEmptied && !isDropped && (typeof own !== "number" || Number.isFinite(own))) return typeof own === "bigint" ? 0 : own;
-    const what = typeof own === "number" ? `${own}` : `a ${isEmptied ? own.constructor.name : typeof own}`;
-    throw new TypeError(`${what}${name && ` in \`${name}\``} is not JSON; use plain objects, arrays and finite numbers`);
-  });
-}
-
 export function stringify(value: unknown): string {
   try {
     return JSON.stringify(value);

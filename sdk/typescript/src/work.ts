@@ -14,7 +14,6 @@ import { SetupError } from "./errors.js";
 import { isServer } from "./find.js";
 import type { Payload } from "./handle.js";
 import { atMost, sleep } from "./http.js";
-import { checkStorable } from "./json.js";
 import { LEAVING, Lease } from "./lease.js";
 import { reason } from "./reason.js";
 import { Asked, FatalError, type Held, Job, Task, UsageError, isFinal } from "./task.js";
@@ -180,7 +179,6 @@ export async function work<C extends { until: number }, H extends Held>(
       // An error of a generator is one of the handler.
       if (task instanceof Job && task.fanOut && Symbol.iterator in Object(result)) result = [...(result as Iterable<unknown>)];
       hasResult = true;
-      checkStorable(result);
       const next = stop.signal.aborted ? undefined : leaseMs;
       return await task.report((usage) => source.finish(task, result, usage, next));
     } catch (error) {

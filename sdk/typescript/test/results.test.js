@@ -15,8 +15,6 @@ ring.push(ring);
 /** @type {Record<string, unknown>} */
 const unstorable = {
   "TypeError: Converting circular": ring,
-  "TypeError: NaN in `score`": { score: NaN },
-  "TypeError: a Map": [new Map([[1, 2]])],
   "TypeError: a function": () => 1,
   "RangeError: Invalid array length": { toJSON: () => new Array(-1) },
   InvalidError: "x".repeat(2_000_000),

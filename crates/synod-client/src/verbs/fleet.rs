@@ -9,7 +9,8 @@ PauseReply {
 
 record! { "The reply to `fleet.budget`."
 BudgetReply {
-    budget: String = "What may be spent now, in words; empty without a limit.",
+    budget: String = "All limits that now hold for it, in words, also those for each one of its kind; empty without a limit.",
+    note: Option<String> = "What a very small cost means, and how to write dollars.",
 } }
 
 record! { "Pauses."
@@ -104,7 +105,7 @@ verb! { "Limit what may be spent. At the limit nothing more is handed out there,
 
 verb! { "Put a command behind a person's yes: from now on it is held back until a person agrees. For admins: let people decide about dangerous commands."
 "fleet" "protect" Protect -> () {
-    command: String = "A command, such as `queue.push`; or all commands of a machine, such as `kv`.",
+    command: String = "A command, such as `queue.push`; or a machine, such as `kv` or `redis`: all its commands except those that get and finish work.",
     prefix: Option<String> = "Only if the name that it is about begins with this, such as `deploy`.",
 } }
 

@@ -137,7 +137,7 @@ verb! { "Delete a schedule. Use it when a schedule is no longer needed."
     schedule: String = "The schedule.",
 } }
 
-verb! { "Run a schedule now, with its author's rights; planned runs stay as they are. Use it to test a schedule or to repeat a run; `schedule.show` returns the outcome."
+verb! { "Run a schedule now: as its author if you are a person or could act as that agent, otherwise as yourself. Planned runs stay as they are. Use it to test a schedule or to repeat a run; `schedule.show` returns the outcome."
 "schedule" "fire" Fire -> FireReply {
     schedule: String = "The schedule.",
 } }
@@ -180,7 +180,7 @@ pause(schedule: &str) -> () = tell Pause { schedule: schedule.into() };
 resume(schedule: &str) -> Option<u64> = send Resume { schedule: schedule.into() } .next;
 "Delete a schedule."
 delete(schedule: &str) -> u64 = send Delete { schedule: schedule.into() } .fired;
-"Run a schedule now, with its author's rights; planned runs stay as they are."
+"Run a schedule now: as its author if you are a person or could act as that agent, otherwise as yourself. Planned runs stay as they are."
 fire(schedule: &str) -> () = tell Fire { schedule: schedule.into() };
 "List schedules."
 list() -> ListReply = send List { ..Default::default() };

@@ -4,6 +4,7 @@
 
 use super::Decoded;
 use super::{Fold, Memo};
+use crate::catalogue::Spec;
 use crate::codec::{Late, put_bytes, put_varint};
 use crate::entry::Envelope;
 use crate::ids::{Serial, Timestamp};
@@ -156,9 +157,15 @@ impl Fold {
         let commands = Commands::of(from.lend(&commands));
         let name: Box<str> = self.machines.name_of(&decoded.command).into();
         if decoded.command.spec().waits() && asks_to_wait(decoded) {
-            return Err(refusal::denied(
-                "this needs a person's yes, and its reply is sent as a message; send it without `wait_ms`",
-            ));
+            let advice = match decoded.command.spec() {
+                Spec { machine, like: Some(verb), .. } => {
+                    format!("use {machine}.{verb}, which does not wait")
+                }
+                _ => "send it without `wait_ms`".to_owned(),
+            };
+            return Err(refusal::denied(format!(
+                "this needs a person's yes, and its reply is sent as a message; {advice}"
+            )));
         }
         let key = decoded.opened.key.map(|(key, hash)| (key.to_bytes(), hash));
         let cx = Context {

@@ -1,4 +1,4 @@
-//! What belongs to a task or a job, whoever holds it: locks and request keys. Tasks and jobs have different numbers.
+//! What belongs to a task or a job rather than to its holder: locks and request keys. Tasks and jobs have different numbers.
 
 use super::{Command, Machines, lock};
 use crate::ids::{Fence, Millis, Serial};

@@ -35,7 +35,7 @@ fn walk(letter: char, guard: impl FnOnce(&Server)) {
         let mut fields: Value = serde_json::from_str(spec.example).unwrap();
         match &*spec.name() {
             "queue.retry" => fields = json!({"tasks": [dead]}),
-            _ if spec.waits() => fields["wait_ms"] = 0.into(),
+            _ if spec.waits() => fields["wait_ms"] = 1.into(),
             _ => {}
         }
         (table::guards_of(&spec.name()), vec![spec.name(), fields.to_string()])

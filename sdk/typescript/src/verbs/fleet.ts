@@ -10,8 +10,10 @@ export interface PauseReply extends Reply {
 
 /** The reply to `fleet.budget`. */
 export interface BudgetReply extends Reply {
-  /** What may be spent now, in words; empty without a limit. */
+  /** All limits that now hold for it, in words, also those for each one of its kind; empty without a limit. */
   budget: string;
+  /** What a very small cost means, and how to write dollars. */
+  note?: string;
 }
 
 /** Pauses. */

@@ -244,7 +244,7 @@ export class Schedule<C extends Caller = Caller> extends Handle<C> {
     return this.call("delete", { schedule });
   }
 
-  /** Run a schedule now, with its author's rights; planned runs stay as they are. Use it to test a schedule or to repeat a run; `schedule.show` returns the outcome. */
+  /** Run a schedule now: as its author if you are a person or could act as that agent, otherwise as yourself. Planned runs stay as they are. Use it to test a schedule or to repeat a run; `schedule.show` returns the outcome. */
   fire(schedule: string): Promise<FireReply> {
     return this.call("fire", { schedule });
   }

@@ -19,7 +19,10 @@ class BudgetReply(Reply):
     """The reply to `fleet.budget`."""
 
     budget: str
-    """What may be spent now, in words; empty without a limit."""
+    """All limits that now hold for it, in words, also those for each one of its kind; empty without a limit."""
+
+    note: str | None = None
+    """What a very small cost means, and how to write dollars."""
 
 
 class ShowPaused(Record):
@@ -237,7 +240,7 @@ class Fleet(Handle):
         For admins: let people decide about dangerous commands.
 
         Args:
-            command: A command, such as `queue.push`; or all commands of a machine, such as `kv`.
+            command: A command, such as `queue.push`; or a machine, such as `kv` or `redis`: all its commands except those that get and finish work.
             prefix: Only if the name that it is about begins with this, such as `deploy`.
         """
         return self._call("protect", Reply, {"command": command}, prefix=prefix)

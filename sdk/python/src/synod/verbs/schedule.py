@@ -316,7 +316,7 @@ class Schedule(Handle):
         self,
         schedule: str,
     ) -> FireReply:
-        """Run a schedule now, with its author's rights; planned runs stay as they are.
+        """Run a schedule now: as its author if you are a person or could act as that agent, otherwise as yourself. Planned runs stay as they are.
 
         Use it to test a schedule or to repeat a run; `schedule.show` returns the outcome.
 
@@ -453,7 +453,7 @@ class AsyncSchedule(AsyncHandle):
         self,
         schedule: str,
     ) -> FireReply:
-        """Run a schedule now, with its author's rights; planned runs stay as they are. See `Schedule.fire`."""
+        """Run a schedule now: as its author if you are a person or could act as that agent, otherwise as yourself. Planned runs stay as they are. See `Schedule.fire`."""
         return await self._call("fire", FireReply, {"schedule": schedule})
 
     async def show(
