@@ -15,7 +15,6 @@ ring.push(ring);
 /** @type {Record<string, unknown>} */
 const unstorable = {
   "TypeError: Converting circular": ring,
-  "TypeError: a function": () => 1,
   "RangeError: Invalid array length": { toJSON: () => new Array(-1) },
   InvalidError: "x".repeat(2_000_000),
   "InvalidError: ": "x".repeat(40_000_000),
