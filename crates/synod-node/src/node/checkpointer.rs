@@ -162,7 +162,7 @@ impl Checkpointer {
     }
 
     /// Applies redactions to the files; those that fail are kept and tried again.
-    fn erase(&mut self) {
+    pub fn erase(&mut self) {
         self.fresh = false;
         self.erasing.retain(|_, erasing| {
             let shared = erasing.rewriting.shared.clone();

@@ -16,6 +16,7 @@ mod broken;
 mod chance;
 mod clients;
 mod network;
+mod returning;
 
 use super::channel::{LoopChannel, Message};
 use super::checkpointer::{Checkpointer, Order as CheckpointOrder};
@@ -130,6 +131,13 @@ impl Machine {
 
     /// Starts the node from its disk.
     fn start(&mut self, sequencer: impl FnOnce(&dyn Log) -> Box<dyn Sequencer>) {
+        let mut space = self.open(sequencer);
+        space.opened().unwrap_or_else(|Fatal(what)| panic!("{what}"));
+        self.space = Some(space);
+    }
+
+    /// Opens the space, which no loop has yet.
+    fn open(&mut self, sequencer: impl FnOnce(&dyn Log) -> Box<dyn Sequencer>) -> Space {
         std::iter::from_fn(|| self.inbox.try_recv().ok())
             .chain(self.orders.try_iter().map(|_| Message::Nudge))
             .for_each(drop);
@@ -146,9 +154,7 @@ impl Machine {
             verifier: Verifier::default(),
             memory: Arc::new(Memory::new(Some(1 << 40))),
         };
-        let (mut space, _) = opening.open(|log| Ok(sequencer(log))).unwrap_or_else(|error| panic!("{error}"));
-        space.opened().unwrap_or_else(|Fatal(what)| panic!("{what}"));
-        self.space = Some(space);
+        opening.open(|log| Ok(sequencer(log))).unwrap_or_else(|error| panic!("{error}")).0
     }
 
     /// One turn of the loop for this space.

@@ -118,6 +118,8 @@ pub(super) struct Space {
     flush: bool,
     /// The position below which the log was last trimmed.
     trimmed: u64,
+    /// Orders for the checkpointer, until a loop has adopted the space: a loop drops messages for a space that it does not have.
+    early: Option<Vec<Order>>,
 }
 
 impl Space {
@@ -135,6 +137,7 @@ impl Space {
             begun: shared.source.elapsed(),
             flush: false,
             trimmed: 0,
+            early: Some(Vec::new()),
             shared,
             parts,
         }
@@ -142,6 +145,8 @@ impl Space {
 
     /// Starts the space. A single node leads at once; in a cluster it follows until it is elected.
     pub fn begin(&mut self) -> Result<(), Fatal> {
+        // First, because a member may now fold entries that it missed, and orders follow the log.
+        std::mem::take(&mut self.parts.erasures).into_iter().for_each(|what| self.erase(what));
         self.attend()?;
         self.begun = self.shared.source.elapsed();
         // In a cluster, a majority decides that entry later.
@@ -151,17 +156,26 @@ impl Space {
         self.publish_all()
     }
 
-    /// The loop runs: continue redactions that were not finished.
+    /// The loop runs: the checkpointer gets the redactions and checkpoints that came up during the start.
     ///
     /// A node answers only when all its spaces are open. If that took long, holders of leases get their grace period from now on.
     pub fn opened(&mut self) -> Result<(), Fatal> {
-        std::mem::take(&mut self.parts.erasures).into_iter().for_each(|what| self.erase(what));
+        self.early.take().into_iter().flatten().for_each(|order| self.order(order));
         let away = self.shared.source.elapsed().saturating_sub(self.begun);
         if away > SLOW_START && self.may_write() && self.parts.replica.fold.due().is_some() {
             let away_ms = away.as_millis() as u64;
             self.write_own(&[own(&verbs::Command::GoOn(verbs::GoOn { away_ms }))])?;
         }
         Ok(())
+    }
+
+    /// Sends an order to the checkpointer, or keeps it until [`Space::opened`].
+    fn order(&mut self, order: Order) {
+        match &mut self.early {
+            Some(early) => early.push(order),
+            // If the checkpointer has ended, no checkpoint appears and the log keeps everything.
+            None => drop(self.parts.checkpointer.send(order)),
+        }
     }
 
     pub fn number(&self) -> u32 {

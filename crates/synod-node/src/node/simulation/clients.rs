@@ -161,7 +161,8 @@ impl Client {
 
 /// A queue command as the HTTP API submits it.
 pub fn submission(replica: &Handle, agent: &str, key: &str, verb: &str, fields: &Value) -> Submission {
-    let spec = spec("queue", verb);
+    let (machine, verb) = verb.split_once('.').unwrap_or(("queue", verb));
+    let spec = spec(machine, verb);
     let mut request = Request::new(&Envelope {
         principal: "owner",
         agent,

@@ -119,8 +119,7 @@ impl Space {
             answers.into_iter().for_each(|ready| ready.send(&self.shared));
             if let Some(job) = mark {
                 self.publish()?;
-                // If the checkpointer has ended, no checkpoint appears and the log keeps everything.
-                let _ = self.parts.checkpointer.send(Order::Checkpoint(job));
+                self.order(Order::Checkpoint(job));
             }
         }
         if self.flush || self.parts.replica.event_log.is_heavy() {
@@ -130,14 +129,14 @@ impl Space {
     }
 
     /// Hides redacted payloads and starts their removal from the files.
-    pub(in crate::node) fn erase(&self, what: Erasure) {
+    pub(super) fn erase(&mut self, what: Erasure) {
         self.shared.history.hide(what.index, &what.ordinals);
         self.shared.projections.forget();
         self.shared.numbers.erasures.add(1);
         let (shared, channel) = (self.shared.clone(), self.parts.channel.clone());
         let (rewriter, journal) = (self.parts.log.rewriter(), self.parts.sequencer.journal());
         let rewriting = Rewriting { shared, channel, rewriter, journal };
-        let _ = self.parts.checkpointer.send(Order::Erase(rewriting, what));
+        self.order(Order::Erase(rewriting, what));
     }
 
     fn note(&self, index: u64, position: u64) {
