@@ -88,6 +88,12 @@ impl Hooks for Texts {
 }
 
 impl Texts {
+    /// The content of a text at a version that is still kept.
+    pub fn content_at(&self, name: &str, version: Revision) -> Option<String> {
+        let (id, _) = self.open(name).ok()?;
+        self.at(id, version).ok().map(String::from)
+    }
+
     fn open(&self, name: &str) -> Result<(Serial, &Text), Refusal> {
         let found = self.tables.names.get(name).and_then(|id| Some((*id, self.tables.texts.get(*id)?)));
         found.ok_or_else(|| {

@@ -11,9 +11,11 @@
 //!
 //! Things are named as users know them ([`which`]); copies of a payload in other bodies are not included.
 //! `--containing` finds a text anywhere in the log: in every request, and in the repeats of a retry.
+//! It also names the places in which the text stays ([`stays`]).
 //! With `-` the text is read from standard input, so that it does not enter the shell's history.
 
 mod parts;
+mod stays;
 mod which;
 
 use super::args::{Typed, flag, option};
@@ -25,6 +27,7 @@ use super::{show, status};
 use crate::cli::items;
 use clap::{ArgMatches, Command};
 use serde_json::{Value, json};
+use stays::Stays;
 use std::collections::BTreeSet;
 use std::io::{BufRead, IsTerminal};
 use std::path::Path;
@@ -74,10 +77,14 @@ impl Found {
 /// Shows the payloads, asks, erases them, and waits.
 pub async fn run(place: &Place, matches: &ArgMatches) -> Result<Exit, Failure> {
     let which = Which::of(matches)?;
+    let mut stays = None;
     let found = match (super::log::dir(place, None), &which) {
         (_, Which::Blob(blob)) => parts::of_blob(place, blob).await?,
-        (Ok(dir), Which::Containing(text)) => parts::containing(place, look(&dir, &which)?, text).await?,
-        (Ok(dir), which) => look(&dir, which)?,
+        (Ok(dir), Which::Containing(text)) => {
+            let found = look(&dir, &which, Some(stays.insert(Stays::new(&dir, text))))?;
+            parts::containing(place, found, text).await?
+        }
+        (Ok(dir), which) => look(&dir, which, None)?,
         // Without the log the payloads cannot be shown, but the node can still erase them.
         (Err(_), Which::Index(index, ordinals)) => {
             vec![Found { index: *index, ordinals: ordinals.clone(), ..Found::default() }]
@@ -85,36 +92,51 @@ pub async fn run(place: &Place, matches: &ArgMatches) -> Result<Exit, Failure> {
         (Err(failure), _) => return Err(failure),
     };
     if found.is_empty() {
+        if let Some(report) = stays.map(Stays::report).transpose()?.filter(|report| !report.is_empty()) {
+            return Err(report.failure(place));
+        }
         return Err(Failure::nothing(format!("{}; list requests with: synod log show", which.none())));
     }
     let yes = matches.is("yes");
     if !place.json || !yes {
         found.iter().flat_map(|found| &found.lines).for_each(|line| eprintln!("{line}"));
     }
+    let reason = matches.text("reason");
+    if let Some(stays) = stays.as_ref().filter(|_| !yes) {
+        stays.warnings(reason).iter().for_each(|line| eprintln!("{line}"));
+    }
     if !yes && !agreed(found.len())? {
         return Err(Failure::refused("nothing was erased"));
     }
     let space = place.space()?;
-    let mut erased = Vec::new();
+    let (mut erased, mut last) = (Vec::new(), 0);
     for Found { index, ordinals, .. } in &found {
-        let asked = json!({"index": index, "ordinals": ordinals, "reason": matches.text("reason")});
+        let asked = json!({"index": index, "ordinals": ordinals, "reason": reason});
         let reply = space.call("space", "redact", &asked).await?;
+        last = reply["index"].as_u64().unwrap_or(last);
+        stays.iter_mut().for_each(|stays| stays.redacted(last, reason));
         erased.push(json!({"index": index, "ordinals": ordinals, "held": reply["held"]}));
     }
-    wait(place).await?;
+    wait(place, last).await?;
     let text = format!(
         "erased the payloads of {} from state, log and checkpoints of this node; copies and backups are not changed",
         show::counted(erased.len(), "request")
     );
     let shared =
         if matches.word("blob").is_some() { "; parts that other blobs contain stay there" } else { "" };
-    place.say(json!({"space": place.space, "erased": erased}), text + shared)
+    let (mut json, mut text) = (json!({"space": place.space, "erased": erased}), text + shared);
+    if let Some(report) = stays.map(Stays::report).transpose()? {
+        report.add_to(&mut json);
+        text.extend(report.lines().iter().map(|line| format!("\n{line}")));
+    }
+    place.say(json, text)
 }
 
-/// Reads the log and finds the matching payloads.
-fn look(dir: &Path, which: &Which) -> Result<Vec<Found>, Failure> {
+/// Reads the log and finds the matching payloads, and the other places of a text.
+fn look(dir: &Path, which: &Which, mut stays: Option<&mut Stays>) -> Result<Vec<Found>, Failure> {
     let (mut found, has_files) = (Vec::new(), super::log::has_parts(dir));
-    let fold = Replay::open(dir)?.each(|entry, request| {
+    let fold = Replay::open(dir)?.each(|entry, request, fold| {
+        stays.iter_mut().for_each(|stays| stays.search(entry, request, fold));
         for (nth, request) in request.iter().enumerate().filter(|(nth, _)| entry.payloads_of(*nth) > 0) {
             let recorded = Recorded::of(entry, nth);
             found.extend(recorded.and_then(|recorded| of(&recorded, request, which, has_files)));
@@ -177,13 +199,15 @@ fn agreed(requests: usize) -> Result<bool, Failure> {
     Ok(matches!(answer.trim(), "y" | "Y" | "yes"))
 }
 
-/// Waits until the node has rewritten its files.
-async fn wait(place: &Place) -> Result<(), Failure> {
+/// Waits until the node has reached an index and rewritten its files.
+async fn wait(place: &Place, index: u64) -> Result<(), Failure> {
     let synod = place.synod()?;
     loop {
         let numbers = status::numbers(&synod, &place.space).await;
+        // A member of a cluster may pass on the leader's reply before it has the entry.
+        let is_behind = numbers.get("index").and_then(Value::as_u64).is_some_and(|own| own < index);
         match numbers.get("erasures_under_way").and_then(Value::as_u64) {
-            Some(0) => return Ok(()),
+            Some(0) if !is_behind => return Ok(()),
             Some(_) => {}
             None => {
                 return Err(Failure::fault(

@@ -55,13 +55,17 @@ impl Replay {
         Ok(())
     }
 
-    /// Folds all entries and passes each to `show` with its requests. Returns the state at the end.
-    pub fn each(mut self, mut show: impl FnMut(&Entry<'_>, &[LoggedRequest])) -> Result<Fold, Failure> {
+    /// Folds all entries and passes each to `show` with its requests and the state after it. Returns the state at the end.
+    pub fn each(
+        mut self,
+        mut show: impl FnMut(&Entry<'_>, &[LoggedRequest], &Fold),
+    ) -> Result<Fold, Failure> {
         while let Some(step) = self.log.next()? {
             if let (Applied::Folded { first, .. }, Ok(entry)) =
                 (self.apply(&step)?, Entry::parse(&step.entry))
             {
-                show(&entry, &self.request(&step, first.0));
+                let requests = self.request(&step, first.0);
+                show(&entry, &requests, &self.fold);
             }
         }
         Ok(self.fold)

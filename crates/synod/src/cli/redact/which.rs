@@ -20,6 +20,7 @@ use crate::cli::exit::Failure;
 use crate::cli::input;
 use crate::cli::log::request::LoggedRequest;
 use clap::{ArgAction, ArgGroup, ArgMatches, Command};
+use memchr::memmem;
 use serde_json::Value;
 use synod_core::entry::{Payload, Value as Stored};
 use synod_core::history::Recorded;
@@ -65,7 +66,7 @@ pub fn words(command: Command) -> Command {
         .arg(option(
             "containing",
             "TEXT",
-            "Every payload in the log that contains this text; `-` reads it from standard input",
+            "Every payload in the log that contains this text; lists where else it stays. `-` reads it from standard input",
         ))
         .arg(
             option("index", "INDEX", "Request at this index; `synod log show` lists requests")
@@ -197,9 +198,25 @@ impl Which {
     }
 }
 
-/// Whether a text occurs in these bytes.
+/// Whether a text occurs in these bytes; if they are JSON, also in a string that spells it with escapes.
 pub fn contains(bytes: &[u8], text: &[u8]) -> bool {
-    bytes.windows(text.len()).any(|window| window == text)
+    memmem::find(bytes, text).is_some()
+        || bytes.contains(&b'\\')
+            && strings(bytes)
+                .filter_map(|quoted| serde_json::from_slice::<String>(quoted).ok())
+                .any(|string| memmem::find(string.as_bytes(), text).is_some())
+}
+
+/// The strings of a JSON text, with their quotes.
+fn strings(mut rest: &[u8]) -> impl Iterator<Item = &[u8]> {
+    std::iter::from_fn(move || {
+        rest = &rest[memchr::memchr(b'"', rest)?..];
+        let mut end = 1;
+        while *rest.get(end)? != b'"' {
+            end += if rest[end] == b'\\' { 2 } else { 1 };
+        }
+        rest.split_off(..=end)
+    })
 }
 
 /// The reply to each command of a request.
