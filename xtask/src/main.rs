@@ -1,11 +1,12 @@
 //! Commands for developers: `cargo xtask VERB`.
 //!
-//! A Rust toolchain, git and a C compiler are enough; cargo-nextest is used if it is installed.
+//! A Rust toolchain with its linker is enough; `check` and `test` install what else they need.
 //! This program has no dependencies, so that it builds in seconds on a fresh clone.
 //!
-//! Modules: `verbs` one file per command · `run` runs programs and counts test results · `tidy` text rules for the source · `licences` licences of dependencies.
+//! Modules: `verbs` one file per command · `needs` what tests need from the machine · `run` runs programs and counts test results · `tidy` text rules for the source · `licences` licences of dependencies.
 
 mod licences;
+mod needs;
 mod run;
 mod tidy;
 mod verbs;
@@ -30,8 +31,8 @@ const VERBS: &[Verb] = &[
     },
     Verb {
         name: "test",
-        args: "[--long]",
-        about: "Run all tests, doc tests, examples, tidy and the licence check. --long adds load tests and many more random cases, and takes hours.",
+        args: "[--quick | AREA…] [--long]",
+        about: "Install what is missing, and run all tests or those of some areas, such as cli, mcp or cluster. --quick runs the area core, in minutes. --long adds load tests and many more random cases, and takes hours.",
         run: verbs::test::run,
     },
     Verb {
@@ -110,7 +111,9 @@ fn main() -> ExitCode {
     match (verb.run)(&args[1..]) {
         Ok(()) => ExitCode::SUCCESS,
         Err(error) => {
-            eprintln!("{error}");
+            if !error.is_empty() {
+                eprintln!("{error}");
+            }
             ExitCode::FAILURE
         }
     }

@@ -1,4 +1,4 @@
-//! Runs programs, and counts passed and failed tests from their output.
+//! Runs programs, and counts passed, failed and skipped tests from their output.
 //!
 //! Only the summary lines of test runners are counted.
 //! A program that fails without such a line counts as one failure, so that a broken build never reports "0 failed".
@@ -12,13 +12,26 @@ use std::time::{Duration, Instant};
 /// The error is a message for the developer.
 pub type Outcome = Result<(), String>;
 
-/// How many checks passed and failed.
+/// How many checks passed, failed and were skipped.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Tally {
     /// Checks that passed.
     pub passed: u64,
     /// Checks that failed.
     pub failed: u64,
+    /// Checks that could not run.
+    pub skipped: u64,
+}
+
+impl Tally {
+    /// One failure.
+    pub const FAILED: Tally = Tally { passed: 0, failed: 1, skipped: 0 };
+}
+
+impl std::fmt::Display for Tally {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        write!(f, "{} passed, {} failed, {} skipped", self.passed, self.failed, self.skipped)
+    }
 }
 
 impl std::ops::Add for Tally {
@@ -33,6 +46,7 @@ impl std::ops::AddAssign for Tally {
     fn add_assign(&mut self, more: Tally) {
         self.passed += more.passed;
         self.failed += more.failed;
+        self.skipped += more.skipped;
     }
 }
 
@@ -40,6 +54,11 @@ impl std::ops::AddAssign for Tally {
 pub fn root() -> PathBuf {
     let here = PathBuf::from(env!("CARGO_MANIFEST_DIR"));
     here.parent().map(PathBuf::from).unwrap_or(here)
+}
+
+/// The folder that cargo builds into.
+pub fn target() -> PathBuf {
+    std::env::var_os("CARGO_TARGET_DIR").map_or_else(|| root().join("target"), PathBuf::from)
 }
 
 /// `cargo` with these arguments in the root of the workspace; the same cargo that runs this program.
@@ -106,7 +125,7 @@ pub fn counted(command: &mut Command) -> Tally {
         Ok(child) => child,
         Err(error) => {
             eprintln!("cannot start `{line}`: {error}");
-            return Tally { passed: 0, failed: 1 };
+            return Tally::FAILED;
         }
     };
     let out = child.stdout.take().map(|pipe| watch(pipe, false));
@@ -120,7 +139,7 @@ pub fn counted(command: &mut Command) -> Tally {
     if !good && tally.failed == 0 {
         tally.failed = 1;
     }
-    println!("  {} passed, {} failed in {}", tally.passed, tally.failed, spoken(start.elapsed()));
+    println!("  {tally} in {}", spoken(start.elapsed()));
     tally
 }
 
@@ -148,34 +167,35 @@ fn watch(pipe: impl Read + Send + 'static, to_stderr: bool) -> thread::JoinHandl
 }
 
 /// Reads the summary line of libtest, nextest, pytest or the test runner of Node.js.
+///
+/// What libtest ignores and nextest skips is not counted: these are helper processes, and tests of other areas.
 fn summary(line: &str) -> Option<Tally> {
-    let line = plain(line);
+    let (line, none) = (plain(line), Tally::default());
     // Only unindented lines: nextest indents the output of a failed test, and counts that test itself.
     if let Some(rest) = line.strip_prefix("test result: ") {
-        return Some(Tally { passed: before(rest, " passed")?, failed: before(rest, " failed")? });
+        return Some(Tally { passed: before(rest, " passed")?, failed: before(rest, " failed")?, ..none });
     }
-    if let Some(rest) = line.strip_prefix("# pass ") {
-        return Some(Tally { passed: rest.trim().parse().ok()?, failed: 0 });
+    if let Some((word, count)) = line.strip_prefix("# ").and_then(|rest| rest.trim().split_once(' ')) {
+        let count = count.parse().ok()?;
+        return match word {
+            "pass" => Some(Tally { passed: count, ..none }),
+            "fail" => Some(Tally { failed: count, ..none }),
+            "skipped" | "todo" => Some(Tally { skipped: count, ..none }),
+            _ => None,
+        };
     }
-    if let Some(rest) = line.strip_prefix("# fail ") {
-        return Some(Tally { passed: 0, failed: rest.trim().parse().ok()? });
-    }
-    if !line.starts_with(' ')
-        && line.contains(" passed")
+    let count = |word| before(&line, word).unwrap_or(0);
+    if line.starts_with(|first: char| first.is_ascii_digit())
+        && (line.contains(" passed") || line.contains(" skipped"))
         && line.contains(" in ")
         && line.trim_end().ends_with(['s', ')'])
     {
-        return Some(Tally {
-            passed: before(&line, " passed")?,
-            failed: before(&line, " failed").unwrap_or(0),
-        });
+        let skipped = count(" skipped") + count(" xfailed");
+        return Some(Tally { passed: count(" passed"), failed: count(" failed"), skipped });
     }
-    let line = line.trim();
-    if line.starts_with("Summary [") && line.contains(" run: ") {
-        let rest = line.split(" run: ").nth(1)?;
-        let count = |word| before(rest, word).unwrap_or(0);
+    if line.trim_start().starts_with("Summary [") && line.contains(" run: ") {
         let failed = count(" failed") + count(" timed out") + count(" exec failed");
-        return Some(Tally { passed: count(" passed"), failed });
+        return Some(Tally { passed: count(" passed"), failed, ..none });
     }
     None
 }
@@ -215,7 +235,7 @@ mod tests {
 
     #[test]
     fn summaries_of_both_test_runners_are_read() {
-        let tally = |passed, failed| Some(Tally { passed, failed });
+        let tally = |passed, failed| Some(Tally { passed, failed, skipped: 0 });
         for (line, expected) in [
             ("test result: ok. 12 passed; 0 failed; 1 ignored; 0 measured", tally(12, 0)),
             ("test result: FAILED. 3 passed; 2 failed; 0 ignored", tally(3, 2)),
@@ -227,6 +247,10 @@ mod tests {
             ("     Summary [ 0.1s] 0 tests run: 0 passed, 3 skipped", tally(0, 0)),
             ("# pass 209", tally(209, 0)),
             ("# fail 3", tally(0, 3)),
+            ("# skipped 2", Some(Tally { skipped: 2, ..Tally::default() })),
+            ("# todo 1", Some(Tally { skipped: 1, ..Tally::default() })),
+            ("3 skipped in 0.01s", Some(Tally { skipped: 3, ..Tally::default() })),
+            ("12 passed, 2 skipped, 1 xfailed in 6.13s", Some(Tally { passed: 12, failed: 0, skipped: 3 })),
             ("1 failed, 12 passed in 6.13s", tally(12, 1)),
             ("413 passed in 341.12s (0:05:41)", tally(413, 0)),
             ("    test result: FAILED. 0 passed; 1 failed; 0 ignored", None),
@@ -238,7 +262,7 @@ mod tests {
 
     #[test]
     fn a_program_that_fails_without_a_summary_counts_as_one_failure() {
-        assert_eq!(counted(&mut Command::new("false")), Tally { passed: 0, failed: 1 });
-        assert_eq!(counted(&mut Command::new("no-such-program-here")), Tally { passed: 0, failed: 1 });
+        assert_eq!(counted(&mut Command::new("false")), Tally::FAILED);
+        assert_eq!(counted(&mut Command::new("no-such-program-here")), Tally::FAILED);
     }
 }

@@ -251,18 +251,23 @@ fn reserved_entries_are_refused_when_the_reserve_is_used_up() {
 
 #[test]
 fn a_full_tmpfs_refuses_normal_entries_and_accepts_reserved_ones() {
+    const INSIDE: &str = "SYNOD_TEST_INSIDE";
+    if std::env::var_os(INSIDE).is_none() {
+        // Again in its own namespaces, where any user may mount.
+        let mut inside = std::process::Command::new("unshare");
+        inside.args(["--map-root-user", "--mount"]).arg(std::env::current_exe().unwrap());
+        let said = inside.arg("a_full_tmpfs_").env(INSIDE, "1").output();
+        return assert!(
+            said.as_ref().is_ok_and(|said| String::from_utf8_lossy(&said.stdout).contains("ok. 1 passed")),
+            "{said:?}; if `unshare` failed, permit it, or skip this test with `SYNOD_ALLOW_SKIPS=1 cargo xtask test`"
+        );
+    }
     let dir = tempfile::tempdir().unwrap();
     let mount = |arguments: &[&str]| {
         let done = std::process::Command::new(arguments[0]).args(&arguments[1..]).arg(dir.path()).output();
         done.is_ok_and(|done| done.status.success())
     };
-    if !mount(&["mount", "-t", "tmpfs", "-o", "size=8m", "tmpfs"]) {
-        eprintln!(
-            "SKIPPED a_full_tmpfs_refuses_normal_entries_and_accepts_reserved_ones: mounting a tmpfs is not permitted here"
-        );
-        eprintln!("        (the same logic is tested on a simulated disk)");
-        return;
-    }
+    assert!(mount(&["mount", "-t", "tmpfs", "-o", "size=8m", "tmpfs"]), "a tmpfs can be mounted");
     let ballast = dir.path().join("ballast");
     let outcome = std::panic::catch_unwind(|| {
         std::fs::write(&ballast, vec![0; 3 << 20]).unwrap();

@@ -2,8 +2,7 @@
 
 use std::process::Command;
 
-use super::sdk::target;
-use crate::run::{self, Outcome, cargo};
+use crate::run::{self, Outcome, cargo, target};
 
 /// Passes its arguments to `synod bench`, or those after `peers` to `synod-peers`.
 pub fn run(args: &[String]) -> Outcome {

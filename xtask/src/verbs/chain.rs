@@ -1,8 +1,9 @@
 //! `chain`: checks and tests the workspace `chain/`. Its compiler of contracts and its local chain come from npm.
 
 use super::sdk;
-use super::test::one;
-use crate::run::{self, Outcome, Tally, cargo, counted, root};
+use super::test::{Step, one};
+use crate::needs;
+use crate::run::{self, Outcome, Tally, cargo, counted, root, target};
 use std::process::Command;
 use std::thread::{self, JoinHandle};
 
@@ -10,7 +11,8 @@ const CLIPPY: &[&str] = &["clippy", "--locked", "--all-targets", "--quiet", "--"
 
 /// Builds the node, then runs the checks.
 pub fn run(_: &[String]) -> Outcome {
-    run::run(&mut cargo(&["build", "--quiet", "--workspace", "--bin", "synod"]))?;
+    needs::require(Step::Chain.needs())?;
+    super::example::build()?;
     match tests().failed {
         0 => Ok(()),
         n => Err(format!("{n} checks of synod-chain failed")),
@@ -25,7 +27,7 @@ pub fn tests() -> Tally {
         + one(crate::licences::check(&root().join("chain")).map(drop))
         + one(run::run(&mut within(&["fmt", "--check"])))
         + one(run::run(&mut within(CLIPPY)))
-        + counted(test.env("SYNOD", sdk::target().join("debug/synod")))
+        + counted(test.env("SYNOD", target().join("debug/synod")))
 }
 
 /// Compiles what [`tests`] needs at the lowest priority, while other tests wait for processes. [`tests`] reports any error.
@@ -47,6 +49,6 @@ pub fn build_in_idle_time() -> JoinHandle<()> {
 
 fn within(args: &[&str]) -> Command {
     let mut command = cargo(args);
-    command.current_dir(root().join("chain")).env("CARGO_TARGET_DIR", sdk::target().join("chain"));
+    command.current_dir(root().join("chain")).env("CARGO_TARGET_DIR", target().join("chain"));
     command
 }

@@ -1,9 +1,11 @@
 //! `check`: checks the source without running it.
 
+use crate::needs::{self, CC, CLIPPY, GIT, RUSTFMT};
 use crate::run::{self, Outcome, cargo, root};
 
 /// Checks text rules, licences, formatting and clippy; stops at the first that fails.
 pub fn run(_: &[String]) -> Outcome {
+    needs::require(&[&GIT, &CC, &RUSTFMT, &CLIPPY])?;
     tidy(&[])?;
     licences(&[])?;
     run::run(&mut cargo(&["fmt", "--all", "--check"]))?;

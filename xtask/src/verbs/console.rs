@@ -1,7 +1,9 @@
 //! `console`: checks the web console and tests it in Chromium. Its files need no build.
 
-use super::sdk::{install, npm_in, target};
-use crate::run::{self, Outcome, Tally, cargo, counted, root};
+use super::sdk::{install, npm_in};
+use super::test::Step;
+use crate::needs;
+use crate::run::{self, Outcome, Tally, cargo, counted, root, target};
 use std::process::Command;
 
 const FOLDER: &str = "crates/synod-node/console";
@@ -14,7 +16,11 @@ pub fn run(args: &[String]) -> Outcome {
         "measure" => (Some("test/measure.js"), "release", "release"),
         other => return Err(format!("unknown arguments `{other}`; `console` takes screenshots or measure")),
     };
-    run::run(&mut cargo(&["build", "--quiet", "--profile", profile]))?;
+    needs::require(Step::Console.needs())?;
+    match profile {
+        "dev" => super::example::build()?,
+        _ => run::run(&mut cargo(&["build", "--quiet", "--profile", profile]))?,
+    }
     match script {
         Some(script) => install(FOLDER).and_then(|()| run::run(node(folder).arg(script))),
         None if tests().failed == 0 => Ok(()),

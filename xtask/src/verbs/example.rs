@@ -34,7 +34,7 @@ pub fn run(args: &[String]) -> Outcome {
     if !names.contains(name) {
         return Err(format!("no example named `{name}`; choose one of {}", names.join(", ")));
     }
-    build(&[])?;
+    build()?;
     play(name, run::run)
 }
 
@@ -44,9 +44,9 @@ pub fn tests() -> Tally {
     names().iter().map(both).fold(Tally::default(), |sum, more| sum + more)
 }
 
-/// Builds the node and all examples. After the tests, pass `--tests`: dependencies then have the same features, and are not built again.
-pub fn build(further: &[&str]) -> Outcome {
-    run::run(cargo(&["build", "--quiet", "--workspace", "--bins"]).args(further))
+/// Builds the node and all examples. With `--examples`, dependencies have the features of the tests, and are not built again.
+pub fn build() -> Outcome {
+    run::run(&mut cargo(&["build", "--quiet", "--workspace", "--bins", "--examples"]))
 }
 
 /// Runs an example that is built.

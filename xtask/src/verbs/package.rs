@@ -43,6 +43,7 @@ pub fn run(args: &[String]) -> Outcome {
         ["--dev"] => true,
         _ => return Err(format!("unknown arguments `{}`; `package` takes only --dev", args.join(" "))),
     };
+    crate::needs::require(super::test::Step::Packages.needs())?;
     let (profile, folder) = if is_dev { ("dev", "debug") } else { ("release", "release") };
     run::run(&mut cargo(&["build", "--workspace", "--bin", "synod", "--profile", profile]))?;
     pack(folder)
@@ -50,7 +51,7 @@ pub fn run(args: &[String]) -> Outcome {
 
 /// Packs and tries the program that was built into this folder of `target`.
 pub fn pack(folder: &str) -> Outcome {
-    let target = std::env::var_os("CARGO_TARGET_DIR").map_or_else(|| root().join("target"), PathBuf::from);
+    let target = run::target();
     let out = target.join("package");
     fs::create_dir_all(&out).map_err(failed)?;
     let program = out.join("synod");

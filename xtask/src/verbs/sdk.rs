@@ -2,13 +2,16 @@
 //!
 //! The tools are installed into `target/sdk` and `sdk/typescript/node_modules`, and again when their versions change.
 
-use crate::run::{self, Outcome, Tally, cargo, counted, root};
+use super::test::Step;
+use crate::needs;
+use crate::run::{self, Outcome, Tally, cargo, counted, root, target};
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
 /// Runs linters, type checkers and tests.
 pub fn run(_: &[String]) -> Outcome {
+    needs::require(Step::Sdks.needs())?;
     // `writer` edits a text together with the same program in the other languages.
     run::run(&mut cargo(&["build", "--quiet", "--workspace", "--bin", "synod", "--example", "writer"]))?;
     match tests(false).failed {
@@ -66,13 +69,8 @@ pub fn tests(long: bool) -> Tally {
     // Two halves side by side, because most tests wait for processes.
     std::thread::scope(|scope| {
         let graphs = scope.spawn(|| pytest("neo4j"));
-        tally + pytest("not neo4j") + graphs.join().unwrap_or(Tally { passed: 0, failed: 1 })
+        tally + pytest("not neo4j") + graphs.join().unwrap_or(Tally::FAILED)
     })
-}
-
-/// The folder that cargo builds into.
-pub fn target() -> PathBuf {
-    std::env::var_os("CARGO_TARGET_DIR").map_or_else(|| root().join("target"), PathBuf::from)
 }
 
 /// Installs the npm packages of a folder, unless they are there.

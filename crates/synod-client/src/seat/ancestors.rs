@@ -56,9 +56,8 @@ mod tests {
         assert_eq!(ancestors().first(), Some(&parent));
         let own = std::process::id();
         let table = table();
-        if !table.is_empty() {
-            assert!(table.contains(&(own, parent)), "ps disagrees");
-        }
+        assert!(!table.is_empty(), "`ps` does not run; install procps");
+        assert!(table.contains(&(own, parent)), "ps disagrees");
         assert_eq!(row("   12     7"), Some((12, 7)));
         assert_eq!(row("PID PPID"), None);
     }

@@ -33,11 +33,7 @@ fn line(said: &Said, begin: &str, parts: &[&str]) {
 
 #[test]
 fn without_a_network_it_names_the_setting() {
-    let allowed = Command::new("unshare").args(["-rn", "true"]).stderr(Stdio::null()).status();
-    if !allowed.is_ok_and(|status| status.success()) {
-        eprintln!("this machine makes no network namespaces; nothing was tried");
-        return;
-    }
+    crate::common::install::need_namespaces();
     let house = House::open();
     assert_eq!(house.run(&["doctor"]).exit, 0, "outside all is well");
     for (sign, part) in [

@@ -68,6 +68,15 @@ pub fn installed(home: &Path, list: &str, what: &str, install: impl FnOnce()) {
     fs::write(stamp, asked).unwrap();
 }
 
+/// Fails with what to do unless the test may create namespaces of users, networks and mounts.
+pub fn need_namespaces() {
+    let tried = Command::new("unshare").args(["--map-root-user", "--net", "--mount", "true"]).output();
+    assert!(
+        tried.as_ref().is_ok_and(|tried| tried.status.success()),
+        "`unshare --map-root-user --net --mount` fails: {tried:?}; permit it, or skip this test with `SYNOD_ALLOW_SKIPS=1 cargo xtask test`"
+    );
+}
+
 /// Fails with a sentence where a program is missing.
 pub fn need(program: &str, word: &str, sentence: &str) {
     let found = Command::new(program).arg(word).output();

@@ -20,10 +20,11 @@ pub const LONG: Duration = Duration::from_secs(30);
 /// The interval for polling.
 const LOOK: Duration = Duration::from_millis(5);
 
-/// Lets one test run at a time, because each needs the whole machine and measures time.
+/// Only for plain `cargo test`, which would start one of these heavy tests on every core.
+/// nextest gives each test a process, and takes its limits from `.config/nextest.toml`.
 static TURN: Mutex<()> = Mutex::new(());
 
-/// Waits until no other test is running.
+/// Waits until no other test of this process has its turn.
 pub fn turn() -> MutexGuard<'static, ()> {
     TURN.lock().unwrap_or_else(PoisonError::into_inner)
 }

@@ -155,9 +155,9 @@ fn check(page: &str) {
     for program in ["curl", "python3"] {
         let needs =
             |piece: &Piece| matches!(piece, Piece::Command { typed, .. } if typed.starts_with(program));
-        if pieces.iter().any(needs) && Command::new(program).arg("--version").output().is_err() {
-            println!("{program} is not installed: {page} is not tried");
-            return;
+        if pieces.iter().any(needs) {
+            let found = Command::new(program).arg("--version").output();
+            assert!(found.is_ok(), "{page} needs {program}; install it, or run `cargo xtask test cli`");
         }
     }
     let home = tempfile::tempdir().unwrap();

@@ -77,12 +77,9 @@ const REMARKS: &[(&str, &str)] = &[
     ("server-stateless", "against `/mcp`, 21 checks pass and four do not find their tools"),
 ];
 
+/// `.config/nextest.toml` leaves it to the long profile.
 #[test]
 fn every_scenario_that_applies_passes() {
-    if std::env::var_os("SYNOD_LONG").is_none() {
-        println!("in the long profile only: cargo xtask test --long");
-        return;
-    }
     let house = House::open();
     let node = with_token(&house.address(), &house.token());
     let mut fixture = Fixture::start();

@@ -43,7 +43,7 @@ impl Server {
         let mut redis = Command::new("redis-server");
         redis.args(["--bind", "127.0.0.1", "--port", &port, "--save", "", "--databases", "1"]);
         redis.args(["--requirepass", &token]).current_dir(&dir).stdout(Stdio::null());
-        let child = Running(redis.spawn().expect("redis-server is installed"));
+        let child = Running(redis.spawn().expect("install redis-server, or run `cargo xtask test api`"));
         let server = Server { child, dir, address: format!("127.0.0.1:{port}"), token };
         until("Redis", || Client::connect(&server.address).ok());
         server

@@ -2,7 +2,8 @@
 
 use crate::common::client::{Answer, Client};
 use crate::common::process::{Process, verify_clean};
-use crate::common::{turn, until};
+use crate::common::until;
+use crate::hosts::isolated;
 use serde_json::json;
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -12,8 +13,7 @@ use std::process::Command;
 struct Disk(PathBuf);
 
 impl Disk {
-    /// `None` if mounting is not permitted.
-    fn mount(at: &Path, size: &str) -> Option<Disk> {
+    fn mount(at: &Path, size: &str) -> Disk {
         fs::create_dir_all(at).unwrap();
         let mounted = Command::new("mount")
             .args(["-t", "tmpfs", "-o"])
@@ -21,15 +21,8 @@ impl Disk {
             .arg("tmpfs")
             .arg(at)
             .output();
-        match mounted {
-            Ok(output) if output.status.success() => Some(Disk(at.to_owned())),
-            why => {
-                eprintln!(
-                    "SKIPPED, NOT TESTED: a full disk. Mounting a tmpfs is not permitted here: {why:?}"
-                );
-                None
-            }
-        }
+        assert!(mounted.as_ref().is_ok_and(|output| output.status.success()), "{mounted:?}");
+        Disk(at.to_owned())
     }
 }
 
@@ -43,9 +36,12 @@ const HELD: u64 = 20;
 
 #[test]
 fn a_full_disk_refuses_work_lets_finishes_through_and_recovers_by_itself() {
-    let _turn = turn();
-    let dir = tempfile::tempdir().unwrap();
-    let Some(disk) = Disk::mount(&dir.path().join("disk"), "24m") else { return };
+    // In its own namespaces, any user may mount.
+    isolated(|| fill_and_free(tempfile::tempdir().unwrap().path()));
+}
+
+fn fill_and_free(dir: &Path) {
+    let disk = Disk::mount(&dir.join("disk"), "24m");
     let ballast = disk.0.join("ballast");
     fs::write(&ballast, vec![1; 8 << 20]).unwrap();
     let data = disk.0.join("data");

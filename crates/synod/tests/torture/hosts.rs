@@ -9,6 +9,7 @@
 //! No packet leaves the namespaces, also if a node is gone and others still try its address.
 //! It needs `unshare`, `nsenter` and `ip` of Linux, but no rights: the test is root only in a namespace of users.
 
+use crate::common::install::{need, need_namespaces};
 use crate::common::turn;
 use std::fs;
 use std::io::{ErrorKind, Write};
@@ -38,13 +39,10 @@ pub fn isolated<F: FnOnce()>(test: F) {
     let done = dir.path().join("done");
     // `torture::module::function::{{closure}}`
     let name = std::any::type_name::<F>().rsplit_once("::").unwrap().0.split_once("::").unwrap().1;
-    let unshare = ["--map-root-user", "--net", "--mount"];
-    if !Command::new("unshare").args(unshare).arg("true").status().is_ok_and(|status| status.success()) {
-        eprintln!("SKIPPED, NOT TESTED: {name}. This machine does not permit new network namespaces.");
-        return;
-    }
+    need_namespaces();
+    need("ip", "-V", "install iproute2");
     let mut inside = Command::new("unshare");
-    inside.args(unshare).arg(std::env::current_exe().unwrap());
+    inside.args(["--map-root-user", "--net", "--mount"]).arg(std::env::current_exe().unwrap());
     inside.args(["--exact", name, "--nocapture"]).env(INSIDE, &done);
     assert!(inside.status().unwrap().success(), "{name} failed, see above");
     assert!(done.exists(), "{name} did not run");

@@ -1,7 +1,7 @@
 //! Torture tests: the real binary over real connections, killed, stopped, with a full disk, damaged files and crowds of clients.
 //!
 //! They check that every answer that a client received stays true, whatever happens to the node.
-//! The tests run one after another, because each needs the whole machine, and each has a time limit.
+//! `.config/nextest.toml` says how many run at once, and which ones run alone.
 //! `SYNOD_LONG=1` kills ten times as often.
 
 #[path = "../node/bed.rs"]
