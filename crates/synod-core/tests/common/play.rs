@@ -12,6 +12,8 @@ pub const GRACE_MS: u64 = 10_000;
 /// The number of cases of a property; ten thousand in the long profile.
 pub fn games(usually: u32) -> ProptestConfig {
     let cases = if std::env::var_os("SYNOD_LONG").is_some() { 10_000 } else { usually };
+    // `cargo xtask test --quick` sets it.
+    let cases = if std::env::var_os("SYNOD_QUICK").is_some() { cases.div_ceil(5) } else { cases };
     ProptestConfig { cases, failure_persistence: None, ..ProptestConfig::default() }
 }
 

@@ -47,8 +47,8 @@ impl Step {
 
 const EMPTY: Area = Area { name: "", about: "", programs: &[], others: None, needs: &[], steps: &[] };
 
-/// The area of `--quick`.
-pub const QUICK: &Area = &AREAS[0];
+/// The area of which `--quick` runs a part.
+pub const CORE: &Area = &AREAS[0];
 
 /// The area that needs the server of NATS.
 pub const CLUSTER: &str = "cluster";
