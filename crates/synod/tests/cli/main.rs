@@ -38,6 +38,7 @@ mod sandbox;
 mod schedules;
 mod sdk;
 mod setup;
+mod stays;
 mod streams;
 mod terminal;
 mod text;

@@ -241,3 +241,12 @@ fn blocked_commands_and_subscriptions_end_with_their_token() {
         node.client().expect(&[("RPUSH list x", ":1"), ("LLEN list", ":1")]);
     }
 }
+
+#[test]
+fn redaction_names_a_key_that_contains_the_text() {
+    let node = Server::synod(&[]);
+    node.client().expect(&[("SET session:sk-live-4711 x", "+OK")]);
+    let said = node.run(&["redact", "--containing", "sk-live-4711", "--reason", "leaked", "--yes"]);
+    let said = String::from_utf8(said.stderr).unwrap();
+    assert!(said.contains("redis.run: calls[0].words[1].text") && !said.contains("sk-live"), "{said}");
+}

@@ -74,15 +74,6 @@ fn a_task_is_claimed_and_finished_with_fields_options_and_transactions() {
 }
 
 #[test]
-fn redaction_names_a_key_that_contains_the_text() {
-    let node = Server::synod(&[]);
-    node.client().expect(&[("SET session:sk-live-4711 x", "+OK")]);
-    let said = node.run(&["redact", "--containing", "sk-live-4711", "--reason", "leaked", "--yes"]);
-    let said = String::from_utf8(said.stderr).unwrap();
-    assert!(said.contains("redis.run: calls[0].words[1].text") && !said.contains("sk-live"), "{said}");
-}
-
-#[test]
 fn changes_are_in_the_event_log_and_values_can_be_redacted() {
     let mut node = Server::synod(&[]);
     node.client().expect(&[("RPUSH jobs sk-live-4711 other", ":2"), ("XADD s 1-0 key sk-live-4711", "$1-0")]);
