@@ -33,6 +33,13 @@ impl Pipelines {
             Some(pipeline) => pipeline,
             None => self.open(define.pipeline, cx.settings, out)?,
         };
+        // A stage that is left out and added again would no longer be paused.
+        for (name, stage) in self.stages_of(pipeline) {
+            let is_left_out = define.stages.iter().all(|stage| *stage.name != *name);
+            if let Some(halt) = self.tables.halts.get(stage).filter(|_| is_left_out) {
+                halt.check_end(cx, &format!("the stage `{name}`"))?;
+            }
+        }
         let last = self.tables.pipelines.get(pipeline).map_or(0, |row| row.version);
         let version = last + 1;
         let plan = self.plan_of(pipeline, &define.stages, &steps, out)?;

@@ -6,6 +6,7 @@
 > owner pipeline.pause {"pipeline":"p","stage":"a"}
 > night/night pipeline.pause {"pipeline":"p","stage":"a"}
 > night/night pipeline.resume {"pipeline":"p","stage":"a"}
+> night/night pipeline.define {"pipeline":"p","stages":[{"name":"b"}]}
 > night/night pipeline.delete {"pipeline":"p"}
 > owner pipeline.delete {"pipeline":"p"}
 ---
@@ -24,6 +25,7 @@ denied: the pipeline `p` was paused by `owner` at 00:00:01 UTC; only `owner` or 
 {"paused":true}
   pipeline.paused {"pipeline":"p","stage":"a"}
 {"paused":true}
+denied: the stage `a` was paused by `owner` at 00:00:01 UTC; only `owner` or an admin can resume it
 denied: the stage `a` was paused by `owner` at 00:00:01 UTC; only `owner` or an admin can resume it
 denied: the pipeline `p` was paused by `owner` at 00:00:01 UTC; only `owner` or an admin can resume it
   pipeline.deleted {"pipeline":"p"}
