@@ -14,6 +14,8 @@ pub const STAY: &str = r#"echo $$ >> pids; exec sleep 100"#;
 pub fn keep(house: &House, options: &str, script: &str) -> Running {
     let mut keep = house.command(&["keep"]);
     keep.args(options.split(' ')).env("PATH", search_path()).stdin(Stdio::null());
+    // A killed keeper leaves the directories of its turns behind.
+    keep.env("TMPDIR", house.path());
     if !script.is_empty() {
         keep.args(["--", "sh", "-c", script]);
     }
@@ -90,6 +92,7 @@ fn a_token_with_prefixes_is_not_slowed_down() {
     house.ask("space grant wren agent --prefixes wren");
     (0..8).for_each(|n| drop(house.ask(&format!("mail send wren {n}"))));
     let mut keeper = house.command(&["keep", "wren", "--", "sh", "-c", READ]);
+    keeper.env("TMPDIR", house.path());
     let _keeper = Running(
         keeper.env("PATH", search_path()).env("SYNOD_TOKEN", &house.lines("own")[0]).spawn().unwrap(),
     );

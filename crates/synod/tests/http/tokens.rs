@@ -193,6 +193,16 @@ fn all_end_with_an_expired_token() {
 }
 
 #[test]
+fn all_end_with_an_expired_parent() {
+    let give = |api: &Api| {
+        let bearer = child(api);
+        admin(api, "space.grant", json!({"principal": "heron", "role": "agent", "ttl_ms": SOON_MS}));
+        bearer
+    };
+    all_end(give, |_, _| {});
+}
+
+#[test]
 fn all_end_with_an_overlap() {
     let give = |api: &Api| {
         let bearer = plain(api);
@@ -231,11 +241,17 @@ fn nothing_is_granted_after_an_overlap_even_before_its_timer_fires() {
 
 #[test]
 fn streams_follow_narrower_rights() {
+    narrowed(plain, "wren");
+    narrowed(child, "heron");
+}
+
+/// Limits a principal to a prefix while `wren` has open streams.
+fn narrowed(give: fn(&Api) -> String, principal: &str) {
     let (api, _) = scene();
-    let bearer = plain(&api);
+    let bearer = give(&api);
     let [mut events, mut topic, mut journal] =
         STREAMS.map(|path| stream(&api, &bearer, &format!("/v1/default/{path}")));
-    admin(&api, "space.grant", json!({"principal": "wren", "role": "agent", "prefixes": ["own"]}));
+    admin(&api, "space.grant", json!({"principal": principal, "role": "agent", "prefixes": ["own"]}));
     for subscription in [&mut topic, &mut journal] {
         assert!(rest(subscription).contains("event: end\ndata: {\"code\":\"denied\""));
     }
