@@ -345,7 +345,7 @@ fn sentences(text: &str) -> String {
     text.replace(". ", ".\n").replace("? ", "?\n")
 }
 
-/// Replaces times, durations and process names, which differ in each run.
+/// Replaces times, durations, indexes and process names, which differ in each run.
 fn masked(text: &str) -> String {
     let mut out = text.to_owned();
     let mut from = 0;
@@ -361,9 +361,14 @@ fn masked(text: &str) -> String {
             words.get(n + 1).map_or("", |next| next.split(|c: char| !c.is_alphabetic()).next().unwrap());
         match word.parse::<f64>() {
             Ok(_) if ["ms", "s", "min"].contains(&unit) => "9",
+            // Renewals are requests too, so an index depends on how long the calls took.
+            _ if words[..n].ends_with(&["ran", "at", "index"]) => {
+                return format!("57{}", word.trim_start_matches(|c: char| c.is_ascii_digit()));
+            }
             _ if n > 0 && words[n - 1] == "process" => "`laptop:4711`",
             _ => *word,
         }
+        .to_owned()
     });
     shown.collect::<Vec<_>>().join(" ").replace("9 ms", "9 s")
 }
