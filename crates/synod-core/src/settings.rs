@@ -343,11 +343,15 @@ pub fn known(rules: Rules) -> &'static [Setting] {
 }
 
 impl Setting {
-    /// The description to show under these rules. A query about the past gets the same answer in every release.
-    pub fn described(&self, rules: Rules) -> &'static str {
+    /// The setting as it is shown under these rules. A query about the past gets the same answer in every release.
+    pub fn under(self, rules: Rules) -> Setting {
         let first =
             || ABOUT_VERSION_1.lines().find_map(|line| line.strip_prefix(self.name)?.strip_prefix(": "));
-        if rules.0 < 2 { first().unwrap_or(self.about) } else { self.about }
+        match self.name {
+            "fold_version" => Setting { default: rules.0.into(), max: rules.0.into(), ..self },
+            _ if rules.0 < 2 => Setting { about: first().unwrap_or(self.about), ..self },
+            _ => self,
+        }
     }
 }
 
@@ -375,11 +379,19 @@ mod tests {
     #[test]
     fn an_old_space_describes_its_settings_as_it_did() {
         let first = ABOUT_VERSION_1.lines().next().and_then(|line| line.strip_prefix("session_ms: "));
-        assert_eq!(Some(ALL[0].described(Rules(1))), first);
-        assert_ne!(ALL[0].described(Rules(2)), ALL[0].described(Rules(1)));
+        assert_eq!(Some(ALL[0].under(Rules(1)).about), first);
+        assert_ne!(ALL[0].under(Rules(2)).about, ALL[0].under(Rules(1)).about);
         let names: Vec<&str> =
             ABOUT_VERSION_1.lines().filter_map(|line| Some(line.split_once(": ")?.0)).collect();
         let known: Vec<&str> = known(Rules(1)).iter().map(|setting| setting.name).collect();
         assert_eq!(names, known);
+    }
+
+    #[test]
+    fn the_past_names_no_version_that_came_later() {
+        for version in 2..=rules::NEWEST {
+            let shown = find("fold_version").map(|setting| setting.under(Rules(version)));
+            assert_eq!(shown.map(|it| (it.default, it.max)), Some((version.into(), version.into())));
+        }
     }
 }

@@ -391,13 +391,14 @@ impl Fold {
 
     fn show_settings(&self) -> verbs::SettingsShown {
         let all = self.space.settings.get();
-        let settings = settings::known(all.rules()).iter().map(|setting| verbs::SettingShown {
+        let known = settings::known(all.rules()).iter().map(|setting| setting.under(all.rules()));
+        let settings = known.map(|setting| verbs::SettingShown {
             name: setting.name.into(),
             value: all.get(setting.name).unwrap_or(setting.default),
             default: setting.default,
             min: setting.min,
             max: setting.max,
-            about: setting.described(all.rules()).trim().into(),
+            about: setting.about.trim().into(),
         });
         verbs::SettingsShown { settings: settings.collect() }
     }
