@@ -166,7 +166,13 @@ impl Queues {
         self.tables.extras.get(task)?.question.as_ref().filter(|_| cx.settings.rules().checks_causes())?;
         let extra = self.tables.extras.edit(task)?;
         let open = (extra.question.take()?, std::mem::take(&mut extra.options), extra.asker.take());
-        (cx.rank < Rank::Person).then_some(open)
+        if cx.rank < Rank::Person {
+            return Some(open);
+        }
+        // The answer to an earlier question would pass for the answer to this one.
+        extra.answered = None;
+        let_go(&mut self.tables.answers, &mut self.tables.bytes, task);
+        None
     }
 
     /// Moves a parked or ended task back to waiting, and on to ready if it can be claimed.
