@@ -58,7 +58,7 @@ fn rest(wire: &mut Wire) -> String {
     wire.until("0\r\n\r\n")
 }
 
-/// A node, and for every verb that can wait the fields with which it does.
+/// Returns a node, and the fields that make each waiting verb wait.
 fn scene() -> (Api, Vec<(&'static str, Value)>) {
     let api = Api::open();
     let run = |verb, fields| admin(&api, verb, fields);
