@@ -11,7 +11,7 @@ groups:
         expr: synod_ready == 0
         for: 1m
         annotations:
-          summary: "{{ $labels.instance }} accepts no work: its disk is full, or it is stopping."
+          summary: "{{ $labels.instance }} accepts no work: its disk is full, it knows no leader, or it is stopping; `synod doctor` says which."
       - alert: SynodDegraded
         expr: synod_degraded > 0
         for: 5m
@@ -26,6 +26,35 @@ groups:
         for: 10m
         annotations:
           summary: "Endpoints fail, and their mail waits."
+  - name: synod-cluster
+    rules:
+      - alert: SynodClusterHasNoLeader
+        expr: synod_cluster_leaderless_spaces > 0
+        for: 30s
+        annotations:
+          summary: "{{ $labels.instance }} knows no leader for {{ $value }} spaces; see `synod cluster status`."
+      - alert: SynodClusterMemberIsSilent
+        expr: synod_cluster_members_answering < synod_cluster_members
+        for: 2m
+        annotations:
+          summary: "A member does not answer {{ $labels.instance }}; start it, or replace it."
+      - alert: SynodClusterHasNoSpare
+        expr: synod_cluster_spare_members == 0
+        for: 5m
+        annotations:
+          summary: "One more failure stops a space that {{ $labels.instance }} leads."
+      - alert: SynodClusterCommitsNothing
+        expr: synod_cluster_undecided_milliseconds > 30000
+        annotations:
+          summary: "Writes at {{ $labels.instance }} wait for a majority; check the network and the disks."
+      - alert: SynodClusterMemberIsBehind
+        expr: synod_cluster_behind_milliseconds > 60000
+        annotations:
+          summary: "{{ $labels.instance }} has lacked committed entries for a minute."
+      - alert: SynodClusterElectsOften
+        expr: delta(synod_cluster_leader_changes_max[15m]) > 5
+        annotations:
+          summary: "Leaders change often; check the network, or raise --election-timeout."
   - name: synod-fleet
     rules:
       - alert: SynodNeedsAPerson

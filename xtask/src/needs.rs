@@ -115,12 +115,12 @@ pub const NODE: Need = Need {
 
 /// The tests that run in namespaces.
 const ISOLATED: &str = "binary_id(synod::torture) \
-     & test(/^(artefacts|cluster|cluster_faults|full_disk|nats|old_disks|overnight|redis)::/) \
-     - test(an_address_that_others_cannot_reach) | test(a_full_tmpfs_) | test(sandbox::without_a_network)";
+     & test(/^(artefacts|cluster|cluster_faults|full_disk|health|nats|old_disks|overnight|procedures|redis|slow|spaces|upgrade)::/) \
+     - test(a_node_deletes_a_space_) - test(an_address_that_others_cannot_reach) | test(a_full_tmpfs_) | test(sandbox::without_a_network)";
 
 pub const NETWORK_TOOLS: Need = package(
-    "ip, mount, nsenter and unshare",
-    "command -v ip && command -v mount && command -v nsenter && command -v unshare",
+    "ip, tc, mount, nsenter and unshare",
+    "command -v ip && command -v tc && command -v mount && command -v nsenter && command -v unshare",
     "iproute2 mount util-linux",
     ISOLATED,
 );

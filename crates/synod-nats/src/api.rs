@@ -206,6 +206,13 @@ impl Stream<'_> {
         self.api.client.subscribe(self.subject("decided")).await.map_err(io::Error::other)
     }
 
+    /// Removes the stream, and frees its key.
+    pub async fn delete(&self) -> io::Result<()> {
+        found(self.api.call("DELETE", &self.name(), Value::Null, SLOW).await)?;
+        let key = json!({"filter": format!("$KV.{}.{}", self.api.name, self.key())});
+        self.api.call("PURGE", &format!("KV_{}", self.api.name), key, SLOW).await.map(drop)
+    }
+
     /// Removes all messages before this one.
     pub async fn purge(&self, before: u64) -> io::Result<()> {
         self.api.call("PURGE", &self.name(), json!({"seq": before}), TIMEOUT).await.map(drop)

@@ -10,7 +10,7 @@ use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::{Duration, Instant};
 use synod_node::cluster::Start;
 use synod_node::mutex::locked;
-use synod_raft::{Decided, Group, Journal, Member, MemberStatus, Options, Status};
+use synod_raft::{Decided, Group, Journal, Lag, Member, MemberStatus, Options, Status};
 use tokio::sync::{Notify, watch};
 use tokio::task::JoinSet;
 
@@ -36,7 +36,7 @@ pub struct Replica {
 pub struct State {
     pub order: Order,
     /// How many messages the log of the space has.
-    taken: u64,
+    pub taken: u64,
     /// The term in which this node leads.
     pub term: Option<u64>,
     /// Another leader, and when it last renewed its key.
@@ -49,6 +49,10 @@ pub struct State {
     pub successor: Option<u64>,
     /// What the other members have told this one, while it leads.
     pub progress: BTreeMap<u64, Progress>,
+    /// Since when the current entry is being published.
+    pub publishing: Option<Instant>,
+    /// Of this node, behind the leader.
+    pub lag: Lag,
     pub is_cramped: bool,
     pub is_behind: bool,
     /// The last failure of NATS, since there was a leader.
@@ -61,6 +65,7 @@ pub struct Progress {
     pub taken: u64,
     pub stored: u64,
     pub heard: Instant,
+    pub lag: Lag,
 }
 
 impl Replica {
@@ -79,6 +84,8 @@ impl Replica {
             passed: 0,
             successor: None,
             progress: BTreeMap::new(),
+            publishing: None,
+            lag: Lag::default(),
             is_cramped: false,
             is_behind: false,
             trouble: None,
@@ -233,7 +240,12 @@ impl Group for Replica {
     fn status(&self) -> Status {
         let (own, members, state) = (self.options.id, self.members.all(), self.state());
         let other = state.leader.filter(|(_, renewed)| renewed.elapsed() < LEASE).map(|(id, _)| id);
-        let here = Progress { taken: state.taken, stored: state.order.stored, heard: Instant::now() };
+        let here = Progress {
+            taken: state.taken,
+            stored: state.order.stored,
+            heard: Instant::now(),
+            lag: Lag::default(),
+        };
         let each = members.into_iter().map(|(id, member)| {
             let progress = if id == own { Some(&here) } else { state.progress.get(&id) };
             MemberStatus {
@@ -242,6 +254,7 @@ impl Group for Replica {
                 member,
                 entries: state.term.map(|_| progress.map_or(0, |it| it.taken)),
                 heard_ms: state.term.and(progress).map(|it| it.heard.elapsed().as_millis() as u64),
+                lag_ms: state.term.and(progress).map_or(0, |it| it.lag.ms(it.taken)),
             }
         });
         Status {
@@ -249,11 +262,17 @@ impl Group for Replica {
             // Terms have no order.
             term: 0,
             leader: state.term.map(|_| own).or(other),
+            elected: state.term.map(|_| own).or(other),
             // With the parts of an entry that is being published.
             entries: state.order.last,
             members: each.collect(),
             is_full: state.is_cramped,
             is_changing: false,
+            undecided_ms: state
+                .term
+                .and(state.publishing)
+                .map_or(0, |since| since.elapsed().as_millis() as u64),
+            lag_ms: state.lag.ms(state.taken),
         }
     }
 

@@ -103,6 +103,8 @@ impl Replica {
             self.options.clock.hear(time);
         }
         let mut state = self.state();
+        let taken = state.taken;
+        state.lag.note(taken, lease.last);
         state.leader = (lease.leads && lease.id != self.options.id).then(|| (lease.id, Instant::now()));
         if state.leader.is_some() {
             state.trouble = None;
@@ -153,7 +155,7 @@ impl Replica {
 
     fn end_term(&self) {
         let mut state = self.state();
-        (state.term, state.successor) = (None, None);
+        (state.term, state.successor, state.publishing) = (None, None, None);
         self.nudge();
     }
 
@@ -197,10 +199,12 @@ impl Replica {
                 self.proposed.notified().await;
                 continue;
             };
+            self.state().publishing = Some(Instant::now());
             for message in split(term, &entry, stream.message_max()) {
                 *last = stream.append(*last, message.clone()).await?;
                 self.accept(*last, &message)?;
             }
+            self.state().publishing = None;
         }
     }
 
@@ -248,10 +252,15 @@ impl Replica {
     /// Asks the others how far they are. The question also makes a member open a space that is new to it.
     fn ask_members(self: &Arc<Self>, asked: &mut JoinSet<Option<Progress>>) {
         for (id, member) in self.members.all().into_iter().filter(|(id, _)| *id != self.options.id) {
-            let (own, reply) = (self.clone(), self.options.network.send(id, &member, Vec::new(), LEASE * 2));
+            let (own, reply) = (self.clone(), self.options.network.send(id, &member, Vec::new()));
+            let decided = self.taken();
             asked.spawn(async move {
-                let (taken, stored) = serde_json::from_slice(&reply.await.ok()?).ok()?;
-                own.state().progress.insert(id, Progress { taken, stored, heard: Instant::now() })
+                let (taken, stored) =
+                    serde_json::from_slice(&timeout(SHORT, reply).await.ok()?.ok()?).ok()?;
+                let mut state = own.state();
+                let mut lag = state.progress.get(&id).map(|known| known.lag).unwrap_or_default();
+                lag.note(taken, decided);
+                state.progress.insert(id, Progress { taken, stored, heard: Instant::now(), lag })
             });
         }
     }

@@ -101,6 +101,10 @@ impl Orderer for Nats {
         self.runtime.block_on(patiently(&|_| {}, register))
     }
 
+    fn delete(&self, space: &str) -> io::Result<()> {
+        self.runtime.block_on(self.members.api.stream(space).delete())
+    }
+
     fn start(&self, start: Start<'_>) -> io::Result<Arc<dyn Group>> {
         let _within = self.runtime.enter();
         group::Replica::start(start, self.members.clone()).map(|group| group as _)

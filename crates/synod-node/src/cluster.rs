@@ -1,78 +1,100 @@
 //! A cluster: several nodes with the same spaces. Each space has a Raft group of its own, unless an [`Orderer`] decides.
 //!
 //! ```text
-//!   DATA/cluster.json         who this node is: number, address, certificate, key
-//!   SPACE/cluster             where the log was when the group began
+//!   DATA/cluster.json         who this node is: number, address, certificate, key (`identity`)
+//!   DATA/cluster-facts.json   what belongs to no space (`facts`, `upkeep`)
+//!   DATA/cluster-spaces/      the spaces that this node has had (`held`)
 //!   SPACE/journal/            entries that are not decided yet, see `synod-raft`
-//!   DATA/joining/             a join in progress
-//!   DATA/renewals/            copies of spaces that are too far behind
+//!   DATA/joining/             a join in progress (`join`, `bootstrap`)
+//!   DATA/renewals/            copies of spaces that are too far behind, or lost (`renewal`)
 //!
-//!   space's loop ── Quorum ──▶ group ── peers ──▶ groups of the other members
+//!   space's loop ── Quorum ──▶ group ── link ──▶ groups of the other members
 //! ```
 //!
 //! Members know each other by their certificates; the members of a group are part of its replicated order.
 //! A node without `cluster.json` runs alone, whatever its spaces contain.
 
+mod bootstrap;
 mod copying;
+mod facts;
+mod groups;
+mod health;
+mod held;
 mod identity;
 mod invitation;
 mod join;
-mod liveness;
+mod leaders;
+pub(crate) mod link;
 mod members;
+mod offline;
 mod orderer;
-mod peers;
+pub(crate) mod peers;
 mod raft;
 mod renewal;
+mod upkeep;
 
-pub use identity::Identity;
+pub use bootstrap::Bootstrap;
+pub(crate) use groups::Opening;
+pub(crate) use identity::check_vacant;
+pub use identity::{Addresses, Identity};
 pub use invitation::Invitation;
 pub use join::{is_joining, join};
 pub(crate) use members::Change;
+pub use offline::{check_majority_is_lost, init, leave, recover, relocate, replace_token, tell_running};
 pub use orderer::{Orderer, Start, enter};
 pub(crate) use peers::{Lease, Peers};
+pub use synod_raft::Timing;
+pub(crate) use upkeep::Upkeep;
 
-use crate::files::{found, write_durably};
 use crate::mutex::locked;
-use crate::node::clock::SharedClock;
-use crate::node::logs::Logs;
-use crate::node::{Config, Seal, StartError, chance};
+use crate::node::{Config, StartError, chance};
 use crate::task::{Threads, Work, thread};
-use serde::{Deserialize, Serialize};
-use std::collections::BTreeMap;
+use facts::Facts;
+use link::{Links, Origin, Route};
+use std::collections::{BTreeMap, BTreeSet};
 use std::future::Future;
 use std::io;
-use std::path::Path;
+use std::path::PathBuf;
+use std::sync::atomic::AtomicU64;
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
-use synod_log::Log;
-use synod_raft::{Group, Member, MemberStatus, Options, Status, Timing, Wake};
+use synod_raft::{Contacts, Member, MemberStatus, Status};
 use tokio::sync::watch;
+use tokio::task::JoinSet;
 
 /// The file in a joining node's space with the place of its copy in Raft's order.
 const SEED: &str = "journal.seed";
-/// How long another member may take to answer a question.
-const ASKED: Duration = Duration::from_secs(1);
-
-/// By space: the group, and where the log was when it began.
-type Groups = BTreeMap<String, (Arc<dyn Group>, u64)>;
+/// How long the connection of a question stays open for an answer that no caller waits for any more.
+const LATE: Duration = Duration::from_secs(30);
 
 /// This node as a member of its cluster.
 pub(crate) struct Cluster {
     pub identity: Identity,
     pub peers: Arc<Peers>,
+    pub contacts: Arc<Contacts>,
     /// Decides the order instead of Raft.
     pub orderer: Option<Arc<dyn Orderer>>,
-    groups: Mutex<Groups>,
-    /// A space was copied again: the copy is used after a restart.
-    pub renewed: watch::Sender<bool>,
-    /// Why the last attempt to copy a space failed.
-    uncopied: Mutex<Option<String>>,
-    /// Members that a group lacks, although others have them, and since when.
-    missing: Mutex<BTreeMap<(String, u64), Instant>>,
-    /// When each other member last answered, or was first asked.
-    heard: Mutex<BTreeMap<u64, Instant>>,
+    /// Why the node has to be stopped and opened again.
+    pub restart: watch::Sender<Option<&'static str>>,
     /// A member that is silent for this long is replaced as a holder of artefacts.
     pub repair_after: Duration,
+    data: PathBuf,
+    bootstrap: Option<Bootstrap>,
+    links: Arc<Links>,
+    groups: Mutex<BTreeMap<String, groups::Running>>,
+    /// The generation of each space that this node has or has had.
+    held: Mutex<BTreeMap<String, u64>>,
+    /// Spaces whose files this node has to copy before it can open them.
+    lacking: Mutex<BTreeSet<String>>,
+    /// Held while facts are stored; only by threads that may block.
+    learning: Mutex<()>,
+    led: Mutex<BTreeMap<String, health::Led>>,
+    /// Until when this node keeps leaderships that it should give to others.
+    keeps_until: Mutex<Option<Instant>>,
+    /// Why the last attempt to copy a space failed.
+    uncopied: Mutex<Option<String>>,
+    /// What runs while the port for members is open.
+    serving: Mutex<JoinSet<()>>,
     runtime: Threads,
 }
 
@@ -83,30 +105,9 @@ pub(crate) enum Leader {
     Unknown,
 }
 
-/// The file `SPACE/cluster`.
-#[derive(Serialize, Deserialize)]
-struct Begun {
-    /// The last position of the log before the group began.
-    base: u64,
-    /// Whether this node began the group; others wait for its messages.
-    founder: bool,
-}
-
-/// How a space's group comes to be, if it does not exist yet.
-pub(crate) struct Opening<'a> {
-    pub name: &'a str,
-    pub dir: &'a Path,
-    pub logs: &'a dyn Logs,
-    /// Whether this node begins the group.
-    pub founder: bool,
-    pub clock: Arc<SharedClock>,
-    pub wake: Wake,
-    pub on_fatal: Arc<dyn Fn(&str) + Send + Sync>,
-}
-
 impl Cluster {
-    /// The cluster of this data directory; `None` if the node runs alone.
-    pub fn open(config: &Config) -> Result<Option<Arc<Cluster>>, StartError> {
+    /// The cluster of this data directory; `None` if the node runs alone. `steps` show whether the loops work.
+    pub fn open(config: &Config, steps: Vec<Arc<AtomicU64>>) -> Result<Option<Arc<Cluster>>, StartError> {
         let (data, logs) = (&*config.data, &*config.logs);
         let failed = |error| StartError::io("read", data.join(identity::FILE))(error);
         let Some(mut identity) = Identity::read(data).map_err(failed)? else { return Ok(None) };
@@ -124,26 +125,57 @@ impl Cluster {
         let peers = Arc::new(Peers::new(&identity).map_err(failed)?);
         let mut runtime = tokio::runtime::Builder::new_multi_thread();
         let runtime = runtime.worker_threads(2).thread_name("raft").enable_all().build();
-        let runtime = runtime.map_err(StartError::io("start", "the threads of the cluster"))?.into();
-        let renewed = watch::Sender::new(false);
+        let runtime: Threads = runtime.map_err(StartError::io("start", "the threads of the cluster"))?.into();
+        let run = u64::from_le_bytes(chance::bytes().map_err(failed)?) | 1;
+        let contacts = Contacts::new(identity.id, run, synod_core::fold::FOLD_VERSION.into(), config.timing);
         let cluster = Arc::new(Cluster {
+            links: Arc::new(Links::new(peers.clone(), contacts.clone(), runtime.handle().clone())),
             identity,
             peers,
+            contacts,
             orderer: config.orderer.clone(),
-            groups: Mutex::default(),
-            renewed,
-            uncopied: Mutex::default(),
-            missing: Mutex::default(),
-            heard: Mutex::default(),
+            restart: watch::Sender::new(None),
             repair_after: config.repair_after,
+            data: data.to_owned(),
+            bootstrap: config.bootstrap.clone(),
+            groups: Mutex::default(),
+            held: Mutex::default(),
+            lacking: Mutex::default(),
+            learning: Mutex::default(),
+            led: Mutex::default(),
+            keeps_until: Mutex::default(),
+            uncopied: Mutex::default(),
+            serving: Mutex::default(),
             runtime,
         });
+        cluster.set_facts(Facts::read(data).map_err(StartError::io("read", data.join(facts::FILE)))?);
+        cluster.take_stock().map_err(StartError::io("list the spaces in", data))?;
         let (weak, data) = (Arc::downgrade(&cluster), data.to_owned());
-        let watch = move || renewal::watch(&weak, &data);
-        thread("renewal", Box::new(watch)).map_err(failed)?;
-        cluster.spawn(members::maintain(Arc::downgrade(&cluster)));
-        cluster.spawn(liveness::watch(Arc::downgrade(&cluster)));
+        thread("renewal", Box::new(move || renewal::watch(&weak, &data))).map_err(failed)?;
+        let (weak, say) = (Arc::downgrade(&cluster), config.say.clone());
+        thread("health", Box::new(move || health::watch(&weak, &steps, &say))).map_err(failed)?;
         Ok(Some(cluster))
+    }
+
+    /// The port for members is open: heartbeats begin, and with them elections.
+    pub fn serve(self: &Arc<Self>) {
+        let route = Route { links: self.links.clone(), space: String::new(), origin: Origin::default() };
+        let (mut serving, runtime) = (locked(&self.serving), self.runtime.handle());
+        serving.spawn_on(self.contacts.clone().run(Arc::new(route)), runtime);
+        serving.spawn_on(Box::pin(members::maintain(Arc::downgrade(self))) as Work, runtime);
+    }
+
+    fn is_serving(&self) -> bool {
+        !locked(&self.serving).is_empty() && !self.contacts.of(self.identity.id).about.is_leaving
+    }
+
+    pub fn facts(&self) -> Arc<Facts> {
+        self.peers.facts()
+    }
+
+    fn set_facts(&self, facts: Facts) {
+        self.contacts.set_digest(facts.digest());
+        self.peers.set_facts(facts);
     }
 
     /// Runs a task on the threads of the cluster.
@@ -151,42 +183,11 @@ impl Cluster {
         self.runtime.spawn(Box::pin(work) as Work);
     }
 
-    /// Runs a future on the threads of the cluster and waits for it.
+    /// Runs a future on the threads of the cluster and waits for it. The caller holds no lock, and is no task of any runtime.
     pub fn wait<T: Send + 'static>(&self, work: impl Future<Output = T> + Send + 'static) -> io::Result<T> {
         let (done, result) = std::sync::mpsc::channel();
         self.spawn(async move { drop(done.send(work.await)) });
         result.recv().map_err(|_| io::Error::other("the cluster has stopped"))
-    }
-
-    /// Starts the group of a space whose log is open. Returns it with its base.
-    pub fn start(&self, opening: Opening<'_>, log: &dyn Log) -> Result<(Arc<dyn Group>, u64), StartError> {
-        let Opening { name, dir, founder, .. } = opening;
-        let begun = begun(dir, log.tail().0, founder).map_err(StartError::io("write", dir))?;
-        let seed = chance::bytes().map_err(StartError::io("read", "/dev/urandom"))?;
-        let options = Options {
-            id: self.identity.id,
-            seed: u64::from_le_bytes(seed) >> 1,
-            taken: log.tail().0.saturating_sub(begun.base),
-            timing: Timing::default(),
-            network: Arc::new(peers::Space { peers: self.peers.clone(), name: name.to_owned() }),
-            clock: opening.clock.clone(),
-            wake: opening.wake.clone(),
-        };
-        let given = std::fs::read(dir.join(SEED)).ok();
-        let group = match &self.orderer {
-            None => self.start_raft(opening, options, given, begun.founder)?,
-            Some(orderer) => {
-                let (journal, on_fatal) = (dir.join("journal"), opening.on_fatal);
-                let start = Start { space: name, journal, base: begun.base, given, options, on_fatal };
-                let refused =
-                    |error: io::Error| StartError::Fold { space: name.to_owned(), what: error.to_string() };
-                orderer.start(start).map_err(refused)?
-            }
-        };
-        // The journal exists now. If it is ever lost, it must not begin again.
-        let _ = std::fs::remove_file(dir.join(SEED));
-        locked(&self.groups).insert(name.to_owned(), (group.clone(), begun.base));
-        Ok((group, begun.base))
     }
 
     /// All members of the cluster, as the groups of this node know them.
@@ -194,17 +195,25 @@ impl Cluster {
         self.all().into_iter().flat_map(|(_, group)| group.status().members)
     }
 
-    /// The members that vote in any group; at least this node.
-    fn voters(&self) -> BTreeMap<u64, Member> {
-        let voters = self.members().filter(|member| member.votes).map(|member| (member.id, member.member));
-        let mut voters: BTreeMap<u64, Member> = voters.collect();
-        voters.entry(self.identity.id).or_insert_with(|| self.identity.member());
-        voters
+    /// All members, with their newest addresses and certificates.
+    pub fn directory(&self) -> BTreeMap<u64, Member> {
+        let facts = self.facts();
+        self.contacts.members().iter().map(|(id, member)| (*id, facts.locate(member))).collect()
     }
 
-    /// The other members of the cluster, by number.
-    pub fn others(&self) -> BTreeMap<u64, MemberStatus> {
-        self.members().filter(|one| one.id != self.identity.id).map(|one| (one.id, one)).collect()
+    /// The same without this node.
+    pub fn others(&self) -> BTreeMap<u64, Member> {
+        self.directory().into_iter().filter(|(id, _)| *id != self.identity.id).collect()
+    }
+
+    /// The members that vote in any group; at least this node.
+    pub fn voters(&self) -> BTreeMap<u64, Member> {
+        let (facts, mut voters) = (self.facts(), BTreeMap::new());
+        for one in self.members().filter(|member| member.votes) {
+            voters.entry(one.id).or_insert_with(|| facts.locate(&one.member));
+        }
+        voters.entry(self.identity.id).or_insert_with(|| self.identity.member());
+        voters
     }
 
     /// Whether this node votes in any group.
@@ -214,22 +223,13 @@ impl Cluster {
 
     /// Whether this node only stores artefacts, as it was told or as the cluster has recorded.
     pub fn is_keeper(&self) -> bool {
-        let is_recorded = self.members().any(|one| one.id == self.identity.id && one.member.is_keeper);
+        let is_recorded = self.contacts.members().get(&self.identity.id).is_some_and(|own| own.is_keeper);
         (self.identity.keeper || is_recorded) && !self.votes()
     }
 
-    /// The group of a space.
-    pub fn group(&self, space: &str) -> Option<Arc<dyn Group>> {
-        locked(&self.groups).get(space).map(|(group, _)| group.clone())
-    }
-
-    fn all(&self) -> Vec<(String, Arc<dyn Group>)> {
-        locked(&self.groups).iter().map(|(name, (group, _))| (name.clone(), group.clone())).collect()
-    }
-
-    /// How many entries a log has of this space's group, if it ends before this position.
-    pub fn place(&self, space: &str, position: u64) -> Option<u64> {
-        position.checked_sub(locked(&self.groups).get(space)?.1)
+    /// For how long a member has not answered. Zero for this node.
+    pub fn silence(&self, id: u64) -> Duration {
+        self.contacts.of(id).silence
     }
 
     /// Where the leader of a space is.
@@ -246,19 +246,58 @@ impl Cluster {
 
     /// Says that a space has no leader, and why.
     pub fn leaderless(&self, space: &str) -> String {
-        let why = self.group(space).map_or_else(|| "this node stops".to_owned(), |group| group.obstacle());
-        format!("the cluster has no leader, because {why}")
+        format!("the cluster has no leader, because {}", self.obstacle(space))
+    }
+
+    /// The member that has this certificate.
+    pub fn member_with(&self, certificate: &[u8; 32]) -> Option<u64> {
+        let (facts, members) = (self.facts(), self.contacts.members());
+        members.iter().find(|(_, member)| facts.locate(member).certificate == *certificate).map(|(id, _)| *id)
     }
 
     /// Whether a certificate belongs to a member.
     pub fn knows(&self, certificate: &[u8; 32]) -> bool {
-        self.members().any(|known| known.member.certificate == *certificate)
+        self.member_with(certificate).is_some()
     }
 
-    /// Asks another member a short question.
+    /// Asks the others for a member that joined while this node was away.
+    pub async fn vouch(&self, certificate: &[u8; 32]) -> Option<u64> {
+        let is_former = self.facts().has_replaced(certificate);
+        let path = format!("/peer/member/{}", crate::hex::hex(certificate));
+        for (_, member) in
+            self.others().into_iter().filter(|(id, _)| !is_former && self.contacts.of(*id).answers)
+        {
+            let said = self.ask(&member, &path).await.and_then(|said| serde_json::from_slice(&said).ok());
+            // A member that this node knows has another certificate.
+            if let Some(id) = said.flatten().filter(|id| !self.contacts.members().contains_key(id)) {
+                return Some(id);
+            }
+        }
+        None
+    }
+
+    /// Asks another member a short question. The connection is kept, also if the answer is late.
     pub async fn ask(&self, member: &Member, path: &str) -> Option<Vec<u8>> {
-        let asked = self.peers.post(member, path, Vec::new());
-        tokio::time::timeout(ASKED, asked).await.ok()?.ok()
+        let slowest = self.contacts.members().keys().map(|id| self.contacts.patience(*id)).max();
+        let (peers, member, path) = (self.peers.clone(), member.clone(), path.to_owned());
+        let (answer, answered) = tokio::sync::oneshot::channel();
+        self.spawn(async move {
+            drop(answer.send(tokio::time::timeout(LATE, peers.post(&member, &path, Vec::new())).await));
+        });
+        let patience = slowest.unwrap_or_default().max(self.contacts.timing.election()) * 2;
+        tokio::time::timeout(patience, answered).await.ok()?.ok()?.ok()?.ok()
+    }
+
+    /// The leader of a space that this node does not have; `None` if no other member names one.
+    pub async fn find_leader(&self, space: &str) -> Option<Member> {
+        let others = self.others();
+        // Right after the start, no member has answered or failed to.
+        let may_answer =
+            |id: u64| self.contacts.of(id).answers || self.silence(id) < self.contacts.patience(id);
+        let asked =
+            others.iter().filter(|(id, _)| may_answer(**id)).map(|(_, other)| self.about(other, space));
+        let said = futures_util::future::join_all(asked.collect::<Vec<_>>()).await;
+        said.into_iter().find_map(|status| others.get(&status["leader"].as_u64()?).cloned())
     }
 
     /// What another member says about a group; `null` if it does not answer.
@@ -294,81 +333,20 @@ impl Cluster {
         self.all().into_iter().map(|(name, group)| (name, group.status())).collect()
     }
 
-    /// What keeps the groups of this node from working, for operators.
-    pub fn trouble(&self) -> Option<String> {
-        let groups = self.all();
-        let count = |is: fn(&dyn Group) -> bool| groups.iter().filter(|(_, group)| is(&**group)).count();
-        if count(|group| group.is_cramped()) > 0 {
-            return Some("disk: the disk of this machine is full; free space there".to_owned());
-        }
-        let lost: Vec<_> = groups.iter().filter(|(_, group)| group.status().leader.is_none()).collect();
-        match (count(|group| group.is_behind()), &lost[..]) {
-            (0, []) => None,
-            (0, [(_, first), ..]) => Some(format!(
-                "cluster: {} spaces have no leader, because {}; see `synod cluster status`",
-                lost.len(),
-                first.obstacle()
-            )),
-            (late, _) => {
-                let uncopied = locked(&self.uncopied);
-                let failed = uncopied.as_ref().map(|why| format!("; the last attempt failed: {why}"));
-                Some(format!(
-                    "cluster: this machine is too far behind in {late} spaces and copies them from the leader{}",
-                    failed.unwrap_or_default()
-                ))
-            }
-        }
+    /// How many leaders each space has had since the start of this node.
+    pub fn leader_changes(&self, space: &str) -> u64 {
+        locked(&self.led).get(space).map_or(0, |led| led.changes)
     }
 
     /// Stops all groups.
     pub fn stop(&self) {
+        locked(&self.serving).abort_all();
         let groups = std::mem::take(&mut *locked(&self.groups));
         let _ = self.wait(async move {
-            for (group, _) in groups.into_values() {
-                group.stop().await;
+            for running in groups.into_values() {
+                running.group.stop().await;
             }
         });
+        self.links.retain(|_| false);
     }
-}
-
-/// Makes the node of this data directory the first member of a cluster, from its next start on. The directory must be locked.
-pub fn init(data: &Path, address: &str) -> io::Result<Identity> {
-    // Members that join copy the key, so that each of them can open the secrets in the log.
-    Seal::new(data).key().map_err(io::Error::other)?;
-    let identity = Identity::create(address)?;
-    identity.write(data)?;
-    Ok(identity)
-}
-
-/// Notes that this copy of a space follows a group that another node began.
-fn follow(dir: &Path) -> io::Result<()> {
-    let path = dir.join("cluster");
-    let begun: Begun = serde_json::from_slice(&std::fs::read(&path)?)?;
-    let follows = serde_json::to_vec(&Begun { founder: false, ..begun })?;
-    write_durably(&path, &[&follows], 0o600)
-}
-
-/// Makes the node of this data directory run alone from its next start on, with everything that its spaces contain.
-///
-/// The others must have removed it before. The directory must be locked.
-pub fn leave(data: &Path) -> io::Result<()> {
-    for space in std::fs::read_dir(data.join("spaces"))? {
-        let dir = space?.path();
-        found(std::fs::remove_file(dir.join("cluster")))?;
-        found(std::fs::remove_file(dir.join(SEED)))?;
-        found(std::fs::remove_dir_all(dir.join("journal")))?;
-    }
-    found(std::fs::remove_dir_all(data.join("renewals")))?;
-    found(std::fs::remove_file(data.join(identity::FILE))).map(drop)
-}
-
-/// Reads `SPACE/cluster`, or writes it when the group begins.
-fn begun(dir: &Path, tail: u64, founder: bool) -> io::Result<Begun> {
-    let path = dir.join("cluster");
-    if let Some(text) = found(std::fs::read(&path))? {
-        return Ok(serde_json::from_slice(&text)?);
-    }
-    let begun = Begun { base: tail, founder };
-    write_durably(&path, &[&serde_json::to_vec(&begun)?], 0o600)?;
-    Ok(begun)
 }

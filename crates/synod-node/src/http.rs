@@ -41,9 +41,11 @@ mod forward;
 mod from_wire;
 mod guard;
 mod health;
+mod link;
 mod mcp;
 mod metrics;
 mod openapi;
+mod operate;
 mod options;
 mod pace;
 mod page;
@@ -63,8 +65,9 @@ pub use console::{LINK_MS, Sessions};
 pub use openapi::document as openapi;
 pub use options::{Limits, Options, Tls};
 
+use crate::cluster::Upkeep;
 use crate::node::{Node, parts};
-use crate::task::spawn;
+use crate::task::{blocking, spawn};
 use accept::Port;
 use guard::Names;
 use metrics::Counts;
@@ -87,8 +90,6 @@ const PAST_MAX: usize = 2;
 /// A running HTTP server.
 pub(crate) struct Server {
     node: Arc<Node>,
-    /// The BLAKE3 hash of the owner's token, which may create spaces.
-    owner: [u8; 32],
     names: Names,
     origins: cors::Origins,
     limits: Limits,
@@ -149,11 +150,13 @@ async fn run(
 ) -> io::Result<()> {
     let origins = options.check()?;
     options.limits = options.limits.within(|nth, least| node.part_of_memory(nth, least));
-    let connections_max = options.limits.connections_max.min(files_allowed());
+    let connections_max = options.limits.connections_max.min(files_allowed(node.spaces().len()));
     let tls = options.tls.map(tls::TlsServer::new).transpose()?;
-    let listener = listen(options.addr, "--http")?;
-    let redis =
-        options.redis.map(|(addr, space)| io::Result::Ok((listen(addr, "--redis")?, space))).transpose()?;
+    let listener = listen(options.addr, &any_port("--http"))?;
+    let redis = options
+        .redis
+        .map(|(addr, space)| io::Result::Ok((listen(addr, &any_port("--redis"))?, space)))
+        .transpose()?;
     let redis_addr = redis.as_ref().map(|(listener, _)| listener.local_addr()).transpose()?;
     // A member of a cluster must not begin a space that the others may have.
     if let Some((_, space)) = redis.as_ref().filter(|_| node.cluster().is_none()) {
@@ -185,12 +188,14 @@ async fn run(
         tls,
         limits: options.limits,
         stopping,
-        owner: *blake3::hash(node.token().as_bytes()).as_bytes(),
         node,
     });
     if let Some(cluster) = server.node.cluster().cloned() {
-        let listener = listen(resolve(&cluster.identity.address).await?, "--http")?;
-        let port = Port::Members(cluster.peers.acceptor()?, Arc::new(Semaphore::new(MEMBERS_MAX)));
+        let addresses = cluster.identity.addresses();
+        let addr = blocking(move || addresses.listener()).await.ok_or(io::ErrorKind::Other)??;
+        let listener = listen(addr, "this is the port for members: give it another --address or --listen")?;
+        let room = Arc::new(Semaphore::new(MEMBERS_MAX));
+        let port = Port::Members(cluster.peers.acceptor()?, room, tokio::runtime::Handle::current());
         let (server, mut stopping) = (server.clone(), server.stopping());
         let listener = listener.into_std()?;
         // On the threads of the engines, so that messages change threads less often.
@@ -199,12 +204,21 @@ async fn run(
             let stopped = Box::pin(async move { drop(stopping.wait_for(|stopping| *stopping).await) });
             server.accept(&listener, &port, stopped).await;
         });
+        cluster.serve();
     }
     let sweep = spawn(server.paces.clone().sweep());
     let renew = spawn(server.clone().renew(base));
     let compare = spawn(server.clone().compare());
     let repair = spawn(parts::repair(server.node.clone()));
+    let upkeep = Upkeep::of(&server.node).map(|upkeep| spawn(upkeep.run()));
     bound(addr);
+    // While the ports are open, so that the other members can go on at once.
+    let shutdown = Box::pin(async {
+        shutdown.await;
+        if let Some(cluster) = server.node.cluster() {
+            cluster.hand_over().await;
+        }
+    });
     let others = async {
         match redis {
             Some((listener, space)) => {
@@ -219,32 +233,18 @@ async fn run(
     }
     drop(listener);
     let _ = stop.send(true);
-    renew.abort();
-    compare.abort();
-    repair.abort();
+    let tasks: Vec<_> = [renew, compare, repair].into_iter().chain(upkeep).collect();
+    tasks.iter().for_each(|task| task.abort());
     server.mcp.stop();
     server.drain(connections_max).await;
     sweep.abort();
-    // The task holds the node until it has ended.
-    let _ = renew.await;
-    let _ = compare.await;
-    let _ = repair.await;
+    // A task holds the node until it has ended.
+    futures_util::future::join_all(tasks).await;
     Ok(())
 }
 
 /// The most connections of other members.
 const MEMBERS_MAX: usize = 4_096;
-
-/// The address of this machine behind `HOST:PORT`.
-async fn resolve(address: &str) -> io::Result<SocketAddr> {
-    let found = tokio::net::lookup_host(address).await.map(|mut found| found.next());
-    found.ok().flatten().ok_or_else(|| {
-        let why = format!(
-            "the address of this node in the cluster, `{address}`, is not found; check `cluster.json`"
-        );
-        io::Error::new(io::ErrorKind::InvalidInput, why)
-    })
-}
 
 impl Server {
     /// Closes idle connections at once, and the others when they have been answered or `stop_ms` has passed.
@@ -277,40 +277,28 @@ impl Server {
     }
 }
 
-fn listen(addr: SocketAddr, option: &str) -> io::Result<TcpListener> {
+/// What to do if the port of this option cannot be opened.
+fn any_port(option: &str) -> String {
+    format!("choose another address with {option}, or `{option} 127.0.0.1:0` for any free port")
+}
+
+fn listen(addr: SocketAddr, advice: &str) -> io::Result<TcpListener> {
     let socket = if addr.is_ipv4() { TcpSocket::new_v4() } else { TcpSocket::new_v6() }?;
     // A restarted node can bind its port while old connections are closing.
     socket.set_reuseaddr(true)?;
     // Connections inherit it: those without a time limit end when their client's machine is gone.
     socket.set_keepalive(true)?;
     let said = |error: io::Error| {
-        io::Error::new(
-            error.kind(),
-            format!(
-                "cannot listen on {addr}: {error}; choose another address with {option}, or `{option} 127.0.0.1:0` for any free port"
-            ),
-        )
+        io::Error::new(error.kind(), format!("cannot listen on {addr}: {error}; {advice}"))
     };
     socket.bind(addr).map_err(said)?;
     socket.listen(BACKLOG).map_err(said)
 }
 
-/// Raises the limit of open files as far as allowed, and returns the possible number of connections.
-fn files_allowed() -> usize {
-    use rustix::process::{Resource, getrlimit, setrlimit};
-    let mut limit = getrlimit(Resource::Nofile);
-    if limit.current != limit.maximum {
-        let wanted = rustix::process::Rlimit { current: limit.maximum, ..limit };
-        if setrlimit(Resource::Nofile, wanted).is_ok() {
-            limit = getrlimit(Resource::Nofile);
-        }
-    }
-    // Reserve some for the log, the event log and the checkpoints.
-    limit
-        .current
-        .map_or(usize::MAX, |files| files as usize)
-        .saturating_sub(128)
-        .clamp(16, Semaphore::MAX_PERMITS >> 3)
+/// The possible number of connections, next to the files of so many spaces.
+fn files_allowed(spaces: usize) -> usize {
+    // Reserve some for the logs, the event logs and the checkpoints.
+    crate::files::raise_limit().saturating_sub(120 + 8 * spaces).clamp(16, Semaphore::MAX_PERMITS >> 3)
 }
 
 /// An address that clients on this machine can use: loopback if the server listens on all addresses.

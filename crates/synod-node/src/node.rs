@@ -21,7 +21,7 @@
 //! - `query`: answers from a fold; `past`: state as of an earlier index or time; `history`: what the log recorded at an index; `projections`: values computed from events
 //! - `parts`: the parts of artefacts in files, spread over the nodes of a cluster
 //! - `remote`: a space that other nodes keep, for `synod proxy`
-//! - `start`, `home`: the data directory; `ties`: whether the files of a space belong together; `salvage`, `repairs`: continuing when they do not
+//! - `spaces`: opening and removing; `start`, `home`: the data directory; `ties`: whether the files of a space belong together; `salvage`, `repairs`: continuing when they do not
 //! - `seal`: secrets that only this node can read; `config`, `clock`, `status`, `chance`, `fault`
 //!
 //! A node does not decide anything (the fold does), does not retry a failed flush and speaks no protocol itself.
@@ -55,7 +55,7 @@ mod query;
 mod quorum;
 mod redactor;
 mod remote;
-mod repairs;
+pub(crate) mod repairs;
 mod replica;
 mod replies;
 mod rewriting;
@@ -66,6 +66,7 @@ mod shared;
 #[cfg(test)]
 mod simulation;
 mod space;
+mod spaces;
 mod start;
 mod status;
 mod ties;
@@ -74,12 +75,12 @@ mod verifier;
 pub use crate::files::write_durably;
 pub(crate) use access::Login;
 pub(crate) use chance::dice;
-pub use config::{Config, FATAL};
+pub use config::{Config, FATAL, Say};
 pub(crate) use fault::panic_text;
 pub use fault::{AskError, Fault, StartError};
 pub use handle::{Answer, Asked, Handle, Submission};
-pub(crate) use home::check_name;
 pub use home::renew_token;
+pub(crate) use home::{check_name, new_token, renew_token_held, write_token};
 pub use listen::{Cursor, Event, Listener, Silence};
 pub use loops::OnFatal;
 pub use memory::allowed as memory_allowed;
@@ -87,30 +88,27 @@ pub use past::agreed;
 pub use past::{At, agree_to_skip};
 pub use pending::{Outcome, Pending, Settled};
 pub(crate) use query::{encode_query, query_fields};
+pub(crate) use quorum::nothing;
 pub use remote::{Later, Page, Remote};
 pub use replica::step;
 pub use replies::Rendered;
 pub(crate) use seal::{NotSealed, Seal};
 pub use sequencer::{OpenSequencer, Sequencer};
+pub(crate) use spaces::discard;
 pub use start::Restart;
 pub(crate) use status::Notices;
 pub use status::{NodeStatus, SpaceStatus};
 
-use crate::cluster::{self, Cluster};
+use crate::cluster::Cluster;
 use crate::mutex::locked;
 use channel::{LoopChannel, Message};
 use checkpointer::Order;
-use clock::SharedClock;
 use history::{PAYLOAD_READERS, PayloadReaders};
 use home::Home;
 use memory::Memory;
-use quorum::Quorum;
-use sequencer::Alone;
-use shared::Shared;
-use start::Opening;
 use std::collections::BTreeMap;
 use std::path::Path;
-use std::sync::atomic::Ordering::Relaxed;
+use std::sync::atomic::{AtomicU32, Ordering::Relaxed};
 use std::sync::{Arc, Mutex, mpsc};
 use std::thread::JoinHandle;
 use std::time::Instant;
@@ -133,14 +131,17 @@ pub struct Node {
     memory: Arc<Memory>,
     spaces: Mutex<BTreeMap<String, Handle>>,
     /// Spaces that could not be opened, and why.
-    not_served: BTreeMap<String, StartError>,
+    not_served: Mutex<BTreeMap<String, Arc<StartError>>>,
+    turns: spaces::Turns,
+    /// The number of the next space in its loop.
+    numbers: AtomicU32,
     restarts: Mutex<Vec<Restart>>,
     seal: Arc<Seal>,
     cluster: Option<Arc<Cluster>>,
     /// Warnings that do not belong to a space.
     notices: Arc<Notices>,
-    /// The number of spaces, for tasks that serve each of them.
-    space_count: watch::Sender<usize>,
+    /// For tasks that serve each space.
+    spaces_changed: watch::Sender<()>,
     /// During the start of the node: the spaces that are open already. They begin together, because leases would run out in the first ones while the node opens the others. `None` after the start.
     waiting: Mutex<Option<Vec<(LoopChannel, Message)>>>,
 }
@@ -151,6 +152,10 @@ impl Node {
     /// A space that cannot be opened does not stop the others from being served; if there is no other, it is an error.
     pub fn open(config: Config) -> Result<Node, StartError> {
         let home = Home::open(&config.data)?;
+        // Each space has open files.
+        crate::files::raise_limit();
+        // What remains is tried again at the next start.
+        let _ = crate::files::wipe_all(&config.data.join(spaces::DELETED));
         let memory = Arc::new(Memory::new(config.memory));
         let mut threads = Vec::new();
         let (checkpointer, jobs) = mpsc::channel();
@@ -163,20 +168,20 @@ impl Node {
         }
         let (verifier, work) = Verifier::new();
         spawn("verifier", work)?;
-        let (mut loops, mut runtimes) = (Vec::new(), Vec::new());
+        let (mut loops, mut runtimes, mut steps) = (Vec::new(), Vec::new(), Vec::new());
         for nth in 0..config.threads.max(1) {
             let (channel, inbox) = unbounded_channel();
             let runtime = loops::runtime().map_err(StartError::io("start", "a loop"))?;
             runtimes.push(runtime.handle().clone());
-            let on_fatal = config.on_fatal.clone();
-            threads
-                .push(spawn(&format!("loop-{nth}"), move || loops::Loop::new(inbox, on_fatal).run(runtime))?);
+            let one = loops::Loop::new(inbox, config.on_fatal.clone());
+            steps.push(one.steps.clone());
+            threads.push(spawn(&format!("loop-{nth}"), move || one.run(runtime))?);
             loops.push(channel);
         }
-        let mut node = Node {
-            cluster: Cluster::open(&config)?,
+        let node = Node {
+            cluster: Cluster::open(&config, steps)?,
             seal: Arc::new(Seal::new(&config.data)),
-            space_count: watch::Sender::new(0),
+            spaces_changed: watch::Sender::new(()),
             home,
             config,
             started: Instant::now(),
@@ -188,7 +193,9 @@ impl Node {
             payload_readers,
             verifier,
             spaces: Mutex::default(),
-            not_served: BTreeMap::new(),
+            not_served: Mutex::default(),
+            turns: spaces::Turns::default(),
+            numbers: AtomicU32::new(0),
             restarts: Mutex::default(),
             notices: Arc::default(),
             waiting: Mutex::new(Some(Vec::new())),
@@ -198,50 +205,29 @@ impl Node {
         names.extend(node.config.orderer.iter().flat_map(|orderer| orderer.spaces()).flatten());
         names.sort_unstable();
         names.dedup();
+        let lacking = node.cluster.iter().flat_map(|cluster| cluster.lacking()).collect::<Vec<_>>();
+        names.retain(|name| !lacking.contains(name));
+        if let Some(space) = lacking.first().filter(|_| names.is_empty()) {
+            let what = "this member has lost the files of all its spaces; remove it from the cluster, then join again with an empty data directory";
+            return Err(StartError::Fold { space: space.clone(), what: what.to_owned() });
+        }
         if names.is_empty() {
             names.push(node.config.space.clone());
         }
-        for name in names {
-            if let Err(error) = node.create(&name) {
-                node.not_served.insert(name, error);
-            }
+        if let Some((_, token)) = node.cluster.as_ref().and_then(|cluster| cluster.facts().token.clone()) {
+            node.set_token(&token).map_err(StartError::io("write", node.data().join("token")))?;
         }
+        let mut failed: Vec<_> =
+            names.into_iter().filter_map(|name| Some((node.create(&name).err()?, name))).collect();
         let waiting = locked(&node.waiting).take();
         for (channel, opened) in waiting.into_iter().flatten() {
             channel.send(opened);
         }
-        match node.not_served.pop_first() {
-            Some((_, error)) if locked(&node.spaces).is_empty() => Err(error),
-            Some((name, error)) => {
-                node.not_served.insert(name, error);
-                Ok(node)
-            }
-            None => Ok(node),
+        if !failed.is_empty() && locked(&node.spaces).is_empty() {
+            return Err(failed.swap_remove(0).0);
         }
-    }
-
-    /// Spaces that could not be opened, and why.
-    pub fn not_served(&self) -> impl Iterator<Item = (&str, &StartError)> {
-        self.not_served.iter().map(|(name, error)| (&**name, error))
-    }
-
-    /// The reason as callers of the API see it: the space, why, and what to do.
-    fn not_served_message(name: &str, error: &StartError) -> String {
-        format!("space `{name}` is not served: {}; run `synod doctor` on the node's machine", error.brief())
-    }
-
-    /// An existing space.
-    pub fn handle(&self, space: &str) -> Result<Handle, Fault> {
-        let refused = || match self.not_served.get(space) {
-            Some(error) => Fault::Unavailable(Self::not_served_message(space, error)),
-            None => Fault::NoSpace(space.to_owned()),
-        };
-        locked(&self.spaces).get(space).cloned().ok_or_else(refused)
-    }
-
-    /// Returns the space and creates it if necessary. Blocks while its log is opened.
-    pub fn create(&self, name: &str) -> Result<Handle, StartError> {
-        self.open_space(name, !self.cluster.as_ref().is_some_and(|cluster| cluster.is_keeper()))
+        locked(&node.not_served).extend(failed.into_iter().map(|(error, name)| (name, Arc::new(error))));
+        Ok(node)
     }
 
     /// The runtime on the thread of a space's loop; without a space, that of the only loop. Its tasks must never block.
@@ -257,99 +243,17 @@ impl Node {
         self.cluster.as_ref()
     }
 
-    /// Like [`Node::create`]. In a cluster, only the `founder` of a new space begins its group; the others wait for messages.
-    pub(crate) fn open_space(&self, name: &str, founder: bool) -> Result<Handle, StartError> {
-        home::check_name(name)?;
-        let mut spaces = locked(&self.spaces);
-        if let Some(handle) = spaces.get(name) {
-            return Ok(handle.clone());
-        }
-        if let Some(error) = self.not_served.get(name) {
-            return Err(StartError::NotServed(error.to_string()));
-        }
-        if let Some(remote) = &self.config.remote {
-            let handle = self.open_proxy(name, remote.clone())?;
-            return Ok(spaces.entry(name.to_owned()).or_insert(handle).clone());
-        }
-        let number = spaces.len() as u32;
-        let channel =
-            LoopChannel { to: self.loops[number as usize % self.loops.len()].clone(), space: number };
-        let dir = self.home.space(name);
-        let opening = Opening {
-            config: &self.config,
-            name,
-            dir: &dir,
-            token_hash: self.home.token_hash(),
-            seal: self.seal.clone(),
-            channel: channel.clone(),
-            checkpointer: self.checkpointer.clone(),
-            payload_readers: self.payload_readers.clone(),
-            verifier: self.verifier.clone(),
-            memory: self.memory.clone(),
-            cluster: self.cluster.clone().filter(|_| !self.config.parts_in_log),
-        };
-        let (space, restart) = opening.open(|log| self.sequencer(name, &dir, founder, &channel, log))?;
-        let handle = Handle {
-            shared: space.shared.clone(),
-            channel: channel.clone(),
-            reads_stale: false,
-            access: None,
-        };
-        let opened = Message::Open(Box::new(space));
-        match &mut *locked(&self.waiting) {
-            Some(waiting) => waiting.push((channel.clone(), opened)),
-            None => drop(channel.send(opened)),
-        }
-        locked(&self.restarts).push(restart);
-        spaces.insert(name.to_owned(), handle.clone());
-        self.space_count.send_replace(spaces.len());
-        Ok(handle)
-    }
-
-    fn open_proxy(&self, name: &str, remote: Arc<dyn Remote>) -> Result<Handle, StartError> {
-        let Config { space, logs, source, queue_requests, queue_bytes, batch_bytes, .. } =
-            self.config.clone();
-        if name != space {
-            return Err(StartError::NotServed(format!(
-                "this proxy serves only `{space}`; use `--space {space}`"
-            )));
-        }
-        let limits = intake::Limits { requests: queue_requests, bytes: queue_bytes };
-        let (dir, readers) = (self.home.space(name), self.payload_readers.clone());
-        let mut shared = Shared::new(name, &dir, logs, source, limits, batch_bytes, readers);
-        shared.verifier = self.verifier.clone();
-        let (shared, channel) = remote::start(shared, remote, self.home.token_hash(), &self.runtimes[0]);
-        Ok(Handle { shared, channel, reads_stale: false, access: None })
-    }
-
-    /// What decides the order of a space's entries.
-    fn sequencer(
-        &self,
-        name: &str,
-        dir: &Path,
-        founder: bool,
-        channel: &LoopChannel,
-        log: &dyn synod_log::Log,
-    ) -> Result<Box<dyn Sequencer>, StartError> {
-        if let Some(open) = &self.config.sequencer {
-            return open(dir, log);
-        }
-        let Some(cluster) = &self.cluster else { return Ok(Box::new(Alone)) };
-        let (to, on_fatal) = (channel.to.clone(), self.config.on_fatal.clone());
-        let wake = Arc::new(move || drop(to.send(Message::Nudge)));
-        let clock = Arc::new(SharedClock::new(self.config.source.clone()));
-        let logs = &*self.config.logs;
-        let opening = cluster::Opening { name, dir, logs, founder, clock: clock.clone(), wake, on_fatal };
-        let (group, base) = cluster.start(opening, log)?;
-        Ok(Box::new(Quorum::new(group, base, clock)))
-    }
-
-    /// Resolves when this member of a cluster has copied a space that was too far behind. Then stop the node and open it again, so that it uses the copy.
-    pub async fn renewed(&self) {
-        match &self.cluster {
-            Some(cluster) => drop(cluster.renewed.subscribe().wait_for(|renewed| *renewed).await),
-            None => std::future::pending().await,
-        }
+    /// Resolves with the reason when this member of a cluster has to be stopped and opened again: it has copied a space, or has a new certificate.
+    pub async fn renewed(&self) -> &'static str {
+        let Some(cluster) = &self.cluster else { return std::future::pending().await };
+        cluster
+            .restart
+            .subscribe()
+            .wait_for(Option::is_some)
+            .await
+            .ok()
+            .and_then(|why| *why)
+            .unwrap_or_default()
     }
 
     /// The names of all spaces, sorted.
@@ -362,9 +266,9 @@ impl Node {
         locked(&self.spaces).values().cloned().collect()
     }
 
-    /// Changes whenever a space is created.
-    pub(crate) fn space_count(&self) -> watch::Receiver<usize> {
-        self.space_count.subscribe()
+    /// Changes whenever a space is created or removed.
+    pub(crate) fn spaces_changed(&self) -> watch::Receiver<()> {
+        self.spaces_changed.subscribe()
     }
 
     /// The `nth` part of the memory that was free at the start, but not less than `least`: the size limit of a buffer.
@@ -377,9 +281,26 @@ impl Node {
         self.config.push_to_private
     }
 
-    /// The owner's bearer token.
+    /// The owner's bearer token as of the start. A cluster can replace it while the node runs.
     pub fn token(&self) -> &str {
         self.home.token()
+    }
+
+    /// The BLAKE3 hash of the owner's current token, which may create spaces.
+    pub(crate) fn owner(&self) -> [u8; 32] {
+        self.home.token_hash()
+    }
+
+    /// Replaces the owner's token in the data directory. Blocks.
+    pub(crate) fn set_token(&self, token: &str) -> std::io::Result<()> {
+        self.home.set_token(token)
+    }
+
+    /// The spaces that do not know the owner's current token.
+    pub(crate) fn without_owner(&self) -> Vec<Handle> {
+        let (owner, mut handles) = (self.owner(), self.handles());
+        handles.retain(|handle| handle.index().0 > 0 && handle.principal(&owner).is_none());
+        handles
     }
 
     /// How each space started, in the order in which they were opened.
@@ -419,15 +340,17 @@ impl Node {
 
     /// The status of the node and all its spaces.
     pub fn status(&self) -> NodeStatus {
-        let spaces: Vec<SpaceStatus> = locked(&self.spaces).values().map(Handle::status).collect();
-        let trouble = self.cluster.as_ref().and_then(|cluster| cluster.trouble());
-        let works = trouble.is_none();
+        let spaces: Vec<SpaceStatus> = self.handles().iter().map(Handle::status).collect();
+        let health =
+            self.cluster.as_ref().map(|cluster| cluster.health(&cluster.status())).unwrap_or_default();
+        let works = health.faults.is_empty();
         let degraded: Vec<String> = spaces
             .iter()
             .flat_map(|space| space.degraded.iter().map(|why| format!("{}: {why}", space.space)))
-            .chain(self.not_served().map(|(name, error)| Self::not_served_message(name, error)))
+            .chain(self.not_served().iter().map(|(name, error)| Self::not_served_message(name, error)))
             .chain(self.notices.now())
-            .chain(trouble)
+            .chain(health.faults)
+            .chain(health.warnings)
             .chain(self.cluster.iter().filter(|cluster| self.config.keeper && cluster.votes()).map(|_| {
                 "cluster: this machine votes already, so --keeper has no effect; remove it, and join again with --keeper".to_owned()
             }))
@@ -471,7 +394,8 @@ impl Node {
             return;
         }
         if let Some(cluster) = &self.cluster {
-            cluster.hand_over();
+            let own = cluster.clone();
+            let _ = cluster.wait(async move { own.hand_over().await });
         }
         locked(&self.spaces).values().for_each(|handle| handle.shared.stopping.store(true, Relaxed));
         self.loops.iter().for_each(|channel| drop(channel.send(Message::Stop)));

@@ -120,19 +120,19 @@ async fn serve(node: Arc<Node>, options: Options, mut stop: watch::Receiver<bool
         notices: node.notices(),
         options,
     });
-    let mut space_count = node.space_count();
+    let mut spaces = node.spaces_changed();
     let (mut known, mut senders) = (BTreeSet::new(), JoinSet::new());
     loop {
-        space_count.mark_unchanged();
+        spaces.mark_unchanged();
         for handle in node.handles() {
-            if known.insert(handle.space().to_owned()) {
+            if known.insert(handle.number()) {
                 let sender = SpaceSender { common: common.clone(), handle, under_way: JoinSet::new() };
                 senders.spawn(Box::pin(sender.serve(stop.clone())) as Work);
             }
         }
         tokio::select! {
             () = stopped(&mut stop) => break,
-            changed = space_count.changed() => if changed.is_err() { break },
+            changed = spaces.changed() => if changed.is_err() { break },
         }
     }
     drop(node);

@@ -1,61 +1,47 @@
 //! The engine: openraft, its journal, and the calls for the loop of a space.
 
+use crate::barriers::{self, Barriers};
 use crate::group::{Decided, Group, MemberStatus, Status};
 use crate::journal::Journal;
 use crate::machine::{Machine, Queue};
 use crate::network::{Connections, Network, Request, reply};
 use crate::notes::Note;
-use crate::types::{LogId, Member, Payload, Proposal, Types};
-use crate::{Clock, Wake, codec, locked};
+use crate::seen::Seen;
+use crate::timers::Timers;
+use crate::types::{LogId, Member, Payload, Proposal, Types, Vote};
+use crate::{Clock, Contacts, Wake, codec, locked};
 use async_trait::async_trait;
 use futures_util::future::{BoxFuture, FutureExt as _, TryFutureExt as _};
 use openraft::errors::{ChangeMembershipError, ClientWriteError, Fatal, RaftError};
-use openraft::raft::AppendEntriesResponse;
 use openraft::raft::responder::Responder;
+use openraft::raft::{
+    AppendEntriesRequest, AppendEntriesResponse, TransferLeaderRequest, VoteRequest, VoteResponse,
+};
 use openraft::rt::WatchReceiver as _;
 use openraft::rt::deterministic_rng::DeterministicRng;
-use openraft::{ChangeMembers, Config, Raft, ReadPolicy, ServerState, SnapshotPolicy};
+use openraft::{ChangeMembers, Config, LogIdOptionExt as _, Raft, SnapshotPolicy};
 use openraft_rt_tokio::TokioRuntime;
 use std::collections::{BTreeMap, BTreeSet};
 use std::future::Future;
 use std::io;
-use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::SeqCst};
+use std::sync::atomic::Ordering::SeqCst;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
-use tokio::sync::Notify;
 use tokio::task::JoinHandle;
 use tokio::time::Instant;
 
-/// Bytes of entries that the journal keeps for members that are behind. A member further behind copies the space's files.
-const RETAIN: usize = 64 << 20;
-
-/// The intervals of heartbeats and elections.
-#[derive(Clone, Copy, Debug)]
-pub struct Timing {
-    /// The leader sends a heartbeat at this interval, in milliseconds.
-    pub heartbeat_ms: u64,
-    /// Without one for three to four times this time, in milliseconds, another member wants to lead.
-    pub election_ms: u64,
-    /// A leader that no majority has answered for this time, in milliseconds, ceases to lead.
-    pub alone_ms: u64,
-}
-
-impl Default for Timing {
-    fn default() -> Timing {
-        Timing { heartbeat_ms: 100, election_ms: 150, alone_ms: 600 }
-    }
-}
-
 /// What an engine needs to start.
 pub struct Options {
+    /// The name of the space.
+    pub space: String,
     /// The number of this member; never given to another one.
     pub id: u64,
     /// The seed of its random numbers.
     pub seed: u64,
     /// How many entries the space's log has, counted from the first of the cluster.
     pub taken: u64,
-    /// Heartbeats and elections.
-    pub timing: Timing,
+    /// What the node knows of the other members.
+    pub contacts: Arc<Contacts>,
     /// The way to other members.
     pub network: Arc<dyn Network>,
     /// The time of the space.
@@ -64,18 +50,9 @@ pub struct Options {
     pub wake: Wake,
 }
 
-/// Whether this member leads, as its loop sees it.
-#[derive(Default)]
-struct Leading {
-    /// The number of the current leadership; zero if there is none.
-    number: AtomicU64,
-    /// An entry was refused, so the loop has to begin again.
-    refused: Notify,
-}
-
-/// Notices that openraft refused an entry, for example because no majority has answered recently.
+/// Notices that openraft refused an entry, because this member no longer leads.
 pub struct Receipt {
-    leading: Arc<Leading>,
+    seen: Arc<Seen>,
     wake: Wake,
     is_committed: bool,
 }
@@ -87,21 +64,11 @@ impl<T> Responder<Types, T> for Receipt {
 
     fn on_complete(self, _: T) {
         if !self.is_committed {
-            self.leading.number.store(0, SeqCst);
-            self.leading.refused.notify_one();
+            self.seen.leading.store(0, SeqCst);
+            self.seen.stir();
             (self.wake)();
         }
     }
-}
-
-/// Barriers of queries: numbers that rise.
-#[derive(Default)]
-struct Barriers {
-    started: AtomicU64,
-    passed: AtomicU64,
-    /// A confirmed barrier, and the number of entries that must be taken before it passes.
-    confirmed: Mutex<Option<(u64, u64)>>,
-    asked: Notify,
 }
 
 /// One member of the order of a space. See the [crate](crate).
@@ -109,33 +76,29 @@ pub struct Engine {
     raft: Raft<Types, Machine>,
     journal: Journal,
     queue: Arc<Mutex<Queue>>,
-    leading: Arc<Leading>,
+    seen: Arc<Seen>,
     barriers: Arc<Barriers>,
     wake: Wake,
     clock: Arc<dyn Clock>,
     seed: u64,
-    /// The leader no longer has the next entries for this member.
-    is_behind: AtomicBool,
-    /// The space's log had no room for the last entry.
-    is_cramped: AtomicBool,
-    /// When a leader last sent a message.
-    heard: Mutex<Instant>,
     tasks: Vec<JoinHandle<()>>,
 }
 
-/// A leader that was silent for this long is probably gone, even if no other one can be elected.
-const SILENT: Duration = Duration::from_secs(3);
+/// A follower names its leader for this long after it has lost it, so that a short silence ends no request.
+const SILENT: Duration = Duration::from_secs(2);
 
-fn config(timing: Timing) -> Config {
+/// [`Timers`] decide when to send heartbeats and hold elections, and the network when a message has failed.
+/// So openraft's timers are off, its limits for heartbeats and votes are long, and its leases never end.
+fn config() -> Config {
     Config {
         cluster_name: "synod".to_owned(),
-        heartbeat_interval: timing.heartbeat_ms,
-        election_timeout_min: timing.election_ms,
-        election_timeout_max: timing.election_ms * 2,
+        enable_tick: false,
+        heartbeat_interval: 10_000,
+        election_timeout_min: 30_000,
+        election_timeout_max: 20 * 365 * 86_400_000,
         snapshot_policy: SnapshotPolicy::Never,
         max_in_snapshot_log_to_keep: u64::MAX,
         broadcast_submitted_on_append: Some(true),
-        enable_pre_vote: Some(true),
         // A restarted node may have lost decided entries that it had taken: another election returns them.
         enable_leader_restore: Some(false),
         // A member that comes back with an older disk gets its entries again; otherwise it would get none, and look healthy.
@@ -153,46 +116,28 @@ impl Engine {
     }
 
     async fn build(options: Options, journal: Journal) -> io::Result<Engine> {
-        let Options { id, seed, taken, timing, network, clock, wake } = options;
+        let Options { space, id, seed, taken, contacts, network, clock, wake } = options;
         journal.decided(taken);
         let queue = Arc::new(Mutex::new(Queue { taken, stored: taken, ..Queue::default() }));
         let applied = journal.state().before(taken);
         let machine = Machine { journal: journal.clone(), queue: queue.clone(), wake: wake.clone(), applied };
-        let config = config(timing).validate().map_err(io::Error::other)?;
-        let built =
-            Raft::new(id, Arc::new(config), Connections(network, clock.clone()), journal.clone(), machine);
+        let config = Arc::new(config().validate().map_err(io::Error::other)?);
+        let (seen, barriers) = (Arc::new(Seen::new(space, contacts)), Arc::new(Barriers::default()));
+        let network = Connections { network, clock: clock.clone(), seen: seen.clone() };
+        let built = Raft::new(id, config, network.clone(), journal.clone(), machine.clone());
         let raft = seeded(seed, built).await.map_err(io::Error::other)?;
-        let (leading, barriers) = (Arc::new(Leading::default()), Arc::new(Barriers::default()));
-        let lost = Duration::from_millis(timing.alone_ms);
-        let watch = Watch {
-            raft: raft.clone(),
-            journal: journal.clone(),
-            queue: queue.clone(),
-            leading: leading.clone(),
-        };
-        let confirm = confirm(raft.clone(), barriers.clone(), wake.clone());
+        let confirm = barriers.clone().confirm(raft.clone(), seen.clone(), wake.clone());
         let tasks = vec![
-            tokio::spawn(seeded(seed + 1, watch.run(lost, wake.clone()))),
+            tokio::spawn(seeded(seed + 1, Timers::new(raft.clone(), machine, network, seed).run())),
             tokio::spawn(seeded(seed + 2, confirm)),
         ];
-        Ok(Engine {
-            raft,
-            journal,
-            queue,
-            leading,
-            barriers,
-            wake,
-            clock,
-            seed,
-            is_behind: AtomicBool::new(false),
-            is_cramped: AtomicBool::new(false),
-            heard: Mutex::new(Instant::now()),
-            tasks,
-        })
+        Ok(Engine { raft, journal, queue, seen, barriers, wake, clock, seed, tasks })
     }
 
     /// Begins a cluster with these members. Only a member without entries can do that.
     pub fn begin(&self, members: BTreeMap<u64, Member>) -> BoxFuture<'_, io::Result<()>> {
+        self.seen.state().members.clone_from(&members);
+        self.seen.await_election(4);
         Box::pin(seeded(self.seed, self.raft.initialize(members)).map_err(io::Error::other))
     }
 
@@ -203,6 +148,7 @@ impl Engine {
     {
         let mut tries = 0;
         loop {
+            self.seen.stir();
             match seeded(self.seed, change()).await {
                 Err(RaftError::APIError(ClientWriteError::ChangeMembershipError(
                     ChangeMembershipError::InProgress(_),
@@ -215,7 +161,7 @@ impl Engine {
 
     /// Resolves when the protocol has ended, for whatever reason.
     pub fn ended(&self) -> BoxFuture<'static, ()> {
-        let mut metrics = self.raft.metrics();
+        let mut metrics = self.raft.server_metrics();
         Box::pin(async move { while metrics.changed().await.is_ok() {} })
     }
 
@@ -226,19 +172,91 @@ impl Engine {
             Err(fatal) => Some(fatal.to_string()),
         }))
     }
+
+    fn vote(&self) -> Vote {
+        self.raft.server_metrics().borrow_watched().vote
+    }
+
+    async fn append(
+        &self,
+        request: AppendEntriesRequest<Types>,
+        time: Option<u64>,
+    ) -> io::Result<AppendEntriesResponse<Types>> {
+        let (has_entries, vote) = (!request.entries.is_empty(), self.vote());
+        // Before the reply, which waits for the disk.
+        if request.vote >= vote {
+            let (taken, mut state) = (self.taken(), self.seen.state());
+            (state.heard, state.electing) = (Some(Instant::now()), None);
+            state.lag.note(taken, request.leader_commit.next_index());
+        }
+        if has_entries || request.vote != vote || self.seen.state().lost.is_some() {
+            self.seen.stir();
+        }
+        let is_full = async {
+            while !(has_entries && self.journal.state().is_full()) {
+                tokio::time::sleep(self.seen.contacts.timing.election()).await;
+            }
+        };
+        let reply = tokio::select! {
+            biased;
+            () = is_full => return Err(io::ErrorKind::StorageFull.into()),
+            reply = self.raft.append_entries(request) => reply.map_err(io::Error::other)?,
+        };
+        if let Some(time) = time.filter(|_| !matches!(reply, AppendEntriesResponse::HigherVote(_))) {
+            self.clock.hear(time);
+        }
+        if has_entries && reply == AppendEntriesResponse::Success {
+            self.seen.is_behind.store(false, SeqCst);
+        }
+        Ok(reply)
+    }
+
+    /// A leader that gets this question tells the member that it is there.
+    fn pre_vote(&self, request: &VoteRequest<Types>) -> VoteResponse<Types> {
+        self.seen.stir();
+        let (vote, last) = (self.vote(), self.journal.state().last());
+        let is_free = !self.seen.has_leader(&vote) && !self.seen.is_electing();
+        VoteResponse::new(vote, last, is_free && request.last_log_id >= last)
+    }
+
+    async fn cast_vote(&self, mut request: VoteRequest<Types>) -> io::Result<VoteResponse<Types>> {
+        self.seen.stir();
+        // With this flag, openraft disregards the lease of the last leader.
+        request.leadership_transfer |= !self.seen.has_leader(&self.vote());
+        if request.leadership_transfer && request.last_log_id >= self.journal.state().last() {
+            self.seen.await_election(1);
+        }
+        let reply = self.raft.vote(request).await.map_err(io::Error::other)?;
+        if reply.vote_granted {
+            self.seen.await_election(1);
+        }
+        Ok(reply)
+    }
+
+    async fn take_over(&self, request: TransferLeaderRequest<Types>) -> io::Result<()> {
+        let (contacts, from) = (&self.seen.contacts, request.from_leader().leader_id().node_id);
+        let is_older =
+            |member: &MemberStatus| member.votes && member.id != from && contacts.of(member.id).is_older;
+        if *request.to_node_id() == contacts.id && self.status().members.iter().any(is_older) {
+            return Err(io::Error::other("a member with an older release has to lead"));
+        }
+        self.seen.await_election(1);
+        self.raft.handle_transfer_leader(request).await.map_err(io::Error::other)?.map_err(io::Error::other)
+    }
 }
 
 #[async_trait]
 impl Group for Engine {
     fn leads(&self) -> Option<u64> {
-        Some(self.leading.number.load(SeqCst)).filter(|number| *number > 0)
+        self.seen.leads()
     }
 
     fn propose(&self, entry: Vec<u8>) {
-        let receipt = Receipt { leading: self.leading.clone(), wake: self.wake.clone(), is_committed: false };
+        let receipt = Receipt { seen: self.seen.clone(), wake: self.wake.clone(), is_committed: false };
         let proposed = self.raft.client_write_ff(Proposal(entry.into()), Some(receipt));
         // The channel has room for thousands, and a loop proposes one entry at a time: this never waits.
         let _ = proposed.now_or_never();
+        self.seen.stir();
     }
 
     fn next(&self) -> Option<Decided> {
@@ -262,7 +280,7 @@ impl Group for Engine {
         let queue = locked(&self.queue);
         let ready =
             queue.entries.front().is_some_and(|entry| self.journal.state().has_flushed(&entry.log_id));
-        ready || locked(&self.barriers.confirmed).is_some_and(|(_, needs)| needs <= queue.taken)
+        ready || self.barriers.has_news(queue.taken)
     }
 
     fn stored(&self, before: u64) {
@@ -270,7 +288,7 @@ impl Group for Engine {
     }
 
     fn cramp(&self, is_cramped: bool) {
-        self.is_cramped.store(is_cramped, SeqCst);
+        self.seen.is_cramped.store(is_cramped, SeqCst);
     }
 
     fn nudge(&self) {
@@ -278,21 +296,15 @@ impl Group for Engine {
     }
 
     fn is_cramped(&self) -> bool {
-        self.is_cramped.load(SeqCst) || self.journal.state().is_full()
+        self.seen.is_cramped.load(SeqCst) || self.journal.state().is_full()
     }
 
     fn barrier(&self) -> u64 {
-        let number = self.barriers.started.fetch_add(1, SeqCst) + 1;
-        self.barriers.asked.notify_one();
-        number
+        self.barriers.start()
     }
 
     fn passed(&self) -> u64 {
-        let taken = locked(&self.queue).taken;
-        if let Some((number, _)) = locked(&self.barriers.confirmed).take_if(|(_, needs)| *needs <= taken) {
-            self.barriers.passed.store(number, SeqCst);
-        }
-        self.barriers.passed.load(SeqCst)
+        self.barriers.passed(self.taken())
     }
 
     fn taken(&self) -> u64 {
@@ -300,8 +312,8 @@ impl Group for Engine {
     }
 
     async fn reached(&self) -> io::Result<u64> {
-        let confirmed = seeded(self.seed, self.raft.get_read_linearizer(ReadPolicy::ReadIndex)).await;
-        Ok(confirmed.map_err(io::Error::other)?.read_log_id().index() + 1)
+        self.leads().ok_or_else(|| io::Error::other("this member does not lead"))?;
+        seeded(self.seed, barriers::reached(&self.raft, self.seen.contacts.timing.stall())).await
     }
 
     fn journal(&self) -> Option<Journal> {
@@ -312,41 +324,17 @@ impl Group for Engine {
         let request = Request::decode(message).ok_or_else(|| io::Error::other("the message is malformed"))?;
         seeded(self.seed, async {
             Ok(match request {
-                Request::Append(request, time) => {
-                    *locked(&self.heard) = Instant::now();
-                    let has_entries = !request.entries.is_empty();
-                    let reply = self.raft.append_entries(request).await.map_err(io::Error::other)?;
-                    if let Some(time) =
-                        time.filter(|_| !matches!(reply, AppendEntriesResponse::HigherVote(_)))
-                    {
-                        self.clock.hear(time);
-                    }
-                    if has_entries && reply == AppendEntriesResponse::Success {
-                        self.is_behind.store(false, SeqCst);
-                    }
-                    reply::append(&reply)
-                }
-                Request::Vote(request) => {
-                    reply::vote(&self.raft.vote(request).await.map_err(io::Error::other)?)
-                }
-                Request::PreVote(request) => {
-                    reply::vote(&self.raft.pre_vote(request).await.map_err(io::Error::other)?)
-                }
-                Request::Transfer(request) => {
-                    self.raft
-                        .handle_transfer_leader(request)
-                        .await
-                        .map_err(io::Error::other)?
-                        .map_err(io::Error::other)?;
-                    Vec::new()
-                }
+                Request::Append(request, time) => reply::append(&self.append(request, time).await?),
+                Request::Vote(request) => reply::vote(&self.cast_vote(request).await?),
+                Request::PreVote(request) => reply::vote(&self.pre_vote(&request)),
+                Request::Transfer(request) => self.take_over(request).await.map(|()| Vec::new())?,
                 Request::Copy(_, last) => {
                     let has = last.is_none_or(|last| locked(&self.queue).taken > last.index());
-                    self.is_behind.store(!has, SeqCst);
+                    self.seen.is_behind.store(!has, SeqCst);
                     if !has {
                         return Err(io::Error::other("this member is too far behind"));
                     }
-                    codec::Writer::default().vote(&self.raft.server_metrics().borrow_watched().vote).0
+                    codec::Writer::default().vote(&self.vote()).0
                 }
             })
         })
@@ -364,6 +352,7 @@ impl Group for Engine {
 
     async fn promote(&self, id: u64) -> io::Result<()> {
         let add = ChangeMembers::AddVoterIds(BTreeSet::from([id]));
+        self.seen.stir();
         let added = seeded(self.seed, self.raft.change_membership(add, true)).await;
         added.map(drop).map_err(io::Error::other)
     }
@@ -393,52 +382,84 @@ impl Group for Engine {
     }
 
     async fn transfer(&self, to: u64) -> io::Result<()> {
+        if to == self.seen.contacts.id || self.leads().is_none() {
+            return Ok(());
+        }
+        // openraft accepts no entry under this vote any more. If the member does not take over, there is an election.
+        self.seen.state().transferred = Some(self.vote());
+        self.seen.stir();
         seeded(self.seed, self.raft.trigger().transfer_leader(to)).await.map_err(io::Error::other)
     }
 
     fn is_behind(&self) -> bool {
-        self.is_behind.load(SeqCst)
+        self.seen.is_behind.load(SeqCst)
     }
 
     fn status(&self) -> Status {
-        let metrics = self.raft.metrics().borrow_watched().clone();
-        let members = metrics.membership_config.membership();
-        let voters: BTreeSet<u64> = members.voter_ids().collect();
-        let each = members.nodes().map(|(id, member)| MemberStatus {
-            id: *id,
-            member: member.clone(),
-            votes: voters.contains(id),
-            entries: metrics.replication.as_ref().map(|of| {
-                let reached = of.get(id).cloned().flatten();
-                reached.map_or(0, |last| last.index() + 1)
-            }),
-            heard_ms: metrics.heartbeat.as_ref().and_then(|of| {
-                let heard = of.get(id).cloned().flatten()?;
-                Some(openraft::Instant::elapsed(&*heard).as_millis() as u64)
-            }),
+        let (taken, is_full, metrics) = (self.taken(), self.is_cramped(), self.raft.metrics());
+        let metrics = metrics.borrow_watched();
+        let has_leader = self.seen.has_leader(&metrics.vote);
+        let (members, state) = (metrics.membership_config.membership(), self.seen.state());
+        let each = members.nodes().map(|(id, member)| {
+            let entries =
+                metrics.replication.as_ref().map(|of| of.get(id).and_then(Option::as_ref).next_index());
+            let (contact, follower) = (self.seen.contacts.of(*id), state.followers.get(id));
+            // The node's heartbeats speak for the space if it has answered the last message.
+            let is_well =
+                follower.is_some_and(|it| it.answered == Some(contact.about.run)) && !contact.about.is_stuck;
+            let heard = metrics.heartbeat.as_ref().and_then(|of| match is_well || *id == metrics.id {
+                true => Some(contact.silence),
+                false => Some(openraft::Instant::elapsed(&**of.get(id)?.as_ref()?)),
+            });
+            MemberStatus {
+                id: *id,
+                member: member.clone(),
+                votes: members.get_joint_config().iter().any(|voters| voters.contains(id)),
+                entries,
+                heard_ms: heard.map(|heard| heard.as_millis() as u64),
+                lag_ms: follower.zip(entries).map_or(0, |(follower, has)| follower.lag.ms(has)),
+            }
         });
+        let is_recent =
+            |leader: u64| leader != metrics.id && state.lost.is_some_and(|at| at.elapsed() < SILENT);
         Status {
             id: metrics.id,
             term: metrics.current_term,
-            // No leader is reported if it has lost its majority, or has been silent for too long.
-            leader: metrics.current_leader.filter(|leader| match *leader == metrics.id {
-                true => self.leads().is_some(),
-                false => locked(&self.heard).elapsed() < SILENT,
-            }),
+            leader: metrics.current_leader.filter(|leader| has_leader || is_recent(*leader)),
+            elected: metrics.current_leader,
             entries: metrics.last_log_index.map_or(0, |last| last + 1),
             members: each.collect(),
-            is_full: self.is_cramped(),
+            is_full,
             is_changing: members.get_joint_config().len() > 1,
+            undecided_ms: state.undecided.map_or(0, |since| since.elapsed().as_millis() as u64),
+            lag_ms: state.lag.ms(taken),
         }
     }
 
     async fn stop(&self) {
         self.tasks.iter().for_each(JoinHandle::abort);
+        self.seen.leading.store(0, SeqCst);
         let _ = self.raft.shutdown().await;
+        let Seen { space, contacts, .. } = &*self.seen;
+        contacts.claim(space, None);
+        contacts.set_stuck(space, false);
+        contacts.enrol(space, BTreeMap::new());
     }
 
     fn obstacle(&self) -> String {
-        "a majority of its nodes is missing".to_owned()
+        let (contacts, Status { members, undecided_ms, .. }) = (&self.seen.contacts, self.status());
+        let voters: Vec<_> = members.iter().filter(|one| one.votes).map(|one| contacts.of(one.id)).collect();
+        let lacks =
+            |is: fn(&crate::Contact) -> bool| voters.iter().filter(|it| is(it)).count() * 2 <= voters.len();
+        let why = match () {
+            () if lacks(|it| it.answers) => "a majority of its nodes is missing",
+            () if lacks(|it| it.answers && !it.about.is_stuck) => {
+                "too many of its nodes wait for their disks"
+            }
+            () if undecided_ms > 0 => "no majority stores new entries",
+            () => "an election is under way",
+        };
+        why.to_owned()
     }
 }
 
@@ -451,74 +472,4 @@ impl Drop for Engine {
 /// Runs a future that may use random numbers.
 fn seeded<F: Future>(seed: u64, future: F) -> impl Future<Output = F::Output> {
     DeterministicRng::<TokioRuntime>::scope(seed, future)
-}
-
-/// Notices when this member begins or ceases to lead, and keeps the journal short.
-struct Watch {
-    raft: Raft<Types, Machine>,
-    journal: Journal,
-    queue: Arc<Mutex<Queue>>,
-    leading: Arc<Leading>,
-}
-
-impl Watch {
-    /// Runs until the engine stops. A leader that no majority has answered for `lost` ceases to lead.
-    async fn run(self, lost: Duration, wake: Wake) {
-        let (mut server, all) = (self.raft.server_metrics(), self.raft.metrics());
-        let (mut number, mut since) = (0, None);
-        loop {
-            let (is_leader, vote, voters) = {
-                let now = server.borrow_watched();
-                (now.state == ServerState::Leader, now.vote, now.membership_config.voter_ids().count())
-            };
-            let answered = all.borrow_watched().last_quorum_acked;
-            // A new leader was just elected by a majority, and one without other voters needs no answers.
-            let is_alone = voters > 1 && answered.is_some_and(|at| openraft::Instant::elapsed(&*at) > lost);
-            let now = (is_leader && !is_alone).then_some(vote);
-            if now != since {
-                since = now;
-                number += now.is_some() as u64;
-                self.leading.number.store(if now.is_some() { number } else { 0 }, SeqCst);
-                wake();
-            }
-            if self.journal.state().bytes() > RETAIN {
-                self.shorten().await;
-            }
-            tokio::select! {
-                changed = server.changed() => if changed.is_err() { return },
-                () = self.leading.refused.notified() => since = None,
-                () = tokio::time::sleep(lost / 4) => {}
-            }
-        }
-    }
-
-    /// Removes the older half of the journal, as far as the log of the space has it.
-    async fn shorten(&self) {
-        let stored = locked(&self.queue).stored;
-        let before = self.journal.state().newest(RETAIN / 2).min(stored);
-        if let Some(last) = before.checked_sub(1) {
-            // Errors mean that the engine stops.
-            let _ = self.raft.trigger().snapshot().await;
-            let _ = self.raft.trigger().purge_log(last).await;
-        }
-    }
-}
-
-/// Confirms barriers: one round of messages for all that wait.
-async fn confirm(raft: Raft<Types, Machine>, barriers: Arc<Barriers>, wake: Wake) {
-    loop {
-        barriers.asked.notified().await;
-        let number = barriers.started.load(SeqCst);
-        match raft.get_read_linearizer(ReadPolicy::ReadIndex).await {
-            Ok(confirmed) => {
-                *locked(&barriers.confirmed) = Some((number, confirmed.read_log_id().index() + 1));
-                wake();
-            }
-            // The leadership ends, or a majority answers again.
-            Err(_) => {
-                tokio::time::sleep(Duration::from_millis(20)).await;
-                barriers.asked.notify_one();
-            }
-        }
-    }
 }

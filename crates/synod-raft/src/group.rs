@@ -4,6 +4,9 @@ use crate::{Journal, Member};
 use async_trait::async_trait;
 use std::io;
 
+/// A member that is silent or lacks a committed entry for this long could not replace another one.
+const CURRENT_MS: u64 = 2_000;
+
 /// One member of the order of a space. Methods that are not `async` return at once.
 #[async_trait]
 pub trait Group: Send + Sync {
@@ -104,6 +107,8 @@ pub struct Status {
     pub term: u64,
     /// The leader as this member knows it.
     pub leader: Option<u64>,
+    /// The winner of the newest election that this member knows, also if it does not work.
+    pub elected: Option<u64>,
     /// How many entries this member has.
     pub entries: u64,
     /// All members, by number.
@@ -112,6 +117,19 @@ pub struct Status {
     pub is_full: bool,
     /// A change of the voters has begun: until it ends, a majority of the old and of the new ones is needed.
     pub is_changing: bool,
+    /// For how long entries have waited without any being committed; known to the leader only.
+    pub undecided_ms: u64,
+    /// For how long this member has lacked entries that are committed.
+    pub lag_ms: u64,
+}
+
+impl Status {
+    /// Whether a member votes, answers and keeps up, as far as the leader knows.
+    pub fn is_current(&self, member: &MemberStatus) -> bool {
+        let is_heard = member.heard_ms.is_some_and(|ms| ms < CURRENT_MS);
+        let keeps_up = member.entries.is_some_and(|has| has > 0) && member.lag_ms < CURRENT_MS;
+        member.votes && (self.leader == Some(member.id) || (is_heard && keeps_up))
+    }
 }
 
 /// A member as another one sees it.
@@ -127,4 +145,6 @@ pub struct MemberStatus {
     pub entries: Option<u64>,
     /// When it last answered, in milliseconds ago; known to the leader only.
     pub heard_ms: Option<u64>,
+    /// For how long it has lacked entries that are committed; known to the leader only.
+    pub lag_ms: u64,
 }

@@ -12,7 +12,7 @@
 //! - An entry is not handed to the space before it is flushed here, so the space's log never has more than the journal.
 
 use crate::notes::Note;
-use crate::types::{Entry, LogId, Payload, Proposal, StoredMembership, Types, Vote};
+use crate::types::{Entry, LogId, Member, Payload, Proposal, StoredMembership, Types, Vote};
 use crate::{Wake, locked};
 use openraft::storage::{IOFlushed, LogState, RaftLogStorage};
 use openraft::{LogIdOptionExt as _, RaftLogReader};
@@ -24,6 +24,7 @@ use std::sync::{Arc, Mutex, MutexGuard, mpsc};
 use std::time::Duration;
 use synod_log::{Class, Fault, Log, Position, Read};
 use tokio::sync::oneshot;
+use tokio::time::Instant;
 
 /// Bytes of entries in one message to another member; a single larger entry is sent alone.
 const MESSAGE_BYTES: usize = 2 << 20;
@@ -33,6 +34,9 @@ const CHUNK: usize = 4 << 20;
 
 /// How long the writer waits for room on a full disk.
 const RETRY: Duration = Duration::from_millis(500);
+
+/// How long the writer keeps its thread without work.
+const LINGER: Duration = Duration::from_millis(50);
 
 /// The content of the journal.
 #[derive(Default)]
@@ -52,10 +56,14 @@ pub struct State {
     is_full: bool,
     /// The index after the newest entry that is known to be decided.
     decided: u64,
+    /// The number of jobs for the writer, and since when it has finished none of them.
+    waiting: (usize, Option<Instant>),
+    /// The longest such wait since the last look.
+    waited: Option<Duration>,
 }
 
 impl State {
-    fn last(&self) -> Option<LogId> {
+    pub(crate) fn last(&self) -> Option<LogId> {
         self.entries.back().map(|entry| entry.log_id).or(self.kept.0)
     }
 
@@ -124,6 +132,16 @@ impl State {
         last.map(|(last, members)| (Some(last), members)).unwrap_or_default()
     }
 
+    /// The newest removed entry, and the members as of it.
+    pub(crate) fn kept(&self) -> (Option<LogId>, StoredMembership) {
+        self.kept.clone()
+    }
+
+    /// The longest flush since the last call, and for how long the current one has lasted.
+    pub(crate) fn flushes(&mut self) -> (Option<Duration>, Option<Duration>) {
+        (self.waited.take(), self.waiting.1.filter(|_| !self.is_full).map(|since| since.elapsed()))
+    }
+
     /// Whether this entry is on the disk.
     pub fn has_flushed(&self, id: &LogId) -> bool {
         self.flushed.as_ref().is_some_and(|flushed| flushed >= id)
@@ -190,6 +208,8 @@ pub type Edit<'e> = &'e (dyn Fn(&[u8]) -> Option<Vec<u8>> + Sync);
 pub struct Journal {
     state: Arc<Mutex<State>>,
     jobs: mpsc::Sender<Job>,
+    /// Tells a writer without a thread that there are jobs.
+    bell: tokio::sync::mpsc::Sender<()>,
 }
 
 /// Writes the journal to its log.
@@ -197,6 +217,7 @@ pub struct Writer {
     log: Box<dyn Log>,
     state: Arc<Mutex<State>>,
     jobs: mpsc::Receiver<Job>,
+    bell: tokio::sync::mpsc::Receiver<()>,
     /// Jobs that are not written yet.
     waiting: VecDeque<Job>,
     /// The position of each entry, by index, for trimming.
@@ -223,9 +244,9 @@ impl Journal {
         }
         state.flushed = state.last();
         let (state, (jobs, inbox)) = (Arc::new(Mutex::new(state)), mpsc::channel());
-        let waiting = VecDeque::new();
-        let writer = Writer { log, state: state.clone(), jobs: inbox, waiting, places, wake };
-        Ok((Journal { state, jobs }, writer))
+        let (waiting, (bell, rung)) = (VecDeque::new(), tokio::sync::mpsc::channel(1));
+        let writer = Writer { log, state: state.clone(), jobs: inbox, bell: rung, waiting, places, wake };
+        Ok((Journal { state, jobs, bell }, writer))
     }
 
     /// What the journal contains, in memory.
@@ -245,12 +266,33 @@ impl Journal {
         notes.iter().cloned().for_each(|note| state.apply(note));
         // Sent while the state is locked, so that the writer gets notes in the order in which they apply.
         let sent = self.jobs.send(Job { notes: notes.into(), done, begins: None });
+        state.waiting = (state.waiting.0 + 1, state.waiting.1.or_else(|| Some(Instant::now())));
+        let _ = self.bell.try_send(());
         sent.map_err(|_| io::Error::other("the journal is closed"))
     }
 
     /// Whether this member has never voted and has no entries.
     pub fn is_empty(&self) -> bool {
         self.state().is_empty()
+    }
+
+    /// The entries from this index on, decided or not; `None` for one that is only about the cluster.
+    pub fn entries(&self, from: u64) -> Vec<Option<synod_log::Entry>> {
+        let state = self.state();
+        let entry = |entry: &Entry| match &entry.payload {
+            Payload::Normal(proposal) => Some(proposal.0.clone()),
+            _ => None,
+        };
+        let follows = state.entries.iter().skip(state.place(from)).filter(|_| state.first <= from);
+        follows.map(entry).collect()
+    }
+
+    /// The members as of the newest entry, and whether each votes.
+    pub fn members(&self) -> Vec<(u64, Member, bool)> {
+        let state = self.state();
+        let members = state.before(state.last().next_index()).1;
+        let votes = |id: u64| members.voter_ids().any(|voter| voter == id);
+        members.nodes().map(|(id, member)| (*id, member.clone(), votes(*id))).collect()
     }
 
     /// Whether the journal knows the entry with this index, or has removed exactly up to it.
@@ -348,16 +390,34 @@ fn place(places: &mut VecDeque<(u64, Position)>, index: u64, position: Position)
 }
 
 impl Writer {
-    /// Writes until the journal is dropped. Returns a fault that makes the log unusable.
-    pub fn run(mut self) -> Result<(), Fault> {
-        while let Ok(job) = self.jobs.recv() {
+    /// Writes until the journal is dropped, on a thread of the runtime's pool while there is work. Returns a fault that makes the log unusable.
+    pub async fn run(mut self) -> Result<(), Fault> {
+        loop {
+            let is_open = self.bell.recv().await.is_some();
+            let write = move || match self.drain() {
+                Ok(()) if is_open => Ok(Some(self)),
+                drained => drained.and_then(|()| self.log.close()).map(|()| None),
+            };
+            match tokio::task::spawn_blocking(write).await {
+                Ok(Ok(Some(writer))) => self = writer,
+                Ok(ended) => return ended.map(drop),
+                Err(error) if error.is_panic() => return Err(Fault::Closed),
+                // The runtime stops.
+                Err(_) => return Ok(()),
+            }
+        }
+    }
+
+    /// Writes until there has been nothing to write for a moment.
+    fn drain(&mut self) -> Result<(), Fault> {
+        while let Ok(job) = self.jobs.recv_timeout(LINGER) {
             self.waiting.push_back(job);
             while !self.work()? {
                 // Entries are not acknowledged, so the leader sends no more.
                 std::thread::sleep(RETRY);
             }
         }
-        self.log.close()
+        Ok(())
     }
 
     /// Writes all waiting notes with one flush; false if the disk is full.
@@ -395,7 +455,10 @@ impl Writer {
             let mut state = locked(&self.state);
             // Entries may have been cut since they were written.
             state.flushed = last.max(state.flushed).min(state.last());
-            state.is_full = written < self.waiting.len();
+            let was_full = std::mem::replace(&mut state.is_full, written < self.waiting.len());
+            let (left, since) = (state.waiting.0 - written, state.waiting.1.filter(|_| !was_full));
+            state.waited = state.waited.max(since.map(|since| since.elapsed()));
+            state.waiting = (left, (left > 0).then(Instant::now));
         }
         for Job { done, begins, .. } in self.waiting.drain(..written).collect::<Vec<_>>() {
             match done {

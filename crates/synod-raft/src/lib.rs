@@ -7,22 +7,31 @@
 //! ```
 //!
 //! The loops of a node are plain threads, and openraft is asynchronous: every method of [`Engine`] that a loop calls returns at once, and the engine wakes the loop when there is something new.
+//! All engines of a node share its [`Contacts`], which send the heartbeats; an idle space needs none of its own.
 //! This crate does not know what entries mean.
 //! Nothing of openraft's own types is written to disk or sent; [`codec`] defines the bytes.
 
+mod barriers;
 mod codec;
+mod contacts;
 mod engine;
 mod group;
 mod journal;
 mod machine;
 mod network;
 mod notes;
+mod pulse;
+mod seen;
+mod timers;
 mod types;
 
-pub use engine::{Engine, Options, Timing};
+pub use contacts::{Contact, Contacts, Timing, Way};
+pub use engine::{Engine, Options};
 pub use group::{Decided, Group, MemberStatus, Status};
 pub use journal::{Journal, Writer};
 pub use network::{Network, Sent};
+pub use pulse::About;
+pub use seen::Lag;
 pub use types::Member;
 
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};

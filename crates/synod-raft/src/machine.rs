@@ -84,9 +84,11 @@ impl RaftStateMachine<Types> for Machine {
         Err(io::ErrorKind::Unsupported.into())
     }
 
+    /// What a member needs to follow: everything before the journal. A newer position would have moved on before a copy has it.
     async fn get_current_snapshot(&mut self) -> io::Result<Option<SnapshotOf>> {
-        let stored = self.stored();
-        Ok(stored.meta.last_log_id.is_some().then_some(stored))
+        let (last_log_id, last_membership) = self.journal.state().kept();
+        let kept = Snapshot { meta: SnapshotMeta { last_log_id, last_membership }, snapshot: () };
+        Ok([kept, self.stored()].into_iter().find(|snapshot| snapshot.meta.last_log_id.is_some()))
     }
 }
 

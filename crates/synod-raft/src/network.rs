@@ -2,9 +2,10 @@
 
 use crate::Clock;
 use crate::codec::{Reader, Writer};
+use crate::seen::Seen;
 use crate::types::{LogId, Member, Types, Vote};
 use openraft::errors::{RPCError, ReplicationClosed, StreamingError, Unreachable};
-use openraft::network::RPCOption;
+use openraft::network::{Backoff, RPCOption};
 use openraft::raft::{
     AppendEntriesRequest, AppendEntriesResponse, SnapshotResponse, TransferLeaderRequest,
     TransferLeaderResponse, VoteRequest, VoteResponse,
@@ -15,14 +16,15 @@ use std::io;
 use std::pin::Pin;
 use std::sync::Arc;
 use std::time::Duration;
+use tokio::time::Instant;
 
 /// A reply in progress.
 pub type Sent = Pin<Box<dyn Future<Output = io::Result<Vec<u8>>> + Send>>;
 
 /// Carries messages to other members.
 pub trait Network: Send + Sync + 'static {
-    /// Sends a message and returns the reply. It gives up after `within`.
-    fn send(&self, to: u64, member: &Member, message: Vec<u8>, within: Duration) -> Sent;
+    /// Sends a message and returns the reply. It fails when the connection breaks or makes no progress, and never because the message is large or the reply late.
+    fn send(&self, to: u64, member: &Member, message: Vec<u8>) -> Sent;
 }
 
 /// A request from another member.
@@ -129,34 +131,74 @@ pub mod reply {
     }
 }
 
-/// Creates the connections that openraft asks for.
-pub struct Connections(pub Arc<dyn Network>, pub Arc<dyn Clock>);
+/// How long a message waits for a silent member. After a failure, the journal may drop what that member lacks.
+const WAIT: Duration = Duration::from_secs(2);
+
+/// The way to all members; creates the connections that openraft asks for.
+#[derive(Clone)]
+pub struct Connections {
+    pub network: Arc<dyn Network>,
+    pub clock: Arc<dyn Clock>,
+    pub seen: Arc<Seen>,
+}
+
+impl Connections {
+    /// Sends a request to the current address of a member.
+    pub async fn send(&self, id: u64, request: &Request) -> io::Result<Vec<u8>> {
+        let member = self.seen.state().members.get(&id).cloned().ok_or(io::ErrorKind::NotFound)?;
+        self.network.send(id, &member, request.encode()).await
+    }
+}
 
 /// The way to one member.
 pub struct Connection {
-    network: Arc<dyn Network>,
-    clock: Arc<dyn Clock>,
+    all: Connections,
     id: u64,
-    member: Member,
 }
 
 impl RaftNetworkFactory<Types> for Connections {
     type Network = Connection;
 
     async fn new_client(&mut self, id: u64, member: &Member) -> Connection {
-        Connection { network: self.0.clone(), clock: self.1.clone(), id, member: member.clone() }
+        self.seen.state().members.entry(id).or_insert_with(|| member.clone());
+        Connection { all: self.clone(), id }
+    }
+}
+
+/// A message from a leader that is on its way. It counts as failed unless it is answered.
+struct Underway<'c> {
+    to: &'c Connection,
+    has_entries: bool,
+    answered: Option<u64>,
+}
+
+impl Drop for Underway<'_> {
+    fn drop(&mut self) {
+        let seen = &self.to.all.seen;
+        let mut state = seen.state();
+        let follower = state.followers.entry(self.to.id).or_default();
+        follower.carrying = follower.carrying.filter(|_| !self.has_entries);
+        if std::mem::replace(&mut follower.answered, self.answered).is_some() && self.answered.is_none() {
+            seen.stir();
+        }
     }
 }
 
 impl Connection {
+    /// Builds and sends a request once the member answers, so that a dead one costs nothing.
     async fn ask<T>(
         &self,
-        request: Request,
-        option: &RPCOption,
+        request: impl FnOnce() -> Request,
         read: impl FnOnce(&[u8]) -> Option<T>,
     ) -> Result<T, Unreachable<Types>> {
-        let sent = self.network.send(self.id, &self.member, request.encode(), option.hard_ttl());
-        let reply = sent.await.map_err(|error| Unreachable::new(&error))?;
+        let contacts = &self.all.seen.contacts;
+        let (mut changes, deadline) = (contacts.changes(), Instant::now() + WAIT);
+        while !contacts.of(self.id).answers {
+            let _ = tokio::time::timeout_at(deadline, changes.changed())
+                .await
+                .map_err(|it| Unreachable::new(&it))?;
+        }
+        let reply = self.all.send(self.id, &request()).await.map_err(|error| Unreachable::new(&error))?;
         read(&reply).ok_or_else(|| Unreachable::new(&io::Error::other("the reply is malformed")))
     }
 }
@@ -164,28 +206,35 @@ impl Connection {
 impl RaftNetworkV2<Types> for Connection {
     type SnapshotData = ();
 
+    fn backoff(&self) -> Option<Backoff> {
+        Some(Backoff::new((0..).map(|nth: u32| Duration::from_millis(25 << nth.min(5)))))
+    }
+
     async fn append_entries(
         &mut self,
         request: AppendEntriesRequest<Types>,
-        option: RPCOption,
+        _: RPCOption,
     ) -> Result<AppendEntriesResponse<Types>, RPCError<Types>> {
-        Ok(self.ask(Request::Append(request, self.clock.now()), &option, reply::read_append).await?)
+        let (seen, has_entries) = (&self.all.seen, !request.entries.is_empty());
+        let (mut underway, mut run) = (Underway { to: self, has_entries, answered: None }, 0);
+        let request = || {
+            if has_entries {
+                seen.state().followers.entry(self.id).or_default().carrying = Some(Instant::now());
+            }
+            run = seen.contacts.of(self.id).about.run;
+            Request::Append(request, self.all.clock.now())
+        };
+        let reply = self.ask(request, reply::read_append).await?;
+        underway.answered = Some(run);
+        Ok(reply)
     }
 
     async fn vote(
         &mut self,
         request: VoteRequest<Types>,
-        option: RPCOption,
+        _: RPCOption,
     ) -> Result<VoteResponse<Types>, RPCError<Types>> {
-        Ok(self.ask(Request::Vote(request), &option, reply::read_vote).await?)
-    }
-
-    async fn pre_vote(
-        &mut self,
-        request: VoteRequest<Types>,
-        option: RPCOption,
-    ) -> Result<VoteResponse<Types>, RPCError<Types>> {
-        Ok(self.ask(Request::PreVote(request), &option, reply::read_vote).await?)
+        Ok(self.ask(|| Request::Vote(request), reply::read_vote).await?)
     }
 
     /// Asks the member to copy the space. It confirms once it has the entries.
@@ -194,18 +243,18 @@ impl RaftNetworkV2<Types> for Connection {
         vote: Vote,
         snapshot: openraft::alias::SnapshotOf<Types, ()>,
         _: impl Future<Output = ReplicationClosed> + Send + 'static,
-        option: RPCOption,
+        _: RPCOption,
     ) -> Result<SnapshotResponse<Types>, StreamingError<Types>> {
         let request = Request::Copy(vote, snapshot.meta.last_log_id);
-        let vote = self.ask(request, &option, |bytes| Reader(bytes).vote()).await?;
+        let vote = self.ask(|| request, |bytes| Reader(bytes).vote()).await?;
         Ok(SnapshotResponse::new(vote))
     }
 
     async fn transfer_leader(
         &mut self,
         request: TransferLeaderRequest<Types>,
-        option: RPCOption,
+        _: RPCOption,
     ) -> Result<TransferLeaderResponse<Types>, RPCError<Types>> {
-        Ok(self.ask(Request::Transfer(request), &option, |_| Some(Ok(()))).await?)
+        Ok(self.ask(|| Request::Transfer(request), |_| Some(Ok(()))).await?)
     }
 }

@@ -64,6 +64,7 @@ mod serve;
 mod session;
 mod setup;
 mod show;
+mod space;
 mod start;
 mod status;
 mod stop;
@@ -236,6 +237,7 @@ fn machines(wanted: &dyn Fn(&str) -> bool) -> Vec<Command> {
         "agent" => machine.subcommands([token::command(), ballot::key_command()]),
         "ballot" => ballot::command(machine),
         "blob" => blob::command(machine),
+        "space" => machine.subcommand(space::delete_command()),
         "topic" => subscribe::topics(machine),
         "journal" => subscribe::journals(machine),
         "doc" => doc::command(machine),
@@ -268,7 +270,8 @@ fn dispatch(matches: &ArgMatches) -> Result<Exit, Failure> {
         ("repair", _) => return repair::run(place, matches),
         ("upgrade", _) => return upgrade::run(place, matches),
         ("backup", _) => return backup::run(place, matches),
-        ("cluster", "status") => Box::pin(cluster::status(place)),
+        ("cluster", "status") => Box::pin(cluster::status::run(place)),
+        ("space", "delete") => Box::pin(space::delete(place, below)),
         ("cluster", "drain" | "remove" | "transfer") => Box::pin(cluster::change(place, verb, below)),
         ("cluster", _) => return cluster::run(place, verb, below),
         ("council", _) => return council::run(place, verb, below),

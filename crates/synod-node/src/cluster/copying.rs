@@ -5,7 +5,8 @@
 //!        ─▶ the place of each copy in Raft's order (`journal.seed`) ─▶ a new directory
 //! ```
 
-use super::peers::{Peers, whole};
+use super::held::Begun;
+use super::peers::{Peers, refusal, whole};
 use crate::files::{found, write_durably};
 use crate::node::copy::{Folder, List, Listed, Manifest, Source, SpaceAt, restore};
 use http_body_util::BodyExt;
@@ -14,16 +15,19 @@ use hyper::{Request, StatusCode};
 use std::io;
 use std::path::Path;
 use std::sync::Arc;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 use synod_raft::Member;
 use tokio::runtime::Handle;
 
 /// How long redactions wait while a copy ends, in milliseconds.
 const HOLD_MS: u64 = 2_000;
 /// Bytes of a file read at once.
-const PIECE: u64 = 4 << 20;
+const PIECE: u64 = 1 << 20;
 /// How long one answer may take.
 const PATIENCE: Duration = Duration::from_secs(60);
+/// A copy that took longer is brought up to date, at most [`ROUNDS`] times.
+const RECENT: Duration = Duration::from_secs(3);
+const ROUNDS: usize = 5;
 /// How often a copy is tried while redactions are in progress.
 const TRIES: usize = 100;
 
@@ -61,20 +65,20 @@ impl Remote {
         if status == StatusCode::OK {
             return Ok(bytes);
         }
-        let problem: serde_json::Value = serde_json::from_slice(&bytes).unwrap_or_default();
-        Err(io::Error::other(
-            problem["detail"].as_str().unwrap_or("the member refused the request").to_owned(),
-        ))
+        Err(refusal(status, &bytes))
     }
 
     /// Copies to `dir/copy`. An interrupted copy is continued.
     pub fn copy(&mut self, dir: &Path, mut progress: impl FnMut(u64, u64)) -> io::Result<Copied> {
         let mut folder = Folder::open(&dir.join("copy"))?;
-        let mut list = self.list(false)?;
+        let (mut list, mut begun) = (self.list(false)?, Instant::now());
         let mut copied = folder.fetch(self, &list, "cluster", &mut progress)?.is_some();
         for tried in 0.. {
             let now = self.list(true)?;
-            if copied && now.redacting == 0 && list.redacted == now.redacted {
+            // The member follows from the journal, so a slow copy fetches what was written since it began.
+            let is_recent =
+                std::mem::replace(&mut begun, Instant::now()).elapsed() < RECENT || tried >= ROUNDS;
+            if copied && is_recent && now.redacting == 0 && list.redacted == now.redacted {
                 break;
             }
             if tried > TRIES {
@@ -109,7 +113,8 @@ impl Copied {
         }
         for (at, seed) in self.manifest.spaces.iter().zip(self.seeds) {
             let space = data.join("spaces").join(&at.space);
-            super::follow(&space)?;
+            let begun = Begun::read(&space)?.ok_or_else(|| io::Error::other("the copy is incomplete"))?;
+            Begun { founder: false, ..begun }.write(&space)?;
             write_durably(&space.join(super::SEED), &[&seed], 0o600)?;
         }
         Ok(())

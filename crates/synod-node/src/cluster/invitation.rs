@@ -15,7 +15,7 @@ use std::path::Path;
 use synod_raft::Member;
 
 /// The file with the hashes of secrets and their ends, one per line.
-const FILE: &str = "invitations";
+pub(super) const FILE: &str = "invitations";
 /// How long an invitation is valid, in milliseconds.
 const VALID_MS: u64 = 3_600_000;
 /// What the text begins with.
@@ -46,6 +46,9 @@ impl Invitation {
     /// Creates an invitation to the node of this data directory.
     pub fn create(data: &Path, identity: &Identity) -> io::Result<Invitation> {
         let secret = hex(&chance::bytes::<16>()?);
+        // Machines that start together are invited at the same time.
+        static WRITING: std::sync::Mutex<()> = std::sync::Mutex::new(());
+        let _turn = crate::mutex::locked(&WRITING);
         let mut lines = valid(data);
         lines.push(format!("{} {}", hash(&secret), now_ms() + VALID_MS));
         write_durably(&data.join(FILE), &[lines.join("\n").as_bytes(), b"\n"], 0o600)?;

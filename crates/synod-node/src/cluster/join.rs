@@ -10,8 +10,8 @@
 
 use super::copying::Remote;
 use super::peers::Peers;
-use super::{Identity, Invitation};
-use crate::files::sync_dir;
+use super::{Addresses, Identity, Invitation};
+use crate::files::{found, sync_dir};
 use crate::node::copy::hold;
 use serde_json::json;
 use std::fs;
@@ -33,18 +33,20 @@ pub fn is_joining(data: &Path) -> bool {
 pub fn join(
     data: &Path,
     invitation: &Invitation,
-    address: &str,
+    addresses: &Addresses,
     keeper: bool,
     progress: impl FnMut(u64, u64),
 ) -> io::Result<Identity> {
     let dir = data.join(FOLDER);
-    fs::create_dir_all(&dir)?;
+    fs::create_dir_all(data)?;
     let _held = hold(data).map_err(io::Error::other)?;
+    addresses.check()?;
+    fs::create_dir_all(&dir)?;
     if let Some(identity) = Identity::read(data)? {
         move_in(&dir, data)?;
         return Ok(identity);
     }
-    let identity = candidate(&dir, address, keeper)?;
+    let identity = candidate(&dir, addresses, keeper)?;
     let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(1).enable_all().build()?;
     let mut member = Remote {
         runtime: runtime.handle().clone(),
@@ -53,9 +55,11 @@ pub fn join(
         secret: Some(invitation.secret.clone()),
         only: None,
     };
+    let joins = json!({"id": identity.id, "address": addresses.announced}).to_string();
+    // Before the copy, which may take long. A member of release 0.2 does not know this path.
+    found(member.request("/peer/vacant", Some(joins.clone().into())))?;
     let copied = member.copy(&dir, progress)?;
-    let joins = json!({"id": identity.id, "address": address});
-    member.request("/peer/join", Some(joins.to_string().into()))?;
+    member.request("/peer/join", Some(joins.into()))?;
     copied.unpack(&dir)?;
     identity.write(data)?;
     move_in(&dir, data)?;
@@ -63,12 +67,12 @@ pub fn join(
 }
 
 /// The identity of a node that joins: the same at each attempt with this address.
-pub(super) fn candidate(dir: &Path, address: &str, keeper: bool) -> io::Result<Identity> {
-    let mut identity = match Identity::read(dir)?.filter(|identity| identity.address == address) {
+pub(super) fn candidate(dir: &Path, addresses: &Addresses, keeper: bool) -> io::Result<Identity> {
+    let mut identity = match Identity::read(dir)?.filter(|identity| identity.address == addresses.announced) {
         Some(identity) => identity,
-        None => Identity::create(address)?,
+        None => Identity::create(addresses)?,
     };
-    identity.keeper = keeper;
+    (identity.keeper, identity.listen) = (keeper, addresses.listen.clone());
     identity.write(dir)?;
     Ok(identity)
 }

@@ -2,12 +2,13 @@
 //!
 //! A new member gets all entries first. When it has caught up it votes, unless it is a keeper.
 
+use super::leaders::Leading;
 use super::{Cluster, Leader};
-use crate::mutex::locked;
+use futures_util::{StreamExt as _, stream};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
-use std::sync::Weak;
+use std::sync::{Arc, Weak};
 use std::time::{Duration, Instant};
 use synod_raft::{Group, Member, MemberStatus, Status};
 
@@ -17,8 +18,12 @@ const LOOK: Duration = Duration::from_millis(500);
 const MISSING: Duration = Duration::from_secs(10);
 /// A new member votes when it lacks at most this many entries.
 const NEAR: u64 = 64;
-/// How long a stopping leader waits for another one.
-const HAND_OVER: Duration = Duration::from_secs(2);
+/// How long a leader waits to hear from the other members.
+const HEARD: Duration = Duration::from_secs(2);
+/// How long a leader tries to hand over, and how long a change that needs no person may hold up the next.
+const PATIENCE: Duration = Duration::from_secs(10);
+/// How many groups change at the same time.
+const PARALLEL: usize = 16;
 
 /// A change of the members, as they tell each other.
 #[derive(Clone, Serialize, Deserialize)]
@@ -47,12 +52,28 @@ impl Change {
 
 /// Makes the changes that need no person, until the cluster is dropped.
 pub(super) async fn maintain(cluster: Weak<Cluster>) {
-    let mut changing = BTreeSet::new();
+    let (mut changing, mut missing) = (BTreeSet::new(), BTreeMap::new());
     while let Some(cluster) = cluster.upgrade() {
-        changing = cluster.finish_changes(changing).await;
-        cluster.promote().await;
-        cluster.leave_if_full().await;
-        cluster.add_missing().await;
+        cluster.enrol_listed();
+        let (leading, members) = (cluster.leading(), cluster.contacts.members());
+        cluster.links.retain(|id| members.contains_key(&id));
+        let late = cluster.find_missing(&leading, &mut missing).await;
+        let before = std::mem::take(&mut changing);
+        changing.extend(leading.iter().filter(|it| it.status.is_changing).map(|it| it.name.clone()));
+        let facts = cluster.facts();
+        let needs_care = |it: &&Leading| {
+            let is_unsettled = |one: &MemberStatus| {
+                !(one.votes || one.member.is_keeper)
+                    || (!facts.cards.is_empty() && facts.locate(&one.member) != one.member)
+            };
+            it.status.is_changing || late.contains_key(&it.name) || it.status.members.iter().any(is_unsettled)
+        };
+        // What fails is tried again.
+        let tend = async |it| tokio::time::timeout(PATIENCE, cluster.tend(it, &before, &late)).await;
+        let tending: Vec<_> = leading.iter().filter(needs_care).map(|it| tend(it)).collect();
+        stream::iter(tending).buffer_unordered(PARALLEL).count().await;
+        cluster.leave_if_full(&leading).await;
+        cluster.balance(&leading).await;
         drop(cluster);
         tokio::time::sleep(LOOK).await;
     }
@@ -61,22 +82,36 @@ pub(super) async fn maintain(cluster: Weak<Cluster>) {
 impl Cluster {
     /// Applies a change to all groups, by way of their leaders. Returns the first error.
     pub async fn change(&self, change: &Change) -> io::Result<()> {
-        if self.orderer.is_some() && !matches!(change, Change::Transfer { .. }) {
-            return self.change_list(change).await;
+        match change {
+            Change::Transfer { id } if *id == self.identity.id => self.keep_leading(),
+            Change::Transfer { id } => {
+                let member = self.others().remove(id).ok_or(io::ErrorKind::NotFound)?;
+                self.ask(&member, "/peer/keep").await;
+            }
+            _ if self.orderer.is_some() => return self.change_list(change).await,
+            _ => {}
         }
-        let mut changed = Ok(());
-        for (space, group) in self.all() {
-            let one = match self.leader(&space) {
-                Leader::Here => apply(&*group, change).await,
-                Leader::There(leader) => {
-                    let change = serde_json::to_vec(change)?;
-                    self.peers.post(&leader, &format!("/peer/change/{space}"), change).await.map(drop)
-                }
-                Leader::Unknown => Err(io::Error::other(format!("space `{space}` has no leader"))),
-            };
-            changed = changed.and(one);
-        }
-        changed
+        let each: Vec<_> =
+            self.all().into_iter().map(|(space, group)| self.change_group(space, group, change)).collect();
+        stream::iter(each).buffer_unordered(PARALLEL).fold(Ok(()), async |all, one| all.and(one)).await
+    }
+
+    /// A leadership may just be moving, so a failure is tried again once.
+    async fn change_group(&self, space: String, group: Arc<dyn Group>, change: &Change) -> io::Result<()> {
+        let attempt = async || match self.leader(&space) {
+            Leader::Here => apply(&*group, change).await,
+            Leader::There(leader) => {
+                let (path, change) = (format!("/peer/change/{space}"), serde_json::to_vec(change)?);
+                self.peers.post(&leader, &path, change).await.map(drop)
+            }
+            Leader::Unknown => Err(io::Error::other(format!(
+                "space `{space}` has no leader; if its majority is lost for good, run `synod cluster recover`"
+            ))),
+        };
+        let before = group.status().leader;
+        let Err(error) = attempt().await else { return Ok(()) };
+        tokio::time::sleep(self.contacts.timing.election()).await;
+        if group.status().leader == before { Err(error) } else { attempt().await }
     }
 
     /// An orderer has one list for all spaces, which needs no leader and no majority.
@@ -84,8 +119,7 @@ impl Cluster {
         let (_, group) = self.all().pop().ok_or(io::ErrorKind::NotConnected)?;
         let Change::Remove { id } = change else { return apply(&*group, change).await };
         let left: Vec<_> = group.status().members.into_iter().filter(|member| member.id != *id).collect();
-        if !left.is_empty() && !left.iter().any(|member| member.votes && self.silence(member.id) < HAND_OVER)
-        {
+        if !left.is_empty() && !left.iter().any(|member| member.votes && self.silence(member.id) < HEARD) {
             let why = "no other machine that can lead answers; first start one, or remove the others";
             return Err(io::Error::other(format!("member {id} is still needed: {why}")));
         }
@@ -98,75 +132,73 @@ impl Cluster {
         apply(&*group, &serde_json::from_slice(change)?).await
     }
 
-    /// Lets new members vote that have caught up, or records that they are keepers.
-    async fn promote(&self) {
-        for (name, group) in self.all().into_iter().filter(|(_, group)| group.leads().is_some()) {
-            let Status { members, entries, .. } = group.status();
-            let ready = |member: &&MemberStatus| {
-                !member.votes
-                    && !member.member.is_keeper
-                    && member.entries.is_some_and(|has| has > 0 && has + NEAR >= entries)
-                    && member.heard_ms.is_some_and(|ms| ms < 1_000)
-            };
-            let Some(MemberStatus { id, member, .. }) = members.iter().find(ready) else { continue };
-            let about = self.about(member, &name).await;
-            // It is tried again if it fails.
-            if about["keeper"] == true {
-                let _ = describe(&*group, *id, |member| member.is_keeper = true).await;
-            } else if !about.is_null() {
-                let _ = group.promote(*id).await;
+    /// Makes one change to a group that this node leads. `changing` had a change of voters at the last look, too.
+    async fn tend(
+        &self,
+        Leading { name, group, status }: &Leading,
+        changing: &BTreeSet<String>,
+        late: &BTreeMap<String, (u64, Member)>,
+    ) -> io::Result<()> {
+        // The leader that began it has died.
+        if status.is_changing {
+            return if changing.contains(name) { group.finish_change().await } else { Ok(()) };
+        }
+        let facts = self.facts();
+        if let Some(moved) = status.members.iter().find(|one| facts.locate(&one.member) != one.member) {
+            return group.describe(moved.id, facts.locate(&moved.member)).await;
+        }
+        if let Some((id, member)) = late.get(name) {
+            return group.learn(*id, member.clone()).await;
+        }
+        let has_caught_up = |one: &&MemberStatus| {
+            let is_near = one
+                .entries
+                .is_some_and(|has| has > 0 && (has + NEAR >= status.entries || one.lag_ms < 1_000));
+            !one.votes && !one.member.is_keeper && is_near && one.heard_ms.is_some_and(|ms| ms < 1_000)
+        };
+        let Some(MemberStatus { id, member, .. }) = status.members.iter().find(has_caught_up) else {
+            return Ok(());
+        };
+        match self.about(member, name).await {
+            about if about["keeper"] == true => {
+                describe(&**group, *id, |member| member.is_keeper = true).await
             }
+            about if about.is_null() => Ok(()),
+            _ => group.promote(*id).await,
         }
     }
 
-    /// Ends changes of voters whose leader died in the middle: those that were `changing` at the last look, too. Returns the others.
-    async fn finish_changes(&self, changing: BTreeSet<String>) -> BTreeSet<String> {
-        let mut left = BTreeSet::new();
-        for (name, group) in self.all() {
-            if group.leads().is_none() || !group.status().is_changing {
-                continue;
-            }
-            // It is tried again if it fails.
-            if !changing.contains(&name) || group.finish_change().await.is_err() {
-                left.insert(name);
-            }
-        }
-        left
-    }
-
-    /// Adds keepers to new spaces, and members to spaces that were created while they joined.
-    async fn add_missing(&self) {
-        let settled = self.members().filter(|one| one.votes || one.member.is_keeper);
-        let settled: BTreeMap<u64, Member> = settled.map(|one| (one.id, one.member)).collect();
-        let all = self.all();
-        let mut late = Vec::new();
-        {
-            let mut missing = locked(&self.missing);
-            let known = std::mem::take(&mut *missing);
-            for (name, group) in all.iter().filter(|(_, group)| group.leads().is_some()) {
-                let own = group.status().members;
-                for (id, member) in settled.iter().filter(|(id, _)| !own.iter().any(|own| own.id == **id)) {
-                    let place = (name.clone(), *id);
-                    let since = known.get(&place).copied().unwrap_or_else(Instant::now);
-                    missing.insert(place, since);
-                    if since.elapsed() > MISSING {
-                        late.push((group.clone(), *id, member.clone()));
-                    }
+    /// For each group, a member to add: a keeper to a new space, or a member to a space that was created while it joined.
+    async fn find_missing(
+        &self,
+        leading: &[Leading],
+        since: &mut BTreeMap<(String, u64), Instant>,
+    ) -> BTreeMap<String, (u64, Member)> {
+        let (known, members) = (std::mem::take(since), self.directory());
+        let (mut late, mut settled) = (BTreeMap::new(), BTreeMap::new());
+        for Leading { name, status, .. } in leading {
+            for (id, member) in
+                members.iter().filter(|(id, _)| !status.members.iter().any(|own| own.id == **id))
+            {
+                let place = (name.clone(), *id);
+                let first = known.get(&place).copied().unwrap_or_else(Instant::now);
+                since.insert(place, first);
+                if first.elapsed() > MISSING && !settled.contains_key(id) {
+                    // This node may have an old view of the groups that it does not lead.
+                    settled.insert(*id, self.is_settled(*id).await);
+                }
+                if first.elapsed() > MISSING && settled[id] {
+                    late.insert(name.clone(), (*id, member.clone()));
                 }
             }
         }
-        for (group, id, member) in late {
-            // This node may have an old view of the groups that it does not lead.
-            if self.is_settled(id).await {
-                // It is tried again if it fails.
-                let _ = group.learn(id, member).await;
-            }
-        }
+        late
     }
 
     /// Whether a leader confirms that a member votes in its group, or is a keeper.
     async fn is_settled(&self, id: u64) -> bool {
-        for (name, group) in self.all() {
+        let has = |group: &dyn Group| group.status().members.iter().any(|one| one.id == id);
+        for (name, group) in self.all().into_iter().filter(|(_, group)| has(&**group)) {
             let is_settled = match self.leader(&name) {
                 Leader::Here => group
                     .status()
@@ -186,41 +218,6 @@ impl Cluster {
         }
         false
     }
-
-    /// Lets other members lead the spaces for which this node has no room on its disk.
-    async fn leave_if_full(&self) {
-        for (name, group) in self.all().into_iter().filter(|(_, group)| group.is_cramped()) {
-            // There may be room again.
-            group.nudge();
-            if group.leads().is_none() {
-                continue;
-            }
-            for next in successors(&*group) {
-                if self.about(&next.member, &name).await["full"] == false {
-                    // It is tried again if it fails.
-                    let _ = group.transfer(next.id).await;
-                    break;
-                }
-            }
-        }
-    }
-
-    /// Before a stop: gives the leadership of all groups to other members, so that callers wait less.
-    pub fn hand_over(&self) {
-        let led: Vec<_> =
-            self.all().into_iter().map(|(_, group)| group).filter(|group| group.leads().is_some()).collect();
-        let _ = self.wait(async move {
-            let all = led.into_iter().map(|group| async move {
-                let Some(next) = successors(&*group).into_iter().next() else { return };
-                let _ = group.transfer(next.id).await;
-                let status = group.status();
-                while group.status().leader == Some(status.id) {
-                    tokio::time::sleep(Duration::from_millis(5)).await;
-                }
-            });
-            let _ = tokio::time::timeout(HAND_OVER, futures_util::future::join_all(all)).await;
-        });
-    }
 }
 
 async fn apply(group: &dyn Group, change: &Change) -> io::Result<()> {
@@ -237,7 +234,7 @@ async fn apply(group: &dyn Group, change: &Change) -> io::Result<()> {
             let begun = Instant::now();
             // A new leader has not heard from any member yet.
             while !can_spare(&group.status(), *id) {
-                if begun.elapsed() > HAND_OVER {
+                if begun.elapsed() > HEARD {
                     let why = "too few of the other machines answer to go on without it; first start them, or remove those that are lost";
                     return Err(io::Error::other(format!("member {id} is still needed: {why}")));
                 }
@@ -250,12 +247,12 @@ async fn apply(group: &dyn Group, change: &Change) -> io::Result<()> {
         Change::Transfer { id } => {
             let begun = Instant::now();
             // A member that lacks an entry refuses, and is asked again.
-            while group.status().leader != Some(*id) {
-                if begun.elapsed() > HAND_OVER * 2 {
+            while group.status().elected != Some(*id) {
+                if begun.elapsed() > PATIENCE {
                     return Err(io::Error::other(format!("member {id} did not take over; it may be behind")));
                 }
                 group.transfer(*id).await?;
-                tokio::time::sleep(Duration::from_millis(200)).await;
+                tokio::time::sleep(Duration::from_millis(50)).await;
             }
             Ok(())
         }
@@ -277,13 +274,4 @@ fn can_spare(leader: &Status, id: u64) -> bool {
     let heard =
         |member: &MemberStatus| member.id == leader.id || member.heard_ms.is_some_and(|ms| ms < 1_000);
     left.is_empty() || left.iter().filter(|member| heard(member)).count() * 2 > left.len()
-}
-
-/// The members that could lead instead of this one, those with the most entries first.
-fn successors(group: &dyn Group) -> Vec<MemberStatus> {
-    let heard = |member: &MemberStatus| member.votes && member.heard_ms.is_some_and(|ms| ms < 500);
-    let Status { id, members, .. } = group.status();
-    let mut others: Vec<_> = members.into_iter().filter(heard).filter(|member| member.id != id).collect();
-    others.sort_by_key(|member| std::cmp::Reverse(member.entries));
-    others
 }

@@ -5,7 +5,7 @@
 
 use super::copying::Remote;
 use super::join::{FOLDER, candidate, move_in};
-use super::{Identity, Peers};
+use super::{Addresses, Identity, Peers, offline};
 use crate::node::copy::hold;
 use crate::node::{Config, Seal};
 use std::fs;
@@ -34,6 +34,9 @@ pub trait Orderer: Send + Sync {
     /// `None` means that it is the first, which keeps its own data.
     fn register(&self, id: u64, member: Member, only_first: bool) -> io::Result<Option<Vec<Member>>>;
 
+    /// Removes what the system keeps of a space that all members have deleted.
+    fn delete(&self, space: &str) -> io::Result<()>;
+
     /// Starts this member of a space, without waiting for the system.
     fn start(&self, start: Start<'_>) -> io::Result<Arc<dyn Group>>;
 }
@@ -56,17 +59,23 @@ pub struct Start<'a> {
 
 /// Makes a data directory a member, unless it is one: the first keeps its data, and later ones copy from a member.
 ///
-/// A new member needs the `address` at which the others reach it. `progress` gets the bytes copied so far and the total.
+/// A new member needs the `addresses` at which the others reach it. `progress` gets the bytes copied so far and the total.
 /// If it fails, call it again: it continues.
 pub fn enter(
     config: &Config,
     orderer: &dyn Orderer,
-    address: Option<&str>,
+    addresses: Option<&Addresses>,
     mut progress: impl FnMut(u64, u64),
 ) -> io::Result<()> {
     let (data, dir) = (&*config.data, config.data.join(FOLDER));
     let refused = |why: &str| Err(io::Error::new(io::ErrorKind::InvalidInput, why));
     fs::create_dir_all(data)?;
+    let moves = |identity: Identity| addresses.filter(|_| identity.log.is_some());
+    match Identity::read(data)? {
+        Some(identity) => moves(identity).map_or(Ok(()), |addresses| offline::relocate(data, addresses))?,
+        None if dir.exists() => {}
+        None => offline::prepare(data)?,
+    }
     let _held = hold(data).map_err(io::Error::other)?;
     if let Some(mut identity) = Identity::read(data)? {
         if identity.log.is_none() {
@@ -77,31 +86,21 @@ pub fn enter(
                 "NATS does not list this node as a member: it was removed, --log names another cluster, or NATS has lost its data; to run alone with this data, run `synod cluster leave --removed`",
             );
         }
-        if address.is_some_and(|address| address != identity.address) {
-            return refused(&format!(
-                "this member has the address {}; to change it, remove the member and start with an empty directory",
-                identity.address
-            ));
-        }
         if identity.log.replace(orderer.settings()) != identity.log {
             identity.write(data)?;
         }
         return if dir.exists() { move_in(&dir, data) } else { Ok(()) };
     }
-    let Some(address) = address else {
+    let Some(addresses) = addresses else {
         return refused(
             "a new member needs an address at which the others reach it; add --address HOST:7172",
         );
     };
     // A member with a wrong address could not be reached, and only a member can remove it.
-    if let Err(error) = std::net::TcpListener::bind(address) {
-        return refused(&format!(
-            "cannot listen at {address} ({error}); give a free --address of this machine"
-        ));
-    }
+    addresses.check()?;
     let has_data = data.join("spaces").read_dir().is_ok_and(|mut spaces| spaces.next().is_some());
     fs::create_dir_all(&dir)?;
-    let mut identity = candidate(&dir, address, config.keeper)?;
+    let mut identity = candidate(&dir, addresses, config.keeper)?;
     identity.log = Some(orderer.settings());
     let member = Member { is_keeper: config.keeper, ..identity.member() };
     match orderer.register(identity.id, member, has_data)? {

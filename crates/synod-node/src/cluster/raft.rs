@@ -1,7 +1,9 @@
 //! Starts the Raft group of a space from its journal.
 
+use super::groups::Writing;
 use super::{Cluster, Opening};
 use crate::node::{StartError, salvage};
+use crate::task::Work;
 use std::io;
 use std::sync::Arc;
 use synod_raft::{Engine, Group, Journal, Options};
@@ -14,18 +16,17 @@ impl Cluster {
         options: Options,
         given: Option<Vec<u8>>,
         founder: bool,
-    ) -> Result<Arc<dyn Group>, StartError> {
+    ) -> Result<(Arc<dyn Group>, Writing), StartError> {
         let failed = |error| StartError::io("start", dir.join("journal"))(error);
         let fault = |fault| StartError::Fold { space: name.to_owned(), what: salvage::in_journal(&fault) };
         let (journal, writer) =
             Journal::open(logs.open(&dir.join("journal")).map_err(fault)?, wake).map_err(fault)?;
         let (space, on_fault) = (name.to_owned(), on_fatal.clone());
-        let write = move || {
-            if let Err(fault) = writer.run() {
+        let writing = self.runtime.spawn(Box::pin(async move {
+            if let Err(fault) = writer.run().await {
                 on_fault(&format!("space `{space}`: {fault}"));
             }
-        };
-        crate::task::thread("journal", Box::new(write)).map_err(failed)?;
+        }) as Work);
         let is_new = journal.is_empty();
         // A copy of the space, whose place the journal does not know yet.
         let given = given.filter(|given| !journal.has(given));
@@ -65,6 +66,6 @@ impl Cluster {
                 ));
             }
         });
-        Ok(engine)
+        Ok((engine, Some(writing)))
     }
 }

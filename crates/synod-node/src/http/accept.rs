@@ -5,12 +5,14 @@
 //! | Redis | the loop of its space |
 //! | HTTP without TLS, to a single node with one loop | that loop, once the connection is busy and until its first request that is not plain |
 //! | other HTTP, and everything with `io_threads` | those of the server |
-//! | of another member | those of the cluster |
+//! | messages of another member | those of the cluster, which do nothing else: no request delays a heartbeat |
+//! | requests that another member passes on | those of the server |
 
 use super::pace::{Pace, Paced, Phase};
 use super::peer::Via;
 use super::plain::Left;
 use super::{Server, answer, problem};
+use crate::cluster::peers::{GREETING, LINK, TUNNEL, fingerprint};
 use crate::line::{Line, line};
 use crate::task::{Work, spawn};
 use bytes::BytesMut;
@@ -34,8 +36,8 @@ pub(super) enum Port {
     Http,
     /// The Redis protocol, for this space.
     Redis(Arc<str>),
-    /// Other members of the cluster. They have their own permits, so that clients cannot shut them out.
-    Members(TlsAcceptor, Arc<Semaphore>),
+    /// Other members of the cluster. They have their own permits, so that clients cannot shut them out. With the runtime of the server.
+    Members(TlsAcceptor, Arc<Semaphore>, Handle),
 }
 
 /// An accepted connection that no runtime has yet. It counts until its permit is dropped.
@@ -63,7 +65,7 @@ impl Server {
                 tokio::time::sleep(Duration::from_millis(20)).await;
                 continue;
             };
-            let room = if let Port::Members(_, own) = port { own } else { &self.room };
+            let room = if let Port::Members(_, own, _) = port { own } else { &self.room };
             let Ok(permit) = room.clone().try_acquire_owned() else {
                 self.counts.turned_away.fetch_add(1, Relaxed);
                 // An error over TLS would cost a handshake, which is too expensive under overload.
@@ -84,10 +86,10 @@ impl Server {
         let (here, peer) = (Handle::current(), accepted.peer);
         let takes_plain = self.uses_loops && self.tls.is_none() && self.node.cluster().is_none();
         match (port, self.node.runtime(None).filter(|_| takes_plain)) {
-            (Port::Members(acceptor, _), _) => {
-                let acceptor = acceptor.clone();
+            (Port::Members(acceptor, _, requests), _) => {
+                let (acceptor, requests) = (acceptor.clone(), requests.clone());
                 self.start(&here, accepted, move |server, socket, pace| {
-                    Box::pin(server.member(acceptor, socket, peer, pace))
+                    Box::pin(server.member(acceptor, requests, socket, peer, pace))
                 });
             }
             (Port::Redis(space), _) => {
@@ -173,20 +175,36 @@ impl Server {
     async fn member(
         self: Arc<Self>,
         acceptor: TlsAcceptor,
+        requests: Handle,
         socket: TcpStream,
         peer: SocketAddr,
         pace: Arc<Pace>,
     ) {
         pace.enter(Phase::Head);
         let Ok(stream) = acceptor.accept(Paced::new(socket, pace.clone())).await else { return };
-        let shown = stream.get_ref().1.peer_certificates().and_then(<[_]>::first);
-        let certificate = shown.map(|shown| *blake3::hash(shown).as_bytes());
-        if stream.get_ref().1.alpn_protocol().is_none() {
-            pace.enter(Phase::Idle);
-            self.hyper(line(stream), peer, Via::Members(certificate), pace).await;
-        } else if self.node.cluster().zip(certificate).is_some_and(|(cluster, shown)| cluster.knows(&shown)) {
-            self.redis_of_member(Box::pin(stream), peer, &pace).await;
-        }
+        let protocol = stream.get_ref().1.alpn_protocol().map(<[u8]>::to_vec);
+        let (shown, Some(cluster)) = (fingerprint(stream.get_ref().1), self.node.cluster().cloned()) else {
+            return;
+        };
+        let served: Work = match (protocol.as_deref(), shown) {
+            (Some(LINK), Some(shown)) => {
+                pace.enter(Phase::Open);
+                return self.link(Box::pin(stream), shown).await;
+            }
+            (Some(GREETING), Some(shown)) => return drop(cluster.welcome(Box::pin(stream), shown).await),
+            (Some(TUNNEL), Some(shown)) if cluster.knows(&shown) => {
+                Box::pin(async move { _ = self.redis_of_member(Box::pin(stream), peer, &pace).await })
+            }
+            (Some(_), _) => return,
+            (None, _) => {
+                pace.enter(Phase::Idle);
+                Box::pin(self.hyper(line(stream), peer, Via::Members(shown), pace))
+            }
+        };
+        // It ends with this task.
+        let mut task = tokio::task::JoinSet::new();
+        task.spawn_on(served, &requests);
+        task.join_next().await;
     }
 
     async fn hyper(self: Arc<Self>, line: Line, peer: SocketAddr, via: Via, pace: Arc<Pace>) {

@@ -45,9 +45,9 @@ impl Server {
         let mut compared = BTreeMap::new();
         loop {
             tokio::time::sleep(LOOK).await;
-            for space in self.node.spaces() {
-                let since = compared.entry(space.clone()).or_insert(0);
-                *since = self.compare_space(cluster, &space, *since).await;
+            for handle in self.node.handles() {
+                let since = compared.entry(handle.number()).or_insert(0);
+                *since = self.compare_space(cluster, handle.space(), *since).await;
             }
         }
     }

@@ -163,7 +163,8 @@ impl Server {
                     let why = "the audit log names callers of every space, so only an admin of all spaces may read it; ask such a person";
                     return Err(Problem::of("denied", why));
                 }
-                Ok(health::text(self.audit.read()))
+                let read = self.audit.reader();
+                Ok(health::text(blocking(read).await.unwrap_or_default()))
             }
             Route::Cluster => {
                 let token = self.authenticate(&parts.headers)?;
@@ -172,6 +173,11 @@ impl Server {
                     self.change_members(&token, &body).await?;
                 }
                 Ok(to_wire::json(Body::full(self.members().await)))
+            }
+            Route::DeleteSpace => {
+                let token = self.authenticate(&parts.headers)?;
+                let body = self.body(&parts.headers, incoming, announced, pace).await?;
+                Ok(to_wire::json(Body::full(Box::pin(self.delete_space(&token, &body)).await?)))
             }
             Route::Console(name) => {
                 // Signing in needs no token, so only a small body is read.
@@ -196,7 +202,7 @@ impl Server {
             let handle = self.node.handle(space);
             token.is_some_and(|token| handle.is_ok_and(|handle| handle.principal(&token).is_some()))
         };
-        self.node.status().seen(token == Some(self.owner), reads)
+        self.node.status().seen(token == Some(self.node.owner()), reads)
     }
 
     /// When the certificate expires, if there is one.
@@ -225,7 +231,7 @@ impl Server {
             Ok(handle) => return Ok(handle),
             Err(fault) => fault,
         };
-        let begins = may_begin && *token == self.owner;
+        let begins = may_begin && *token == self.node.owner();
         if !begins || !matches!(fault, Fault::NoSpace(_)) {
             // Callers without a token must not find out which spaces exist. The tokens of a space that is not served cannot be checked.
             if !matches!(fault, Fault::Unavailable(_)) {
@@ -249,7 +255,7 @@ impl Server {
     /// Checks that the token is valid in some space.
     fn check_token(&self, token: &[u8; 32]) -> Result<(), No> {
         let knows = |handle: &Handle| handle.principal(token).is_some();
-        let is_valid = *token == self.owner || self.node.handles().iter().any(knows);
+        let is_valid = *token == self.node.owner() || self.node.handles().iter().any(knows);
         if is_valid { Ok(()) } else { Err(guard::unauthenticated()) }
     }
 

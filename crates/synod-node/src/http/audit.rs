@@ -112,11 +112,13 @@ impl Audit {
         }
     }
 
-    /// All lines, oldest first.
-    pub fn read(&self) -> String {
-        let text = |path: &Path| {
-            std::fs::read(path).map_or(String::new(), |text| String::from_utf8_lossy(&text).into_owned())
-        };
-        text(&self.previous()) + &text(&self.path)
+    /// Returns work that reads all lines, oldest first. It blocks.
+    pub fn reader(&self) -> impl FnOnce() -> String + use<> {
+        let paths = [self.previous(), self.path.clone()];
+        move || {
+            paths
+                .map(|path| String::from_utf8_lossy(&std::fs::read(path).unwrap_or_default()).into_owned())
+                .concat()
+        }
     }
 }

@@ -13,6 +13,7 @@ use super::problem::{No, Problem, invalid};
 use super::{Server, to_wire};
 use crate::node::copy;
 use crate::task::blocking;
+use futures_util::{StreamExt as _, stream};
 use hyper::Response;
 use hyper::header::{CONTENT_TYPE, HeaderValue};
 use hyper::http::request::Parts;
@@ -24,6 +25,9 @@ use tokio::time::Instant;
 
 /// The maximum total delay of a redaction.
 const HOLD_MAX: Duration = Duration::from_secs(5);
+
+/// How many spaces ask their leaders at the same time.
+const PARALLEL: usize = 32;
 
 /// Until when redactions wait for a backup to finish.
 static HELD: LazyLock<watch::Sender<Instant>> = LazyLock::new(|| watch::Sender::new(Instant::now()));
@@ -70,6 +74,24 @@ impl Server {
         self.copy_of(&options, true).await
     }
 
+    /// Waits until this member of a cluster has everything that was acknowledged. Returns the spaces for which it cannot tell.
+    async fn unconfirmed(&self, only: Option<&str>) -> Vec<String> {
+        let Some(cluster) = self.node.cluster() else { return Vec::new() };
+        let spaces = self.node.spaces().into_iter().filter(|space| only.is_none_or(|only| only == space));
+        let check = async |space: String| self.keep_up(cluster, &space).await.err().map(|_| space);
+        let checks: Vec<_> = spaces.map(check).collect();
+        let mut checked = stream::iter(checks).buffered(PARALLEL);
+        let mut late = Vec::new();
+        while let Some(space) = checked.next().await {
+            late.extend(space);
+            // Without a majority, every other space would wait just as long.
+            if late.len() == PARALLEL {
+                return self.node.spaces();
+            }
+        }
+        late
+    }
+
     /// The same for a caller that may make a copy. Members fetch the parts of artefacts later, and only their own.
     pub(super) async fn copy_of(
         &self,
@@ -85,8 +107,9 @@ impl Server {
         let node = self.node.clone();
         let Some(path) = options.word("path") else {
             let only = options.word("space");
+            let unconfirmed = if with_parts { self.unconfirmed(only.as_deref()).await } else { Vec::new() };
             let listed = blocking(move || copy::list(&node, only.as_deref(), with_parts)).await;
-            let list = listed.ok_or_else(unreadable)??;
+            let list = copy::List { unconfirmed, ..listed.ok_or_else(unreadable)?? };
             let text = serde_json::to_string(&list).map_err(|_| unreadable())?;
             return Ok(to_wire::json(Body::full(text)));
         };

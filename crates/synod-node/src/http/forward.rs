@@ -51,9 +51,11 @@ fn space<'r>(route: &'r Route<'_>) -> Option<&'r Cow<'r, str>> {
 
 /// Resolves when this member no longer leads the space.
 pub(super) async fn replaced(cluster: &Cluster, space: &str, member: &Member) {
+    let certificate = |member: &Member| cluster.facts().locate(member).certificate;
+    let is_same = |leader: &Member| certificate(leader) == certificate(member);
     // Without the space, this node does not know its leader.
     while cluster.group(space).is_none()
-        || matches!(cluster.leader(space), Leader::There(leader) if leader == *member)
+        || matches!(cluster.leader(space), Leader::There(leader) if is_same(&leader))
     {
         tokio::time::sleep(SLOW_LOOK).await;
     }
@@ -115,6 +117,8 @@ impl Server {
                 Leader::Unknown if since.elapsed() > PATIENCE => {
                     return Err(unavailable(cluster.leaderless(space)));
                 }
+                // It was deleted.
+                Leader::Unknown if cluster.group(space).is_none() => return Ok(None),
                 Leader::Unknown => tokio::time::sleep(LOOK).await,
             }
         }
@@ -122,14 +126,16 @@ impl Server {
 
     /// The leader of a space that this node does not have yet. `None` if no other member answers that it has the space.
     ///
-    /// A keeper cannot create the space, so it names a voter that can.
+    /// A keeper cannot create the space, and older members could not read what this node writes; so these nodes name a voter that can create it.
     async fn find(&self, cluster: &Cluster, space: &str) -> Option<Member> {
-        let others = cluster.others();
-        let asked = others.values().map(|other| cluster.about(&other.member, space));
-        let said = futures_util::future::join_all(asked).await;
-        let leader = said.into_iter().find_map(|status| others.get(&status["leader"].as_u64()?));
-        let voters = others.values().filter(|other| other.votes && cluster.is_keeper());
-        leader.or_else(|| voters.min_by_key(|voter| cluster.silence(voter.id))).map(|one| one.member.clone())
+        if let Some(leader) = cluster.find_leader(space).await {
+            return Some(leader);
+        }
+        let is_keeper = cluster.is_keeper();
+        let mut others = cluster.others();
+        others.retain(|id, _| !cluster.lacks(space) && (is_keeper || cluster.contacts.of(*id).is_older));
+        others.retain(|id, _| cluster.members().any(|one| one.id == *id && one.votes));
+        others.into_iter().min_by_key(|(id, _)| cluster.silence(*id)).map(|(_, member)| member)
     }
 
     /// Opens a space that only absent members have. With Raft, such a space has no majority.
@@ -144,7 +150,7 @@ impl Server {
     }
 
     /// Waits until this node has folded everything that was acknowledged before.
-    async fn keep_up(&self, cluster: &Cluster, space: &str) -> Result<(), No> {
+    pub(super) async fn keep_up(&self, cluster: &Cluster, space: &str) -> Result<(), No> {
         let (since, mut reached) = (Instant::now(), None);
         while since.elapsed() < PATIENCE {
             let Some(group) = cluster.group(space) else { break };

@@ -128,7 +128,7 @@ async fn pass_on(
     io: &mut Io,
     pace: &Pace,
 ) -> std::io::Result<()> {
-    let mut other = cluster.peers.tunnel(leader).await?;
+    let mut other = cluster.peers.open(leader, crate::cluster::peers::TUNNEL).await?;
     other.write_all(&[&[space.len() as u8], space.as_bytes()].concat()).await?;
     pace.enter(Phase::Open);
     tokio::select! {

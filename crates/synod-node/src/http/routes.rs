@@ -66,6 +66,8 @@ pub enum Route<'p> {
     Audit,
     /// The members of the cluster.
     Cluster,
+    /// Deletes a space.
+    DeleteSpace,
     /// A file or a call of the web console.
     Console(&'p str),
     /// The start page.
@@ -105,6 +107,7 @@ pub fn find<'p>(method: &Method, path: &'p str) -> Result<Route<'p>, No> {
         "/copy" => (READ, Route::Copy),
         "/audit" => (READ, Route::Audit),
         "/cluster" => ("GET, HEAD, POST", Route::Cluster),
+        "/spaces/delete" => ("POST", Route::DeleteSpace),
         "/mcp" => ("POST, GET, DELETE", Route::Mcp),
         _ => match path.strip_prefix("/console/") {
             Some(name) => ("GET, HEAD, POST", Route::Console(name)),

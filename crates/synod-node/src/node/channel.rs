@@ -35,7 +35,11 @@ pub(super) enum Message {
     Log(u32, LogWork),
     /// Adopt this space.
     Open(Box<Space>),
-    /// Read the clock again, for tests that control it.
+    /// Close this space.
+    Close(u32),
+    /// The sequencer of this space has news.
+    Wake(u32),
+    /// Look at all spaces, and read the clock again.
     Nudge,
     /// Finish current work, close every log and end.
     Stop,

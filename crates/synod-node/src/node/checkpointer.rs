@@ -37,6 +37,8 @@ pub(super) enum Order {
     Erase(Rewriting, Erasure),
     /// Other work that rewrites the log, which only one thread may do.
     Rewrite(Box<dyn FnOnce() + Send>),
+    /// End all work on a space that is deleted, and then drop the sender.
+    Forget(String, std::sync::mpsc::Sender<()>),
 }
 
 /// A checkpoint to be made.
@@ -132,6 +134,11 @@ impl Checkpointer {
                 self.fresh = true;
             }
             Order::Rewrite(work) => work(),
+            Order::Forget(space, _done) => {
+                self.erasing.remove(&space);
+                self.compactors.remove(&space);
+                self.looked.remove(&space);
+            }
             Order::Checkpoint(job) => {
                 let (space, channel) = (job.shared.name.clone(), job.channel.clone());
                 self.compactors.remove(&space);

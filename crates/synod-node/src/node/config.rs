@@ -8,6 +8,9 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
+/// Prints a line for operators.
+pub type Say = Arc<dyn Fn(&str) + Send + Sync>;
+
 /// Configuration of a node. Limits of spaces are replicated settings and not listed here.
 #[derive(Clone)]
 pub struct Config {
@@ -35,6 +38,12 @@ pub struct Config {
     pub repair_after: Duration,
     /// In a cluster: leave the parts of artefacts in the log, so that a benchmark can compare. Default: no.
     pub parts_in_log: bool,
+    /// In a cluster: the intervals of heartbeats and elections.
+    pub timing: cluster::Timing,
+    /// In a cluster: the addresses and the secret with which machines join by themselves. Default: none.
+    pub bootstrap: Option<cluster::Bootstrap>,
+    /// In a cluster: gets a line for each change of leaders, members and health. Default: nothing.
+    pub say: Say,
     /// The log implementation. Default: local disk.
     pub logs: Arc<dyn Logs>,
     /// Decides the order of entries instead of this node or its cluster. Default: none.
@@ -65,6 +74,9 @@ impl Config {
             keeper: false,
             parts_in_log: false,
             repair_after: Duration::from_secs(300),
+            timing: cluster::Timing::default(),
+            bootstrap: None,
+            say: Arc::new(|_| {}),
             logs: Arc::new(logs::Disk::default()),
             sequencer: None,
             orderer: None,

@@ -23,6 +23,7 @@ mod still;
 
 pub use files::{Listed, of_part};
 pub use folder::{Folder, Kept, Manifest};
+pub(crate) use restore::note_recovery;
 pub use restore::{Restored, restore, restored};
 pub use still::Still;
 
@@ -81,6 +82,9 @@ pub struct List {
     pub redacting: u64,
     /// Changes with every redaction: a copy made before a redaction must be made again.
     pub redacted: u64,
+    /// Spaces that may lack acknowledged writes, because this member of a cluster is stopped or has no contact to their leaders.
+    #[serde(default)]
+    pub unconfirmed: Vec<String>,
 }
 
 impl List {
@@ -140,7 +144,9 @@ pub fn hold(data: &std::path::Path) -> Result<std::fs::File, StartError> {
 pub fn list(node: &Node, only: Option<&str>, with_parts: bool) -> Result<List, Fault> {
     let mut list = List { life: LIFE.clone(), taken: now(), ..List::default() };
     // A copy without a space that is not served could replace one that contains it, so this is an error.
-    let not_served: Vec<String> = node.not_served().map(|(name, _)| name.to_owned()).collect();
+    let lacking = node.cluster().into_iter().flat_map(|cluster| cluster.lacking());
+    let not_served: Vec<String> =
+        node.not_served().into_iter().map(|(name, _)| name).chain(lacking).collect();
     let wanted = |name: &String| only.is_none_or(|only| only == name);
     for name in not_served.into_iter().chain(node.spaces()).filter(wanted) {
         let handle = node.handle(&name)?;

@@ -230,6 +230,25 @@ impl Handle {
         self.channel.flush_log(&self.shared);
     }
 
+    /// Gives the owner of the space the token with this hash.
+    pub(crate) fn set_owner(&self, token: [u8; 32]) -> Pending {
+        let spec = synod_core::catalogue::find("space", "repair").expect("the space has this command");
+        let request = super::repairs::new_owner(token);
+        self.submit(Submission {
+            request,
+            class: spec.class,
+            agent: String::new(),
+            key: None,
+            deadline: None,
+            spec,
+        })
+    }
+
+    /// Tells spaces with the same name apart, of which one was deleted.
+    pub(crate) fn number(&self) -> u32 {
+        self.channel.space
+    }
+
     /// Digests of all outcomes at the newest checkpoints, by index.
     pub(crate) fn marks(&self) -> BTreeMap<u64, String> {
         locked(&self.shared.marks).clone()

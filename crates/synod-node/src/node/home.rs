@@ -7,6 +7,7 @@
 //!   DATA/seal.key     the key that seals secrets, mode 0600; created with the first secret
 //!   DATA/node.json    the address of the running node
 //!   DATA/spaces/NAME/{log,trail,checkpoints,parts}/
+//!   DATA/deleted/     deleted spaces, until their files are overwritten
 //! ```
 //!
 //! Directories have mode 0700 and files 0600; a start corrects them.
@@ -14,11 +15,12 @@
 use super::{StartError, chance, repairs};
 use crate::files::{create_private_dir, found, write_durably};
 use crate::hex::hex;
+use crate::mutex::locked;
 use std::fs::{self, File, OpenOptions, Permissions};
 use std::io::{self, Read, Seek, Write};
 use std::os::unix::fs::{OpenOptionsExt, PermissionsExt};
 use std::path::{Path, PathBuf};
-use std::sync::OnceLock;
+use std::sync::{Mutex, OnceLock};
 
 /// The fixed length of `node.json` in bytes, without the newline.
 const ANNOUNCED: usize = 255;
@@ -28,6 +30,8 @@ const ANNOUNCED: usize = 255;
 pub(super) struct Home {
     dir: PathBuf,
     token: String,
+    /// The hash of the current token.
+    owner: Mutex<[u8; 32]>,
     /// The URL of the Redis port.
     pub redis: OnceLock<String>,
     /// Released when the process ends or the node is dropped.
@@ -47,17 +51,28 @@ impl Home {
         // In a repository the token must not be committed. If this file cannot be written, the directory is used anyway.
         let ignore = OpenOptions::new().write(true).create_new(true).mode(0o600).open(dir.join(".gitignore"));
         let _ = ignore.and_then(|mut file| file.write_all(b"*\n"));
-        Ok(Home { dir: dir.to_owned(), token, redis: OnceLock::new(), _lock: lock })
+        let owner = Mutex::new(*blake3::hash(token.as_bytes()).as_bytes());
+        Ok(Home { dir: dir.to_owned(), token, owner, redis: OnceLock::new(), _lock: lock })
     }
 
-    /// The owner's bearer token.
+    /// The owner's bearer token as of the start.
     pub fn token(&self) -> &str {
         &self.token
     }
 
     /// The BLAKE3 hash of the token's text, which is replicated.
     pub fn token_hash(&self) -> [u8; 32] {
-        *blake3::hash(self.token.as_bytes()).as_bytes()
+        *locked(&self.owner)
+    }
+
+    /// Replaces the token, unless it is the current one.
+    pub fn set_token(&self, token: &str) -> io::Result<()> {
+        let hash = *blake3::hash(token.as_bytes()).as_bytes();
+        if hash != self.token_hash() {
+            write_token(&self.dir, token)?;
+            *locked(&self.owner) = hash;
+        }
+        Ok(())
     }
 
     /// A space's directory.
@@ -197,8 +212,16 @@ fn no_token(path: &Path, how: &str) -> StartError {
     ))
 }
 
+pub(crate) fn new_token() -> io::Result<String> {
+    Ok(hex(&chance::bytes::<32>()?))
+}
+
+pub(crate) fn write_token(dir: &Path, token: &str) -> io::Result<()> {
+    write_durably(&dir.join("token"), &[token.as_bytes(), b"\n"], 0o600)
+}
+
 fn make_token(path: &Path) -> Result<String, StartError> {
-    let token = hex(&chance::bytes::<32>().map_err(StartError::io("read", "/dev/urandom"))?);
+    let token = new_token().map_err(StartError::io("read", "/dev/urandom"))?;
     write_durably(path, &[token.as_bytes(), b"\n"], 0o600).map_err(StartError::io("write", path))?;
     Ok(token)
 }
@@ -212,22 +235,28 @@ fn begun(dir: &Path) -> Result<Vec<PathBuf>, StartError> {
 
 /// Creates a new owner token, which every space adopts at the next start. Returns the process that is running on the directory, if any; it keeps the old token until it restarts.
 pub fn renew_token(dir: &Path) -> Result<Option<String>, StartError> {
-    let running = match lock(dir) {
-        Ok(_free) => None,
-        Err(StartError::Locked { holder, .. }) => Some(holder),
-        Err(error) => return Err(error),
-    };
+    match lock(dir) {
+        Ok(_held) => renew_token_held(dir).map(|()| None),
+        Err(StartError::Locked { holder, .. }) => next_token(dir).map(|()| Some(holder)),
+        Err(error) => Err(error),
+    }
+}
+
+/// The same for a directory that the caller has locked.
+pub(crate) fn renew_token_held(dir: &Path) -> Result<(), StartError> {
+    next_token(dir)?;
+    fs::rename(dir.join("token.next"), dir.join("token"))
+        .map_err(StartError::io("replace", dir.join("token")))
+}
+
+fn next_token(dir: &Path) -> Result<(), StartError> {
     let token = make_token(&dir.join("token.next"))?;
     let hash = *blake3::hash(token.as_bytes()).as_bytes();
     for space in begun(dir)? {
         repairs::add(&space, "the owner has a new token", Some(hash))
             .map_err(StartError::io("write", space))?;
     }
-    if running.is_none() {
-        fs::rename(dir.join("token.next"), dir.join("token"))
-            .map_err(StartError::io("replace", dir.join("token")))?;
-    }
-    Ok(running)
+    Ok(())
 }
 
 fn is_begun(space: &Path) -> bool {

@@ -44,7 +44,7 @@ impl Quorum {
 }
 
 /// An entry that every fold ignores.
-fn nothing() -> Vec<u8> {
+pub(crate) fn nothing() -> Vec<u8> {
     let header = Header {
         fold_version: FOLD_VERSION,
         writer: 0,

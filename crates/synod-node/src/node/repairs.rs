@@ -22,21 +22,48 @@ fn read(space: &Path) -> io::Result<String> {
 }
 
 /// Records a repair for the next start. If `token` is given, it becomes the owner's token; all other repairs have lost requests.
-pub(super) fn add(space: &Path, what: &str, token: Option<Digest>) -> io::Result<()> {
+pub(crate) fn add(space: &Path, what: &str, token: Option<Digest>) -> io::Result<()> {
     let line = json!({ "what": what, "token": token.map(|token| hex(&token)) });
+    append(space, &line)
+}
+
+/// Records that the next start revokes all principals but the owner.
+pub(crate) fn revoke_all(space: &Path) -> io::Result<()> {
+    append(space, &json!({ "revoke_all": true }))
+}
+
+fn append(space: &Path, line: &Value) -> io::Result<()> {
     write_durably(&file(space), &[read(space)?.as_bytes(), line.to_string().as_bytes(), b"\n"], 0o600)
 }
 
-/// The recorded repairs as requests.
-pub(super) fn waiting(space: &Path) -> io::Result<Vec<Request>> {
+/// Whether the next start has repairs to write.
+pub(crate) fn are_waiting(space: &Path) -> bool {
+    file(space).exists()
+}
+
+/// The request that gives the owner another token.
+pub(super) fn new_owner(token: Digest) -> Request {
+    own(&verbs::Command::Repair(verbs::Repair {
+        what: "the owner has a new token",
+        token: Some(token),
+        lost: false,
+    }))
+}
+
+/// The recorded repairs as requests. `principals` are those of the space, without its owner.
+pub(super) fn waiting(space: &Path, principals: &[Box<str>]) -> io::Result<Vec<Request>> {
     let text = read(space)?;
     let repairs = text.lines().filter_map(|line| serde_json::from_str::<Value>(line).ok());
     Ok(repairs
-        .map(|repair| {
+        .flat_map(|repair| {
+            if repair["revoke_all"] == true {
+                let revoke = |principal| own(&verbs::Command::Revoke(verbs::Revoke { principal }));
+                return principals.iter().map(|name| revoke(name)).collect();
+            }
             // Far below the size limit of the log.
             let what: String = repair["what"].as_str().unwrap_or("repaired").chars().take(500).collect();
             let token = repair["token"].as_str().and_then(unhex);
-            own(&verbs::Command::Repair(verbs::Repair { what: &what, token, lost: token.is_none() }))
+            vec![own(&verbs::Command::Repair(verbs::Repair { what: &what, token, lost: token.is_none() }))]
         })
         .collect())
 }

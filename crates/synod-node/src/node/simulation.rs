@@ -2,7 +2,7 @@
 //!
 //! ```text
 //!   clients ──▶ Handle ──▶ space 0 · engine 0 · disk 0 ┐
-//!      ▲                   space 1 · engine 1 · disk 1 ├── network: delays, loses, cuts links
+//!      ▲                   space 1 · engine 1 · disk 1 ├── network: delays, loses, cuts links, limits bandwidth
 //!      └── judge           space 2 · engine 2 · disk 2 ┘
 //! ```
 //!
@@ -17,6 +17,7 @@ mod chance;
 mod clients;
 mod network;
 mod returning;
+mod slow;
 
 use super::channel::{LoopChannel, Message};
 use super::checkpointer::{Checkpointer, Order as CheckpointOrder};
@@ -36,7 +37,7 @@ use super::{Config, Fault};
 use broken::{Broken, Bug};
 use chance::Chance;
 use clients::{Client, Judge, submission};
-use network::{Net, Port};
+use network::{Net, Node, Port};
 use serde_json::json;
 use std::path::Path;
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
@@ -45,7 +46,7 @@ use std::time::Duration;
 use synod_log::logs::disk::Viewer;
 use synod_log::logs::disk::simulated::{SimulatedDisk, Survival};
 use synod_log::{DiskLog, Log, Options};
-use synod_raft::{Engine, Group as _, Journal, Member, Timing, Writer};
+use synod_raft::{Contacts, Engine, Group as _, Journal, Member, Timing, Writer};
 use tokio::runtime::Runtime;
 
 /// The start time of the simulation.
@@ -193,7 +194,11 @@ struct World {
     clients: Vec<Client>,
     judge: Judge,
     net: Net,
-    engines: Vec<Option<Arc<Engine>>>,
+    engines: Vec<Option<Node>>,
+    /// The tasks that send the heartbeats.
+    pulses: Vec<Option<tokio::task::JoinHandle<()>>>,
+    /// When the current flush of each journal began.
+    flushes: Vec<Option<tokio::time::Instant>>,
     /// What writes the journals; none for a single node.
     writers: Vec<Option<Writer>>,
     /// The last field, so that it exists while engines are dropped.
@@ -222,11 +227,15 @@ impl World {
             judge: Judge::default(),
             net: Net::default(),
             engines: vec![None; count],
+            pulses: (0..count).map(|_| None).collect(),
+            flushes: vec![None; count],
             writers: (0..count).map(|_| None).collect(),
             runtime: runtime.unwrap(),
         };
+        let handle = world.runtime.handle().clone();
+        let _in_runtime = handle.enter();
         (0..count).for_each(|nth| world.start(nth));
-        if let Some(first) = world.engines[0].clone() {
+        if let Some((first, _)) = world.engines[0].clone() {
             let members = (0..3).map(|id| (id, Member::default())).collect();
             world.runtime.spawn(async move { first.begin(members).await });
         }
@@ -243,13 +252,15 @@ impl World {
         self.machines[nth].space = None;
         self.machines[nth].disk.crash(survival);
         self.writers[nth] = None;
-        if let Some(engine) = self.engines[nth].take() {
+        self.pulses[nth].take().inspect(|pulses| pulses.abort());
+        if let Some((engine, _)) = self.engines[nth].take() {
             self.runtime.block_on(engine.stop());
         }
         let (bug, is_cluster, seed) = (self.bug, self.machines.len() > 1, self.chance.below(1 << 30) as u64);
         let Config { logs, source, .. } = self.machines[nth].config.clone();
-        let World { runtime, net, machines, engines, writers, .. } = self;
-        let port = Arc::new(Port { net: net.clone(), from: nth });
+        let World { runtime, net, machines, engines, writers, pulses, .. } = self;
+        let deadline = (bug == Bug::FixedDeadline).then_some(Duration::from_millis(100));
+        let port = |is_pulse, deadline| Arc::new(Port { net: net.clone(), from: nth, is_pulse, deadline });
         machines[nth].dies = false;
         machines[nth].start(|log| {
             let inner: Box<dyn Sequencer> = match is_cluster {
@@ -265,17 +276,20 @@ impl World {
                         timing.alone_ms = 60_000;
                     }
                     let clock = Arc::new(SharedClock::new(source));
+                    let contacts = Contacts::new(id, seed + 1, 1, timing);
+                    pulses[nth] = Some(runtime.spawn(contacts.clone().run(port(true, None))));
                     let options = synod_raft::Options {
+                        space: "default".to_owned(),
                         id,
                         seed,
                         taken,
-                        timing,
-                        network: port,
+                        contacts: contacts.clone(),
+                        network: port(false, deadline),
                         clock: clock.clone(),
                         wake,
                     };
                     let engine = Arc::new(runtime.block_on(Engine::start(options, journal)).unwrap());
-                    (engines[nth], writers[nth]) = (Some(engine.clone()), Some(writer));
+                    (engines[nth], writers[nth]) = (Some((engine.clone(), contacts)), Some(writer));
                     Box::new(Quorum::new(engine, 0, clock))
                 }
             };
@@ -309,6 +323,11 @@ impl World {
     /// Writes and flushes the journal of a member.
     fn write(&mut self, nth: usize) -> Result<(), String> {
         let Some(writer) = &mut self.writers[nth] else { return Ok(()) };
+        let flush = self.net.shape().flush;
+        if self.flushes[nth].get_or_insert_with(tokio::time::Instant::now).elapsed() < flush {
+            return Ok(());
+        }
+        self.flushes[nth] = None;
         let written = writer.work().map(drop).map_err(|fault| fault.to_string());
         self.survive(nth, written)
     }
@@ -336,6 +355,7 @@ impl World {
             2..4 => self.net.cut_off(self.leader().unwrap_or(nth)),
             4 => self.net.cut(nth, self.chance.below(3)),
             5..8 => self.net.heal(),
+            9 if self.net.shape().mbit_per_s > 0 => drop(self.push_large(nth)),
             8 => {
                 let ms = [400, 3_000, 90_000][self.chance.below(3)];
                 self.advance(ms);
@@ -398,12 +418,12 @@ impl World {
             reached = now;
             let Some(leader) = self.leader().map(|nth| self.machines[nth].handle()) else { continue };
             let busy: Vec<&mut Client> = self.clients.iter_mut().filter(|client| !client.is_idle()).collect();
-            if busy.is_empty() && still > 20 {
+            if busy.is_empty() && still > 20 + self.net.shape().rounds() {
                 return Ok(());
             }
             busy.into_iter().for_each(|client| client.go_on(&leader, None, &mut self.judge));
         }
-        let status: Vec<_> = self.engines.iter().flatten().map(|engine| engine.status()).collect();
+        let status: Vec<_> = self.engines.iter().flatten().map(|(engine, _)| engine.status()).collect();
         Err(format!("no end: {reached:?} entries, {status:?}"))
     }
 
@@ -431,6 +451,9 @@ fn run(seed: u64, bug: Bug) -> Result<(), String> {
     let _in_runtime = handle.enter();
     // Failures begin once the cluster works.
     world.settle()?;
+    if bug == Bug::None && world.machines.len() > 1 && world.chance.one_in(3) {
+        world.net.set_shape(slow::shape(&mut world.chance));
+    }
     for _ in 0..STEPS {
         world.step()?;
     }

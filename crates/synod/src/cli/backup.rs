@@ -51,7 +51,7 @@ pub fn run(place: &Place, matches: &ArgMatches) -> Result<Exit, Failure> {
         apart(data, &dir)?;
     }
     let folder = Folder::open(&dir).map_err(|error| Failure::refused(error.to_string()))?;
-    let mut backup = Backup { place, dir, folder, replaces, copied: 0 };
+    let mut backup = Backup { place, dir, folder, replaces, copied: 0, unconfirmed: Vec::new() };
     // With --follow the directory is never locked, so that the node can start again.
     let still =
         data.filter(|data| !follows && data.join("spaces").is_dir()).map(|data| (Still::open(&data), data));
@@ -68,7 +68,7 @@ pub fn run(place: &Place, matches: &ArgMatches) -> Result<Exit, Failure> {
             let mut node = Remote::new(place, true)?;
             let from = node.synod.target().base.clone();
             backup.whole(&mut node, &from)?;
-            backup.tell()
+            backup.tell().map(|done| if backup.unconfirmed.is_empty() { done } else { Exit::Fault })
         }
     }
 }
@@ -161,6 +161,8 @@ struct Backup<'p> {
     replaces: bool,
     /// Bytes copied so far.
     copied: u64,
+    /// Spaces of the last list that may lack acknowledged writes.
+    unconfirmed: Vec<String>,
 }
 
 impl Backup<'_> {
@@ -207,6 +209,10 @@ impl Backup<'_> {
         let copied = self.folder.fetch(source, list, from, Progress::bytes("copied"))?;
         self.copied += copied.unwrap_or(0);
         self.replaces &= copied.is_none();
+        if copied.is_some() && list.unconfirmed != self.unconfirmed {
+            eprintln!("{}", age(list));
+            self.unconfirmed.clone_from(&list.unconfirmed);
+        }
         Ok(copied.is_some())
     }
 
@@ -276,7 +282,7 @@ impl Backup<'_> {
             time::bytes(manifest.bytes()),
             time::bytes(self.copied)
         );
-        let report = json!({"backup": self.dir, "from": manifest.from, "taken": manifest.taken, "spaces": manifest.spaces, "files": manifest.files.len(), "bytes": manifest.bytes(), "copied": self.copied, "lacking": manifest.lacking});
+        let report = json!({"backup": self.dir, "from": manifest.from, "taken": manifest.taken, "spaces": manifest.spaces, "files": manifest.files.len(), "bytes": manifest.bytes(), "copied": self.copied, "lacking": manifest.lacking, "unconfirmed": self.unconfirmed});
         if manifest.lacking > 0 {
             eprintln!(
                 "warning: the backup lacks {} parts of artefacts that the node has lost",
@@ -285,6 +291,22 @@ impl Backup<'_> {
         }
         self.place.say(report, text)
     }
+}
+
+/// Says how old the spaces are that a member of a cluster cannot compare with their leaders.
+fn age(list: &List) -> String {
+    let unconfirmed = list.spaces.iter().filter(|at| list.unconfirmed.contains(&at.space));
+    let Some(newest) = unconfirmed.max_by_key(|at| at.time) else {
+        return "this member is in contact with the leaders again".to_owned();
+    };
+    let others = list.unconfirmed.len() - 1;
+    format!(
+        "warning: this member has no contact to the leader of `{}`{}, so the backup may lack acknowledged writes: its newest entry is from {}, {} ago; back up a member that is ready",
+        newest.space,
+        if others > 0 { format!(" and of {others} more spaces") } else { String::new() },
+        time::rfc3339(newest.time),
+        synod_core::span::about(list.taken.saturating_sub(newest.time))
+    )
 }
 
 /// A channel that receives the first stop signal; the second one ends the process.

@@ -1,45 +1,123 @@
 //! `synod cluster`: several machines with the same spaces.
 //!
-//! `init` and `join` write into the data directory of a stopped node; the node is a member from its next start on.
+//! `init`, `join`, `leave`, `recover` and `move` write into the data directory of a stopped node, and start it.
+
+pub mod status;
 
 use super::args::{Typed, flag, option, reachable, word};
 use super::exit::{Exit, Failure};
+use super::nats::failure;
 use super::place::Place;
-use super::show::{Progress, paint::Paint, table::Table};
+use super::show::{Progress, say};
 use super::{copies, start};
-use clap::{ArgMatches, Command};
-use serde_json::{Value, json};
+use clap::{Arg, ArgMatches, Command};
+use serde_json::json;
 use std::path::Path;
-use synod_node::cluster::{Identity, Invitation, is_joining, join, leave};
-use synod_node::node::copy::hold;
+use std::time::{Duration, Instant};
+use synod_node::cluster::{self, Addresses, Bootstrap, Identity, Invitation, is_joining, join};
 use synod_node::node::{Config, Node, parts};
 
-/// A member that lacks more entries than this cannot replace another one yet.
-const NEAR: u64 = 100;
+/// How long a member may take to restart with a new certificate.
+const ROTATION: Duration = Duration::from_secs(120);
+
+fn address() -> Arg {
+    option("address", "HOST:PORT", "Where the other machines reach this one; the port is for members only")
+        .value_parser(reachable)
+}
+
+fn listen() -> Arg {
+    option(
+        "listen",
+        "HOST:PORT",
+        "Where the port for members listens, if not at --address: behind NAT, or in a container",
+    )
+    .value_parser(reachable)
+}
+
+/// The addresses among the options; `None` without `--address`.
+pub fn addresses(matches: &ArgMatches) -> Option<Addresses> {
+    let listen = matches.word("listen").map(str::to_owned);
+    matches.word("address").map(|address| Addresses { announced: address.to_owned(), listen })
+}
+
+/// Those of a member, with the changes among the options.
+fn changed(identity: &Identity, matches: &ArgMatches) -> Addresses {
+    let listen = matches.word("listen").map(str::to_owned).or_else(|| identity.listen.clone());
+    addresses(matches).unwrap_or(Addresses { announced: identity.address.clone(), listen })
+}
+
+/// The options of `synod serve`.
+pub fn serve_args() -> [Arg; 6] {
+    [
+        option("peers", "LIST", "The addresses of all members, such as a:7172,b:7172,c:7172; they form a cluster, or this machine joins theirs")
+            .requires("secret-file")
+            .conflicts_with("log"),
+        option("secret-file", "FILE", "With --peers: a secret of at least 16 characters that all members share").requires("peers"),
+        address().help("Where the other members reach this one; default: as before, or the one in --peers that this machine has"),
+        listen(),
+        option("heartbeat", "SPAN", "The interval of heartbeats between members; default: 100ms"),
+        option("election-timeout", "SPAN", "How long a leader may be silent; slow links and disks add to it; default: 500ms"),
+    ]
+}
+
+/// Applies these options. With `--peers`, it waits until the node is a member.
+pub fn attach(config: &mut Config, matches: &ArgMatches) -> Result<(), Failure> {
+    let timing = &mut config.timing;
+    timing.heartbeat_ms = matches.span("heartbeat")?.unwrap_or(timing.heartbeat_ms);
+    timing.election_ms = matches
+        .span("election-timeout")?
+        .unwrap_or(timing.election_ms.max(timing.heartbeat_ms.saturating_mul(5)));
+    if !(10..=timing.election_ms / 3).contains(&timing.heartbeat_ms) || timing.election_ms > 60_000 {
+        return Err(Failure::usage(
+            "--heartbeat must be at least 10ms, and --election-timeout between three heartbeats and 1m; the defaults are 100ms and 500ms",
+        ));
+    }
+    config.say = std::sync::Arc::new(say);
+    let given = (matches.word("address"), matches.word("listen"));
+    if let Some(secret) = matches.word("secret-file") {
+        let valid = |peer: String| {
+            reachable(&peer)
+                .map_err(|why| Failure::usage(format!("invalid address `{peer}` in --peers; {why}")))
+        };
+        let peers = matches.list("peers").into_iter().map(valid).collect::<Result<_, _>>()?;
+        let bootstrap = Bootstrap::new(peers, Path::new(secret)).map_err(failure)?;
+        let tell = |line: &str| say(&format!("  {line}"));
+        bootstrap
+            .enter(&config.data, given, config.keeper, &tell, Progress::bytes("copied"))
+            .map_err(failure)?;
+        config.bootstrap = Some(bootstrap);
+    } else if given != (None, None) && matches.word("log").is_none() {
+        let why =
+            "this node runs alone, so it has no port for members; add --peers, or run `synod cluster init`";
+        let identity = Identity::read(&config.data)?.ok_or_else(|| Failure::usage(why))?;
+        cluster::relocate(&config.data, &changed(&identity, matches)).map_err(failure)?;
+    }
+    Ok(())
+}
+
+/// An error of a command that changes the data directory.
+fn refusal(error: std::io::Error) -> Failure {
+    match error.kind() {
+        std::io::ErrorKind::InvalidInput => Failure::refused(error.to_string()),
+        _ => Failure::fault(error.to_string()),
+    }
+}
 
 /// Defines the commands.
 pub fn command() -> Command {
-    let address = || {
-        option(
-            "address",
-            "HOST:PORT",
-            "Where the other machines reach this one; the port is for members only",
-        )
-        .value_parser(reachable)
-    };
     let quiet = || flag("no-start", "Do not start the node in the background");
     let member = || {
         word("member", "ID", "Its number, as `synod cluster status` shows it")
             .value_parser(clap::value_parser!(u64))
     };
     Command::new("cluster")
-        .about("Run the same spaces on several machines (preview)")
+        .about("Run the same spaces on several machines")
         .subcommand_required(true)
         .arg_required_else_help(true)
         .subcommand(
             Command::new("init")
                 .about("Make this node the first member of a cluster, with all its spaces")
-                .arg(address().required(true))
+                .args([address().required(true), listen()])
                 .arg(quiet()),
         )
         .subcommand(Command::new("invite").about("Print an invitation for another machine, valid for 1h"))
@@ -47,13 +125,13 @@ pub fn command() -> Command {
             Command::new("join")
                 .about("Join a cluster: copy its spaces into an empty data directory")
                 .arg(word("invitation", "INVITATION", "The text that `synod cluster invite` printed"))
-                .arg(address().required(true))
+                .args([address().required(true), listen()])
                 .arg(flag("keeper", "Only add room for artefacts; this machine never votes or leads"))
                 .arg(quiet()),
         )
         .subcommand(
             Command::new("transfer")
-                .about("Give the leadership of all spaces to another machine")
+                .about("Give the leadership of all spaces to another machine, for 10m")
                 .arg(member()),
         )
         .subcommand(copies::drain_command(member()))
@@ -63,8 +141,21 @@ pub fn command() -> Command {
                 .about("Remove this machine from the cluster; its node then runs alone, with all data")
                 .arg(flag("removed", "The other machines have removed this one already"))
                 .arg(flag("incomplete", "Leave even if some parts of artefacts cannot be fetched"))
+                .arg(flag("keep-tokens", "Let the tokens of the cluster work in this copy, too; only if no client uses both"))
                 .arg(quiet()),
         )
+        .subcommand(
+            Command::new("recover")
+                .about("After a lost majority: make this survivor a cluster again, with every write on its disk")
+                .args([address(), listen(), quiet()])
+                .after_help("Stop all survivors first, and choose the one with the most entries. The others join with empty directories."),
+        )
+        .subcommand(
+            Command::new("move")
+                .about("Give this member another address, and restart it")
+                .args([address().required(true), listen(), quiet()]),
+        )
+        .subcommand(Command::new("rotate").about("Replace the certificate of this member; the old one stops working"))
         .subcommand(
             Command::new("status")
                 .about("Show the members, the leader, how many machines may fail, and their artefacts")
@@ -82,14 +173,21 @@ pub fn run(place: &Place, verb: &str, matches: &ArgMatches) -> Result<Exit, Fail
             place.say(json!({"invitation": invitation.to_string()}), explain(&invitation))
         }
         "leave" => leaves(place, &data, matches),
+        "recover" => recover(place, &data, matches),
+        "move" => moves(place, &data, matches),
+        "rotate" => rotate(place, &data),
         _ => joins(place, &data, matches),
     }
 }
 
-fn invite(data: &Path) -> Result<Invitation, Failure> {
-    let identity = Identity::read(data)?.ok_or_else(|| {
+fn identity(data: &Path) -> Result<Identity, Failure> {
+    Identity::read(data)?.ok_or_else(|| {
         Failure::refused(format!("the node in {} runs alone; begin with: synod cluster init", data.display()))
-    })?;
+    })
+}
+
+fn invite(data: &Path) -> Result<Invitation, Failure> {
+    let identity = identity(data)?;
     if identity.log.is_some() {
         return Err(Failure::refused(
             "with NATS, a machine needs no invitation; start it with `synod serve --log URL --address HOST:PORT`",
@@ -103,16 +201,14 @@ fn explain(invitation: &Invitation) -> String {
     format!("on each other machine, within 1h:\n  synod cluster join --address HOST:PORT {invitation}")
 }
 
+/// For commands that require `--address`.
+fn given(matches: &ArgMatches) -> Addresses {
+    addresses(matches).unwrap_or_else(|| "".into())
+}
+
 fn init(place: &Place, data: &Path, matches: &ArgMatches) -> Result<Exit, Failure> {
-    std::fs::create_dir_all(data)?;
-    let held =
-        hold(data).map_err(|error| Failure::refused(format!("{error}; stop the node first: synod stop")))?;
-    if Identity::read(data)?.is_some() {
-        return Err(Failure::refused("this node is in a cluster already; see `synod cluster status`"));
-    }
-    synod_node::cluster::init(data, matches.text("address"))?;
+    cluster::init(data, &given(matches)).map_err(refusal)?;
     let invitation = invite(data)?;
-    drop(held);
     let began = begin(place, matches)?;
     place.say(json!({"invitation": invitation.to_string()}), format!("{began}\n{}", explain(&invitation)))
 }
@@ -129,8 +225,7 @@ fn joins(place: &Place, data: &Path, matches: &ArgMatches) -> Result<Exit, Failu
             data.display()
         )));
     }
-    let joined =
-        join(data, &invitation, matches.text("address"), matches.is("keeper"), Progress::bytes("copied"));
+    let joined = join(data, &invitation, &given(matches), matches.is("keeper"), Progress::bytes("copied"));
     let identity = joined.map_err(|error| Failure::fault(format!("cannot join the cluster: {error}")))?;
     let began = begin(place, matches)?;
     place.say(json!({"id": identity.id, "data": data}), format!("joined the cluster; {began}"))
@@ -152,16 +247,111 @@ fn leaves(place: &Place, data: &Path, matches: &ArgMatches) -> Result<Exit, Fail
     }
     super::stop::end(place)?;
     let lacking = gather(data, matches.is("incomplete"))?;
-    let held = hold(data).map_err(|error| Failure::fault(error.to_string()))?;
-    leave(data)?;
-    drop(held);
+    let keeps_tokens = matches.is("keep-tokens");
+    let warnings = cluster::leave(data, keeps_tokens).map_err(refusal)?;
+    warnings.iter().for_each(|warning| eprintln!("warning: {warning}"));
     let began = begin(place, matches)?;
     let with = match lacking {
-        Some(0) => "with all data".to_owned(),
-        Some(lacking) => format!("without {lacking} parts of artefacts"),
-        None => "with the data of this machine".to_owned(),
+        Some(0) if warnings.is_empty() => "with all data".to_owned(),
+        Some(lacking @ 1..) => format!("without {lacking} parts of artefacts"),
+        _ => "with the data of this machine".to_owned(),
     };
-    place.say(json!({"left": identity.id, "lacking": lacking}), format!("left the cluster {with}; {began}"))
+    let tokens = match keeps_tokens {
+        true => "the tokens of the cluster work here, too".to_owned(),
+        false => format!(
+            "no token of the cluster works here; the owner's new one is in {}",
+            data.join("token").display()
+        ),
+    };
+    let text = format!(
+        "left the cluster {with}; {began}\n{tokens}\ntake this machine out of the SYNOD_URL of the cluster's clients; schedules and webhooks now run in both copies"
+    );
+    place.say(json!({"left": identity.id, "lacking": lacking, "keeps_tokens": keeps_tokens}), text)
+}
+
+fn recover(place: &Place, data: &Path, matches: &ArgMatches) -> Result<Exit, Failure> {
+    let addresses = changed(&identity(data)?, matches);
+    let ask = async { Ok(place.synod()?.get("/cluster").await?) };
+    let about = if super::stop::holder(data)?.is_some() {
+        super::quick(ask).unwrap_or_default()
+    } else {
+        String::new()
+    };
+    let about: serde_json::Value = serde_json::from_str(&about).unwrap_or_default();
+    if about["spaces"].as_object().is_some_and(|spaces| spaces.values().all(|it| !it["leader"].is_null())) {
+        return Err(Failure::refused(
+            "every space has a leader, so no majority is lost; remove dead machines with `synod cluster remove ID`",
+        ));
+    }
+    let was_running = super::stop::end(place)?.is_some();
+    if let Err(error) = cluster::check_majority_is_lost(data).and_then(|()| addresses.check()) {
+        if was_running {
+            eprintln!("{}", begin(place, matches)?);
+        }
+        return Err(refusal(error));
+    }
+    let mut warnings = Vec::new();
+    // Keepers may still have parts of artefacts.
+    match gather(data, true) {
+        Ok(Some(lacking @ 1..)) => {
+            warnings.push(format!("{lacking} parts of artefacts were only on other machines"))
+        }
+        Ok(_) => {}
+        Err(why) => warnings.push(why.text),
+    }
+    warnings.extend(cluster::recover(data, &addresses).map_err(refusal)?);
+    warnings.iter().for_each(|warning| eprintln!("warning: {warning}"));
+    let (invitation, began) = (invite(data)?, begin(place, matches)?);
+    let text = format!(
+        "this machine is a new cluster, with every write that was on its disk; {began}\nnever start the other members with their old directories: two of them would be a second cluster\n{}",
+        explain(&invitation)
+    );
+    place.say(json!({"invitation": invitation.to_string(), "warnings": warnings}), text)
+}
+
+fn moves(place: &Place, data: &Path, matches: &ArgMatches) -> Result<Exit, Failure> {
+    let (identity, addresses) = (identity(data)?, given(matches));
+    let was_running = super::stop::end(place)?.is_some();
+    let moved = cluster::relocate(data, &addresses).map_err(refusal);
+    let began = if moved.is_ok() || was_running { begin(place, matches)? } else { String::new() };
+    moved?;
+    let text = format!("member {} is now at {}; {began}", identity.id, addresses.announced);
+    place.say(json!({"id": identity.id, "address": addresses.announced}), text)
+}
+
+fn rotate(place: &Place, data: &Path) -> Result<Exit, Failure> {
+    let (old, begun) = (identity(data)?, Instant::now());
+    if super::stop::holder(data)?.is_none() {
+        return Err(Failure::refused("this member does not run; start it first: synod serve"));
+    }
+    cluster::tell_running(data, "/peer/rotate")
+        .map_err(|why| Failure::refused(format!("cannot replace the certificate: {why}")))?;
+    while identity(data)?.member() == old.member() || cluster::tell_running(data, "/peer/alive").is_err() {
+        if begun.elapsed() > ROTATION {
+            return Err(Failure::fault(
+                "the member has not restarted with its new certificate yet; see its output",
+            ));
+        }
+        std::thread::sleep(Duration::from_millis(100));
+    }
+    place.say(
+        json!({"id": old.id}),
+        format!("member {} has a new certificate; the old one is refused", old.id),
+    )
+}
+
+/// `synod repair token` on a member.
+pub fn replace_token(place: &Place, data: &Path) -> Result<Exit, Failure> {
+    let (path, runs) = (data.join("token"), super::stop::holder(data)?.is_some());
+    let replaced =
+        if runs { cluster::tell_running(data, "/peer/token") } else { cluster::replace_token(data) };
+    replaced.map_err(|why| Failure::refused(format!("cannot replace the token: {why}")))?;
+    let when = match runs {
+        true => "the old one has stopped working; members that are away get the new one when they return",
+        false => "the old one works until this member has started and told the others",
+    };
+    let text = format!("the new owner token is in {}; {when}", path.display());
+    place.say(json!({"token_file": path, "at_next_start": !runs}), text)
 }
 
 /// Fetches the parts of artefacts that only other machines have, and returns how many are still missing, if that is known.
@@ -202,7 +392,7 @@ pub async fn change(place: &Place, verb: &str, matches: &ArgMatches) -> Result<E
         place.synod()?.post("/cluster", &json!({verb: {"id": id}})).await?;
     }
     // The change was made, also if the next leader is not elected yet.
-    status(place).await.map(|_| Exit::Done)
+    status::run(place).await.map(|_| Exit::Done)
 }
 
 /// Starts the node in the background, unless it shall not.
@@ -214,61 +404,4 @@ fn begin(place: &Place, matches: &ArgMatches) -> Result<String, Failure> {
     let started = super::quick(async { Ok(start::ensure(&place.options, &place.space).await) })?;
     started.map_err(|(why, next)| Failure::fault(format!("{why}; run {next}")))?;
     Ok(format!("the node runs in the background; its output is in {}", data.join("serve.log").display()))
-}
-
-/// Prints the members. The exit code tells whether every space has a leader that answers.
-pub async fn status(place: &Place) -> Result<Exit, Failure> {
-    let about = copies::cluster(&place.synod()?).await?;
-    if about.is_null() {
-        return place.say(about, "this node runs alone; begin a cluster with: synod cluster init");
-    }
-    let (mut lines, mut has_leaders) = (Vec::new(), true);
-    for (name, group) in about["spaces"].as_object().into_iter().flatten() {
-        let members = super::items(&group["members"]);
-        let voters = members.iter().filter(|member| member["votes"] == true).count();
-        let newest = group["entries"].as_u64().unwrap_or_default();
-        // Only the leader knows how far the others are. If it does not answer, the asked node says what it knows.
-        let is_told = members.iter().any(|member| !member["entries"].is_null());
-        has_leaders &= is_told && !group["leader"].is_null();
-        let is_current = |member: &&Value| {
-            let is_heard = member["heard_ms"].as_u64().is_some_and(|ms| ms < 2_000);
-            member["votes"] == true
-                && (is_heard || member["id"] == group["leader"])
-                && member["entries"].as_u64().is_some_and(|has| has + NEAR >= newest)
-        };
-        let alive = members.iter().filter(is_current).count();
-        // The servers of NATS form the majority, so one node is enough.
-        let spare = alive.saturating_sub(if about["order"] == "nats" { 1 } else { voters / 2 + 1 });
-        let machines = if spare == 1 { "machine" } else { "machines" };
-        lines.push(match (group["leader"].is_null(), is_told) {
-            (true, _) => {
-                format!("space {name}: no leader; {}", group["why"].as_str().unwrap_or("no majority"))
-            }
-            (false, false) => format!("space {name}: its leader does not answer; try again in a second"),
-            (false, true) => format!("space {name}: you can lose {spare} {machines}"),
-        });
-        let mut table = Table::new(["member", "address", "role", "entries", "last heard"]);
-        for member in members {
-            let role = match (member["id"] == group["leader"], member["votes"] == true) {
-                (true, _) => "leader",
-                (false, true) if is_told && !is_current(&member) => "behind",
-                (false, true) => "follower",
-                (false, false) if member["keeper"] == true => "keeper",
-                (false, false) => "catching up",
-            };
-            let heard = member["heard_ms"].as_u64().map_or(String::new(), |ms| format!("{ms} ms ago"));
-            let text = |value: &Value| value.as_u64().map_or(String::new(), |number| number.to_string());
-            table.row([
-                text(&member["id"]),
-                member["address"].as_str().unwrap_or_default().to_owned(),
-                role.to_owned(),
-                text(&member["entries"]),
-                heard,
-            ]);
-        }
-        lines.push(table.text(Paint::stdout()));
-    }
-    lines.extend(copies::table(super::items(&about["artefacts"]), Paint::stdout()));
-    place.say(about, lines.join("\n"))?;
-    Ok(if has_leaders { Exit::Done } else { Exit::Fault })
 }

@@ -292,6 +292,10 @@ async fn node(place: &Place) -> Vec<Line> {
     lines.extend(until.map(|until| certificate(until, time::now())));
     lines.extend(super::restore::last_restore(&synod, &place.space).await.map(|told| ok("backup", told)));
     let cluster = super::copies::cluster(&synod).await.unwrap_or_default();
+    lines.extend(super::cluster::status::summary(&cluster).map(|summary| match summary {
+        (text, true) => ok("cluster", text),
+        (text, false) => warn("cluster", format!("{text}; see `synod cluster status`")),
+    }));
     lines.extend(cluster["artefacts"].as_array().map(|members| match super::copies::summary(members) {
         (text, true) => ok("artefacts", text),
         (text, _) if members.iter().any(|member| member["lost"].as_u64() > Some(0)) => {

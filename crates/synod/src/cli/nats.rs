@@ -2,7 +2,7 @@
 //!
 //! Every build has the options, and only one with the feature `nats` can follow them.
 
-use super::args::{Typed, option, reachable};
+use super::args::{Typed, option};
 use super::exit::Failure;
 use super::show::{Progress, say};
 use clap::{Arg, ArgMatches};
@@ -15,7 +15,7 @@ use synod_node::node::Config;
 const FILES: [&str; 4] = ["creds", "ca", "cert", "key"];
 
 /// The options of `synod serve`.
-pub fn args() -> [Arg; 7] {
+pub fn args() -> [Arg; 6] {
     let with = |name, value, about| option(name, value, about).requires("log");
     [
         option(
@@ -23,8 +23,6 @@ pub fn args() -> [Arg; 7] {
             "URL",
             "Let NATS JetStream decide the order in a cluster: nats://HOST:PORT,…[/NAME]; the data directory remembers it",
         ),
-        with("address", "HOST:PORT", "At the first start with --log: where the other nodes reach this one")
-            .value_parser(reachable),
         with(
             "nats-monitor",
             "URLS",
@@ -55,7 +53,8 @@ pub fn attach(config: &mut Config, matches: &ArgMatches) -> Result<(), Failure> 
         return Err(Failure::usage("this directory belongs to a council; leave out --log"));
     }
     let orderer = connect(settings, &|line| say(&format!("  {line}")))?;
-    enter(config, &*orderer, matches.word("address"), Progress::bytes("copied")).map_err(failure)?;
+    enter(config, &*orderer, super::cluster::addresses(matches).as_ref(), Progress::bytes("copied"))
+        .map_err(failure)?;
     config.orderer = Some(orderer);
     Ok(())
 }
@@ -74,7 +73,8 @@ fn remembered(config: &Config) -> Result<Option<Value>, Failure> {
     Ok(Identity::read(&config.data)?.and_then(|identity| identity.log))
 }
 
-fn failure(error: std::io::Error) -> Failure {
+/// An error of the cluster: wrong use, or a fault.
+pub fn failure(error: std::io::Error) -> Failure {
     match error.kind() {
         ErrorKind::InvalidInput => Failure::usage(error.to_string()),
         _ => Failure::fault(error.to_string()),

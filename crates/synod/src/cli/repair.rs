@@ -29,7 +29,7 @@ pub fn command() -> Command {
         .subcommand_required(true)
         .arg_required_else_help(true)
         .subcommand(Command::new("token").about(
-            "Create a new owner token for every space in the data directory; the old one stops working",
+            "Create a new owner token for every space, in a cluster on all machines; the old one stops working",
         ))
         .subcommand(
             Command::new("log")
@@ -62,6 +62,9 @@ fn token(place: &Place) -> Result<Exit, Failure> {
     if !data.join("spaces").is_dir() {
         let text = format!("no node data in {}; name the data directory with --data", data.display());
         return Err(Failure::nothing(text));
+    }
+    if Identity::read(&data)?.is_some() {
+        return super::cluster::replace_token(place, &data);
     }
     let running = renew_token(&data).map_err(|error| Failure::fault(error.to_string()))?;
     let path = data.join("token");

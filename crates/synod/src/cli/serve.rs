@@ -53,6 +53,7 @@ pub fn command() -> Command {
         .arg(flag("io-threads", "Serve all connections on threads of their own, instead of next to the log; may be faster with many cores"))
         .arg(option("threads", "N", "Threads that run spaces; more than one helps if several spaces are busy; default: 1").value_parser(clap::value_parser!(u16).range(1..=64)))
         .next_help_heading("Clusters and councils")
+        .args(super::cluster::serve_args())
         .arg(flag("keeper", "After `synod cluster join --no-start`: only add room for artefacts, and never vote; the cluster remembers it"))
         .arg(option("repair-after", "SPAN", "In a cluster: how long a machine may be silent before its artefacts get new copies; default: 5m"))
         .arg(flag("parts-in-log", "For `synod bench`: a cluster leaves artefacts in its log").hide(true))
@@ -88,7 +89,10 @@ pub fn run(matches: &ArgMatches, is_proxy: bool) -> Result<Exit, Failure> {
     }
     let addr = address(matches.text("http"), PORT)?;
     let redis = matches.word("redis").map(|word| address(word, REDIS_PORT)).transpose()?;
-    if matches.is("keeper") && matches.word("log").is_none() && Identity::read(&data)?.is_none() {
+    if matches.is("keeper")
+        && ["log", "peers"].iter().all(|name| matches.word(name).is_none())
+        && Identity::read(&data)?.is_none()
+    {
         return Err(Failure::usage(
             "a keeper belongs to a cluster; run `synod cluster invite` on a member, then the command that it prints here, with --keeper",
         ));
@@ -124,6 +128,7 @@ pub fn run(matches: &ArgMatches, is_proxy: bool) -> Result<Exit, Failure> {
     let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(threads).enable_all().build();
     let runtime = runtime.map_err(|error| Failure::fault(format!("cannot start threads: {error}")))?;
     if !is_proxy {
+        super::cluster::attach(&mut config, matches)?;
         super::nats::attach(&mut config, matches)?;
     }
     let _member = super::council::attach(&mut config, &runtime, matches, is_proxy)?;
@@ -131,7 +136,7 @@ pub fn run(matches: &ArgMatches, is_proxy: bool) -> Result<Exit, Failure> {
     for restart in node.restarts().iter().filter(|restart| restart.requests > 0 || restart.checkpoint > 0) {
         say(&format!("  {restart}"));
     }
-    node.not_served().for_each(|(_, why)| say(&format!("  not served: {why}")));
+    node.not_served().iter().for_each(|(_, why)| say(&format!("  not served: {why}")));
     let paint = Paint::stdout();
     let scheme = if tls.is_some() { "https" } else { "http" };
     let mut listens = addr;
@@ -165,12 +170,12 @@ pub fn run(matches: &ArgMatches, is_proxy: bool) -> Result<Exit, Failure> {
         let renewal = async move { about.renewed().await };
         let stops = spawn(async move {
             let mut told = std::pin::pin!(told);
-            let is_told = tokio::select! {
-                () = &mut told => true,
-                () = renewal => false,
+            let renewal = tokio::select! {
+                () = &mut told => None,
+                why = renewal => Some(why),
             };
-            if !is_told {
-                say("this machine was too far behind and has copied a space; starting again with the copy");
+            if let Some(why) = renewal {
+                say(why);
                 renews.send_replace(true);
                 stopper.send_replace(true);
                 // It may still be told to stop.

@@ -63,6 +63,10 @@ pub async fn run(place: &Place, matches: &ArgMatches) -> Result<Exit, Failure> {
     for reason in items(&ready["degraded"]) {
         out.push_str(&format!("  {} {}\n", paint.yellow("degraded:"), show::brief(reason, 200)));
     }
+    out.extend(
+        super::cluster::status::summary(&cluster)
+            .map(|(text, _)| format!("{} {text}\n", paint.bold("cluster:"))),
+    );
     let name = show::harmless(&place.space);
     out.push_str(&format!("{} {name}: {}\n", paint.bold("space"), of_space(&about, &numbers)));
     out.extend(restored.map(|told| format!("  {told}\n")));

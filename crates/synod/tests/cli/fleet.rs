@@ -238,7 +238,8 @@ fn metrics_count_tasks_and_money_for_who_may_read_them() {
         .lines()
         .filter_map(|line| line.trim().strip_prefix("expr: "))
         .flat_map(|expr| expr.split(|c: char| !c.is_ascii_alphanumeric() && c != '_'))
-        .filter(|word| word.starts_with("synod_"))
+        // A test of clusters checks the others.
+        .filter(|word| word.starts_with("synod_") && !word.starts_with("synod_cluster_"))
         .collect();
     assert!(watched.len() >= 8, "{watched:?}");
     for name in watched {

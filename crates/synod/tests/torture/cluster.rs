@@ -295,7 +295,12 @@ pub fn misses_too_much(mut cluster: Cluster) {
     }
     cluster.nodes[late] = Some(Process::start(&cluster.dirs[late]));
     let address = find(&cluster.dirs[late]).unwrap().0;
-    until("a member that has caught up", || cluster.is_whole().then_some(()));
+    until("a member that has caught up while a client writes", || {
+        client.command("kv/increment", None, &json!({"key": "count"})).ok()?;
+        cluster.is_whole().then_some(())
+    });
+    let said = cluster.nodes[late].as_ref().unwrap().said();
+    assert_eq!(said.matches("has copied a space").count(), 1, "{said}");
     let mut client = Client::new(&cluster.dirs[late], "wren");
     until("all entries", || {
         let stats = client.exchange("GET", "/v1/default/queue/stats?queue=q&stale=ok", &[], "").ok()?;

@@ -1,92 +1,35 @@
 //! Three machines under mixed load, of which one fails every few seconds, each time in another way.
-//! The same run has Raft, and then three servers of NATS, which fail as well.
+//! Spaces are created and deleted all the time. The same run has Raft, and then three servers of NATS, which fail as well.
 //!
 //! ```text
 //!   agents ── tasks, locks, keys, messages, events ──▶ any node
 //!   the test ── a fault ─▶ work goes on ─▶ the end of the fault ─▶ all three are well ─▶ the next fault
 //!   the end: what agents were told ── compared with ── the log of each machine
 //! ```
+//!
+//! The long profile runs for an hour, or for `SYNOD_MINUTES`. The first node then never restarts, and its memory and files must stay flat.
 
+use crate::cluster_mishaps::{FAULTS, Fault, SERVER_FAULTS};
 use crate::common::client::{Answer, Client};
 use crate::common::process::verify_clean;
 use crate::common::{is_long, until};
 use crate::hosts::isolated;
 use crate::ledger::{Ledger, Verdict, export};
-use crate::members::{Anywhere, Cluster, told};
+use crate::members::{Anywhere, Cluster, Usage};
 use crate::registers::{Operation, judge};
-use rustix::process::{Pid, Signal, kill_process};
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
-use std::sync::Mutex;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::SeqCst};
+use std::sync::{Mutex, OnceLock};
 use std::time::{Duration, Instant};
 
 const AGENTS: [&str; 4] = ["heron", "ibis", "magpie", "wren"];
-/// A time by which clocks jump, in seconds.
-const JUMP: i64 = 3_600;
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-enum Fault {
-    /// The leader gets SIGKILL.
-    Killed,
-    /// Both followers get SIGKILL, and start again once the leader knows that it is alone; with NATS, it works alone.
-    Alone,
-    /// The leader gets SIGSTOP, and wakes up later.
-    Stopped,
-    /// Nothing reaches the leader's machine, and nothing leaves it.
-    Unplugged,
-    /// The leader and one follower cannot reach each other.
-    Cut,
-    /// The other machines hear the leader, but it does not hear them.
-    Deaf,
-    /// The leader hears the others, but they do not hear it.
-    Mute,
-    /// The leader's disk is lost, and a new machine takes its place.
-    Wiped,
-    /// The leader's disk is full.
-    Full,
-    /// The leader's clock jumps an hour ahead.
-    Ahead,
-    /// The leader's clock jumps an hour back.
-    Back,
-    /// The NATS server that leads the stream gets SIGKILL.
-    ServerKilled,
-    /// It gets SIGSTOP.
-    ServerStopped,
-    /// It is unplugged.
-    ServerUnplugged,
-    /// Its disk is lost, and it starts with an empty one.
-    ServerWiped,
-    /// All servers get SIGKILL, and start again.
-    ServersKilled,
-}
-
-const SERVER_FAULTS: [Fault; 5] = [
-    Fault::ServerKilled,
-    Fault::ServerStopped,
-    Fault::ServerUnplugged,
-    Fault::ServerWiped,
-    Fault::ServersKilled,
-];
-
-const FAULTS: [Fault; 11] = [
-    Fault::Killed,
-    Fault::Alone,
-    Fault::Cut,
-    Fault::Stopped,
-    Fault::Deaf,
-    Fault::Ahead,
-    Fault::Unplugged,
-    Fault::Full,
-    Fault::Mute,
-    Fault::Back,
-    Fault::Wiped,
-];
 
 /// What agents were told.
 #[derive(Default)]
 struct Known {
+    service: Service,
     over: AtomicBool,
     answers: AtomicU64,
     ledger: Ledger,
@@ -97,8 +40,9 @@ struct Known {
 }
 
 /// The longest time in which no node answered a new request.
+#[derive(Default)]
 struct Service {
-    begun: Instant,
+    begun: OnceLock<Instant>,
     /// When the newest answer came, and the longest pause since the last reset, in microseconds.
     last: AtomicU64,
     pause: AtomicU64,
@@ -106,7 +50,7 @@ struct Service {
 
 impl Service {
     fn note(&self) {
-        let now = self.begun.elapsed().as_micros() as u64;
+        let now = self.begun.get_or_init(Instant::now).elapsed().as_micros() as u64;
         let last = self.last.swap(now, SeqCst);
         self.pause.fetch_max(now.saturating_sub(last), SeqCst);
     }
@@ -121,6 +65,7 @@ fn work(dirs: &[PathBuf], name: &'static str, known: &Known) {
         let mut call = |verb: &str, body: Value| {
             let answer = client.surely(verb, &format!("{name}-{verb}-{n}"), &body).yes();
             known.answers.fetch_add(1, SeqCst);
+            known.service.note();
             answer
         };
         let task = call("queue/push", json!({"queue": "work", "body": n}))["task"].as_u64().unwrap();
@@ -154,7 +99,45 @@ fn work(dirs: &[PathBuf], name: &'static str, known: &Known) {
         *known.holder.lock().unwrap() = None;
         call("lock/release", json!({"lock": lock["lock"], "fence": lock["fence"]}));
         write(&mut client, name, n, known);
+        pace(0);
     }
+}
+
+/// A pause between two requests. The history of an hour has to fit into memory.
+fn pace(ms: u64) {
+    std::thread::park_timeout(Duration::from_millis(if is_long() {
+        [100, 20][(ms > 0) as usize]
+    } else {
+        ms
+    }));
+}
+
+/// Creates a space, checks the one before, and deletes the one before that.
+fn churn(dirs: &[PathBuf], with_nats: bool, known: &Known) -> usize {
+    let (mut client, name) = (Anywhere::new(dirs, "founder").patient(), |n: usize| format!("space-{n}"));
+    let mut oldest = 0;
+    for n in 0.. {
+        client.put(&name(n), n);
+        assert!(n == 0 || client.get(&name(n - 1)) == Some(n as u64 - 1), "{} has lost its key", name(n - 1));
+        // With NATS, a deletion needs all members and all servers.
+        while oldest + 3 < n && !with_nats {
+            let body = json!({"space": name(oldest)}).to_string();
+            let deleted =
+                client.until_answered("a deletion", |it| it.exchange("POST", "/spaces/delete", &[], &body));
+            if deleted.code() == "conflict" {
+                break;
+            }
+            oldest += 1;
+        }
+        let begun = Instant::now();
+        let pause = Duration::from_secs(if with_nats { 20 } else { 3 });
+        if until("the next space", || {
+            (known.over.load(SeqCst) || begun.elapsed() > pause).then(|| known.over.load(SeqCst))
+        }) {
+            return n + 1;
+        }
+    }
+    unreachable!()
 }
 
 /// One of three keys.
@@ -188,7 +171,7 @@ fn read(dir: &Path, known: &Known) {
             let read = Operation { key, is_write: false, revision, value, begun, ended: Instant::now() };
             known.registers.lock().unwrap().push(read);
         }
-        std::thread::park_timeout(Duration::from_millis(2));
+        pace(2);
     }
 }
 
@@ -200,117 +183,7 @@ fn probe(dir: &Path, service: &Service, over: &AtomicBool) {
         if client.command("kv/put", None, &json!({"key": "probe", "value": 1})).is_ok_and(|put| put.is_ok()) {
             service.note();
         }
-        std::thread::park_timeout(Duration::from_millis(5));
-    }
-}
-
-impl Cluster {
-    /// Lets a fault happen to the leader, until `go_on` returns.
-    fn suffer(&mut self, fault: Fault, known: &Known, go_on: impl Fn()) {
-        let leader = until("a leader", || self.leader());
-        let (next, last) = ((leader + 1) % 3, (leader + 2) % 3);
-        let signal = |cluster: &Cluster, signal| {
-            let pid = cluster.nodes[leader].as_ref().unwrap().pid() as i32;
-            kill_process(Pid::from_raw(pid).unwrap(), signal).unwrap();
-        };
-        let hosts = || self.hosts.as_ref().unwrap();
-        let links = match fault {
-            Fault::Cut => vec![(leader, next), (next, leader)],
-            Fault::Deaf => vec![(next, leader), (last, leader)],
-            Fault::Mute => vec![(leader, next), (leader, last)],
-            _ => vec![],
-        };
-        links.iter().for_each(|(from, to)| hosts().cut(*from, *to));
-        match fault {
-            Fault::Killed => {
-                self.kill(leader);
-                go_on();
-                self.run(leader);
-            }
-            Fault::Alone => {
-                [next, last].into_iter().for_each(|nth| self.kill(nth));
-                let is_down = || self.group(leader).filter(|group| group["leader"].is_null());
-                if self.nats.is_some() {
-                    go_on()
-                } else {
-                    drop(until("a leader without followers", is_down))
-                }
-                [next, last].into_iter().for_each(|nth| self.run(nth));
-                go_on();
-            }
-            Fault::Stopped => {
-                signal(self, Signal::STOP);
-                go_on();
-                signal(self, Signal::CONT);
-            }
-            Fault::Unplugged => {
-                hosts().plug(leader, false);
-                go_on();
-                hosts().plug(leader, true);
-            }
-            Fault::Cut | Fault::Deaf | Fault::Mute => go_on(),
-            Fault::Wiped => {
-                let id = self.group(leader).unwrap()["own"].to_string();
-                self.kill(leader);
-                std::fs::remove_dir_all(&self.dirs[leader]).unwrap();
-                go_on();
-                told(&self.dirs[next], &["cluster", "remove", &id]);
-                self.add(leader, next);
-            }
-            Fault::Full => {
-                let ballast = hosts().fill_disk(leader);
-                let begun = known.answers.load(SeqCst);
-                // The log has some room left, which this uses up.
-                let (mut client, large) = (Anywhere::new(&self.dirs, "filler"), "x".repeat(900_000));
-                let mut nth = 0;
-                until("another leader", || {
-                    nth += 1;
-                    let body = json!({"key": "large", "value": large});
-                    client.surely("kv/put", &format!("large-{begun}-{nth}"), &body).yes();
-                    self.leader().filter(|now| *now != leader)
-                });
-                go_on();
-                std::fs::remove_file(ballast).unwrap();
-            }
-            Fault::Ahead | Fault::Back => {
-                hosts().set_clock(leader, if fault == Fault::Ahead { JUMP } else { -JUMP });
-                go_on();
-                hosts().set_clock(leader, 0);
-            }
-            _ => self.suffer_in_nats(fault, go_on),
-        }
-        links.iter().for_each(|(from, to)| self.hosts.as_ref().unwrap().mend(*from, *to));
-    }
-
-    fn suffer_in_nats(&mut self, fault: Fault, go_on: impl Fn()) {
-        let (nats, hosts) = (self.nats.as_mut().unwrap(), self.hosts.as_ref().unwrap());
-        let leader = nats.leader();
-        match fault {
-            Fault::ServerStopped => {
-                nats.signal(leader, Signal::STOP);
-                go_on();
-                nats.signal(leader, Signal::CONT);
-            }
-            Fault::ServerUnplugged => {
-                hosts.plug(3 + leader, false);
-                go_on();
-                hosts.plug(3 + leader, true);
-            }
-            Fault::ServersKilled => {
-                (0..3).for_each(|nth| nats.kill(nth));
-                (0..3).for_each(|nth| nats.run(nth));
-                go_on();
-            }
-            _ => {
-                nats.kill(leader);
-                if fault == Fault::ServerWiped {
-                    std::fs::remove_dir_all(nats.store(leader)).unwrap();
-                }
-                go_on();
-                nats.run(leader);
-            }
-        }
-        nats.leader();
+        pace(5);
     }
 }
 
@@ -325,16 +198,27 @@ fn they_do_so_with_nats_whatever_happens_to_one_of_its_servers() {
 }
 
 fn run(with_nats: bool) {
+    let is_soak = is_long() && !with_nats;
     let faults = [&FAULTS[..], if with_nats { &SERVER_FAULTS } else { &[] }].concat();
-    let lasts = Duration::from_secs(if is_long() { 600 } else { 60 });
+    let minutes = std::env::var("SYNOD_MINUTES").ok().map(|minutes| minutes.parse().unwrap());
+    let lasts = Duration::from_secs(
+        60 * minutes.unwrap_or(if is_soak {
+            60
+        } else if is_long() {
+            10
+        } else {
+            1
+        }),
+    );
     let dir = tempfile::tempdir().unwrap();
     let mut cluster = Cluster::on_hosts(dir.path(), with_nats);
     let known = Known::default();
-    let service = Service { begun: Instant::now(), last: AtomicU64::new(0), pause: AtomicU64::new(0) };
+    let (service, started, mut usage) = (&known.service, Instant::now(), Vec::new());
     let mut client = Anywhere::new(&cluster.dirs, "owner");
     client.surely("topic/create", "create", &json!({"topic": "news"})).yes();
+    client.surely("space/set", "keep", &json!({"name": "task_keep_max", "value": 1_000})).yes();
     // It must outlive every jump of a clock.
-    let held = json!({"names": ["held"], "ttl_ms": 1_800_000});
+    let held = json!({"names": ["held"], "ttl_ms": 1_800_000 + lasts.as_millis() as u64});
     let held = client.surely("lock/acquire", "held", &held).yes();
     let mut time = |key: &str| {
         let put = client.surely("kv/put", key, &json!({"key": "time", "value": 0})).yes();
@@ -350,22 +234,34 @@ fn run(with_nats: bool) {
             scope.spawn(move || work(&dirs, name, known));
         }
         for dir in cluster.dirs.clone() {
-            let (service, known) = (&service, &known);
+            let known = &known;
             let reads = dir.clone();
             scope.spawn(move || read(&reads, known));
             scope.spawn(move || probe(&dir, service, &known.over));
         }
+        let (dirs, known) = (cluster.dirs.clone(), &known);
+        scope.spawn(move || println!("{} spaces were created", churn(&dirs, with_nats, known)));
         let _over = crate::cluster::Until(&known.over);
-        for fault in faults.iter().copied().cycle() {
-            if service.begun.elapsed() > lasts && pauses.len() == faults.len() {
+        for (round, fault) in faults.iter().copied().cycle().enumerate() {
+            if started.elapsed() > lasts && round >= faults.len() {
                 break;
+            }
+            // It writes 72 MB.
+            let fault =
+                if is_soak && round % (faults.len() * 5) == faults.len() { Fault::Away } else { fault };
+            if is_soak {
+                cluster.spare_first(fault);
+                usage.push(cluster.usage(0));
+                println!("after {} s, before {fault:?}: {:?}", started.elapsed().as_secs(), usage[round]);
             }
             let goal = known.answers.load(SeqCst) + 100;
             let works = |goal: u64| (known.answers.load(SeqCst) >= goal).then_some(());
             until("work before a fault", || works(goal));
             service.pause.store(0, SeqCst);
-            cluster.suffer(fault, &known, || {
-                let (goal, since) = (known.answers.load(SeqCst) + 100, Instant::now());
+            cluster.suffer(fault, round, || {
+                let is_slow = matches!(fault, Fault::Distant | Fault::SlowDisks);
+                let (goal, since) =
+                    (known.answers.load(SeqCst) + if is_slow { 15 } else { 100 }, Instant::now());
                 // Some faults have no effect before an election is due.
                 until(&format!("work that goes on: {fault:?}"), || {
                     works(goal).filter(|()| since.elapsed() > Duration::from_secs(1))
@@ -385,13 +281,32 @@ fn run(with_nats: bool) {
     for node in cluster.nodes.iter_mut().flat_map(Option::take) {
         assert!(node.stop().success());
     }
-    agrees(&cluster.dirs, &known.ledger);
     for (fault, pauses) in &mut pauses {
         pauses.sort_unstable();
         println!("{fault:?}: no answers for up to {pauses:?} ms");
     }
+    agrees(&cluster.dirs, &known.ledger);
+    if is_soak {
+        // Alone, the leader has no majority.
+        let longest =
+            pauses.iter().filter(|(fault, _)| **fault != Fault::Alone).flat_map(|(_, all)| all).max();
+        assert!(longest < Some(&10_000), "a stall of {longest:?} ms");
+        is_flat(&usage);
+    }
     println!("the time of the space has drifted by {drift} ms");
     println!("{} answers, {reads} reads and {writes} writes of registers", known.answers.load(SeqCst));
+}
+
+/// Checks that the last third of a run needs hardly more than the second. In the first, journals and request keys fill up.
+fn is_flat(usage: &[Usage]) {
+    let peaks = |of: fn(&Usage) -> u64| {
+        [0, 1, 2]
+            .map(|nth| usage.chunks(usage.len().div_ceil(3)).nth(nth).unwrap().iter().map(of).max().unwrap())
+    };
+    for (what, peaks) in [("MiB", peaks(|it| it.memory_mib)), ("files", peaks(|it| it.files))] {
+        println!("the first node had up to {peaks:?} {what} in the thirds of the run");
+        assert!(peaks[2] * 4 <= peaks[1] * 5, "{what}");
+    }
 }
 
 /// Checks that each message and event is at its place, and nothing else.

@@ -1,13 +1,16 @@
 //! A cluster of three nodes, and clients that use any of them.
 
+use crate::common::child::{SYNOD, clean_command};
 use crate::common::client::{Answer, Client};
 use crate::common::process::{Process, output, synod};
 use crate::common::until;
 use crate::hosts::Hosts;
 use crate::jetstream::Servers;
+use rustix::process::{Pid, Signal, kill_process};
 use serde_json::{Value, json};
 use std::net::TcpListener;
 use std::path::{Path, PathBuf};
+use std::process::Command;
 use std::time::Duration;
 
 /// How long a client waits before it tries another node.
@@ -21,6 +24,27 @@ pub struct Cluster {
     pub hosts: Option<Hosts>,
     /// Decides the order instead of Raft.
     pub nats: Option<Servers>,
+    /// The binary of each node.
+    pub programs: Vec<PathBuf>,
+}
+
+/// What a node uses.
+#[derive(Clone, Copy, Debug)]
+pub struct Usage {
+    pub cpu_ms: u64,
+    pub threads: u64,
+    pub memory_mib: u64,
+    pub files: u64,
+}
+
+/// The binary of the nodes: this build, or the release build in `SYNOD_BINARY`.
+pub fn program() -> PathBuf {
+    std::env::var_os("SYNOD_BINARY").map_or(SYNOD.into(), PathBuf::from)
+}
+
+/// The output of a command for people.
+pub fn shown(data: &Path, words: &[&str]) -> String {
+    String::from_utf8(output(synod(data, words)).stdout).unwrap()
 }
 
 /// An address on which nothing listens now.
@@ -56,18 +80,24 @@ impl Cluster {
 
     /// The same, with NATS if it is given.
     pub fn with(dir: &Path, nats: Option<Servers>) -> Cluster {
-        Cluster::of(["a", "b", "c"].map(|name| dir.join(name)).into(), None, nats)
+        Cluster::of(["a", "b", "c"].map(|name| dir.join(name)).into(), None, nats, program())
+    }
+
+    /// The same with Raft and another binary.
+    pub fn of_release(dir: &Path, program: PathBuf) -> Cluster {
+        Cluster::of(["a", "b", "c"].map(|name| dir.join(name)).into(), None, None, program)
     }
 
     /// The same with a machine for each node, and for each of three servers of NATS.
     pub fn on_hosts(dir: &Path, with_nats: bool) -> Cluster {
         let hosts = Hosts::start(dir, if with_nats { 6 } else { 3 });
         let nats = with_nats.then(|| Servers::on_hosts(&hosts, 3..6));
-        Cluster::of((0..3).map(|nth| hosts.disk(nth).join("data")).collect(), Some(hosts), nats)
+        Cluster::of((0..3).map(|nth| hosts.disk(nth).join("data")).collect(), Some(hosts), nats, program())
     }
 
-    fn of(dirs: Vec<PathBuf>, hosts: Option<Hosts>, nats: Option<Servers>) -> Cluster {
-        let mut cluster = Cluster { dirs, nodes: vec![None, None, None], hosts, nats };
+    fn of(dirs: Vec<PathBuf>, hosts: Option<Hosts>, nats: Option<Servers>, program: PathBuf) -> Cluster {
+        let mut cluster =
+            Cluster { dirs, nodes: vec![None, None, None], hosts, nats, programs: vec![program; 3] };
         cluster.run(0);
         Client::new(&cluster.dirs[0], "heron")
             .surely("queue/push", "before", &json!({"queue": "q", "body": 0}))
@@ -76,7 +106,7 @@ impl Cluster {
         if cluster.nats.is_some() {
             cluster.enter(0);
         } else {
-            told(&cluster.dirs[0], &["cluster", "init", "--no-start", "--address", &cluster.address(0)]);
+            cluster.tell(0, &["cluster", "init", "--no-start", "--address", &cluster.address(0)]);
             cluster.run(0);
         }
         [1, 2].into_iter().for_each(|nth| cluster.add(nth, 0));
@@ -94,14 +124,23 @@ impl Cluster {
         self.serve(nth, &[]);
     }
 
+    /// A command on the machine of a node.
+    fn command(&self, nth: usize, words: &[&str]) -> Command {
+        let mut command = clean_command(&self.programs[nth]);
+        command.args(words).arg("--data").arg(&self.dirs[nth]);
+        self.hosts.as_ref().map(|hosts| hosts.on(nth, &command)).unwrap_or(command)
+    }
+
+    fn tell(&self, nth: usize, words: &[&str]) {
+        let output = output(self.command(nth, words));
+        assert!(output.status.success(), "{words:?}: {output:?}");
+    }
+
     fn serve(&mut self, nth: usize, more: &[&str]) {
-        let (dir, on_host) = (&self.dirs[nth], format!("{}:7171", Hosts::address(nth)));
-        let serve = |words: &[&str]| synod(dir, &[words, more].concat());
-        let serve = match &self.hosts {
-            None => serve(&["serve", "--http", "127.0.0.1:0"]),
-            Some(hosts) => hosts.on(nth, &serve(&["serve", "--insecure-http", "--http", &on_host])),
-        };
-        self.nodes[nth] = Some(Process::run(serve, dir));
+        let http =
+            if self.hosts.is_some() { format!("{}:7171", Hosts::address(nth)) } else { "127.0.0.1:0".into() };
+        let serve = self.command(nth, &[&["serve", "--insecure-http", "--http", &http], more].concat());
+        self.nodes[nth] = Some(Process::run(serve, &self.dirs[nth]));
     }
 
     /// Starts a node with NATS for the first time.
@@ -121,7 +160,7 @@ impl Cluster {
     /// Makes the empty directory of a node a member, and starts it.
     pub fn join(&mut self, nth: usize, invitation: &str) {
         let address = self.address(nth);
-        told(&self.dirs[nth], &["cluster", "join", "--no-start", "--address", &address, invitation]);
+        self.tell(nth, &["cluster", "join", "--no-start", "--address", &address, invitation]);
         self.run(nth);
     }
 
@@ -130,10 +169,39 @@ impl Cluster {
         self.nodes[nth].take().unwrap().kill();
     }
 
+    pub fn signal(&self, nth: usize, signal: Signal) {
+        kill_process(Pid::from_raw(self.nodes[nth].as_ref().unwrap().pid() as i32).unwrap(), signal).unwrap();
+    }
+
+    /// The number of a member.
+    pub fn id(&self, nth: usize) -> String {
+        synod_node::cluster::Identity::read(&self.dirs[nth]).unwrap().unwrap().id.to_string()
+    }
+
+    /// A metric of the whole node.
+    pub fn metric(&self, nth: usize, name: &str) -> Option<u64> {
+        let text = Client::new(&self.dirs[nth], "probe").text("GET", "/metrics", &[], "").ok()?.1;
+        text.lines().find_map(|line| line.strip_prefix(&format!("synod_{name} "))?.parse().ok())
+    }
+
+    pub fn usage(&self, nth: usize) -> Usage {
+        let process = PathBuf::from(format!("/proc/{}", self.nodes[nth].as_ref().unwrap().pid()));
+        let stat = std::fs::read_to_string(process.join("stat")).unwrap();
+        let field =
+            |nth| stat.rsplit_once(") ").unwrap().1.split(' ').nth(nth).unwrap().parse::<u64>().unwrap();
+        let files = process.join("fd").read_dir().unwrap().count() as u64;
+        Usage { cpu_ms: (field(11) + field(12)) * 10, threads: field(17), memory_mib: field(21) >> 8, files }
+    }
+
+    /// The answer of a node to `/cluster`.
+    pub fn about(&self, nth: usize) -> Option<Value> {
+        let mut client = Client::new(&self.dirs[nth], "status").within(PATIENCE);
+        Some(client.exchange("GET", "/cluster", &[], "").ok()?.json)
+    }
+
     /// What a node knows about the group of the space, and its own number.
     pub fn group(&self, nth: usize) -> Option<Value> {
-        let mut client = Client::new(&self.dirs[nth], "status").within(PATIENCE);
-        let about = client.exchange("GET", "/cluster", &[], "").ok()?.json;
+        let about = self.about(nth)?;
         let mut group = about["spaces"]["default"].clone();
         if !group.is_null() {
             group["own"] = about["id"].clone();
@@ -149,18 +217,21 @@ impl Cluster {
         })
     }
 
-    /// Whether all members vote and have caught up.
+    /// Whether all members vote and have caught up, in all spaces.
     pub fn is_whole(&self) -> bool {
-        let groups: Vec<Value> = (0..3).filter_map(|nth| self.group(nth)).collect();
-        groups.len() == 3
-            && groups.iter().all(|group| {
-                let members = group["members"].as_array().map_or(&[][..], Vec::as_slice);
-                let newest = group["entries"].as_u64().unwrap_or_default();
-                // While clients work, the newest entries are still on their way.
-                let has = |member: &Value| member["entries"].as_u64().is_some_and(|has| has + 50 >= newest);
-                let is_current = |member: &&Value| member["votes"] == true && has(member);
-                members.iter().filter(is_current).count() == 3 && !group["leader"].is_null()
-            })
+        let is_whole = |group: &Value| {
+            let members = group["members"].as_array().map_or(&[][..], Vec::as_slice);
+            let newest = group["entries"].as_u64().unwrap_or_default();
+            // While clients work, the newest entries are still on their way.
+            let has =
+                |member: &Value| member["entries"].as_u64().is_some_and(|has| has > 0 && has + 50 >= newest);
+            let keeps_up =
+                |member: &Value| ["lag_ms", "heard_ms"].iter().all(|ms| member[ms].as_u64() < Some(1_000));
+            let is_current = |member: &&Value| member["votes"] == true && has(member) && keeps_up(member);
+            members.iter().filter(is_current).count() == 3 && !group["leader"].is_null()
+        };
+        let knows = |about: Value| about["spaces"].as_object().is_some_and(|all| all.values().all(is_whole));
+        (0..3).all(|nth| self.about(nth).is_some_and(knows))
     }
 }
 
@@ -195,6 +266,18 @@ impl Anywhere {
             }
             answer
         })
+    }
+
+    /// Writes the key `a` of a space, which creates the space.
+    pub fn put(&mut self, space: &str, value: usize) {
+        let (path, body) = (format!("/v1/{space}/kv/put"), json!({"key": "a", "value": value}).to_string());
+        self.until_answered(&path, |client| client.exchange("POST", &path, &[], &body)).yes();
+    }
+
+    /// Reads that key.
+    pub fn get(&mut self, space: &str) -> Option<u64> {
+        let path = format!("/v1/{space}/kv/get?key=a");
+        self.until_answered(&path, |client| client.exchange("GET", &path, &[], "")).json["value"].as_u64()
     }
 
     /// Sends a command until it is answered; the request key makes that safe.

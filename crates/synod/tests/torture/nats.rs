@@ -55,7 +55,13 @@ fn nodes_that_start_together_are_one_cluster_and_the_last_one_serves_all_of_it()
         });
         let said = says(nodes[0].as_ref().unwrap(), "`sync_interval` of n2 was not checked");
         assert_eq!(said.matches("warning").count(), 1, "{said}");
-        let mut cluster = Cluster { dirs: dirs.to_vec(), nodes: nodes.into(), hosts: None, nats: Some(nats) };
+        let mut cluster = Cluster {
+            dirs: dirs.to_vec(),
+            nodes: nodes.into(),
+            hosts: None,
+            nats: Some(nats),
+            programs: vec![crate::members::program(); 3],
+        };
         until("three members", || cluster.is_whole().then_some(()));
         until("a status", || {
             let status = output(synod(&dirs[1], &["cluster", "status"])).stdout;

@@ -18,8 +18,17 @@ pub const PIECE: usize = 4 << 20;
 const FOLDERS: [(&str, &str); 3] = [("checkpoints", ".checkpoint"), ("trail", ".trail"), ("log", ".segment")];
 
 /// Files that matter only to the running process, or to this machine as a member of a cluster.
-const OF_THE_MACHINE: [&str; 7] =
-    ["lock", "start.lock", "node.json", "serve.log", "cluster.json", "invitations", "journal.seed"];
+const OF_THE_MACHINE: [&str; 9] = [
+    "lock",
+    "start.lock",
+    "node.json",
+    "serve.log",
+    "cluster.json",
+    "cluster-next.json",
+    "cluster-facts.json",
+    "invitations",
+    "journal.seed",
+];
 
 /// A file at the time of listing.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]

@@ -136,14 +136,36 @@ fn note(dir: &Path, manifest: &Manifest, data: &Path) -> io::Result<()> {
     let from = dir.canonicalize().unwrap_or_else(|_| dir.to_owned()).display().to_string();
     for space in &manifest.spaces {
         let folder = data.join("spaces").join(&space.space);
-        let mut all = restored(&folder);
-        all.push(Restored { index: space.index, taken: manifest.taken, at: now(), from: from.clone() });
-        let lines: Vec<String> = all.iter().filter_map(|one| serde_json::to_string(one).ok()).collect();
-        write_durably(&folder.join(RESTORED), &[lines.join("\n").as_bytes(), b"\n"], 0o600)?;
+        add(&folder, Restored { index: space.index, taken: manifest.taken, at: now(), from: from.clone() })?;
         crate::node::repairs::add(
             &folder,
             &format!("restored a backup that ends at index {}", space.index),
             None,
+        )?;
+    }
+    Ok(())
+}
+
+fn add(space: &Path, new: Restored) -> io::Result<()> {
+    let all = restored(space).into_iter().chain([new]);
+    let lines: Vec<String> = all.filter_map(|one| serde_json::to_string(&one).ok()).collect();
+    write_durably(&space.join(RESTORED), &[lines.join("\n").as_bytes(), b"\n"], 0o600)
+}
+
+/// Records in each space that it continues from one member of a cluster. Like a backup, that member may lack the newest entries.
+pub(crate) fn note_recovery(data: &Path) -> io::Result<()> {
+    let home = crate::node::home::names(&data.join("spaces")).map_err(io::Error::other)?;
+    for (name, dir) in home.iter().map(|name| (name, data.join("spaces").join(name))) {
+        // A space that cannot be read is reported when the node starts.
+        let Ok(at) = super::still::end(name, &dir) else { continue };
+        add(
+            &dir,
+            Restored {
+                index: at.index,
+                taken: at.time,
+                at: now(),
+                from: "the survivor of a cluster".to_owned(),
+            },
         )?;
     }
     Ok(())

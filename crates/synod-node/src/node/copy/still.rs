@@ -58,6 +58,7 @@ impl Still {
             list.files.extend(files);
             list.files.extend(parts.iter().map(|part| files::of_part(&name, part)));
             list.spaces.push(at);
+            list.unconfirmed.extend(data.join("cluster.json").exists().then_some(name));
             logs.push(log);
         }
         list.files.extend(files::of_node(data).map_err(StartError::io("list", data))?);
@@ -85,6 +86,11 @@ impl Source for Still {
         }
         files::read(&self.data, &file.path, &file.file, from, file.data.saturating_sub(from))
     }
+}
+
+/// Where the log of a space ends.
+pub(super) fn end(name: &str, dir: &Path) -> Result<SpaceAt, StartError> {
+    look(name, dir).map(|look| look.at)
 }
 
 /// The state of a space without a running node.

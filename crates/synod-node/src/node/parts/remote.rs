@@ -55,6 +55,10 @@ impl Shared {
         self: &Arc<Self>,
         work: impl FnOnce(&super::Store) -> io::Result<T> + Send + 'static,
     ) -> io::Result<T> {
+        // The folder of a deleted space must not be created again.
+        if self.published.borrow().stopped {
+            return Err(io::ErrorKind::Interrupted.into());
+        }
         let shared = self.clone();
         blocking(move || work(&shared.store)).await.ok_or(io::ErrorKind::Other)?
     }

@@ -64,11 +64,15 @@ struct Walker {
 
 /// Walks the spaces of a node, again and again.
 pub(crate) async fn run(node: Arc<Node>) {
-    let mut walkers = BTreeMap::<String, Walker>::new();
+    let mut walkers = BTreeMap::<u32, Walker>::new();
     loop {
-        for handle in node.handles() {
+        let handles = node.handles();
+        if walkers.len() > handles.len() {
+            walkers.retain(|number, _| handles.iter().any(|handle| handle.number() == *number));
+        }
+        for handle in handles {
             if handle.shared.has_parts() {
-                walkers.entry(handle.space().to_owned()).or_default().look(&node, &handle).await;
+                walkers.entry(handle.number()).or_default().look(&node, &handle).await;
             }
         }
         // A node that runs alone gets no new files.

@@ -13,6 +13,8 @@ pub enum Bug {
     AnswersBeforeTheFlush,
     /// A replaced leader still answers queries.
     OldLeaderAnswers,
+    /// Every message to another member has 100 ms, whatever its size.
+    FixedDeadline,
 }
 
 /// A sequencer with a bug.

@@ -1,11 +1,29 @@
 //! A simulated network between engines: messages are delayed, reordered and lost, and links are cut in one or both directions.
+//!
+//! Links may have a latency and a bandwidth. As between real members, small messages do not wait for large ones.
 
 use super::chance::Chance;
 use std::io;
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
-use synod_raft::{Engine, Group as _, Member, Network, Sent};
+use synod_raft::{Contacts, Engine, Group as _, Member, Network, Sent};
 use tokio::sync::oneshot;
+use tokio::time::Instant;
+
+/// A longer message waits for the large ones before it.
+const SMALL: usize = 32 << 10;
+
+/// How slow the links and the disks are.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct Shape {
+    pub round_trip: Duration,
+    /// What one machine can send; zero without a limit.
+    pub mbit_per_s: u64,
+    pub flush: Duration,
+}
+
+/// The parts of a member that get messages.
+pub type Node = (Arc<Engine>, Arc<Contacts>);
 
 /// A message on its way.
 struct Letter {
@@ -16,6 +34,10 @@ struct Letter {
     reply: oneshot::Sender<Vec<u8>>,
     /// Whether it is the reply.
     is_reply: bool,
+    /// Whether it is a heartbeat of the node, and not for the space.
+    is_pulse: bool,
+    /// It does not arrive before.
+    due: Instant,
 }
 
 #[derive(Default)]
@@ -23,6 +45,22 @@ struct State {
     letters: Vec<Letter>,
     /// Cut links: from, to.
     cut: Vec<(usize, usize)>,
+    shape: Shape,
+    /// Until when each machine is sending large messages.
+    busy: [Option<Instant>; 3],
+}
+
+impl State {
+    fn post(&mut self, mut letter: Letter) {
+        if letter.bytes.len() > SMALL && self.shape.mbit_per_s > 0 {
+            let begins = self.busy[letter.from].max(Some(letter.due)).unwrap_or(letter.due);
+            letter.due =
+                begins + Duration::from_micros(letter.bytes.len() as u64 * 8 / self.shape.mbit_per_s);
+            self.busy[letter.from] = Some(letter.due);
+        }
+        letter.due += self.shape.round_trip / 2;
+        self.letters.push(letter);
+    }
 }
 
 /// The network. Clones are the same one.
@@ -33,20 +71,18 @@ pub struct Net(Arc<Mutex<State>>);
 pub struct Port {
     pub net: Net,
     pub from: usize,
+    pub is_pulse: bool,
+    /// A bug: every message has this time, whatever its size.
+    pub deadline: Option<Duration>,
 }
 
 impl Network for Port {
-    fn send(&self, to: u64, _: &Member, bytes: Vec<u8>, within: Duration) -> Sent {
-        let (reply, answer) = oneshot::channel();
-        self.net.state().letters.push(Letter {
-            from: self.from,
-            to: to as usize,
-            bytes,
-            reply,
-            is_reply: false,
-        });
+    fn send(&self, to: u64, _: &Member, bytes: Vec<u8>) -> Sent {
+        let ((reply, answer), &Port { from, is_pulse, deadline, .. }) = (oneshot::channel(), self);
+        let (to, due) = (to as usize, Instant::now());
+        self.net.state().post(Letter { from, to, bytes, reply, is_reply: false, is_pulse, due });
         Box::pin(async move {
-            let answer = tokio::time::timeout(within, answer).await?;
+            let answer = tokio::time::timeout(deadline.unwrap_or(Duration::MAX), answer).await?;
             answer.map_err(|_| io::ErrorKind::ConnectionReset.into())
         })
     }
@@ -67,40 +103,52 @@ impl Net {
         self.state().cut.push((from, to));
     }
 
+    pub fn shape(&self) -> Shape {
+        self.state().shape
+    }
+
+    pub fn set_shape(&self, shape: Shape) {
+        self.state().shape = shape;
+    }
+
     pub fn heal(&self) {
         self.state().cut.clear();
     }
 
     /// Delivers a random message, or loses it.
-    pub fn happen(&self, chance: &mut Chance, engines: &[Option<Arc<Engine>>]) {
-        let count = self.state().letters.len();
-        if count > 0 {
-            let letter = self.state().letters.swap_remove(chance.below(count));
+    pub fn happen(&self, chance: &mut Chance, engines: &[Option<Node>]) {
+        let is_due = |(at, letter): (usize, &Letter)| (letter.due <= Instant::now()).then_some(at);
+        let due: Vec<usize> = self.state().letters.iter().enumerate().filter_map(is_due).collect();
+        if !due.is_empty() {
+            let letter = self.state().letters.swap_remove(due[chance.below(due.len())]);
             if !chance.one_in(30) {
                 self.deliver(letter, engines);
             }
         }
     }
 
-    /// Delivers all messages in the order in which they were sent.
-    pub fn deliver_all(&self, engines: &[Option<Arc<Engine>>]) {
-        let letters = std::mem::take(&mut self.state().letters);
+    /// Delivers all messages that are due, in the order in which they were sent.
+    pub fn deliver_all(&self, engines: &[Option<Node>]) {
+        let letters: Vec<_> = self.state().letters.extract_if(.., |it| it.due <= Instant::now()).collect();
         letters.into_iter().for_each(|letter| self.deliver(letter, engines));
     }
 
-    fn deliver(&self, letter: Letter, engines: &[Option<Arc<Engine>>]) {
-        let Letter { from, to, bytes, reply, is_reply } = letter;
+    fn deliver(&self, letter: Letter, engines: &[Option<Node>]) {
+        let Letter { from, to, bytes, reply, is_reply, is_pulse, .. } = letter;
         if self.state().cut.contains(&(from, to)) {
             return;
         }
         if is_reply {
             return drop(reply.send(bytes));
         }
-        let Some(engine) = engines[to].clone() else { return };
+        let Some((engine, contacts)) = engines[to].clone() else { return };
         let net = self.clone();
         tokio::spawn(async move {
-            if let Ok(bytes) = engine.handle(&bytes).await {
-                net.state().letters.push(Letter { from: to, to: from, bytes, reply, is_reply: true });
+            let handled =
+                if is_pulse { contacts.handle(from as u64, &bytes) } else { engine.handle(&bytes).await };
+            if let Ok(bytes) = handled {
+                let due = Instant::now();
+                net.state().post(Letter { from: to, to: from, bytes, reply, is_reply: true, is_pulse, due });
             }
         });
     }

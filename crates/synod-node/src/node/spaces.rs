@@ -1,0 +1,219 @@
+//! Opens and removes the spaces of a node.
+//!
+//! Both block for the disk and for other threads, so they hold no lock that a request needs: only the name is taken while they run.
+
+use super::channel::{LoopChannel, Message};
+use super::checkpointer::Order;
+use super::clock::SharedClock;
+use super::quorum::Quorum;
+use super::sequencer::Alone;
+use super::shared::Shared;
+use super::start::Opening;
+use super::{Config, Fault, Handle, Node, Remote, Sequencer, StartError, chance, home, intake, remote};
+use crate::cluster;
+use crate::files::{create_private_dir, found, sync_dir, wipe_all};
+use crate::hex::hex;
+use crate::mutex::locked;
+use std::collections::BTreeSet;
+use std::io;
+use std::path::Path;
+use std::sync::atomic::Ordering::Relaxed;
+use std::sync::{Arc, Condvar, Mutex, PoisonError, mpsc};
+
+/// The folder in which deleted spaces wait until they are overwritten.
+pub(super) const DELETED: &str = "deleted";
+
+/// The names of the spaces that are being opened or removed.
+#[derive(Default)]
+pub(super) struct Turns {
+    taken: Mutex<BTreeSet<String>>,
+    freed: Condvar,
+}
+
+struct Turn<'t>(&'t Turns, &'t str);
+
+impl Turns {
+    fn take<'t>(&'t self, name: &'t str) -> Turn<'t> {
+        let taken = self.freed.wait_while(locked(&self.taken), |taken| taken.contains(name));
+        taken.unwrap_or_else(PoisonError::into_inner).insert(name.to_owned());
+        Turn(self, name)
+    }
+}
+
+impl Drop for Turn<'_> {
+    fn drop(&mut self) {
+        locked(&self.0.taken).remove(self.1);
+        self.0.freed.notify_all();
+    }
+}
+
+impl Node {
+    /// Spaces that could not be opened, and why.
+    pub fn not_served(&self) -> Vec<(String, Arc<StartError>)> {
+        locked(&self.not_served).iter().map(|(name, error)| (name.clone(), error.clone())).collect()
+    }
+
+    /// The reason as callers of the API see it: the space, why, and what to do.
+    pub(super) fn not_served_message(name: &str, error: &StartError) -> String {
+        format!("space `{name}` is not served: {}; run `synod doctor` on the node's machine", error.brief())
+    }
+
+    /// An existing space.
+    pub fn handle(&self, space: &str) -> Result<Handle, Fault> {
+        let found = locked(&self.spaces).get(space).cloned();
+        found.ok_or_else(|| match locked(&self.not_served).get(space) {
+            Some(error) => Fault::Unavailable(Self::not_served_message(space, error)),
+            None => self.lacks(space).map_or_else(|| Fault::NoSpace(space.to_owned()), Fault::Unavailable),
+        })
+    }
+
+    /// Says that this member of a cluster has lost the files of a space, if it has.
+    fn lacks(&self, space: &str) -> Option<String> {
+        let lacks = self.cluster.as_ref().is_some_and(|cluster| cluster.lacks(space));
+        lacks.then(|| format!("this machine lacks the files of space `{space}`; wait until it has copied them, or use another member"))
+    }
+
+    /// Returns the space and creates it if necessary. Blocks while its log is opened.
+    pub fn create(&self, name: &str) -> Result<Handle, StartError> {
+        let is_keeper = || self.cluster.as_ref().is_some_and(|cluster| cluster.is_keeper());
+        self.handle(name).or_else(|_| self.open_space(name, !is_keeper()))
+    }
+
+    /// Like [`Node::create`]. In a cluster, only the `founder` of a new space begins its group; the others wait for messages.
+    pub(crate) fn open_space(&self, name: &str, founder: bool) -> Result<Handle, StartError> {
+        home::check_name(name)?;
+        let _turn = self.turns.take(name);
+        if let Ok(handle) = self.handle(name) {
+            return Ok(handle);
+        }
+        let failed = locked(&self.not_served).get(name).map(|error| error.to_string());
+        if let Some(why) = failed.or_else(|| self.lacks(name)) {
+            return Err(StartError::NotServed(why));
+        }
+        let handle = match &self.config.remote {
+            Some(remote) => self.open_proxy(name, remote.clone())?,
+            None => self.open_log(name, founder)?,
+        };
+        locked(&self.spaces).insert(name.to_owned(), handle.clone());
+        self.spaces_changed.send_replace(());
+        Ok(handle)
+    }
+
+    fn open_log(&self, name: &str, founder: bool) -> Result<Handle, StartError> {
+        let number = self.numbers.fetch_add(1, Relaxed);
+        let channel =
+            LoopChannel { to: self.loops[number as usize % self.loops.len()].clone(), space: number };
+        let dir = self.home.space(name);
+        let opening = Opening {
+            config: &self.config,
+            name,
+            dir: &dir,
+            token_hash: self.home.token_hash(),
+            seal: self.seal.clone(),
+            channel: channel.clone(),
+            checkpointer: self.checkpointer.clone(),
+            payload_readers: self.payload_readers.clone(),
+            verifier: self.verifier.clone(),
+            memory: self.memory.clone(),
+            cluster: self.cluster.clone().filter(|_| !self.config.parts_in_log),
+        };
+        let (space, restart) = opening.open(|log| self.sequencer(name, &dir, founder, &channel, log))?;
+        let handle = Handle {
+            shared: space.shared.clone(),
+            channel: channel.clone(),
+            reads_stale: false,
+            access: None,
+        };
+        let opened = Message::Open(Box::new(space));
+        match &mut *locked(&self.waiting) {
+            Some(waiting) => waiting.push((channel.clone(), opened)),
+            None => drop(channel.send(opened)),
+        }
+        locked(&self.restarts).push(restart);
+        Ok(handle)
+    }
+
+    fn open_proxy(&self, name: &str, remote: Arc<dyn Remote>) -> Result<Handle, StartError> {
+        let Config { space, logs, source, queue_requests, queue_bytes, batch_bytes, .. } =
+            self.config.clone();
+        if name != space {
+            return Err(StartError::NotServed(format!(
+                "this proxy serves only `{space}`; use `--space {space}`"
+            )));
+        }
+        let limits = intake::Limits { requests: queue_requests, bytes: queue_bytes };
+        let (dir, readers) = (self.home.space(name), self.payload_readers.clone());
+        let mut shared = Shared::new(name, &dir, logs, source, limits, batch_bytes, readers);
+        shared.verifier = self.verifier.clone();
+        let (shared, channel) = remote::start(shared, remote, self.home.token_hash(), &self.runtimes[0]);
+        Ok(Handle { shared, channel, reads_stale: false, access: None })
+    }
+
+    /// What decides the order of a space's entries.
+    fn sequencer(
+        &self,
+        name: &str,
+        dir: &Path,
+        founder: bool,
+        channel: &LoopChannel,
+        log: &dyn synod_log::Log,
+    ) -> Result<Box<dyn Sequencer>, StartError> {
+        if let Some(open) = &self.config.sequencer {
+            return open(dir, log);
+        }
+        let Some(cluster) = &self.cluster else { return Ok(Box::new(Alone)) };
+        let (channel, on_fatal) = (channel.clone(), self.config.on_fatal.clone());
+        let wake = Arc::new(move || _ = channel.send(Message::Wake(channel.space)));
+        let clock = Arc::new(SharedClock::new(self.config.source.clone()));
+        let logs = &*self.config.logs;
+        let opening = cluster::Opening { name, dir, logs, founder, clock: clock.clone(), wake, on_fatal };
+        let (group, base) = cluster.start(opening, log)?;
+        Ok(Box::new(Quorum::new(group, base, clock)))
+    }
+
+    /// Fails unless this space may be deleted.
+    pub(crate) fn check_deletion(&self, name: &str) -> Result<(), &'static str> {
+        if self.config.sequencer.is_some() || self.config.remote.is_some() {
+            return Err("a council keeps it; stop the members, and remove their directories");
+        }
+        // The spaces are also the list of the members.
+        match self.cluster.is_some() && self.spaces().iter().all(|other| other == name) {
+            true => Err("a cluster needs at least one space; create another one first"),
+            false => Ok(()),
+        }
+    }
+
+    /// Closes a space on this node and overwrites its files. Blocks. Its waiting requests and streams end.
+    pub(crate) fn remove_space(&self, name: &str) -> io::Result<()> {
+        let _turn = self.turns.take(name);
+        let handle = locked(&self.spaces).remove(name);
+        handle.iter().for_each(|handle| handle.shared.stopping.store(true, Relaxed));
+        let journal = self.cluster.as_ref().map(|cluster| cluster.end_group(name)).transpose()?;
+        if let Some(Handle { channel, shared, .. }) = handle {
+            channel.send(Message::Close(channel.space));
+            // Both waits end when their thread has let go of the files.
+            let (done, ended) = mpsc::channel::<()>();
+            drop(channel.with_log(|_| Ok(())));
+            drop(self.checkpointer.send(Order::Forget(name.to_owned(), done)));
+            let _ = ended.recv();
+            shared.weight.set(&shared.memory, 0);
+        }
+        if let Some((cluster, journal)) = self.cluster.as_ref().zip(journal) {
+            cluster.release(name, journal)?;
+        }
+        discard(self.data(), name)?;
+        locked(&self.not_served).remove(name);
+        locked(&self.restarts).retain(|restart| restart.space != name);
+        self.spaces_changed.send_replace(());
+        Ok(())
+    }
+}
+
+/// Removes the folder of a closed space at once, and then overwrites its files.
+pub(crate) fn discard(data: &Path, name: &str) -> io::Result<()> {
+    let aside = data.join(DELETED).join(hex(&chance::bytes::<8>()?));
+    create_private_dir(&data.join(DELETED))?;
+    found(std::fs::rename(data.join("spaces").join(name), &aside))?;
+    sync_dir(&data.join("spaces"))?;
+    wipe_all(&aside)
+}

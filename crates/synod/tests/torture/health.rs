@@ -1,0 +1,54 @@
+//! What a cluster says about itself: status, doctor, readiness, metrics, alerts and the lines of its nodes.
+
+use crate::common::client::Client;
+use crate::common::until;
+use crate::hosts::isolated;
+use crate::members::{Cluster, shown, told};
+
+/// Waits until a node has printed a line with a time stamp and this text.
+fn prints(cluster: &Cluster, nth: usize, text: &str) {
+    let is_stamped = |line: &str| line.split(' ').next().and_then(synod_node::stamp::read).is_some();
+    let said = || cluster.nodes[nth].as_ref().unwrap().said();
+    until(text, || said().lines().any(|line| line.contains(text) && is_stamped(line)).then_some(()));
+}
+
+#[test]
+fn a_dead_member_shows_everywhere_and_a_removed_one_says_so() {
+    isolated(|| {
+        let dir = tempfile::tempdir().unwrap();
+        let mut cluster = Cluster::start(dir.path());
+        let old = until("a leader", || cluster.leader());
+        let (id, other) = (cluster.id(old), (old + 1) % 3);
+        prints(&cluster, other, &format!("space `default`: member {id} at"));
+        prints(&cluster, other, "healthy");
+        assert!(shown(&cluster.dirs[other], &["status"]).contains("cluster: you can lose 1 machine"));
+        until("a spare member", || cluster.metric(old, "cluster_spare_members").filter(|spare| *spare == 1));
+        let rules = include_str!("../../../../packaging/synod.rules.yml");
+        let watched = rules.split(|c: char| !c.is_ascii_alphanumeric() && c != '_');
+        let watched: Vec<_> = watched.filter_map(|word| word.strip_prefix("synod_cluster_")).collect();
+        assert!(watched.len() >= 6, "{watched:?}");
+        watched
+            .iter()
+            .for_each(|name| assert!(cluster.metric(old, &format!("cluster_{name}")).is_some(), "{name}"));
+
+        cluster.kill(old);
+        let new = until("another leader", || cluster.leader());
+        prints(&cluster, other, &format!("space `default`: member {} at", cluster.id(new)));
+        prints(&cluster, other, &format!("degraded: cluster: member {id} at"));
+        let ready =
+            Client::new(&cluster.dirs[new], "probe").exchange("GET", "/readyz", &[], "").unwrap().yes();
+        assert!(ready["degraded"].to_string().contains(&format!("synod cluster remove {id}")), "{ready}");
+        for command in ["status", "doctor"] {
+            let said = shown(&cluster.dirs[new], &[command]);
+            assert!(said.contains("does not answer") && said.contains("you can lose 0 machines"), "{said}");
+        }
+        let metrics = ["members", "members_answering", "spare_members"];
+        assert_eq!(metrics.map(|name| cluster.metric(new, &format!("cluster_{name}"))), [3, 2, 0].map(Some));
+
+        told(&cluster.dirs[new], &["cluster", "remove", &id]);
+        prints(&cluster, other, &format!("member {id} was removed"));
+        cluster.run(old);
+        prints(&cluster, old, "this machine was removed from the cluster");
+        assert_eq!(cluster.metric(old, "ready"), Some(0));
+    });
+}

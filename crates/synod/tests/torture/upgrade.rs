@@ -1,0 +1,67 @@
+//! A rolling upgrade from release 0.2 under load. `cargo xtask test --long` builds that release, and names it in `SYNOD_OLD_BINARY`.
+
+use crate::cluster::Until;
+use crate::common::process::verify_clean;
+use crate::common::until;
+use crate::hosts::isolated;
+use crate::members::{Anywhere, Cluster};
+use serde_json::json;
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::SeqCst};
+use std::time::Instant;
+
+#[test]
+fn a_cluster_of_release_0_2_is_upgraded_in_any_order_while_clients_write() {
+    isolated(|| {
+        let old = std::env::var_os("SYNOD_OLD_BINARY").expect("run `cargo xtask test --long`");
+        // The first node leads at the beginning.
+        for order in [[0, 1, 2], [1, 0, 2], [2, 1, 0]] {
+            let dir = tempfile::tempdir().unwrap();
+            upgrade(Cluster::of_release(dir.path(), old.clone().into()), order);
+        }
+    });
+}
+
+fn upgrade(mut cluster: Cluster, order: [usize; 3]) {
+    let (over, counted, slowest) = (AtomicBool::new(false), AtomicU64::new(0), AtomicU64::new(0));
+    let dirs = cluster.dirs.clone();
+    let mut client = Anywhere::new(&dirs, "heron").patient();
+    (0..3).for_each(|nth| {
+        Anywhere::new(&dirs[nth..=nth], "heron").patient().put(&format!("before-{nth}"), nth)
+    });
+    std::thread::scope(|scope| {
+        for nth in 0..4 {
+            let (over, counted, slowest, dirs) = (&over, &counted, &slowest, &dirs);
+            scope.spawn(move || {
+                let mut client = Anywhere::new(dirs, "wren");
+                for key in (0..).map(|n| format!("{nth} {n}")).take_while(|_| !over.load(SeqCst)) {
+                    let begun = Instant::now();
+                    client.surely("kv/increment", &key, &json!({"key": "count"})).yes();
+                    slowest.fetch_max(begun.elapsed().as_millis() as u64, SeqCst);
+                    counted.fetch_add(1, SeqCst);
+                }
+            });
+        }
+        let _over = Until(&over);
+        for nth in order {
+            assert!(cluster.nodes[nth].take().unwrap().stop().success(), "member {nth} had ended");
+            cluster.programs[nth] = crate::members::program();
+            cluster.run(nth);
+            until("three machines that are well", || cluster.is_whole().then_some(()));
+            Anywhere::new(&dirs[nth..=nth], "heron").patient().put(&format!("during-{nth}"), nth);
+            let goal = counted.load(SeqCst) + 200;
+            until("work that goes on", || (counted.load(SeqCst) >= goal && cluster.is_whole()).then_some(()));
+        }
+    });
+    let count = client.until_answered("the count", |client| {
+        client.exchange("GET", "/v1/default/kv/get?key=count", &[], "")
+    });
+    assert_eq!(count.number("value"), counted.load(SeqCst));
+    for (space, nth) in
+        ["before", "during"].iter().flat_map(|when| (0..3).map(move |nth| (format!("{when}-{nth}"), nth)))
+    {
+        assert_eq!(client.get(&space), Some(nth));
+    }
+    println!("{order:?}: {} writes, the slowest took {} ms", counted.load(SeqCst), slowest.load(SeqCst));
+    cluster.nodes.into_iter().flatten().for_each(|node| assert!(node.stop().success()));
+    dirs.iter().for_each(|dir| drop(verify_clean(dir)));
+}
