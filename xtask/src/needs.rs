@@ -114,7 +114,7 @@ pub const NODE: Need = Need {
 };
 
 /// The tests that run in namespaces.
-const ISOLATED: &str = "binary_id(synod::torture) \
+const ISOLATED: &str = "binary_id(synod::council) & test(/^slow::/) | binary_id(synod::torture) \
      & test(/^(artefacts|cluster|cluster_faults|full_disk|health|nats|old_disks|overnight|procedures|redis|slow|spaces|upgrade)::/) \
      - test(a_node_deletes_a_space_) - test(an_address_that_others_cannot_reach) | test(a_full_tmpfs_) | test(sandbox::without_a_network)";
 
@@ -132,6 +132,14 @@ pub const NAMESPACES: Need = Need {
         "permit `unshare --map-root-user --net --mount`: start a container with --privileged, or see `sysctl -a -r userns`",
     ),
     tests: Some(ISOLATED),
+};
+
+/// Tests delay packets through such a device.
+pub const TUN: Need = Need {
+    name: "the device /dev/net/tun",
+    probe: "test -w /dev/net/tun",
+    fix: Fix::ByHand("load the kernel's module `tun`, or start a container with --device /dev/net/tun"),
+    tests: Some("test(_150_ms_apart) | binary_id(synod::torture) & test(/^cluster_faults::/)"),
 };
 
 /// Whether tests that cannot run may be skipped.

@@ -25,6 +25,11 @@ pub trait Host {
     /// Whether something waits to be written.
     fn has_work(&self) -> bool;
 
+    /// How much longer the next proposal may need to arrive, because it is large.
+    fn transit(&self) -> Duration {
+        Duration::ZERO
+    }
+
     /// Makes an entry of at most [`crate::ENTRY_MAX`] bytes for the current height, if necessary without requests.
     fn compose(&mut self) -> Vec<u8>;
 

@@ -104,7 +104,7 @@ impl Voter {
         let is_down = *proposer != io.config.signer.key() && io.peers.is_silent(proposer, io.now);
         let wait = match is_down && may_hurry(pool) {
             true => io.timing.silent_proposer(),
-            false => io.timing.step(Kind::Proposal, round),
+            false => io.timing.step(Kind::Proposal, round) + io.host.transit(),
         };
         self.round =
             RoundState { deadlines: [(Kind::Proposal, io.now + wait)].into(), ..RoundState::default() };

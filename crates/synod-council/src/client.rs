@@ -93,7 +93,9 @@ impl Client {
 
     /// Has a signed request carried out. Without an answer its outcome is unknown, and the same request may be sent again.
     pub async fn submit(&self, request: Request, patience: Duration) -> Result<Agreed, NoAnswer> {
-        self.agree(&Call::Submit(request), Instant::now() + patience).await
+        // It crosses a link that may have only 1 MB/s once for each member, and again from the proposer.
+        let transit = Duration::from_micros((request.size() * locked(&self.roll).0.members.len() * 2) as u64);
+        self.agree(&Call::Submit(request), Instant::now() + patience + transit).await
     }
 
     /// Answers a query as of `min_index` or later, or as of `at`.

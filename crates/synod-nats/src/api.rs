@@ -1,5 +1,6 @@
 //! The requests to JetStream. None needs a consumer, so the servers keep no state about nodes.
 
+use crate::pace::Delay;
 use async_nats::{Client, HeaderMap, Request, RequestErrorKind, Subscriber};
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
@@ -8,13 +9,14 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 use std::io::{self, ErrorKind};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 use synod_node::files::found;
 
-/// How long a request may take. After that, its outcome is unknown.
+/// How long a request may take on a fast network. After that, its outcome is unknown.
 const TIMEOUT: Duration = Duration::from_secs(1);
-/// The same for one that creates or lists streams.
+/// The same for one that creates or lists streams, or carries more than [`LARGE`] bytes.
 const SLOW: Duration = Duration::from_secs(10);
+const LARGE: usize = 64 << 10;
 /// The largest message, unless the server allows less.
 const MESSAGE_MAX: usize = 512 << 10;
 
@@ -24,6 +26,7 @@ pub struct Api {
     name: String,
     /// How many servers keep the bucket. New streams get as many.
     pub replicas: u64,
+    pub delay: Delay,
 }
 
 /// The state of a stream.
@@ -43,7 +46,7 @@ impl Api {
     /// Finds the bucket, or creates it.
     pub async fn open(client: Client, name: &str) -> io::Result<Api> {
         let replicas = if client.server_info().cluster.is_some() { 3 } else { 1 };
-        let mut api = Api { client, name: name.to_owned(), replicas };
+        let mut api = Api { client, name: name.to_owned(), replicas, delay: Delay::default() };
         let bucket = format!("KV_{name}");
         let info = match found(api.call("INFO", &bucket, Value::Null, TIMEOUT).await)? {
             Some(info) => info,
@@ -58,7 +61,8 @@ impl Api {
 
     async fn request(&self, subject: String, request: Request, within: Duration) -> io::Result<Value> {
         // The client's own timeout does not include the wait for its queue, which fills while it has no server.
-        let sent = tokio::time::timeout(within, self.client.send_request(subject, request.timeout(None)));
+        let (begun, sent) = (Instant::now(), self.client.send_request(subject, request.timeout(None)));
+        let sent = tokio::time::timeout(self.delay.added_to(within), sent);
         let reply = match sent.await {
             Ok(Ok(reply)) => reply,
             Ok(Err(error)) if error.kind() == RequestErrorKind::NoResponders => {
@@ -67,6 +71,9 @@ impl Api {
             Ok(Err(error)) => return Err(io::Error::other(format!("NATS failed: {error}"))),
             Err(_) => return Err(io::Error::other("NATS does not answer")),
         };
+        if within == TIMEOUT {
+            self.delay.note(begun.elapsed());
+        }
         let reply: Value = serde_json::from_slice(&reply.payload)?;
         let Some(description) = reply["error"]["description"].as_str() else { return Ok(reply) };
         let kind = match reply["error"]["err_code"].as_u64() {
@@ -98,12 +105,18 @@ impl Api {
     async fn publish(&self, subject: String, (header, after): (&str, u64), body: Bytes) -> io::Result<u64> {
         let mut headers = HeaderMap::new();
         headers.insert(header, after.to_string());
-        let reply = self.request(subject, Request::new().headers(headers).payload(body), TIMEOUT).await?;
+        let within = if body.len() > LARGE { SLOW } else { TIMEOUT };
+        let reply = self.request(subject, Request::new().headers(headers).payload(body), within).await?;
         reply["seq"].as_u64().ok_or_else(|| io::Error::other("NATS did not confirm a message"))
     }
 
-    async fn message(&self, stream: &str, which: Value) -> io::Result<Option<(u64, Vec<u8>)>> {
-        let reply = self.call("MSG.GET", stream, which, TIMEOUT).await?;
+    async fn message(
+        &self,
+        stream: &str,
+        which: Value,
+        within: Duration,
+    ) -> io::Result<Option<(u64, Vec<u8>)>> {
+        let reply = self.call("MSG.GET", stream, which, within).await?;
         let body = STANDARD.decode(reply["message"]["data"].as_str().unwrap_or_default());
         Ok(reply["message"]["seq"].as_u64().zip(Some(body.map_err(io::Error::other)?)))
     }
@@ -139,7 +152,8 @@ impl Api {
     /// A key of the bucket with its revision; the default and 0 if there is none. `NotFound` if the bucket is gone.
     pub async fn get<T: DeserializeOwned + Default>(&self, key: &str) -> io::Result<(u64, T)> {
         let which = json!({"last_by_subj": format!("$KV.{}.{key}", self.name)});
-        let (revision, value) = self.message(&format!("KV_{}", self.name), which).await?.unwrap_or_default();
+        let (revision, value) =
+            self.message(&format!("KV_{}", self.name), which, TIMEOUT).await?.unwrap_or_default();
         // A deleted key has no bytes.
         Ok((revision, if value.is_empty() { T::default() } else { serde_json::from_slice(&value)? }))
     }
@@ -198,7 +212,11 @@ impl Stream<'_> {
     }
 
     pub async fn fetch(&self, number: u64) -> io::Result<Option<Vec<u8>>> {
-        Ok(self.api.message(&self.name(), json!({"seq": number})).await?.map(|(_, message)| message))
+        Ok(self
+            .api
+            .message(&self.name(), json!({"seq": number}), SLOW / 2)
+            .await?
+            .map(|(_, message)| message))
     }
 
     /// Messages as they are stored. Some may be missing.

@@ -2,15 +2,16 @@
 
 use crate::group::Replica;
 use crate::order::Rejected;
+use crate::pace::Window;
 use futures_util::{StreamExt, stream};
 use std::io;
 use std::sync::Arc;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 use synod_raft::Group;
 
 /// No more is received while the loop of the space has this many bytes to take.
 const QUEUED_MAX: usize = 32 << 20;
-/// How many messages are fetched at the same time.
+/// The most messages that are fetched at the same time.
 const PARALLEL: usize = 32;
 /// The pause after a failure.
 pub const PAUSE: Duration = Duration::from_millis(100);
@@ -19,7 +20,7 @@ impl Replica {
     /// Runs until the node stops.
     pub async fn follow(self: Arc<Self>) {
         let Ok(mut republished) = self.stream().subscribe().await else { return };
-        let mut known = self.known.subscribe();
+        let (mut known, mut window) = (self.known.subscribe(), Window::new(1, PARALLEL));
         loop {
             let last = self.state().order.last;
             let is_missing = async { drop(known.wait_for(|known| *known > last).await) };
@@ -29,11 +30,12 @@ impl Replica {
                     let number = message.headers.as_ref().and_then(|all| all.get("Nats-Sequence"));
                     let Some(number) = number.and_then(|number| number.as_str().parse().ok()) else { continue };
                     self.hear_of(number);
-                    if self.is_sated() { Ok(()) } else { self.accept(number, &message.payload) }
+                    if self.is_sated() { Ok(()) } else { self.accept(number, &message.payload).await }
                 }
-                () = is_missing => self.fetch().await,
+                () = is_missing => self.fetch(&mut window).await,
             };
             if let Err(error) = received {
+                window = Window::new(1, PARALLEL);
                 self.state().trouble = Some(error.to_string());
                 tokio::time::sleep(PAUSE).await;
             }
@@ -50,7 +52,13 @@ impl Replica {
     }
 
     /// Passes a message on to the loop of the space.
-    pub fn accept(&self, number: u64, message: &[u8]) -> io::Result<()> {
+    pub async fn accept(&self, number: u64, message: &[u8]) -> io::Result<()> {
+        let new_term = self.state().order.new_term(number, message);
+        // Neither under the lock nor on a thread of the runtime, because the disk may hang.
+        if let Some(note) = new_term {
+            let noted = synod_node::task::blocking(note).await.ok_or(io::ErrorKind::Other)?;
+            noted.map_err(|error| io::Error::other(format!("the journal cannot be written: {error}")))?;
+        }
         let accepted = {
             let state = &mut *self.state();
             state.is_behind &= number != state.order.last + 1;
@@ -58,9 +66,6 @@ impl Replica {
         };
         match accepted {
             Ok(()) => self.nudge(),
-            Err(Rejected::Disk(error)) => {
-                return Err(io::Error::other(format!("the journal cannot be written: {error}")));
-            }
             Err(Rejected::Diverged) => return Err(self.lost()),
             Err(Rejected::Foreign) => {
                 return Err(self.fatal(&format!(
@@ -71,10 +76,10 @@ impl Replica {
         Ok(())
     }
 
-    /// Fetches the messages up to the newest known one.
-    async fn fetch(&self) -> io::Result<()> {
+    /// Fetches the next known messages.
+    async fn fetch(&self, window: &mut Window) -> io::Result<()> {
         let (from, to, stream) = (self.state().order.last + 1, *self.known.borrow(), self.stream());
-        let stream = &stream;
+        let (stream, begun, to) = (&stream, Instant::now(), to.min(from + window.size as u64 - 1));
         let each = stream::iter(from..=to).map(|number| async move { (number, stream.fetch(number).await) });
         let mut fetched = each.buffered(PARALLEL);
         while let Some((number, message)) = fetched.next().await {
@@ -88,15 +93,16 @@ impl Replica {
             if self.is_sated() {
                 return Err(io::Error::other("this node cannot store the entries that it has received"));
             }
-            self.accept(number, &message)?;
+            self.accept(number, &message).await?;
         }
+        window.note(begun.elapsed());
         Ok(())
     }
 
     /// Ends the node, because the stream lacks what this node has.
     pub fn lost(&self) -> io::Error {
         self.fatal(
-            "has lost entries that it had acknowledged, or was replaced; this node still has them: keep its data with `synod cluster leave --removed --no-start`, and begin another cluster with --log URL/NAME",
+            "has lost entries that it had acknowledged, or was replaced; this node still has them: keep its data with `synod cluster leave --removed --keep-tokens --no-start`, and begin another cluster with --log URL/NAME",
         )
     }
 

@@ -14,8 +14,8 @@ use synod_raft::{Decided, Group, Journal, Lag, Member, MemberStatus, Options, St
 use tokio::sync::{Notify, watch};
 use tokio::task::JoinSet;
 
-/// The key of a leader expires when it has not changed for this long.
-pub const LEASE: Duration = Duration::from_secs(1);
+/// The key of a leader expires when it has not changed for this long; a slow network adds to it.
+const LEASE: Duration = Duration::from_secs(1);
 
 pub struct Replica {
     pub space: String,
@@ -111,6 +111,10 @@ impl Replica {
         locked(&self.state)
     }
 
+    pub fn lease(&self) -> Duration {
+        self.members.api.delay.added_to(LEASE)
+    }
+
     pub fn stream(&self) -> Stream<'_> {
         self.members.api.stream(&self.space)
     }
@@ -184,7 +188,8 @@ impl Group for Replica {
 
     async fn reached(&self) -> io::Result<u64> {
         let (number, mut confirmed) = (self.barrier(), self.confirmed.subscribe());
-        let confirmed = tokio::time::timeout(LEASE, confirmed.wait_for(|(newest, _)| *newest >= number));
+        let confirmed =
+            tokio::time::timeout(self.lease(), confirmed.wait_for(|(newest, _)| *newest >= number));
         Ok(confirmed.await?.map_err(io::Error::other)?.1)
     }
 
@@ -239,7 +244,7 @@ impl Group for Replica {
 
     fn status(&self) -> Status {
         let (own, members, state) = (self.options.id, self.members.all(), self.state());
-        let other = state.leader.filter(|(_, renewed)| renewed.elapsed() < LEASE).map(|(id, _)| id);
+        let other = state.leader.filter(|(_, renewed)| renewed.elapsed() < self.lease()).map(|(id, _)| id);
         let here = Progress {
             taken: state.taken,
             stored: state.order.stored,
@@ -253,7 +258,11 @@ impl Group for Replica {
                 votes: !member.is_keeper,
                 member,
                 entries: state.term.map(|_| progress.map_or(0, |it| it.taken)),
-                heard_ms: state.term.and(progress).map(|it| it.heard.elapsed().as_millis() as u64),
+                heard_ms: state
+                    .term
+                    .and(progress)
+                    .filter(|_| !self.options.contacts.of(id).about.is_stuck)
+                    .map(|it| it.heard.elapsed().as_millis() as u64),
                 lag_ms: state.term.and(progress).map_or(0, |it| it.lag.ms(it.taken)),
             }
         });

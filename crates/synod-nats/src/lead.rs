@@ -11,8 +11,9 @@
 //! The next one must write the key first. A renewal therefore proves that no other node has acknowledged anything.
 
 use crate::follow::PAUSE;
-use crate::group::{LEASE, Progress, Replica};
+use crate::group::{Progress, Replica};
 use crate::order::{fence, split};
+use crate::pace::Window;
 use serde::{Deserialize, Serialize};
 use std::convert::Infallible;
 use std::io;
@@ -32,6 +33,9 @@ const BEGIN: Duration = Duration::from_secs(12);
 const PURGE: Duration = Duration::from_secs(5);
 /// Bytes that the stream keeps for members that are away. One that is further behind copies the space.
 const RETAIN: u64 = 64 << 20;
+
+/// The size of the first messages of a term, in bytes.
+const MESSAGE_MIN: usize = 32 << 10;
 
 /// The value of the key.
 #[derive(Default, Serialize, Deserialize)]
@@ -57,10 +61,10 @@ impl Replica {
             let (before, key) = (std::mem::replace(&mut looked, Instant::now()), self.stream().key());
             let ended = match self.members.api.get::<Lease>(&key).await {
                 Ok((revision, lease)) => {
-                    seen = seen.filter(|_| before.elapsed() < LEASE * 2);
+                    seen = seen.filter(|_| before.elapsed() < self.lease() * 2);
                     if seen.is_none_or(|(known, _)| known != revision) {
                         // The time in a key that may be old is of no use.
-                        self.observe(&lease, seen.is_some() && before.elapsed() < LEASE);
+                        self.observe(&lease, seen.is_some() && before.elapsed() < self.lease());
                         seen = Some((revision, Instant::now()));
                     }
                     let unchanged = seen.map_or(Duration::ZERO, |(_, since)| since.elapsed());
@@ -112,7 +116,10 @@ impl Replica {
     }
 
     fn may_lead(&self) -> bool {
-        !self.is_behind() && self.members.all().get(&self.options.id).is_some_and(|own| !own.is_keeper)
+        let is_stuck = self.options.contacts.of(self.options.id).about.is_stuck;
+        !is_stuck
+            && !self.is_behind()
+            && self.members.all().get(&self.options.id).is_some_and(|own| !own.is_keeper)
     }
 
     /// How long the key must be unchanged before this node takes it. Nodes that are ready go first.
@@ -120,8 +127,8 @@ impl Replica {
         let is_late = self.is_cramped() || self.state().order.last < lease.last;
         match lease.id {
             id if id == self.options.id => Duration::ZERO,
-            0 => LEASE * u32::from(is_late),
-            _ => LEASE * (1 + u32::from(is_late)),
+            0 => self.lease() * u32::from(is_late),
+            _ => self.lease() * (1 + u32::from(is_late)),
         }
     }
 
@@ -146,7 +153,7 @@ impl Replica {
         self.end_term();
         if successor != self.options.id {
             // If it fails, the key has to expire before this node may take it again.
-            let pause = self.put(revision, successor).await.map_or(LEASE * 3, |_| RENEW);
+            let pause = self.put(revision, successor).await.map_or(self.lease() * 3, |_| RENEW);
             self.state().trouble = ended.as_ref().err().map(io::Error::to_string);
             sleep(pause).await;
         }
@@ -194,16 +201,22 @@ impl Replica {
 
     async fn publish(&self, term: u64, last: &mut u64) -> io::Result<Infallible> {
         let stream = self.stream();
+        let mut window = Window::new(MESSAGE_MIN, stream.message_max());
         loop {
             let Some(entry) = self.state().proposals.pop_front() else {
                 self.proposed.notified().await;
                 continue;
             };
             self.state().publishing = Some(Instant::now());
-            for message in split(term, &entry, stream.message_max()) {
+            // The parts of one entry have one size, because each names their number.
+            let (size, mut slowest) = (window.size, None);
+            for message in split(term, &entry, size) {
+                let begun = Instant::now();
                 *last = stream.append(*last, message.clone()).await?;
-                self.accept(*last, &message)?;
+                slowest = slowest.max((message.len() == size).then(|| begun.elapsed()));
+                self.accept(*last, &message).await?;
             }
+            slowest.inspect(|took| window.note(*took));
             self.state().publishing = None;
         }
     }
@@ -230,7 +243,7 @@ impl Replica {
             let term = self.new_term();
             let fence = fence(term, self.state().order.term_at(has).unwrap_or_default());
             let last = stream.append(has, fence.clone()).await?;
-            self.accept(last, &fence).map(|()| Some((term, last)))
+            self.accept(last, &fence).await.map(|()| Some((term, last)))
         };
         while begun.elapsed() < BEGIN {
             match attempt().await {

@@ -18,6 +18,7 @@ mod group;
 mod lead;
 mod members;
 mod order;
+mod pace;
 mod settings;
 
 use api::Api;

@@ -11,7 +11,9 @@
 use bytes::{Buf, BufMut, Bytes};
 use std::collections::VecDeque;
 use std::io;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
+use std::sync::{Arc, Mutex};
+use synod_node::mutex::locked;
 use synod_raft::Decided;
 
 const FORMAT: u8 = 1;
@@ -47,14 +49,14 @@ pub enum Rejected {
     Diverged,
     /// No node of this version wrote it.
     Foreign,
-    /// Its term could not be written down. Try again.
-    Disk(io::Error),
 }
 
 /// What a node has received.
 pub struct Order {
     /// The file with `terms`, as JSON. A term is in it before its first message is in the log.
     file: PathBuf,
+    /// The first message of the newest term in the file. Locked while the file is written.
+    written: Arc<Mutex<u64>>,
     /// Each term with a message from which on it applies.
     terms: Vec<(u64, u64)>,
     /// The number of the newest message.
@@ -66,6 +68,10 @@ pub struct Order {
     queue: VecDeque<Decided>,
     /// The size of the entries in the queue.
     pub queued_bytes: usize,
+}
+
+fn write(file: &Path, terms: &[(u64, u64)]) -> io::Result<()> {
+    synod_node::files::write_durably(file, &[&serde_json::to_vec(terms)?], 0o600)
 }
 
 impl Order {
@@ -90,16 +96,36 @@ impl Order {
                 "its journal is missing or does not fit its log; remove this machine from the cluster, then start it with an empty data directory",
             ));
         }
-        let (begun, queue) = Default::default();
-        let order = Order { file, terms, last: taken, stored: taken, begun, queue, queued_bytes: 0 };
+        let (begun, queue, written) = Default::default();
+        let order = Order { file, written, terms, last: taken, stored: taken, begun, queue, queued_bytes: 0 };
         if given.is_some() {
-            order.write(&order.terms)?;
+            write(&order.file, &order.terms)?;
         }
         Ok(order)
     }
 
-    fn write(&self, terms: &[(u64, u64)]) -> io::Result<()> {
-        synod_node::files::write_durably(&self.file, &[&serde_json::to_vec(terms)?], 0o600)
+    /// The terms to remember when this one begins.
+    fn terms_with(&self, number: u64, term: u64) -> Vec<(u64, u64)> {
+        let needed = self.terms.iter().rposition(|(first, _)| *first <= self.stored).unwrap_or(0);
+        [&self.terms[needed.saturating_sub(TERMS)..], &[(number, term)]].concat()
+    }
+
+    /// If this message begins the next term: the work that writes the term down. It blocks, and must succeed before [`Order::accept`].
+    pub fn new_term(&self, number: u64, mut bytes: &[u8]) -> Option<impl FnOnce() -> io::Result<()> + use<>> {
+        let is_next = number == self.last + 1 && bytes.len() >= HEAD && bytes.get_u8() == FORMAT;
+        let (term, before) = is_next.then(|| (bytes.get_u64_le(), bytes.get_u64_le()))?;
+        let terms = (term != before && self.term_at(self.last) == Some(before))
+            .then(|| self.terms_with(number, term))?;
+        let (file, written) = (self.file.clone(), self.written.clone());
+        Some(move || {
+            // The leader gets its fence twice, and work may outlive its caller.
+            let mut written = locked(&written);
+            if *written < number {
+                write(&file, &terms)?;
+                *written = number;
+            }
+            Ok(())
+        })
     }
 
     /// The term of a message that was received.
@@ -127,10 +153,7 @@ impl Order {
             return Err(Rejected::Diverged);
         }
         if term != before {
-            let needed = self.terms.iter().rposition(|(first, _)| *first <= self.stored).unwrap_or(0);
-            let terms = [&self.terms[needed.saturating_sub(TERMS)..], &[(number, term)]].concat();
-            self.write(&terms).map_err(Rejected::Disk)?;
-            self.terms = terms;
+            self.terms = self.terms_with(number, term);
             self.close(false);
         }
         self.last = number;
@@ -181,7 +204,10 @@ mod tests {
     }
 
     fn follow(order: &mut Order, stream: &[Bytes]) -> Result<Log, Rejected> {
-        (1..).zip(stream).try_for_each(|(number, message)| order.accept(number, message))?;
+        for (number, message) in (1..).zip(stream) {
+            order.new_term(number, message).map(|write| write()).transpose().unwrap();
+            order.accept(number, message)?;
+        }
         Ok(std::iter::from_fn(|| order.next())
             .map(|it| (it.index, it.entry.map(|entry| entry.to_vec())))
             .collect())

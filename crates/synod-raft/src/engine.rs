@@ -24,7 +24,7 @@ use openraft_rt_tokio::TokioRuntime;
 use std::collections::{BTreeMap, BTreeSet};
 use std::future::Future;
 use std::io;
-use std::sync::atomic::Ordering::SeqCst;
+use std::sync::atomic::{AtomicBool, Ordering::SeqCst};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 use tokio::task::JoinHandle;
@@ -81,6 +81,8 @@ pub struct Engine {
     wake: Wake,
     clock: Arc<dyn Clock>,
     seed: u64,
+    /// The leader has other entries than those that this member knows to be decided.
+    has_diverged: AtomicBool,
     tasks: Vec<JoinHandle<()>>,
 }
 
@@ -131,7 +133,18 @@ impl Engine {
             tokio::spawn(seeded(seed + 1, Timers::new(raft.clone(), machine, network, seed).run())),
             tokio::spawn(seeded(seed + 2, confirm)),
         ];
-        Ok(Engine { raft, journal, queue, seen, barriers, wake, clock, seed, tasks })
+        Ok(Engine {
+            raft,
+            journal,
+            queue,
+            seen,
+            barriers,
+            wake,
+            clock,
+            seed,
+            has_diverged: AtomicBool::new(false),
+            tasks,
+        })
     }
 
     /// Begins a cluster with these members. Only a member without entries can do that.
@@ -168,6 +181,9 @@ impl Engine {
     /// Why the protocol has ended by itself; `None` if it runs, or was stopped.
     pub fn failure(&self) -> BoxFuture<'_, Option<String>> {
         Box::pin(self.raft.is_initialized().map(|known| match known {
+            _ if self.has_diverged.load(SeqCst) => {
+                Some("the others have replaced entries that were decided".to_owned())
+            }
             Ok(_) | Err(Fatal::Stopped) => None,
             Err(fatal) => Some(fatal.to_string()),
         }))
@@ -183,6 +199,12 @@ impl Engine {
         time: Option<u64>,
     ) -> io::Result<AppendEntriesResponse<Types>> {
         let (has_entries, vote) = (!request.entries.is_empty(), self.vote());
+        let mut ids = request.prev_log_id.iter().chain(request.entries.iter().map(|entry| &entry.log_id));
+        // openraft does not compare entries that it knows to be committed.
+        if request.vote >= vote && ids.any(|id| self.journal.state().contradicts(id)) {
+            self.has_diverged.store(true, SeqCst);
+            let _ = self.raft.shutdown().await;
+        }
         // Before the reply, which waits for the disk.
         if request.vote >= vote {
             let (taken, mut state) = (self.taken(), self.seen.state());

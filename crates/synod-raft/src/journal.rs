@@ -126,7 +126,13 @@ impl State {
         Some((log_id, changed.unwrap_or_else(|| self.kept.1.clone())))
     }
 
-    /// The same for the entry before an index; no log ID and no members if there is none.
+    /// Whether another entry was decided at the index of this one.
+    pub(crate) fn contradicts(&self, id: &LogId) -> bool {
+        let own = self.entries.get(self.place(id.index())).map(|entry| entry.log_id);
+        id.index() < self.decided && own.is_some_and(|own| own.index() == id.index() && own != *id)
+    }
+
+    /// The result of [`State::at`] for the entry before an index; no log ID and no members if there is none.
     pub fn before(&self, index: u64) -> (Option<LogId>, StoredMembership) {
         let last = index.checked_sub(1).and_then(|last| self.at(last));
         last.map(|(last, members)| (Some(last), members)).unwrap_or_default()

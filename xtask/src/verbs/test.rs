@@ -10,6 +10,8 @@
 //! Every build is one of the whole workspace with its dev-dependencies, so all have the same features.
 
 mod areas;
+mod deployment;
+mod releases;
 
 pub use areas::Step;
 
@@ -109,13 +111,16 @@ impl Plan {
             // The tests find it there. Debian's is too old, and conda-forge has none.
             tally += one(sdk::Python::new(&target().join("nats"), &[NATS]).map(drop));
         }
+        if self.includes(CLUSTER) && self.long {
+            tally += one(releases::build());
+        }
         let chain_build = (self.has(Step::Chain) && !self.lacks(Step::Chain)).then(chain::build_in_idle_time);
         let is_everything = self.areas.len() == AREAS.len();
         if let Some(filter) = areas::filter(&self.areas) {
             let filter = if self.quick { format!("({filter}) - {SLOW}") } else { filter };
             tally += self.nextest(if is_everything { "all()" } else { &filter }, &[]);
         }
-        tally += self.step(Step::IoThreads) + self.step(Step::DocTests);
+        tally += self.step(Step::Deployment) + self.step(Step::IoThreads) + self.step(Step::DocTests);
         let (first, second) = ([Step::Sdks, Step::Packages], [Step::Examples, Step::Console]);
         if first.into_iter().chain(second).chain([Step::Chain]).any(|step| self.has(step)) {
             tally += one(example::build());
@@ -153,6 +158,7 @@ impl Plan {
             Step::DocTests => counted(self.profile(&mut cargo(&["test", "--workspace", "--doc", "--quiet"]))),
             Step::Sdks => sdk::tests(self.long),
             Step::Packages => one(package::pack("debug")),
+            Step::Deployment => one(deployment::check()),
             Step::Examples => example::tests(),
             Step::Console => console::tests(),
             Step::Chain => chain::tests(),
@@ -201,6 +207,7 @@ impl Plan {
 
     fn profile<'c>(&self, command: &'c mut Command) -> &'c mut Command {
         command.env_remove("SYNOD_QUICK").envs(self.quick.then_some(("SYNOD_QUICK", "1")));
+        command.envs(releases::variables().into_iter().filter(|_| self.long));
         command.envs(self.long.then_some(("SYNOD_LONG", "1")))
     }
 }

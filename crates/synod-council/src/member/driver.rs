@@ -197,6 +197,12 @@ impl Host for Turn<'_> {
             || pulse_at(self.fold).is_some_and(|at| at <= now())
     }
 
+    /// The proposer sends the waiting requests to each other member, on a link that may have only 1 MB/s.
+    fn transit(&self) -> Duration {
+        let others = self.state.common.home.roll.members.len().saturating_sub(1);
+        Duration::from_micros((self.state.pool.bytes().min(judge::BYTES_MAX) * others) as u64)
+    }
+
     fn compose(&mut self) -> Vec<u8> {
         let (State { common, pool, .. }, fold, time) = (&*self.state, self.fold, time(self.fold));
         common.conduct.propose(fold, judge::compose(&common.home.roll, fold, time, &pool.choose(fold, time)))

@@ -25,6 +25,10 @@ impl Pool {
         self.ids.is_empty()
     }
 
+    pub fn bytes(&self) -> usize {
+        self.bytes
+    }
+
     pub fn has(&self, id: &Digest) -> bool {
         self.ids.contains(id)
     }

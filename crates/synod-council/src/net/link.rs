@@ -21,6 +21,9 @@ use tokio_rustls::TlsConnector;
 /// The shortest and the longest pause before connecting again.
 const AGAIN: (Duration, Duration) = (Duration::from_millis(50), Duration::from_secs(1));
 
+/// Only one message with more bytes than this waits to be sent.
+const LARGE: usize = 64 << 10;
+
 /// Why a member has not answered.
 pub type Broken = (Trouble, String);
 
@@ -37,6 +40,8 @@ struct Open {
     frames: mpsc::Sender<Frame>,
     numbers: AtomicU64,
     answers: Mutex<HashMap<u64, oneshot::Sender<Bytes>>>,
+    /// The last large message; it is shared until it has been written.
+    large: Mutex<Option<Bytes>>,
 }
 
 impl Link {
@@ -70,6 +75,14 @@ impl Link {
     /// Sends bytes that need no answer. They are dropped if the member is unreachable or slow.
     pub fn tell(&self, bytes: Bytes) {
         if let Some(Ok(open)) = &*self.state.borrow() {
+            if bytes.len() > LARGE {
+                // Repetitions would otherwise fill a slow link.
+                let mut large = locked(&open.large);
+                if large.as_ref().is_some_and(|last| !last.is_unique()) {
+                    return;
+                }
+                *large = Some(bytes.clone());
+            }
             let _ = open.frames.try_send((0, bytes));
         }
     }
@@ -118,7 +131,12 @@ async fn connection(
     };
     let (from, to) = tokio::io::split(tokio::time::timeout(HANDSHAKE, connect).await??);
     let (frames, mut outgoing) = mpsc::channel(1_024);
-    let open = Arc::new(Open { frames, numbers: AtomicU64::new(1), answers: Mutex::default() });
+    let open = Arc::new(Open {
+        frames,
+        numbers: AtomicU64::new(1),
+        answers: Mutex::default(),
+        large: Mutex::default(),
+    });
     opened(open.clone());
     let reading = async {
         let mut from = BufReader::new(from);

@@ -108,7 +108,7 @@ impl Upkeep {
     }
 
     /// Fails unless a change can be made now.
-    fn check(&self, all: bool) -> io::Result<()> {
+    async fn check(&self, all: bool) -> io::Result<()> {
         let answering = self.answering();
         if let Some((_, old)) = answering.iter().find(|(id, _)| self.cluster.contacts.of(**id).about.run == 0)
         {
@@ -117,13 +117,13 @@ impl Upkeep {
                 old.address
             )));
         }
-        self.need(&answering.into_keys().collect::<Vec<_>>(), all)
+        self.need(&self.exchange_with(&answering).await, all)
     }
 
     /// Gives a change to a majority. With NATS one member can work alone, so all of them need it.
     async fn publish(&self, change: Facts) -> io::Result<()> {
         let all = self.cluster.orderer.is_some();
-        self.check(all)?;
+        self.check(all).await?;
         self.learn(change).await?;
         self.need(&self.exchange_with(&self.answering()).await, all)
     }
@@ -197,7 +197,7 @@ impl Upkeep {
 
     /// Draws a new key for this member. All others must answer, because one that does not learn of it would refuse this one.
     pub async fn rotate(&self) -> io::Result<()> {
-        self.check(true)?;
+        self.check(true).await?;
         let (identity, data) = (self.cluster.identity.clone(), self.node.data().to_owned());
         let write = move || match data.join(identity::NEXT).exists() {
             true => Ok(()),

@@ -10,7 +10,8 @@ use crate::hex::{hex, unhex};
 use serde_json::{Value, json};
 use std::io;
 use std::path::{Path, PathBuf};
-use synod_core::entry::{Digest, Request};
+use synod_core::entry::{Digest, Envelope, Request};
+use synod_core::fold::Fold;
 use synod_core::machines::space as verbs;
 
 fn file(space: &Path) -> PathBuf {
@@ -50,15 +51,28 @@ pub(super) fn new_owner(token: Digest) -> Request {
     }))
 }
 
-/// The recorded repairs as requests. `principals` are those of the space, without its owner.
-pub(super) fn waiting(space: &Path, principals: &[Box<str>]) -> io::Result<Vec<Request>> {
+/// The owner's requests that revoke all other principals. Each also revokes those that its principal has enrolled.
+pub(super) fn revocations(fold: &Fold) -> Vec<Request> {
+    let Some(owner) = fold.about().map(|about| &*about.owner) else { return Vec::new() };
+    let first = fold
+        .principals()
+        .filter(|(name, it)| *name != owner && it.by.as_deref().is_none_or(|by| by == owner));
+    let revoke = |(principal, _)| {
+        let mut request = Request::new(&Envelope { principal: owner, agent: owner, ..Envelope::default() });
+        verbs::Command::Revoke(verbs::Revoke { principal }).put(&mut request.bytes);
+        request
+    };
+    first.map(revoke).collect()
+}
+
+/// The recorded repairs as requests. `revocations` are those of all principals but the owner.
+pub(super) fn waiting(space: &Path, revocations: &[Request]) -> io::Result<Vec<Request>> {
     let text = read(space)?;
     let repairs = text.lines().filter_map(|line| serde_json::from_str::<Value>(line).ok());
     Ok(repairs
         .flat_map(|repair| {
             if repair["revoke_all"] == true {
-                let revoke = |principal| own(&verbs::Command::Revoke(verbs::Revoke { principal }));
-                return principals.iter().map(|name| revoke(name)).collect();
+                return revocations.to_vec();
             }
             // Far below the size limit of the log.
             let what: String = repair["what"].as_str().unwrap_or("repaired").chars().take(500).collect();

@@ -111,11 +111,7 @@ impl Opening<'_> {
         }
         let (entries, requests, bytes) = tail;
         let genesis = replica.fold.about().is_none().then(|| self.genesis()).transpose()?;
-        // Revoking a principal also revokes those that it has enrolled.
-        let owner = replica.fold.about().map(|about| &*about.owner);
-        let is_first = |name: &str, by: Option<&str>| Some(name) != owner && (by.is_none() || by == owner);
-        let principals = replica.fold.principals().filter(|(name, it)| is_first(name, it.by.as_deref()));
-        let principals: Vec<Box<str>> = principals.map(|(name, _)| name.into()).collect();
+        let revocations = repairs::are_waiting(dir).then(|| repairs::revocations(&replica.fold));
         let sequencer = sequencer(&*log)?;
         replica.shared.flushes_late.store(!sequencer.is_alone(), Relaxed);
         let mut space = Space::new(Parts {
@@ -135,7 +131,7 @@ impl Opening<'_> {
         });
         space.begin().map_err(|Fatal(what)| self.lost(what))?;
         if space.leads() {
-            self.log_repairs(&mut space, &principals)?;
+            self.log_repairs(&mut space, &revocations.unwrap_or_default())?;
         }
         let ms = begun.elapsed().as_millis() as u64;
         let numbers = &space.shared.numbers;
@@ -151,8 +147,8 @@ impl Opening<'_> {
     }
 
     /// Writes the repairs since the last start into the log. Warns if the token in the token file is unknown to the space.
-    fn log_repairs(&self, space: &mut Space, principals: &[Box<str>]) -> Result<(), StartError> {
-        let done = repairs::waiting(self.dir, principals).map_err(StartError::io("read", self.dir))?;
+    fn log_repairs(&self, space: &mut Space, revocations: &[Request]) -> Result<(), StartError> {
+        let done = repairs::waiting(self.dir, revocations).map_err(StartError::io("read", self.dir))?;
         if !done.is_empty() {
             let full = space.write_own(&done).map_err(|Fatal(what)| self.lost(what))?;
             full.map_or(Ok(()), |full| Err(self.lost(full.to_string())))?;

@@ -4,5 +4,9 @@ mod apis;
 #[path = "../common/mod.rs"]
 mod common;
 mod faults;
+#[path = "../torture/hosts.rs"]
+#[allow(dead_code)]
+mod hosts;
 mod owners;
 mod rig;
+mod slow;

@@ -1,6 +1,7 @@
 //! The machines of a council, each a data directory, and their processes.
 
 use crate::common::child::{Running, SYNOD, Said};
+use crate::hosts::Hosts;
 use serde_json::Value;
 use std::collections::HashMap;
 use std::fs::File;
@@ -16,6 +17,8 @@ pub const PATIENCE: Duration = Duration::from_secs(90);
 pub struct Council {
     pub dir: tempfile::TempDir,
     processes: HashMap<String, Running>,
+    /// A machine for each owner, and one for agents; `None` if they share one.
+    pub hosts: Option<Hosts>,
 }
 
 /// Repeats `look` until it finds something.
@@ -38,10 +41,20 @@ pub fn address() -> String {
     TcpListener::bind((std::net::Ipv4Addr::from(host), 0)).unwrap().local_addr().unwrap().to_string()
 }
 
+fn host(machine: &str) -> usize {
+    OWNERS.iter().position(|owner| *owner == machine).unwrap_or(OWNERS.len())
+}
+
 impl Council {
     /// Four owners have exchanged their cards; no node runs.
     pub fn found() -> Council {
-        let council = Council { dir: tempfile::tempdir().unwrap(), processes: HashMap::new() };
+        Council::found_on(false)
+    }
+
+    fn found_on(has_hosts: bool) -> Council {
+        let dir = tempfile::tempdir().unwrap();
+        let hosts = has_hosts.then(|| Hosts::start(dir.path(), OWNERS.len() + 1));
+        let council = Council { dir, processes: HashMap::new(), hosts };
         let cards = OWNERS.map(|name| council.card(name, name));
         for (nth, name) in OWNERS.iter().enumerate() {
             let others = [&cards[nth + 1..], &cards[..nth]].concat().join(" ");
@@ -52,7 +65,12 @@ impl Council {
 
     /// The same with all nodes running, and 1,000 credits for ada.
     pub fn running() -> Council {
-        let mut council = Council::found();
+        Council::running_on(false)
+    }
+
+    /// The same, with a network namespace for each machine if it `has_hosts`.
+    pub fn running_on(has_hosts: bool) -> Council {
+        let mut council = Council::found_on(has_hosts);
         OWNERS.iter().for_each(|name| council.start(name, "serve"));
         council.decide("issue credits ada 1000", &OWNERS[..3]);
         council
@@ -60,7 +78,9 @@ impl Council {
 
     /// Creates the key of an owner on a machine.
     pub fn card(&self, machine: &str, name: &str) -> String {
-        let made = self.json(machine, &format!("council init {name} --address {}", address()));
+        let address =
+            if self.hosts.is_some() { format!("{}:7173", Hosts::address(host(machine))) } else { address() };
+        let made = self.json(machine, &format!("council init {name} --address {address}"));
         made["card"].as_str().unwrap().to_owned()
     }
 
@@ -72,7 +92,11 @@ impl Council {
         let mut command = Command::new(SYNOD);
         command.args(line.split_whitespace()).current_dir(self.dir.path()).stdin(Stdio::null());
         command.env_clear().env("HOME", self.dir.path()).env("SYNOD_DATA", self.data(machine));
-        command
+        let Some(mut inside) = self.hosts.as_ref().map(|hosts| hosts.on(host(machine), &command)) else {
+            return command;
+        };
+        inside.current_dir(self.dir.path()).stdin(Stdio::null());
+        inside
     }
 
     pub fn run(&self, machine: &str, line: &str) -> Said {

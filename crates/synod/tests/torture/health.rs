@@ -21,7 +21,10 @@ fn a_dead_member_shows_everywhere_and_a_removed_one_says_so() {
         let (id, other) = (cluster.id(old), (old + 1) % 3);
         prints(&cluster, other, &format!("space `default`: member {id} at"));
         prints(&cluster, other, "healthy");
-        assert!(shown(&cluster.dirs[other], &["status"]).contains("cluster: you can lose 1 machine"));
+        assert!(
+            shown(&cluster.dirs[other], &["status", "--space", "default"])
+                .contains("cluster: you can lose 1 machine")
+        );
         until("a spare member", || cluster.metric(old, "cluster_spare_members").filter(|spare| *spare == 1));
         let rules = include_str!("../../../../packaging/synod.rules.yml");
         let watched = rules.split(|c: char| !c.is_ascii_alphanumeric() && c != '_');
@@ -34,12 +37,12 @@ fn a_dead_member_shows_everywhere_and_a_removed_one_says_so() {
         cluster.kill(old);
         let new = until("another leader", || cluster.leader());
         prints(&cluster, other, &format!("space `default`: member {} at", cluster.id(new)));
-        prints(&cluster, other, &format!("degraded: cluster: member {id} at"));
+        prints(&cluster, new, &format!("degraded: cluster: member {id} at"));
         let ready =
             Client::new(&cluster.dirs[new], "probe").exchange("GET", "/readyz", &[], "").unwrap().yes();
         assert!(ready["degraded"].to_string().contains(&format!("synod cluster remove {id}")), "{ready}");
         for command in ["status", "doctor"] {
-            let said = shown(&cluster.dirs[new], &[command]);
+            let said = shown(&cluster.dirs[new], &[command, "--space", "default"]);
             assert!(said.contains("does not answer") && said.contains("you can lose 0 machines"), "{said}");
         }
         let metrics = ["members", "members_answering", "spare_members"];

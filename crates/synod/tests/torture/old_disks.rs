@@ -27,9 +27,9 @@ fn a_member_stops_if_the_others_have_replaced_its_entries() {
         until("three voters", || cluster.is_whole().then_some(()));
         cluster.kill(1);
         put(0, &cluster, "lost");
+        cluster.kill(2);
         // A killed machine may not know that its last entries were decided.
         assert!(cluster.nodes[0].take().unwrap().stop().success());
-        cluster.kill(2);
         std::fs::remove_dir_all(&cluster.dirs[2]).unwrap();
         std::fs::rename(&older, &cluster.dirs[2]).unwrap();
         cluster.run(1);

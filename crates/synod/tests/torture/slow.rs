@@ -48,7 +48,10 @@ fn thin_links(with_nats: bool) {
     cluster.machines().limit(Some(10));
     // No request is larger: an entry has at most 16 MiB, and a payload 1 MiB.
     cluster.push_large(if with_nats { 3 } else { 16 }, 1_040_000);
-    until_within(SLOW, "followers with the entry", || cluster.is_whole().then_some(()));
+    until_within(SLOW, "followers with the entry", || {
+        let group = cluster.group(0)?;
+        group["members"].as_array()?.iter().all(|member| member["entries"] == group["entries"]).then_some(())
+    });
     cluster.replace_leader(|cluster| cluster.push_large(2, 1_000_000));
 }
 

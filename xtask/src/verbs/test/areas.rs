@@ -1,7 +1,8 @@
 //! The areas of the tests. Together they are everything, and nothing is in two of them.
 
 use crate::needs::{
-    CHROMIUM, CLIPPY, CURL, NAMESPACES, NETWORK_TOOLS, NODE, Need, PACKERS, PS, PYTHON, REDIS, RUSTFMT,
+    CHROMIUM, CLIPPY, CURL, NAMESPACES, NETWORK_TOOLS, NODE, Need, PACKERS, PS, PYTHON, REDIS,
+    RUSTFMT, TUN,
 };
 
 /// A part of the tests that can be run by itself.
@@ -25,6 +26,8 @@ pub enum Step {
     Source,
     /// The tests of both protocols again, on nodes that serve no socket on a loop.
     IoThreads,
+    /// The files for Compose and Kubernetes, against their schemas.
+    Deployment,
     DocTests,
     Sdks,
     Packages,
@@ -37,6 +40,7 @@ impl Step {
     pub fn needs(self) -> &'static [&'static Need] {
         match self {
             Step::Source | Step::IoThreads | Step::DocTests | Step::Examples => &[],
+            Step::Deployment => &[&PYTHON],
             Step::Sdks => &[&NODE, &PYTHON],
             Step::Packages => &[&NODE, &PYTHON, &PACKERS],
             Step::Console => &[&NODE, &CHROMIUM],
@@ -86,11 +90,11 @@ pub const AREAS: &[Area] = &[
     },
     Area {
         name: CLUSTER,
-        about: "Raft, NATS and councils; killed nodes and full disks",
+        about: "Raft, NATS and councils; killed nodes, slow links and full disks",
         programs: &["council", "torture"],
         others: Some("test(a_full_tmpfs_)"),
-        needs: &[&PYTHON, &NETWORK_TOOLS, &NAMESPACES],
-        ..EMPTY
+        needs: &[&PYTHON, &NETWORK_TOOLS, &NAMESPACES, &TUN],
+        steps: &[Step::Deployment],
     },
     Area {
         name: "sdk",
