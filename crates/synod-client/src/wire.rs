@@ -176,7 +176,10 @@ impl Wire {
         wait: Duration,
     ) -> Boxed<'a, Result<Result<String, Error>, Failure>> {
         Box::pin(async move {
-            let limit = self.options.timeout + wait;
+            // A large request may have to cross slow links to several members: 8 s for each MB.
+            let limit = self.options.timeout
+                + wait
+                + Duration::from_millis(outgoing.body.len() as u64 / 125_000 * 1_000);
             let exchange = async {
                 let response = self.start(outgoing, "application/json", None).await?;
                 let (status, retry_after) = (response.status(), retry_after(&response));

@@ -58,7 +58,7 @@ use std::path::PathBuf;
 use std::sync::atomic::AtomicU64;
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
-use synod_raft::{Contacts, Member, MemberStatus, Status};
+use synod_raft::{Contacts, Engine, Member, MemberStatus, Status};
 use tokio::sync::watch;
 use tokio::task::JoinSet;
 
@@ -86,6 +86,8 @@ pub(crate) struct Cluster {
     held: Mutex<BTreeMap<String, u64>>,
     /// Spaces whose files this node has to copy before it can open them.
     lacking: Mutex<BTreeSet<String>>,
+    /// While the node starts: the groups that it has to begin, once the others have told who the members are.
+    unbegun: Mutex<Option<Vec<Arc<Engine>>>>,
     /// Held while facts are stored; only by threads that may block.
     learning: Mutex<()>,
     led: Mutex<BTreeMap<String, health::Led>>,
@@ -141,6 +143,7 @@ impl Cluster {
             groups: Mutex::default(),
             held: Mutex::default(),
             lacking: Mutex::default(),
+            unbegun: Mutex::new(Some(Vec::new())),
             learning: Mutex::default(),
             led: Mutex::default(),
             keeps_until: Mutex::default(),

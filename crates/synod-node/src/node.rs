@@ -155,7 +155,10 @@ impl Node {
         // Each space has open files.
         crate::files::raise_limit();
         // What remains is tried again at the next start.
-        let _ = crate::files::wipe_all(&config.data.join(spaces::DELETED));
+        let deleted = config.data.join(spaces::DELETED);
+        let _ = crate::files::wipe_all(&deleted);
+        // Now, because a space is also deleted to make room on a full disk.
+        let _ = crate::files::create_private_dir(&deleted);
         let memory = Arc::new(Memory::new(config.memory));
         let mut threads = Vec::new();
         let (checkpointer, jobs) = mpsc::channel();
@@ -219,6 +222,10 @@ impl Node {
         }
         let mut failed: Vec<_> =
             names.into_iter().filter_map(|name| Some((node.create(&name).err()?, name))).collect();
+        node.cluster
+            .iter()
+            .try_for_each(|cluster| cluster.opened())
+            .map_err(StartError::io("start", node.data()))?;
         let waiting = locked(&node.waiting).take();
         for (channel, opened) in waiting.into_iter().flatten() {
             channel.send(opened);

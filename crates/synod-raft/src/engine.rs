@@ -128,6 +128,8 @@ impl Engine {
         let network = Connections { network, clock: clock.clone(), seen: seen.clone() };
         let built = Raft::new(id, config, network.clone(), journal.clone(), machine.clone());
         let raft = seeded(seed, built).await.map_err(io::Error::other)?;
+        // From its first answer on, openraft reports the members.
+        raft.is_initialized().await.map_err(io::Error::other)?;
         let confirm = barriers.clone().confirm(raft.clone(), seen.clone(), wake.clone());
         let tasks = vec![
             tokio::spawn(seeded(seed + 1, Timers::new(raft.clone(), machine, network, seed).run())),
@@ -406,6 +408,11 @@ impl Group for Engine {
     async fn transfer(&self, to: u64) -> io::Result<()> {
         if to == self.seen.contacts.id || self.leads().is_none() {
             return Ok(());
+        }
+        if !self.status().members.iter().any(|member| member.id == to && member.votes) {
+            return Err(io::Error::other(format!(
+                "member {to} does not vote yet; wait until it has caught up"
+            )));
         }
         // openraft accepts no entry under this vote any more. If the member does not take over, there is an election.
         self.seen.state().transferred = Some(self.vote());

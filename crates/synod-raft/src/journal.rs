@@ -321,12 +321,17 @@ impl Journal {
         }
     }
 
-    /// Continues after entries that this member got as a copy, and forgets all others. The vote remains.
+    /// Continues after entries that this member got as a copy, and forgets all others.
+    ///
+    /// The vote remains. A member that has lost it at least follows no leader older than the copy.
     pub async fn begin(&self, seed: &[u8]) -> io::Result<()> {
         let Some(Note::Kept(last, members)) = Note::decode(seed) else {
             return Err(io::Error::other("the seed of the journal is malformed"));
         };
-        let vote = self.state().vote.map(Note::Vote);
+        let least =
+            last.map(|last| Vote::new(last.committed_leader_id().term, last.committed_leader_id().node_id));
+        let own = self.state().vote;
+        let vote = if own < least { least } else { own }.map(Note::Vote);
         let notes = vote.into_iter().chain([Note::Cut(None), Note::Kept(last, members)]).collect();
         self.save(notes).await
     }

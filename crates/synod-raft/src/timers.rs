@@ -26,6 +26,8 @@ use tokio::time::Instant;
 
 /// Bytes of entries that the journal keeps for members that are behind. A member further behind copies the space's files.
 const RETAIN: usize = 64 << 20;
+/// While all members are well, the journal keeps only the entries of this time, but at least this many bytes.
+const RECENT: (Duration, usize) = (Duration::from_secs(30), 256 << 10);
 /// The interval of heartbeats in an idle space. They carry its time, and find a follower that has lost entries.
 const IDLE: Duration = Duration::from_secs(10);
 /// Entries that are on their way for this long were not simply refused.
@@ -63,6 +65,8 @@ pub struct Timers {
     heartbeat: (Instant, bool),
     had_leader: bool,
     is_stuck: bool,
+    /// A time, and how many entries were committed then.
+    aged: (Instant, u64),
     candidacy: Candidacy,
 }
 
@@ -84,6 +88,7 @@ impl Timers {
             heartbeat: (now, false),
             had_leader: false,
             is_stuck: false,
+            aged: (now, 0),
             candidacy: Candidacy::new(seed),
         }
     }
@@ -130,9 +135,7 @@ impl Timers {
         let view = self.view();
         self.note_changes(&view);
         let is_writing = self.watch_disk();
-        if self.journal.state().bytes() > RETAIN {
-            self.shorten().await;
-        }
+        self.shorten(&view).await;
         let can_lead = view.is_leader && self.can_commit(&view);
         self.set_leading(can_lead.then_some(view.vote));
         let has_leader = self.seen.has_leader(&view.vote);
@@ -261,11 +264,20 @@ impl Timers {
         }
     }
 
-    /// Removes the older half of the journal, as far as the log of the space has it.
-    async fn shorten(&self) {
+    /// Removes entries from the journal that the log of the space has: those that no member needs, and the older half of too many.
+    async fn shorten(&mut self, view: &View) {
+        let (bytes, contacts) = (self.journal.state().bytes(), &self.seen.contacts);
+        let mut before = if bytes > RETAIN { self.journal.state().newest(RETAIN / 2) } else { 0 };
+        if self.aged.0.elapsed() > RECENT.0 {
+            let (_, old) = std::mem::replace(&mut self.aged, (Instant::now(), view.committed));
+            let is_well = |id: u64| contacts.of(id).steady > RECENT.0 * 2 && !contacts.of(id).about.is_stuck;
+            if bytes > RECENT.1 * 2 && view.members.nodes().all(|(id, _)| is_well(*id)) {
+                let needed = view.matched.values().copied().min().unwrap_or(old).min(old);
+                before = before.max(needed.min(self.journal.state().newest(RECENT.1)));
+            }
+        }
         let stored = crate::locked(&self.queue).stored;
-        let before = self.journal.state().newest(RETAIN / 2).min(stored);
-        if let Some(last) = before.checked_sub(1) {
+        if let Some(last) = before.min(stored).checked_sub(1) {
             // Errors mean that the engine stops.
             let _ = self.raft.trigger().snapshot().await;
             let _ = self.raft.trigger().purge_log(last).await;

@@ -44,8 +44,8 @@ impl Cluster {
     pub(super) fn take_stock(&self) -> io::Result<()> {
         *locked(&self.held) = held::read(&self.data)?;
         for space in self.deleted() {
-            self.release(&space, None)?;
             discard(&self.data, &space)?;
+            self.forget(&space)?;
         }
         let is_lost = |space: &String| !self.data.join("spaces").join(space).join(held::FILE).exists();
         let held: Vec<String> = locked(&self.held).keys().cloned().collect();
@@ -127,7 +127,7 @@ impl Cluster {
         let generation =
             found.as_ref().map_or_else(|| self.facts().generation(space), |(_, own)| own.generation);
         match (found, origin) {
-            (_, Some(origin)) if origin.generation != generation => {
+            _ if origin.unwrap_or_default().generation != generation => {
                 Err(io::Error::other("the space was deleted"))
             }
             (Some((_, own)), Some(origin)) if own != origin => {
@@ -168,11 +168,30 @@ impl Cluster {
         locked(&self.lacking).iter().cloned().collect()
     }
 
-    /// The spaces that this node still has although they were deleted.
+    /// The spaces that this node still has although they were deleted. It keeps its last one, which tells it who the members are.
     pub(super) fn deleted(&self) -> Vec<String> {
-        let facts = self.facts();
-        let is_deleted = |(space, next): &(&String, &u64)| self.held(space).is_some_and(|own| own < **next);
-        facts.generations.iter().filter(is_deleted).map(|(space, _)| space.clone()).collect()
+        let (facts, held) = (self.facts(), locked(&self.held).clone());
+        let (mut deleted, kept): (Vec<_>, Vec<_>) =
+            held.into_iter().partition(|(space, own)| *own < facts.generation(space));
+        let has_members = |(space, _): &(String, u64)| match self.group(space) {
+            Some(group) => !group.status().members.is_empty(),
+            None => {
+                locked(&self.unbegun).is_some()
+                    && self.data.join("spaces").join(space).join(held::FILE).exists()
+            }
+        };
+        if !deleted.is_empty() && !kept.iter().any(has_members) {
+            deleted.pop();
+        }
+        deleted.into_iter().map(|(space, _)| space).collect()
+    }
+
+    /// The spaces of which this node has only heard a request for a vote.
+    pub(super) fn unborn(&self) -> Vec<String> {
+        let is_unborn = |group: &dyn Group| {
+            group.journal().is_some() && group.taken() == 0 && group.status().members.is_empty()
+        };
+        self.all().into_iter().filter(|(_, group)| is_unborn(&**group)).map(|(space, _)| space).collect()
     }
 
     /// Stops the group of a deleted space. Blocks.
@@ -183,11 +202,16 @@ impl Cluster {
         self.wait(async move { group.stop().await }).map(|()| writing)
     }
 
-    /// Forgets a deleted space once its journal is closed. Blocks.
-    pub fn release(&self, space: &str, writing: Writing) -> io::Result<()> {
+    /// Waits until the journal of a stopped group is closed. Blocks.
+    pub fn await_closed(&self, writing: Writing) -> io::Result<()> {
         if let Some(writing) = writing {
             let _ = self.wait(async move { tokio::time::timeout(CLOSING, writing).await })?;
         }
+        Ok(())
+    }
+
+    /// Forgets a space whose folder was removed on purpose.
+    pub fn forget(&self, space: &str) -> io::Result<()> {
         held::forget(&self.data, space)?;
         locked(&self.held).remove(space);
         locked(&self.lacking).remove(space);

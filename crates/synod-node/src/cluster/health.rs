@@ -10,8 +10,8 @@ use std::sync::{Arc, Weak};
 use std::time::{Duration, Instant};
 use synod_raft::{MemberStatus, Status};
 
-/// How often the groups are looked at.
-const LOOK: Duration = Duration::from_millis(200);
+/// The shortest and the longest time between two looks at the groups. In between, looking takes a hundredth of the time.
+const LOOK: (Duration, Duration) = (Duration::from_millis(200), Duration::from_secs(1));
 /// An election or a silence that lasts longer is a problem.
 const GRACE: Duration = Duration::from_secs(2);
 
@@ -153,11 +153,13 @@ fn roles(all: &BTreeMap<String, Status>) -> BTreeSet<(u64, &str, &'static str)> 
 pub(super) fn watch(cluster: &Weak<Cluster>, steps: &[Arc<AtomicU64>], say: &Say) {
     let (mut members, mut health) = (BTreeMap::<u64, String>::new(), None);
     let mut unchanged = vec![(0, Duration::ZERO); steps.len()];
+    let mut rest = LOOK.0;
     while let Some(cluster) = cluster.upgrade() {
+        let begun = Instant::now();
         for (steps, (known, since)) in steps.iter().zip(&mut unchanged) {
             let now = steps.load(Relaxed);
             *since =
-                if now > 0 && std::mem::replace(known, now) == now { *since + LOOK } else { Duration::ZERO };
+                if now > 0 && std::mem::replace(known, now) == now { *since + rest } else { Duration::ZERO };
         }
         let stall = cluster.contacts.timing.stall();
         cluster.contacts.set_stuck("", unchanged.iter().any(|(_, since)| *since > stall));
@@ -179,7 +181,8 @@ pub(super) fn watch(cluster: &Weak<Cluster>, steps: &[Arc<AtomicU64>], say: &Say
             lines.iter().for_each(|line| say(&format!("{} {line}", stamp(now_ms()))));
         }
         drop(cluster);
-        std::thread::sleep(LOOK);
+        rest = (begun.elapsed() * 100).clamp(LOOK.0, LOOK.1);
+        std::thread::sleep(rest);
     }
 }
 

@@ -98,6 +98,10 @@ impl Cluster {
 
     /// A leadership may just be moving, so a failure is tried again once.
     async fn change_group(&self, space: String, group: Arc<dyn Group>, change: &Change) -> io::Result<()> {
+        // Its founder was lost before the first entry, so it has no members.
+        if group.status().members.is_empty() {
+            return Ok(());
+        }
         let attempt = async || match self.leader(&space) {
             Leader::Here => apply(&*group, change).await,
             Leader::There(leader) => {

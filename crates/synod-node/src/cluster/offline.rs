@@ -8,6 +8,7 @@ use crate::files::{entries, found, sync_dir, wipe_all};
 use crate::node::copy::{hold, note_recovery};
 use crate::node::logs::{Disk, Logs};
 use crate::node::{Config, Node, Seal, nothing, renew_token_held, repairs};
+use crate::stamp::now_ms;
 use std::collections::BTreeMap;
 use std::fs::{self, File};
 use std::io::{self, ErrorKind};
@@ -96,30 +97,34 @@ fn journal(logs: &Disk, space: &Path) -> Result<Journal, Fault> {
     Ok(Journal::open(open(logs, &space.join("journal"))?, Arc::new(|| {}))?.0)
 }
 
-/// Appends to the log of a space all entries that only its journal has, also those that were not committed.
+/// Appends to the log of a space all entries that only its journal has, also those that were not committed. `InvalidData` if files are damaged.
 fn absorb(logs: &Disk, space: &Path) -> io::Result<()> {
-    let Some(begun) = Begun::read(space)?.filter(|_| space.join("journal").exists()) else { return Ok(()) };
-    let journal = journal(logs, space).map_err(io::Error::other)?;
+    let damaged = |what: &str| io::Error::new(ErrorKind::InvalidData, what);
+    let failed = |fault| match fault {
+        Fault::Damaged { .. } => io::Error::new(ErrorKind::InvalidData, fault),
+        _ => io::Error::other(fault),
+    };
+    if !space.join("journal").exists() {
+        return if space.join(SEED).exists() { Ok(()) } else { Err(damaged("its journal is missing")) };
+    }
+    let begun = Begun::read(space)?.ok_or_else(|| damaged("its file `cluster` is missing"))?;
+    let journal = journal(logs, space).map_err(failed)?;
     // The log is a copy that the journal has not followed yet.
     if found(fs::read(space.join(SEED)))?.is_some_and(|seed| !journal.has(&seed)) {
         return Ok(());
     }
     if !space.join("log").exists() {
-        return Err(io::Error::other("its log is missing"));
+        return Err(damaged("its log is missing"));
     }
     let append = || {
         let mut log = open(logs, &space.join("log"))?;
         for entry in journal.entries(log.tail().0.saturating_sub(begun.base)) {
             log.append(entry.map_or_else(nothing, |entry| entry.to_vec()), Class::Reserved)?;
             log.deliver();
-            log.sync()?;
         }
-        log.close()
+        log.sync().and_then(|()| log.close())
     };
-    append().map_err(|fault| match fault {
-        Fault::Full { .. } => io::Error::new(ErrorKind::StorageFull, fault),
-        _ => io::Error::other(fault),
-    })
+    append().map_err(failed)
 }
 
 /// Ends the membership of a locked directory. Returns the spaces whose newest entries could not be read.
@@ -133,11 +138,24 @@ fn dissolve(
     for name in held::read(data)?.into_keys() {
         let space = data.join("spaces").join(&name);
         match if is_raft { absorb(&logs, &space) } else { Ok(()) } {
-            Err(error) if error.kind() == ErrorKind::StorageFull => return Err(error),
-            Err(error) => damaged.push(format!("space `{name}` may lack its newest writes: {error}")),
-            Ok(()) if !space.exists() => damaged.push(format!("space `{name}` is missing on this machine")),
-            Ok(()) => {}
+            _ if !space.exists() => damaged.push(format!("space `{name}` is missing on this machine")),
+            Err(error) if error.kind() == ErrorKind::InvalidData => {
+                let aside = space.join("given-up");
+                fs::create_dir_all(&aside)?;
+                found(fs::rename(space.join("journal"), aside.join(format!("journal-{}", now_ms()))))?;
+                damaged.push(format!(
+                    "space `{name}` may lack its newest writes: {error}; the rest is in {}",
+                    aside.display()
+                ));
+            }
+            absorbed => absorbed?,
         }
+    }
+    // A token that was replaced may not have reached the spaces yet.
+    if let Some((_, token)) = Facts::read(data)?.token {
+        crate::node::write_token(data, &token)?;
+        let hash = Some(*blake3::hash(token.as_bytes()).as_bytes());
+        spaces(data)?.iter().try_for_each(|space| repairs::add(space, "the owner has a new token", hash))?;
     }
     then()?;
     fs::remove_file(data.join(identity::FILE))?;

@@ -2,6 +2,7 @@
 
 use super::groups::Writing;
 use super::{Cluster, Opening};
+use crate::mutex::locked;
 use crate::node::{StartError, salvage};
 use crate::task::Work;
 use std::io;
@@ -9,6 +10,22 @@ use std::sync::Arc;
 use synod_raft::{Engine, Group, Journal, Options};
 
 impl Cluster {
+    /// The node has opened all its spaces. A space whose creation was interrupted must not begin with this node alone.
+    pub fn opened(&self) -> io::Result<()> {
+        let unbegun = locked(&self.unbegun).take();
+        self.begin(unbegun.unwrap_or_default())
+    }
+
+    fn begin(&self, engines: Vec<Arc<Engine>>) -> io::Result<()> {
+        let voters = self.voters();
+        self.wait(async move {
+            for engine in engines {
+                engine.begin(voters.clone()).await?;
+            }
+            Ok(())
+        })?
+    }
+
     /// `given` is the place of a copy of the space in Raft's order. A `founder` begins a group that does not exist yet.
     pub(super) fn start_raft(
         &self,
@@ -44,18 +61,17 @@ impl Cluster {
             );
             return Err(StartError::Fold { space: name.to_owned(), what });
         }
-        let members = (is_new && given.is_none() && founder).then(|| self.voters());
+        let begins = is_new && given.is_none() && founder;
         let started = self.wait(async move {
             if let Some(given) = given {
                 journal.begin(&given).await?;
             }
-            let engine = Engine::start(options, journal).await?;
-            if let Some(members) = members {
-                engine.begin(members).await?;
-            }
-            io::Result::Ok(engine)
+            Engine::start(options, journal).await
         });
         let engine = Arc::new(started.and_then(|started| started).map_err(failed)?);
+        if begins && locked(&self.unbegun).as_mut().map(|later| later.push(engine.clone())).is_none() {
+            self.begin(vec![engine.clone()]).map_err(failed)?;
+        }
         let (space, group, ended) = (name.to_owned(), Arc::downgrade(&engine), engine.ended());
         self.spawn(async move {
             ended.await;

@@ -34,7 +34,7 @@ impl Upkeep {
 
     /// Runs until it is dropped. What fails is tried again.
     pub async fn run(self) {
-        let mut searched = Instant::now();
+        let (mut searched, mut unborn) = (Instant::now(), BTreeMap::new());
         loop {
             let _ = self.announce_address().await;
             let digest = self.cluster.contacts.of(self.cluster.identity.id).about.digest;
@@ -46,6 +46,7 @@ impl Upkeep {
             self.exchange_with(&others).await;
             if searched.elapsed() > LOOK * 4 {
                 self.search().await;
+                self.finish_removals(&mut unborn).await;
                 searched = Instant::now();
             }
             self.write_token().await;
@@ -178,6 +179,32 @@ impl Upkeep {
             self.learn(facts.moved(*id, &recorded, Member { address: address.clone(), ..known })).await?;
         }
         Ok(())
+    }
+
+    /// Removes deleted spaces that had to wait, and those whose founder was lost before their first entry. `unborn` has since when these are known.
+    async fn finish_removals(&self, unborn: &mut BTreeMap<String, Instant>) {
+        if !self.cluster.facts().generations.is_empty() && !self.cluster.deleted().is_empty() {
+            let _ = self.learn(Facts::default()).await;
+        }
+        let known = std::mem::take(unborn);
+        for space in self.cluster.unborn() {
+            let since = known.get(&space).copied().unwrap_or_else(Instant::now);
+            unborn.insert(space.clone(), since);
+            if since.elapsed() > self.cluster.contacts.timing.stall() && self.is_unknown(&space).await {
+                let node = self.node.clone();
+                blocking(move || node.remove_space(&space)).await;
+            }
+        }
+    }
+
+    /// Whether all other members answer, and none has an entry of this space.
+    async fn is_unknown(&self, space: &str) -> bool {
+        for member in self.cluster.others().values() {
+            if self.cluster.ask(member, &format!("/peer/begun/{space}")).await.as_deref() != Some(b"false") {
+                return false;
+            }
+        }
+        true
     }
 
     /// Looks for silent members at those of the configured addresses that no member has.

@@ -9,6 +9,7 @@
 //!   /peer/marks/{space}           POST, digests of the state at checkpoints; members only
 //!   /peer/status/{space}          POST, how far each member is; members only
 //!   /peer/led                     POST, the same for all groups that this node leads; members only
+//!   /peer/begun/{space}           POST, whether this node has or has had an entry of a space; members only
 //!   /peer/keep                    POST, do not give leaderships away for a while; members only
 //!   /peer/member/{certificate}    POST, the number of the member with this certificate; members only
 //!   /peer/facts                   POST, exchanges the facts of the cluster; members only
@@ -31,7 +32,7 @@ use super::from_wire::RequestOptions;
 use super::problem::{No, Problem, invalid};
 use super::{link, operate};
 use crate::cluster::{Change, Invitation, Upkeep, check_vacant};
-use crate::node::parts;
+use crate::node::{Fault, parts};
 use crate::task::blocking;
 use http_body_util::BodyExt;
 use hyper::Response;
@@ -119,6 +120,14 @@ impl Server {
                 let mut status = operate::shown(cluster, &group(space)?.status());
                 status["keeper"] = cluster.is_keeper().into();
                 status.to_string().into()
+            }
+            ["begun", space] => {
+                members_only()?;
+                let has_entries = match cluster.group(space) {
+                    Some(group) => group.status().entries > 0,
+                    None => !matches!(handle(space), Err(Fault::NoSpace(_))),
+                };
+                has_entries.to_string().into()
             }
             ["led"] => {
                 members_only()?;

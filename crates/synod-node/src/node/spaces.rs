@@ -19,9 +19,13 @@ use std::io;
 use std::path::Path;
 use std::sync::atomic::Ordering::Relaxed;
 use std::sync::{Arc, Condvar, Mutex, PoisonError, mpsc};
+use std::time::Duration;
 
 /// The folder in which deleted spaces wait until they are overwritten.
 pub(super) const DELETED: &str = "deleted";
+
+/// How long a deletion waits for that.
+const WIPED: Duration = Duration::from_secs(2);
 
 /// The names of the spaces that are being opened or removed.
 #[derive(Default)]
@@ -176,10 +180,16 @@ impl Node {
         if self.config.sequencer.is_some() || self.config.remote.is_some() {
             return Err("a council keeps it; stop the members, and remove their directories");
         }
+        let Some(cluster) = &self.cluster else { return Ok(()) };
         // The spaces are also the list of the members.
-        match self.cluster.is_some() && self.spaces().iter().all(|other| other == name) {
-            true => Err("a cluster needs at least one space; create another one first"),
-            false => Ok(()),
+        let has_all = |other: &String| {
+            cluster.group(other).is_some_and(|it| it.status().members.len() == cluster.directory().len())
+        };
+        match self.spaces().iter().filter(|other| *other != name).any(has_all) {
+            true => Ok(()),
+            false => Err(
+                "a cluster needs at least one space that all members have; create another one, and wait until `synod cluster status` lists them there",
+            ),
         }
     }
 
@@ -199,9 +209,10 @@ impl Node {
             shared.weight.set(&shared.memory, 0);
         }
         if let Some((cluster, journal)) = self.cluster.as_ref().zip(journal) {
-            cluster.release(name, journal)?;
+            cluster.await_closed(journal)?;
         }
         discard(self.data(), name)?;
+        self.cluster.iter().try_for_each(|cluster| cluster.forget(name))?;
         locked(&self.not_served).remove(name);
         locked(&self.restarts).retain(|restart| restart.space != name);
         self.spaces_changed.send_replace(());
@@ -209,11 +220,15 @@ impl Node {
     }
 }
 
-/// Removes the folder of a closed space at once, and then overwrites its files.
+/// Removes the folder of a closed space at once. Its files are overwritten on another thread, for which this waits briefly.
 pub(crate) fn discard(data: &Path, name: &str) -> io::Result<()> {
     let aside = data.join(DELETED).join(hex(&chance::bytes::<8>()?));
     create_private_dir(&data.join(DELETED))?;
     found(std::fs::rename(data.join("spaces").join(name), &aside))?;
     sync_dir(&data.join("spaces"))?;
-    wipe_all(&aside)
+    let (done, wiped) = mpsc::channel();
+    // If it fails, the next start overwrites them.
+    crate::task::thread("wipe", Box::new(move || drop(done.send(wipe_all(&aside)))))?;
+    drop(wiped.recv_timeout(WIPED));
+    Ok(())
 }

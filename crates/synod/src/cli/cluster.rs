@@ -15,6 +15,7 @@ use serde_json::json;
 use std::path::Path;
 use std::time::{Duration, Instant};
 use synod_node::cluster::{self, Addresses, Bootstrap, Identity, Invitation, is_joining, join};
+use synod_node::node::copy::List;
 use synod_node::node::{Config, Node, parts};
 
 /// How long a member may take to restart with a new certificate.
@@ -236,11 +237,16 @@ fn leaves(place: &Place, data: &Path, matches: &ArgMatches) -> Result<Exit, Fail
     let identity = Identity::read(data)?;
     let identity =
         identity.ok_or_else(|| Failure::refused("this node runs alone; there is nothing to leave"))?;
+    let mut is_current = false;
     if !matches.is("removed") {
         let removed = super::quick(async {
-            Ok(place.synod()?.post("/cluster", &json!({"remove": {"id": identity.id}})).await?)
+            let synod = place.synod()?;
+            // For this list, the member first gets everything that was acknowledged.
+            let list = synod.get("/copy").await.ok().and_then(|list| List::read(&list).ok());
+            synod.post("/cluster", &json!({"remove": {"id": identity.id}})).await?;
+            Ok(list.is_some_and(|list| list.unconfirmed.is_empty()))
         });
-        removed.map_err(|why| Failure {
+        is_current = removed.map_err(|why| Failure {
             text: format!("{}; if the others have removed this machine already, add --removed", why.text),
             ..why
         })?;
@@ -252,7 +258,7 @@ fn leaves(place: &Place, data: &Path, matches: &ArgMatches) -> Result<Exit, Fail
     warnings.iter().for_each(|warning| eprintln!("warning: {warning}"));
     let began = begin(place, matches)?;
     let with = match lacking {
-        Some(0) if warnings.is_empty() => "with all data".to_owned(),
+        Some(0) if is_current && warnings.is_empty() => "with all data".to_owned(),
         Some(lacking @ 1..) => format!("without {lacking} parts of artefacts"),
         _ => "with the data of this machine".to_owned(),
     };

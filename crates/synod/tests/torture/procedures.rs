@@ -105,6 +105,8 @@ fn a_survivor_becomes_a_cluster_with_every_write_on_its_disk() {
         });
         site.fails('a', "synod cluster recover", "another member runs at 10.0.0.2:7172");
         site.wipe('b');
+        // The lost disks may have been stolen.
+        site.json('a', "synod repair token");
         assert!(site.play("A majority is lost").contains("with every write that was on its disk"));
         site.whole(&MACHINES);
         site.kill('a');

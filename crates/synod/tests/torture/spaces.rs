@@ -242,3 +242,33 @@ fn a_member_that_lost_the_files_of_a_space_copies_them_and_never_serves_an_empty
         until("a member that is ready", || cluster.metric(1, "ready").filter(|ready| *ready == 1));
     });
 }
+
+#[test]
+fn a_space_whose_creation_was_interrupted_does_not_begin_with_one_member() {
+    isolated(|| {
+        let dir = tempfile::tempdir().unwrap();
+        let mut cluster = Cluster::start(dir.path());
+        cluster.kill(2);
+        // Its name sorts before all others, so the member opens it first.
+        Anywhere::new(&cluster.dirs, "heron").patient().put("alpha", 7);
+        std::fs::create_dir(cluster.dirs[2].join("spaces/alpha")).unwrap();
+        cluster.run(2);
+        assert_eq!(Anywhere::new(&cluster.dirs[2..], "heron").patient().get("alpha"), Some(7));
+        until("three members in both spaces", || cluster.is_whole().then_some(()));
+    });
+}
+
+#[test]
+fn a_member_whose_only_space_was_deleted_stays_a_member() {
+    isolated(|| {
+        let dir = tempfile::tempdir().unwrap();
+        let mut cluster = Cluster::start(dir.path());
+        cluster.kill(2);
+        Anywhere::new(&cluster.dirs, "heron").patient().put("next", 7);
+        told(&cluster.dirs[0], &["space", "delete", "default", "--agreed"]);
+        cluster.run(2);
+        until("no old space", || (!cluster.dirs[2].join("spaces/default").exists()).then_some(()));
+        until("three members", || cluster.is_whole().then_some(()));
+        assert_eq!(Anywhere::new(&cluster.dirs[2..], "heron").patient().get("next"), Some(7));
+    });
+}

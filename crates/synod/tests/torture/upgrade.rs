@@ -6,6 +6,7 @@ use crate::common::until;
 use crate::hosts::isolated;
 use crate::members::{Anywhere, Cluster};
 use serde_json::json;
+use std::sync::RwLock;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::SeqCst};
 use std::time::Instant;
 
@@ -23,18 +24,18 @@ fn a_cluster_of_release_0_2_is_upgraded_in_any_order_while_clients_write() {
 
 fn upgrade(mut cluster: Cluster, order: [usize; 3]) {
     let (over, counted, slowest) = (AtomicBool::new(false), AtomicU64::new(0), AtomicU64::new(0));
-    let dirs = cluster.dirs.clone();
+    let (dirs, quiet) = (cluster.dirs.clone(), RwLock::new(()));
     let mut client = Anywhere::new(&dirs, "heron").patient();
     (0..3).for_each(|nth| {
         Anywhere::new(&dirs[nth..=nth], "heron").patient().put(&format!("before-{nth}"), nth)
     });
     std::thread::scope(|scope| {
         for nth in 0..4 {
-            let (over, counted, slowest, dirs) = (&over, &counted, &slowest, &dirs);
+            let (over, counted, slowest, dirs, quiet) = (&over, &counted, &slowest, &dirs, &quiet);
             scope.spawn(move || {
                 let mut client = Anywhere::new(dirs, "wren");
                 for key in (0..).map(|n| format!("{nth} {n}")).take_while(|_| !over.load(SeqCst)) {
-                    let begun = Instant::now();
+                    let (_writing, begun) = (quiet.read().unwrap(), Instant::now());
                     client.surely("kv/increment", &key, &json!({"key": "count"})).yes();
                     slowest.fetch_max(begun.elapsed().as_millis() as u64, SeqCst);
                     counted.fetch_add(1, SeqCst);
@@ -47,7 +48,11 @@ fn upgrade(mut cluster: Cluster, order: [usize; 3]) {
             cluster.programs[nth] = crate::members::program();
             cluster.run(nth);
             until("three machines that are well", || cluster.is_whole().then_some(()));
+            // A member of 0.2 can freeze if it creates a space while it passes requests on.
+            let pause = quiet.write().unwrap();
             Anywhere::new(&dirs[nth..=nth], "heron").patient().put(&format!("during-{nth}"), nth);
+            until("the new space on all members", || cluster.is_whole().then_some(()));
+            drop(pause);
             let goal = counted.load(SeqCst) + 200;
             until("work that goes on", || (counted.load(SeqCst) >= goal && cluster.is_whole()).then_some(()));
         }

@@ -1,8 +1,7 @@
 //! The areas of the tests. Together they are everything, and nothing is in two of them.
 
 use crate::needs::{
-    CHROMIUM, CLIPPY, CURL, NAMESPACES, NETWORK_TOOLS, NODE, Need, PACKERS, PS, PYTHON, REDIS,
-    RUSTFMT, TUN,
+    CHROMIUM, CLIPPY, CURL, NAMESPACES, NETWORK_TOOLS, NODE, Need, PACKERS, PS, PYTHON, REDIS, RUSTFMT, TUN,
 };
 
 /// A part of the tests that can be run by itself.

@@ -23,6 +23,7 @@ use synod_core::ids::Index;
 use synod_core::machine::Machine;
 use synod_core::machines::blob::Blobs;
 use synod_core::parts::{Part, PartId};
+use synod_raft::Member;
 
 /// How often the node looks whether a walk is due.
 const LOOK: Duration = Duration::from_millis(500);
@@ -60,6 +61,10 @@ struct Walker {
     /// The last part that was checked.
     scrubbed: Option<PartId>,
     logged: Logged,
+    /// The last walk found no part, needed or stored.
+    is_empty: bool,
+    /// The members of the cluster at the last walk, if the space had no blob then.
+    empty: Option<Arc<BTreeMap<u64, Member>>>,
 }
 
 /// Walks the spaces of a node, again and again.
@@ -100,10 +105,27 @@ async fn catch_up(handle: &Handle) -> bool {
 impl Walker {
     /// Walks if something has changed, was left to do, or the rest is over.
     async fn look(&mut self, node: &Node, handle: &Handle) {
-        let now = Instant::now();
-        let seen = (Placement::of(&handle.shared), handle.announced(Blobs::TAG).0);
+        let (now, announced) = (Instant::now(), handle.announced(Blobs::TAG).0);
         let scrubs = self.scrub_at.is_none_or(|at| at <= now);
-        if self.not_before.is_some_and(|at| now < at) || !scrubs && self.seen.as_ref() == Some(&seen) {
+        let members = node.cluster().map(|cluster| cluster.contacts.members());
+        // Most spaces have no blobs, and cost nothing here.
+        if self.empty.as_ref().zip(members.as_ref()).is_some_and(|(old, now)| Arc::ptr_eq(old, now))
+            && self.seen.as_ref().is_some_and(|seen| seen.1 == announced)
+        {
+            if !scrubs {
+                return;
+            }
+            if !handle.shared.store.exists() {
+                self.scrub_at = Some(now + REST);
+                return;
+            }
+        }
+        let seen = (Placement::of(&handle.shared), announced);
+        if !scrubs && self.seen.as_ref() == Some(&seen) {
+            self.empty = members.filter(|_| self.is_empty);
+            return;
+        }
+        if self.not_before.is_some_and(|at| now < at) {
             return;
         }
         let mut scrubbed = Ok(());
@@ -113,6 +135,7 @@ impl Walker {
         }
         let walked = self.walk(node, handle, &seen.0).await.and_then(|is_done| scrubbed.map(|()| is_done));
         self.seen = matches!(walked, Ok(true)).then_some(seen);
+        self.empty = members.filter(|_| self.is_empty);
         if walked.is_err() {
             self.not_before = Some(Instant::now() + AGAIN);
         }
@@ -148,6 +171,7 @@ impl Walker {
         let listing = Instant::now();
         let Some(needed) = handle.needed().await? else { return Ok(false) };
         let stored = shared.with_store(super::Store::list).await?;
+        self.is_empty = needed.is_empty() && stored.is_empty();
         let (all, nodes) = (needed.clone(), placement.clone());
         let plan = blocking(move || Plan::of(all, stored, &nodes)).await.ok_or("the plan failed")?;
         // Listing takes at most a tenth of the time.
