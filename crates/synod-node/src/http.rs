@@ -104,7 +104,7 @@ pub(crate) struct Server {
     past: Semaphore,
     /// The same for the console's searches of the event log.
     searches: Arc<Semaphore>,
-    sessions: Sessions,
+    sessions: Arc<Sessions>,
     /// The MCP server at `/mcp`.
     mcp: synod_mcp::http::Mcp,
     /// Replies on their way to clients of other members.
@@ -180,7 +180,7 @@ async fn run(
         bodies: Arc::new(Semaphore::new(options.limits.bodies_max_bytes >> 10)),
         past: Semaphore::new(PAST_MAX),
         searches: Arc::new(Semaphore::new(PAST_MAX)),
-        sessions: Sessions::of(node.data()),
+        sessions: Arc::new(Sessions::of(node.data())),
         mcp: synod_mcp::http::Mcp::new(node.data(), options.limits.body_max_bytes),
         relayed: Arc::default(),
         redis: redis::Shared::default(),

@@ -84,6 +84,15 @@ impl State {
         self.entries.push_back(entry);
     }
 
+    /// Replaces the entry with the same log ID, if it is still there.
+    fn replace(&mut self, new: Entry) {
+        let place = self.place(new.log_id.index());
+        if let Some(old) = self.entries.get_mut(place).filter(|old| old.log_id == new.log_id) {
+            self.bytes = self.bytes + size(&new) - size(old);
+            *old = new;
+        }
+    }
+
     fn cut(&mut self, after: Option<LogId>) {
         for gone in self.entries.drain(self.place(after.next_index()).min(self.entries.len())..) {
             self.bytes -= size(&gone);
@@ -338,11 +347,13 @@ impl Journal {
 
     /// Replaces entries in memory and on the disk, and overwrites the old bytes. Blocks; `pace` may sleep after each write.
     pub fn erase(&self, edit: Edit<'_>, pace: synod_log::rewrite::Pace<'_>) -> Result<(), Fault> {
-        for entry in &mut self.state().entries {
-            if let Payload::Normal(proposal) = &mut entry.payload
+        // The engine needs the lock, so the entries are searched without it. They share their bytes.
+        let entries = self.state().entries.clone();
+        for Entry { log_id, payload } in entries {
+            if let Payload::Normal(proposal) = payload
                 && let Some(rest) = edit(&proposal.0)
             {
-                proposal.0 = rest.into();
+                self.state().replace(Entry { log_id, payload: Payload::Normal(Proposal(rest.into())) });
             }
         }
         let note = |bytes: &[u8]| match Note::decode(bytes)? {

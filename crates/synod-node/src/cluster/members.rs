@@ -70,7 +70,7 @@ pub(super) async fn maintain(cluster: Weak<Cluster>) {
         };
         // What fails is tried again.
         let tend = async |it| tokio::time::timeout(PATIENCE, cluster.tend(it, &before, &late)).await;
-        let tending: Vec<_> = leading.iter().filter(needs_care).map(|it| tend(it)).collect();
+        let tending: Vec<_> = leading.iter().filter(needs_care).map(tend).collect();
         stream::iter(tending).buffer_unordered(PARALLEL).count().await;
         cluster.leave_if_full(&leading).await;
         cluster.balance(&leading).await;

@@ -51,6 +51,13 @@ impl Params {
     }
 }
 
+/// Runs work that waits for a flush.
+async fn stored<T: Send + 'static>(
+    work: impl FnOnce() -> std::io::Result<T> + Send + 'static,
+) -> std::io::Result<T> {
+    crate::task::blocking(work).await.ok_or(std::io::ErrorKind::Other)?
+}
+
 impl Server {
     /// Gives a request of a session the token behind it. It cannot reach backups, or make links and so outlive itself.
     pub(super) fn authorize(&self, parts: &mut Parts) {
@@ -91,18 +98,16 @@ impl Server {
             (true, "link") => {
                 self.authenticate(headers)?;
                 let ttl_ms = body["ttl_ms"].as_u64().unwrap_or(LINK_MS).min(LINK_MAX_MS);
-                let path = self.sessions.link(
-                    guard::bearer(headers)?,
-                    body["space"].as_str().unwrap_or_default(),
-                    ttl_ms,
-                );
+                let (sessions, token) = (self.sessions.clone(), guard::bearer(headers)?.to_owned());
+                let path =
+                    stored(move || sessions.link(&token, body["space"].as_str().unwrap_or_default(), ttl_ms))
+                        .await;
                 Ok(reply(json!({"path": path.map_err(unwritten)?, "ttl_ms": ttl_ms})))
             }
             (true, "sign-in") => {
-                let session = self
-                    .sessions
-                    .begin(body["code"].as_str().unwrap_or_default(), now_ms())
-                    .map_err(unwritten)?;
+                let sessions = self.sessions.clone();
+                let begin = move || sessions.begin(body["code"].as_str().unwrap_or_default(), now_ms());
+                let session = stored(begin).await.map_err(unwritten)?;
                 let session = session.ok_or_else(|| {
                     Problem::of(
                         "unauthenticated",

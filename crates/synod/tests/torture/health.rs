@@ -1,9 +1,11 @@
 //! What a cluster says about itself: status, doctor, readiness, metrics, alerts and the lines of its nodes.
 
 use crate::common::client::Client;
+use crate::common::process::{output, synod};
 use crate::common::until;
 use crate::hosts::isolated;
 use crate::members::{Cluster, shown, told};
+use std::time::Instant;
 
 /// Waits until a node has printed a line with a time stamp and this text.
 fn prints(cluster: &Cluster, nth: usize, text: &str) {
@@ -53,5 +55,30 @@ fn a_dead_member_shows_everywhere_and_a_removed_one_says_so() {
         cluster.run(old);
         prints(&cluster, old, "this machine was removed from the cluster");
         assert_eq!(cluster.metric(old, "ready"), Some(0));
+    });
+}
+
+#[test]
+fn a_longer_election_timeout_keeps_a_silent_leader() {
+    isolated(|| {
+        let dir = tempfile::tempdir().unwrap();
+        for wrong in
+            [["--heartbeat", "1ms"], ["--election-timeout", "200ms"], ["--address", "127.0.0.1:7172"]]
+        {
+            assert_eq!(
+                output(synod(dir.path(), &[&["serve"], &wrong[..]].concat())).status.code(),
+                Some(2),
+                "{wrong:?}"
+            );
+        }
+        let mut cluster = Cluster::start(dir.path());
+        (0..3).for_each(|nth| cluster.kill(nth));
+        (0..3).for_each(|nth| cluster.serve(nth, &["--heartbeat", "200ms", "--election-timeout", "3s"]));
+        until("three machines that are well", || cluster.is_whole().then_some(()));
+        let (leader, begun) = (until("a leader", || cluster.leader()), Instant::now());
+        cluster.kill(leader);
+        until("another leader", || cluster.leader());
+        // Its last heartbeat may have come some time before.
+        assert!(begun.elapsed().as_secs() >= 2, "{:?}", begun.elapsed());
     });
 }

@@ -136,7 +136,8 @@ impl Cluster {
         assert!(output.status.success(), "{words:?}: {output:?}");
     }
 
-    fn serve(&mut self, nth: usize, more: &[&str]) {
+    /// The same with more options.
+    pub fn serve(&mut self, nth: usize, more: &[&str]) {
         let http =
             if self.hosts.is_some() { format!("{}:7171", Hosts::address(nth)) } else { "127.0.0.1:0".into() };
         let serve = self.command(nth, &[&["serve", "--insecure-http", "--http", &http], more].concat());

@@ -8,6 +8,7 @@ use super::{Pending, TOKEN, World};
 use futures_util::FutureExt as _;
 use serde_json::json;
 use std::time::Duration;
+use synod_raft::Group as _;
 use tokio::time::Instant;
 
 /// The slowest cluster that the manual promises to work.
@@ -93,4 +94,22 @@ fn slow_links_and_disks_stop_no_write_and_no_election() {
 fn a_fixed_deadline_for_messages_is_found() {
     let found = run(0, Bug::FixedDeadline).unwrap_err();
     assert!(found.contains("commit") || found.contains("unknown"), "{found}");
+}
+
+#[test]
+fn journals_keep_entries_only_while_a_member_may_need_them() {
+    let mut world = super::cluster();
+    let handle = world.runtime.handle().clone();
+    let _in_runtime = handle.enter();
+    let leader = world.leader().unwrap();
+    let bytes =
+        |world: &World, nth: usize| world.engines[nth].as_ref().unwrap().0.journal().unwrap().state().bytes();
+    world.net.cut_off((leader + 1) % 3);
+    world.commit_large(leader).unwrap();
+    let shrunk = world.within(130, "short journal", |world| (bytes(world, leader) < 2_000_000).then_some(()));
+    assert!(shrunk.is_err(), "a member is away");
+    world.settle().unwrap();
+    world
+        .within(180, "short journals", |world| (0..3).all(|nth| bytes(world, nth) < 1_000_000).then_some(()))
+        .unwrap();
 }
