@@ -112,7 +112,7 @@ impl DiskLog {
         let files = options.files.clone();
         files.create_dir(dir).map_err(|error| Fault::io("create", dir, error))?;
         let lock = files.lock(dir).map_err(|error| locked(dir, error))?;
-        let found = recover::look(dir, &*files)?;
+        let found = recover::look(dir, &files)?;
         let mut log = DiskLog {
             dir: dir.to_owned(),
             segments: found.segments.into(),

@@ -2,7 +2,7 @@
 
 use super::child::{Running, SYNOD, clean_command, terminate};
 use super::client::Client;
-use super::{LONG, about, until, until_within};
+use super::{LONG, about, is_long, until, until_within};
 use serde_json::Value;
 use std::io::Read;
 use std::path::{Path, PathBuf};
@@ -11,16 +11,22 @@ use std::sync::{Arc, Mutex};
 use std::thread::JoinHandle;
 use std::time::{Duration, Instant};
 
+/// This build, or the release build in `SYNOD_BINARY`.
+pub fn program() -> PathBuf {
+    std::env::var_os("SYNOD_BINARY").map_or(SYNOD.into(), PathBuf::from)
+}
+
 /// A `synod` command with these arguments and this data directory, without the caller's environment.
 pub fn synod(data: &Path, words: &[&str]) -> Command {
-    let mut command = clean_command(SYNOD);
+    let mut command = clean_command(program());
     command.args(words).arg("--data").arg(data).stdin(Stdio::null());
     command
 }
 
 /// Waits up to [`LONG`] for a command to end, and returns its output.
 pub fn output(command: Command) -> Output {
-    output_within(command, LONG)
+    // The long tests have logs of gigabytes.
+    output_within(command, if is_long() { LONG * 20 } else { LONG })
 }
 
 /// Does the same with another time limit.
@@ -163,8 +169,13 @@ pub fn ended(child: &mut Child, patience: Duration) -> ExitStatus {
 
 /// All requests in a log that is not in use, from `synod log export`.
 pub fn exported(data: &Path) -> Vec<Value> {
+    exported_as(data, |request| [request])
+}
+
+/// What `each` makes of these requests, so that a long log fits into memory.
+pub fn exported_as<I: IntoIterator>(data: &Path, each: impl Fn(Value) -> I) -> Vec<I::Item> {
     let output = output(synod(data, &["log", "export", "--space", "default"]));
     assert!(output.status.success(), "log export: {}", String::from_utf8_lossy(&output.stderr));
     let lines = String::from_utf8(output.stdout).unwrap();
-    lines.lines().map(|line| serde_json::from_str(line).unwrap()).collect()
+    lines.lines().flat_map(|line| each(serde_json::from_str(line).unwrap())).collect()
 }

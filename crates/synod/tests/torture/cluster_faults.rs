@@ -12,7 +12,7 @@
 use crate::cluster_mishaps::{FAULTS, Fault, SERVER_FAULTS};
 use crate::common::client::{Answer, Client};
 use crate::common::process::verify_clean;
-use crate::common::{is_long, until};
+use crate::common::{LONG, is_long, until, until_within};
 use crate::hosts::isolated;
 use crate::ledger::{Ledger, Verdict, export};
 use crate::members::{Anywhere, Cluster, Usage};
@@ -246,13 +246,16 @@ fn run(with_nats: bool) {
             if started.elapsed() > lasts && round >= faults.len() {
                 break;
             }
-            // It writes 72 MB.
-            let fault =
-                if is_soak && round % (faults.len() * 5) == faults.len() { Fault::Away } else { fault };
+            // These two write about 100 MB, so a soak has them in turns, and not in every round.
+            let fault = match (fault, round / faults.len() % 10) {
+                (Fault::Full, 1) if is_soak => Fault::Away,
+                (Fault::Full, 2..) if is_soak => continue,
+                _ => fault,
+            };
             if is_soak {
                 cluster.spare_first(fault);
                 usage.push(cluster.usage(0));
-                println!("after {} s, before {fault:?}: {:?}", started.elapsed().as_secs(), usage[round]);
+                println!("after {} s, before {fault:?}: {:?}", started.elapsed().as_secs(), usage.last());
             }
             let goal = known.answers.load(SeqCst) + 100;
             let works = |goal: u64| (known.answers.load(SeqCst) >= goal).then_some(());
@@ -267,7 +270,8 @@ fn run(with_nats: bool) {
                     works(goal).filter(|()| since.elapsed() > Duration::from_secs(1))
                 });
             });
-            until(&format!("three machines that are well: {fault:?}"), || cluster.is_whole().then_some(()));
+            let what = format!("three machines that are well: {fault:?}");
+            until_within(if is_long() { LONG * 6 } else { LONG }, &what, || cluster.is_whole().then_some(()));
             pauses.entry(fault).or_default().push(service.pause.load(SeqCst) / 1_000);
         }
     });

@@ -207,7 +207,7 @@ impl Host {
             run("nsenter", &format!("--net=/proc/{id}/ns/net ip {words}"));
         }
         let disk = dir.join(format!("disk-{nth}"));
-        let size = if is_long() { "3g" } else { "384m" };
+        let size = if is_long() { "4g" } else { "384m" };
         fs::create_dir(&disk).unwrap();
         run("mount", &format!("-t tmpfs -o size={size},mode=0700 tmpfs {}", disk.display()));
         let clock = dir.join(format!("clock-{nth}"));

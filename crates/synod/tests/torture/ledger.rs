@@ -1,6 +1,6 @@
 //! Records the answers that agents received, and checks them against the log afterwards, with no code of the queue.
 
-use crate::common::process::exported;
+use crate::common::process::exported_as;
 use serde_json::Value;
 use std::collections::{BTreeMap, HashMap};
 use std::path::Path;
@@ -66,9 +66,8 @@ pub type Happened = (String, String, Value);
 
 /// All events, from `synod log export`.
 pub fn export(data: &Path) -> Vec<Happened> {
-    exported(data)
+    exported_as(data, |request| request["events"].as_array().cloned().unwrap_or_default())
         .into_iter()
-        .flat_map(|request| request["events"].as_array().cloned().unwrap_or_default())
         .map(|event| {
             let word = |name: &str| event[name].as_str().unwrap_or_default().to_owned();
             (word("id"), word("event"), event["data"].clone())

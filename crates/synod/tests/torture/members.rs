@@ -1,8 +1,8 @@
 //! A cluster of three nodes, and clients that use any of them.
 
-use crate::common::child::{SYNOD, clean_command};
+use crate::common::child::clean_command;
 use crate::common::client::{Answer, Client};
-use crate::common::process::{Process, output, synod};
+use crate::common::process::{Process, output, program, synod};
 use crate::common::until;
 use crate::hosts::Hosts;
 use crate::jetstream::Servers;
@@ -35,11 +35,6 @@ pub struct Usage {
     pub threads: u64,
     pub memory_mib: u64,
     pub files: u64,
-}
-
-/// The binary of the nodes: this build, or the release build in `SYNOD_BINARY`.
-pub fn program() -> PathBuf {
-    std::env::var_os("SYNOD_BINARY").map_or(SYNOD.into(), PathBuf::from)
 }
 
 /// The output of a command for people.

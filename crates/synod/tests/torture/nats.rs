@@ -60,7 +60,7 @@ fn nodes_that_start_together_are_one_cluster_and_the_last_one_serves_all_of_it()
             nodes: nodes.into(),
             hosts: None,
             nats: Some(nats),
-            programs: vec![crate::members::program(); 3],
+            programs: vec![crate::common::process::program(); 3],
         };
         until("three members", || cluster.is_whole().then_some(()));
         until("a status", || {

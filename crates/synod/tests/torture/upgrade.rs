@@ -45,7 +45,7 @@ fn upgrade(mut cluster: Cluster, order: [usize; 3]) {
         let _over = Until(&over);
         for nth in order {
             assert!(cluster.nodes[nth].take().unwrap().stop().success(), "member {nth} had ended");
-            cluster.programs[nth] = crate::members::program();
+            cluster.programs[nth] = crate::common::process::program();
             cluster.run(nth);
             until("three machines that are well", || cluster.is_whole().then_some(()));
             // A member of 0.2 can freeze if it creates a space while it passes requests on.

@@ -15,7 +15,7 @@ pub fn variables() -> [(&'static str, PathBuf); 2] {
 
 pub fn build() -> Outcome {
     let build = || cargo(&["build", "--locked", "--release", "--bin", "synod"]);
-    run::run(build().args(["--features", "nats"]))?;
+    run::run(build().args(["--features", "bft,nats"]))?;
     let (folder, archive) = (target().join(OLD), target().join(format!("{OLD}.tar")));
     if !folder.join("Cargo.toml").exists() {
         std::fs::create_dir_all(&folder).map_err(|error| error.to_string())?;

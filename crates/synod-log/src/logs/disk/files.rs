@@ -38,6 +38,45 @@ pub trait Files: Send + Sync {
     fn lock(&self, dir: &Path) -> Result<Box<dyn Send>, LockError>;
 }
 
+/// A file that is opened for each read, so that a long log needs few descriptors. It cannot be written.
+///
+/// If the file is gone or shorter, it reads as zeros, like an open file that was overwritten.
+pub(super) struct Closed {
+    pub files: Arc<dyn Files>,
+    pub path: std::path::PathBuf,
+}
+
+impl File for Closed {
+    fn len(&self) -> io::Result<u64> {
+        match self.files.open(&self.path) {
+            Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(0),
+            opened => opened?.len(),
+        }
+    }
+
+    fn read_at(&self, buffer: &mut [u8], offset: u64) -> io::Result<()> {
+        match self.files.open(&self.path).and_then(|file| file.read_at(buffer, offset)) {
+            Err(error) if matches!(error.kind(), io::ErrorKind::NotFound | io::ErrorKind::UnexpectedEof) => {
+                buffer.fill(0);
+                Ok(())
+            }
+            read => read,
+        }
+    }
+
+    fn write_at(&self, _: &[u8], _: u64) -> io::Result<()> {
+        Err(io::ErrorKind::Unsupported.into())
+    }
+
+    fn allocate(&self, _: u64) -> io::Result<()> {
+        Err(io::ErrorKind::Unsupported.into())
+    }
+
+    fn sync(&self) -> io::Result<()> {
+        Err(io::ErrorKind::Unsupported.into())
+    }
+}
+
 /// An open file with positioned reads and writes.
 pub trait File: Send + Sync {
     /// The length in bytes.

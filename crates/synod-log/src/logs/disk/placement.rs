@@ -135,6 +135,7 @@ impl DiskLog {
         // Reveals a missing last segment later; needs no flush of its own.
         let durable = self.durable;
         self.active_mut().write_note(Kind::Turn, durable, false)?;
+        self.segments.back_mut().into_iter().for_each(|full| full.close(&self.options.files));
         self.segments.push_back(next);
         self.unconfirmed = false;
         Ok(())

@@ -16,6 +16,7 @@
 //! before the flush: after a failed flush the kernel may treat pages as clean that the disk never got.
 
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 
 use super::files::Files;
 use super::frame::{HEADER, Header, Kind};
@@ -48,13 +49,15 @@ pub struct Found {
 
 /// Lists the directory, checks all segment heads and their sequence, and removes unfinished files. Unfinished
 /// rewrites are overwritten first.
-pub fn look(dir: &Path, files: &dyn Files) -> Result<Found, Fault> {
+pub fn look(dir: &Path, shared: &Arc<dyn Files>) -> Result<Found, Fault> {
+    let files = &**shared;
     let names = files.list(dir).map_err(|error| Fault::io("list", dir, error))?;
     let mut found = Found { segments: Vec::new(), spares: Vec::new(), floor: None };
     for name in names {
         let path = dir.join(&name);
         if let Some(seq) = segment::seq_of(&name) {
             let file = files.open(&path).map_err(|error| Fault::io("open", &path, error))?;
+            found.segments.last_mut().into_iter().for_each(|older| older.close(shared));
             found.segments.push(Segment::open(path, file, seq)?);
         } else if let Some(seq) = floor::seq_of(&name) {
             found.floor = found.floor.max(Some(seq));

@@ -58,7 +58,7 @@ struct Made {
 impl Rewriter for DiskRewriter {
     fn parts(&mut self) -> Result<Vec<Part>, Fault> {
         let _busy = self.spares.enter().ok_or(Fault::Closed)?;
-        let segments = look(self.spares.dir(), &**self.spares.files(), Vec::new())?;
+        let segments = look(self.spares.dir(), self.spares.files(), Vec::new())?;
         let parts = segments.windows(2).map(|pair| Part {
             first: Position(pair[0].head.first),
             next: Position(pair[1].head.first),
@@ -72,7 +72,7 @@ impl Rewriter for DiskRewriter {
     fn rewrite(&mut self, part: &Part, edit: Edit<'_>, pace: Pace<'_>) -> Result<Option<Draft>, Fault> {
         let busy = self.spares.enter().ok_or(Fault::Closed)?;
         let (dir, files) = (self.spares.dir(), self.spares.files());
-        let segments = look(dir, &**files, Vec::new())?;
+        let segments = look(dir, files, Vec::new())?;
         let old = segments.into_iter().find(|segment| segment.head.salt == part.generation);
         let Some(old) = old else { return Ok(None) };
         let path = dir.join(segment::name(old.head.seq)).with_extension(&ENDING[1..]);
@@ -303,7 +303,7 @@ impl DiskLog {
         let waste = match files.swap(&made.path, &path) {
             Ok(()) => waste,
             Err(error) if error.kind() == io::ErrorKind::Unsupported => {
-                let old = self.segments[at].file.clone();
+                let old = files.open(&path).map_err(|error| Fault::io("open", &path, error))?;
                 let renamed = files.rename(&made.path, &path);
                 renamed.map_err(|error| Fault::io("rename", &made.path, error))?;
                 nameless(old, path.clone())
@@ -316,6 +316,7 @@ impl DiskLog {
             self.reader = None;
         }
         self.segments[at] = Segment::new(path, made.file, made.head);
+        self.segments[at].close(files);
         Ok(Adopted { adopted: true, waste })
     }
 

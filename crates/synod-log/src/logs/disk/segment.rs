@@ -14,7 +14,7 @@
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use super::files::File;
+use super::files::{Closed, File, Files};
 use super::frame::{self, HEADER, u32_at, u64_at};
 use crate::Fault;
 
@@ -119,7 +119,7 @@ pub fn missing(dir: &Path, seq: u64) -> Fault {
     Fault::damaged(&dir.join(name(seq)), 0, "the segment is missing")
 }
 
-/// An open segment.
+/// A segment. Only the last one of a log keeps its file open.
 pub struct Segment {
     pub path: PathBuf,
     pub file: Arc<dyn File>,
@@ -142,6 +142,11 @@ impl Segment {
             return Err(Fault::damaged(&path, 0, format!("the segment's head has the number {}", head.seq)));
         }
         Ok(Segment::new(path, file, head))
+    }
+
+    /// Lets go of the descriptor of a segment that is complete.
+    pub fn close(&mut self, files: &Arc<dyn Files>) {
+        self.file = Arc::new(Closed { files: files.clone(), path: self.path.clone() });
     }
 
     /// Whether a record of this many bytes can be written, leaving the tail room.

@@ -64,7 +64,7 @@ impl Viewer {
     /// Opens a log on another file system.
     pub fn open_on(dir: impl AsRef<Path>, files: Arc<dyn Files>) -> Result<Viewer, Fault> {
         let dir = dir.as_ref().to_owned();
-        let segments = look(&dir, &*files, Vec::new())?;
+        let segments = look(&dir, &files, Vec::new())?;
         Ok(Viewer { dir, files, segments, place: None })
     }
 
@@ -123,7 +123,7 @@ impl Viewer {
     }
 
     fn look(&mut self) -> Result<(), Fault> {
-        self.segments = look(&self.dir, &*self.files, std::mem::take(&mut self.segments))?;
+        self.segments = look(&self.dir, &self.files, std::mem::take(&mut self.segments))?;
         Ok(())
     }
 
@@ -203,21 +203,23 @@ impl Viewer {
 }
 
 /// Lists the segments in order, and reuses the `known` ones that have not changed. A segment that disappears in between was trimmed.
-pub fn look(dir: &Path, files: &dyn Files, known: Vec<Segment>) -> Result<Vec<Segment>, Fault> {
+pub fn look(dir: &Path, files: &Arc<dyn Files>, known: Vec<Segment>) -> Result<Vec<Segment>, Fault> {
     let names = files.list(dir).map_err(|error| Fault::io("list", dir, error))?;
-    let mut found = Vec::new();
+    let mut found = Vec::<Segment>::new();
     for name in names {
         let Some(seq) = segment::seq_of(&name) else { continue };
         let path = dir.join(&name);
         // A file that was reused between opening and reading has another number.
-        found.extend(open(files, &path)?.filter(|segment| segment.head.seq == seq));
+        found.last_mut().into_iter().for_each(|older| older.close(files));
+        found.extend(open(&**files, &path)?.filter(|segment| segment.head.seq == seq));
     }
     found.sort_by_key(|segment| segment.head.seq);
-    for known in known {
+    for mut known in known {
         let place = found.binary_search_by_key(&known.head.seq, |segment| segment.head.seq);
         if let Some(same) = place.ok().map(|at| &mut found[at])
             && same.head.salt == known.head.salt
         {
+            known.file = same.file.clone();
             *same = known;
         }
     }
