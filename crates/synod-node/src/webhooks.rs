@@ -40,7 +40,7 @@ use connect::Connector;
 use delivery::{Delivery, Loaded};
 use payload::OutgoingBatch;
 use slots::{PATIENCE, SlotPool};
-use std::collections::BTreeSet;
+use std::collections::BTreeMap;
 use std::future::{Future, poll_fn};
 use std::io::Write as _;
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
@@ -52,7 +52,7 @@ use synod_core::catalogue::{self, Class};
 use synod_core::entry::{Envelope, Request};
 use synod_core::machines::mail::{Carry, Command, Pushes};
 use tokio::sync::watch;
-use tokio::task::{JoinError, JoinSet};
+use tokio::task::{AbortHandle, JoinError, JoinSet};
 use tokio::time::{sleep, timeout};
 
 /// Maximum number of messages, with their bodies, in one reply of the fold.
@@ -121,14 +121,22 @@ async fn serve(node: Arc<Node>, options: Options, mut stop: watch::Receiver<bool
         options,
     });
     let mut spaces = node.spaces_changed();
-    let (mut known, mut senders) = (BTreeSet::new(), JoinSet::new());
+    let (mut known, mut senders) = (BTreeMap::<u32, AbortHandle>::new(), JoinSet::new());
     loop {
         spaces.mark_unchanged();
-        for handle in node.handles() {
-            if known.insert(handle.number()) {
+        let handles: BTreeMap<u32, Handle> = node.handles().into_iter().map(|it| (it.number(), it)).collect();
+        // The sender of a deleted space would keep it in memory.
+        known
+            .iter()
+            .filter(|(number, _)| !handles.contains_key(number))
+            .for_each(|(_, sender)| sender.abort());
+        known.retain(|number, _| handles.contains_key(number));
+        while senders.try_join_next().is_some() {}
+        for (number, handle) in handles {
+            known.entry(number).or_insert_with(|| {
                 let sender = SpaceSender { common: common.clone(), handle, under_way: JoinSet::new() };
-                senders.spawn(Box::pin(sender.serve(stop.clone())) as Work);
-            }
+                senders.spawn(Box::pin(sender.serve(stop.clone())) as Work)
+            });
         }
         tokio::select! {
             () = stopped(&mut stop) => break,

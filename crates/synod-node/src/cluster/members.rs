@@ -115,7 +115,12 @@ impl Cluster {
         let before = group.status().leader;
         let Err(error) = attempt().await else { return Ok(()) };
         tokio::time::sleep(self.contacts.timing.election()).await;
-        if group.status().leader == before { Err(error) } else { attempt().await }
+        match self.group(&space) {
+            // It was deleted in the meantime.
+            None => Ok(()),
+            Some(_) if group.status().leader == before => Err(error),
+            Some(_) => attempt().await,
+        }
     }
 
     /// An orderer has one list for all spaces, which needs no leader and no majority.

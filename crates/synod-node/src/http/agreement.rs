@@ -45,9 +45,10 @@ impl Server {
         let mut compared = BTreeMap::new();
         loop {
             tokio::time::sleep(LOOK).await;
+            let before = std::mem::take(&mut compared);
             for handle in self.node.handles() {
-                let since = compared.entry(handle.number()).or_insert(0);
-                *since = self.compare_space(cluster, handle.space(), *since).await;
+                let since = before.get(&handle.number()).copied().unwrap_or(0);
+                compared.insert(handle.number(), self.compare_space(cluster, handle.space(), since).await);
             }
         }
     }

@@ -112,7 +112,7 @@ pub fn command() -> Command {
             .value_parser(clap::value_parser!(u64))
     };
     Command::new("cluster")
-        .about("Run the same spaces on several machines")
+        .about("Run the same spaces on several machines (preview)")
         .subcommand_required(true)
         .arg_required_else_help(true)
         .subcommand(

@@ -57,18 +57,18 @@ fn a_write_after_a_lost_lock_is_found_with_its_cause() {
 #[test]
 fn a_write_with_the_fence_of_its_lock_is_right() {
     let house = House::empty();
-    let said = chaos(
-        &house,
-        &["--node", "--profile", "brutal", "--for", "6s", "--seed", "1", "--ignore", "stuck"],
-        FENCED,
-    );
-    assert_eq!(rules(&said), (0, Vec::new()), "{said:?}");
-    let taken = report(&said)["timeline"]
-        .as_array()
-        .unwrap()
-        .iter()
-        .any(|row| row["fault"] == "lock taken away at once");
-    assert!(taken, "no lock was taken away, so this shows nothing: {said:?}");
+    let takes_a_lock = |lasts| {
+        let words = ["--node", "--profile", "brutal", "--for", lasts, "--seed", "1", "--ignore", "stuck"];
+        let said = chaos(&house, &words, FENCED);
+        assert_eq!(rules(&said), (0, Vec::new()), "{said:?}");
+        report(&said)["timeline"]
+            .as_array()
+            .unwrap()
+            .iter()
+            .any(|row| row["fault"] == "lock taken away at once")
+    };
+    // On a busy machine, the agents do not reach that fault in the shorter run.
+    assert!(["6s", "30s"].into_iter().any(takes_a_lock), "no lock was taken away, so this shows nothing");
 }
 
 #[test]

@@ -171,7 +171,13 @@ impl Cluster {
                 self.kill(leader);
                 std::fs::remove_dir_all(&self.dirs[leader]).unwrap();
                 go_on();
-                self.insist(next, &["cluster", "remove", &id]);
+                // It may fail for a space that has just been created, also after it has worked for all others.
+                until("a removed member", || {
+                    let removal = output(synod(&self.dirs[next], &["cluster", "remove", &id]));
+                    let is_gone =
+                        String::from_utf8_lossy(&removal.stderr).contains(&format!("no member {id}"));
+                    (removal.status.success() || is_gone).then_some(())
+                });
                 self.add(leader, next);
             }
             Fault::Full => {

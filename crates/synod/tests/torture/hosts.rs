@@ -2,7 +2,7 @@
 //!
 //! ```text
 //!   host 0: 10.0.0.1 ──┐
-//!   host 1: 10.0.0.2 ──┼── the test, 10.77.N.254: forwards packets, late or not at all if it is told so
+//!   host 1: 10.0.0.2 ──┼── the test, 10.77.N.254: forwards, delays or drops packets
 //!   host 2: 10.0.0.3 ──┘
 //! ```
 //!
