@@ -70,6 +70,17 @@ impl Remote {
 
     /// Copies to `dir/copy`. An interrupted copy is continued.
     pub fn copy(&mut self, dir: &Path, mut progress: impl FnMut(u64, u64)) -> io::Result<Copied> {
+        // A space may be deleted, or its journal shortened, between the copy and the question for its place.
+        for _ in 1..ROUNDS {
+            if let Ok(copied) = self.attempt(dir, &mut progress)? {
+                return Ok(copied);
+            }
+        }
+        self.attempt(dir, &mut progress)?
+    }
+
+    /// The inner error is that the copy has no place.
+    fn attempt(&mut self, dir: &Path, mut progress: impl FnMut(u64, u64)) -> io::Result<io::Result<Copied>> {
         let mut folder = Folder::open(&dir.join("copy"))?;
         let (mut list, mut begun) = (self.list(false)?, Instant::now());
         let mut copied = folder.fetch(self, &list, "cluster", &mut progress)?.is_some();
@@ -90,8 +101,8 @@ impl Remote {
         self.end()?;
         let manifest = folder.manifest.take().ok_or_else(|| io::Error::other("nothing was copied"))?;
         let seed = |at: &SpaceAt| self.request(&format!("/peer/seed/{}/{}", at.space, at.position), None);
-        let seeds = manifest.spaces.iter().map(seed).collect::<io::Result<_>>()?;
-        Ok(Copied { manifest, seeds })
+        let seeds = manifest.spaces.iter().map(seed).collect::<io::Result<_>>();
+        Ok(seeds.map(|seeds| Copied { manifest, seeds }))
     }
 }
 

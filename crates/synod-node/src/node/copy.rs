@@ -149,6 +149,10 @@ pub fn list(node: &Node, only: Option<&str>, with_parts: bool) -> Result<List, F
         node.not_served().into_iter().map(|(name, _)| name).chain(lacking).collect();
     let wanted = |name: &String| only.is_none_or(|only| only == name);
     for name in not_served.into_iter().chain(node.spaces()).filter(wanted) {
+        let is_deleted = || only.is_none() && matches!(node.handle(&name), Err(Fault::NoSpace(_)));
+        if is_deleted() {
+            continue;
+        }
         let handle = node.handle(&name)?;
         let (shared, data) = (handle.shared.clone(), node.data().to_owned());
         let looked = handle.channel.with_state(move |log, fold| {
@@ -167,6 +171,9 @@ pub fn list(node: &Node, only: Option<&str>, with_parts: bool) -> Result<List, F
                 if with_parts && shared.has_parts() { fold.machines.blob.needed() } else { Vec::new() };
             Ok((files::of_space(&data, &shared.dir, log.bytes()), needed, at, redactions))
         });
+        if is_deleted() {
+            continue;
+        }
         let (files, needed, at, (redacting, redacted)) = looked.map_err(|_| Shared::stopped())?;
         list.files.extend(files.map_err(|error| unreadable(&format!("space `{name}`"), &error))?);
         let (parts, lost) = handle.shared.copyable(needed);

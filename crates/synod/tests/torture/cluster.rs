@@ -292,6 +292,12 @@ pub fn misses_too_much(mut cluster: Cluster) {
         until("a short stream", || {
             nats.info()?["state"]["bytes"].as_u64().filter(|bytes| *bytes <= 64 << 20)
         });
+    } else {
+        until("a short journal", || {
+            client.command("kv/increment", None, &json!({"key": "count"})).ok()?;
+            let first = cluster.dirs[cluster.leader()?].join("spaces/default/journal/0000000001.segment");
+            (!first.exists()).then_some(())
+        });
     }
     cluster.nodes[late] = Some(Process::start(&cluster.dirs[late]));
     let address = find(&cluster.dirs[late]).unwrap().0;

@@ -105,11 +105,14 @@ fn journals_keep_entries_only_while_a_member_may_need_them() {
     let bytes =
         |world: &World, nth: usize| world.engines[nth].as_ref().unwrap().0.journal().unwrap().state().bytes();
     world.net.cut_off((leader + 1) % 3);
-    world.commit_large(leader).unwrap();
-    let shrunk = world.within(130, "short journal", |world| (bytes(world, leader) < 2_000_000).then_some(()));
+    // Two entries of 2.7 MB. The newest always stays.
+    (0..2).for_each(|_| world.commit_large(leader).unwrap());
+    let shrunk = world.within(130, "short journal", |world| (bytes(world, leader) < 3_000_000).then_some(()));
     assert!(shrunk.is_err(), "a member is away");
     world.settle().unwrap();
-    world
-        .within(180, "short journals", |world| (0..3).all(|nth| bytes(world, nth) < 1_000_000).then_some(()))
-        .unwrap();
+    let sizes = |world: &World| [0, 1, 2].map(|nth| bytes(world, nth));
+    let shrunk = world.within(240, "short journals", |world| {
+        sizes(world).iter().all(|size| *size < 3_000_000).then_some(())
+    });
+    assert_eq!(shrunk, Ok(()), "{:?}", sizes(&world));
 }
