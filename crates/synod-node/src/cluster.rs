@@ -201,7 +201,9 @@ impl Cluster {
     /// All members, with their newest addresses and certificates.
     pub fn directory(&self) -> BTreeMap<u64, Member> {
         let facts = self.facts();
-        self.contacts.members().iter().map(|(id, member)| (*id, facts.locate(member))).collect()
+        let members = self.contacts.members();
+        let current = members.iter().filter(|(id, _)| !facts.removed.contains(id));
+        current.map(|(id, member)| (*id, facts.locate(member))).collect()
     }
 
     /// The same without this node.
@@ -212,7 +214,7 @@ impl Cluster {
     /// The members that vote in any group; at least this node.
     pub fn voters(&self) -> BTreeMap<u64, Member> {
         let (facts, mut voters) = (self.facts(), BTreeMap::new());
-        for one in self.members().filter(|member| member.votes) {
+        for one in self.members().filter(|member| member.votes && !facts.removed.contains(&member.id)) {
             voters.entry(one.id).or_insert_with(|| facts.locate(&one.member));
         }
         voters.entry(self.identity.id).or_insert_with(|| self.identity.member());

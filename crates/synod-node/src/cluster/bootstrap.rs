@@ -24,6 +24,7 @@ use std::io;
 use std::net::{SocketAddr, ToSocketAddrs, UdpSocket};
 use std::path::Path;
 use std::pin::Pin;
+use std::sync::Arc;
 use std::time::Duration;
 use tokio::io::{AsyncBufReadExt, AsyncReadExt, AsyncWriteExt, BufReader};
 use tokio::net::TcpListener;
@@ -145,8 +146,8 @@ impl Bootstrap {
         let has_data = data.join("spaces").read_dir().is_ok_and(|mut spaces| spaces.next().is_some());
         let dir = data.join(FOLDER);
         crate::files::create_private_dir(&dir)?;
-        let identity = candidate(&dir, &addresses, keeper)?;
         loop {
+            let identity = candidate(&dir, &addresses, keeper)?;
             let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
             let invitation = runtime.block_on(self.meet(&identity, has_data, say));
             drop(runtime);
@@ -279,7 +280,7 @@ impl Bootstrap {
 
 impl Cluster {
     /// Answers the greeting of a machine with this certificate.
-    pub async fn welcome(&self, stream: Pin<Box<dyn Stream>>, shown: [u8; 32]) -> io::Result<()> {
+    pub async fn welcome(self: &Arc<Self>, stream: Pin<Box<dyn Stream>>, shown: [u8; 32]) -> io::Result<()> {
         let Some(bootstrap) = &self.bootstrap else {
             let mut connection = BufReader::new(stream);
             read::<Greeting>(&mut connection).await?;
@@ -293,7 +294,7 @@ impl Cluster {
     }
 
     /// A silent member at the address of a new machine has lost its disk, and is removed first.
-    async fn invite(&self, address: &str, shown: [u8; 32]) -> io::Result<Invitation> {
+    async fn invite(self: &Arc<Self>, address: &str, shown: [u8; 32]) -> io::Result<Invitation> {
         let is_replaced =
             |(_, it): &(u64, synod_raft::Member)| it.address == address && it.certificate != shown;
         if let Some((id, _)) = self.directory().into_iter().find(is_replaced) {

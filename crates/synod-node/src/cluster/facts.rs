@@ -7,7 +7,7 @@
 use crate::files::{found, write_durably};
 use crate::stamp::now_ms;
 use serde::{Deserialize, Serialize};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::path::Path;
 use synod_raft::Member;
@@ -31,6 +31,8 @@ pub struct Facts {
     pub generations: BTreeMap<String, u64>,
     /// Members whose address or certificate has changed.
     pub cards: BTreeMap<u64, Card>,
+    /// Members that were removed. A space that was created meanwhile may still list them, until its leader follows.
+    pub removed: BTreeSet<u64>,
     /// The serial and the text of the owner's token, if it was replaced.
     pub token: Option<(u64, String)>,
 }
@@ -69,6 +71,7 @@ impl Facts {
             let own = self.cards.remove(&id);
             self.cards.extend(own.max(Some(card)).map(|card| (id, card)));
         }
+        self.removed.extend(other.removed);
         self.token = self.token.max(other.token);
         self
     }

@@ -10,10 +10,10 @@
 
 use super::copying::Remote;
 use super::peers::Peers;
-use super::{Addresses, Identity, Invitation};
+use super::{Addresses, Identity, Invitation, identity};
 use crate::files::{found, sync_dir};
 use crate::node::copy::hold;
-use serde_json::json;
+use serde_json::{Value, json};
 use std::fs;
 use std::io;
 use std::path::Path;
@@ -46,18 +46,25 @@ pub fn join(
         move_in(&dir, data)?;
         return Ok(identity);
     }
-    let identity = candidate(&dir, addresses, keeper)?;
     let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(1).enable_all().build()?;
-    let mut member = Remote {
-        runtime: runtime.handle().clone(),
-        peers: Arc::new(Peers::new(&identity)?),
-        member: invitation.member().ok_or(io::ErrorKind::InvalidInput)?,
-        secret: Some(invitation.secret.clone()),
-        only: None,
+    let (identity, mut member, joins) = loop {
+        let identity = candidate(&dir, addresses, keeper)?;
+        let member = Remote {
+            runtime: runtime.handle().clone(),
+            peers: Arc::new(Peers::new(&identity)?),
+            member: invitation.member().ok_or(io::ErrorKind::InvalidInput)?,
+            secret: Some(invitation.secret.clone()),
+            only: None,
+        };
+        let joins = json!({"id": identity.id, "address": addresses.announced}).to_string();
+        // Before the copy, which may take long. A member of release 0.2 does not know this path.
+        let answer = found(member.request("/peer/vacant", Some(joins.clone().into())))?.unwrap_or_default();
+        if serde_json::from_slice::<Value>(&answer).unwrap_or_default()["removed"] != true {
+            break (identity, member, joins);
+        }
+        // An earlier attempt was registered and then removed, and a number is never used again.
+        fs::remove_file(dir.join(identity::FILE))?;
     };
-    let joins = json!({"id": identity.id, "address": addresses.announced}).to_string();
-    // Before the copy, which may take long. A member of release 0.2 does not know this path.
-    found(member.request("/peer/vacant", Some(joins.clone().into())))?;
     let copied = member.copy(&dir, progress)?;
     member.request("/peer/join", Some(joins.into()))?;
     copied.unpack(&dir)?;

@@ -64,6 +64,7 @@ pub(super) async fn maintain(cluster: Weak<Cluster>) {
         let needs_care = |it: &&Leading| {
             let is_unsettled = |one: &MemberStatus| {
                 !(one.votes || one.member.is_keeper)
+                    || facts.removed.contains(&one.id)
                     || (!facts.cards.is_empty() && facts.locate(&one.member) != one.member)
             };
             it.status.is_changing || late.contains_key(&it.name) || it.status.members.iter().any(is_unsettled)
@@ -81,7 +82,7 @@ pub(super) async fn maintain(cluster: Weak<Cluster>) {
 
 impl Cluster {
     /// Applies a change to all groups, by way of their leaders. Returns the first error.
-    pub async fn change(&self, change: &Change) -> io::Result<()> {
+    pub async fn change(self: &Arc<Self>, change: &Change) -> io::Result<()> {
         match change {
             Change::Transfer { id } if *id == self.identity.id => self.keep_leading(),
             Change::Transfer { id } => {
@@ -91,8 +92,21 @@ impl Cluster {
             _ if self.orderer.is_some() => return self.change_list(change).await,
             _ => {}
         }
+        let groups = self.all();
+        let known: BTreeSet<_> = groups.iter().map(|(space, _)| space.clone()).collect();
+        self.change_groups(groups, change).await?;
+        if let Change::Remove { id } = change {
+            self.note_removed(*id).await?;
+            let new = self.all().into_iter().filter(|(space, _)| !known.contains(space)).collect();
+            // Where this fails, the leader follows the fact by itself.
+            let _ = self.change_groups(new, change).await;
+        }
+        Ok(())
+    }
+
+    async fn change_groups(&self, groups: Vec<(String, Arc<dyn Group>)>, change: &Change) -> io::Result<()> {
         let each: Vec<_> =
-            self.all().into_iter().map(|(space, group)| self.change_group(space, group, change)).collect();
+            groups.into_iter().map(|(space, group)| self.change_group(space, group, change)).collect();
         stream::iter(each).buffer_unordered(PARALLEL).fold(Ok(()), async |all, one| all.and(one)).await
     }
 
@@ -153,6 +167,9 @@ impl Cluster {
             return if changing.contains(name) { group.finish_change().await } else { Ok(()) };
         }
         let facts = self.facts();
+        if let Some(removed) = status.members.iter().find(|one| facts.removed.contains(&one.id)) {
+            return apply(&**group, &Change::Remove { id: removed.id }).await;
+        }
         if let Some(moved) = status.members.iter().find(|one| facts.locate(&one.member) != one.member) {
             return group.describe(moved.id, facts.locate(&moved.member)).await;
         }

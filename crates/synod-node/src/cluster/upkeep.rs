@@ -20,6 +20,35 @@ const EXCHANGE: Duration = Duration::from_secs(10);
 /// How long all spaces may take to get a new token.
 const SPREAD: Duration = Duration::from_secs(45);
 
+impl Cluster {
+    /// Returns all facts that this node has now. Blocks; the caller holds `learning`.
+    fn store(&self, new: Facts) -> io::Result<Arc<Facts>> {
+        let old = self.facts();
+        let facts = Facts::clone(&old).with(new);
+        if facts != *old {
+            facts.write(&self.data)?;
+            self.set_facts(facts);
+        }
+        Ok(self.facts())
+    }
+
+    /// Tells the members that one was removed, so that no new space begins with it.
+    pub(super) async fn note_removed(self: &Arc<Self>, id: u64) -> io::Result<()> {
+        let fact = Facts { removed: [id].into(), ..Facts::default() };
+        let others = self.others();
+        let tell =
+            |member| tokio::time::timeout(EXCHANGE, self.peers.post(member, "/peer/facts", fact.bytes()));
+        let answering = others.iter().filter(|(id, _)| self.contacts.of(**id).answers);
+        join_all(answering.map(|(_, member)| tell(member)).collect::<Vec<_>>()).await;
+        let cluster = self.clone();
+        let stored = blocking(move || {
+            let _turn = locked(&cluster.learning);
+            cluster.store(fact).map(drop)
+        });
+        stored.await.ok_or(io::ErrorKind::Other)?
+    }
+}
+
 /// A running member.
 pub(crate) struct Upkeep {
     node: Arc<Node>,
@@ -60,13 +89,7 @@ impl Upkeep {
         let (node, cluster) = (self.node.clone(), self.cluster.clone());
         let learnt = blocking(move || {
             let _turn = locked(&cluster.learning);
-            let old = cluster.facts();
-            let facts = Facts::clone(&old).with(new);
-            if facts != *old {
-                facts.write(node.data())?;
-                cluster.set_facts(facts);
-            }
-            let facts = cluster.facts();
+            let facts = cluster.store(new)?;
             facts.token.iter().try_for_each(|(_, token)| node.set_token(token))?;
             cluster.deleted().iter().try_for_each(|space| node.remove_space(space))?;
             Ok(facts)

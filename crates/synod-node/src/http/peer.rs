@@ -199,6 +199,13 @@ impl Server {
                 let certificate = certificate.ok_or_else(|| invalid("send a certificate"))?;
                 let Joins { id, address } = serde_json::from_slice(&body(64 << 10).await?)
                     .map_err(|error| invalid(error.to_string()))?;
+                if cluster.facts().removed.contains(&id) {
+                    let why = format!("member {id} was removed while it joined; run the command again");
+                    return match step {
+                        "vacant" => Ok(Response::new(Body::full(br#"{"removed":true}"#.to_vec()))),
+                        _ => Err(Problem::of("conflict", why)),
+                    };
+                }
                 let (mut members, wanted) = (cluster.directory(), address.clone());
                 // An interrupted join is repeated.
                 members.remove(&id);

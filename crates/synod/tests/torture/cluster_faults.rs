@@ -255,7 +255,9 @@ fn run(with_nats: bool) {
             if is_soak {
                 cluster.spare_first(fault);
                 usage.push(cluster.usage(0));
-                println!("after {} s, before {fault:?}: {:?}", started.elapsed().as_secs(), usage.last());
+                let restarted = [1, 2].map(|nth| cluster.usage(nth).memory_mib);
+                let (after, first) = (started.elapsed().as_secs(), cluster.usage(0));
+                println!("after {after} s, before {fault:?}: {first:?}; the others have {restarted:?} MiB");
             }
             let goal = known.answers.load(SeqCst) + 100;
             let works = |goal: u64| (known.answers.load(SeqCst) >= goal).then_some(());

@@ -93,6 +93,15 @@ impl Cluster {
         until(&words.join(" "), || output(synod(&self.dirs[nth], words)).status.success().then_some(()));
     }
 
+    /// Removes a member. That may fail for a space that has just been created, also after it has worked for all others.
+    pub fn remove(&self, nth: usize, id: &str) {
+        until("a removed member", || {
+            let removal = output(synod(&self.dirs[nth], &["cluster", "remove", id]));
+            let is_gone = String::from_utf8_lossy(&removal.stderr).contains(&format!("no member {id}"));
+            (removal.status.success() || is_gone).then_some(())
+        });
+    }
+
     /// Moves the leadership so that this fault does not end the process of the first node.
     pub fn spare_first(&self, fault: Fault) {
         let leader = match (fault, until("a leader", || self.leader())) {
@@ -171,13 +180,7 @@ impl Cluster {
                 self.kill(leader);
                 std::fs::remove_dir_all(&self.dirs[leader]).unwrap();
                 go_on();
-                // It may fail for a space that has just been created, also after it has worked for all others.
-                until("a removed member", || {
-                    let removal = output(synod(&self.dirs[next], &["cluster", "remove", &id]));
-                    let is_gone =
-                        String::from_utf8_lossy(&removal.stderr).contains(&format!("no member {id}"));
-                    (removal.status.success() || is_gone).then_some(())
-                });
+                self.remove(next, &id);
                 self.add(leader, next);
             }
             Fault::Full => {

@@ -11,7 +11,7 @@ use rustix::process::Signal;
 use serde_json::json;
 use std::collections::BTreeMap;
 use std::path::Path;
-use std::sync::atomic::{AtomicBool, Ordering::SeqCst};
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering::SeqCst};
 use std::time::{Duration, Instant};
 
 impl Cluster {
@@ -58,6 +58,52 @@ fn spaces_are_created_with_nats_while_clients_write_through_all_members() {
     isolated(|| {
         let dir = tempfile::tempdir().unwrap();
         created_under_load(Cluster::with(dir.path(), Some(Servers::start(dir.path(), 1, &json!({})))));
+    });
+}
+
+#[test]
+fn a_member_that_is_removed_while_spaces_are_created_is_gone_from_all_and_its_number_is_not_used_again() {
+    isolated(|| {
+        let dir = tempfile::tempdir().unwrap();
+        let mut cluster = Cluster::start(dir.path());
+        let (id, over, created) = (cluster.id(2), AtomicBool::new(false), AtomicUsize::new(0));
+        let identity = std::fs::read(cluster.dirs[2].join("cluster.json")).unwrap();
+        cluster.kill(2);
+        std::fs::remove_dir_all(&cluster.dirs[2]).unwrap();
+        std::thread::scope(|scope| {
+            for nth in [0, 1, 0, 1] {
+                let (dirs, over, created) = (&cluster.dirs[nth..=nth], &over, &created);
+                scope.spawn(move || {
+                    let mut client = Anywhere::new(dirs, "heron").patient();
+                    while !over.load(SeqCst) && created.load(SeqCst) < 200 {
+                        client.put(&format!("new-{}", created.fetch_add(1, SeqCst)), 1);
+                    }
+                });
+            }
+            let _over = Until(&over);
+            until("new spaces", || (created.load(SeqCst) > 20).then_some(()));
+            cluster.remove(0, &id);
+        });
+        let lists = |nth| cluster.about(nth).is_none_or(|about| about["spaces"].to_string().contains(&id));
+        until("no space with the member", || (!lists(0) && !lists(1)).then_some(()));
+        // As if its join had been interrupted after it was registered.
+        let address = serde_json::from_slice::<serde_json::Value>(&identity).unwrap()["address"].take();
+        std::fs::create_dir_all(cluster.dirs[2].join("joining")).unwrap();
+        std::fs::write(cluster.dirs[2].join("joining/cluster.json"), identity).unwrap();
+        let invitation = told(&cluster.dirs[1], &["cluster", "invite"])["invitation"].take();
+        let words = [
+            "cluster",
+            "join",
+            "--no-start",
+            "--address",
+            address.as_str().unwrap(),
+            invitation.as_str().unwrap(),
+        ];
+        let joined = output(synod(&cluster.dirs[2], &words));
+        assert!(joined.status.success(), "{joined:?}");
+        assert_ne!(cluster.id(2), id);
+        cluster.run(2);
+        until("three voters", || cluster.is_whole().then_some(()));
     });
 }
 
