@@ -80,8 +80,10 @@ pub fn run(matches: &ArgMatches, is_proxy: bool) -> Result<Exit, Failure> {
         let _ = rustix::process::setsid();
     }
     let memory = matches.number("memory");
-    tune_allocator(memory);
     let data = matches.word("data").map_or_else(synod_client::data_dir, PathBuf::from);
+    let is_member = ["log", "peers"].iter().any(|name| matches.word(name).is_some())
+        || matches!(synod_node::cluster::Identity::read(&data), Ok(Some(_)));
+    tune_allocator(memory, is_member);
     if data.join(super::start::BORROWED).exists() {
         return Err(Failure::usage(
             "this data directory belongs to a turn of `synod keep`; ask a person to start the node",
@@ -211,10 +213,15 @@ pub fn run(matches: &ArgMatches, is_proxy: bool) -> Result<Exit, Failure> {
 }
 
 /// Restarts this program with settings for the allocator of glibc, which reads them only at the start.
-fn tune_allocator(asked: Option<u64>) {
+fn tune_allocator(asked: Option<u64>, is_member: bool) {
     let settings: &[(&str, &str)] = match memory_allowed(asked) < SCARCE {
         // An arena for each thread, and large blocks that are kept, take half as much memory again.
         true => &[("MALLOC_ARENA_MAX", "1"), ("MALLOC_MMAP_THRESHOLD_", "262144")],
+        // A journal holds up to 64 MiB while a member is away. Each arena would keep that much, one after the other.
+        false if is_member => &[(
+            "GLIBC_TUNABLES",
+            "glibc.malloc.tcache_count=512:glibc.malloc.arena_max=4:glibc.malloc.mmap_threshold=262144:glibc.malloc.trim_threshold=4194304",
+        )],
         // All requests of an entry are freed together; by default, only 7 blocks of a size are kept for the next ones.
         false => &[("GLIBC_TUNABLES", "glibc.malloc.tcache_count=512")],
     };
