@@ -31,7 +31,7 @@ pub struct Facts {
     pub generations: BTreeMap<String, u64>,
     /// Members whose address or certificate has changed.
     pub cards: BTreeMap<u64, Card>,
-    /// Members that were removed. A space that was created meanwhile may still list them, until its leader follows.
+    /// Members that were removed. A space that was created during a removal may still list them, until its leader follows.
     pub removed: BTreeSet<u64>,
     /// The serial and the text of the owner's token, if it was replaced.
     pub token: Option<(u64, String)>,
