@@ -65,7 +65,9 @@ impl Queues<'_> {
 
     /// Cancels a task.
     pub async fn cancel(&self, task: u64, reason: &str) -> Result<(), Error> {
-        self.space.tell(&queue::Cancel { tasks: vec![task], reason: Some(reason.into()) }).await
+        self.space
+            .tell(&queue::Cancel { tasks: vec![task], reason: Some(reason.into()), replaced_by: None })
+            .await
     }
 }
 

@@ -28,7 +28,7 @@ mod replace;
 pub use compare::{Change, changes, diff, edit};
 pub use draft::Draft;
 pub use parts::Parts;
-pub use replace::{Replaced, Unclear, find, replace};
+pub use replace::{Replaced, Unclear, find, replace, replace_mixed};
 
 use ropey::Rope;
 use std::fmt;

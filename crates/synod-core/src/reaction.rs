@@ -159,6 +159,21 @@ pub enum Reaction {
         /// Whether tasks that are held may be finished.
         gently: bool,
     },
+    /// The attempt that these tasks continue was given up or taken away: they are cancelled.
+    Abandoned {
+        /// The tasks.
+        tasks: Vec<Serial>,
+    },
+    /// Something lasts until a task has ended.
+    Watched {
+        /// The task.
+        task: Serial,
+    },
+    /// A task that was watched has ended.
+    TaskEnded {
+        /// The task.
+        task: Serial,
+    },
     /// An agent gets a notice.
     Notice(Notice),
     /// A question of the node was cancelled without an answer.

@@ -4,12 +4,12 @@
 //! A node writes the newest version that it supports as soon as it leads. So the leader of a cluster is upgraded last: a member stops at an entry that it cannot read.
 //!
 //! A release with a new state machine also has a new version, so that older members stop instead of skipping its commands: version 4 has `text` and `agent.report`, version 5 has `redis`, version 6 has `ledger` and councils.
-//! So does one with new fields in commands: version 7 has those of `lock.acquire`.
+//! So does one with new commands or fields: version 7 has fields of `lock.acquire`, version 8 has `queue.continue`, `lock.bind` and `fleet.spend`.
 //!
 //! Only this module compares versions: code that depends on the version calls one of the methods below, through [`Settings::rules`](crate::settings::Settings::rules).
 
 /// The newest version that this build supports.
-pub const NEWEST: u16 = 7;
+pub const NEWEST: u16 = 8;
 
 /// The rules of one version.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -109,5 +109,10 @@ impl Rules {
     /// In the search for deadlocks, the requests of an agent without a session may come from several processes.
     pub fn tells_processes_apart(self) -> bool {
         self.0 >= 7
+    }
+
+    /// In a text with both kinds of line ends, `\n` of a quote stands for either.
+    pub fn matches_any_line_end(self) -> bool {
+        self.0 >= 8
     }
 }

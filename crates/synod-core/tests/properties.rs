@@ -291,6 +291,7 @@ fn extremes(life: &Life, n: &dyn Fn(usize) -> u64) -> Vec<Vec<u8>> {
         usage: Some(usage),
     }));
     queue(queue::Command::Cancel(queue::Cancel {
+        replaced_by: None,
         tasks: vec![Serial(n(0)), Serial(n(1)), task],
         reason: None,
     }));

@@ -13,6 +13,14 @@ BudgetReply {
     note: Option<String> = "What a very small cost means, and how to write dollars.",
 } }
 
+record! { "What you have used since the last report, such as `{\"tokens\":1200,\"cost\":3500}`."
+SpendUsage {
+    tokens: Option<u64> = "Tokens of language models.",
+    cost: Option<u64> = "Cost in thousandths of a cent: 100000 is one dollar.",
+    seconds: Option<u64> = "Time of computers or people, in seconds.",
+    calls: Option<u64> = "Calls of tools or other services.",
+} }
+
 record! { "Pauses."
 ShowPaused {
     of: String = "The of.",
@@ -121,6 +129,12 @@ verb! { "Send an agent a message for each question that people have to answer; w
     off: bool = "Stop sending them.",
 } }
 
+verb! { "Report what you have used, also after a task has ended or without one. Use it for usage that you cannot report with `finish`, `fail` or `progress`."
+"fleet" "spend" Spend -> () {
+    usage: SpendUsage = "What you have used since the last report, such as `{\"tokens\":1200,\"cost\":3500}`.",
+    task: Option<u64> = "The task that it was used for. If you hold it or have worked on it, the usage also counts for it and its queue.",
+} }
+
 verb! { "Show pauses, budgets, protected commands and who gets alerts. Use it to see why work is not handed out."
 "fleet" "show" Show -> ShowReply {
 } }
@@ -146,6 +160,8 @@ protect(command: &str) -> () = send Protect { command: command.into(), ..Default
 unprotect(command: &str) -> () = send Unprotect { command: command.into(), ..Default::default() };
 "Send an agent a message for each question that people have to answer; with an endpoint, it reaches a webhook."
 alert(agent: &str) -> () = send Alert { agent: agent.into(), ..Default::default() };
+"Report what you have used, also after a task has ended or without one."
+spend(usage: SpendUsage) -> () = send Spend { usage, ..Default::default() };
 "Show pauses, budgets, protected commands and who gets alerts."
 show() -> ShowReply = send Show {  };
 "List what was spent, and by whom."
@@ -159,6 +175,7 @@ replayed! {
     "protect" Protect,
     "unprotect" Unprotect,
     "alert" Alert,
+    "spend" Spend,
     "show" Show,
     "spent" Spent,
 }

@@ -56,6 +56,7 @@ ShowHeld {
     since: u64 = "When the lock was granted.",
     until: u64 = "When the lock expires unless renewed; 0 if it lasts as long as the session.",
     note: Option<String> = "What the lock is for, as its holder wrote it.",
+    task: Option<u64> = "The task with whose end the lock is released.",
 } }
 
 record! { "The locks and earlier waiters that block it; at most 10."
@@ -145,6 +146,14 @@ verb! { "Take a lock away from its holder, which then gets `stale`. For administ
     reason: Option<String> = "The reason, for the event `lock.broken`.",
 } }
 
+verb! { "Keep a lock that you hold until a task has ended, also after your session. Use it when others must not change your files until a task, such as their merge, is over."
+"lock" "bind" Bind -> RenewReply {
+    lock: u64 = "The lock's number.",
+    fence: u64 = "The lock's fence, as returned by `acquire`.",
+    task: u64 = "The task. If it has ended, the lock is released at once.",
+    ttl_ms: Option<u64> = "How long the lock lasts if the task does not end. Default: a day.",
+} }
+
 verb! { "Show a lock and the agents that wait for it. Find out who holds a lock, what for, and who waits for it."
 "lock" "show" Show -> ShowReply {
     lock: u64 = "The lock's number.",
@@ -181,6 +190,8 @@ release_all(locks: &[ReleaseAllLock]) -> ReleaseAllReply = send ReleaseAll { loc
 check(name: &str, fence: u64) -> Value = ask Check { name: name.into(), fence };
 "Take a lock away from its holder, which then gets `stale`."
 break_(lock: u64) -> BreakReply = send Break { lock, ..Default::default() };
+"Keep a lock that you hold until a task has ended, also after your session."
+bind(lock: u64, fence: u64, task: u64) -> RenewReply = send Bind { lock, fence, task, ..Default::default() };
 "Show a lock and the agents that wait for it."
 show(lock: u64) -> ShowReply = send Show { lock };
 "List locks by holder or by name."
@@ -198,6 +209,7 @@ replayed! {
     "release_all" ReleaseAll,
     "check" Check,
     "break" Break,
+    "bind" Bind,
     "show" Show,
     "list" List,
     "waits" Waits,

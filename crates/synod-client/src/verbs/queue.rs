@@ -168,6 +168,8 @@ ShowReply {
     subject: Option<String> = "What that is about, such as `agent heron` for a budget.",
     parent: Option<u64> = "The task that led to it.",
     trace: Option<String> = "The W3C traceparent that it was pushed with.",
+    continuation: Option<u64> = "The task in which its work goes on, or that has replaced it.",
+    session: Option<u64> = "The session that its lease is bound to.",
 } }
 
 record! { "The reply to `queue.list`."
@@ -326,6 +328,7 @@ verb! { "Cancel tasks, also those that are leased. Use it when work is no longer
 "queue" "cancel" Cancel -> CancelReply {
     tasks: Vec<u64> = "The tasks.",
     reason: Option<String> = "Why, in one sentence.",
+    replaced_by: Option<u64> = "The task that takes their place: tasks that wait for them wait for it instead.",
 } }
 
 verb! { "Retry dead or cancelled tasks. Use it when the cause of the failure is fixed: the tasks get new attempts."
@@ -348,6 +351,13 @@ verb! { "Cancel the ready and waiting tasks of a queue, or delete its ended task
 "queue" "purge" Purge -> PurgeReply {
     queue: String = "The queue's name.",
     ended: bool = "Delete tasks that are done, dead or cancelled instead.",
+} }
+
+verb! { "Continue a task that you hold in another task: when you finish it, the tasks that wait for it wait for that one. Use it when your result counts only after another task, such as a review or a merge."
+"queue" "continue" Continue -> ReleaseReply {
+    task: u64 = "The task's number.",
+    fence: u64 = "The fence that came with the claim.",
+    continuation: u64 = "The task in which the work goes on.",
 } }
 
 verb! { "Show a task with its attempts, content and result. Use it to see one task with its failed attempts and who holds it."
@@ -420,6 +430,8 @@ pause(queue: &str) -> PauseReply = send Pause { queue: queue.into(), ..Default::
 resume(queue: &str) -> PauseReply = send Resume { queue: queue.into() };
 "Cancel the ready and waiting tasks of a queue, or delete its ended tasks."
 purge(queue: &str) -> PurgeReply = send Purge { queue: queue.into(), ..Default::default() };
+"Continue a task that you hold in another task: when you finish it, the tasks that wait for it wait for that one."
+continue_(task: u64, fence: u64, continuation: u64) -> ReleaseReply = send Continue { task, fence, continuation };
 "Show a task with its attempts, content and result."
 show(task: u64) -> Value = ask Show { task };
 "List tasks by queue, state and holder."
@@ -453,6 +465,7 @@ replayed! {
     "pause" Pause,
     "resume" Resume,
     "purge" Purge,
+    "continue" Continue,
     "show" Show,
     "list" List,
     "stats" Stats,

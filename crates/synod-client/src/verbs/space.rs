@@ -122,11 +122,20 @@ PendingPending {
     newest: u64 = "The highest number among those that were counted.",
 } }
 
+record! { "The least that is left of the budgets that apply to a new task of the agent; left out without any."
+PendingLeft {
+    tokens: Option<u64> = "Tokens of language models.",
+    cost: Option<u64> = "Cost in thousandths of a cent: 100000 is one dollar.",
+    seconds: Option<u64> = "Time of computers or people, in seconds.",
+    calls: Option<u64> = "Calls of tools or other services.",
+} }
+
 record! { "The reply to `space.pending`."
 PendingReply {
     pending: Vec<PendingPending> = "The things that wait, by kind and queue.",
     stop: Option<String> = "The pause or budget because of which the agent should not begin anything.",
     recalled: bool = "Whether a pause has also taken back what the agent held.",
+    left: Option<PendingLeft> = "The least that is left of the budgets that apply to a new task of the agent; left out without any.",
 } }
 
 verb! { "Carry out several commands as one transaction, all or nothing. Use it when changes must take effect together, such as finishing a task and pushing the next."

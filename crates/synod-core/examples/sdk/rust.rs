@@ -204,7 +204,7 @@ fn lines<'m>(members: impl IntoIterator<Item = &'m Member>, zeros: bool) -> Stri
 fn ident(name: &str) -> String {
     match name {
         "type" => "kind".into(),
-        "await" | "break" => format!("{name}_"),
+        "await" | "break" | "continue" => format!("{name}_"),
         _ => name.into(),
     }
 }

@@ -73,6 +73,25 @@ pub fn replace(text: &str, old: &str, new: &str, near: Option<u64>) -> Result<Re
     Ok(Replaced { edit, part })
 }
 
+/// The same for a text with both kinds of line ends, in which `\n` of `old` stands for either.
+pub fn replace_mixed(text: &str, old: &str, new: &str, near: Option<u64>) -> Result<Replaced, Unclear> {
+    let (plain, old) = (text.replace("\r\n", "\n"), old.replace("\r\n", "\n"));
+    let (from, to) = find(&plain, &old, near)?;
+    let (mut at, mut before, mut found) = (0, 0, String::new());
+    for (offset, letter) in text.char_indices() {
+        let size = length(letter.encode_utf8(&mut [0; 4]));
+        if at < from {
+            before += size;
+        } else if at < to {
+            found.push(letter);
+        }
+        at += if text[offset..].starts_with("\r\n") { 0 } else { size };
+    }
+    let edit =
+        [Step::Retain(before)].into_iter().chain(diff(&found, &with_ends_of(&found, new)).steps).collect();
+    Ok(Replaced { edit, part: (before, before + length(&found)) })
+}
+
 /// A text with the line ends of another one: `\n` becomes `\r\n` if that has Windows line ends, and this one has none.
 fn with_ends_of<'t>(text: &str, part: &'t str) -> Cow<'t, str> {
     match text.find('\n') {

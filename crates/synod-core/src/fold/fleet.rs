@@ -12,7 +12,7 @@ use crate::json::{NoBodies, Render};
 use crate::machine::Context;
 use crate::machines::fleet::{self, At, Paused, target};
 use crate::machines::space::Commands;
-use crate::machines::{Command, Of, Question, Rank, Spent, queue};
+use crate::machines::{Command, Of, Question, Rank, Spent, lock, queue};
 use crate::reaction::Reaction;
 use crate::refusal::{self, Code, Consequence, Refusal};
 
@@ -31,6 +31,13 @@ impl Fold {
                 ))),
                 _ => Ok(()),
             };
+        }
+        if let Command::Lock(lock::Command::Bind(lock::Bind { task, .. })) = command {
+            let (queue, rights) =
+                (self.machines.queue.queue_of(*task), self.rights(&self.memo.caller.principal)?);
+            if queue.is_empty() || !rights.reaches("queue", queue) {
+                return Err(refusal::not_found(format!("there is no task {task}; release the lock instead")));
+            }
         }
         let Command::Fleet(fleet::Command::Pause(pause)) = command else { return Ok(()) };
         let (of, name) = target(pause.queue, pause.agent, pause.credential)?;

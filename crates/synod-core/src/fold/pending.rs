@@ -4,8 +4,9 @@
 
 use super::Fold;
 use crate::ids::Serial;
-use crate::machines::Of;
+use crate::machines::fleet::At;
 use crate::machines::space::{OWN_QUEUE, PENDING_MAX, Pending, PendingItem, PendingKind, PendingShown};
+use crate::machines::{Of, Usage};
 use crate::refusal::{self, Refusal};
 use crate::rights::Principal;
 
@@ -49,8 +50,34 @@ impl Fold {
         add(PendingKind::Award, None, awards);
         add(PendingKind::Vote, None, machines.ballot.unvoted(name, rights));
         add(PendingKind::Auction, None, calls);
-        let (stop, recalled) = self.stop_for(name, machines.agent.principal_of(name).unwrap_or(principal));
-        Ok(PendingShown { pending, stop: stop.map(Into::into), recalled })
+        let credential = machines.agent.principal_of(name).unwrap_or(principal);
+        let (stop, recalled) = self.stop_for(name, credential);
+        let queues = asked.queues.iter().copied().filter(|queue| rights.reaches("queue", queue));
+        let left = self.left_for(name, credential, queues, rights.prefixes.is_empty());
+        Ok(PendingShown { pending, stop: stop.map(Into::into), recalled, left })
+    }
+
+    /// What an agent may still spend. A queue whose budget is used up hands out nothing, so it does not count.
+    fn left_for<'q>(
+        &self,
+        agent: &'q str,
+        principal: &str,
+        queues: impl Iterator<Item = &'q str>,
+        sees_all: bool,
+    ) -> Option<Usage> {
+        let (fleet, line) = (&self.machines.fleet, self.line_of(principal));
+        let at = At::of(self.moment(), self.settings());
+        let mut accounts = vec![(Of::Agent, agent)];
+        accounts.extend(
+            queues
+                .filter(|queue| fleet.closed(Of::Queue, queue, at).is_none())
+                .map(|queue| (Of::Queue, queue)),
+        );
+        if sees_all {
+            accounts.extend([(Of::Space, ""), (Of::Task, "")]);
+            accounts.extend(line.iter().map(|name| (Of::Credential, &**name)));
+        }
+        Some(fleet.left(&accounts, at)).filter(|left| *left != Usage::default())
     }
 
     /// The pause or budget that stops an agent, and whether it takes back what the agent holds.
@@ -59,7 +86,7 @@ impl Fold {
         if let Some((what, paused)) = fleet.paused(agent, &line, false) {
             return (Some(what), !paused.gently);
         }
-        let at = crate::machines::fleet::At::of(self.moment(), self.settings());
+        let at = At::of(self.moment(), self.settings());
         let credentials = line.iter().map(|name| (Of::Credential, &**name));
         let mut accounts = [(Of::Space, ""), (Of::Agent, agent)].into_iter().chain(credentials);
         (accounts.find_map(|(of, name)| fleet.closed(of, name, at)), false)

@@ -98,6 +98,9 @@ tables! {
     } later {
         /// (task, lock): the locks of each task or job.
         of_task: Ordered<(Serial, Serial)>,
+    } later {
+        /// (task, lock): the locks that end with each task.
+        until_task: Ordered<(Serial, Serial)>,
     }
 }
 
@@ -141,6 +144,10 @@ impl Hooks for Locks {
                 let locks: Vec<Serial> =
                     self.locks_of(Owner::new(agent, Some(session))).filter(bound).collect();
                 locks.into_iter().for_each(|lock| self.expire(lock, End::Session, out));
+            }
+            Reaction::TaskEnded { task } => {
+                let locks: Vec<Serial> = self.tables.until_task.under(task).map(|(_, lock)| lock).collect();
+                locks.into_iter().for_each(|lock| self.release_lock(lock, out));
             }
             Reaction::Recalled { agent } => {
                 let locks: Vec<Serial> = self.locks_of_agent(agent).collect();
@@ -233,6 +240,8 @@ impl Locks {
         let of_tasks =
             tables.holds.iter().filter_map(|(lock, hold)| Some((hold.scope.as_ref()?.task?.0, lock)));
         assert_eq!(crate::sort::distinct(of_tasks.collect()), tables.of_task.iter().collect::<Vec<_>>());
+        let bound = tables.holds.iter().filter_map(|(lock, _)| Some((self.bound_to(lock)?, lock)));
+        assert_eq!(crate::sort::distinct(bound.collect()), tables.until_task.iter().collect::<Vec<_>>());
         assert!(tables.timers.len() <= tables.holds.len(), "only existing locks have a timer");
     }
 

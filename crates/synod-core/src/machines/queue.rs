@@ -21,11 +21,12 @@
 //!
 //! Handled elsewhere: the meaning of a body (opaque here), the liveness of workers (`agent` reports ended sessions), retried pushes (request keys make every command idempotent).
 //!
-//! Modules, in the order of a task's life: `vocabulary`, `rows`, `push`, `origin` (limits for what tasks and credentials cause), `claim`, `hold` (commands of the holder), `life` (state transitions), `wake`, `manage` (commands for operators), `decide` (questions of guards), `ask`, `why`, `check`.
+//! Modules, in the order of a task's life: `vocabulary`, `rows`, `push`, `origin` (limits for what tasks and credentials cause), `claim`, `hold` (commands of the holder), `life` (state transitions), `continuation` (work that goes on in another task), `wake`, `manage` (commands for operators), `decide` (questions of guards), `ask`, `why`, `check`.
 
 mod ask;
 mod check;
 mod claim;
+mod continuation;
 mod decide;
 mod hold;
 mod life;
@@ -197,6 +198,15 @@ impl Hooks for Queues {
                     self.put_back(task, moment.time, out);
                 }
             }
+            Reaction::Abandoned { tasks } => {
+                for task in tasks {
+                    if self.is_unfinished(*task) {
+                        let why = "the task that it continues was given up or taken back";
+                        self.cancel_one(*task, Some(why), moment.time, settings, out);
+                    }
+                }
+            }
+            Reaction::Watched { task } => self.watch(*task, out),
             Reaction::Budget { of, name, used_up } => {
                 self.obey((*of, name), used_up.as_deref(), moment.time, settings, out)
             }
@@ -262,6 +272,15 @@ impl Queues {
     /// Whether a task exists and has not ended.
     pub(crate) fn is_unfinished(&self, task: Serial) -> bool {
         self.tables.tasks.get(task).is_some_and(|row| !row.state.ended())
+    }
+
+    /// Whether an agent holds a task, has finished it, or has failed or lost an attempt of it.
+    pub(crate) fn has_worked_on(&self, task: Serial, agent: Serial) -> bool {
+        self.lease(task).is_some_and(|(holder, _)| holder == agent)
+            || self.tables.doers.get(task) == Some(&agent)
+            || self.asker(task) == Some(agent)
+            || self.tables.past_attempts.under(task).any(|(_, attempt)| attempt.agent == agent)
+            || self.tables.lost.under(task).any(|(.., loser)| loser == agent)
     }
 
     /// The tasks that an agent holds.

@@ -37,6 +37,14 @@ impl Machines {
             }
             Command::Pipeline(pipeline::Command::Finish(it)) => of_job(it.job, it.fence, it.usage),
             Command::Pipeline(pipeline::Command::Fail(it)) => of_job(it.job, it.fence, it.usage),
+            Command::Fleet(fleet::Command::Spend(it)) => {
+                let task = it.task.filter(|task| self.queue.has_worked_on(*task, agent));
+                Some(Spent {
+                    places: task.map(|task| self.places_of_task(task)).unwrap_or_default(),
+                    usage: it.usage,
+                    late: None,
+                })
+            }
             _ => None,
         };
         one.into_iter().collect()

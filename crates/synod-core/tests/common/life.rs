@@ -298,6 +298,13 @@ impl Life {
                 ),
             ),
             16 => ("queue.release", format!("{{{lease}}}")),
+            17 | 18 if (how / 7).is_multiple_of(2) => {
+                let newest = self.tasks.last().copied().unwrap_or(1);
+                (
+                    "queue.continue",
+                    format!(r#"{{{lease},"continuation":{}}}"#, [task, newest][what as usize % 2]),
+                )
+            }
             17 => ("queue.extend", format!(r#"{{{lease},"lease_ms":{}}}"#, 1_000 + how % 9_000)),
             18 => ("queue.progress", format!(r#"{{{lease},"note":[{how}]{}}}"#, fleet::usage(how))),
             19 => ("queue.park", format!(r#"{{{lease},"question":"how?","options":["so"]}}"#)),
@@ -305,6 +312,9 @@ impl Life {
                 "queue.answer",
                 format!(r#"{{"task":{},"answer":{{"so":1}}}}"#, pick(&self.parked, how).unwrap_or(&task)),
             ),
+            21 if (how / 7).is_multiple_of(3) => {
+                ("queue.cancel", format!(r#"{{"tasks":[{task}],"replaced_by":{held}}}"#))
+            }
             21 => ("queue.cancel", format!(r#"{{"tasks":[{task},{held}]}}"#)),
             22 => ("queue.retry", format!(r#"{{"tasks":[{task}]}}"#)),
             23 => (

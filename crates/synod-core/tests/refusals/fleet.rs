@@ -16,6 +16,7 @@ pub const ROWS: &[Row] = &[
     ("owner/x", "fleet.protect", r#"{"command":"kv.bury"}"#, Code::NotFound, "there is no command `kv.bury` that could be protected"),
     ("owner/x", "fleet.protect", r#"{"command":"mail.ack","prefix":"p"}"#, Code::Invalid, "a prefix would protect nothing"),
     ("owner/x", "fleet.unprotect", r#"{"command":"kv.put"}"#, Code::NotFound, "`kv.put` is not protected like this"),
+    ("eye/x", "fleet.spend", r#"{"usage":{"tokens":1}}"#, Code::Denied, "does not allow fleet.spend"),
     ("red/fox", "fleet.alert", r#"{"agent":"fox"}"#, Code::Denied, "does not allow fleet.alert"),
 ];
 

@@ -21,6 +21,8 @@ pub const ROWS: &[Row] = &[
     ("owner/heron", "lock.renew", r#"{"lock":$lock,"fence":$lock}"#, Code::Stale, "$lock is the number of the lock, not its fence"),
     ("owner/heron", "lock.renew", r#"{"lock":$key,"fence":$key}"#, Code::Stale, "$key is the fence of lock $lock, not a lock; send lock $lock and fence $key"),
     ("owner/x", "lock.release", r#"{"lock":$lock,"fence":$key}"#, Code::Stale, "lock $lock is held by `heron`, not by you (`x`)"),
+    ("owner/heron", "lock.bind", r#"{"lock":$lock,"fence":1,"task":$task}"#, Code::Stale, "you hold lock $lock under another fence than 1"),
+    ("owner/heron", "lock.bind", r#"{"lock":$lock,"fence":$key,"task":999}"#, Code::NotFound, "there is no task 999; release the lock instead"),
     ("owner/x", "lock.release", r#"{"lock":999,"fence":1}"#, Code::Stale, "lock 999 is no longer held"),
     ("hand/build-x", "lock.release", r#"{"lock":$lock,"fence":$key}"#, Code::Denied, "`hand` has no access to this"),
     ("eye/x", "lock.release_all", r#"{"locks":[{"lock":1,"fence":1}]}"#, Code::Denied, "does not allow lock.release_all"),

@@ -80,6 +80,7 @@ pub const COMMANDS: &[Row] = &[
     ("fleet.budget", r#"{"of":"space","cost":1}"#, "* - - - - -"),
     ("fleet.protect", r#"{"command":"kv.put","prefix":"~/k"}"#, "* i - - - -"),
     ("fleet.unprotect", r#"{"command":"kv.put","prefix":"~/k"}"#, "* i - - - -"),
+    ("fleet.spend", r#"{"usage":{"tokens":1}}"#, "* * * * - -"),
     ("fleet.alert", r#"{"agent":"~/ann"}"#, "* i - - - -"),
     // journal
     ("journal.append", r#"{"journal":"~/j-1","events":[{"type":"T","data":1}]}"#, "* i * i - -"),
@@ -96,6 +97,7 @@ pub const COMMANDS: &[Row] = &[
     // lock
     ("lock.acquire", r#"{"names":["~/new"]}"#, "* i * i - -"),
     ("lock.renew", r#"{"lock":$lock,"fence":$key}"#, "* i * i - -"),
+    ("lock.bind", r#"{"lock":$lock,"fence":$key,"task":$task}"#, "* i * i - -"),
     ("lock.release", r#"{"lock":$lock,"fence":$key}"#, "* i * i - -"),
     ("lock.release_all", r#"{"locks":[{"lock":$lock,"fence":$key}]}"#, "* i * i - -"),
     ("lock.check", r#"{"name":"~/l","fence":$key}"#, "* i * i - -"),
@@ -139,6 +141,7 @@ pub const COMMANDS: &[Row] = &[
     ("queue.release_all", r#"{"leases":[{"task":$task,"fence":$fence}]}"#, "* i * i - -"),
     ("queue.progress", r#"{"task":$task,"fence":$fence,"note":1}"#, "* i * i - -"),
     ("queue.park", r#"{"task":$task,"fence":$fence,"question":"?"}"#, "* i * i - -"),
+    ("queue.continue", r#"{"task":$task,"fence":$fence,"continuation":$parked}"#, "* i * i - -"),
     ("queue.answer", r#"{"task":$parked,"answer":1}"#, "* i - - - -"),
     ("queue.cancel", r#"{"tasks":[$task]}"#, "* i * i - -"),
     ("queue.retry", r#"{"tasks":[$dead]}"#, "* i * i - -"),

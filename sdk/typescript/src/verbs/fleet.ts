@@ -16,6 +16,18 @@ export interface BudgetReply extends Reply {
   note?: string;
 }
 
+/** What you have used since the last report, such as `{"tokens":1200,"cost":3500}`. */
+export interface SpendUsage {
+  /** Tokens of language models. */
+  tokens?: number | undefined;
+  /** Cost in thousandths of a cent: 100000 is one dollar. */
+  cost?: number | undefined;
+  /** Time of computers or people, in seconds. */
+  seconds?: number | undefined;
+  /** Calls of tools or other services. */
+  calls?: number | undefined;
+}
+
 /** Pauses. */
 export interface ShowPaused {
   /** The of. */
@@ -154,6 +166,12 @@ export interface AlertOptions {
   off?: boolean | undefined;
 }
 
+/** The named arguments of `fleet.spend`. */
+export interface SpendOptions {
+  /** The task that it was used for. If you hold it or have worked on it, the usage also counts for it and its queue. */
+  task?: number | undefined;
+}
+
 /** The named arguments of `fleet.spent`. */
 export interface SpentOptions {
   /** Only names after this one: the `next` of the previous page. */
@@ -194,6 +212,11 @@ export class Fleet<C extends Caller = Caller> extends Handle<C> {
   /** Send an agent a message for each question that people have to answer; with an endpoint, it reaches a webhook. For admins: let people know when agents need them. */
   alert(agent: string, options: AlertOptions = {}): Promise<Reply> {
     return this.call("alert", { agent, ...options });
+  }
+
+  /** Report what you have used, also after a task has ended or without one. Use it for usage that you cannot report with `finish`, `fail` or `progress`. */
+  spend(usage: SpendUsage, options: SpendOptions = {}): Promise<Reply> {
+    return this.call("spend", { usage, ...options });
   }
 
   /** Show pauses, budgets, protected commands and who gets alerts. Use it to see why work is not handed out. */

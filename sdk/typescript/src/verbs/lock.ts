@@ -80,6 +80,8 @@ export interface ShowHeld {
   until: number;
   /** What the lock is for, as its holder wrote it. */
   note?: string;
+  /** The task with whose end the lock is released. */
+  task?: number;
 }
 
 /** The locks and earlier waiters that block it; at most 10. */
@@ -184,6 +186,12 @@ export interface BreakOptions {
   reason?: string | undefined;
 }
 
+/** The named arguments of `lock.bind`. */
+export interface BindOptions {
+  /** How long the lock lasts if the task does not end. Default: a day. */
+  ttlMs?: number | undefined;
+}
+
 /** The named arguments of `lock.list`. */
 export interface ListOptions {
   /** Only locks that this agent holds. */
@@ -236,6 +244,11 @@ export class Lock<C extends Caller = Caller> extends Handle<C> {
   /** Take a lock away from its holder, which then gets `stale`. For administrators: free a lock that its holder does not release. */
   break(lock: number, options: BreakOptions = {}): Promise<BreakReply> {
     return this.call("break", { lock, ...options });
+  }
+
+  /** Keep a lock that you hold until a task has ended, also after your session. Use it when others must not change your files until a task, such as their merge, is over. */
+  bind(lock: number, fence: number, task: number, options: BindOptions = {}): Promise<RenewReply> {
+    return this.call("bind", { lock, fence, task, ...options });
   }
 
   /** Show a lock and the agents that wait for it. Find out who holds a lock, what for, and who waits for it. */

@@ -268,6 +268,10 @@ export interface ShowReply extends Reply {
   parent?: number;
   /** The W3C traceparent that it was pushed with. */
   trace?: string;
+  /** The task in which its work goes on, or that has replaced it. */
+  continuation?: number;
+  /** The session that its lease is bound to. */
+  session?: number;
 }
 
 /** The reply to `queue.list`. */
@@ -452,6 +456,8 @@ export interface AnswerOptions {
 export interface CancelOptions {
   /** Why, in one sentence. */
   reason?: string | undefined;
+  /** The task that takes their place: tasks that wait for them wait for it instead. */
+  replacedBy?: number | undefined;
 }
 
 /** The named arguments of `queue.pause`. */
@@ -586,6 +592,11 @@ export class Queue<C extends Caller = Caller> extends Handle<C> {
   /** Cancel the ready and waiting tasks of a queue, or delete its ended tasks. Repeat it until it returns 0: one purge handles at most 1000 tasks. */
   purge(queue: string, options: PurgeOptions = {}): Promise<PurgeReply> {
     return this.call("purge", { queue, ...options });
+  }
+
+  /** Continue a task that you hold in another task: when you finish it, the tasks that wait for it wait for that one. Use it when your result counts only after another task, such as a review or a merge. */
+  continue(task: number, fence: number, continuation: number): Promise<ReleaseReply> {
+    return this.call("continue", { task, fence, continuation });
   }
 
   /** Show a task with its attempts, content and result. Use it to see one task with its failed attempts and who holds it. */

@@ -182,6 +182,18 @@ export interface PendingPending {
   newest: number;
 }
 
+/** The least that is left of the budgets that apply to a new task of the agent; left out without any. */
+export interface PendingLeft {
+  /** Tokens of language models. */
+  tokens?: number;
+  /** Cost in thousandths of a cent: 100000 is one dollar. */
+  cost?: number;
+  /** Time of computers or people, in seconds. */
+  seconds?: number;
+  /** Calls of tools or other services. */
+  calls?: number;
+}
+
 /** The reply to `space.pending`. */
 export interface PendingReply extends Reply {
   /** The things that wait, by kind and queue. */
@@ -190,6 +202,8 @@ export interface PendingReply extends Reply {
   stop?: string;
   /** Whether a pause has also taken back what the agent held. */
   recalled: boolean;
+  /** The least that is left of the budgets that apply to a new task of the agent; left out without any. */
+  left?: PendingLeft;
 }
 
 /** The named arguments of `space.txn`. */

@@ -103,6 +103,23 @@ impl Fleet {
         out.reply(&reply)
     }
 
+    /// The fold has charged the usage, as it does for every command that carries some.
+    pub(super) fn spend(&mut self, _: &Context<'_>, _: &Spend, out: &mut Out) -> Verdict {
+        out.reply(&Noted {})
+    }
+
+    /// The least that is left of the budgets of these accounts, for each counter that has a limit.
+    pub(crate) fn left(&self, accounts: &[(Of, &str)], at: At) -> Usage {
+        let mut left = [None::<u64>; 4];
+        for (of, name) in accounts {
+            for (spent, limit, counter, _) in self.limits(&(*of as u32, (*name).into()), at) {
+                left[counter] = Some(limit.saturating_sub(spent).min(left[counter].unwrap_or(u64::MAX)));
+            }
+        }
+        let [tokens, cost, seconds, calls] = left;
+        Usage { tokens, cost, seconds, calls }
+    }
+
     pub(super) fn accounts_of(&self, of: Of) -> impl Iterator<Item = (&(u32, Box<str>), &Account)> {
         self.tables.accounts.range((of as u32, "".into())..(of as u32 + 1, "".into()))
     }
@@ -172,24 +189,27 @@ impl Fleet {
         Caps { total: over(own.total, each.total, rules), daily: over(own.daily, each.daily, rules) }
     }
 
-    /// The counters of an account that have reached their limit: sum, limit, number of the counter, and whether it is that of the day.
+    /// Those of its [limits](Self::limits) that an account has reached.
     fn reached(&self, key: &(u32, Box<str>), at: At) -> Vec<(u64, u64, usize, bool)> {
+        self.limits(key, at).into_iter().filter(|(spent, limit, ..)| spent >= limit).collect()
+    }
+
+    /// The counters of an account that have a limit: sum, limit, number of the counter, and whether it is that of the day.
+    fn limits(&self, key: &(u32, Box<str>), at: At) -> Vec<(u64, u64, usize, bool)> {
         let (caps, account) = (self.caps(key, at.rules), self.account(key, at.now));
         let all = [
             (caps.total, account.total, account.more, false),
             (caps.daily, account.today, account.more_today, true),
         ];
-        let mut reached = Vec::new();
+        let mut found = Vec::new();
         for (limits, sums, more, daily) in all {
             let limits = limits.unwrap_or_default().counters();
             for (counter, limit) in limits.into_iter().enumerate() {
                 let limit = limit.map(|limit| limit.saturating_add(more[counter]));
-                if let Some(limit) = limit.filter(|limit| sums[counter] >= *limit) {
-                    reached.push((sums[counter], limit, counter, daily));
-                }
+                found.extend(limit.map(|limit| (sums[counter], limit, counter, daily)));
             }
         }
-        reached
+        found
     }
 
     /// Why nothing is handed out for this account.

@@ -87,6 +87,14 @@ verbs! {
             off: bool,
         } -> Noted: Reserved Admin does [Governs] on [agent] args ["agent"] refuses []
             model "For admins: let people know when agents need them." example r#"{"agent":"pager"}"#,
+        /// Report what you have used, also after a task has ended or without one.
+        7 spend Spend(Spend) {
+            /// What you have used since the last report, such as `{"tokens":1200,"cost":3500}`.
+            usage: Usage,
+            /// The task that it was used for. If you hold it or have worked on it, the usage also counts for it and its queue.
+            task: Option<Serial>,
+        } -> Noted: Reserved Write does [EndsWork] on [] args ["usage"] refuses []
+            model "Use it for usage that you cannot report with `finish`, `fail` or `progress`." example r#"{"usage":{"tokens":1200,"cost":3500}}"#,
     }
 }
 

@@ -77,6 +77,7 @@ impl Locks {
             since: hold.since,
             until: self.tables.timers.get(lock).unwrap_or_default(),
             note: hold.note.clone(),
+            task: self.bound_to(lock),
         }
     }
 

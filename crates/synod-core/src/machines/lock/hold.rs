@@ -79,9 +79,7 @@ impl Locks {
             self.tables.held.del(HeldAt::new(name, hold.mode, hold.owner, lock));
         }
         self.tables.hold_of.del((hold.owner, lock));
-        if let Some((task, _)) = hold.scope.as_ref().and_then(|scope| scope.task) {
-            self.tables.of_task.del((task, lock));
-        }
+        self.forget_scope(lock, &hold);
         self.tables.timers.del(lock);
         self.tables.holds.del(lock);
         self.forget_unused(&hold.names);
@@ -100,7 +98,7 @@ impl Locks {
     }
 
     /// The same, or a refusal that says what happened to the lock.
-    fn check_own(&self, cx: &Context<'_>, lock: Serial, fence: Fence) -> Result<&Hold, Refusal> {
+    pub(super) fn check_own(&self, cx: &Context<'_>, lock: Serial, fence: Fence) -> Result<&Hold, Refusal> {
         self.find_own(cx, lock, fence).ok_or_else(|| self.not_held(cx, lock, fence))
     }
 

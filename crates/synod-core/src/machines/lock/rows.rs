@@ -95,6 +95,8 @@ record! {
         task: Option<(Serial, Fence)>,
         /// Whether it comes from an earlier attempt, and the present one has not used it.
         inherited: bool,
+        /// The task with whose end it is released.
+        until_task: Option<Serial>,
     }
     /// A waiting request.
     pub(crate) struct Waiter {

@@ -8,6 +8,7 @@
 //!
 //! A separate lock conflicts with the other locks of its agent, except for those that it is inside of, and the plain locks of its session.
 //! The lock of a task moves to the task's present holder when that agent next uses locks; the first request of the new attempt that overlaps with it replaces it.
+//! A lock that is bound to a task is separate, outlives its session, and ends with that task.
 
 use super::rows::Scope;
 use super::waiting::LockRequest;
@@ -15,7 +16,39 @@ use super::*;
 use crate::ids::Fence;
 use crate::machine::Caller;
 
+/// How long a bound lock lasts if its task does not end, in milliseconds.
+const BOUND_MS: u64 = 86_400_000;
+
 impl Locks {
+    pub(super) fn bind(&mut self, cx: &Context<'_>, bind: &Bind, out: &mut Out) -> Verdict {
+        let &Bind { lock, fence, task, ttl_ms } = bind;
+        let (old, ttl_ms) = (self.check_own(cx, lock, fence)?.clone(), ttl_ms.unwrap_or(BOUND_MS));
+        self.forget_scope(lock, &old);
+        let scope = Some(Box::new(Scope { separate: true, until_task: Some(task), ..Scope::default() }));
+        self.tables.holds.put(lock, Hold { bound: false, ttl_ms, scope, ..old.clone() });
+        self.tables.until_task.put((task, lock));
+        self.tables.timers.set(lock, cx.now().plus(ttl_ms));
+        self.recheck_own(&old, Recheck::Deadlock);
+        out.react(Reaction::Watched { task });
+        out.reply(&Renewed { until: cx.now().plus(ttl_ms) })
+    }
+
+    /// Removes a lock from the lists of tasks.
+    pub(super) fn forget_scope(&mut self, lock: Serial, hold: &Hold) {
+        let Some(scope) = &hold.scope else { return };
+        if let Some((task, _)) = scope.task {
+            self.tables.of_task.del((task, lock));
+        }
+        if let Some(task) = scope.until_task {
+            self.tables.until_task.del((task, lock));
+        }
+    }
+
+    /// The task that a lock is bound to.
+    pub(super) fn bound_to(&self, lock: Serial) -> Option<Serial> {
+        self.scope(Blocker::Lock(lock))?.until_task
+    }
+
     /// The scope of a request; none if it belongs to its owner as a whole.
     pub(super) fn scope_for(
         &mut self,
@@ -37,7 +70,7 @@ impl Locks {
             };
             inside.extend(self.tables.of_task.under(task).map(|(_, lock)| lock).filter(is_replaced));
         }
-        let scope = Scope { separate: acquire.separate, inside, task, inherited: false };
+        let scope = Scope { separate: acquire.separate, inside, task, ..Scope::default() };
         (scope != Scope::default()).then(|| Box::new(scope))
     }
 
@@ -92,7 +125,7 @@ impl Locks {
                 self.tables.timers.set(lock, now.plus(old.ttl_ms));
             }
             let scope =
-                Scope { separate: true, inside: Vec::new(), task: Some((task, lease)), inherited: true };
+                Scope { separate: true, task: Some((task, lease)), inherited: true, ..Scope::default() };
             let (agent, scope) = (heir.name.clone(), Some(Box::new(scope)));
             self.tables.holds.put(lock, Hold { owner, agent, bound: false, scope, ..old });
         }

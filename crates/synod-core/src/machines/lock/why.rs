@@ -57,9 +57,10 @@ impl Locks {
     /// Since when a lock is held, until when, and perhaps what for.
     fn details(&self, lock: Serial, with_note: bool) -> String {
         let Some(hold) = self.tables.holds.get(lock) else { return String::new() };
-        let end = match self.tables.timers.get(lock) {
-            Some(at) => format!("until {} unless renewed", clock(at)),
-            None => "until its session ends".to_owned(),
+        let end = match (self.bound_to(lock), self.tables.timers.get(lock)) {
+            (Some(task), _) => format!("until task {task} has ended"),
+            (None, Some(at)) => format!("until {} unless renewed", clock(at)),
+            (None, None) => "until its session ends".to_owned(),
         };
         let note = hold
             .note

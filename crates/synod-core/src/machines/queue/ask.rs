@@ -65,6 +65,8 @@ impl Queues {
             subject: extra.subject,
             parent: tables.origins.get(task).map(|origin| origin.parent),
             trace: extra.trace,
+            continuation: extra.continuations.last().copied(),
+            session: lease.and_then(|lease| lease.session),
         })
     }
 

@@ -159,6 +159,8 @@ impl Queues {
             self.tables.decisions.del(&(matter as u32, subject.clone()));
         }
         self.end(task, State::Done, cx.now(), cx.settings, out);
+        // Only a task with a continuation can be refused, and a question has none.
+        let _ = self.release_dependents(task, cx.now(), out);
         out.event(&TaskFinished { task });
         out.react(Reaction::Decided {
             matter,

@@ -27,9 +27,10 @@ impl Queues {
             extend.leases.iter().map(|lease| (lease.task, lease.fence)),
             |own, task, _, _| {
                 own.keep(cx, task, extend.lease_ms, false);
+                Ok(())
             },
             out,
-        );
+        )?;
         out.reply(&kept)
     }
 
@@ -39,7 +40,7 @@ impl Queues {
             cx.settings.takes("the payload", result.len.into())?;
         }
         let queue = self.tables.tasks.get(finish.task).map_or(0, |row| row.queue);
-        self.complete(cx, finish.task, finish.result.as_ref(), out);
+        self.complete(cx, finish.task, finish.result.as_ref(), out)?;
         let tasks = match finish.then_claim {
             Some(max) if cx.may_take => self.take_next(cx, queue, max, finish.lease_ms, &lease, out),
             _ => Vec::new(),
@@ -57,7 +58,7 @@ impl Queues {
             leases,
             |own, task, n, out| own.complete(cx, task, finish.tasks[n].result.as_ref(), out),
             out,
-        );
+        )?;
         out.reply(&kept)
     }
 
@@ -84,7 +85,15 @@ impl Queues {
 
     pub(super) fn release_all(&mut self, cx: &Context<'_>, release: &ReleaseAll, out: &mut Out) -> Verdict {
         let leases = release.leases.iter().map(|lease| (lease.task, lease.fence));
-        let kept = self.each(cx, leases, |own, task, _, out| own.hand_back(cx, task, out), out);
+        let kept = self.each(
+            cx,
+            leases,
+            |own, task, _, out| {
+                own.hand_back(cx, task, out);
+                Ok(())
+            },
+            out,
+        )?;
         out.reply(&kept)
     }
 
@@ -248,19 +257,19 @@ impl Queues {
         &mut self,
         cx: &Context<'_>,
         leases: impl Iterator<Item = (Serial, Fence)>,
-        mut act: impl FnMut(&mut Self, Serial, usize, &mut Out),
+        mut act: impl FnMut(&mut Self, Serial, usize, &mut Out) -> Result<(), Refusal>,
         out: &mut Out,
-    ) -> Kept {
+    ) -> Result<Kept, Refusal> {
         let mut kept = Kept { tasks: Vec::new(), stale: Vec::new() };
         for (n, (task, fence)) in leases.enumerate() {
             if self.held_lease(cx, task, fence, "touch").is_ok() {
-                act(self, task, n, out);
+                act(self, task, n, out)?;
                 kept.tasks.push(task);
             } else {
                 kept.stale.push(task);
             }
         }
-        kept
+        Ok(kept)
     }
 
     /// Extends a lease. With `heard`, the holder has reported progress and is not stuck.
@@ -277,7 +286,13 @@ impl Queues {
         lease.until.shown()
     }
 
-    fn complete(&mut self, cx: &Context<'_>, task: Serial, result: Option<&Payload<'_>>, out: &mut Out) {
+    fn complete(
+        &mut self,
+        cx: &Context<'_>,
+        task: Serial,
+        result: Option<&Payload<'_>>,
+        out: &mut Out,
+    ) -> Result<(), Refusal> {
         if let Some(result) = result {
             let_go(&mut self.tables.results, &mut self.tables.bytes, task);
             hold(&mut self.tables.results, &mut self.tables.bytes, task, Body::new(cx.moment.index, result));
@@ -290,6 +305,7 @@ impl Queues {
             self.tables.doers.put(task, cx.caller.agent);
         }
         self.end(task, State::Done, cx.now(), cx.settings, out);
+        self.release_dependents(task, cx.now(), out)
     }
 
     fn take_next(

@@ -103,6 +103,9 @@ impl Queues {
         if from.ended() != to.ended() {
             self.count_open(task, if to.ended() { -1 } else { 1 });
         }
+        if to == State::Cancelled || from == State::Leased && !matches!(to, State::Done | State::Parked) {
+            self.abandon(task, out);
+        }
         let runs = |state| matches!(state, State::Ready | State::Leased);
         if from == State::Waiting || (runs(from) && !runs(to)) {
             self.free_slot(task, &before, runs(from), now, out);
@@ -209,7 +212,7 @@ impl Queues {
     ) -> State {
         let Some(row) = self.tables.tasks.get(task).copied() else { return State::Dead };
         if fatal || row.attempts >= row.attempts_max {
-            self.end_quietly(task, State::Dead, now, settings, out);
+            self.end(task, State::Dead, now, settings, out);
             return State::Dead;
         }
         let first =
@@ -268,7 +271,7 @@ impl Queues {
         }
     }
 
-    /// Ends a task. Tasks that waited only for it become ready if it is done.
+    /// Ends a task. Tasks that depend on it go on waiting.
     pub(super) fn end(
         &mut self,
         task: Serial,
@@ -277,33 +280,14 @@ impl Queues {
         settings: &Settings,
         out: &mut Out,
     ) {
-        self.end_quietly(task, state, now, settings, out);
-        if state != State::Done {
-            return;
-        }
-        if self.tables.dependents.first_under(task).is_none() {
-            return;
-        }
-        let waiting = self.tables.dependents.under(task);
-        let waiting: Vec<Serial> = waiting.map(|(_, waiting)| waiting).collect();
-        for dependent in waiting {
-            self.tables.dependents.del((task, dependent));
-            self.with_extra(dependent, |extra| extra.after.retain(|other| *other != task));
-            if self.tables.tasks.get(dependent).is_some_and(|row| row.state == State::Waiting)
-                && self.advance(dependent, now, out) == State::Ready
-            {
-                out.event(&TaskReady { task: dependent });
-            }
-        }
-        self.with_extra(task, |extra| extra.dependents = None);
-    }
-
-    fn end_quietly(&mut self, task: Serial, state: State, now: Millis, settings: &Settings, out: &mut Out) {
         self.shift(task, state, now, out);
         let Some(row) = self.tables.tasks.get(task) else { return };
         let queue = row.queue;
         if let Some(extra) = self.tables.extras.get(task) {
             let (unique, concurrency) = (extra.unique.clone(), extra.concurrency.clone());
+            if extra.is_watched {
+                out.react(Reaction::TaskEnded { task });
+            }
             if let Some(unique) = unique {
                 self.tables.unique.del(&(queue, unique));
             }

@@ -67,6 +67,11 @@ impl Queues {
             } else {
                 self.cancel_one(task, cancel.reason, cx.now(), cx.settings, out);
                 reply.tasks.push(task);
+                if let Some(next) = cancel.replaced_by {
+                    self.check_successor(cx, task, next)?;
+                    self.with_extra(task, |extra| extra.continuations = vec![next]);
+                    self.release_dependents(task, cx.now(), out)?;
+                }
             }
         }
         out.reply(&reply)
@@ -157,6 +162,9 @@ impl Queues {
         }
         if let Some(row) = self.tables.tasks.edit(task) {
             row.attempts = 0;
+        }
+        if self.continuation(task).is_some() {
+            self.with_extra(task, |extra| extra.continuations.clear());
         }
         Ok(())
     }

@@ -7,7 +7,7 @@ use crate::machines::{capability, check_name, check_new, hold};
 use crate::refusal;
 
 /// How many tasks may depend on one task: when it is done, each of them is visited.
-const DEPENDENTS_MAX: u32 = 10_000;
+pub(super) const DEPENDENTS_MAX: u32 = 10_000;
 
 impl Queues {
     pub(super) fn push(&mut self, cx: &Context<'_>, push: &Push<'_>, out: &mut Out) -> Verdict {
@@ -152,18 +152,19 @@ impl Queues {
         let mut open = Vec::new();
         for &task in after {
             let row = self.tables.tasks.get(task);
-            let Some(row) = row.filter(|row| cx.reaches("queue", self.queue_name(row.queue))) else {
+            if row.is_none_or(|row| !cx.reaches("queue", self.queue_name(row.queue))) {
                 return Err(refusal::not_found(format!(
                     "there is no task {task} to depend on; leave it out of `after` (ended tasks are deleted after `task_keep_ms`)"
                 )));
-            };
+            }
+            let Some(task) = self.outstanding(task) else { continue };
             if self.tables.extras.get(task).and_then(|extra| extra.dependents).unwrap_or(0) >= DEPENDENTS_MAX
             {
                 return Err(refusal::exhausted(format!(
                     "{DEPENDENTS_MAX} tasks depend on task {task} already; push a task that depends on it, and let the others depend on that one"
                 )));
             }
-            if row.state != State::Done && !open.contains(&task) {
+            if !open.contains(&task) {
                 open.push(task);
             }
         }

@@ -153,6 +153,10 @@ record! {
         not_before: Option<Millis>,
         /// The trace that it was pushed in.
         trace: Option<Box<str>>,
+        /// The tasks that its work goes on in; its dependents wait for the last one.
+        continuations: Vec<Serial>,
+        /// Whether other machines wait for its end.
+        is_watched: bool,
     }
     /// A task and everything that it led to.
     #[derive(Default)]

@@ -49,6 +49,14 @@ impl Queues {
                 say(format!("cancelled at {}; retry it with `synod queue retry {task}`", clock(row.at)))
             }
         }
+        if let Some(next) = self.continuation(task) {
+            say(match self.outstanding(next) {
+                Some(open) => {
+                    format!("its work goes on in task {open}; tasks that come after it wait for that one")
+                }
+                None => format!("its work was completed in task {next}"),
+            });
+        }
         if let Some(last) = self.history(task).last() {
             say(format!(
                 "attempt {} by `{}` ended at {}: {}",

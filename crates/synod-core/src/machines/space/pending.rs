@@ -54,5 +54,7 @@ record! {
         stop: Option<Box<str>>,
         /// Whether a pause has also taken back what the agent held.
         recalled: bool,
+        /// The least that is left of the budgets that apply to a new task of the agent; left out without any.
+        left: Option<crate::machines::Usage>,
     }
 }

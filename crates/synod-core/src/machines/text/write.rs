@@ -2,7 +2,7 @@
 
 use super::rows::{Content, Part};
 use super::*;
-use crate::edit::{Change, Parts, Step, changes, edit, replace};
+use crate::edit::{Change, Parts, Step, changes, edit, replace, replace_mixed};
 use crate::machines::{check_name, check_new};
 use crate::refusal::exhausted;
 
@@ -73,7 +73,15 @@ impl Texts {
         let before = self.at(id, base)?;
         let (mut content, mut edit, mut parts) = (before.clone(), Edit::default(), Vec::new());
         for (nth, one) in asked.edits.iter().enumerate() {
-            let made = replace(&content.to_string(), one.old_text, one.new_text, one.near)
+            let text = content.to_string();
+            let is_mixed = || text.contains('\r') && cx.settings.rules().matches_any_line_end();
+            let made = replace(&text, one.old_text, one.new_text, one.near)
+                .or_else(|why| match why {
+                    Unclear::Missing if is_mixed() => {
+                        replace_mixed(&text, one.old_text, one.new_text, one.near)
+                    }
+                    why => Err(why),
+                })
                 .map_err(|why| unclear(why, asked.text, base).within(&format!("edit {}", nth + 1)))?;
             // Where the quoted part was before the replacements so far.
             let back = edit.invert(&before).map_err(|misfit| invalid(misfit.to_string()))?;

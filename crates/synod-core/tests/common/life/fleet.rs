@@ -35,6 +35,9 @@ impl Life {
             5 => ("fleet.budget", format!(r#"{{{of},"daily":{}}}"#, how.is_multiple_of(4))),
             6 if how.is_multiple_of(3) => ("fleet.protect", format!("{{{command}}}")),
             6 => ("fleet.unprotect", format!("{{{command}}}")),
+            7 if (how / 5).is_multiple_of(2) => {
+                ("fleet.spend", format!(r#"{{"usage":{{"cost":{}}},"task":{task}}}"#, how % 40))
+            }
             7 => ("fleet.alert", format!(r#"{{"agent":"{agent}","off":{}}}"#, how.is_multiple_of(2))),
             _ => {
                 let parked = pick(&self.parked, how).unwrap_or(&task);

@@ -31,7 +31,11 @@ impl Life {
                     ),
                 )
             }
-            6..9 => ("lock.release", format!("{{{held}}}")),
+            8 => {
+                let task = pick(&self.tasks, how / 5).copied().unwrap_or(1);
+                ("lock.bind", format!(r#"{{{held},"task":{task},"ttl_ms":60000}}"#))
+            }
+            6..8 => ("lock.release", format!("{{{held}}}")),
             9 => ("lock.renew", format!(r#"{{{held},"ttl_ms":{}}}"#, 100 + how % 9_000)),
             10 => ("lock.check", format!(r#"{{"name":"{}","fence":{fence}}}"#, name(how / 8))),
             _ if how.is_multiple_of(2) => ("lock.break", format!(r#"{{"lock":{lock}}}"#)),

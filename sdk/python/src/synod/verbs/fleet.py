@@ -3,9 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import Literal
+from typing import TYPE_CHECKING, Literal, TypedDict
 
 from .._record import AsyncHandle, Handle, Page, Record, Reply
+
+if TYPE_CHECKING:
+    from typing_extensions import NotRequired
 
 
 class PauseReply(Reply):
@@ -23,6 +26,22 @@ class BudgetReply(Reply):
 
     note: str | None = None
     """What a very small cost means, and how to write dollars."""
+
+
+class SpendUsage(TypedDict):
+    """What you have used since the last report, such as `{"tokens":1200,"cost":3500}`."""
+
+    tokens: NotRequired[int]
+    """Tokens of language models."""
+
+    cost: NotRequired[int]
+    """Cost in thousandths of a cent: 100000 is one dollar."""
+
+    seconds: NotRequired[int]
+    """Time of computers or people, in seconds."""
+
+    calls: NotRequired[int]
+    """Calls of tools or other services."""
 
 
 class ShowPaused(Record):
@@ -276,6 +295,22 @@ class Fleet(Handle):
         """
         return self._call("alert", Reply, {"agent": agent}, off=off or None)
 
+    def spend(
+        self,
+        usage: SpendUsage,
+        *,
+        task: int | None = None,
+    ) -> Reply:
+        """Report what you have used, also after a task has ended or without one.
+
+        Use it for usage that you cannot report with `finish`, `fail` or `progress`.
+
+        Args:
+            usage: What you have used since the last report, such as `{"tokens":1200,"cost":3500}`.
+            task: The task that it was used for. If you hold it or have worked on it, the usage also counts for it and its queue.
+        """
+        return self._call("spend", Reply, {"usage": usage}, task=task)
+
     def show(
         self,
     ) -> ShowReply:
@@ -371,6 +406,15 @@ class AsyncFleet(AsyncHandle):
     ) -> Reply:
         """Send an agent a message for each question that people have to answer; with an endpoint, it reaches a webhook. See `Fleet.alert`."""
         return await self._call("alert", Reply, {"agent": agent}, off=off or None)
+
+    async def spend(
+        self,
+        usage: SpendUsage,
+        *,
+        task: int | None = None,
+    ) -> Reply:
+        """Report what you have used, also after a task has ended or without one. See `Fleet.spend`."""
+        return await self._call("spend", Reply, {"usage": usage}, task=task)
 
     async def show(
         self,

@@ -111,6 +111,9 @@ class ShowHeld(Record):
     note: str | None = None
     """What the lock is for, as its holder wrote it."""
 
+    task: int | None = None
+    """The task with whose end the lock is released."""
+
 
 class ShowWaitBehind(Record):
     """The locks and earlier waiters that block it; at most 10."""
@@ -319,6 +322,26 @@ class Lock(Handle):
         """
         return self._call("break", BreakReply, {"lock": lock}, reason=reason)
 
+    def bind(
+        self,
+        lock: int,
+        fence: int,
+        task: int,
+        *,
+        ttl_ms: int | None = None,
+    ) -> RenewReply:
+        """Keep a lock that you hold until a task has ended, also after your session.
+
+        Use it when others must not change your files until a task, such as their merge, is over.
+
+        Args:
+            lock: The lock's number.
+            fence: The lock's fence, as returned by `acquire`.
+            task: The task. If it has ended, the lock is released at once.
+            ttl_ms: How long the lock lasts if the task does not end. Default: a day.
+        """
+        return self._call("bind", RenewReply, {"lock": lock, "fence": fence, "task": task}, ttl_ms=ttl_ms)
+
     def show(
         self,
         lock: int,
@@ -447,6 +470,17 @@ class AsyncLock(AsyncHandle):
     ) -> BreakReply:
         """Take a lock away from its holder, which then gets `stale`. See `Lock.break_`."""
         return await self._call("break", BreakReply, {"lock": lock}, reason=reason)
+
+    async def bind(
+        self,
+        lock: int,
+        fence: int,
+        task: int,
+        *,
+        ttl_ms: int | None = None,
+    ) -> RenewReply:
+        """Keep a lock that you hold until a task has ended, also after your session. See `Lock.bind`."""
+        return await self._call("bind", RenewReply, {"lock": lock, "fence": fence, "task": task}, ttl_ms=ttl_ms)
 
     async def show(
         self,

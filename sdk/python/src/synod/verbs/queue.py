@@ -380,6 +380,12 @@ class ShowReply(Reply):
     trace: str | None = None
     """The W3C traceparent that it was pushed with."""
 
+    continuation: int | None = None
+    """The task in which its work goes on, or that has replaced it."""
+
+    session: int | None = None
+    """The session that its lease is bound to."""
+
 
 class ListReply(Page["ShowReply"]):
     """The reply to `queue.list`."""
@@ -753,6 +759,7 @@ class Queue(Handle):
         tasks: int | Sequence[int],
         *,
         reason: str | None = None,
+        replaced_by: int | None = None,
     ) -> CancelReply:
         """Cancel tasks, also those that are leased.
 
@@ -761,8 +768,9 @@ class Queue(Handle):
         Args:
             tasks: The tasks.
             reason: Why, in one sentence.
+            replaced_by: The task that takes their place: tasks that wait for them wait for it instead.
         """
-        return self._call("cancel", CancelReply, {"tasks": self._many(tasks)}, reason=reason)
+        return self._call("cancel", CancelReply, {"tasks": self._many(tasks)}, reason=reason, replaced_by=replaced_by)
 
     def retry(
         self,
@@ -821,6 +829,23 @@ class Queue(Handle):
             ended: Delete tasks that are done, dead or cancelled instead.
         """
         return self._call("purge", PurgeReply, {"queue": queue}, ended=ended or None)
+
+    def continue_(
+        self,
+        task: int,
+        fence: int,
+        continuation: int,
+    ) -> ReleaseReply:
+        """Continue a task that you hold in another task: when you finish it, the tasks that wait for it wait for that one.
+
+        Use it when your result counts only after another task, such as a review or a merge.
+
+        Args:
+            task: The task's number.
+            fence: The fence that came with the claim.
+            continuation: The task in which the work goes on.
+        """
+        return self._call("continue", ReleaseReply, {"task": task, "fence": fence, "continuation": continuation})
 
     def show(
         self,
@@ -1069,9 +1094,10 @@ class AsyncQueue(AsyncHandle):
         tasks: int | Sequence[int],
         *,
         reason: str | None = None,
+        replaced_by: int | None = None,
     ) -> CancelReply:
         """Cancel tasks, also those that are leased. See `Queue.cancel`."""
-        return await self._call("cancel", CancelReply, {"tasks": self._many(tasks)}, reason=reason)
+        return await self._call("cancel", CancelReply, {"tasks": self._many(tasks)}, reason=reason, replaced_by=replaced_by)
 
     async def retry(
         self,
@@ -1104,6 +1130,15 @@ class AsyncQueue(AsyncHandle):
     ) -> PurgeReply:
         """Cancel the ready and waiting tasks of a queue, or delete its ended tasks. See `Queue.purge`."""
         return await self._call("purge", PurgeReply, {"queue": queue}, ended=ended or None)
+
+    async def continue_(
+        self,
+        task: int,
+        fence: int,
+        continuation: int,
+    ) -> ReleaseReply:
+        """Continue a task that you hold in another task: when you finish it, the tasks that wait for it wait for that one. See `Queue.continue_`."""
+        return await self._call("continue", ReleaseReply, {"task": task, "fence": fence, "continuation": continuation})
 
     async def show(
         self,

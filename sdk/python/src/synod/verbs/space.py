@@ -260,10 +260,26 @@ class PendingPending(Record):
     """The highest number among those that were counted."""
 
 
+class PendingLeft(Record):
+    """The least that is left of the budgets that apply to a new task of the agent; left out without any."""
+
+    tokens: int | None = None
+    """Tokens of language models."""
+
+    cost: int | None = None
+    """Cost in thousandths of a cent: 100000 is one dollar."""
+
+    seconds: int | None = None
+    """Time of computers or people, in seconds."""
+
+    calls: int | None = None
+    """Calls of tools or other services."""
+
+
 class PendingReply(Reply):
     """The reply to `space.pending`."""
 
-    _records = {"pending": PendingPending}
+    _records = {"pending": PendingPending, "left": PendingLeft}
 
     pending: Sequence[PendingPending] = ()
     """The things that wait, by kind and queue."""
@@ -273,6 +289,9 @@ class PendingReply(Reply):
 
     recalled: bool = False
     """Whether a pause has also taken back what the agent held."""
+
+    left: PendingLeft | None = None
+    """The least that is left of the budgets that apply to a new task of the agent; left out without any."""
 
 
 class Space(Handle):

@@ -127,5 +127,19 @@ verbs! {
             reason: Option<&'a str> [0..=1000],
         } -> Broken: Reserved Admin does [Destroys] on [covers(lock)] by break_lock args ["lock"] refuses [NotFound]
             model "For administrators: free a lock that its holder does not release." example r#"{"lock":871,"reason":"its machine is gone"}"#,
+        /// Keep a lock that you hold until a task has ended, also after your session.
+        // Your other locks then wait for it, like those of other agents.
+        7 bind Bind(Bind) {
+            /// The lock's number.
+            lock: Serial,
+            /// The lock's fence, as returned by `acquire`.
+            fence: Fence,
+            /// The task. If it has ended, the lock is released at once.
+            task: Serial,
+            /// How long the lock lasts if the task does not end. Default: a day.
+            ttl_ms: Option<u64> [100..=86_400_000],
+        } -> Renewed: Reserved Write does [EndsWork] like renew on [covers(lock)] args ["lock", "fence", "task"] refuses [Stale, NotFound]
+            model "Use it when others must not change your files until a task, such as their merge, is over."
+            example r#"{"lock":871,"fence":880,"task":890}"#,
     }
 }

@@ -25,6 +25,8 @@ record! {
         until: Millis,
         /// What the lock is for, as its holder wrote it.
         note: Option<Box<str>>,
+        /// The task with whose end the lock is released.
+        task: Option<Serial>,
     }
     /// A lock or an earlier waiter that blocks a waiting agent.
     pub struct InTheWay {

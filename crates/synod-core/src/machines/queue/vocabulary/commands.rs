@@ -364,7 +364,9 @@ verbs! {
             tasks: Vec<Serial> [1..=1000],
             /// Why, in one sentence.
             reason: Option<&'a str> [0..=1000],
-        } -> Cancelled: Reserved Write does [Destroys] on [queue_of(each tasks)] args ["tasks"] refuses [NotFound]
+            /// The task that takes their place: tasks that wait for them wait for it instead.
+            replaced_by: Option<Serial>,
+        } -> Cancelled: Reserved Write does [Destroys] on [queue_of(each tasks)] args ["tasks"] refuses [NotFound, Invalid]
             model "Use it when work is no longer needed; the holder of a cancelled task gets `stale`." example r#"{"tasks":[871]}"#,
         /// Retry dead or cancelled tasks.
         15 retry Retry(Retry) {
@@ -393,5 +395,17 @@ verbs! {
             ended: bool,
         } -> Purged: Reserved Write does [Destroys] like cancel on [queue] args ["queue"] refuses [NotFound, Denied]
             model "Repeat it until it returns 0: one purge handles at most 1000 tasks." example r#"{"queue":"q"}"#,
+        /// Continue a task that you hold in another task: when you finish it, the tasks that wait for it wait for that one.
+        // If you pushed the continuation for this task, it is cancelled when your attempt fails, expires or is taken back.
+        19 continue Continue(Continue) {
+            /// The task's number.
+            task: Serial,
+            /// The fence that came with the claim.
+            fence: Fence,
+            /// The task in which the work goes on.
+            continuation: Serial,
+        } -> Moved: Reserved Write does [EndsWork] on [queue_of(task)] by continue_in args ["task", "fence", "continuation"] refuses [NotFound, Stale, Invalid]
+            model "Use it when your result counts only after another task, such as a review or a merge."
+            example r#"{"task":871,"fence":880,"continuation":890}"#,
     }
 }

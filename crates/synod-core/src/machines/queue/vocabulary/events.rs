@@ -95,5 +95,11 @@ events! {
             /// Number of tasks.
             tasks: u64,
         },
+        /// The work of a task goes on in another one.
+        17 "continued" TaskContinued {
+            task: Serial,
+            /// The other task.
+            continuation: Serial,
+        },
     }
 }

@@ -95,6 +95,10 @@ record! {
         parent: Option<Serial>,
         /// The W3C traceparent that it was pushed with.
         trace: Option<Box<str>>,
+        /// The task in which its work goes on, or that has replaced it.
+        continuation: Option<Serial>,
+        /// The session that its lease is bound to.
+        session: Option<Serial>,
     }
     /// A page of tasks, by number.
     pub struct Listed {
