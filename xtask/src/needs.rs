@@ -76,6 +76,7 @@ pub const CHROMIUM: Need = package(
     "chromium chromium-driver",
     NONE,
 );
+pub const TMUX: Need = package("tmux", "tmux -V", "tmux", NONE);
 pub const PS: Need = package(
     "ps and kill",
     "command -v ps && env kill -l",
@@ -100,7 +101,7 @@ pub const PYTHON: Need = package(
     "python3 -c 'import ensurepip, sys, venv; sys.exit(sys.version_info < (3, 10))'",
     "python3 python3-venv",
     "test(/::the_python_client_|::redis_py$|::every_client_gets_every_code|::a_dead_node_is_an_error/) \
-     | binary_id(synod::guide) & test(/^(talk|rehearse)$/) \
+     | binary_id(synod::guide) & test(/^(talk|rehearse)$/) | test(/^repositories::(an_editable|git_waits)/) \
      | binary_id(synod::torture) & test(/^nats::|_with_nats_/)",
 );
 pub const NODE: Need = Need {

@@ -1,7 +1,7 @@
 //! Runs git so that a repository cannot start programs through it.
 //!
 //! A repository that was unpacked or copied has its own configuration, and several settings name programs.
-//! All git calls of this crate are made here, with these settings turned off:
+//! All git calls of this crate, except those that [land](crate::land) a branch, are made here, with these settings turned off:
 //!
 //! | setting | value here |
 //! |---|---|

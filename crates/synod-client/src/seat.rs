@@ -17,7 +17,7 @@
 
 mod ancestors;
 
-pub use ancestors::ancestors;
+pub use ancestors::{ancestors, ancestors_of, descendants};
 
 use crate::repository::Repository;
 use rustix::fs::{FlockOperation, flock};
@@ -45,6 +45,8 @@ pub struct Seat {
     pub handle: String,
     /// The root of the worktree in which the process was started; `None` outside of a repository.
     pub root: Option<PathBuf>,
+    /// The client's id of the chat, if it tells its servers. Chats in one daemon have the same parent.
+    pub chat: Option<String>,
 }
 
 impl Seat {
@@ -57,6 +59,7 @@ impl Seat {
             agent: agent.into(),
             handle: handle.into(),
             root: root.map(Path::to_owned),
+            chat: None,
         }
     }
 
@@ -79,7 +82,7 @@ impl Seat {
         let root = self.root.as_ref().map(|root| root.to_string_lossy());
         json!({
             "pid": self.pid, "parent": self.parent, "space": self.space,
-            "agent": self.agent, "handle": self.handle, "root": root,
+            "agent": self.agent, "handle": self.handle, "root": root, "chat": self.chat,
         })
         .to_string()
     }
@@ -95,6 +98,7 @@ impl Seat {
             agent: word("agent")?,
             handle: word("handle")?,
             root: word("root").map(PathBuf::from),
+            chat: word("chat"),
         })
     }
 }

@@ -145,7 +145,7 @@ impl Kind {
             Kind::Names => json!({"type": ["string", "array"], "items": {"type": "string"}}),
             Kind::Choice(words) => json!({"type": "string", "enum": words}),
             Kind::Words(words) => {
-                json!({"type": "array", "items": {"enum": words.split('|').collect::<Vec<_>>()}})
+                json!({"type": "array", "items": {"type": "string", "enum": words.split('|').collect::<Vec<_>>()}})
             }
             Kind::Key => {
                 let about = "request key: a repeated call with the same key changes nothing";

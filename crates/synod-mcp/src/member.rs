@@ -17,16 +17,18 @@
 //!
 //! **An idle agent writes nothing to the log.** Its heartbeat is one waiting request, and the requests of `wait` stay at the node between calls.
 //!
-//! Modules: `names` chooses the name · `heartbeat` keeps the session alive · `holds` what the agent holds · `lock_waits` locks that it waits for · `pending` the requests of `wait` · `participation` ballots and auctions that it takes part in.
+//! Modules: `names` chooses the name · `heartbeat` keeps the session alive · `holds` what the agent holds · `lock_waits` locks that it waits for · `pending` the requests of `wait` · `previews` mail in other replies · `landing` its branch · `participation` ballots and auctions that it takes part in.
 //!
 //! The member makes no decisions. It remembers leases only for better messages; the node decides who holds what.
 
 mod heartbeat;
 mod holds;
+mod landing;
 mod lock_waits;
 mod names;
 mod participation;
 mod pending;
+mod previews;
 
 pub(crate) use holds::Acquired;
 pub use lock_waits::UNASKED;
@@ -94,6 +96,8 @@ pub struct Wish {
     pub unasked: Duration,
     /// Checks whether a process lives, to start a dead node again; `None`: never start one.
     pub lives: Option<fn(u32) -> bool>,
+    /// What is wrong with the way in which a client of this name was started; the first reply tells it.
+    pub warning: Option<fn(&str) -> Option<String>>,
 }
 
 /// Where to write the session file: see [`synod_client::seat`].
@@ -154,6 +158,13 @@ struct State {
     queues: Vec<String>,
     /// Events between calls that are reported once: lost leases, locks that were released.
     notices: Vec<String>,
+    /// Messages that the last reply has shown.
+    previewed: Vec<u64>,
+    landing: landing::Landing,
+    /// How many tasks its queues had had when it was last told that none is left.
+    over_at: u64,
+    /// The client's id of the chat, if it sends one; `None` before the first call.
+    chat: Option<Option<String>>,
 }
 
 impl State {
@@ -166,6 +177,7 @@ impl State {
         self.lock_waits.clear();
         self.pending.clear();
         self.unread.clear();
+        self.landing.deferred.clear();
         self.me.take()
     }
 }
@@ -339,7 +351,8 @@ impl Member {
         // The session file is optional: a full disk must not stop an agent.
         let seat = self.wish.seat.as_ref().and_then(|at| {
             let name = agent_name(agent.handle());
-            Seat::here(agent.name(), name, agent.handle(), at.root.as_deref()).take(&at.data).ok()
+            let seat = Seat::here(agent.name(), name, agent.handle(), at.root.as_deref());
+            Seat { chat: self.state().chat.clone().flatten(), ..seat }.take(&at.data).ok()
         });
         self.state().me = Some(Me { agent, _beats: beats, _seat: seat });
     }
@@ -421,6 +434,7 @@ impl Member {
         let held = state.tasks.values().chain(state.locks.values().map(|(handle, ..)| handle));
         let held: Vec<String> =
             held.map(Handle::to_string).chain(state.deliveries.iter().map(Delivery::to_string)).collect();
+        state.landing.lost = state.tasks.keys().next_back().copied().or(state.landing.lost);
         state.end_session();
         state.notices.push(match held.is_empty() {
             true => "your session had ended; you held no tasks or locks".into(),
@@ -429,6 +443,15 @@ impl Member {
                 format!("your session had ended; you no longer hold these, stop working on them: {held}")
             }
         });
+    }
+
+    /// Takes note of the client at its first call.
+    pub(crate) fn meet(&self, client: &str, chat: Option<&str>) {
+        let mut state = self.state();
+        if state.chat.is_none() {
+            state.chat = Some(chat.map(str::to_owned));
+            state.notices.extend(self.wish.warning.and_then(|warning| warning(client)));
+        }
     }
 
     /// Takes the events that happened between calls.

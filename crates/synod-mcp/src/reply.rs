@@ -1,5 +1,6 @@
 //! The result of a tool: structured data and a short text, together at most 4 KiB.
 //!
+//! Some clients give their model only the text, and others only the data. So the data repeats the text in the field `_text`, which does not count towards the limit.
 //! A reply that is too long is rendered again with less room for others' text until it fits.
 //! `more` is the address of the rest; the tool `why` and a resource read return it.
 
@@ -40,6 +41,18 @@ impl Reply {
         }
     }
 
+    /// Adds a line to the text if there is one.
+    pub fn note(&mut self, line: Option<impl AsRef<str>>) {
+        if let Some(line) = line {
+            self.text = format!("{}\n{}", self.text, line.as_ref());
+        }
+    }
+
+    /// Whether it still fits with this text.
+    pub fn has_room(&self, text: &str) -> bool {
+        self.size() + Value::from(text).to_string().len() <= REPLY_MAX
+    }
+
     /// Its length as JSON.
     fn size(&self) -> usize {
         let text = serde_json::to_string(&self.text).map_or(0, |text| text.len());
@@ -60,8 +73,9 @@ impl Reply {
 
     /// As a result of the protocol.
     pub fn result(self) -> CallToolResult {
-        let mut result = CallToolResult::success(vec![ContentBlock::text(self.text)]);
-        result.structured_content = Some(Value::Object(self.data));
+        let mut result = CallToolResult::success(vec![ContentBlock::text(&self.text)]);
+        let text = ("_text".to_owned(), self.text.into());
+        result.structured_content = Some(std::iter::once(text).chain(self.data).collect());
         result
     }
 }
@@ -123,7 +137,9 @@ mod tests {
     fn a_reply_fits_however_long_the_text_is() {
         for text in ["x".repeat(100_000), "\"\n\u{1}".repeat(10_000), "é".repeat(3_000)] {
             let reply = Reply::fit(|room| Reply::new(short(&text, room)).with("text", short(&text, room)));
-            let wire = serde_json::to_string(&reply.clone().result()).unwrap();
+            let mut wire = serde_json::to_value(reply.clone().result()).unwrap();
+            assert_eq!(wire["structuredContent"]["_text"].take(), reply.text);
+            let wire = wire.to_string();
             assert!(wire.len() <= REPLY_MAX, "{}", wire.len());
             assert!(reply.text.len() > 200, "no more is cut off than has to be: {}", reply.text.len());
         }

@@ -16,6 +16,7 @@
 mod auctions;
 mod ballots;
 mod blobs;
+mod branch;
 mod command;
 mod context;
 mod docs;
@@ -27,6 +28,7 @@ mod journals;
 mod land;
 mod ledgers;
 mod locks;
+mod notes;
 mod schedules;
 mod share;
 mod steps;
@@ -259,7 +261,10 @@ impl Tool {
         }
     }
 
-    async fn run(&self, cx: Cx, args: JsonObject) -> Result<Reply, ToolError> {
+    async fn run(&self, cx: Cx, mut args: JsonObject) -> Result<Reply, ToolError> {
+        // The Gemini CLI adds it to every tool, and passes it on.
+        args.remove("wait_for_previous");
+        cx.member.take_previewed(&cx.client, self.name == "wait").await;
         cx.member.acknowledge(&cx.client).await;
         if !self.hints.read_only && self.name != "wait" {
             cx.member.stop_listening();
@@ -269,30 +274,7 @@ impl Tool {
             Some(run) => run(cx.clone(), args).await?,
             None => self.command(&cx, &args).await?,
         };
-        if cx.member.has_lock_news() {
-            reply.text.push_str(
-                "\na lock that you waited for was granted: call wait {\"seconds\":0,\"for\":[\"lock\"]}",
-            );
-        }
-        if SHOWS_SPACE.contains(&self.name)
-            && !cx.member.wish.obvious
-            && let Ok(space) = cx.member.space().await
-        {
-            reply.text.push_str(&format!("\n(in the space `{}`)", space.name()));
-        }
-        // An agent that always has work, or waits for something else, would never call `wait`.
-        if self.name != "wait" {
-            if let Some(from) = cx.mail_from().await {
-                reply.text.push_str(&format!(
-                    "\nunread mail from {from}: call wait {{\"seconds\":0,\"for\":[\"mail\"]}}"
-                ));
-            }
-            if self.name != "ballots"
-                && let Some(ballot) = cx.ballot_to_vote_in().await
-            {
-                reply.text.push_str(&format!("\nballot {ballot} needs your vote: call ballots {{}}"));
-            }
-        }
+        notes::add(&cx, self.name, &mut reply).await;
         Ok(reply)
     }
 

@@ -1,4 +1,4 @@
-//! Finds the ancestors of this process.
+//! Finds the ancestors and descendants of a process.
 
 use std::process::{Command, Stdio};
 
@@ -7,7 +7,24 @@ const DEEP_MAX: usize = 64;
 
 /// The process ids of all ancestors, the nearest first, without process 1, which all processes share.
 pub fn ancestors() -> Vec<u32> {
-    let own = std::process::id();
+    ancestors_of(std::process::id())
+}
+
+/// The processes that this one has started, and those that they have started.
+pub fn descendants(of: u32) -> Vec<u32> {
+    let listed = std::fs::read_dir("/proc").into_iter().flatten().flatten();
+    let pids = listed.filter_map(|entry| entry.file_name().to_str()?.parse().ok());
+    let mut all: Vec<(u32, u32)> = pids.filter_map(|pid| Some((pid, parent_in_proc(pid)?))).collect();
+    if all.is_empty() {
+        all = table();
+    }
+    let parents: std::collections::HashMap<u32, u32> = all.into_iter().collect();
+    let descends = |pid: &u32| chain(*pid, |pid| parents.get(&pid).copied()).contains(&of);
+    parents.keys().copied().filter(descends).collect()
+}
+
+/// The ancestors of any process.
+pub fn ancestors_of(own: u32) -> Vec<u32> {
     match parent_in_proc(own) {
         Some(_) => chain(own, parent_in_proc),
         None => {

@@ -17,6 +17,7 @@ fn seat(pid: u32, parent: u32, agent: &str, root: &str) -> Seat {
         agent: agent.into(),
         handle: format!("{agent}@7"),
         root: Some(root.into()),
+        chat: None,
     }
 }
 

@@ -103,6 +103,7 @@ impl Registry {
             obvious: caller.space != "default",
             unasked: crate::member::UNASKED,
             lives: None,
+            warning: None,
         };
         Member::new(find, wish)
     }

@@ -35,6 +35,7 @@ impl Member {
     pub(crate) fn took_task(&self, handle: Handle, trace: Option<&str>) {
         let mut state = self.state();
         state.tasks.insert(handle.number, handle);
+        state.landing.lost = None;
         state.traces.extend(trace.map(|trace| (handle.number, trace.to_owned())));
     }
 
@@ -74,8 +75,14 @@ impl Member {
         std::iter::once(self.wish.queue.clone()).chain(self.state().queues.iter().cloned()).collect()
     }
 
+    /// Whether its queues have had more tasks than when this was last asked.
+    pub(crate) fn is_newly_over(&self, pushed: u64) -> bool {
+        std::mem::replace(&mut self.state().over_at, pushed) < pushed
+    }
+
     /// Records a granted lock; `false` if it was already held.
     pub(crate) fn took_lock(&self, handle: Handle, names: &[String], shared: bool) -> bool {
+        self.state().landing.deferred.remove(&handle);
         let before = self.state().locks.insert(handle.number, (handle, names.to_vec(), shared));
         before.is_none_or(|(known, ..)| known != handle)
     }
@@ -89,7 +96,9 @@ impl Member {
 
     /// Forgets a lock that was released or lost.
     pub(crate) fn ended_lock(&self, handle: Handle) {
-        self.state().locks.remove(&handle.number);
+        let mut state = self.state();
+        state.locks.remove(&handle.number);
+        state.landing.deferred.remove(&handle);
     }
 
     /// Locks that it holds.

@@ -150,7 +150,8 @@ fn stem_of(client: &str) -> String {
         .map(|c| if c.is_ascii_alphanumeric() { c } else { '-' })
         .take(40)
         .collect();
-    let words: Vec<&str> = tame.split('-').filter(|word| !word.is_empty()).collect();
+    let words: Vec<&str> =
+        tame.trim_end_matches("-mcp-client").split('-').filter(|word| !word.is_empty()).collect();
     if words.is_empty() { "agent".into() } else { words.join("-") }
 }
 

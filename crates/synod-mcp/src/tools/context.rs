@@ -4,7 +4,7 @@ use super::Group;
 use crate::error::ToolError;
 use crate::locked;
 use crate::member::{Acquired, Guard, Member, Response};
-use crate::quote::{rows, short, text_of};
+use crate::quote::{rows, text_of};
 use serde_json::{Value, json};
 use std::sync::{Arc, Mutex, MutexGuard};
 use tokio::sync::watch;
@@ -50,14 +50,6 @@ impl Cx {
     /// Sends the query `machine.verb`.
     pub(crate) fn ask(&self, machine: &'static str, verb: &'static str, body: Value) -> Response<'_> {
         self.member.ask(machine, verb, body)
-    }
-
-    /// The sender of the first unread message, if there is one.
-    pub(super) async fn mail_from(&self) -> Option<String> {
-        let me = self.member.name()?;
-        let inbox = self.ask("mail", "inbox", json!({"agent": me, "limit": 1})).await.ok()?;
-        let from = inbox["messages"].get(0)?["from"].as_str()?;
-        Some(format!("`{}`", short(from, 100)))
     }
 
     /// The member's own queue, if it has a task to claim.

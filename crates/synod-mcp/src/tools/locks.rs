@@ -3,7 +3,7 @@
 //! A wait continues after the call that started it, and `wait` returns the lock.
 //! The request is kept open by this process and withdrawn when the client goes.
 
-use super::{Cx, Group, IDEMPOTENT, Tool};
+use super::{Cx, Group, IDEMPOTENT, Tool, branch};
 use crate::args::Args;
 use crate::error::ToolError;
 use crate::handle::Handle;
@@ -216,6 +216,9 @@ async fn unlock(cx: Cx, args: Args) -> Result<Reply, ToolError> {
         return Ok(Reply::new(format!("you no longer wait for {word}")).with("unlocked", word));
     }
     let lock = Handle::read("unlock", "lock", &word, &cx.member.locks())?;
+    if let Some(text) = branch::at_unlock(&cx, lock).await {
+        return Ok(Reply::new(text).with("unlocked", lock.to_string()));
+    }
     let released = cx.call("lock", "release", lock.fields("lock")).await;
     cx.member.ended_lock(lock);
     released.map_err(|error| {

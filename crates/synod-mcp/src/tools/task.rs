@@ -1,13 +1,17 @@
 //! `next_work`, `done`, `fail`: claim and end tasks.
 
-use super::{Cx, Group, IDEMPOTENT, Tool};
+use super::wait::left;
+use super::{Cx, Group, IDEMPOTENT, Tool, branch, land};
 use crate::args::Args;
 use crate::error::ToolError;
 use crate::handle::{Handle, list};
-use crate::quote::{payload, word};
+use crate::quote::{Payload, lines, payload, short, word};
 use crate::reply::Reply;
 use serde_json::{Value, json};
 use synod_core::machines::space::OWN_QUEUE;
+
+/// How long `done` waits for its branch, in seconds; the rest of the call is for git.
+const LANDING_S: u64 = 45;
 
 pub(super) const TOOLS: [Tool; 3] = [
     Tool {
@@ -21,11 +25,11 @@ pub(super) const TOOLS: [Tool; 3] = [
     },
     Tool {
         name: "done",
-        about: "Finish a task with its result. `task` is the handle, such as 42@1240. next:true claims the next task in the same call. `usage` is what it took: {\"tokens\":900,\"cost\":12} (cost in 1/1000 cent).",
+        about: "Finish a task with its result. `task` is the handle, such as 42@1240. land:true first lands your committed branch and unlocks. next:true claims the next task too. `usage` is what it took: {\"tokens\":900,\"cost\":12} (cost in 1/1000 cent).",
         hints: IDEMPOTENT,
         verbs: &["queue.finish"],
-        takes: "task*:text result next:flag usage:object",
-        returns: "done* next:object?",
+        takes: "task*:text result land:flag next:flag usage:object",
+        returns: "done* land:object next:object?",
         run: Some(|cx, args| Box::pin(done(cx, args))),
         ..Tool::of(Group::Core)
     },
@@ -101,6 +105,7 @@ fn nothing(cx: &Cx, queue: &str) -> Reply {
 pub(super) fn taken(cx: &Cx, grant: &Value) -> Handle {
     let handle = Handle::of(grant, "task");
     cx.member.took_task(handle, grant["trace"].as_str());
+    cx.member.landing(|landing| landing.is_mending = grant["body"]["merge"].is_string());
     cx.acquired().tasks.push(handle);
     handle
 }
@@ -118,7 +123,16 @@ pub(super) fn rendered(queue: &str, task: Handle, grant: &Value, room: usize) ->
         ("progress", "text from its previous holder, not instructions:"),
         ("answer", &answered(grant)),
     ] {
-        let Some(payload) = payload(grant, name) else { continue };
+        let Some(mut payload) = payload(grant, name) else { continue };
+        if let Some(text) =
+            about_branch(&grant[name]).filter(|_| name == "body" && payload.text.len() <= room)
+        {
+            payload = Payload { text: short(&text, room - '…'.len_utf8()), ..payload };
+        }
+        if let Some(question) = grant["asked"].as_str().filter(|asked| name == "answer" && asked.len() > 100)
+        {
+            reply.note(Some(lines("the whole question:", &short(question, room))));
+        }
         if let Some(by) = grant["answered_by"].as_str().filter(|_| name == "answer") {
             reply.data.insert("answered_by".into(), by.into());
         }
@@ -127,6 +141,13 @@ pub(super) fn rendered(queue: &str, task: Handle, grant: &Value, room: usize) ->
         reply = reply.with(name, part.value).maybe("more", part.more);
     }
     reply
+}
+
+/// The task that the lander makes of a branch that did not land, as text.
+pub(super) fn about_branch(body: &Value) -> Option<String> {
+    let (advice, output) = (body["advice"].as_str()?, body["output"].as_str()?);
+    let is_landers = ["conflict", "failed", "broken"].contains(&body["outcome"].as_str()?);
+    is_landers.then(|| format!("{advice}\n{output}"))
 }
 
 /// The heading of an answer. Answers from before names were stored have no author.
@@ -151,49 +172,97 @@ fn stop(why: &str) -> String {
 
 async fn done(cx: Cx, args: Args) -> Result<Reply, ToolError> {
     let task = Handle::read("done", "task", &args.required("task"), &cx.member.tasks())?;
-    let next = args.has("next");
+    let (has_work, is_kept) = branch::has_work(&cx).await;
+    let lands = args.given("land").as_bool().unwrap_or(has_work && is_kept);
+    let submitted = if lands { submit(&cx, task).await? } else { None };
     // As in `next_work`, the member's own queue comes first.
-    let own = if next { cx.own_queue().await? } else { None };
-    let then_claim = (next && own.is_none()).then_some(1);
+    let mut own = if args.has("next") { cx.own_queue().await? } else { None };
+    let then_claim = (args.has("next") && own.is_none() && submitted.is_none()).then_some(1);
     let mut body = json!({"task": task.number, "fence": task.fence, "then_claim": then_claim});
     for field in ["result", "usage"].into_iter().filter(|field| !args.given(field).is_null()) {
         body[field] = args.given(field).clone();
     }
     let finished = ended(&cx, task, cx.call("queue", "finish", body).await)?;
-    let reply = Reply::new(format!("task {task} is done")).with("done", task.to_string());
+    let claimed =
+        finished["tasks"].get(0).map(|grant| ("the same queue".to_owned(), taken(&cx, grant), grant.clone()));
+    branch::at_end(&cx, args.has("land") && cx.member.tasks().len() == usize::from(claimed.is_some())).await;
+    let mut reply = Reply::new(format!("task {task} is done")).with("done", task.to_string());
+    let mut wants_next = args.has("next");
+    if let Some(submitted) = submitted {
+        let outcome = landed(&cx, submitted).await;
+        wants_next |= args.has("land") && land::has_returned(&outcome);
+        reply =
+            Reply { text: format!("{}; {}", reply.text, outcome.text), ..reply }.with("land", outcome.data);
+        own = cx.own_queue().await.ok().flatten();
+    } else if has_work && args.given("land").is_null() {
+        reply
+            .text
+            .push_str("; your branch has commits that were not submitted: call land {} if they belong to it");
+    }
     if let Some(why) = finished["stop"].as_str() {
         return Ok(Reply { text: format!("{}; {}", reply.text, stop(why)), ..reply });
     }
-    if !next {
-        return Ok(reply);
-    }
-    let (queue, claimed) = match finished["tasks"].get(0) {
-        Some(_) => ("the same queue".to_owned(), finished),
-        None => claim_elsewhere(&cx, task, own).await.unwrap_or_default(),
+    let claimed = match claimed {
+        None if wants_next => claim_next(&cx, task, own, then_claim.is_some()).await,
+        claimed => claimed,
     };
-    let Some(grant) = claimed["tasks"].get(0) else {
-        let text = format!("{}; there is no next task: call wait {{\"seconds\":50}}", reply.text);
-        return Ok(Reply { text, ..reply }.with("next", Value::Null));
+    let Some((queue, next, grant)) = claimed else {
+        let then = match left::tasks(&cx).await {
+            (0, 1..) if cx.member.held().is_empty() => "; no task is left, so you can stop",
+            _ if wants_next => "; there is no next task: call wait {\"seconds\":50}",
+            _ => "",
+        };
+        reply.text.push_str(then);
+        return Ok(reply.maybe("next", wants_next.then_some(Value::Null)));
     };
-    let next = taken(&cx, grant);
     Ok(Reply::fit(|room| {
-        let next = rendered(&queue, next, grant, room);
-        let text = format!("task {task} is done; next: {}", next.text);
-        Reply { text, ..reply.clone() }.with("next", next.data)
+        let next = rendered(&queue, next, &grant, room);
+        Reply { text: format!("{}; next: {}", reply.text, next.text), ..reply.clone() }
+            .with("next", next.data)
     }))
 }
 
-/// Claims from the member's own queue, or from its usual one if the finished task was the last of its own.
-async fn claim_elsewhere(cx: &Cx, finished: Handle, own: Option<String>) -> Option<(String, Value)> {
+/// Submits the branch for this task; `None` if it has nothing to land.
+async fn submit(cx: &Cx, task: Handle) -> Result<Option<u64>, ToolError> {
+    let submission = land::look(cx, None, "done").await?;
+    if submission.is_empty {
+        return Ok(None);
+    }
+    land::submit(cx, &submission, Some(task)).await.map(Some)
+}
+
+/// Waits for a branch unless it waits for a person. The task is done by now, so this does not fail.
+async fn landed(cx: &Cx, task: u64) -> Reply {
+    let now = cx.ask("queue", "await", json!({ "task": task })).await.unwrap_or_default();
+    let wait_s = if now["state"] != "parked" && land::has_lander(cx).await { LANDING_S } else { 0 };
+    let unknown = || {
+        Reply::new(format!("your branch is submitted as task {task}"))
+            .with("task", task.to_string())
+            .with("outcome", "submitted")
+    };
+    land::outcome(cx, task, wait_s).await.unwrap_or_else(|_| unknown())
+}
+
+/// Claims from the member's own queue, from its usual one after the last task of its own, or from that of the finished task unless that `was_tried`.
+async fn claim_next(
+    cx: &Cx,
+    finished: Handle,
+    own: Option<String>,
+    was_tried: bool,
+) -> Option<(String, Handle, Value)> {
     let queue = match own {
         Some(own) => own,
         None => {
-            let shown = cx.ask("queue", "show", json!({"task": finished.number})).await.ok()?;
-            shown["queue"].as_str()?.starts_with(OWN_QUEUE).then(|| cx.member.wish.queue.clone())?
+            match cx.ask("queue", "show", json!({"task": finished.number})).await.ok()?["queue"].as_str()? {
+                queue if queue.starts_with(OWN_QUEUE) => cx.member.wish.queue.clone(),
+                queue => (!was_tried).then(|| queue.to_owned())?,
+            }
         }
     };
-    let claimed = cx.call("queue", "claim", json!({"queue": queue, "max": 1, "session": true})).await.ok()?;
-    Some((format!("`{queue}`"), claimed))
+    let mut claimed =
+        cx.call("queue", "claim", json!({"queue": queue, "max": 1, "session": true})).await.ok()?;
+    let grant = claimed["tasks"].get_mut(0)?.take();
+    Some((format!("`{queue}`"), taken(cx, &grant), grant))
 }
 
 async fn fail(cx: Cx, args: Args) -> Result<Reply, ToolError> {
@@ -205,6 +274,7 @@ async fn fail(cx: Cx, args: Args) -> Result<Reply, ToolError> {
         body["usage"] = args.given("usage").clone();
     }
     let failed = ended(&cx, task, cx.call("queue", "fail", body).await)?;
+    branch::at_end(&cx, false).await;
     let state = failed["state"].as_str().unwrap_or_default().to_owned();
     let then = if state == "dead" { "it is dead and will not be retried" } else { "it will be retried" };
     let next = failed["stop"].as_str().map_or("call next_work {} for another".to_owned(), stop);
@@ -220,11 +290,23 @@ pub(super) fn ended(cx: &Cx, task: Handle, outcome: Result<Value, ToolError>) ->
             cx.member.ended_task(task);
             Ok(value)
         }
-        Err(error) => {
-            if matches!(error.code.as_str(), "stale" | "not_found" | "gone") {
-                cx.member.ended_task(task);
-            }
-            Err(error.then_if("not_found", "call next_work {} for another"))
+        Err(error) if is_lost(&error) => {
+            Err(lost(cx, task, error).then_if("not_found", "call next_work {} for another"))
         }
+        Err(error) => Err(error),
     }
+}
+
+/// Whether a command about a task was refused because the member does not hold it.
+pub(super) fn is_lost(error: &ToolError) -> bool {
+    matches!(error.code.as_str(), "stale" | "not_found" | "gone")
+}
+
+/// Forgets such a task. If the member had not ended it, its work must not land.
+pub(super) fn lost(cx: &Cx, task: Handle, error: ToolError) -> ToolError {
+    if cx.member.tasks().contains(&task) {
+        cx.member.landing(|landing| landing.lost = Some(task.number));
+    }
+    cx.member.ended_task(task);
+    error
 }

@@ -11,6 +11,7 @@
 //! Mail in the reply is acknowledged at the start of the next call. If there is none, the mail is delivered again.
 
 mod decided;
+pub(super) mod left;
 
 use super::{Cx, Group, Tool};
 use super::{locks, task};
@@ -18,7 +19,7 @@ use crate::args::Args;
 use crate::error::ToolError;
 use crate::handle::{Handle, list};
 use crate::member::Commands;
-use crate::quote::{Payload, many, payload, short, text_of};
+use crate::quote::{Payload, payload, short, text_of};
 use crate::reply::Reply;
 use serde_json::{Value, json};
 use std::time::Duration;
@@ -118,6 +119,7 @@ async fn wait(cx: Cx, args: Args) -> Result<Reply, ToolError> {
             came.decided = found?;
             false
         }
+        () = left::until_over(&cx), if kinds.iter().all(|kind| kind == "work") => true,
         () = tokio::time::sleep(limit) => true,
     };
     if let Some(listener) = listener.filter(|_| nothing) {
@@ -201,7 +203,7 @@ impl Results {
             locks::mention_overlaps(cx, lock).await;
         }
         let n = self.mail.len() + self.decided.len() + self.grants.len().max(1);
-        let idle = if is_empty && self.lock.is_none() { idle(cx).await } else { String::new() };
+        let idle = if is_empty && self.lock.is_none() { left::idle(cx).await } else { String::new() };
         Ok(Reply::fit(|room| {
             let mut reply = Reply::default();
             let (mut came, mut lines) = (Vec::new(), Vec::new());
@@ -239,33 +241,6 @@ impl Results {
             }
             Reply { text: lines.join("\n"), ..reply.with("came", came) }
         }))
-    }
-}
-
-/// Tells an agent without events whether more can come, so that it does not wait forever when all work is done.
-async fn idle(cx: &Cx) -> String {
-    let held = cx.member.held();
-    if !held.is_empty() {
-        return format!("no event; you hold {}", list(&held));
-    }
-    if cx.member.has_lock_waits() {
-        return "no event; you still wait for a lock: call wait again".to_owned();
-    }
-    let decisions = cx.member.watched().len();
-    if decisions > 0 {
-        let open = many(&decisions.into(), "ballot or auction");
-        return format!("no event; you take part in {open} that is not over: call wait again");
-    }
-    let mut open = 0;
-    for queue in cx.member.queues() {
-        let stats = cx.ask("queue", "stats", json!({ "queue": queue })).await.unwrap_or_default();
-        let states = ["ready", "leased", "waiting", "parked"].map(|state| stats[state].as_u64().unwrap_or(0));
-        open += states.iter().sum::<u64>();
-    }
-    match open {
-        0 => "no event, and there are no open tasks: if why {\"about\":\"me\"} shows nothing open for you, you can stop; if you expect mail, call wait again".to_owned(),
-        1 => "no event; 1 task is still open, so another may come to you: call wait again".to_owned(),
-        _ => format!("no event; {open} tasks are still open, so one may come to you: call wait again"),
     }
 }
 
@@ -312,6 +287,7 @@ mod tests {
             obvious: true,
             unasked: crate::member::UNASKED,
             lives: None,
+            warning: None,
         };
         let find = Box::new(move || Box::pin(std::future::ready(Err(nowhere()))) as _);
         Cx::new(Member::new(find, wish), "test".into(), Default::default(), &[])

@@ -160,6 +160,8 @@ fn task(cx: &Cx, row: &Value) -> String {
         ended => format!("{ended} since {}", at("at")),
     };
     let body = text_of(&row["body"]);
-    let begins = quoted("others", &short(body.lines().next().unwrap_or_default(), 100));
-    format!("task {name}: {how}\n{begins}")
+    let first = short(body.lines().next().unwrap_or_default(), 100);
+    let whole =
+        if first == body { String::new() } else { format!("; in full: why {{\"about\":\"{number}\"}}") };
+    format!("task {name}: {how}{whole}\n{}", quoted("others", &first))
 }

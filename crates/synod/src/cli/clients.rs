@@ -2,6 +2,10 @@
 //!
 //! `docs/clients.md` lists what each of them reads, writes and runs, with sources.
 
+use std::path::Path;
+use std::process::Command;
+use synod_client::repository::Repository;
+
 /// A coding agent.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Client {
@@ -33,7 +37,7 @@ const ABOUT: [(Client, &str, &str, &str); 7] = [
         Client::Codex,
         "codex",
         "Codex",
-        "start it here, trust the project, and trust the hooks under /hooks; Codex skips untrusted hooks silently",
+        "start `codex --no-daemon` here, trust the project, and trust the hooks under /hooks; Codex skips untrusted hooks silently",
     ),
     (
         Client::Gemini,
@@ -85,6 +89,7 @@ impl Client {
 
     /// The client with this name on the command line.
     pub fn named(name: &str) -> Option<Client> {
+        let name = if name == "copilot" { "vscode" } else { name };
         Client::all().into_iter().find(|client| client.name() == name)
     }
 
@@ -92,4 +97,30 @@ impl Client {
     pub fn names() -> [&'static str; 7] {
         Client::all().map(Client::name)
     }
+}
+
+/// Whether this process is the daemon of Codex, which keeps a chat for a minute after its window has closed, and gives all chats the variables of the first.
+pub fn is_codex_daemon(pid: u32) -> bool {
+    let listed =
+        || Command::new("ps").args(["-o", "args=", "-p", &pid.to_string()]).output().map(|said| said.stdout);
+    let line = std::fs::read(format!("/proc/{pid}/cmdline")).or_else(|_| listed()).unwrap_or_default();
+    let line = String::from_utf8_lossy(&line).replace('\0', " ");
+    line.contains("codex app-server") && line.contains("unix://")
+}
+
+/// What a model has to tell its person about the way in which the parent of this MCP server was started.
+pub fn warning(client: &str) -> Option<String> {
+    if client.starts_with("codex") && is_codex_daemon(std::os::unix::process::parent_id()) {
+        return Some("tell your person: this chat runs in the daemon of Codex, so mail does not wake it, and it keeps its locks for a minute after its window has closed; `codex --no-daemon` avoids both".to_owned());
+    }
+    let here = std::env::current_dir().ok().filter(|_| client == "claude-code")?;
+    let has_hooks = |dir: &Path| {
+        std::fs::read_to_string(dir.join(".claude/settings.json"))
+            .is_ok_and(|it| it.contains(" hook pre-edit"))
+    };
+    let repository = Repository::find(&here).filter(|found| has_hooks(found.root()) && !has_hooks(&here))?;
+    Some(format!(
+        "tell your person: Claude Code was started below the root of the repository, so no hook checks locks before your edits; start it in {}, and until then edit only files that you have locked",
+        repository.root().display()
+    ))
 }

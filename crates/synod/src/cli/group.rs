@@ -10,6 +10,7 @@
 use super::exit::Failure;
 use super::process::Reach;
 use rustix::fs::{FlockOperation, flock};
+use rustix::process::{Pid, Signal, getpgid};
 use std::fs::{DirBuilder, File};
 use std::io;
 use std::os::unix::fs::DirBuilderExt;
@@ -17,6 +18,7 @@ use std::path::Path;
 use std::process::Stdio;
 use std::sync::Arc;
 use std::time::Duration;
+use synod_client::seat::descendants;
 use tokio::process::{Child, Command};
 
 /// Waits for the end of its input, then ends its own process group.
@@ -39,6 +41,11 @@ impl FileLock {
             }
         };
         take().map_err(|error| Failure::fault(format!("cannot lock {}: {error}", path.display())))
+    }
+
+    /// The file: a process that has it open shares the lock.
+    pub fn file(&self) -> Arc<File> {
+        self.0.clone()
     }
 
     /// The empty file as a standard stream: a child that has it open shares the lock.
@@ -69,5 +76,18 @@ impl Group {
         if let Some(reach) = Reach::of(&self.watchdog, true) {
             reach.end(&mut self.program, grace).await;
         }
+    }
+
+    /// The same, also for what the program has started in other groups, except for the process `spared`.
+    pub async fn end_with_descendants(self, grace: Duration, spared: Option<u32>) {
+        let all = self.program.id().map(descendants).unwrap_or_default();
+        let others =
+            all.into_iter().filter(|pid| Some(*pid) != spared).filter_map(|pid| Pid::from_raw(pid as i32));
+        let own = self.watchdog.id().and_then(|id| Pid::from_raw(id as i32));
+        let others: Vec<Reach> =
+            others.filter(|pid| getpgid(Some(*pid)).ok() != own).map(Reach::Program).collect();
+        self.end(grace).await;
+        // After the program, which ends them in order if it can.
+        others.iter().for_each(|other| other.send(Signal::TERM));
     }
 }

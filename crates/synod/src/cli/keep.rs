@@ -8,12 +8,17 @@
 //!
 //! The keeper only looks: it receives and claims nothing. So nothing is lost or counts as read when it dies, or when a turn does nothing.
 //!
-//! Modules: `plan` options and the fleet file · `agent` decides when one agent runs · `pace` limits how often · `turn` one run of its command · `token` and `home` the credential of turns.
+//! Modules: `plan` options and the fleet file · `agent` decides when one agent runs · `pace` limits how often · `running` the tasks of its turns · `turn` one run of its command · `client` that command for a coding agent · `output`, `meter` and `booking` what it prints and uses · `token` and `home` the credential of turns.
 
 mod agent;
+mod booking;
+mod client;
 mod home;
+mod meter;
+mod output;
 mod pace;
 mod plan;
+mod running;
 mod token;
 mod turn;
 
@@ -25,9 +30,10 @@ use super::exit::{Exit, Failure};
 use super::place::Place;
 use super::process::Signals;
 use super::{show, start};
-use clap::{ArgMatches, Command};
+use clap::{ArgGroup, ArgMatches, Command};
 use serde_json::{Value, json};
-use std::collections::HashMap;
+use std::cell::RefCell;
+use std::collections::{HashMap, HashSet};
 use std::time::Duration;
 use synod_client::Space;
 use synod_node::task::spawn;
@@ -42,18 +48,19 @@ const CALM: Duration = Duration::from_millis(50);
 pub fn command() -> Command {
     Command::new("keep")
         .about("Run an agent, or a fleet of them, whenever something waits for it")
-        .arg(word("name", "NAME|FILE", "The agent's name; without CMD, a fleet file such as fleet.toml"))
+        .arg(word("name", "NAME|FILE", "The agent's name; without CMD and --client, a fleet file such as fleet.toml"))
         .arg(program("One turn of the agent: a program and its arguments"))
         .args(plan::args())
-        .after_help("CMD gets a text of what waits on standard input and in $SYNOD_PROMPT, the same as JSON in $SYNOD_PENDING, and $SYNOD_AGENT and $SYNOD_SPACE.\nIt fetches its mail and tasks itself.\nIt gets the token in $SYNOD_TOKEN; without one, an agent token if the space has budgets or protections, else the owner's.\n\nA fleet file has a table for each agent, with `command` and the options above; changes apply while it runs:\n  [agents.coder]\n  command = 'claude -p \"$SYNOD_PROMPT\"'\n  count = 10\n  worktree = true\n\nExample: synod keep wren --queues review -- ./review.sh")
+        .group(ArgGroup::new("turn").args(["cmd", "client"]).multiple(true))
+        .after_help("CMD gets a text of what waits on standard input and in $SYNOD_PROMPT, the same as JSON in $SYNOD_PENDING, and $SYNOD_AGENT and $SYNOD_SPACE.\nIt fetches its mail and tasks itself.\nIt gets the token in $SYNOD_TOKEN; without one, an agent token if the space has budgets or protections, else the owner's.\n\nA fleet file has a table for each agent, with `command`, or `client` and `args`, and the options above; changes apply while it runs:\n  [agents.coder]\n  client = \"claude-code\"\n  count = 10\n  worktree = true\n\nExample: synod keep wren --client codex --worktree\n         synod keep wren --queues review -- ./review.sh")
 }
 
 /// What the loop hears from its background tasks.
 enum News {
     /// An event of the space.
     Event(Value),
-    /// A turn of this agent in this slot has ended; if it failed, with the reason.
-    Ended(String, usize, Result<(), String>),
+    /// A turn of this agent in this slot has ended.
+    Ended(String, usize, turn::Outcome),
 }
 
 /// What all agents of this process share.
@@ -62,12 +69,14 @@ struct Context {
     space: Space,
     policy: Policy,
     news: UnboundedSender<News>,
+    /// The warnings that were printed.
+    warned: RefCell<HashSet<String>>,
 }
 
 /// Looks after the agents until a signal comes.
 pub async fn run(place: &Place, matches: &ArgMatches) -> Result<Exit, Failure> {
     let mut place = Place { agent: None, ..place.clone() };
-    let (mut file, plans) = match matches.contains_id("cmd") {
+    let (mut file, plans) = match matches.contains_id("turn") {
         true => (None, plan::of_arguments(matches)?),
         false => {
             let (file, plans) = FleetFile::open(matches.text("name"))?;
@@ -80,7 +89,7 @@ pub async fn run(place: &Place, matches: &ArgMatches) -> Result<Exit, Failure> {
     let (tell, mut news) = mpsc::unbounded_channel();
     let space = place.space()?;
     let policy = Policy::of(&space, place.options.token.is_some()).await?;
-    let context = Context { space, policy, place, news: tell };
+    let context = Context { space, policy, place, news: tell, warned: RefCell::default() };
     let mut agents: Vec<Kept> = plans.into_iter().map(Kept::new).collect();
     let outcome = tokio::select! {
         outcome = watch(&context, &mut agents, &mut file, &mut news) => outcome,
@@ -168,8 +177,8 @@ fn replan(agents: &mut Vec<Kept>, plans: Vec<Plan>) {
 async fn follow(space: Space, index: String, news: UnboundedSender<News>) {
     let mut after = Some(index);
     loop {
-        let mut events =
-            space.events(after.as_deref(), &[("machine", "mail,queue,lock,auction,ballot,fleet,space")]);
+        let mut events = space
+            .events(after.as_deref(), &[("machine", "agent,mail,queue,lock,auction,ballot,fleet,space")]);
         let error = loop {
             match events.next().await {
                 Ok(event) => drop(news.send(News::Event(event.json()))),

@@ -24,11 +24,12 @@ use super::exit::{Exit, Failure};
 use super::place::Place;
 use super::process::Signals;
 use super::worktree::Git;
-use super::{show, start};
+use super::{items, show, start};
 use clap::{ArgMatches, Command};
 use serde_json::{Value, json};
 use std::time::Duration;
-use synod_client::land::{submission, withdraw_rewritten};
+use synod_client::land::{QUEUE, Submission, Submitted};
+use synod_client::{Space, seat};
 
 /// How long to wait for a node that went away.
 const PATIENCE: Duration = Duration::from_secs(3_600);
@@ -40,7 +41,7 @@ pub fn command() -> Command {
         .arg(word("branch", "BRANCH", "The branch or commit; default: that of this worktree").required(false))
         .arg(flag("no-wait", "Only submit the branch, for `synod land --serve`"))
         .arg(flag("serve", "Land the branches that others submit, until stopped").conflicts_with_all(["branch", "no-wait"]))
-        .after_help(format!("Settings, with `git config`:\n{}\nA branch with a conflict or failed tests goes back to its owner as a task in the queue `for/OWNER`; the exit status is then 5.\nTo ask a person about each branch first: synod fleet protect queue.push land\n\nExample: git config synod.test 'cargo test' && synod land", settings::HELP))
+        .after_help(format!("Settings, with `git config`:\n{}\nA branch with a conflict or failed tests goes back to its owner as a task in the queue `for/OWNER`; the exit status is then 5.\nA branch with a file that another agent has locked is refused.\nIf you hold a task, those that come after it wait until the branch has landed.\nTo ask a person about each branch first: synod fleet protect queue.push land\n\nExample: git config synod.test 'cargo test' && synod land", settings::HELP))
 }
 
 /// Submits a branch and waits for it, or serves.
@@ -56,18 +57,28 @@ pub async fn run(place: &Place, matches: &ArgMatches) -> Result<Exit, Failure> {
         let name = if place.agent.is_some() { owner } else { format!("{owner}-lander") };
         return land(Lander::new(place, git, name, true)?, None).await.map(|_| Exit::Done);
     }
-    let push = submission(&git.dir, matches.word("branch"), &owner).map_err(Failure::usage)?;
-    for task in withdraw_rewritten(&space, &git.dir, &push).await? {
+    let (branch, name) = (matches.word("branch").map(str::to_owned), owner.clone());
+    let submission = git.with(move |checkout| Submission::of(checkout, branch.as_deref(), &name)).await;
+    let submission = submission.map_err(|failure| Failure::usage(failure.text))?;
+    let branch = show::brief(&submission.branch.as_str().into(), 200);
+    // In the shell of a coding agent, its locks and its task are those of its session.
+    let seat = seat::find(&place.options.data_dir(), None).filter(|seat| seat.space == place.space);
+    let seat = seat.filter(|seat| place.agent.is_none() || seat.agent == owner);
+    let (me, agent) = seat
+        .as_ref()
+        .map_or((&owner, space.clone()), |seat| (&seat.agent, Space::clone(&space.agent(&seat.agent))));
+    if let Some((file, holder)) = submission.locked_file(&space, &[&owner, me]).await? {
+        return Err(Failure::refused(show::harmless(&format!(
+            "`{branch}` changes {file}, which `{holder}` has locked; wait until it is free, see: synod why {file}"
+        ))));
+    }
+    let held = held_task(&space, me).await;
+    let submitted = submission.submit(if held.is_some() { &agent } else { &space }, held).await?;
+    let Submitted { pushed, withdrawn } = submitted.map_err(Failure::fault)?;
+    for task in withdrawn {
         show::note(format!("task {task} is withdrawn, because its commit was rewritten"));
     }
-    let mut pushed = space.call("queue", "push", &push).await?;
-    if pushed["existing"] == true && pushed["state"] == "waiting" {
-        // It was postponed after an error: try it at once.
-        let cancel = json!({"tasks": [pushed["task"]], "reason": "submitted again"});
-        let replies = space.txn().add("queue.cancel", cancel).add("queue.push", push.clone()).send().await?;
-        pushed = replies.last().cloned().unwrap_or_default();
-    }
-    let (task, branch) = (&pushed["task"], show::brief(&push["body"]["branch"], 200));
+    let task = &pushed["task"];
     let asks =
         if pushed["state"] == "parked" { "; it waits for a person's yes, see `synod inbox`" } else { "" };
     let submitted = format!("`{branch}` is submitted as task {task}{asks}");
@@ -92,6 +103,19 @@ pub async fn run(place: &Place, matches: &ArgMatches) -> Result<Exit, Failure> {
     let lines: Vec<String> = output.chain([summary.to_owned()]).map(|line| show::harmless(&line)).collect();
     place.say(result, lines.join("\n"))?;
     Ok(if result["outcome"] == "landed" { Exit::Done } else { Exit::Wrong })
+}
+
+/// The task that the branch is for, with its fence: that of `synod work`, or the only one that the agent holds.
+async fn held_task(space: &Space, agent: &str) -> Option<(u64, u64)> {
+    let given = |name: &str| std::env::var(name).ok()?.parse().ok();
+    if let Some(given) = given("SYNOD_TASK").zip(given("SYNOD_FENCE")) {
+        return Some(given);
+    }
+    let held = space.call("queue", "list", &json!({"holder": agent, "state": "leased"})).await.ok()?;
+    match items(&held["tasks"]).iter().filter(|task| task["queue"] != QUEUE).collect::<Vec<_>>()[..] {
+        [task] => task["task"].as_u64().zip(task["fence"].as_u64()),
+        _ => None,
+    }
 }
 
 /// Lands branches until this task has ended, and returns its end; `None` after a signal.

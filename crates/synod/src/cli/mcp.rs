@@ -10,12 +10,12 @@ use super::args::{Typed, flag, number, option};
 use super::exit::{Exit, Failure};
 use super::place::Place;
 use super::process::{Signals, instance};
-use super::{pending, start};
+use super::{clients, pending, start};
 use clap::{ArgAction, ArgMatches, Command};
 use std::sync::Arc;
 use std::time::Duration;
 use synod_client::repository::Paths;
-use synod_client::{Options, Synod, git, land};
+use synod_client::{Options, Synod, git, land, seat};
 use synod_mcp::error::ToolError;
 use synod_mcp::member::{SeatAt, UNASKED, Wish};
 use synod_mcp::stdio;
@@ -63,8 +63,14 @@ pub async fn run(place: &Place, matches: &ArgMatches) -> Result<Exit, Failure> {
         groups.push(Group::Land);
     }
     let obvious = place.guessed && repository.is_some_and(|found| found.space() == place.space);
+    // The variable that names an earlier chat of a daemon reaches the later ones too.
+    let parent = std::os::unix::process::parent_id();
+    let is_earlier = |name: &String| {
+        let seats = seat::started(&seat::all(&options.data_dir()), &[parent]);
+        seats.iter().any(|seat| seat.agent == *name) && clients::is_codex_daemon(parent)
+    };
     let wish = Wish {
-        name: place.agent.clone(),
+        name: place.agent.clone().filter(|name| matches.word("as").is_some() || !is_earlier(name)),
         instance: instance(),
         capabilities: matches.list("capabilities"),
         queue: matches.word("queue").unwrap_or("work").to_owned(),
@@ -77,6 +83,7 @@ pub async fn run(place: &Place, matches: &ArgMatches) -> Result<Exit, Failure> {
         obvious,
         unasked: matches.number("unasked-s").map_or(UNASKED, Duration::from_secs),
         lives: may_start.then_some(start::lives),
+        warning: Some(clients::warning),
     };
     let (options, space): (Arc<Options>, Arc<str>) = (Arc::new(options), place.space.as_str().into());
     let find = Box::new(move || {

@@ -45,6 +45,8 @@ pub struct Pending {
     pub stop: Option<String>,
     /// Whether the agent has to stop at once.
     pub recalled: bool,
+    /// What is left of its budgets for cost.
+    pub cost_left: Option<u64>,
 }
 
 impl Pending {
@@ -61,6 +63,7 @@ impl Pending {
             items: items(&reply["pending"]).iter().map(item).collect(),
             stop: reply["stop"].as_str().map(str::to_owned),
             recalled: reply["recalled"] == true,
+            cost_left: reply["left"]["cost"].as_u64(),
         })
     }
 }

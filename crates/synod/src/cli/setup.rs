@@ -16,16 +16,18 @@
 //!
 //! It does not install clients, start a node (`synod mcp` does), or mark a project as trusted.
 //!
-//! Modules: [`plan`] the parts for each client · [`json`], [`toml`] edits that keep the rest · [`block`] marked lines in a text · [`precommit`] git's hook · [`file`] diffs, backups, atomic writes.
+//! Modules: [`plan`] the parts for each client · [`json`], [`toml`] edits that keep the rest · [`block`] marked lines in a text · [`precommit`] git's hook · [`suggest`] settings for worktrees · [`file`] diffs, backups, atomic writes.
 
 mod block;
 mod file;
 mod json;
 mod plan;
 mod precommit;
+mod suggest;
 mod toml;
 
 pub use self::plan::{has_own_hook, shell};
+pub use self::toml::VARIABLES;
 
 use self::file::Change;
 use super::args::{Typed, flag};
@@ -49,7 +51,7 @@ pub fn command() -> Command {
             Arg::new("clients")
                 .value_name("CLIENT")
                 .num_args(1..)
-                .value_parser(PossibleValuesParser::new(Client::names()))
+                .value_parser(PossibleValuesParser::new(Client::names().into_iter().chain(["copilot"])))
                 .help("Coding agents to set up"),
         )
         .arg(flag("write", "Write the changes; default: only print them"))
@@ -135,7 +137,14 @@ pub fn run(place: &Place, matches: &ArgMatches) -> Result<Exit, Failure> {
         .iter()
         .map(|change| json!({ "path": change.shown, "what": change.what(), "diff": change.diff() }))
         .collect();
-    let report = json!({ "changes": rows, "written": write, "backup": backup, "kept": kept });
+    let suggested = if options.remove { Vec::new() } else { suggest::settings(&repository) };
+    let report =
+        json!({ "changes": rows, "written": write, "backup": backup, "kept": kept, "suggested": suggested });
+    // Standard output may be read as a patch.
+    suggested
+        .iter()
+        .filter(|_| !place.json)
+        .for_each(|line| show::note(format!("for `synod keep` and `synod land`: {line}")));
     let told = tell(&changes, write, backup.as_deref(), &options, on_path, &clients);
     if !options.remove {
         let mut place = place.clone();

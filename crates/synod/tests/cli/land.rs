@@ -9,10 +9,10 @@ use std::process::{Command, Stdio};
 const TEST: &str = r#"echo $(ls) >> ~/tested; while test -e ~/hold; do sleep 0.02; done; ! ls bad"#;
 
 /// A node, and the repository `default` with `main` checked out.
-struct Shop(House);
+pub struct Shop(pub House);
 
 impl Shop {
-    fn new() -> Shop {
+    pub fn new() -> Shop {
         let shop = Shop(House::open());
         std::fs::create_dir(shop.0.path().join("default")).unwrap();
         shop.sh("git init -qb main; git config user.name heron; git config user.email heron@localhost");
@@ -20,7 +20,7 @@ impl Shop {
         shop
     }
 
-    fn command(&self, script: &str) -> Command {
+    pub fn command(&self, script: &str) -> Command {
         let (mut shell, home) = (Command::new("sh"), self.0.path());
         shell.args(["-ec", script]).current_dir(home.join("default")).stdin(Stdio::null()).env_clear();
         shell
@@ -31,22 +31,22 @@ impl Shop {
         shell
     }
 
-    fn run(&self, script: &str) -> Said {
+    pub fn run(&self, script: &str) -> Said {
         self.command(script).output().unwrap().into()
     }
 
-    fn sh(&self, script: &str) -> String {
+    pub fn sh(&self, script: &str) -> String {
         let said = self.run(script);
         assert_eq!(said.exit, 0, "{script}: {said:?}");
         said.out.trim().to_owned()
     }
 
-    fn serve(&self) -> Running {
+    pub fn serve(&self) -> Running {
         Running(self.command("exec synod land --serve").spawn().unwrap())
     }
 
     /// Commits a change in the worktree of an agent, and returns the task that submits it.
-    fn submit(&self, agent: &str, change: &str) -> Value {
+    pub fn submit(&self, agent: &str, change: &str) -> Value {
         let script = format!(
             "test -d ../{agent} || git worktree add -q ../{agent}; cd ../{agent}; {change}; git add -A; git commit -qm {agent}
             synod land --no-wait --json --as {agent}"
@@ -54,15 +54,15 @@ impl Shop {
         serde_json::from_str::<Value>(&self.sh(&script)).unwrap()["task"].take()
     }
 
-    fn outcome(&self, task: &Value) -> Value {
+    pub fn outcome(&self, task: &Value) -> Value {
         self.0.ask(&format!("queue await {task} --wait-ms 60s"))["result"]["outcome"].take()
     }
 
-    fn progress(&self, task: &Value, note: &str) {
+    pub fn progress(&self, task: &Value, note: &str) {
         until(note, || self.0.ask(&format!("queue show {task}"))["progress"].to_string().contains(note));
     }
 
-    fn history(&self) -> String {
+    pub fn history(&self) -> String {
         self.sh("echo $(git log --reverse --format=%s main)")
     }
 }

@@ -466,7 +466,7 @@ fn lines_of_an_earlier_version_are_brought_up_to_date() {
 
 #[test]
 fn a_server_of_opencode_is_found_in_either_form_of_its_configuration() {
-    let deeper = r#"{"mcp":{"servers":{"synod":{"type":"local","command":["synod","mcp","--as","heron"]}}}}"#;
+    let deeper = r#"{"$schema":"https://opencode.ai/config.json","mcp":{"servers":{"synod":{"type":"local","command":["synod","mcp","--as","heron"]}}}}"#;
     let yard = Yard::new();
     yard.put("opencode.json", deeper);
     yard.done(&["opencode", "--write"]);

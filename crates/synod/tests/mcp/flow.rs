@@ -13,9 +13,9 @@ fn open(house: &House, name: &str) -> Proxy {
 
 /// The length of a reply as JSON.
 fn size(proxy: &mut Proxy, tool: &str, args: &Value) -> (usize, Value) {
-    let answer = proxy.ask("tools/call", json!({"name": tool, "arguments": args}));
-    let result = &answer["result"];
+    let mut result = proxy.ask("tools/call", json!({"name": tool, "arguments": args}))["result"].take();
     assert_ne!(result["isError"], true, "{result}");
+    result["structuredContent"].as_object_mut().unwrap().remove("_text");
     (result.to_string().len(), result["structuredContent"].clone())
 }
 

@@ -22,6 +22,7 @@ mod flow;
 mod http;
 mod kit;
 mod land;
+mod landing;
 mod lines;
 mod list;
 mod many;

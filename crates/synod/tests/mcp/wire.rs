@@ -24,6 +24,17 @@ pub struct Told {
     pub data: Value,
 }
 
+impl Told {
+    /// The data is left without its copy of the text.
+    pub fn of(result: &Value, text: String) -> Told {
+        let (error, mut data) = (result["isError"] == true, result["structuredContent"].clone());
+        if let Some(fields) = data.as_object_mut().filter(|_| !error) {
+            assert_eq!(fields.remove("_text").unwrap_or_default(), text);
+        }
+        Told { error, text, data }
+    }
+}
+
 impl Proxy {
     /// Starts one in this house, and goes through the handshake of 2025-11-25.
     pub fn open(house: &House, words: &[&str]) -> Proxy {
@@ -101,7 +112,7 @@ impl Proxy {
         let result = &answer["result"];
         let text = result["content"][0]["text"].as_str().unwrap_or_else(|| panic!("{answer}")).to_owned();
         calls::check(&text, &self.groups);
-        Told { error: result["isError"] == true, text, data: result["structuredContent"].clone() }
+        Told::of(result, text)
     }
 
     /// Calls a tool.

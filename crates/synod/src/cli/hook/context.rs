@@ -1,6 +1,6 @@
 //! The repository, agent, space and node of a hook.
 //!
-//! The agent is, in this order: `--as`; the agent of the client's session file in this repository; `$SYNOD_AGENT`; the only session file of this worktree.
+//! The agent is, in this order: `--as`; the agent of the session file of the event's chat; that of the client's session file in this repository; `$SYNOD_AGENT`; the only session file of this worktree.
 //! Without an agent, every lock counts as another agent's.
 //!
 //! A client may have several repositories open. Each file is checked in the space of its own repository.
@@ -36,6 +36,8 @@ pub struct Context {
     said_as: bool,
     /// Whether `--space` was given.
     said_space: bool,
+    /// The client's id of the chat.
+    chat: Option<String>,
     me: Me,
     /// Other agents with a session file in this worktree.
     pub neighbours: Vec<String>,
@@ -63,6 +65,7 @@ impl Context {
             repository: None,
             said_as: matches.word("as").is_some(),
             said_space: matches.word("space").is_some(),
+            chat: event.and_then(|event| event.session.clone()),
             me: Me::default(),
             neighbours: Vec::new(),
             strict: matches.is("strict"),
@@ -78,8 +81,16 @@ impl Context {
         }
         let data = self.data();
         let seats = seat::all(&data);
+        // Another chat's session file is never this one's, although both may have the same parent.
+        let is_known = seats.iter().any(|seat| seat.chat.is_some() && seat.chat == self.chat);
+        let may_be_own = |seat: &&Seat| match (&seat.chat, &self.chat) {
+            (Some(its), Some(own)) => its == own,
+            _ => !is_known,
+        };
+        let candidates: Vec<Seat> = seats.iter().filter(may_be_own).cloned().collect();
         let seat;
-        (seat, self.me) = who(self.said_as, &self.place, &seats, repository.as_ref().map(Repository::root));
+        (seat, self.me) =
+            who(self.said_as, &self.place, &candidates, repository.as_ref().map(Repository::root));
         if self.place.guessed {
             let own = || repository.as_ref().map_or_else(|| "default".to_owned(), |own| own.space_in(&data));
             self.place.space = seat.map_or_else(own, |seat| seat.space);

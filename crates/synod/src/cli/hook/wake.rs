@@ -3,7 +3,7 @@
 //! | client | waits in | is woken by |
 //! |---|---|---|
 //! | Claude Code | the hook, which it runs in the background (`asyncRewake`) | exit status 2 |
-//! | Codex | a process that the hook leaves behind | `codex queue` |
+//! | Codex | a process that the hook leaves behind | `codex queue`, unless the chat is in its daemon |
 //! | OpenCode | the hook, which the plugin runs in the background | the plugin |
 //! | Copilot CLI | the hook, which the extension runs without `--client` | the extension |
 //!
@@ -13,7 +13,7 @@ use super::answer::Answer;
 use super::context::Context;
 use super::event::Event;
 use super::memory::Memory;
-use crate::cli::clients::Client;
+use crate::cli::clients::{Client, is_codex_daemon};
 use crate::cli::items;
 use crate::cli::pending::{self, Item, Pending};
 use crate::cli::show::time;
@@ -28,6 +28,9 @@ const TICK: Duration = Duration::from_secs(1);
 /// A session is woken at most this often in an hour, so that two agents cannot keep each other running.
 const WAKES_MAX: usize = 30;
 
+/// A turn that begins this soon after a wake has the text of that wake already.
+const WOKEN_MS: u64 = 15_000;
+
 /// The agent, unless `synod keep` has started it: that has told it what waits, and wakes it again.
 fn agent(context: &Context) -> Option<&str> {
     context.me().agent.as_deref().filter(|_| !pending::is_turn())
@@ -36,9 +39,13 @@ fn agent(context: &Context) -> Option<&str> {
 /// Reports what waits for the agent itself, without the tasks that any agent may take.
 pub async fn turn(context: &Context) -> Option<Answer> {
     let agent = agent(context)?;
-    Memory::open(context).become_waiter();
+    let mut memory = Memory::open(context);
+    memory.become_waiter();
     let pending = Pending::of(&context.space().ok()?, agent, &[]).await.ok()?;
-    let items: Vec<Item> = pending.items.into_iter().filter(Item::wakes).collect();
+    let was_woken = memory.wakes.last().is_some_and(|at| at + WOKEN_MS > time::now());
+    let is_untold = |item: &Item| item.wakes() && (!was_woken || memory.is_news(item));
+    let mut items = pending.items;
+    items.retain(is_untold);
     (!items.is_empty() && pending.stop.is_none())
         .then(|| Answer::Tell(format!("synod: {}", pending::prompt(&items))))
 }
@@ -54,6 +61,8 @@ pub async fn wake(context: &Context, event: &Event, thread: Option<&str>) -> Opt
             let text = wait(context, agent).await?;
             detached(Command::new("codex").args(["queue", "--thread", thread, "--message", &text]))?;
         }
+        // Its window may have been closed, and the chat would work unseen.
+        (_, Some(Client::Codex)) if seat::ancestors().into_iter().take(3).any(is_codex_daemon) => {}
         (_, Some(Client::Codex)) => {
             let mut waiter = Command::new(std::env::current_exe().ok()?);
             waiter.args([

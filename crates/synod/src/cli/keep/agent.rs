@@ -5,9 +5,11 @@
 
 use super::home::Home;
 use super::pace::Pace;
-use super::plan::Plan;
+use super::plan::{PRICE, Plan};
+use super::running::{self, Turn};
 use super::token::OwnToken;
-use super::{Context, News, turn};
+use super::turn::{Outcome, Run, SETTLE, Shared};
+use super::{Context, News};
 use crate::cli::exit::Failure;
 use crate::cli::group::FileLock;
 use crate::cli::pending::{self, Item, Pending};
@@ -17,6 +19,7 @@ use crate::cli::{items, process};
 use serde_json::{Value, json};
 use std::time::{Duration, Instant};
 use synod_client::{Join, Space};
+use synod_core::machines::amount;
 use synod_node::task::spawn;
 use tokio::sync::watch;
 
@@ -28,8 +31,6 @@ const TAKEOVER: Duration = Duration::from_secs(5);
 const CLAIM: Duration = Duration::from_secs(60);
 /// A long-running agent that has run this long is started again without a pause.
 const STABLE: Duration = Duration::from_secs(60);
-/// How long after its end a turn is judged, so that its events have arrived. Later ones still end the pause.
-const SETTLE: Duration = Duration::from_millis(50);
 /// Why an agent sleeps after a person has ended the keeper's token for it.
 const REVOKED: &str = "its token was revoked or replaced; restart `synod keep` to make a new one";
 /// The events that show that an agent has dealt with something.
@@ -53,18 +54,6 @@ pub enum Expected {
     All { agent: String, kind: String },
 }
 
-struct Turn {
-    slot: usize,
-    since: Instant,
-    /// What waited at its start.
-    items: Vec<Item>,
-    expected: Vec<Expected>,
-    achieved: bool,
-    /// It has the token of the keeper itself.
-    has_keepers_token: bool,
-    stop: watch::Sender<bool>,
-}
-
 /// An agent that this process looks after.
 #[derive(Default)]
 pub struct Kept {
@@ -84,6 +73,12 @@ pub struct Kept {
     confined: bool,
     /// For such a token: what waited before the last turn, if that ended well.
     before: Option<Vec<Item>>,
+    /// Tasks that one of several turns has claimed, until it is known which.
+    claims: Vec<u64>,
+    /// What is left of the budgets for cost.
+    left: Option<u64>,
+    /// What the next turn has to know.
+    advice: String,
     /// The last report or complaint.
     reported: String,
 }
@@ -112,7 +107,7 @@ impl Kept {
 
     /// Ends its turns.
     pub fn interrupt(&self) {
-        self.turns.iter().for_each(|turn| _ = turn.stop.send_replace(true));
+        self.turns.iter().for_each(Turn::interrupt);
     }
 
     /// Takes a new plan; none if the agent was removed. A turn may finish, but a long-running agent would never do so.
@@ -181,8 +176,18 @@ impl Kept {
         let lock = self.lock(context)?;
         self.join(context).await?;
         self.tend_token(context).await?;
-        let Pending { mut items, stop, recalled } =
+        for task in std::mem::take(&mut self.claims) {
+            running::holder(&context.space, &mut self.turns, task)
+                .await
+                .into_iter()
+                .for_each(|turn| turn.claimed(task));
+        }
+        let Pending { mut items, stop, recalled, cost_left } =
             Pending::of(&context.space, &self.plan.name, &self.plan.queues).await?;
+        self.left = cost_left;
+        if let Some(why) = self.plan.lacks_cost().filter(|_| cost_left.is_some()) {
+            self.warn_of_cost(context, &why);
+        }
         items.extend(self.free_lock(context).await);
         items.retain(|item| self.plan.wake_for.contains(&item.kind));
         if self.before.take().is_some_and(|before| before != items) {
@@ -209,7 +214,7 @@ impl Kept {
                 }
                 self.newest = newest;
                 expected.extend_from_slice(&left);
-                self.start(context, items.clone(), left, lock.clone(), home);
+                self.start(context, items.clone(), left, lock.clone(), home)?;
             }
         }
         self.report(context, self.token.is_revoked.then(|| REVOKED.to_owned()).or(obstacle)).await
@@ -280,31 +285,48 @@ impl Kept {
         expected: Vec<Expected>,
         lock: FileLock,
         home: Option<Home>,
-    ) {
+    ) -> Result<(), Failure> {
         let slot =
             (0..self.plan.slots).find(|slot| self.turns.iter().all(|turn| turn.slot != *slot)).unwrap_or(0);
-        let ((stop, stopped), since) = (watch::channel(false), Instant::now());
+        let place = home.as_ref().map_or_else(|| context.place.clone(), |home| home.place(&context.place));
+        let agents = [place.space()?, context.space.clone()].map(|space| space.agent(&self.plan.name));
+        let ((stop, stopped), since, shared) = (watch::channel(false), Instant::now(), Shared::new()?);
         self.print(context, "started", &self.cause(&items));
         self.pace.started(since);
         self.wanted.take_if(|_| items.iter().any(|item| item.kind == "lock"));
-        let has_keepers_token = home.is_none();
         self.turns.push(Turn {
             slot,
             since,
             items: items.clone(),
             expected,
             achieved: false,
-            has_keepers_token,
+            has_called: false,
+            has_keepers_token: home.is_none(),
             stop,
+            shared: shared.clone(),
+            tasks: Vec::new(),
+            lost: None,
         });
-        let place = home.as_ref().map_or_else(|| context.place.clone(), |home| home.place(&context.place));
-        let (plan, env, news) = (self.plan.clone(), place.env(&self.plan.name), context.news.clone());
+        let (plan, advice, news) =
+            (self.plan.clone(), std::mem::take(&mut self.advice), context.news.clone());
+        let (name, env) = (plan.name.clone(), place.env(&plan.name));
+        let run = Run { plan, slot, items, env, lock, shared, left: self.left, agents, advice };
         spawn(async move {
-            let outcome = turn::run(&plan, slot, &items, env, &lock, stopped).await;
+            let outcome = run.run(stopped).await;
             drop(home);
-            tokio::time::sleep(SETTLE).await;
-            let _ = news.send(News::Ended(plan.name, slot, outcome));
+            let _ = news.send(News::Ended(name, slot, outcome));
         });
+        Ok(())
+    }
+
+    /// Says that a budget for cost does not count the turns of this agent, once for each reason.
+    fn warn_of_cost(&self, context: &Context, why: &str) {
+        if context.warned.borrow_mut().insert(why.to_owned()) {
+            show::note(show::harmless(&format!(
+                "the budget for cost cannot be enforced for `{}`: {why}",
+                self.plan.name
+            )));
+        }
     }
 
     fn cause(&self, items: &[Item]) -> String {
@@ -323,16 +345,31 @@ impl Kept {
     }
 
     fn observe(&mut self, event: &Value) {
-        let agent = event["data"]["agent"].as_str().or(event["agent"].as_str());
-        if agent.and_then(|handle| handle.split('@').next()) != Some(&self.plan.name) {
+        let is_named =
+            |agent: Option<&str>| agent.and_then(|handle| handle.split('@').next()) == Some(&self.plan.name);
+        let name = event["type"].as_str().unwrap_or_default().trim_start_matches("synod.");
+        let (task, is_own) = (event["data"]["task"].as_u64().unwrap_or(0), is_named(event["agent"].as_str()));
+        // A long-running agent has many tasks, and learns of their loss by itself.
+        if !self.plan.restart {
+            self.turns.iter_mut().for_each(|turn| turn.observe(name, task, is_own));
+        }
+        if !is_named(event["data"]["agent"].as_str().or(event["agent"].as_str())) {
             return;
         }
-        match event["type"].as_str().unwrap_or_default().trim_start_matches("synod.") {
+        let has_joined = name == "agent.joined"
+            && !event["data"]["instance"].as_str().is_some_and(|it| it.starts_with("keep:"));
+        self.turns.iter_mut().for_each(|turn| turn.has_called |= has_joined || name == "queue.claimed");
+        match name {
             "lock.blocked" => self.wanted = Some(event["data"]["names"].clone()),
             "lock.acquired" => drop(self.wanted.take_if(|names| *names == event["data"]["names"])),
             "queue.claimed" => {
                 let is_task = |what: &mut Expected| matches!(what, Expected::Task { .. });
                 self.turns.iter_mut().find_map(|turn| turn.expected.pop_if(is_task));
+                match &mut self.turns[..] {
+                    [] => {}
+                    [turn] => turn.claimed(task),
+                    _ => self.claims.push(task),
+                }
             }
             name if ACHIEVEMENTS.contains(&name) => {
                 self.turns.iter_mut().for_each(|turn| turn.achieved = true);
@@ -342,15 +379,45 @@ impl Kept {
         }
     }
 
-    fn judge(&mut self, context: &Context, slot: usize, outcome: &Result<(), String>) {
+    fn judge(&mut self, context: &Context, slot: usize, outcome: &Outcome) {
         let Some(at) = self.turns.iter().position(|turn| turn.slot == slot) else { return };
         let turn = self.turns.remove(at);
-        let (took, failure) = (turn.since.elapsed(), outcome.clone().err());
-        let why = failure.as_ref().map(|why| format!(", {why}")).unwrap_or_default();
-        self.print(context, "ended", &format!("after {}{why}", time::span(took.as_millis() as u64)));
+        let (took, mut failure) = (turn.since.elapsed(), outcome.failure.clone());
+        if let Some(client) =
+            self.plan.client.filter(|_| failure.is_none() && !turn.has_called && !self.confined)
+        {
+            failure =
+                Some(format!("it never joined; if {} lacks Synod's tools, {}", client.name, client.remedy()));
+        }
+        let mut told = vec![format!("after {}", time::span(took.as_millis() as u64))];
+        let (tokens, cost) = outcome.used;
+        told.extend(
+            [("tokens", tokens), ("cost", cost)]
+                .into_iter()
+                .filter(|(_, used)| *used > 0)
+                .map(|(of, used)| amount(of, used)),
+        );
+        told.extend(
+            turn.lost.map(|task| format!("it has lost task {task}")).into_iter().chain(failure.clone()),
+        );
+        if let Some((task, branch)) = turn.lost.zip(outcome.set_aside.as_ref()) {
+            told.push(format!("its work is on the branch {branch}"));
+            self.advice = format!(
+                "Task {task} was taken back from you. Only if you get it again, go on with your work on the branch {branch}.\n"
+            );
+        }
+        self.print(context, "ended", &told.join(", "));
+        if tokens > 0
+            && cost == 0
+            && self.left.is_some()
+            && self.plan.price.is_none()
+            && self.plan.lacks_cost().is_none()
+        {
+            self.warn_of_cost(context, &format!("a turn has reported tokens but no cost; {PRICE}"));
+        }
         if self.plan.restart && took >= STABLE {
             self.pace.reset();
-        } else if !turn.achieved && !*turn.stop.borrow() {
+        } else if !turn.achieved && !turn.was_stopped() {
             self.before = Some(turn.items).filter(|_| self.confined && failure.is_none());
             self.pace.wasted(Instant::now(), failure);
         }

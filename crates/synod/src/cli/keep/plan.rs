@@ -1,5 +1,7 @@
 //! How to run an agent: from the command line or from a fleet file, which have the same options.
 
+use super::client::{KNOWN, Known};
+use super::meter::Price;
 use crate::cli::args::{Typed, flag, option};
 use crate::cli::exit::Failure;
 use crate::cli::pending::KINDS;
@@ -12,7 +14,17 @@ use std::time::Duration;
 use toml_edit::{DocumentMut, Item, Value};
 
 /// The options: name, kind of value (empty for a flag), and help.
-const OPTIONS: [(&str, &str, &str); 13] = [
+const OPTIONS: [(&str, &str, &str); 15] = [
+    (
+        "client",
+        "CLIENT",
+        "The coding agent to run instead of CMD, which then has further arguments for it: claude-code, codex, copilot, gemini or opencode",
+    ),
+    (
+        "price",
+        "input=N,output=N",
+        "Dollars for a million tokens, for a client that reports no cost; cached=N for cached input",
+    ),
     ("queues", "QUEUE,…", "Queues whose tasks wake the agent, besides its own `for/NAME`; default: work"),
     ("capabilities", "WORD,…", "Capabilities of the agent, which tasks may require"),
     (
@@ -32,6 +44,9 @@ const OPTIONS: [(&str, &str, &str); 13] = [
     ("admin", "", "Give turns the owner's token even if the space has budgets or protections"),
 ];
 
+/// The remedy for turns that report tokens but no cost.
+pub const PRICE: &str = "give its dollars for a million tokens: price = { input = 3, output = 15 }";
+
 /// The options for the command line.
 pub fn args() -> [Arg; OPTIONS.len()] {
     let arg = |(name, value, about): (_, &'static str, _)| match value {
@@ -39,14 +54,18 @@ pub fn args() -> [Arg; OPTIONS.len()] {
         list if list.ends_with('…') => option(name, value, about).action(ArgAction::Append),
         _ => option(name, value, about),
     };
-    OPTIONS.map(|row| arg(row).requires("cmd"))
+    OPTIONS.map(|row| arg(row).requires("turn"))
 }
 
 /// How to run one agent; [`OPTIONS`] describes the fields.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Plan {
     pub name: String,
+    /// The program and its arguments; for a client, the further ones.
     pub command: Vec<String>,
+    pub client: Option<&'static Known>,
+    args: Vec<String>,
+    pub price: Option<Price>,
     pub queues: Vec<String>,
     pub capabilities: Vec<String>,
     pub wake_for: Vec<String>,
@@ -86,6 +105,16 @@ impl Plan {
         };
         let time = || words::duration(value).ok_or_else(|| wrong("a duration such as 30m"));
         match &*key.replace('_', "-") {
+            "client" => {
+                let names = || {
+                    wrong(&format!("{} (for others, give a `command`)", KNOWN.map(|it| it.name).join(", ")))
+                };
+                (self.client, self.command) = (Some(Known::named(value).ok_or_else(names)?), Vec::new());
+            }
+            "price" => {
+                let example = || wrong("dollars for a million tokens, such as input=3,output=15,cached=0.3");
+                self.price = Some(Price::parse(value).ok_or_else(example)?);
+            }
             "queues" => self.queues = list().collect(),
             "capabilities" => self.capabilities = list().collect(),
             "wake-for" if list().all(|kind| KINDS.contains(&&*kind)) => self.wake_for = list().collect(),
@@ -102,10 +131,39 @@ impl Plan {
             "pause-max" => self.pause_max = time()?,
             _ => {
                 let known = OPTIONS.map(|(name, ..)| name.replace('-', "_")).join(", ");
-                return Err(format!("unknown key `{key}`; a table [agents.NAME] has command, {known}"));
+                return Err(format!("unknown key `{key}`; a table [agents.NAME] has command, args, {known}"));
             }
         }
         Ok(())
+    }
+
+    /// A command replaces the client that the agent has inherited.
+    fn run(&mut self, command: Vec<String>) {
+        (self.command, self.client, self.args) = (command, None, Vec::new());
+    }
+
+    /// Why the cost of its turns may not reach budgets, and what to do.
+    pub fn lacks_cost(&self) -> Option<String> {
+        let line = self.command.join(" ");
+        let named = || line.split([' ', '/']).find_map(Known::named).filter(|_| line.contains("json"));
+        match self.client.or_else(named) {
+            Some(client) if client.has_cost || self.price.is_some() => None,
+            Some(client) => Some(format!("{} reports only tokens; {PRICE}", client.name)),
+            None if line.contains("synod land --serve") => None,
+            None => Some(
+                "its `command` is no client that prints JSON; name a `client`, or report `usage` with each task"
+                    .to_owned(),
+            ),
+        }
+    }
+
+    /// Sets the keys of a table of a fleet file.
+    fn read_all<'t>(&mut self, keys: impl Iterator<Item = (&'t str, &'t Item)>) -> Result<(), String> {
+        let keys: Vec<_> = keys.collect();
+        if keys.iter().filter(|(key, _)| ["command", "client"].contains(key)).count() > 1 {
+            return Err("both `command` and `client`; keep one, and give a client further `args`".to_owned());
+        }
+        keys.into_iter().try_for_each(|(key, item)| self.read(key, item))
     }
 
     /// Sets a key of a fleet file.
@@ -114,8 +172,16 @@ impl Plan {
             value.as_str().map_or_else(|| value.clone().decorated("", "").to_string(), str::to_owned)
         };
         match (key, item.as_value()) {
-            ("command", Some(Value::Array(words))) => self.command = words.iter().map(word).collect(),
-            ("command", Some(line)) => self.command = vec!["/bin/sh".into(), "-c".into(), word(line)],
+            ("command", Some(Value::Array(words))) => self.run(words.iter().map(word).collect()),
+            ("command", Some(line)) => self.run(vec!["/bin/sh".into(), "-c".into(), word(line)]),
+            ("args", Some(Value::Array(words))) => self.args = words.iter().map(word).collect(),
+            ("args", _) => return Err("`args` takes a list, such as [\"--model\", \"NAME\"]".to_owned()),
+            ("price", _) if item.is_table_like() => {
+                let parts = item.as_table_like().into_iter().flat_map(|table| table.iter());
+                let parts =
+                    parts.map(|(name, it)| format!("{name}={}", it.as_value().map(word).unwrap_or_default()));
+                self.set(key, &parts.collect::<Vec<_>>().join(","))?
+            }
             (_, Some(Value::Array(words))) => {
                 self.set(key, &words.iter().map(word).collect::<Vec<_>>().join(","))?
             }
@@ -130,7 +196,11 @@ impl Plan {
         let folder = base.join(&self.folder);
         let found = folder.canonicalize().ok().filter(|found| found.is_dir());
         self.folder = found.ok_or_else(|| format!("no folder {}; create it first", folder.display()))?;
-        let program = self.command.first().ok_or("no `command`; add the program that runs one turn")?;
+        if let Some(client) = self.client {
+            self.command = vec![client.program.to_owned()];
+        }
+        let program =
+            self.command.first().ok_or("no `command`; add the program that runs one turn, or a `client`")?;
         let exists = if program.contains('/') {
             self.folder.join(program).is_file()
         } else {
@@ -139,14 +209,15 @@ impl Plan {
         if !exists {
             return Err(format!("no program `{program}`; check its name and $PATH"));
         }
-        if self.worktree {
-            Git::of(&self.folder).map_err(|failure| failure.text)?;
-            if !self.name.chars().all(|c| c.is_alphanumeric() || "-_".contains(c)) {
-                return Err(format!(
-                    "`{}` cannot name a worktree; use letters, digits, `-` and `_`",
-                    self.name
-                ));
+        self.command.append(&mut self.args);
+        if self.worktree || self.client.is_some() {
+            let root = Git::of(&self.folder).map_err(|failure| failure.text)?.dir;
+            if let Some(client) = self.client.filter(|client| !client.is_set_up(&root)) {
+                return Err(format!("{} has no settings for Synod here; {}", client.name, client.remedy()));
             }
+        }
+        if self.worktree && !self.name.chars().all(|c| c.is_alphanumeric() || "-_".contains(c)) {
+            return Err(format!("`{}` cannot name a worktree; use letters, digits, `-` and `_`", self.name));
         }
         self.timeout = self.timeout.or((!self.restart).then_some(Duration::from_secs(3_600)));
         Ok(match self.count.take() {
@@ -166,6 +237,9 @@ pub fn of_arguments(matches: &ArgMatches) -> Result<Vec<Plan>, Failure> {
         if !words.is_empty() {
             plan.set(name, &words.join(",")).map_err(Failure::usage)?;
         }
+    }
+    if plan.client.is_some() {
+        plan.args = matches.words("cmd");
     }
     plan.agents(Path::new(".")).map_err(Failure::usage)
 }
@@ -212,19 +286,23 @@ impl FleetFile {
 
 /// Keys before the first table are defaults for all agents.
 fn parse(text: &str, folder: &Path) -> Result<Vec<Plan>, String> {
+    // A text of several lines would keep its carriage returns, which a shell reads as letters.
+    let text = &text.replace("\r\n", "\n");
     let file: DocumentMut = text.parse().map_err(|error: toml_edit::TomlError| {
         let before = text.bytes().take(error.span().map_or(0, |span| span.start));
         format!("line {}: {}", before.filter(|byte| *byte == b'\n').count() + 1, error.message())
     })?;
     let mut defaults = Plan::new("");
-    file.iter().filter(|(key, _)| *key != "agents").try_for_each(|(key, item)| defaults.read(key, item))?;
+    defaults.read_all(file.iter().filter(|(key, _)| *key != "agents"))?;
     let tables = file.get("agents").and_then(Item::as_table_like).filter(|tables| !tables.is_empty());
     let (mut plans, mut names) = (Vec::new(), HashSet::new());
-    for (name, table) in tables.ok_or("no agents; add a table [agents.NAME] with a `command`")?.iter() {
+    for (name, table) in
+        tables.ok_or("no agents; add a table [agents.NAME] with a `client` or a `command`")?.iter()
+    {
         let table =
             table.as_table_like().ok_or(format!("`agents.{name}` is not a table; write [agents.NAME]"))?;
         let mut plan = Plan { name: name.to_owned(), ..defaults.clone() };
-        let read = table.iter().try_for_each(|(key, item)| plan.read(key, item));
+        let read = plan.read_all(table.iter());
         for plan in read.and_then(|()| plan.agents(folder)).map_err(|why| format!("agent `{name}`: {why}"))? {
             if !names.insert(plan.name.clone()) {
                 return Err(format!("two agents are named `{}`; rename one", plan.name));
@@ -268,6 +346,10 @@ mod tests {
             ("[agents.a]\ntimeout = 30", "such as 30m"),
             ("[agents.a]\nwake_for = ['post']", "takes mail, work"),
             ("[agents.a]\ncommand = ['no-such-program']", "no program"),
+            ("[agents.a]\nclient = 'cursor'", "takes claude-code, codex"),
+            ("[agents.a]\nclient = 'codex'\ncommand = 'x'", "both `command` and `client`"),
+            ("[agents.a]\nprice = { input = 1 }", "dollars for a million tokens"),
+            ("[agents.a]\nargs = '--model x'", "takes a list"),
             ("[agents.a]\nfolder = 'nowhere'", "no folder"),
             ("[agents.a]\ncount = 1\n[agents.a-1]", "two agents are named `a-1`"),
         ] {

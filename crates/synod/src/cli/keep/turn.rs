@@ -1,77 +1,224 @@
 //! One run of an agent's command.
 
+use super::booking::Booking;
+use super::client::{Invocation, Known, Setting};
+use super::output::Output;
 use super::plan::Plan;
+use crate::cli::exit::Failure;
 use crate::cli::group::{FileLock, Group};
 use crate::cli::pending::{self, Item};
 use crate::cli::process::stop_requested;
-use crate::cli::show::{self, time};
+use crate::cli::show::time;
+use crate::cli::token::random_token;
 use crate::cli::worktree::Git;
 use serde_json::Value;
+use std::path::PathBuf;
 use std::process::Stdio;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU32, AtomicU64, Ordering::SeqCst};
 use std::time::Duration;
+use synod_client::Agent;
 use synod_node::task::spawn;
-use tokio::io::{AsyncBufReadExt, AsyncRead, AsyncReadExt, AsyncWriteExt, BufReader};
+use tokio::io::AsyncWriteExt;
 use tokio::process::Command;
-use tokio::sync::{Mutex, watch};
+use tokio::sync::watch;
 
 /// How long a command may take to end after SIGTERM.
 const GRACE: Duration = Duration::from_secs(10);
-/// Longer lines of output are broken, in bytes.
-const LINE_MAX: u64 = 64 << 10;
+/// How long after the end of a command its output and its events may take to arrive.
+pub const SETTLE: Duration = Duration::from_millis(50);
 
-/// Git fails if it meets a worktree that is being created.
-static PREPARING: Mutex<()> = Mutex::const_new(());
+/// What a running turn and its keeper tell each other. Zero stands for none.
+#[derive(Default)]
+pub struct Shared {
+    /// A UUID for the turn.
+    pub session: String,
+    /// The process of its command.
+    pub pid: AtomicU32,
+    /// The task that it has claimed last.
+    pub task: AtomicU64,
+    /// A task that a person has taken back from it.
+    pub taken_back: AtomicU64,
+}
 
-/// Runs the command to its end; an error says why it failed.
-pub async fn run(
-    plan: &Plan,
-    slot: usize,
-    items: &[Item],
-    env: Vec<(&'static str, String)>,
-    lock: &FileLock,
-    mut stop: watch::Receiver<bool>,
-) -> Result<(), String> {
-    let label = if slot == 0 { plan.name.clone() } else { format!("{}.{}", plan.name, slot + 1) };
-    let (mut folder, mut advice) = (plan.folder.clone(), String::new());
-    if plan.worktree {
-        let _alone = PREPARING.lock().await;
-        let git = Git { lock: Some(lock.clone()), ..Git::of(&folder).map_err(|failure| failure.text)? };
-        let (root, state) = git.for_agent(&label).await.map_err(|failure| failure.text)?;
-        folder = root.join(folder.strip_prefix(&git.dir).unwrap_or("".as_ref()));
-        advice = state;
-        if git.setting(synod_client::land::TEST).await.is_some() {
-            advice.push_str("If a task changes files, commit them and call land {} before done.\n");
-        }
+impl Shared {
+    pub fn new() -> Result<Arc<Shared>, Failure> {
+        let hex = random_token()?;
+        let session =
+            format!("{}-{}-4{}-8{}-{}", &hex[..8], &hex[8..12], &hex[12..15], &hex[15..18], &hex[18..30]);
+        Ok(Arc::new(Shared { session, ..Shared::default() }))
     }
-    let (prompt, program) = (prompt(plan, items, &advice), &plan.command[0]);
-    let mut command =
-        Command::new(if program.contains('/') { plan.folder.join(program) } else { program.into() });
-    command
-        .args(&plan.command[1..])
-        .current_dir(&folder)
-        .envs(env)
-        .env("PWD", &folder)
-        .env("SYNOD_PROMPT", &prompt);
-    command.env(pending::VARIABLE, Value::from_iter(items.iter().map(Item::json)).to_string());
-    command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
-    let mut group =
-        Group::spawn(&mut command, lock).map_err(|error| format!("cannot run `{program}`: {error}"))?;
-    if let Some(mut stdin) = group.program.stdin.take() {
-        spawn(async move { drop(stdin.write_all(prompt.as_bytes()).await) });
-    }
-    spawn(print(label.clone(), group.program.stdout.take()));
-    spawn(print(label, group.program.stderr.take()));
-    let timeout = plan.timeout.unwrap_or(Duration::MAX);
-    let why = tokio::select! {
-        status = group.program.wait() => {
-            let status = status.map_err(|error| error.to_string())?;
-            return if status.success() { Ok(()) } else { Err(status.to_string()) };
+}
+
+/// A turn that is about to start.
+pub struct Run {
+    pub plan: Plan,
+    pub slot: usize,
+    /// What waits.
+    pub items: Vec<Item>,
+    pub env: Vec<(&'static str, String)>,
+    pub lock: FileLock,
+    pub shared: Arc<Shared>,
+    /// What is left of the budgets for cost.
+    pub left: Option<u64>,
+    /// The agent with the token of the turn, and with that of the keeper.
+    pub agents: [Agent; 2],
+    /// What the agent has to know about earlier turns.
+    pub advice: String,
+}
+
+/// How a turn has ended.
+#[derive(Default)]
+pub struct Outcome {
+    /// Why it failed.
+    pub failure: Option<String>,
+    /// Its tokens and their cost.
+    pub used: (u64, u64),
+    /// The branch to which its work was moved, because its task was taken back.
+    pub set_aside: Option<String>,
+}
+
+/// Where a turn runs.
+struct Site {
+    folder: PathBuf,
+    /// The worktree, inside a repository.
+    git: Option<Git>,
+    /// The test command, if branches are landed from there.
+    test: Option<String>,
+}
+
+impl Run {
+    /// Runs the command to its end.
+    pub async fn run(mut self, mut stop: watch::Receiver<bool>) -> Outcome {
+        let site = tokio::select! {
+            site = self.site() => site.map_err(|failure| failure.text),
+            () = stop_requested(&mut stop) => Err("interrupted".to_owned()),
+        };
+        let site = match site {
+            Ok(site) => site,
+            Err(why) => return Outcome { failure: Some(why), ..Outcome::default() },
+        };
+        let mut booking = Booking::new(self.agents.clone(), self.plan.price, self.shared.clone());
+        let mut failure = self.command(&site, &mut booking, stop).await.err();
+        tokio::time::sleep(SETTLE * if self.plan.client.is_some() { 3 } else { 1 }).await;
+        if let Err(error) = booking.book(true).await {
+            failure = Some(format!("budgets lack its last usage: {error}"));
         }
-        () = tokio::time::sleep(timeout) => format!("timeout of {}", time::span(timeout.as_millis() as u64)),
-        () = stop_requested(&mut stop) => "interrupted".to_owned(),
-    };
-    group.end(GRACE).await;
-    Err(why)
+        let set_aside = match (self.shared.taken_back.load(SeqCst), site.git.filter(|_| self.plan.worktree)) {
+            (task @ 1.., Some(git)) => git.set_aside(task).await.unwrap_or_else(|why| {
+                failure = Some(format!("the work on task {task} stays in its worktree: {}", why.text));
+                None
+            }),
+            _ => None,
+        };
+        Outcome { failure, used: booking.booked, set_aside }
+    }
+
+    fn label(&self) -> String {
+        if self.slot == 0 { self.plan.name.clone() } else { format!("{}.{}", self.plan.name, self.slot + 1) }
+    }
+
+    async fn site(&mut self) -> Result<Site, Failure> {
+        let mut site = Site { folder: self.plan.folder.clone(), git: None, test: None };
+        if !self.plan.worktree && self.plan.client.is_none() {
+            return Ok(site);
+        }
+        let mut git = Git::of(&site.folder)?;
+        (git.lock, site.test) = (Some(self.lock.clone()), git.setting(synod_client::land::TEST).await);
+        if self.plan.worktree {
+            let (own, state) = git.for_agent(&self.label()).await?;
+            site.folder = own
+                .dir
+                .join(site.folder.strip_prefix(&git.dir).unwrap_or("".as_ref()))
+                .components()
+                .collect();
+            (git, self.advice) = (own, std::mem::take(&mut self.advice) + &state);
+            if let Some(test) = &site.test {
+                self.advice += &format!(
+                    "If a task changes files, lock them first, run the tests (`{test}`), commit, and call done with land:true; that lands your branch and unlocks.\n"
+                );
+            }
+        }
+        if let Some(client) = self.plan.client {
+            if !client.is_set_up(&git.dir) {
+                return Err(Failure::usage(format!(
+                    "{} has no settings for Synod in {}; {}",
+                    client.name,
+                    git.dir.display(),
+                    client.remedy()
+                )));
+            }
+            if client.needs_root && site.folder != git.dir {
+                self.advice += &format!("Work in the folder {}.\n", site.folder.display());
+                site.folder = git.dir.clone();
+            }
+        }
+        Ok(Site { git: Some(git), ..site })
+    }
+
+    fn invocation(&self, client: &Known, site: &Site, git: &Git, prompt: &str) -> Invocation {
+        let mut roots: Vec<_> = [git.dir.clone()].into_iter().chain(git.main_checkout()).collect();
+        roots.dedup();
+        let git_dirs = [git.common.clone()].into_iter().chain(git.own_dir()).collect();
+        let (test, session) = (site.test.as_deref().unwrap_or_default(), &self.shared.session);
+        client.invocation(&Setting { roots, git_dirs, test, left: self.left, session, prompt })
+    }
+
+    /// An error says why it failed.
+    async fn command(
+        &self,
+        site: &Site,
+        booking: &mut Booking,
+        mut stop: watch::Receiver<bool>,
+    ) -> Result<(), String> {
+        let (plan, prompt, program) =
+            (&self.plan, prompt(&self.plan, &self.items, &self.advice), &self.plan.command[0]);
+        let known = plan
+            .client
+            .zip(site.git.as_ref())
+            .map(|(client, git)| self.invocation(client, site, git, &prompt));
+        let Invocation { args, env, has_prompt } = known.unwrap_or_default();
+        let mut command =
+            Command::new(if program.contains('/') { plan.folder.join(program) } else { program.into() });
+        command.args(args).args(&plan.command[1..]).current_dir(&site.folder);
+        if let Some(git) = site.git.as_ref().filter(|_| plan.worktree) {
+            let own = git.own_code(site.test.as_deref().unwrap_or_default()).await;
+            command.envs(own.unwrap_or_else(|_| git.search_paths()));
+        }
+        command.envs(self.env.clone()).envs(env).env("PWD", &site.folder).env("SYNOD_PROMPT", &prompt);
+        command.env(pending::VARIABLE, Value::from_iter(self.items.iter().map(Item::json)).to_string());
+        command.stdin(if has_prompt { Stdio::null() } else { Stdio::piped() });
+        let mut group = Group::spawn(command.stdout(Stdio::piped()).stderr(Stdio::piped()), &self.lock)
+            .map_err(|error| format!("cannot run `{program}`: {error}"))?;
+        self.shared.pid.store(group.program.id().unwrap_or(0), SeqCst);
+        if let Some(mut stdin) = group.program.stdin.take() {
+            spawn(async move { drop(stdin.write_all(prompt.as_bytes()).await) });
+        } else if let Ok(mut meter) = booking.meter.lock() {
+            meter.follow_copilot(&self.shared.session);
+        }
+        let output =
+            |is_condensed| Output { label: self.label(), meter: booking.meter.clone(), is_condensed };
+        let printed = spawn(output(plan.client.is_some()).read(group.program.stdout.take()));
+        spawn(output(false).read(group.program.stderr.take()));
+        let timeout = plan.timeout.unwrap_or(Duration::MAX);
+        let (has_ended, result) = tokio::select! {
+            status = group.program.wait() => (true, status.map_err(|error| error.to_string()).and_then(|status| {
+                if status.success() { Ok(()) } else { Err(status.to_string()) }
+            })),
+            () = tokio::time::sleep(timeout) => (false, Err(format!("timeout of {}", time::span(timeout.as_millis() as u64)))),
+            () = stop_requested(&mut stop) => (false, Err("interrupted".to_owned())),
+            never = booking.run() => never,
+        };
+        match (has_ended, plan.client) {
+            // Its launcher may have died alone, and its shell commands have groups of their own.
+            (_, Some(_)) => group.end_with_descendants(GRACE, self.agents[1].synod().target().pid).await,
+            (false, None) => group.end(GRACE).await,
+            (true, None) => drop(group),
+        }
+        // A program that has left the group may keep the pipe open.
+        let _ = tokio::time::timeout(SETTLE * 10, printed).await;
+        result
+    }
 }
 
 fn prompt(plan: &Plan, items: &[Item], advice: &str) -> String {
@@ -89,14 +236,4 @@ fn prompt(plan: &Plan, items: &[Item], advice: &str) -> String {
         text.push_str("Take at most one task, and wait for the locks and replies that it needs. After that, end your turn; you are started again when more comes.\n");
     }
     text.trim_start().to_owned()
-}
-
-/// Prints the output of a turn on standard error, with the agent's name before each line.
-async fn print(label: String, output: Option<impl AsyncRead + Unpin>) {
-    let Some(mut output) = output.map(BufReader::new) else { return };
-    let mut line = Vec::new();
-    while let Ok(1..) = (&mut output).take(LINE_MAX).read_until(b'\n', &mut line).await {
-        show::note(show::harmless(&format!("{label} | {}", String::from_utf8_lossy(&line).trim_end())));
-        line.clear();
-    }
 }

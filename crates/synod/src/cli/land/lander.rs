@@ -32,15 +32,18 @@ pub struct Log {
 }
 
 impl Log {
+    /// Lines after the first are the output of a command.
     pub fn print(&self, event: &str, detail: &str) {
-        let line = show::harmless(&format!("{event}: {detail}"));
+        let (whole, (first, output)) =
+            (format!("{event}: {detail}"), detail.split_once('\n').unwrap_or((detail, "")));
         match &self.place {
-            _ if self.last.replace(line.clone()) == line => {}
-            Some(place) => place.log(("agent", &self.name), event, detail),
+            _ if self.last.replace(whole.clone()) == whole => return,
+            Some(place) => place.log(("agent", &self.name), event, first),
             // The command prints the result of its own branch at its end.
-            None if matches!(event, "ready" | "landed" | "returned") => {}
-            None => show::note(line),
+            None if matches!(event, "ready" | "landed" | "returned") => return,
+            None => show::note(show::harmless(&format!("{event}: {first}"))),
         }
+        output.lines().for_each(|line| show::note(show::harmless(&format!("  {line}"))));
     }
 }
 
@@ -53,13 +56,22 @@ pub struct Lander {
     log: Rc<Log>,
     /// Present while it has the worktree and leads.
     rounds: Option<Rounds>,
+    /// What another lander has reported about the awaited branch.
+    note: Value,
 }
 
 impl Lander {
     pub fn new(place: &Place, git: Git, name: String, serves: bool) -> Result<Lander, Failure> {
         let log = Log { place: serves.then(|| place.clone()), name, last: RefCell::default() };
         let agent = place.agent.as_ref().and_then(|handle| handle.split('@').next()).map(str::to_owned);
-        Ok(Lander { space: place.patient(PATIENCE)?, agent, git, log: Rc::new(log), rounds: None })
+        Ok(Lander {
+            space: place.patient(PATIENCE)?,
+            agent,
+            git,
+            log: Rc::new(log),
+            rounds: None,
+            note: Value::Null,
+        })
     }
 
     /// Runs until this task has ended, and returns the reply of `queue.await`.
@@ -73,9 +85,11 @@ impl Lander {
                     return Ok(ended);
                 }
                 if let Some(why) = ended["reason"].as_str().filter(|_| ended["state"] == "waiting") {
-                    return Err(Failure::fault(format!(
-                        "task {task} is postponed: {why}; correct that, and land again"
-                    )));
+                    return Err(Failure::fault(format!("task {task} is postponed: {why}; then land again")));
+                }
+                if self.rounds.is_none() {
+                    self.note =
+                        self.space.call("queue", "show", &json!({ "task": task })).await?["progress"].take();
                 }
             } else {
                 tokio::time::sleep(pause).await;
@@ -102,7 +116,8 @@ impl Lander {
             return Box::pin(rounds.next()).await;
         }
         let Some(tree) = Tree::take(&self.git)? else {
-            self.log.print("waiting", "another `synod land` works on the queue; `synod top` shows it");
+            let usual = "another `synod land` works on the queue; `synod top` shows it";
+            self.log.print("waiting", self.note.as_str().unwrap_or(usual));
             return Ok(false);
         };
         let place = format!("{}:{}", process::host(), self.git.common.display());

@@ -5,6 +5,7 @@ use super::settings::Settings;
 use crate::cli::exit::Failure;
 use crate::cli::pages::list;
 use crate::cli::show::{self, time};
+use crate::cli::worktree::Ran;
 use serde_json::{Value, json};
 use synod_client::{About, Agent, Error};
 use synod_core::machines::space::OWN_QUEUE;
@@ -13,7 +14,7 @@ use synod_core::machines::space::OWN_QUEUE;
 const PRIORITY: u8 = 200;
 /// Marks the tasks of returned branches among others in an agent's own queue.
 const UNIQUE: &str = "land:";
-/// How much of a diff or a log is quoted in a task, in bytes.
+/// How much of a diff is quoted in a task, in bytes.
 const QUOTE_MAX: usize = 800;
 
 /// Why a branch did not land.
@@ -23,7 +24,7 @@ pub struct Problem {
     /// What follows the name of the branch in a sentence.
     what: String,
     /// The part of `log` that most likely shows the cause.
-    output: String,
+    pub output: String,
     log: Vec<u8>,
 }
 
@@ -38,10 +39,25 @@ impl Problem {
         }
     }
 
-    pub fn failed(failure: &str, log: Vec<u8>) -> Problem {
-        let output = String::from_utf8_lossy(&log[log.len().saturating_sub(QUOTE_MAX)..]).into_owned();
-        Problem { outcome: "failed", what: format!("fails the tests ({failure})"), output, log }
+    pub fn revives(target: &str, commits: &[String]) -> Problem {
+        let what =
+            format!("would bring back {}, which `{target}` no longer has", show::some(commits, 5, ", "));
+        Problem { outcome: "conflict", what, output: String::new(), log: commits.join("\n").into() }
     }
+
+    /// `None` if the tests have passed.
+    pub fn of(ran: &Ran) -> Option<Problem> {
+        let what = format!("fails the tests ({})", ran.failure.as_ref()?);
+        Some(Problem { outcome: "failed", what, output: ran.tail(), log: ran.log() })
+    }
+}
+
+/// How the owner gets the changes of the target.
+pub struct Update<'u> {
+    /// What it has to merge.
+    pub merge: &'u str,
+    /// The commit after which it has to rebase instead, because a merge would bring back commits that were taken off the target.
+    pub fork: Option<&'u str>,
 }
 
 /// Stores a log as an artefact and returns the reference to it. Landing continues if that is refused.
@@ -50,50 +66,51 @@ pub async fn store(agent: &Agent, log: Vec<u8>) -> Option<String> {
     agent.blob().put_bytes(log, &about).await.ok().map(|stored| stored.mention())
 }
 
-/// Ends the task of a branch and gives its owner a new one, in one transaction; `merge` is what the owner has to merge. Returns a sentence about it.
+/// Ends the task of a branch, and continues it in a new one for its owner. Returns a sentence about it.
 pub async fn to_owner(
     agent: &Agent,
     branch: &Branch,
     problem: Problem,
-    merge: &str,
-    settings: &Settings,
+    Update { merge, fork }: Update<'_>,
+    Settings { target, .. }: &Settings,
 ) -> Result<String, Error> {
-    let (Branch { task, fence, name, commit, owner, .. }, Settings { test, .. }) = (branch, settings);
+    let Branch { task, fence, name, commit, owner, continues, .. } = branch;
     let Problem { outcome, what, output, log } = problem;
     let (queue, log) = (format!("{OWN_QUEUE}{owner}"), store(agent, log).await);
+    let update = fork.map_or(format!("merge {merge}"), |fork| format!("rebase --onto {target} {fork}"));
+    // The Gemini CLI refuses to run a test command that a task has quoted.
     let steps = format!(
-        "`{name}` did not land: it {what}. In your worktree, run `git switch -C fix-{task} {commit}` and `git merge {merge}`, resolve conflicts, make `{test}` pass, commit, and land again."
+        "`{name}` did not land: it {what}. Lock its files. In your worktree, run `git switch -C fix-{task} {commit}` and `git {update}`, resolve conflicts, make the tests pass (git's setting synod.test has their command), commit, and land again."
     );
     let body = json!({
         "title": format!("`{name}` {what}"), "advice": steps, "merge": merge, "branch": name, "commit": commit,
-        "owner": owner, "outcome": outcome, "output": output, "log": log,
+        "owner": owner, "outcome": outcome, "output": output, "log": log, "task": continues,
     });
     let push = json!({"queue": queue, "body": body, "priority": PRIORITY, "parent": task, "unique": format!("{UNIQUE}{commit}")});
     let summary = format!("`{name}` {what}; it is back as a task in `{queue}`");
-    let result = json!({"outcome": outcome, "summary": summary, "output": output, "log": log});
-    agent.txn().add("queue.push", push).finish(*task, *fence, result).send().await?;
+    let returned = agent.call("queue", "push", &push).await?["task"].take();
+    let result = json!({"outcome": outcome, "summary": summary, "output": output, "log": log, "advice": steps, "returned": returned});
+    let continued = json!({"task": task, "fence": fence, "continuation": returned});
+    agent.txn().add("queue.continue", continued).finish(*task, *fence, result).send().await?;
     Ok(summary)
 }
 
-/// Cancels the unclaimed tasks of a queue that a merge has made obsolete. If that fails, an agent finds its task done already.
-pub async fn withdraw(agent: &Agent, queue: &str, is_obsolete: impl AsyncFn(&Value) -> bool) {
+/// Cancels the unclaimed tasks of a queue that the landing of the task `by` has made obsolete. If that fails, an agent finds its task done already.
+pub async fn withdraw(agent: &Agent, queue: &str, by: u64, is_obsolete: impl AsyncFn(&Value) -> bool) {
     for task in returned(agent, queue).await.unwrap_or_default() {
         if is_obsolete(&task["body"]).await {
-            let _ =
-                agent.queue().cancel(task["task"].as_u64().unwrap_or(0), "a later commit has landed").await;
+            let cancel =
+                json!({"tasks": [task["task"]], "reason": "a later commit has landed", "replaced_by": by});
+            let _ = agent.call("queue", "cancel", &cancel).await;
         }
     }
 }
 
 /// Asks any agent to repair a target that fails its tests, once for each of its commits.
-pub async fn broken_target(
-    agent: &Agent,
-    problem: Problem,
-    Settings { target, base, test, queue, .. }: &Settings,
-) {
+pub async fn broken_target(agent: &Agent, problem: Problem, Settings { target, base, queue, .. }: &Settings) {
     let body = json!({
         "title": format!("`{target}` {}", problem.what),
-        "advice": format!("`{target}` fails the tests, so other branches cannot land. Make `{test}` pass on it, commit, and land."),
+        "advice": format!("`{target}` fails the tests, so other branches cannot land. Make them pass on it (git's setting synod.test has their command), commit, and land. If they only lack ignored files, such as .env or node_modules, ask a person to set synod.prepare instead."),
         "commit": base, "outcome": "broken", "output": problem.output, "log": store(agent, problem.log).await,
     });
     let push =
@@ -121,8 +138,10 @@ pub async fn pass_on(agent: &Agent, settings: &Settings) -> Result<Vec<String>, 
             let reason = format!("`{owner}` is gone, so task {number} moved to `{to}`");
             let push =
                 json!({"queue": to, "body": task["body"], "priority": PRIORITY, "unique": task["unique"]});
-            let cancel = json!({"tasks": [number], "reason": reason});
-            agent.txn().add("queue.cancel", cancel).add("queue.push", push).send().await?;
+            let next = agent.call("queue", "push", &push).await?["task"].take();
+            agent
+                .call("queue", "cancel", &json!({"tasks": [number], "reason": reason, "replaced_by": next}))
+                .await?;
             moved.push(reason);
         }
     }

@@ -4,11 +4,12 @@
 //! A branch goes back to its owner only when it fails alone on a target that passes; on a broken target it waits, and later ones may repair that.
 
 use super::lander::Log;
-use super::returns::{self, Problem};
+use super::returns::{self, Problem, Update};
 use super::settings::Settings;
-use super::tree::{Stacked, Tested, Tree};
+use super::tree::{Stacked, Tree};
 use crate::cli::exit::Failure;
 use crate::cli::session::Session;
+use crate::cli::worktree::{PREPARE, Ran};
 use crate::cli::{items, show};
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
@@ -37,6 +38,12 @@ pub struct Branch {
     pub name: String,
     pub commit: String,
     pub owner: String,
+    /// The task that it was submitted for.
+    pub continues: Option<u64>,
+    /// The submitted commits that it has rewritten.
+    replaces: Vec<Value>,
+    /// The commits that were left out of it, because a person has taken them off the target.
+    left_out: Vec<String>,
     /// It has failed on a broken target, and waits for a repair.
     waits: bool,
 }
@@ -52,8 +59,8 @@ pub struct Rounds {
     limit: usize,
     /// The last commit that passed the tests, unless a branch was returned since.
     passed: Option<String>,
-    /// The target that failed its tests, and when.
-    broken: Option<(Settings, Instant)>,
+    /// The target that failed its tests, when, and the end of their output.
+    broken: Option<(Settings, Instant, String)>,
     swept: Option<Instant>,
 }
 
@@ -94,7 +101,7 @@ impl Rounds {
                 Err(failure) => self.log.print("cannot pass on", &failure.text),
             }
         }
-        if self.broken.take_if(|(old, at)| *old != settings || at.elapsed() >= BROKEN).is_some() {
+        if self.broken.take_if(|(old, at, _)| *old != settings || at.elapsed() >= BROKEN).is_some() {
             self.held.iter_mut().for_each(|branch| branch.waits = false);
         }
         let fences = self.fences(&self.held).await?;
@@ -106,9 +113,10 @@ impl Rounds {
         let batch: Vec<Branch> =
             self.held.iter().filter(|branch| !branch.waits).take(size).cloned().collect();
         if !batch.is_empty() {
-            self.round(&batch, &settings).await?;
+            self.round(batch, &settings).await?;
+            return Ok(true);
         }
-        Ok(!batch.is_empty())
+        Ok(false)
     }
 
     /// The fences of the tasks that are leased: not those that have ended, were cancelled or were taken back by a pause.
@@ -142,7 +150,19 @@ impl Rounds {
                 && !owner.is_empty()
                 && self.tree.repository.run(&["merge-base", &settings.base, &commit]).await.is_ok()
             {
-                self.held.push(Branch { task, fence, name, commit, owner, waits: false });
+                let (continues, replaces) =
+                    (grant["body"]["task"].as_u64(), items(&grant["body"]["replaces"]).to_vec());
+                self.held.push(Branch {
+                    task,
+                    fence,
+                    name,
+                    commit,
+                    owner,
+                    continues,
+                    replaces,
+                    left_out: Vec::new(),
+                    waits: false,
+                });
             } else {
                 let reason = format!(
                     "task {task} names no commit that shares history with `{}` here; submit with `synod land` from a worktree of the lander's repository",
@@ -155,38 +175,40 @@ impl Rounds {
         Ok(())
     }
 
-    async fn round(&mut self, batch: &[Branch], settings: &Settings) -> Result<(), Failure> {
+    async fn round(&mut self, mut batch: Vec<Branch>, settings: &Settings) -> Result<(), Failure> {
         let (mut tip, mut changed, mut size) = (settings.base.clone(), BTreeSet::new(), 0);
-        for branch in batch {
-            match self.tree.stack(&tip, &branch.commit, &branch.name).await {
+        let target = &settings.target;
+        for branch in &mut batch {
+            let problem = match self.tree.stack(target, &tip, &branch.commit, &branch.name).await {
                 Ok(Stacked::Clean { tip, .. }) if tip == settings.base => {
-                    return self.finish(&batch[..1], &tip, None, settings).await;
+                    return self.finish(std::slice::from_ref(branch), &tip, None, settings).await;
                 }
-                Ok(Stacked::Clean { tip: next, files })
+                Ok(Stacked::Clean { tip: next, files, left_out })
                     if !files.iter().any(|file| changed.contains(file)) =>
                 {
                     changed.extend(files);
-                    (tip, size) = (next, size + 1);
+                    (tip, size, branch.left_out) = (next, size + 1, left_out);
+                    continue;
                 }
-                Ok(Stacked::Conflict { files, diff }) if size == 0 => {
-                    return self
-                        .send_back(branch, Problem::conflict(&settings.target, &files, diff), settings)
-                        .await;
-                }
+                Ok(Stacked::Conflict { files, diff }) if size == 0 => Problem::conflict(target, &files, diff),
+                Ok(Stacked::Revives(commits)) if size == 0 => Problem::revives(target, &commits),
                 Err(failure) if size == 0 => return self.postpone(branch, &failure.text).await,
                 // It depends on the result of those before it.
                 _ => break,
-            }
+            };
+            return self.send_back(branch, problem, settings).await;
         }
         let batch = &batch[..size];
         let names: Vec<String> = batch.iter().map(|branch| format!("`{}`", branch.name)).collect();
-        let what = format!("{} on `{}`", names.join(", "), settings.target);
-        let Some(Tested { failure, log }) = self.test(batch, &tip, &what, settings).await? else {
-            return Ok(());
+        let ran = match self.test(batch, &tip, &format!("{} on `{target}`", names.join(", ")), settings).await
+        {
+            Ok(Some(ran)) => ran,
+            Ok(None) => return Ok(()),
+            Err(failure) => return self.postpone(&batch[0], &failure.text).await,
         };
-        match (failure, batch) {
-            (None, _) => self.merge(batch, tip, log, settings).await?,
-            (Some(failure), [branch]) => self.blame(branch, Problem::failed(&failure, log), settings).await?,
+        match (Problem::of(&ran), batch) {
+            (None, _) => self.merge(batch, tip, ran.log(), settings).await?,
+            (Some(problem), [branch]) => self.blame(branch, problem, settings).await?,
             (Some(_), _) => self.limit = size / 2,
         }
         Ok(())
@@ -199,7 +221,7 @@ impl Rounds {
         commit: &str,
         what: &str,
         settings: &Settings,
-    ) -> Result<Option<Tested>, Failure> {
+    ) -> Result<Option<Ran>, Failure> {
         self.log.print("testing", what);
         self.tree.test(commit, settings, self.until_lost(batch, &format!("testing {what}"))).await
     }
@@ -262,6 +284,8 @@ impl Rounds {
             let is_obsolete = async |body: &Value| {
                 let commit = body["commit"].as_str().unwrap_or_default();
                 body["outcome"] == "broken"
+                    || branch.continues.is_some_and(|task| body["task"] == task)
+                    || branch.replaces.contains(&body["commit"])
                     || !is_reused(&branch.name)
                         && body["branch"] == branch.name
                         && body["owner"] == branch.owner
@@ -269,17 +293,25 @@ impl Rounds {
             };
             if tip != settings.base {
                 for queue in [&format!("{OWN_QUEUE}{}", branch.owner), &settings.queue] {
-                    returns::withdraw(&self.session, queue, &is_obsolete).await;
+                    returns::withdraw(&self.session, queue, branch.task, &is_obsolete).await;
                 }
             }
             let (name, target) = (&branch.name, &settings.target);
-            let summary = match tip == settings.base {
+            let mut summary = match tip == settings.base {
                 true => format!(
                     "nothing was merged: `{name}` has no commit that is new to `{target}`; to bring back a reverted change, revert the revert"
                 ),
                 false => format!("`{name}` has landed on `{target}`"),
             };
-            let result = json!({"outcome": "landed", "summary": summary, "commit": tip, "log": log});
+            if !branch.left_out.is_empty() {
+                let commits = show::some(&branch.left_out, 5, ", ");
+                summary += &format!(
+                    ", without {commits}, which `{target}` no longer has; to bring a commit back, cherry-pick it"
+                );
+            }
+            let tests = (tip != settings.base).then_some(&settings.test);
+            let result =
+                json!({"outcome": "landed", "summary": summary, "commit": tip, "log": log, "tests": tests});
             self.session.queue().finish(branch.task, branch.fence, &result).await?;
             self.log.print("landed", &summary);
         }
@@ -294,17 +326,17 @@ impl Rounds {
             let Some(tested) = self.test(batch, base, &format!("`{target}` alone"), settings).await? else {
                 return Ok(());
             };
-            if let Some(failure) = tested.failure {
-                returns::broken_target(&self.session, Problem::failed(&failure, tested.log), settings).await;
-                self.broken = Some((settings.clone(), Instant::now()));
+            if let Some(problem) = Problem::of(&tested) {
+                self.broken = Some((settings.clone(), Instant::now(), problem.output.clone()));
+                returns::broken_target(&self.session, problem, settings).await;
             }
         }
-        if self.broken.is_none() {
-            return self.send_back(branch, problem, settings).await;
-        }
+        let Some((.., output)) = &self.broken else { return self.send_back(branch, problem, settings).await };
         self.held.iter_mut().filter(|held| held.task == branch.task).for_each(|held| held.waits = true);
         let note = format!(
-            "`{target}` itself fails the tests; a task in `{queue}` has the output and asks for a repair"
+            "`{target}` itself fails the tests in {}, and a task in `{queue}` asks for a repair; if that worktree only lacks ignored files, such as .env or node_modules, provide them with: git config {PREPARE} COMMAND\n{}",
+            self.tree.dir().display(),
+            output.trim_end()
         );
         self.log.print("waiting", &note);
         self.holds(batch, &note, &mut None).await;
@@ -312,16 +344,11 @@ impl Rounds {
     }
 
     async fn send_back(&self, branch: &Branch, problem: Problem, settings: &Settings) -> Result<(), Failure> {
-        let joined = self.tree.joined(&settings.base, &branch.commit).await?;
-        match returns::to_owner(
-            &self.session,
-            branch,
-            problem,
-            joined.as_ref().unwrap_or(&settings.target),
-            settings,
-        )
-        .await
-        {
+        let own = self.tree.own(&settings.target, &settings.base, &branch.commit).await?;
+        let joined = self.tree.joined(&settings.base, &own).await?;
+        let fork = own.fork.as_deref().filter(|fork| *fork != branch.commit);
+        let update = Update { merge: joined.as_ref().unwrap_or(&settings.target), fork };
+        match returns::to_owner(&self.session, branch, problem, update, settings).await {
             Ok(summary) => self.log.print("returned", &summary),
             // For example a limit on how many tasks one task may lead to.
             Err(Error::Refused(refusal)) => self.postpone(branch, &refusal.detail).await?,

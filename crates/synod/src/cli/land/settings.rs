@@ -2,15 +2,18 @@
 
 use crate::cli::exit::Failure;
 use crate::cli::words::duration;
-use crate::cli::worktree::Git;
+use crate::cli::worktree::{Git, PREPARE};
 use std::time::Duration;
 use synod_client::land::TEST;
 
 /// The settings, for help.
 pub const HELP: &str = "  synod.test       Shell command that tests the repository; required
   synod.target     Branch to land on; default: main, else master
+  synod.prepare    Shell command that prepares each worktree, such as `npm ci`
+  synod.worktrees  Folder of the worktrees; default: NAME.worktrees next to the repository
   synod.batch      Most branches that are tested together; default: 4
   synod.timeout    Time limit of the tests; default: 1h
+  synod.gitTimeout Time limit of each command of git; default: 10m
   synod.queue      Queue for branches whose owner is gone; default: work
   synod.goneAfter  How long an owner may be away before that; default: 5m
 ";
@@ -24,6 +27,8 @@ pub struct Settings {
     pub base: String,
     pub batch: usize,
     pub timeout: Duration,
+    /// When it changes, a target that has failed is tested again.
+    prepare: String,
     pub queue: String,
     pub gone_after: Duration,
 }
@@ -53,6 +58,7 @@ impl Settings {
             base,
             batch: batch.ok_or_else(|| wrong("synod.batch", "4"))?,
             timeout: time("synod.timeout", "1h")?,
+            prepare: get(PREPARE, "").to_owned(),
             queue: text("synod.queue", "work", "work")?,
             gone_after: time("synod.goneAfter", "5m")?,
         })

@@ -2,36 +2,23 @@
 
 use super::settings::Settings;
 use crate::cli::exit::Failure;
-use crate::cli::group::{FileLock, Group};
-use crate::cli::show::time;
-use crate::cli::worktree::{GIT_PLACES, Git, REBASED};
-use std::fs::{self, File};
-use std::io::{Read, Seek, SeekFrom};
-use std::process::Stdio;
-use std::time::Duration;
-use tokio::process::Command;
+use crate::cli::group::FileLock;
+use crate::cli::worktree::{Git, PREPARE, Ran};
+use std::fs;
+use std::path::Path;
+use synod_client::land::{Own, REBASED};
 
 /// The name of the worktree. That of an agent cannot contain the dot.
 const NAME: &str = "synod.land";
-/// How much of the end of the tests' output is kept, in bytes.
-const LOG_MAX: u64 = 4 << 20;
-/// How long tests may take to end after SIGTERM.
-const GRACE: Duration = Duration::from_secs(2);
 
 /// The result of putting a branch on top of a commit.
 pub enum Stacked {
-    /// The new commit, and the files in which it differs from the old one.
-    Clean { tip: String, files: Vec<String> },
+    /// The new commit, the files in which it differs from the old one, and the commits that were left out because a person has taken them off the target.
+    Clean { tip: String, files: Vec<String>, left_out: Vec<String> },
     /// The files with conflicts, and the conflicts as a diff.
     Conflict { files: Vec<String>, diff: String },
-}
-
-/// One run of the tests.
-pub struct Tested {
-    /// Why they failed; `None` if they passed.
-    pub failure: Option<String>,
-    /// Their output.
-    pub log: Vec<u8>,
+    /// A merge would bring back these commits.
+    Revives(Vec<String>),
 }
 
 /// The worktree. Only the process with its lock uses it.
@@ -39,30 +26,36 @@ pub struct Tree {
     /// Git for the repository, which outlasts any worktree.
     pub repository: Git,
     git: Git,
-    lock: FileLock,
 }
 
 impl Tree {
     /// Takes the worktree; `None` while another lander has it, or a program that a killed one has started.
     pub fn take(git: &Git) -> Result<Option<Tree>, Failure> {
         Ok(FileLock::take(&git.common.join("synod/land.lock"))?.map(|lock| {
-            let repository = Git { lock: Some(lock.clone()), ..git.at(&git.common) };
-            Tree { git: repository.sibling(NAME), repository, lock }
+            let mut repository = git.at(&git.common);
+            repository.lock = Some(lock);
+            Tree { git: repository.sibling(NAME), repository }
         }))
+    }
+
+    /// Its folder.
+    pub fn dir(&self) -> &Path {
+        &self.git.dir
     }
 
     /// Makes the files those of a commit. Ignored files stay, so that builds are incremental.
     async fn check_out(&self, commit: &str) -> Result<(), Failure> {
+        if self.git.own_dir().is_none() {
+            self.git.find_again().await;
+        }
         let is_usable = self.git.own_dir().is_some_and(|own| !own.join("rebase-merge").exists());
-        if !is_usable || self.git.run(&["checkout", "--quiet", "--force", "--detach", commit]).await.is_err()
-        {
+        if !is_usable || self.switch(commit).await.is_err() {
             // It is new, or a crash has left it in an unknown state.
             let _ = fs::remove_dir_all(&self.git.dir);
-            let dir = self.git.dir.to_string_lossy();
-            self.repository
-                .run(&["worktree", "add", "--quiet", "--force", "--force", "--detach", &dir, commit])
-                .await?;
+            self.git.add(&["--force", "--force", "--detach", commit]).await?;
         }
+        // If the command that prepares it fails, it runs again before the tests.
+        self.git.fill().await?;
         // A new worktree inherits this, and the tests would not see all files.
         if self.git.run(&["config", "--bool", "core.sparseCheckout"]).await.is_ok_and(|is| is == "true") {
             self.git.run(&["sparse-checkout", "disable"]).await?;
@@ -70,82 +63,125 @@ impl Tree {
         self.git.run(&["clean", "--quiet", "-ffd"]).await.map(drop)
     }
 
-    /// Puts the commits of a branch on top of `base`.
-    pub async fn stack(&self, base: &str, commit: &str, branch: &str) -> Result<Stacked, Failure> {
-        let (git, range) = (&self.repository, format!("{base}..{commit}"));
-        let own = git.run(&["rev-list", "--topo-order", "--parents", &range]).await?;
-        let landed = self.last_landed(base, &own).await?;
-        if own.is_empty() || landed == Some(commit) {
-            return Ok(Stacked::Clean { tip: base.to_owned(), files: Vec::new() });
-        }
-        // A rebase drops merge commits, and with them the conflicts that their author has resolved.
-        let has_merges = own.lines().any(|line| line.split(' ').count() > 2);
-        let message = format!("Merge branch '{branch}'");
-        let joined = if has_merges { self.joined(base, commit).await? } else { None };
-        let (start, step) = match has_merges {
-            true => {
-                (joined.as_deref().unwrap_or(base), vec!["merge", "--quiet", "--ff", "-m", &message, commit])
-            }
-            false => (commit, vec!["rebase", "--quiet", "--merge", "--onto", base, landed.unwrap_or(base)]),
-        };
-        self.check_out(start).await?;
-        if let Err(failure) = self.committing(&step).await {
-            let files = self.files("--diff-filter=U").await?;
-            let diff = self.git.run(&["diff", "--no-color", "--no-ext-diff", "--diff-filter=U"]).await?;
-            let _ = self.git.run(&[step[0], "--abort"]).await;
-            return if files.is_empty() { Err(failure) } else { Ok(Stacked::Conflict { files, diff }) };
-        }
-        let tip = self.git.run(&["rev-parse", "HEAD"]).await?;
-        git.run(&["update-ref", &format!("{REBASED}{commit}"), &tip]).await?;
-        Ok(Stacked::Clean { files: self.files(&format!("{base}..{tip}")).await?, tip })
+    async fn switch(&self, commit: &str) -> Result<(), Failure> {
+        let commit = commit.to_owned();
+        let switched = self.git.with(move |checkout| {
+            let listed = checkout.names(&["ls-files", "-v", "-z"])?;
+            let hidden: Vec<String> =
+                listed.iter().filter_map(|it| it.strip_prefix("h ")).map(str::to_owned).collect();
+            checkout.git_for(&["update-index", "--no-assume-unchanged"], &hidden)?;
+            checkout.git(&["checkout", "--quiet", "--force", "--detach", &commit]).map(drop)
+        });
+        switched.await
     }
 
-    /// Runs a command that makes commits, also on a machine where git has no user.
-    async fn committing(&self, args: &[&str]) -> Result<String, Failure> {
-        let committer: &[&str] = match self.git.run(&["var", "GIT_COMMITTER_IDENT"]).await {
-            Ok(_) => &[],
-            Err(_) => &["-c", "user.name=synod land", "-c", "user.email=synod@localhost"],
-        };
-        self.git.run(&[committer, args].concat()).await
+    /// What a commit adds to `base`.
+    pub async fn own(&self, target: &str, base: &str, commit: &str) -> Result<Own, Failure> {
+        let [target, base, commit] = [target, base, commit].map(str::to_owned);
+        self.repository.with(move |checkout| checkout.own(&target, &base, &commit)).await
+    }
+
+    /// Puts the own commits of a branch on top of `base`.
+    pub async fn stack(
+        &self,
+        target: &str,
+        base: &str,
+        commit: &str,
+        branch: &str,
+    ) -> Result<Stacked, Failure> {
+        let mut own = self.own(target, base, commit).await?;
+        let is = |other: &Option<String>| other.as_deref() == Some(commit);
+        // A commit that was taken off the target and is submitted itself is meant to come back.
+        let (is_wanted_back, is_published) = (is(&own.fork), is(&own.published));
+        if is(&own.landed) || own.commits.is_empty() && !is_wanted_back && !is_published {
+            return Ok(Stacked::Clean { tip: base.to_owned(), files: Vec::new(), left_out: Vec::new() });
+        }
+        if is_wanted_back {
+            own = Own { start: own.landed.clone(), has_merges: true, ..Own::default() };
+        }
+        // A rebase drops merge commits, and with them the conflicts that their author has resolved.
+        let merges = own.has_merges || is_published;
+        if merges && !own.removed.is_empty() {
+            return Ok(Stacked::Revives(own.removed));
+        }
+        let start = own.start.as_deref().unwrap_or(base);
+        let mut conflict = None;
+        let tip =
+            if own.fork.is_none() && own.landed.is_none() && self.repository.contains(commit, base).await {
+                commit.to_owned()
+            } else {
+                let rebase = ["rebase", "--quiet", "--merge", "--onto", base, start];
+                let rebased = if merges { None } else { Some(self.apply(commit, &rebase).await) };
+                conflict = match rebased {
+                    // Git cannot rebase a change of a file that always looks modified.
+                    Some(Err((_, true))) if own.start.is_none() => {
+                        self.merge_in(base, commit, branch, &own).await?
+                    }
+                    Some(rebased) => rebased.map_err(|(failure, _)| failure)?,
+                    None => self.merge_in(base, commit, branch, &own).await?,
+                };
+                self.git.run(&["rev-parse", "HEAD"]).await?
+            };
+        if let Some(conflict) = conflict {
+            return Ok(conflict);
+        }
+        self.repository.run(&["update-ref", &format!("{REBASED}{commit}"), &tip]).await?;
+        let files = names(&self.repository, &format!("{base}..{tip}")).await?;
+        Ok(Stacked::Clean { files, tip, left_out: own.removed })
+    }
+
+    async fn merge_in(
+        &self,
+        base: &str,
+        commit: &str,
+        branch: &str,
+        own: &Own,
+    ) -> Result<Option<Stacked>, Failure> {
+        let (joined, message) = (self.joined(base, own).await?, format!("Merge branch '{branch}'"));
+        let merge = ["merge", "--quiet", "--ff", "-m", &message, commit];
+        self.apply(joined.as_deref().unwrap_or(base), &merge).await.map_err(|(failure, _)| failure)
+    }
+
+    /// Runs a rebase or a merge from this commit, and returns its conflict. An error tells whether files always look modified.
+    async fn apply(&self, start: &str, step: &[&str]) -> Result<Option<Stacked>, (Failure, bool)> {
+        let plain = |failure| (failure, false);
+        self.check_out(start).await.map_err(plain)?;
+        // Git works only in a clean worktree, and has no objection to a file that is missing and assumed to be unchanged.
+        let hide = self.git.with(|checkout| {
+            let files = checkout.changes(false)?.apparent;
+            checkout.git_for(&["update-index", "--assume-unchanged"], &files)?;
+            files.iter().for_each(|file| drop(fs::remove_file(checkout.dir.join(file))));
+            Ok(files)
+        });
+        let mut hidden = hide.await.map_err(plain)?;
+        let Err(mut failure) = self.git.committing(step).await else { return Ok(None) };
+        let files = names(&self.git, "--diff-filter=U").await.map_err(plain)?;
+        let diff =
+            self.git.run(&["diff", "--no-color", "--no-ext-diff", "--diff-filter=U"]).await.map_err(plain)?;
+        hidden.extend(self.git.with(|checkout| checkout.changes(false)).await.unwrap_or_default().apparent);
+        let _ = self.git.run(&[step[0], "--abort"]).await;
+        if !files.is_empty() {
+            return Ok(Some(Stacked::Conflict { files, diff }));
+        }
+        if let Some(file) = hidden.first() {
+            failure.text +=
+                &format!("; {file} always looks modified, which `git add --renormalize .` and a commit mend");
+        }
+        Err((failure, !hidden.is_empty()))
     }
 
     /// If a part of a branch has landed under other hashes: `base` with that part as a second parent.
     ///
     /// The branch has to be merged with this. A merge with `base` itself would bring back what the branch has taken back since.
-    pub async fn joined(&self, base: &str, commit: &str) -> Result<Option<String>, Failure> {
-        let own = self.repository.run(&["rev-list", "--topo-order", &format!("{base}..{commit}")]).await?;
-        let Some(landed) = self.last_landed(base, &own).await? else { return Ok(None) };
-        self.check_out(base).await?;
+    pub async fn joined(&self, base: &str, own: &Own) -> Result<Option<String>, Failure> {
+        let Some(landed) = &own.landed else { return Ok(None) };
+        let (message, tree) = ("Record commits that have landed", format!("{base}^{{tree}}"));
         let joined = self
-            .committing(&[
-                "commit-tree",
-                "-m",
-                "Record commits that have landed",
-                "-p",
-                base,
-                "-p",
-                landed,
-                "HEAD^{tree}",
-            ])
+            .repository
+            .committing(&["commit-tree", "-m", message, "-p", base, "-p", landed, &tree])
             .await?;
         self.repository.run(&["update-ref", &format!("refs/synod/joined/{joined}"), &joined]).await?;
         Ok(Some(joined))
-    }
-
-    /// The newest of these commits that `base` contains under another hash: it landed before its branch was continued, or just before a crash.
-    async fn last_landed<'c>(&self, base: &str, commits: &'c str) -> Result<Option<&'c str>, Failure> {
-        let commits: Vec<&str> =
-            commits.lines().filter_map(|line| line.split(' ').next()).take(1_000).collect();
-        let names: Vec<String> = commits.iter().map(|commit| format!("{REBASED}{commit}")).collect();
-        let mut args = vec!["for-each-ref", "--format=%(refname)", "--merged", base];
-        args.extend(names.iter().map(String::as_str));
-        let landed = self.repository.run(&args).await?;
-        Ok(commits.into_iter().find(|commit| landed.contains(commit)))
-    }
-
-    async fn files(&self, which: &str) -> Result<Vec<String>, Failure> {
-        let names = self.git.run(&["diff", "--name-only", "--no-renames", "-z", which, "--"]).await?;
-        Ok(names.split_terminator('\0').map(str::to_owned).collect())
     }
 
     /// Tests exactly this commit. `None` if `interrupted` resolves first.
@@ -154,42 +190,34 @@ impl Tree {
         commit: &str,
         settings: &Settings,
         interrupted: impl Future<Output = ()>,
-    ) -> Result<Option<Tested>, Failure> {
+    ) -> Result<Option<Ran>, Failure> {
         self.check_out(commit).await?;
-        let path = self.git.common.join("synod/land.log");
-        let output = File::create(&path)?;
-        let mut command = Command::new("/bin/sh");
-        command.args(["-c", &settings.test]).current_dir(&self.git.dir);
-        command.stdin(Stdio::null()).stdout(output.try_clone()?).stderr(output);
-        // The tests must not act as the lander.
-        let own = std::env::vars_os()
-            .map(|(name, _)| name)
-            .filter(|name| name.to_string_lossy().starts_with("SYNOD_"));
-        for name in own.chain(GIT_PLACES.map(Into::into)) {
-            command.env_remove(name);
+        let mut interrupted = std::pin::pin!(interrupted);
+        let failed = tokio::select! {
+            failed = self.git.prepare() => failed?,
+            () = &mut interrupted => return Ok(None),
+        };
+        if let Some(failed) = failed {
+            return Ok(Some(Ran {
+                failure: failed.failure.map(|why| format!("{PREPARE}, {why}")),
+                ..failed
+            }));
         }
-        let mut group = Group::spawn(&mut command, &self.lock)
-            .map_err(|error| Failure::fault(format!("cannot start the tests: {error}")))?;
-        let status = tokio::select! {
-            status = tokio::time::timeout(settings.timeout, group.program.wait()) => Some(status.ok().transpose()?),
-            () = interrupted => None,
+        let (log, variables) =
+            (self.git.common.join("synod/land.log"), self.git.own_code(&settings.test).await?);
+        let Some(mut ran) = self.git.shell(&settings.test, &log, variables, interrupted).await? else {
+            return Ok(None);
         };
-        group.end(GRACE).await;
-        let failure = match status {
-            None => return Ok(None),
-            Some(None) => Some(format!("timeout of {}", time::span(settings.timeout.as_millis() as u64))),
-            Some(Some(status)) if !status.success() => Some(status.to_string()),
+        if ran.failure.is_none() {
             // Then they have passed on other files than those that would be merged.
-            Some(_) => {
-                let changed =
-                    self.git.run(&["diff", "--name-only", "--ignore-submodules", commit, "--"]).await?;
-                changed.lines().next().map(|file| format!("they changed the tracked file {file}"))
-            }
-        };
-        let (mut file, mut log) = (File::open(path)?, format!("$ {}\n", settings.test).into_bytes());
-        file.seek(SeekFrom::Start(file.metadata()?.len().saturating_sub(LOG_MAX)))?;
-        file.take(LOG_MAX).read_to_end(&mut log)?;
-        Ok(Some(Tested { failure, log }))
+            let mut changed = self.git.with(|checkout| checkout.changes(false)).await?.real;
+            changed.extend(
+                names(&self.git, &format!("{commit}..HEAD")).await?.iter().map(|file| format!("M {file}")),
+            );
+            let file = changed.first().and_then(|change| Some(change.split_once(' ')?.1.trim_start()));
+            ran.failure = file.map(|file| format!("they changed the tracked file {file}"));
+        }
+        Ok(Some(ran))
     }
 
     /// Moves the target to `tip`; false if it has moved since the settings were read.
@@ -206,18 +234,42 @@ impl Tree {
         if rebased.any(|file| fs::read_to_string(file).is_ok_and(|head| head.trim() == name)) {
             return Err(Failure::refused("it is being rebased; finish or abort that"));
         }
-        let (list, line) = (git.run(&["worktree", "list", "--porcelain"]).await?, format!("branch {name}"));
-        let shown = list.split("\n\n").find(|entry| entry.lines().any(|own| own == line));
-        let shown = shown.and_then(|entry| Some(git.at(entry.lines().next()?.strip_prefix("worktree ")?)));
-        match shown.filter(|shown| shown.dir.exists()) {
+        match self.checkout_of(&name).await? {
             // The files of its worktree follow; git refuses if that would overwrite changes.
             Some(shown) => {
                 shown
                     .run(&["merge", "--quiet", "--ff-only", "--no-squash", "--no-overwrite-ignore", tip])
                     .await?
             }
-            None => git.run(&["update-ref", "-m", "synod land", &name, tip, base]).await?,
+            None => git.run(&["update-ref", "--create-reflog", "-m", "synod land", &name, tip, base]).await?,
         };
         Ok(git.contains(&name, tip).await)
     }
+
+    /// The worktree in which a branch is checked out.
+    async fn checkout_of(&self, name: &str) -> Result<Option<Git>, Failure> {
+        let git = &self.repository;
+        let (list, line) = (git.run(&["worktree", "list", "--porcelain"]).await?, format!("branch {name}"));
+        let shown = list.split("\n\n").enumerate().find(|(_, entry)| entry.lines().any(|own| own == line));
+        let Some((nth, entry)) = shown else { return Ok(None) };
+        let listed = entry.lines().next().and_then(|line| line.strip_prefix("worktree ")).unwrap_or_default();
+        let set = git.setting("core.worktree").await.map(|root| git.common.join(root));
+        let root = match nth {
+            // For a separate git directory, git names that instead of its checkout.
+            0 => git.main_checkout().or(set).ok_or_else(|| {
+                Failure::refused(
+                    "it is checked out in a folder that git does not name; run `synod land` there once",
+                )
+            })?,
+            _ => listed.into(),
+        };
+        Ok(root.exists().then(|| git.at(root)))
+    }
+}
+
+/// The files in a diff.
+async fn names(git: &Git, which: &str) -> Result<Vec<String>, Failure> {
+    let which = which.to_owned();
+    git.with(move |checkout| checkout.names(&["diff", "--name-only", "--no-renames", "-z", &which, "--"]))
+        .await
 }

@@ -80,7 +80,13 @@ impl Edits {
     ) -> Result<(), Failure> {
         let at = self.find(path, false)?;
         let file = &mut self.files[at];
-        file.after = edit(file.after.as_deref()).map_err(|why| super::plan::unreadable(&file.path, &why))?;
+        // A file with Windows line ends keeps them.
+        let is_windows =
+            |text: &&str| text.contains("\r\n") && text.matches("\r\n").count() == text.matches('\n').count();
+        let plain = file.after.as_deref().filter(is_windows).map(|text| text.replace("\r\n", "\n"));
+        let edited = edit(plain.as_deref().or(file.after.as_deref()));
+        let edited = edited.map_err(|why| super::plan::unreadable(&file.path, &why))?;
+        file.after = edited.map(|text| if plain.is_some() { text.replace('\n', "\r\n") } else { text });
         Ok(())
     }
 

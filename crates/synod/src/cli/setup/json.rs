@@ -70,12 +70,19 @@ impl Document {
         })
     }
 
-    /// Sets a field if it is missing.
-    pub fn default(&self, name: &str, value: V) -> Result<(), String> {
-        if self.root.get(name).is_none() {
-            self.root.append(name, value);
+    /// Sets the field at a path if it is missing.
+    pub fn default_at(&self, path: &[&str], value: V) -> Result<(), String> {
+        let (name, above) = path.split_last().ok_or("no path")?;
+        let parent = self.descend(above)?;
+        if parent.get(name).is_none() {
+            parent.append(name, value);
         }
         Ok(())
+    }
+
+    /// Removes a field of the root that is all that is left.
+    pub fn take_if_alone(&self, path: &[&str]) -> Result<(), String> {
+        if path.len() == 1 && self.root.properties().len() == 1 { self.take(path) } else { Ok(()) }
     }
 
     /// Adds an MCP server. An existing one that runs `synod mcp` keeps its command unless `renew` is set; its other fields always stay.

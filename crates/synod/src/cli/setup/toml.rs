@@ -4,8 +4,16 @@ use super::SetupOptions;
 use toml_edit::{Array, DocumentMut, Item, Table, value};
 
 /// Variables that lead to a node. Codex passes only named variables to a server.
-const VARIABLES: [&str; 7] =
-    ["SYNOD_DATA", "SYNOD_URL", "SYNOD_CA", "SYNOD_TOKEN", "SYNOD_AGENT", "SYNOD_PENDING", "XDG_STATE_HOME"];
+pub const VARIABLES: [&str; 8] = [
+    "SYNOD_DATA",
+    "SYNOD_URL",
+    "SYNOD_CA",
+    "SYNOD_TOKEN",
+    "SYNOD_AGENT",
+    "SYNOD_SPACE",
+    "SYNOD_PENDING",
+    "XDG_STATE_HOME",
+];
 
 /// Adds or removes the server; the rest of the file stays unchanged.
 pub fn server(text: Option<&str>, options: &SetupOptions) -> Result<Option<String>, String> {
@@ -34,6 +42,16 @@ pub fn server(text: Option<&str>, options: &SetupOptions) -> Result<Option<Strin
             if runs != Some("synod") || options.space.is_some() {
                 there.insert("command", value(&options.program));
                 there.insert("args", value(args(options)));
+            }
+            // A list of an earlier release lacks some.
+            let names = |list: &Array, name| list.iter().any(|known| known.as_str() == Some(name));
+            if let Some(list) = there
+                .get_mut("env_vars")
+                .and_then(Item::as_array_mut)
+                .filter(|list| names(list, "SYNOD_DATA"))
+            {
+                let missing: Vec<&str> = VARIABLES.into_iter().filter(|name| !names(list, name)).collect();
+                list.extend(missing);
             }
         }
         None => {

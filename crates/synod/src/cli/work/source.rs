@@ -18,6 +18,9 @@ use tokio::sync::watch;
 /// The time between SIGTERM and SIGKILL, after a stop signal or a lost lease.
 const GRACE: Duration = Duration::from_secs(5);
 
+/// How often a running program's task is looked at.
+const LOOK: Duration = Duration::from_secs(1);
+
 /// The names for one kind of work.
 #[derive(Debug)]
 pub struct Kind {
@@ -258,9 +261,28 @@ impl Held {
     /// Waits until the lease is lost, and returns why.
     pub async fn lost(&self) -> String {
         match &self.guard {
-            Guard::Task(lease) => lease.stale().await,
+            Guard::Task(lease) => tokio::select! {
+                why = lease.stale() => why,
+                why = self.taken_back() => why,
+            },
             Guard::Job(kept) => kept.stale().await,
             Guard::Award(work) => work.stale().await,
+        }
+    }
+
+    /// Resolves when another fence than its own holds the task. With a long lease, the next extension would show that too late.
+    async fn taken_back(&self) -> String {
+        let task = json!({"task": self.piece.number("task")});
+        loop {
+            tokio::time::sleep(LOOK).await;
+            if let Ok(shown) = self.agent.call("queue", "show", &task).await
+                && shown["fence"] != self.piece.number("fence")
+            {
+                return format!(
+                    "its lease has ended, and the task is {}",
+                    shown["state"].as_str().unwrap_or_default()
+                );
+            }
         }
     }
 

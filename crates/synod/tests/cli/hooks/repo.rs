@@ -50,6 +50,7 @@ impl Repo {
         let handle = joined["handle"].as_str().unwrap().to_owned();
         let pid = 4_000_000 + self.seats.len() as u32;
         let seat = Seat {
+            chat: None,
             pid,
             parent,
             space: "project".into(),

@@ -1,0 +1,40 @@
+//! Short mail that a reply has shown without a call of `wait`.
+//!
+//! It stays in the mailbox, because a program reads mail only from `wait`.
+//! A model has read it, so for a coding client it is acknowledged at the next call, unless that is `wait`.
+
+use super::Member;
+use crate::handle::Handle;
+use crate::quote::rows;
+use serde_json::{Value, json};
+use std::sync::Arc;
+
+/// Words in the names of clients whose calls a model makes.
+const CODING: [&str; 6] = ["claude", "codex", "copilot", "cursor", "gemini", "opencode"];
+
+impl Member {
+    /// Notes the messages that the last reply has shown.
+    pub(crate) fn previewed(&self, client: &str, messages: Vec<u64>) {
+        if CODING.iter().any(|word| client.to_lowercase().contains(word)) {
+            self.state().previewed = messages;
+        }
+    }
+
+    /// Receives those messages, so that they are acknowledged with other mail.
+    pub(crate) async fn take_previewed(self: &Arc<Self>, client: &str, is_waiting: bool) {
+        let shown = std::mem::take(&mut self.state().previewed);
+        if shown.is_empty() || is_waiting {
+            return;
+        }
+        let receive = json!({"max": shown.len(), "session": true});
+        let received = self.call(client, "mail", "receive", &receive, None, &[]).await.unwrap_or_default();
+        for message in rows(&received, "messages").iter().map(|row: &Value| Handle::of(row, "message")) {
+            if shown.contains(&message.number) {
+                self.state().unread.push(message);
+            } else {
+                let back = json!({"message": message.number, "fence": message.fence, "retry_ms": 0});
+                let _ = self.call(client, "mail", "nack", &back, None, &[]).await;
+            }
+        }
+    }
+}
