@@ -31,8 +31,8 @@ const VERBS: &[Verb] = &[
     },
     Verb {
         name: "test",
-        args: "[--quick | AREA…] [--long]",
-        about: "Install what is missing, and run all tests or those of some areas, such as cli, mcp or cluster. --quick runs most of the area core, in minutes. --long adds load tests and many more random cases, and takes hours.",
+        args: "[--quick | AREA…] [--long] | clients [CHECK…]",
+        about: "Install what is missing, and run all tests or those of some areas, such as cli, mcp or cluster. --quick runs most of the area core, in minutes. --long adds load tests and many more random cases, and takes hours. clients runs real coding agents instead.",
         run: verbs::test::run,
     },
     Verb {

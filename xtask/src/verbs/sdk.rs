@@ -46,9 +46,13 @@ pub fn tests(long: bool) -> Tally {
             return tally;
         }
     };
-    for command in
-        ["ruff check --quiet . ../../crates/synod/tests/redis", "ruff format --check --quiet", "mypy"]
-    {
+    let others = format!("../../{} ../../crates/synod/src/cli/worktree", super::test::clients::FOLDER);
+    for command in [
+        &format!("ruff check --quiet . ../../crates/synod/tests/redis {others}"),
+        &format!("ruff format --check --quiet . {others}"),
+        "mypy",
+        &format!("mypy {others}"),
+    ] {
         let mut words = command.split(' ');
         check(run::run(python.command(words.next().unwrap_or_default()).args(words).current_dir(&sdk)));
     }

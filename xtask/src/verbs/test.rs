@@ -10,6 +10,7 @@
 //! Every build is one of the whole workspace with its dev-dependencies, so all have the same features.
 
 mod areas;
+pub mod clients;
 mod deployment;
 mod releases;
 
@@ -44,6 +45,9 @@ struct Plan {
 
 /// Sets the machine up, and runs the tests.
 pub fn run(args: &[String]) -> Outcome {
+    if let Some(("clients", checks)) = args.split_first().map(|(first, rest)| (first.as_str(), rest)) {
+        return clients::run(checks);
+    }
     let start = Instant::now();
     let mut plan = Plan::of(args)?;
     plan.missing = needs::provide(&plan.needs())?;

@@ -1,0 +1,33 @@
+//! `test clients`: runs real coding clients against a scripted model. They are 1.4 GB, so no other command includes them.
+
+use crate::needs::{self, CC, GIT, NAMESPACES, NETWORK_TOOLS, NODE, PS, PYTHON, TMUX};
+use crate::run::{self, Outcome, cargo, root, target};
+use crate::verbs::sdk;
+use std::fs;
+use std::process::Command;
+
+/// The folder of the checks.
+pub const FOLDER: &str = "crates/synod/tests/clients";
+
+/// Installs the clients into `target/clients`, and runs the checks that these arguments name.
+pub fn run(args: &[String]) -> Outcome {
+    needs::require(&[&GIT, &CC, &NODE, &PYTHON, &PS, &TMUX, &NETWORK_TOOLS, &NAMESPACES])?;
+    let (checks, tools) = (root().join(FOLDER), target().join("clients"));
+    let wanted = fs::read(checks.join("package-lock.json")).ok();
+    if fs::read(tools.join("installed")).ok() != wanted {
+        let copy = |name| fs::copy(checks.join(name), tools.join(name)).map(drop);
+        let copied = fs::create_dir_all(&tools).and(copy("package.json")).and(copy("package-lock.json"));
+        copied.map_err(|error| format!("cannot write to {}: {error}", tools.display()))?;
+        // Their scripts would run outside of a namespace.
+        sdk::npm_in(
+            &tools.to_string_lossy(),
+            &["ci", "--ignore-scripts", "--no-audit", "--no-fund", "--silent"],
+        )?;
+        fs::write(tools.join("installed"), wanted.unwrap_or_default()).map_err(|error| error.to_string())?;
+    }
+    run::run(&mut cargo(&["build", "--quiet", "--workspace", "--bin", "synod", "--example", "writer"]))?;
+    let mut python = Command::new("python3");
+    python.arg("-B").arg(checks.join("main.py")).arg(tools).arg(target().join("debug/synod"));
+    // No message, so that the counts are the last line.
+    python.args(args).status().is_ok_and(|status| status.success()).then_some(()).ok_or_else(String::new)
+}
