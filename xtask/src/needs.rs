@@ -101,7 +101,7 @@ pub const PYTHON: Need = package(
     "python3 -c 'import ensurepip, sys, venv; sys.exit(sys.version_info < (3, 10))'",
     "python3 python3-venv",
     "test(/::the_python_client_|::redis_py$|::every_client_gets_every_code|::a_dead_node_is_an_error/) \
-     | binary_id(synod::guide) & test(/^(talk|rehearse)$/) | test(/^repositories::(an_editable|git_waits)/) \
+     | binary_id(synod::guide) & test(/^(talk|rehearse)$/) | test(/^repositories::(an_editable|git_waits|python_)/) \
      | binary_id(synod::torture) & test(/^nats::|_with_nats_/)",
 );
 pub const NODE: Need = Need {

@@ -48,6 +48,17 @@ fn an_editable_install_does_not_hide_the_code_of_the_branch() {
 }
 
 #[test]
+fn python_does_not_test_its_cache_of_another_commit() {
+    let shop = Shop::new();
+    shop.sh("echo 'PRICE = 3' > shop.py; echo __pycache__ > .gitignore; git add .; git commit -qm Module
+        git config synod.test 'touch -t 202601010000 shop.py; python3 -c \"import shop\"'");
+    shop.submit("wren", "touch b");
+    assert_eq!(shop.sh("synod land wren"), LANDED);
+    shop.submit("wren", "echo 'PRICE = (' > shop.py");
+    assert_eq!(shop.run("synod land wren").exit, 5);
+}
+
+#[test]
 fn a_file_that_always_looks_modified_stops_nothing() {
     let shop = Shop::new();
     shop.sh(r"printf 'a\r\n' > run.bat; git add .; git commit -qm Script; echo '* text' > .gitattributes; git add .gitattributes; git commit -qm Text");

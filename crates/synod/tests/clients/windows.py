@@ -68,7 +68,8 @@ def close(w: World) -> None:
     w.until(lambda: "open" not in w.sh("tmux send-keys -t wren Enter && echo open; true"), "the window closes")
     w.sh("synod queue push work one")
     assert not w.hears(10), "a task starts a turn of the closed session"
-    w.until(lambda: not w.synod("lock list")["locks"], "its lock is free", 90 if is_warned else 1)
+    # Copilot may kill its server, whose session then has to expire.
+    w.until(lambda: not w.synod("lock list")["locks"], "its lock is free", 90 if is_warned else 20)
 
 
 def subfolder(w: World) -> None:

@@ -4,6 +4,7 @@ use super::settings::Settings;
 use crate::cli::exit::Failure;
 use crate::cli::group::FileLock;
 use crate::cli::worktree::{Git, PREPARE, Ran};
+use std::collections::BTreeSet;
 use std::fs;
 use std::path::Path;
 use synod_client::land::{Own, REBASED};
@@ -70,6 +71,11 @@ impl Tree {
             let hidden: Vec<String> =
                 listed.iter().filter_map(|it| it.strip_prefix("h ")).map(str::to_owned).collect();
             checkout.git_for(&["update-index", "--no-assume-unchanged"], &hidden)?;
+            // Python takes its cache for a file of the same size that has changed within the same second.
+            let modules = listed.iter().filter(|it| it.ends_with(".py")).filter_map(|it| it.get(2..));
+            let caches: BTreeSet<_> =
+                modules.map(|it| checkout.dir.join(it).with_file_name("__pycache__")).collect();
+            caches.iter().for_each(|cache| drop(fs::remove_dir_all(cache)));
             checkout.git(&["checkout", "--quiet", "--force", "--detach", &commit]).map(drop)
         });
         switched.await
