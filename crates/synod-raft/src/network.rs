@@ -185,6 +185,19 @@ impl Drop for Underway<'_> {
 }
 
 impl Connection {
+    /// Leaves out the entries that the member had when it voted. Returns whether there were any.
+    ///
+    /// A new leader searches for the end of each follower's journal by sending old entries, and commits nothing until then.
+    /// A wrong guess is safe, because the member checks the entry before those that remain.
+    fn shorten(&self, request: &mut AppendEntriesRequest<Types>) -> bool {
+        let Some(had) = self.all.seen.state().followers.get(&self.id).and_then(|it| it.voted_with) else {
+            return false;
+        };
+        let known = request.entries.partition_point(|it| it.log_id <= had && it.log_id.index <= had.index);
+        let last = request.entries.drain(..known).next_back();
+        last.inspect(|last| request.prev_log_id = Some(last.log_id)).is_some()
+    }
+
     /// Builds and sends a request once the member answers, so that a dead one costs nothing.
     async fn ask<T>(
         &self,
@@ -212,9 +225,10 @@ impl RaftNetworkV2<Types> for Connection {
 
     async fn append_entries(
         &mut self,
-        request: AppendEntriesRequest<Types>,
+        mut request: AppendEntriesRequest<Types>,
         _: RPCOption,
     ) -> Result<AppendEntriesResponse<Types>, RPCError<Types>> {
+        let is_shortened = self.shorten(&mut request);
         let (seen, has_entries) = (&self.all.seen, !request.entries.is_empty());
         let (mut underway, mut run) = (Underway { to: self, has_entries, answered: None }, 0);
         let request = || {
@@ -226,6 +240,10 @@ impl RaftNetworkV2<Types> for Connection {
         };
         let reply = self.ask(request, reply::read_append).await?;
         underway.answered = Some(run);
+        if is_shortened && reply == AppendEntriesResponse::Conflict {
+            seen.state().followers.entry(self.id).or_default().voted_with = None;
+            return Err(Unreachable::new(&io::Error::other("the member needs the whole message")).into());
+        }
         Ok(reply)
     }
 
@@ -234,7 +252,9 @@ impl RaftNetworkV2<Types> for Connection {
         request: VoteRequest<Types>,
         _: RPCOption,
     ) -> Result<VoteResponse<Types>, RPCError<Types>> {
-        Ok(self.ask(|| Request::Vote(request), reply::read_vote).await?)
+        let reply = self.ask(|| Request::Vote(request), reply::read_vote).await?;
+        self.all.seen.state().followers.entry(self.id).or_default().voted_with = reply.last_log_id;
+        Ok(reply)
     }
 
     /// Asks the member to copy the space. It confirms once it has the entries.

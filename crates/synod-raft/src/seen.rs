@@ -1,6 +1,6 @@
 //! What one member has seen of the others in its space. The engine, its connections and its timers share it.
 
-use crate::types::{Member, Membership, Vote};
+use crate::types::{LogId, Member, Membership, Vote};
 use crate::{Contacts, locked};
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::SeqCst};
@@ -33,6 +33,8 @@ pub struct Follower {
     pub answered: Option<u64>,
     /// Since when entries have been on their way to it.
     pub carrying: Option<Instant>,
+    /// Its last entry when it was asked for its vote.
+    pub voted_with: Option<LogId>,
     pub lag: Lag,
 }
 

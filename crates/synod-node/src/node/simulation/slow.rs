@@ -91,6 +91,25 @@ fn slow_links_and_disks_stop_no_write_and_no_election() {
 }
 
 #[test]
+fn a_new_leader_does_not_send_again_what_its_voters_have() {
+    let mut world = super::cluster();
+    let handle = world.runtime.handle().clone();
+    let _in_runtime = handle.enter();
+    let old = world.leader().unwrap();
+    (0..3).for_each(|_| world.commit_large(old).unwrap());
+    world.settle().unwrap();
+    // The 8 MB would take 7 s.
+    world.net.set_shape(Shape { flush: Duration::ZERO, ..SLOWEST });
+    world.net.cut_off(old);
+    let has_committed = |world: &World, nth: usize| {
+        let (engine, _) = world.engines[nth].as_ref().unwrap();
+        engine.leads().is_some() && engine.taken() > world.engines[old].as_ref().unwrap().0.taken()
+    };
+    let is_led = |world: &World| (0..3).find(|nth| has_committed(world, *nth));
+    world.within(4, "commit of a new leader", is_led).unwrap();
+}
+
+#[test]
 fn a_fixed_deadline_for_messages_is_found() {
     let found = run(0, Bug::FixedDeadline).unwrap_err();
     assert!(found.contains("commit") || found.contains("unknown"), "{found}");
