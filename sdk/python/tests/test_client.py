@@ -206,8 +206,9 @@ def test_leaving_does_not_wait_long_for_the_node(node: Node, client: Client, cap
     with client.lock.hold("src/**"), client.election.lead("nightly"):
         node.kill()
         since = time.monotonic()
+    waited = time.monotonic() - since
     node.start()
-    assert time.monotonic() - since < 20
+    assert waited < 20
     assert sum("ends at its deadline" in record.getMessage() for record in caplog.records) == 2
 
 

@@ -189,12 +189,9 @@ mod tests {
 
     #[test]
     fn names_are_made_from_client_names() {
-        for (client, name) in [
-            ("Claude Code", "claude-code"),
-            ("codex-mcp-client", "codex-mcp-client"),
-            ("…", "agent"),
-            ("", "agent"),
-        ] {
+        for (client, name) in
+            [("Claude Code", "claude-code"), ("codex-mcp-client", "codex"), ("…", "agent"), ("", "agent")]
+        {
             assert_eq!(stem_of(client), name);
         }
     }

@@ -145,6 +145,7 @@ fn the_task_of_another_agent_can_be_read_in_full() {
     let task = house.ask(&format!("queue push work {}end", "long-".repeat(100)))["task"].to_string();
     house.ask("queue claim work --as heron");
     let mut wren = Proxy::open(&house, &["--as", "wren", "--tools", "work"]);
-    assert!(wren.call("board", json!({})).text.contains(&format!(r#"in full: why {{"about":"{task}"}}"#)));
+    let board = wren.call("board", json!({"queue": "work"})).text;
+    assert!(board.contains(&format!(r#"in full: why {{"about":"{task}"}}"#)), "{board}");
     assert!(wren.call("why", json!({ "about": task })).text.contains("long-end"));
 }

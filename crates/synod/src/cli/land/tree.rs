@@ -47,7 +47,7 @@ impl Tree {
     /// Makes the files those of a commit. Ignored files stay, so that builds are incremental.
     async fn check_out(&self, commit: &str) -> Result<(), Failure> {
         if self.git.own_dir().is_none() {
-            self.git.find_again().await;
+            self.git.find_again();
         }
         let is_usable = self.git.own_dir().is_some_and(|own| !own.join("rebase-merge").exists());
         if !is_usable || self.switch(commit).await.is_err() {

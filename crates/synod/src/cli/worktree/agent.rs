@@ -37,7 +37,7 @@ impl Git {
     /// Makes this folder a worktree that git can read. Nothing in it is deleted.
     async fn establish(&self, branch: &str) -> Result<String, Failure> {
         if self.own_dir().is_none() {
-            self.find_again().await;
+            self.find_again();
         }
         if let Some(index) = self.own_dir().map(|own| own.join("index")) {
             if fs::metadata(&index).is_ok_and(|index| index.len() == 0) {

@@ -106,8 +106,7 @@ impl Git {
     }
 
     /// Makes this folder the worktree that it was before the repository or the folder of its worktrees was moved.
-    pub async fn find_again(&self) {
-        let repository = self.at(&self.common);
+    pub fn find_again(&self) {
         for entry in fs::read_dir(self.common.join("worktrees")).into_iter().flatten().flatten() {
             let Ok(link) = fs::read_to_string(entry.path().join("gitdir")) else { continue };
             let Some(old) = entry.path().join(link.trim()).parent().map(Path::to_owned) else { continue };
@@ -120,19 +119,18 @@ impl Git {
                     .is_some_and(|it| it.common_dir() == self.common || !it.git_dir().exists())
             };
             let is_there = self.dir.join(".git").is_file();
-            let dir = if is_there { &self.dir } else { &old };
+            let mut dir = if is_there { &self.dir } else { &old };
             if !dir.join(".git").is_file() || !(is_there || is_ours(dir)) {
                 let _ = fs::remove_dir_all(entry.path());
                 continue;
             }
+            // `git worktree move` refuses a worktree with submodules or a damaged index.
+            if !is_there && self.create_parent().is_ok() && fs::rename(&old, &self.dir).is_ok() {
+                dir = &self.dir;
+            }
             // `git worktree repair` would change the original of a copied repository.
             let _ = fs::write(dir.join(".git"), format!("gitdir: {}\n", entry.path().display()));
             let _ = fs::write(entry.path().join("gitdir"), format!("{}\n", dir.join(".git").display()));
-            if !is_there && self.create_parent().is_ok() {
-                let _ = repository
-                    .run(&["worktree", "move", &old.to_string_lossy(), &self.dir.to_string_lossy()])
-                    .await;
-            }
             return;
         }
     }
