@@ -112,7 +112,7 @@ impl Submission {
         );
         let mut body = json!({"adds": adds, "branch": branch, "commit": commit, "owner": owner, "subject": subjects.first()});
         if let Some(task) = task {
-            body["task"] = task.into();
+            body["continues"] = task.into();
         }
         if !rewritten.is_empty() {
             body["replaces"] = json!(rewritten);

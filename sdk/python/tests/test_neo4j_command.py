@@ -43,18 +43,18 @@ def server(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Database]:
     database = Database(tmp_path_factory.mktemp("graph"))
     yield database
     database.kill()
-    for process in started:
-        process.kill()  # After a failed test, one may still run.
 
 
 @pytest.fixture
-def database(server: Database) -> Database:
+def database(server: Database) -> Iterator[Database]:
     """An empty database."""
     if not server.process:
         server.start()
     with server.driver() as driver:
         driver.execute_query("MATCH (n) DETACH DELETE n", database_="neo4j")
-    return server
+    yield server
+    while started:
+        started.pop().kill()  # After a failed test, one may still run.
 
 
 class Program:

@@ -8,6 +8,7 @@
 //! ```
 //!
 //! The long profile runs for an hour, or for `SYNOD_MINUTES`. The first node then never restarts, and its memory and files must stay flat.
+//! `SYNOD_FAULTS=Thin,Distant` runs only these faults.
 
 use crate::cluster_mishaps::{FAULTS, Fault, SERVER_FAULTS};
 use crate::common::client::{Answer, Client};
@@ -199,7 +200,11 @@ fn they_do_so_with_nats_whatever_happens_to_one_of_its_servers() {
 
 fn run(with_nats: bool) {
     let is_soak = is_long() && !with_nats;
-    let faults = [&FAULTS[..], if with_nats { &SERVER_FAULTS } else { &[] }].concat();
+    let mut faults = [&FAULTS[..], if with_nats { &SERVER_FAULTS } else { &[] }].concat();
+    if let Ok(named) = std::env::var("SYNOD_FAULTS") {
+        faults.retain(|fault| named.split(',').any(|name| name == format!("{fault:?}")));
+        assert!(!faults.is_empty(), "SYNOD_FAULTS names no fault of this test");
+    }
     let minutes = std::env::var("SYNOD_MINUTES").ok().map(|minutes| minutes.parse().unwrap());
     let lasts = Duration::from_secs(
         60 * minutes.unwrap_or(if is_soak {

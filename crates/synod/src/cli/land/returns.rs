@@ -84,7 +84,7 @@ pub async fn to_owner(
     );
     let body = json!({
         "title": format!("`{name}` {what}"), "advice": steps, "merge": merge, "branch": name, "commit": commit,
-        "owner": owner, "outcome": outcome, "output": output, "log": log, "task": continues,
+        "owner": owner, "outcome": outcome, "output": output, "log": log, "continues": continues,
     });
     let push = json!({"queue": queue, "body": body, "priority": PRIORITY, "parent": task, "unique": format!("{UNIQUE}{commit}")});
     let summary = format!("`{name}` {what}; it is back as a task in `{queue}`");

@@ -151,7 +151,7 @@ impl Rounds {
                 && self.tree.repository.run(&["merge-base", &settings.base, &commit]).await.is_ok()
             {
                 let (continues, replaces) =
-                    (grant["body"]["task"].as_u64(), items(&grant["body"]["replaces"]).to_vec());
+                    (grant["body"]["continues"].as_u64(), items(&grant["body"]["replaces"]).to_vec());
                 self.held.push(Branch {
                     task,
                     fence,
@@ -284,7 +284,7 @@ impl Rounds {
             let is_obsolete = async |body: &Value| {
                 let commit = body["commit"].as_str().unwrap_or_default();
                 body["outcome"] == "broken"
-                    || branch.continues.is_some_and(|task| body["task"] == task)
+                    || branch.continues.is_some_and(|task| body["continues"] == task)
                     || branch.replaces.contains(&body["commit"])
                     || !is_reused(&branch.name)
                         && body["branch"] == branch.name
