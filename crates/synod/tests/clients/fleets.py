@@ -93,10 +93,12 @@ def _budget_stops(w: World, coders: Coders) -> None:
     first = w.synod("queue push work returns")["task"]
     w.sh(f"synod queue push work contact --after {first}")
     w.until(lambda: turns("ended") > started, "one more turn ends")
-    w.sh("synod queue push work faq")
+    last = w.synod("queue push work faq")["task"]
     w.logged("keep", "asleep: .*budget")
-    assert turns("started") == started + 1
-    assert w.synod("queue stats work")["ready"] > 0
+    w.until(lambda: turns("started") == turns("ended"), "all turns have ended")
+    # A client that stops at its limit gives its task back, which can start a turn while the first one ends.
+    assert turns("started") <= started + (2 if "Reached maximum budget" in w.log("keep") else 1)
+    assert w.synod(f"queue show {last}")["state"] == "ready"
     assert not coders.mistakes, coders.mistakes[0]
 
 

@@ -38,7 +38,12 @@ CHECKS: dict[Callable[[World], None], list[str]] = {
     fleets.mixed: ["claude-code"],
 }
 NAMED = {check.__name__: check for check in CHECKS}
-CORE = ["notices", "guide"]
+# What CI runs. The guide takes minutes with the other clients.
+CORE: dict[Callable[[World], None], list[str]] = {
+    turns.notices: CHECKS[turns.notices],
+    turns.approval: [*USUAL],
+    fleets.guide: ["claude-code"],
+}
 LIMIT_S = 1800
 
 
@@ -80,12 +85,14 @@ def _passes(tools: Path, client: str, check: str) -> bool:
 
 
 def _main(tools: Path, synod: str, words: list[str]) -> int:
-    words = [name for word in words for name in (CORE if word == "core" else [word])]
+    table = CORE if "core" in words else CHECKS
+    words = [word for word in words if word != "core"]
     if unknown := [word for word in words if word not in CLIENTS and word not in NAMED]:
         checks = "".join(f"\n  {name:<10} {check.__doc__}" for name, check in NAMED.items())
         sys.exit(f"unknown argument `{unknown[0]}`; give `core`, some of {', '.join(CLIENTS)}, or of:{checks}")
     clients, chosen = (set(words) & set(names) or set(names) for names in (CLIENTS, NAMED))
-    pairs = [(client, name) for name in NAMED if name in chosen for client in CHECKS[NAMED[name]] if client in clients]
+    pairs = [(client, check.__name__) for check, able in table.items() for client in able]
+    pairs = [(client, name) for client, name in pairs if client in clients and name in chosen]
     if not pairs:
         sys.exit("these checks do not run with these clients; name only one of the two")
     _link(tools, synod)

@@ -18,10 +18,10 @@ pub fn run(args: &[String]) -> Outcome {
         let copy = |name| fs::copy(checks.join(name), tools.join(name)).map(drop);
         let copied = fs::create_dir_all(&tools).and(copy("package.json")).and(copy("package-lock.json"));
         copied.map_err(|error| format!("cannot write to {}: {error}", tools.display()))?;
-        // Their scripts would run outside of a namespace.
+        // Their scripts would run outside of a namespace. `npm ci` refuses a lock file that lacks builds for other systems.
         sdk::npm_in(
             &tools.to_string_lossy(),
-            &["ci", "--ignore-scripts", "--no-audit", "--no-fund", "--silent"],
+            &["install", "--ignore-scripts", "--no-audit", "--no-fund", "--loglevel=error"],
         )?;
         fs::write(tools.join("installed"), wanted.unwrap_or_default()).map_err(|error| error.to_string())?;
     }

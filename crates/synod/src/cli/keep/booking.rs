@@ -40,9 +40,10 @@ impl Booking {
 
     /// Reports until it is dropped.
     pub async fn run(&mut self) -> ! {
-        let begun = Instant::now();
+        let (begun, billed) =
+            (Instant::now(), self.meter.lock().map(|it| it.billed.clone()).unwrap_or_default());
         loop {
-            tokio::time::sleep(TICK).await;
+            let _ = tokio::time::timeout(TICK, billed.notified()).await;
             if self.shared.task.load(SeqCst) > 0 || begun.elapsed() > CLAIM {
                 let _ = self.book(false).await;
             }
