@@ -14,43 +14,38 @@
 //! Members know each other by their certificates; the members of a group are part of its replicated order.
 //! A node without `cluster.json` runs alone, whatever its spaces contain.
 
-mod bootstrap;
-mod copying;
 mod facts;
 mod groups;
 mod health;
-mod held;
 mod identity;
-mod invitation;
-mod join;
-mod leaders;
-pub(crate) mod link;
+pub(crate) mod joining;
 mod members;
+pub(crate) mod net;
 mod offline;
 mod orderer;
-pub(crate) mod peers;
-mod raft;
-mod renewal;
+pub mod parts;
 mod upkeep;
 
-pub use bootstrap::Bootstrap;
 pub(crate) use groups::Opening;
 pub(crate) use identity::check_vacant;
 pub use identity::{Addresses, Identity};
-pub use invitation::Invitation;
-pub use join::{is_joining, join};
+pub use joining::bootstrap::Bootstrap;
+pub use joining::invitation::Invitation;
+pub use joining::join::{is_joining, join};
 pub(crate) use members::Change;
+pub(crate) use net::peers::{Lease, Peers};
 pub use offline::{check_majority_is_lost, init, leave, recover, relocate, replace_token, tell_running};
 pub use orderer::{Orderer, Start, enter};
-pub(crate) use peers::{Lease, Peers};
 pub use synod_raft::Timing;
 pub(crate) use upkeep::Upkeep;
 
-use crate::mutex::locked;
-use crate::node::{Config, StartError, chance};
-use crate::task::{Threads, Work, thread};
+use self::joining::renewal;
+use crate::node::{Config, StartError};
+use crate::support::mutex::locked;
+use crate::support::random;
+use crate::support::task::{Threads, Work, thread};
 use facts::Facts;
-use link::{Links, Origin, Route};
+use net::link::{Links, Origin, Route};
 use std::collections::{BTreeMap, BTreeSet};
 use std::future::Future;
 use std::io;
@@ -128,7 +123,7 @@ impl Cluster {
         let mut runtime = tokio::runtime::Builder::new_multi_thread();
         let runtime = runtime.worker_threads(2).thread_name("raft").enable_all().build();
         let runtime: Threads = runtime.map_err(StartError::io("start", "the threads of the cluster"))?.into();
-        let run = u64::from_le_bytes(chance::bytes().map_err(failed)?) | 1;
+        let run = u64::from_le_bytes(random::bytes().map_err(failed)?) | 1;
         let contacts = Contacts::new(identity.id, run, synod_core::fold::FOLD_VERSION.into(), config.timing);
         let cluster = Arc::new(Cluster {
             links: Arc::new(Links::new(peers.clone(), contacts.clone(), runtime.handle().clone())),
@@ -268,7 +263,7 @@ impl Cluster {
     /// Asks the others for a member that joined while this node was away.
     pub async fn vouch(&self, certificate: &[u8; 32]) -> Option<u64> {
         let is_former = self.facts().has_replaced(certificate);
-        let path = format!("/peer/member/{}", crate::hex::hex(certificate));
+        let path = format!("/peer/member/{}", crate::support::hex::hex(certificate));
         for (_, member) in
             self.others().into_iter().filter(|(id, _)| !is_former && self.contacts.of(*id).answers)
         {

@@ -27,11 +27,9 @@ mod accept;
 mod agreement;
 mod answer;
 mod audit;
-mod behind;
 mod blob;
 mod body;
 mod caller;
-mod choice;
 mod console;
 mod copy;
 mod cors;
@@ -48,8 +46,6 @@ mod openapi;
 mod operate;
 mod options;
 mod pace;
-mod page;
-mod patient;
 mod peer;
 mod plain;
 mod pretty;
@@ -65,9 +61,9 @@ pub use console::{LINK_MS, Sessions};
 pub use openapi::document as openapi;
 pub use options::{Limits, Options, Tls};
 
-use crate::cluster::Upkeep;
-use crate::node::{Node, parts};
-use crate::task::{blocking, spawn};
+use crate::cluster::{Upkeep, parts};
+use crate::node::Node;
+use crate::support::task::{blocking, spawn};
 use accept::Port;
 use guard::Names;
 use metrics::Counts;
@@ -298,7 +294,9 @@ fn listen(addr: SocketAddr, advice: &str) -> io::Result<TcpListener> {
 /// The possible number of connections, next to the files of so many spaces.
 fn files_allowed(spaces: usize) -> usize {
     // Reserve some for the logs, the event logs and the checkpoints.
-    crate::files::raise_limit().saturating_sub(120 + 8 * spaces).clamp(16, Semaphore::MAX_PERMITS >> 3)
+    crate::support::files::raise_limit()
+        .saturating_sub(120 + 8 * spaces)
+        .clamp(16, Semaphore::MAX_PERMITS >> 3)
 }
 
 /// An address that clients on this machine can use: loopback if the server listens on all addresses.

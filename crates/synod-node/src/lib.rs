@@ -8,14 +8,14 @@
 //! The HTTP API authenticates and decodes; the node puts requests into the log and folds the entries; the state machines in `synod-core` decide.
 //! The command line is a client and not part of this crate; only `synod serve` opens a node.
 
-mod address;
 pub mod cluster;
-pub mod files;
-mod hex;
 pub mod http;
-mod line;
-pub mod mutex;
 pub mod node;
-pub mod stamp;
-pub mod task;
+mod read;
+mod space;
+mod store;
+mod submit;
+mod support;
 pub mod webhooks;
+
+pub use self::support::{files, mutex, stamp, task};

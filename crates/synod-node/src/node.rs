@@ -11,99 +11,62 @@
 //! Loops are threads without timers on the hot path. Protocols are asynchronous and reach a loop through a [`Handle`].
 //! Nothing derived from an entry leaves before that entry is durable: no reply, answer, event or checkpoint.
 //!
-//! Modules, in the order in which a request passes through them:
+//! This module has the node and its handles, and names what other crates use of the engine:
 //!
-//! - `handle`: submit, ask, listen; `shared`: what any thread may read; `channel`: messages to a loop
-//! - `verifier`: signatures, checked before anything is written; `intake`: priorities and fair shares
-//! - `space`: one turn of the loop; `replies`: which request waits for which ticket; `pending`: the answer
-//! - `event_log`, `listen`: events, stored and delivered; `checkpointer`, `checkpoints`: checkpoints, made on another thread
-//! - `rewriting`, `compactor`, `redactor`: rewriting old parts of the log
-//! - `query`: answers from a fold; `past`: state as of an earlier index or time; `history`: what the log recorded at an index; `projections`: values computed from events
-//! - `parts`: the parts of artefacts in files, spread over the nodes of a cluster
-//! - `remote`: a space that other nodes keep, for `synod proxy`
-//! - `spaces`: opening and removing; `start`, `home`: the data directory; `ties`: whether the files of a space belong together; `salvage`, `repairs`: continuing when they do not
-//! - `seal`: secrets that only this node can read; `config`, `clock`, `status`, `chance`, `fault`
+//! - `handle`: submit, ask, listen; `access`: the token behind a handle; `remote`: a space that other nodes keep, for `synod proxy`
+//! - `spaces`: opening and removing; `start`, `home`: the data directory
+//! - `config`, `memory`, `status`, `fault`
 //!
 //! A node does not decide anything (the fold does), does not retry a failed flush and speaks no protocol itself.
 
-mod access;
-pub(crate) mod chance;
-mod channel;
-mod checkpointer;
-mod checkpoints;
-pub mod clock;
-mod compactor;
-mod config;
-pub mod copy;
-pub mod event_log;
-mod fault;
-pub mod formats;
-mod handle;
-mod history;
-mod home;
-mod intake;
-mod lead;
-mod listen;
-pub mod logs;
-mod loops;
-mod memory;
-pub mod parts;
-mod past;
-mod pending;
-mod projections;
-mod query;
-mod quorum;
-mod redactor;
-mod remote;
-pub(crate) mod repairs;
-mod replica;
-mod replies;
-mod rewriting;
-pub mod salvage;
-mod seal;
-mod sequencer;
-mod shared;
-#[cfg(test)]
-mod simulation;
-mod space;
-mod spaces;
-mod start;
-mod status;
-mod ties;
-mod verifier;
+pub(crate) mod access;
+pub(crate) mod config;
+pub(crate) mod fault;
+pub(crate) mod handle;
+pub(crate) mod home;
+pub(crate) mod memory;
+pub(crate) mod remote;
+pub(crate) mod spaces;
+pub(crate) mod start;
+pub(crate) mod status;
 
-pub use crate::files::write_durably;
+pub use crate::cluster::parts;
+pub use crate::read::listen::{Cursor, Event, Listener, Silence};
+pub use crate::read::past::{At, agree_to_skip, agreed};
+pub(crate) use crate::read::query::{encode_query, query_fields};
+pub use crate::space::clock;
+pub use crate::space::loops::OnFatal;
+pub(crate) use crate::space::quorum::nothing;
+pub use crate::space::replica::step;
+pub use crate::space::sequencer::{OpenSequencer, Sequencer};
+pub use crate::store::{copy, event_log, formats, logs, salvage};
+pub use crate::submit::pending::{Outcome, Pending, Settled};
+pub use crate::submit::replies::Rendered;
+pub(crate) use crate::submit::seal::{NotSealed, Seal};
+pub use crate::support::files::write_durably;
+pub(crate) use crate::support::random::dice;
 pub(crate) use access::Login;
-pub(crate) use chance::dice;
 pub use config::{Config, FATAL, Say};
 pub(crate) use fault::panic_text;
 pub use fault::{AskError, Fault, StartError};
 pub use handle::{Answer, Asked, Handle, Submission};
 pub use home::renew_token;
 pub(crate) use home::{check_name, new_token, renew_token_held, write_token};
-pub use listen::{Cursor, Event, Listener, Silence};
-pub use loops::OnFatal;
 pub use memory::allowed as memory_allowed;
-pub use past::agreed;
-pub use past::{At, agree_to_skip};
-pub use pending::{Outcome, Pending, Settled};
-pub(crate) use query::{encode_query, query_fields};
-pub(crate) use quorum::nothing;
 pub use remote::{Later, Page, Remote};
-pub use replica::step;
-pub use replies::Rendered;
-pub(crate) use seal::{NotSealed, Seal};
-pub use sequencer::{OpenSequencer, Sequencer};
 pub(crate) use spaces::discard;
 pub use start::Restart;
 pub(crate) use status::Notices;
 pub use status::{NodeStatus, SpaceStatus};
 
 use crate::cluster::Cluster;
-use crate::mutex::locked;
-use channel::{LoopChannel, Message};
-use checkpointer::Order;
-use history::{PAYLOAD_READERS, PayloadReaders};
+use crate::read::history::{PAYLOAD_READERS, PayloadReaders};
+use crate::space::channel::{LoopChannel, Message};
+use crate::space::loops;
+use crate::store::checkpointer;
+use crate::store::checkpointer::Order;
+use crate::submit::verifier::Verifier;
+use crate::support::mutex::locked;
 use home::Home;
 use memory::Memory;
 use std::collections::BTreeMap;
@@ -114,7 +77,6 @@ use std::thread::JoinHandle;
 use std::time::Instant;
 use tokio::sync::mpsc::{UnboundedSender, unbounded_channel};
 use tokio::sync::watch;
-use verifier::Verifier;
 
 /// A running node. Dropping it stops it, like [`Node::stop`].
 pub struct Node {
@@ -125,7 +87,7 @@ pub struct Node {
     /// The runtime on the thread of each loop.
     runtimes: Vec<tokio::runtime::Handle>,
     threads: Mutex<Vec<JoinHandle<()>>>,
-    checkpointer: mpsc::Sender<Order>,
+    pub(crate) checkpointer: mpsc::Sender<Order>,
     payload_readers: PayloadReaders,
     verifier: Verifier,
     memory: Arc<Memory>,
@@ -153,12 +115,12 @@ impl Node {
     pub fn open(config: Config) -> Result<Node, StartError> {
         let home = Home::open(&config.data)?;
         // Each space has open files.
-        crate::files::raise_limit();
+        crate::support::files::raise_limit();
         // What remains is tried again at the next start.
         let deleted = config.data.join(spaces::DELETED);
-        let _ = crate::files::wipe_all(&deleted);
+        let _ = crate::support::files::wipe_all(&deleted);
         // Now, because a space is also deleted to make room on a full disk.
-        let _ = crate::files::create_private_dir(&deleted);
+        let _ = crate::support::files::create_private_dir(&deleted);
         let memory = Arc::new(Memory::new(config.memory));
         let mut threads = Vec::new();
         let (checkpointer, jobs) = mpsc::channel();
@@ -430,5 +392,5 @@ impl std::fmt::Debug for Node {
 }
 
 fn spawn(name: &str, run: impl FnOnce() + Send + 'static) -> Result<JoinHandle<()>, StartError> {
-    crate::task::thread(name, Box::new(run)).map_err(StartError::io("start", "a thread"))
+    crate::support::task::thread(name, Box::new(run)).map_err(StartError::io("start", "a thread"))
 }

@@ -35,7 +35,7 @@ mod slots;
 pub use connect::{Resolve, Say, System};
 
 use crate::node::{Handle, Node, Notices, Submission};
-use crate::task::Work;
+use crate::support::task::Work;
 use connect::Connector;
 use delivery::{Delivery, Loaded};
 use payload::OutgoingBatch;

@@ -12,77 +12,30 @@
 //! Commands find the node and its token themselves. None starts a node implicitly except `mcp`, and `top`, `open`, `keep` and `land` at a terminal.
 //! Only `log`, `doctor`, `redact`, `repair`, `upgrade`, `backup` and `restore` read the data directory. The first three do not change it, `repair` adds a line to a file next to the log, `upgrade` converts checkpoints of an older format, `backup` reads it when no node runs, and `restore` creates one.
 //!
-//! Modules: [`grammar`] builds clap commands from specs · [`args`] arguments of the other commands · [`words`] arguments to JSON · [`place`] which node, space and agent · [`verb`] runs a spec's command · [`show`] output for people · [`exit`] exit codes and errors (`cli_terms` words them for a shell) · one module for each other command.
+//! Modules: [`grammar`] builds clap commands from specs · `show` output for people · `help` · `common` what all commands need.
+//! The commands are in `verbs`, `programs`, `agents`, `watch`, `operate` and `data`.
 
+mod agents;
+mod common;
+mod data;
 pub mod grammar;
-
-mod answer;
-mod args;
-mod audit;
-mod backup;
-mod ballot;
-mod bid;
-mod blob;
-mod chaos;
-mod cli_terms;
-mod clients;
-mod cluster;
-mod copies;
-mod council;
-mod doc;
-mod doctor;
-mod exit;
-mod export;
-mod fleet;
-mod group;
 mod help;
-mod hook;
-mod import;
-mod inbox;
-mod input;
-mod keep;
-mod kinds;
-mod land;
-mod list;
-mod log;
-mod mcp;
-mod nats;
-mod open;
-mod pages;
-mod pending;
-mod pipeline;
-mod place;
-mod process;
-mod redact;
-mod redis_check;
-mod repair;
-mod restore;
-mod rights;
-mod run;
-mod schedule;
-mod serve;
-mod session;
-mod setup;
+mod operate;
+mod programs;
 mod show;
-mod space;
-mod start;
-mod status;
-mod stop;
-mod subscribe;
-mod text;
-mod token;
-mod top;
-mod txn;
-mod upgrade;
-mod verb;
-mod why;
-mod words;
-mod work;
-mod worktree;
+mod verbs;
+mod watch;
 
-use self::args::Typed;
-use self::exit::{Exit, Failure};
-use self::place::Place;
+use self::agents::{hook, keep, land, mcp, setup};
+use self::common::args::Typed;
+use self::common::exit::{Exit, Failure};
+use self::common::place;
+use self::common::place::Place;
+use self::data::{audit, backup, export, import, log, redact, repair, restore, upgrade};
+use self::operate::{cluster, copies, council, doctor, redis_check, serve, space, stop};
+use self::programs::{bid, chaos, run, work};
+use self::verbs::{ballot, blob, doc, pipeline, schedule, subscribe, text, token, txn, verb};
+use self::watch::{answer, inbox, open, status, top, why};
 use clap::error::{ContextKind, ContextValue, ErrorKind};
 use clap::{Arg, ArgAction, ArgMatches, Command};
 use serde_json::{Map, Value};

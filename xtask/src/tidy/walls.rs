@@ -159,7 +159,7 @@ pub fn the_api_names_no_log(files: &[File]) -> Vec<Finding> {
 
 /// One way from an entry to state, so that a start, the running node and a look at the past agree.
 pub fn only_a_replica_folds(files: &[File]) -> Vec<Finding> {
-    const ONLY: &str = "crates/synod-node/src/node/replica.rs";
+    const ONLY: &str = "crates/synod-node/src/space/replica.rs";
     // The core is the fold, and the benchmarks time it alone.
     let may = |path: &str| {
         path == ONLY
@@ -262,7 +262,8 @@ mod tests {
 
     #[test]
     fn a_second_way_to_fold_is_found() {
-        let (past, replica) = ("crates/synod-node/src/node/past.rs", "crates/synod-node/src/node/replica.rs");
+        let (past, replica) =
+            ("crates/synod-node/src/read/past.rs", "crates/synod-node/src/space/replica.rs");
         let folds = "fold.apply(&entry);";
         bites(
             only_a_replica_folds,

@@ -46,7 +46,7 @@ pub fn tests(long: bool) -> Tally {
             return tally;
         }
     };
-    let others = format!("../../{} ../../crates/synod/src/cli/worktree", super::test::clients::FOLDER);
+    let others = format!("../../{} ../../crates/synod/src/cli/agents/worktree", super::test::clients::FOLDER);
     for command in [
         &format!("ruff check --quiet . ../../crates/synod/tests/redis {others}"),
         &format!("ruff format --check --quiet . {others}"),

@@ -37,7 +37,7 @@
 //!
 //! **Blobs** mentioned in data, metadata and snapshots are kept as long as the event or snapshot.
 //!
-//! **Projections.** The definition is state; the values are not. The node computes them from the log and reports up to which index; see `node/projections` in the node's crate.
+//! **Projections.** The definition is state; the values are not. The node computes them from the log and reports up to which index; see `read/projections` in the node's crate.
 //!
 //! Invariants:
 //! - An existing journal has a list; a deleted one has none and stores its next revision.

@@ -4,8 +4,8 @@
 //! So members exchange their facts in any order, whenever the digests in their heartbeats differ, and one that was away catches up.
 //! A change counts once a majority has stored it.
 
-use crate::files::{found, write_durably};
-use crate::stamp::now_ms;
+use crate::support::files::{found, write_durably};
+use crate::support::stamp::now_ms;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;

@@ -1,12 +1,17 @@
 //! The groups of a member: one for each space that it has, from their start to their deletion.
 
-use super::held::{self, Begun};
-use super::link::{Origin, Route};
+pub(crate) mod known;
+pub(crate) mod leaders;
+pub(crate) mod raft;
+
+use super::net::link::{Origin, Route};
 use super::{Cluster, SEED, Start};
-use crate::mutex::locked;
-use crate::node::clock::SharedClock;
-use crate::node::logs::Logs;
-use crate::node::{StartError, chance, discard};
+use crate::node::{StartError, discard};
+use crate::space::clock::SharedClock;
+use crate::store::logs::Logs;
+use crate::support::mutex::locked;
+use crate::support::random;
+use known::Begun;
 use std::io;
 use std::path::Path;
 use std::sync::Arc;
@@ -42,12 +47,12 @@ pub(crate) struct Opening<'a> {
 impl Cluster {
     /// Before any space is opened: finishes deletions, and finds the spaces whose files are lost.
     pub(super) fn take_stock(&self) -> io::Result<()> {
-        *locked(&self.held) = held::read(&self.data)?;
+        *locked(&self.held) = known::read(&self.data)?;
         for space in self.deleted() {
             discard(&self.data, &space)?;
             self.forget(&space)?;
         }
-        let is_lost = |space: &String| !self.data.join("spaces").join(space).join(held::FILE).exists();
+        let is_lost = |space: &String| !self.data.join("spaces").join(space).join(known::FILE).exists();
         let held: Vec<String> = locked(&self.held).keys().cloned().collect();
         *locked(&self.lacking) = held.into_iter().filter(is_lost).collect();
         Ok(())
@@ -57,7 +62,7 @@ impl Cluster {
     pub fn start(&self, opening: Opening<'_>, log: &dyn Log) -> Result<(Arc<dyn Group>, u64), StartError> {
         let Opening { name, dir, founder, .. } = opening;
         let begun = self.begun(name, dir, log.tail().0, founder).map_err(StartError::io("write", dir))?;
-        let seed = chance::bytes().map_err(StartError::io("read", "/dev/urandom"))?;
+        let seed = random::bytes().map_err(StartError::io("read", "/dev/urandom"))?;
         let options = Options {
             space: name.to_owned(),
             id: self.identity.id,
@@ -101,7 +106,7 @@ impl Cluster {
             }
         };
         // A node has to start on a full disk, too; the next start tries again.
-        let _ = held::note(&self.data, name, begun.generation);
+        let _ = known::note(&self.data, name, begun.generation);
         locked(&self.held).insert(name.to_owned(), begun.generation);
         Ok(begun)
     }
@@ -177,7 +182,7 @@ impl Cluster {
             Some(group) => !group.status().members.is_empty(),
             None => {
                 locked(&self.unbegun).is_some()
-                    && self.data.join("spaces").join(space).join(held::FILE).exists()
+                    && self.data.join("spaces").join(space).join(known::FILE).exists()
             }
         };
         if !deleted.is_empty() && !kept.iter().any(has_members) {
@@ -212,7 +217,7 @@ impl Cluster {
 
     /// Forgets a space whose folder was removed on purpose.
     pub fn forget(&self, space: &str) -> io::Result<()> {
-        held::forget(&self.data, space)?;
+        known::forget(&self.data, space)?;
         locked(&self.held).remove(space);
         locked(&self.lacking).remove(space);
         Ok(())

@@ -1,9 +1,9 @@
 //! What a member says about itself: its readiness, its warnings, and one line of output for each change.
 
 use super::Cluster;
-use crate::mutex::locked;
 use crate::node::Say;
-use crate::stamp::{now_ms, stamp};
+use crate::support::mutex::locked;
+use crate::support::stamp::{now_ms, stamp};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 use std::sync::{Arc, Weak};

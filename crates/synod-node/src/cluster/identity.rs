@@ -1,8 +1,8 @@
 //! Who this node is in its cluster.
 
 use super::offline::refused;
-use crate::files::{found, write_durably};
-use crate::hex::{hex, unhex};
+use crate::support::files::{found, write_durably};
+use crate::support::hex::{hex, unhex};
 use serde::{Deserialize, Serialize};
 use std::io;
 use std::net::{SocketAddr, TcpListener, ToSocketAddrs};
@@ -104,7 +104,7 @@ impl Identity {
     /// Draws a number and a key. The certificate is signed by itself: members know it by its hash.
     pub fn create(addresses: &Addresses) -> io::Result<Identity> {
         let made = rcgen::generate_simple_self_signed(vec!["synod".to_owned()]).map_err(io::Error::other)?;
-        let number = u64::from_le_bytes(crate::node::chance::bytes()?);
+        let number = u64::from_le_bytes(crate::support::random::bytes()?);
         Ok(Identity {
             // Exact in JSON, and never zero.
             id: (number >> 11) | 1,

@@ -2,7 +2,7 @@
 //!
 //! A new member gets all entries first. When it has caught up it votes, unless it is a keeper.
 
-use super::leaders::Leading;
+use super::groups::leaders::Leading;
 use super::{Cluster, Leader};
 use futures_util::{StreamExt as _, stream};
 use serde::{Deserialize, Serialize};

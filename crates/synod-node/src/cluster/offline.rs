@@ -1,14 +1,17 @@
 //! Changes to the data directory of a stopped node: it begins a cluster, leaves one, outlives one, or moves.
 
 use super::facts::{self, Facts};
-use super::held::{self, Begun};
+use super::groups::known;
+use super::groups::known::Begun;
 use super::identity::{self, Addresses};
-use super::{Identity, Peers, SEED, renewal};
-use crate::files::{entries, found, sync_dir, wipe_all};
-use crate::node::copy::{hold, note_recovery};
-use crate::node::logs::{Disk, Logs};
-use crate::node::{Config, Node, Seal, nothing, renew_token_held, repairs};
-use crate::stamp::now_ms;
+use super::joining::renewal;
+use super::{Identity, Peers, SEED};
+use crate::node::{Config, Node, Seal, nothing, renew_token_held};
+use crate::store::copy::{hold, note_recovery};
+use crate::store::logs::{Disk, Logs};
+use crate::store::repairs;
+use crate::support::files::{entries, found, sync_dir, wipe_all};
+use crate::support::stamp::now_ms;
 use std::collections::BTreeMap;
 use std::fs::{self, File};
 use std::io::{self, ErrorKind};
@@ -69,14 +72,14 @@ pub(super) fn prepare(data: &Path) -> io::Result<()> {
 /// Removes everything that a cluster has left in a directory.
 fn clear(data: &Path) -> io::Result<()> {
     for dir in spaces(data)? {
-        found(fs::remove_file(dir.join(held::FILE)))?;
+        found(fs::remove_file(dir.join(known::FILE)))?;
         found(fs::remove_file(dir.join(SEED)))?;
         found(fs::remove_dir_all(dir.join("journal")))?;
         sync_dir(&dir)?;
     }
     wipe_all(&data.join(renewal::FOLDER))?;
-    found(fs::remove_dir_all(data.join(held::FOLDER)))?;
-    for file in [facts::FILE, identity::NEXT, super::invitation::FILE] {
+    found(fs::remove_dir_all(data.join(known::FOLDER)))?;
+    for file in [facts::FILE, identity::NEXT, super::joining::invitation::FILE] {
         found(fs::remove_file(data.join(file)))?;
     }
     sync_dir(data)
@@ -135,7 +138,7 @@ fn dissolve(
 ) -> io::Result<Vec<String>> {
     let (logs, is_raft, mut damaged) = (Disk::default(), identity.log.is_none(), Vec::new());
     renewal::adopt(data, is_raft.then_some(&logs as &dyn Logs))?;
-    for name in held::read(data)?.into_keys() {
+    for name in known::read(data)?.into_keys() {
         let space = data.join("spaces").join(&name);
         match if is_raft { absorb(&logs, &space) } else { Ok(()) } {
             _ if !space.exists() => damaged.push(format!("space `{name}` is missing on this machine")),

@@ -3,11 +3,11 @@
 //! Everything else is as with Raft: members forward requests, copy spaces and store artefacts.
 //! The other system keeps the list of members, so a node that may write there needs no invitation.
 
-use super::copying::Remote;
-use super::join::{FOLDER, candidate, move_in};
+use super::joining::copying::Remote;
+use super::joining::join::{FOLDER, candidate, move_in};
 use super::{Addresses, Identity, Peers, offline};
-use crate::node::copy::hold;
 use crate::node::{Config, Seal};
+use crate::store::copy::hold;
 use std::fs;
 use std::io;
 use std::path::PathBuf;

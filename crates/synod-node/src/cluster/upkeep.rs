@@ -2,10 +2,10 @@
 
 use super::facts::{self, Facts};
 use super::{Cluster, Identity, Peers, identity};
-use crate::files::found;
-use crate::mutex::locked;
 use crate::node::Node;
-use crate::task::blocking;
+use crate::support::files::found;
+use crate::support::mutex::locked;
+use crate::support::task::blocking;
 use futures_util::future::join_all;
 use std::collections::BTreeMap;
 use std::io;

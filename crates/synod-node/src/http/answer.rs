@@ -3,18 +3,17 @@
 use super::body::Body;
 use super::caller::Caller;
 use super::from_wire::{self, RequestOptions};
-use super::guard;
 use super::pace::{Pace, Phase};
 use super::peer::Via;
 use super::problem::{No, Problem, invalid};
 use super::routes::{self, Route};
 use super::tls::TlsServer;
 use super::to_wire::Reply;
-use super::{
-    Server, behind, choice, console, cors, events, health, openapi, page, patient, relay, subscribe, to_wire,
-};
+use super::{Server, console, cors, events, guard, health, openapi, relay, subscribe, to_wire};
 use crate::node::{Answer, AskError, At, Fault, Handle, NodeStatus, Settled, StartError, encode_query};
-use crate::task::blocking;
+use crate::read::{page, waiting};
+use crate::submit::{choice, restored};
+use crate::support::task::blocking;
 use bytes::Bytes;
 use hyper::body::Incoming;
 use hyper::header::{AUTHORIZATION, CONNECTION, HeaderMap, HeaderValue};
@@ -159,7 +158,7 @@ impl Server {
             Route::Copy => self.copy(parts).await,
             Route::Audit => {
                 let token = self.authenticate(&parts.headers)?;
-                if !crate::node::copy::allows(&self.node, &token) {
+                if !crate::store::copy::allows(&self.node, &token) {
                     let why = "the audit log names callers of every space, so only an admin of all spaces may read it; ask such a person";
                     return Err(Problem::of("denied", why));
                 }
@@ -290,7 +289,7 @@ impl Server {
         let pending = handle.submit(caller.command(options.key, options.sequence, spec, fields)?);
         let mut settled = if spec.waits() { self.wait(handle, pending).await? } else { pending.await }?;
         handle.opened(spec, &mut settled)?;
-        behind::explain(handle, principal, spec, fields, &mut settled).await;
+        restored::explain(handle, principal, spec, fields, &mut settled).await;
         Ok(settled)
     }
 
@@ -322,7 +321,7 @@ impl Server {
         };
         let answer = match options.at {
             None if spec.waits() => {
-                let asked = patient::ask(handle, principal, query, spec, options.min_index);
+                let asked = waiting::ask(handle, principal, query, spec, options.min_index);
                 Box::pin(self.wait(handle, asked)).await?
             }
             None => page::ask(handle, principal, query, spec, options.min_index).await,

@@ -9,9 +9,9 @@
 //! Any caller can fail to log in, so only some of these failures are written per minute, and the others are counted.
 
 use super::problem::Problem;
-use crate::mutex::locked;
 use crate::node::Node;
-use crate::stamp::now_ms;
+use crate::support::mutex::locked;
+use crate::support::stamp::now_ms;
 use hyper::StatusCode;
 use hyper::http::request::Parts;
 use serde_json::json;

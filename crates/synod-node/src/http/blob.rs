@@ -22,14 +22,13 @@ mod range;
 mod take;
 
 use self::give::Page;
-use super::Server;
 use super::body::Body;
 use super::caller::Caller;
 use super::pace::Pace;
-use super::page;
 use super::problem::No;
-use super::to_wire;
+use super::{Server, to_wire};
 use crate::node::Pending;
+use crate::read::page;
 use hyper::body::Incoming;
 use hyper::header::{HeaderName, HeaderValue};
 use hyper::http::request::Parts;

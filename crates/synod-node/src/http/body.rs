@@ -3,8 +3,8 @@
 use super::pace::{Leaving, Pace, Phase};
 use super::relay::Passed;
 use crate::cluster::Lease;
-use crate::mutex::locked;
-use crate::task::Work;
+use crate::support::mutex::locked;
+use crate::support::task::Work;
 use bytes::Bytes;
 use http_body_util::combinators::BoxBody;
 use hyper::body::{Frame, Incoming, SizeHint};

@@ -14,8 +14,8 @@ pub use sessions::{LINK_MS, Sessions};
 use super::body::Body;
 use super::problem::{No, Problem, invalid};
 use super::{Server, guard, to_wire};
-use crate::stamp::now_ms;
-use crate::task::blocking;
+use crate::support::stamp::now_ms;
+use crate::support::task::blocking;
 use hyper::header::{self, HeaderMap, HeaderValue};
 use hyper::http::request::Parts;
 use hyper::{Method, Response, StatusCode};
@@ -55,7 +55,7 @@ impl Params {
 async fn stored<T: Send + 'static>(
     work: impl FnOnce() -> std::io::Result<T> + Send + 'static,
 ) -> std::io::Result<T> {
-    crate::task::blocking(work).await.ok_or(std::io::ErrorKind::Other)?
+    crate::support::task::blocking(work).await.ok_or(std::io::ErrorKind::Other)?
 }
 
 impl Server {

@@ -24,7 +24,7 @@ use super::from_wire::RequestOptions;
 use super::pace::Pace;
 use super::problem::{No, Problem, invalid, quoted};
 use crate::node::{Cursor, Event, Fault, Handle, Listener, Silence};
-use crate::stamp::stamp;
+use crate::support::stamp::stamp;
 use bytes::Bytes;
 use std::fmt::Write;
 use std::sync::Arc;

@@ -15,7 +15,7 @@ use super::relay::{self, Passed};
 use super::routes::Route;
 use crate::cluster::{Cluster, Leader};
 use crate::node::{Fault, Handle, Login, dice};
-use crate::task::{blocking, spawn};
+use crate::support::task::{blocking, spawn};
 use http_body_util::BodyExt;
 use hyper::body::Incoming;
 use hyper::header::{CONNECTION, HOST, HeaderValue, TRANSFER_ENCODING};

@@ -220,7 +220,7 @@ fn number(name: &str, text: &str) -> Result<u64, No> {
 fn parse_at(text: &str) -> Result<At, No> {
     match text.strip_prefix('@') {
         Some(time) => number("at", time).map(At::Time),
-        None if text.contains('T') => crate::stamp::read(text).map(At::Time).ok_or_else(|| {
+        None if text.contains('T') => crate::support::stamp::read(text).map(At::Time).ok_or_else(|| {
             invalid("`at` takes an index or a time in UTC; send a time as 2026-01-31T10:52:00Z")
         }),
         None => number("at", text).map(At::Index),

@@ -1,10 +1,11 @@
 //! Receives the messages of other members for the groups of this node.
 
 use super::Server;
-use crate::cluster::link::{self, Origin, Received};
-use crate::line::Stream;
+use crate::cluster::net::link;
+use crate::cluster::net::link::{Origin, Received};
 use crate::node::Node;
-use crate::task::blocking;
+use crate::support::line::Stream;
+use crate::support::task::blocking;
 use futures_util::future::{BoxFuture, ready};
 use std::io;
 use std::pin::Pin;

@@ -3,14 +3,13 @@
 //! Host, origin, size, speed and token are checked here; `synod-mcp` handles the messages.
 //! Options can be set in the URL, which every client lets users configure: `/mcp?space=NAME&queue=NAME&tools=work,share,flow&as=AGENT`.
 
-use super::Server;
 use super::body::Body;
 use super::from_wire::RequestOptions;
-use super::guard;
 use super::pace::Pace;
 use super::problem::{No, Problem, invalid};
+use super::{Server, guard};
 use crate::node::Handle;
-use crate::task::Work;
+use crate::support::task::Work;
 use bytes::Bytes;
 use hyper::body::Incoming;
 use hyper::http::request::Parts;

@@ -4,9 +4,10 @@
 //! With a token, it has a value for each space that the token may read, and the metrics of queues and spending, which are queries.
 
 use super::body::Body;
-use super::{Server, guard, health, page};
+use super::{Server, guard, health};
 use crate::node::{Handle, NodeStatus, SpaceStatus};
-use crate::stamp::now_ms;
+use crate::read::page;
+use crate::support::stamp::now_ms;
 use hyper::header::{CONTENT_TYPE, HeaderMap, HeaderValue};
 use hyper::{Response, StatusCode};
 use serde_json::Value;

@@ -3,9 +3,9 @@
 use super::Server;
 use super::peer::unavailable;
 use super::problem::{No, Problem, invalid};
-use crate::cluster::{Change, Cluster, Identity, Upkeep};
-use crate::node::{Fault, check_name, parts};
-use crate::task::blocking;
+use crate::cluster::{Change, Cluster, Identity, Upkeep, parts};
+use crate::node::{Fault, check_name};
+use crate::support::task::blocking;
 use futures_util::future::join_all;
 use serde_json::{Map, Value, json};
 use std::collections::BTreeMap;
@@ -82,7 +82,7 @@ impl Server {
     /// Answers `POST /cluster`: removes or drains a member, or gives it the leadership.
     pub(super) async fn change_members(&self, token: &[u8; 32], body: &[u8]) -> Result<(), No> {
         let cluster = self.node.cluster().ok_or_else(|| invalid("this node runs alone"))?;
-        if !crate::node::copy::allows(&self.node, token) {
+        if !crate::store::copy::allows(&self.node, token) {
             return Err(Problem::of(
                 "denied",
                 "only an admin of all spaces may change the members of a cluster",

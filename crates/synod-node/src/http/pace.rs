@@ -13,8 +13,8 @@
 
 use super::options::Limits;
 use super::relay::{Passed, Relayed};
-use crate::mutex::locked;
 use crate::node::Settled;
+use crate::support::mutex::locked;
 use bytes::BytesMut;
 use hyper::header::HeaderValue;
 use std::io::{self, IoSlice};

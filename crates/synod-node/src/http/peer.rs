@@ -26,14 +26,13 @@
 //!
 //! Members are known by their certificates. This port also answers the requests of the public API, which need a token as everywhere.
 
-use super::Server;
 use super::body::Body;
 use super::from_wire::RequestOptions;
 use super::problem::{No, Problem, invalid};
-use super::{link, operate};
-use crate::cluster::{Change, Invitation, Upkeep, check_vacant};
-use crate::node::{Fault, parts};
-use crate::task::blocking;
+use super::{Server, link, operate};
+use crate::cluster::{Change, Invitation, Upkeep, check_vacant, parts};
+use crate::node::Fault;
+use crate::support::task::blocking;
 use http_body_util::BodyExt;
 use hyper::Response;
 use hyper::body::Incoming;
@@ -136,7 +135,7 @@ impl Server {
             ["keep"] => members_only().map(|()| cluster.keep_leading()).map(|()| Vec::new())?,
             ["member", shown] => {
                 members_only()?;
-                let id = crate::hex::unhex(shown).and_then(|shown| cluster.member_with(&shown));
+                let id = crate::support::hex::unhex(shown).and_then(|shown| cluster.member_with(&shown));
                 serde_json::to_vec(&id).map_err(unavailable)?
             }
             ["facts"] => {
@@ -174,7 +173,7 @@ impl Server {
                 // A machine that leaves is no member any more.
                 let token = *blake3::hash(&body(1 << 10).await?).as_bytes();
                 members_only()
-                    .or_else(|no| crate::node::copy::allows(&self.node, &token).then_some(()).ok_or(no))?;
+                    .or_else(|no| crate::store::copy::allows(&self.node, &token).then_some(()).ok_or(no))?;
                 handle(space)?.stored_part(named(part)?).await.map_err(unavailable)?.unwrap_or_default()
             }
             ["copy"] => {

@@ -25,8 +25,8 @@ use super::Server;
 use super::forward::replaced;
 use super::pace::{Pace, Paced, Phase};
 use crate::cluster::{Cluster, Leader};
-use crate::line::Stream;
 use crate::node::Handle;
+use crate::support::line::Stream;
 use session::Session;
 use std::net::SocketAddr;
 use std::pin::Pin;
@@ -128,7 +128,7 @@ async fn pass_on(
     io: &mut Io,
     pace: &Pace,
 ) -> std::io::Result<()> {
-    let mut other = cluster.peers.open(leader, crate::cluster::peers::TUNNEL).await?;
+    let mut other = cluster.peers.open(leader, crate::cluster::net::peers::TUNNEL).await?;
     other.write_all(&[&[space.len() as u8], space.as_bytes()].concat()).await?;
     pace.enter(Phase::Open);
     tokio::select! {

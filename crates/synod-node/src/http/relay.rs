@@ -10,8 +10,8 @@
 //! If the member says nothing, the client may have the reply, and the grant stays until its lease ends.
 
 use crate::cluster::Cluster;
-use crate::mutex::locked;
 use crate::node::Settled;
+use crate::support::mutex::locked;
 use hyper::header::{HeaderName, HeaderValue};
 use std::collections::VecDeque;
 use std::sync::{Arc, Mutex, PoisonError};

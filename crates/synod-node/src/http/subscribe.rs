@@ -21,9 +21,9 @@ use super::body::{LastWord, Stream};
 use super::from_wire::RequestOptions;
 use super::pace::Pace;
 use super::problem::{No, invalid};
-use super::{page, patient};
-use crate::mutex::locked;
 use crate::node::{Answer, AskError, Handle};
+use crate::read::{page, waiting};
+use crate::support::mutex::locked;
 use bytes::Bytes;
 use serde_json::value::RawValue;
 use serde_json::{Map, Value};
@@ -357,12 +357,12 @@ impl Writer {
             if answer.waiting {
                 let Writer { follower, sender, stopping, heartbeat, .. } = &mut self;
                 tokio::select! {
-                    has_news = patient::wait_for_event(&follower.handle, &mut news, follower.spec, answer.index) => {
+                    has_news = waiting::wait_for_event(&follower.handle, &mut news, follower.spec, answer.index) => {
                         if !has_news {
                             return;
                         }
                         // Handle the events of many entries together.
-                        tokio::time::sleep(patient::PAUSE).await;
+                        tokio::time::sleep(waiting::PAUSE).await;
                     }
                     // The next query is refused, which ends the stream.
                     () = follower.handle.ended() => {}

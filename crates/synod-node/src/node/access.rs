@@ -37,7 +37,7 @@ impl Login {
 
 /// What a caller has shown.
 #[derive(Clone, Debug)]
-pub(super) struct Access {
+pub(crate) struct Access {
     /// The BLAKE3 hash of the token.
     token: [u8; 32],
     login: Option<Login>,

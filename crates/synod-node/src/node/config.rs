@@ -1,9 +1,11 @@
 //! The configuration of a node, with its defaults.
 
-use super::clock::{self, Source};
-use super::logs::{self, Logs};
 use super::{OnFatal, OpenSequencer, Remote};
 use crate::cluster;
+use crate::space::clock;
+use crate::space::clock::Source;
+use crate::store::logs;
+use crate::store::logs::Logs;
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;

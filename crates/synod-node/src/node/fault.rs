@@ -103,7 +103,7 @@ impl From<Fault> for AskError {
 
 /// Why background work on the files of a space was not done.
 #[derive(Debug)]
-pub(super) enum Trouble {
+pub(crate) enum Trouble {
     /// The node is stopping or the log is closed; the work continues after the next start.
     Over,
     /// An error message; the work is tried again.

@@ -1,18 +1,18 @@
 //! Access to a space for protocols: submit, ask, listen.
 
 use super::access::Access;
-use super::channel::LoopChannel;
-use super::listen::{Cursor, Listener};
-use super::past::At;
-use super::pending::{Outcome, Pending, Settled};
-use super::projections;
-use super::replies::Rendered;
-use super::seal::NotSealed;
-use super::shared::Shared;
 use super::status::SpaceStatus;
 use super::{AskError, Fault};
-use crate::address;
-use crate::mutex::locked;
+use crate::read::listen::{Cursor, Listener};
+use crate::read::past::At;
+use crate::read::projections;
+use crate::space::channel::LoopChannel;
+use crate::space::shared::Shared;
+use crate::submit::pending::{Outcome, Pending, Settled};
+use crate::submit::replies::Rendered;
+use crate::submit::seal::NotSealed;
+use crate::support::address;
+use crate::support::mutex::locked;
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::future::Future;
@@ -66,12 +66,12 @@ pub struct Answer {
 /// Access to one space. Cheap to clone.
 #[derive(Clone, Debug)]
 pub struct Handle {
-    pub(super) shared: Arc<Shared>,
-    pub(super) channel: LoopChannel,
+    pub(crate) shared: Arc<Shared>,
+    pub(crate) channel: LoopChannel,
     /// Queries may be answered from older state.
-    pub(super) reads_stale: bool,
+    pub(crate) reads_stale: bool,
     /// The caller's token; `None` for the node itself.
-    pub(super) access: Option<Access>,
+    pub(crate) access: Option<Access>,
 }
 
 /// The endpoints that a command contains, directly or within a transaction.
@@ -92,11 +92,11 @@ fn endpoints(spec: &Spec, fields: &str) -> Vec<String> {
 /// A query in progress.
 #[derive(Debug)]
 #[must_use = "it does nothing until it is awaited"]
-pub struct Asked(pub(super) oneshot::Receiver<Result<Answer, AskError>>);
+pub struct Asked(pub(crate) oneshot::Receiver<Result<Answer, AskError>>);
 
 impl Asked {
     /// A query that failed before it was sent to the loop.
-    pub(super) fn early(fault: Fault) -> Asked {
+    pub(crate) fn early(fault: Fault) -> Asked {
         let (to, answer) = oneshot::channel();
         let _ = to.send(Err(fault.into()));
         Asked(answer)
@@ -158,7 +158,7 @@ impl Handle {
     ///
     /// With a request key they are the same for a retry, so that the retry is the same command; without one they are random.
     pub fn salts(&self, agent: &str, key: Option<&str>) -> impl FnMut(u32) -> [u8; 16] + use<> {
-        super::chance::salts(self.shared.rights().secret, agent, key)
+        crate::support::random::salts(self.shared.rights().secret, agent, key)
     }
 
     /// The fields of a command with every secret sealed, so that the log contains none in plain text.
@@ -233,7 +233,7 @@ impl Handle {
     /// Gives the owner of the space the token with this hash.
     pub(crate) fn set_owner(&self, token: [u8; 32]) -> Pending {
         let spec = synod_core::catalogue::find("space", "repair").expect("the space has this command");
-        let request = super::repairs::new_owner(token);
+        let request = crate::store::repairs::new_owner(token);
         self.submit(Submission {
             request,
             class: spec.class,
@@ -278,7 +278,7 @@ impl Handle {
     }
 
     /// Like [`Handle::ask`], without projections.
-    pub(super) fn ask_plain(
+    pub(crate) fn ask_plain(
         &self,
         principal: &str,
         query: Vec<u8>,
@@ -306,7 +306,7 @@ impl Handle {
     /// Refused as `gone` if that state is no longer kept, and as `not_found` if it lies in the future.
     pub fn fold_at(&self, at: At) -> Result<Fold, AskError> {
         self.channel.flush_log(&self.shared);
-        super::past::fold_at(&self.shared, at)
+        crate::read::past::fold_at(&self.shared, at)
     }
 
     /// Answers a query from earlier state. Blocks like [`Handle::fold_at`].
@@ -324,8 +324,8 @@ impl Handle {
             return self.ask_folded_at(principal, query, spec, at);
         }
         self.channel.flush_log(&self.shared);
-        let ask = |fold: &Fold| super::query::answer_at(&self.shared, fold, principal, query, spec);
-        let (mut answer, holes) = super::past::with_fold_at(&self.shared, at, ask)?;
+        let ask = |fold: &Fold| crate::read::query::answer_at(&self.shared, fold, principal, query, spec);
+        let (mut answer, holes) = crate::read::past::with_fold_at(&self.shared, at, ask)?;
         self.shared.history.complete(&mut answer.json, &holes)?;
         Ok(answer)
     }

@@ -12,10 +12,12 @@
 //!
 //! Directories have mode 0700 and files 0600; a start corrects them.
 
-use super::{StartError, chance, repairs};
-use crate::files::{create_private_dir, found, write_durably};
-use crate::hex::hex;
-use crate::mutex::locked;
+use super::StartError;
+use crate::store::repairs;
+use crate::support::files::{create_private_dir, found, write_durably};
+use crate::support::hex::hex;
+use crate::support::mutex::locked;
+use crate::support::random;
 use std::fs::{self, File, OpenOptions, Permissions};
 use std::io::{self, Read, Seek, Write};
 use std::os::unix::fs::{OpenOptionsExt, PermissionsExt};
@@ -27,7 +29,7 @@ const ANNOUNCED: usize = 255;
 
 /// The locked data directory of a running node.
 #[derive(Debug)]
-pub(super) struct Home {
+pub(crate) struct Home {
     dir: PathBuf,
     token: String,
     /// The hash of the current token.
@@ -140,7 +142,7 @@ fn protect(dir: &Path) -> io::Result<()> {
 }
 
 /// The names of the spaces in a directory, sorted.
-pub(super) fn names(dir: &Path) -> Result<Vec<String>, StartError> {
+pub(crate) fn names(dir: &Path) -> Result<Vec<String>, StartError> {
     let mut names = Vec::new();
     for entry in fs::read_dir(dir).map_err(StartError::io("list", dir))? {
         let entry = entry.map_err(StartError::io("list", dir))?;
@@ -161,7 +163,7 @@ pub(crate) fn check_name(name: &str) -> Result<(), StartError> {
 }
 
 /// Locks the directory for this process.
-pub(super) fn lock(dir: &Path) -> Result<File, StartError> {
+pub(crate) fn lock(dir: &Path) -> Result<File, StartError> {
     let path = dir.join("lock");
     let opened =
         OpenOptions::new().create(true).read(true).write(true).truncate(false).mode(0o600).open(&path);
@@ -213,7 +215,7 @@ fn no_token(path: &Path, how: &str) -> StartError {
 }
 
 pub(crate) fn new_token() -> io::Result<String> {
-    Ok(hex(&chance::bytes::<32>()?))
+    Ok(hex(&random::bytes::<32>()?))
 }
 
 pub(crate) fn write_token(dir: &Path, token: &str) -> io::Result<()> {

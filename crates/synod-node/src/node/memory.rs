@@ -14,7 +14,7 @@
 
 use super::Fault;
 use super::status::Count;
-use crate::mutex::locked;
+use crate::support::mutex::locked;
 use rustix::process::{Resource, getrlimit};
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
@@ -68,7 +68,7 @@ impl Bound {
 
 /// The memory accounting of a node, shared by its spaces. See the [module](self).
 #[derive(Debug)]
-pub(super) struct Memory {
+pub(crate) struct Memory {
     bounds: Vec<Bound>,
     /// The limit with the least free memory.
     allowed: u64,
@@ -160,7 +160,7 @@ impl Memory {
 
 /// The memory used by the state of one space.
 #[derive(Debug, Default)]
-pub(super) struct Weight {
+pub(crate) struct Weight {
     now: Count,
     /// The part that its tables do not count, such as long names; known from the last checkpoint.
     uncounted: Count,

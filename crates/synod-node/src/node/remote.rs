@@ -7,15 +7,15 @@
 //! A wait ends when its caller is gone, and a grant that is not delivered is taken back, as in a local space.
 //! Requests with the same key take turns, so that the withdrawal of one attempt cannot hit the next.
 
-use super::channel::{LoopChannel, Message};
 use super::handle::Asked;
-use super::intake::Item;
-use super::listen::{Cursor, Event, Silence};
-use super::replies::{Guard, gives_back};
-use super::shared::{Rights, Shared};
 use super::{Answer, AskError, At, Fault, Outcome, Settled, dice};
-use crate::mutex::locked;
-use crate::task::{Work, spawn};
+use crate::read::listen::{Cursor, Event, Silence};
+use crate::space::channel::{LoopChannel, Message};
+use crate::space::shared::{Rights, Shared};
+use crate::submit::intake::Item;
+use crate::submit::replies::{Guard, gives_back};
+use crate::support::mutex::locked;
+use crate::support::task::{Work, spawn};
 use std::collections::HashMap;
 use std::pin::{Pin, pin};
 use std::sync::{Arc, Mutex, Weak};
@@ -73,7 +73,7 @@ pub struct Page {
 type Turn = tokio::sync::Mutex<()>;
 
 /// A [`Remote`], and the runtime of its tasks.
-pub(super) struct Proxy {
+pub(crate) struct Proxy {
     remote: Arc<dyn Remote>,
     runtime: tokio::runtime::Handle,
     /// A lock for each agent and request key in use.
@@ -81,7 +81,7 @@ pub(super) struct Proxy {
 }
 
 /// Makes `shared` a space that `remote` keeps, for callers with this token.
-pub(super) fn start(
+pub(crate) fn start(
     mut shared: Shared,
     remote: Arc<dyn Remote>,
     token: [u8; 32],

@@ -2,18 +2,20 @@
 //!
 //! Both block for the disk and for other threads, so they hold no lock that a request needs: only the name is taken while they run.
 
-use super::channel::{LoopChannel, Message};
-use super::checkpointer::Order;
-use super::clock::SharedClock;
-use super::quorum::Quorum;
-use super::sequencer::Alone;
-use super::shared::Shared;
 use super::start::Opening;
-use super::{Config, Fault, Handle, Node, Remote, Sequencer, StartError, chance, home, intake, remote};
+use super::{Config, Fault, Handle, Node, Remote, Sequencer, StartError, home, remote};
 use crate::cluster;
-use crate::files::{create_private_dir, found, sync_dir, wipe_all};
-use crate::hex::hex;
-use crate::mutex::locked;
+use crate::space::channel::{LoopChannel, Message};
+use crate::space::clock::SharedClock;
+use crate::space::quorum::Quorum;
+use crate::space::sequencer::Alone;
+use crate::space::shared::Shared;
+use crate::store::checkpointer::Order;
+use crate::submit::intake;
+use crate::support::files::{create_private_dir, found, sync_dir, wipe_all};
+use crate::support::hex::hex;
+use crate::support::mutex::locked;
+use crate::support::random;
 use std::collections::BTreeSet;
 use std::io;
 use std::path::Path;
@@ -22,14 +24,14 @@ use std::sync::{Arc, Condvar, Mutex, PoisonError, mpsc};
 use std::time::Duration;
 
 /// The folder in which deleted spaces wait until they are overwritten.
-pub(super) const DELETED: &str = "deleted";
+pub(crate) const DELETED: &str = "deleted";
 
 /// How long a deletion waits for that.
 const WIPED: Duration = Duration::from_secs(2);
 
 /// The names of the spaces that are being opened or removed.
 #[derive(Default)]
-pub(super) struct Turns {
+pub(crate) struct Turns {
     taken: Mutex<BTreeSet<String>>,
     freed: Condvar,
 }
@@ -58,7 +60,7 @@ impl Node {
     }
 
     /// The reason as callers of the API see it: the space, why, and what to do.
-    pub(super) fn not_served_message(name: &str, error: &StartError) -> String {
+    pub(crate) fn not_served_message(name: &str, error: &StartError) -> String {
         format!("space `{name}` is not served: {}; run `synod doctor` on the node's machine", error.brief())
     }
 
@@ -222,13 +224,13 @@ impl Node {
 
 /// Removes the folder of a closed space at once. Its files are overwritten on another thread, for which this waits briefly.
 pub(crate) fn discard(data: &Path, name: &str) -> io::Result<()> {
-    let aside = data.join(DELETED).join(hex(&chance::bytes::<8>()?));
+    let aside = data.join(DELETED).join(hex(&random::bytes::<8>()?));
     create_private_dir(&data.join(DELETED))?;
     found(std::fs::rename(data.join("spaces").join(name), &aside))?;
     sync_dir(&data.join("spaces"))?;
     let (done, wiped) = mpsc::channel();
     // If it fails, the next start overwrites them.
-    crate::task::thread("wipe", Box::new(move || drop(done.send(wipe_all(&aside)))))?;
+    crate::support::task::thread("wipe", Box::new(move || drop(done.send(wipe_all(&aside)))))?;
     drop(wiped.recv_timeout(WIPED));
     Ok(())
 }

@@ -5,20 +5,22 @@
 //!       ─▶ an epoch entry (with genesis if the log is new) ─▶ the loop
 //! ```
 
-use super::channel::LoopChannel;
-use super::checkpointer::Order;
-use super::history::PayloadReaders;
-use super::intake::{Batch, Limits};
 use super::memory::Memory;
-use super::replica::{Opened, Replica};
-use super::seal::Seal;
-use super::sequencer::Sequencer;
-use super::shared::Shared;
-use super::space::{Fatal, Parts, Space, own};
-use super::verifier::Verifier;
-use super::{Config, StartError, chance, repairs, ties};
+use super::{Config, StartError};
 use crate::cluster::Cluster;
-use crate::hex::hex;
+use crate::read::history::PayloadReaders;
+use crate::space::channel::LoopChannel;
+use crate::space::replica::{Opened, Replica};
+use crate::space::sequencer::Sequencer;
+use crate::space::shared::Shared;
+use crate::space::{Fatal, Parts, Space, own};
+use crate::store::checkpointer::Order;
+use crate::store::{consistency, repairs};
+use crate::submit::intake::{Batch, Limits};
+use crate::submit::seal::Seal;
+use crate::submit::verifier::Verifier;
+use crate::support::hex::hex;
+use crate::support::random;
 use std::path::Path;
 use std::sync::atomic::Ordering::Relaxed;
 use std::sync::{Arc, mpsc};
@@ -30,7 +32,7 @@ use synod_core::settings;
 use synod_log::Log;
 
 /// The arguments for opening a space.
-pub(super) struct Opening<'a> {
+pub(crate) struct Opening<'a> {
     pub config: &'a Config,
     pub name: &'a str,
     pub dir: &'a Path,
@@ -85,11 +87,11 @@ impl Opening<'_> {
         let Opening { config, name, dir, .. } = self;
         let log_fault = |source| StartError::Log { space: name.to_owned(), source };
         let whole = || {
-            let missing = ties::missing(dir, config.logs.view(&dir.join("log")));
+            let missing = consistency::missing(dir, config.logs.view(&dir.join("log")));
             missing.map_err(StartError::io("read", dir))?.map_or(Ok(()), |what| Err(self.lost(what)))
         };
         // Opening would create a new log if the log is missing.
-        if ties::is_gone(dir) {
+        if consistency::is_gone(dir) {
             whole()?;
         }
         let mut log = config.logs.open(&dir.join("log")).map_err(log_fault)?;
@@ -121,7 +123,7 @@ impl Opening<'_> {
             replica,
             checkpointer: self.checkpointer.clone(),
             batch: Batch { requests: config.batch_requests, bytes: config.batch_bytes },
-            writer: u64::from_le_bytes(chance::bytes().map_err(StartError::io("read", "/dev/urandom"))?)
+            writer: u64::from_le_bytes(random::bytes().map_err(StartError::io("read", "/dev/urandom"))?)
                 >> 11,
             genesis,
             checkpoint: base.as_ref().map_or((0, 0), |saved| (saved.index, saved.bytes)),
@@ -164,10 +166,10 @@ impl Opening<'_> {
     /// The first request of a space.
     fn genesis(&self) -> Result<Request, StartError> {
         let failed = |error| StartError::io("read", "/dev/urandom")(error);
-        let id = hex(&chance::bytes::<16>().map_err(failed)?);
-        let secret = chance::bytes::<32>().map_err(failed)?;
-        let salt = chance::bytes::<16>().map_err(failed)?;
-        let seed = u64::from_le_bytes(chance::bytes().map_err(failed)?);
+        let id = hex(&random::bytes::<16>().map_err(failed)?);
+        let secret = random::bytes::<32>().map_err(failed)?;
+        let salt = random::bytes::<16>().map_err(failed)?;
+        let seed = u64::from_le_bytes(random::bytes().map_err(failed)?);
         let mut section = Request::default();
         section.payload(RAW, salt, &secret);
         let mut hasher = blake3::Hasher::new();

@@ -2,7 +2,7 @@
 //!
 //! Numbers are atomics that the loop writes and any thread reads; reading them never involves the loop.
 
-use crate::mutex::locked;
+use crate::support::mutex::locked;
 use serde::Serialize;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Mutex;
@@ -115,7 +115,7 @@ pub struct SpaceStatus {
     /// Redactions applied to state but not yet to the files.
     pub erasures_under_way: u64,
     /// The parts of artefacts that are stored in files.
-    pub artefacts: super::parts::Usage,
+    pub artefacts: crate::cluster::parts::Usage,
     /// Parts whose files were found damaged since the start.
     pub artefact_parts_damaged: u64,
     /// Requests rejected because too many were waiting.
@@ -178,7 +178,7 @@ impl Notices {
 
 /// A number that one thread writes and any thread reads.
 #[derive(Debug, Default)]
-pub(super) struct Count(AtomicU64);
+pub(crate) struct Count(AtomicU64);
 
 impl Count {
     pub fn get(&self) -> u64 {
@@ -200,7 +200,7 @@ impl Count {
 
 /// Durations, in buckets a quarter of an octave wide: a percentile is off by at most 19 %.
 #[derive(Debug)]
-pub(super) struct Histogram([AtomicU64; Histogram::BUCKETS]);
+pub(crate) struct Histogram([AtomicU64; Histogram::BUCKETS]);
 
 impl Default for Histogram {
     fn default() -> Self {

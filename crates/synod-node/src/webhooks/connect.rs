@@ -6,9 +6,9 @@
 //!
 //! An error belongs either to the endpoint or to this node, for example if the node has no trusted certificates or no free file descriptors. In the second case the endpoint was not contacted.
 
-use crate::address;
-use crate::line::{Line, line};
-use crate::mutex::locked;
+use crate::support::address;
+use crate::support::line::{Line, line};
+use crate::support::mutex::locked;
 use rustix::io::Errno;
 use rustls::pki_types::ServerName;
 use std::collections::HashMap;

@@ -5,7 +5,7 @@
 
 use super::connect::Trouble;
 use super::sign::Signed;
-use crate::line::Line;
+use crate::support::line::Line;
 use http_body_util::{BodyExt, Full};
 use hyper::body::{Body, Bytes, Incoming};
 use hyper::client::conn::http1;

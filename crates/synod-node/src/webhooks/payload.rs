@@ -7,7 +7,7 @@
 //!
 //! The number of the attempt is sent as a header (`synod-attempt`), so that the body does not change.
 
-use crate::stamp::stamp;
+use crate::support::stamp::stamp;
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
 

@@ -6,7 +6,7 @@
 //!   webhook-signature: v1,BASE64(hmac-sha256(secret, id.timestamp.body)) v1,…   one for each current secret
 //! ```
 
-use crate::stamp::now_ms;
+use crate::support::stamp::now_ms;
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use ring::hmac::{HMAC_SHA256, Key, sign as mac};

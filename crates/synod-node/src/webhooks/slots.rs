@@ -12,7 +12,7 @@
 //! A principal shares its slots with the principals that it enrolled.
 //! Free slots are assigned in the order of the requests that may have one.
 
-use crate::mutex::locked;
+use crate::support::mutex::locked;
 use std::collections::{HashMap, VecDeque};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;

@@ -1,7 +1,8 @@
 //! The page that `synod help` prints.
 
-use super::exit::CODES;
-use super::{grammar, place};
+use super::common::exit::CODES;
+use super::common::place;
+use super::grammar;
 use clap::Command;
 use synod_core::catalogue::Spec;
 

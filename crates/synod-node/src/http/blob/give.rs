@@ -2,13 +2,13 @@
 
 use super::range::{Wanted, wanted};
 use super::{Caller, ask, tag};
+use crate::cluster::parts::Missing;
 use crate::http::body::{Body, LastWord, Stream};
 use crate::http::pace::Pace;
-use crate::http::page;
 use crate::http::problem::{No, Problem, invalid};
 use crate::node::Handle;
-use crate::node::parts::Missing;
-use crate::task::spawn;
+use crate::read::page;
+use crate::support::task::spawn;
 use bytes::Bytes;
 use hyper::header::{
     ACCEPT_RANGES, CONTENT_LENGTH, CONTENT_RANGE, CONTENT_SECURITY_POLICY, CONTENT_TYPE, ETAG, HeaderName,

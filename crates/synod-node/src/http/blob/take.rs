@@ -1,13 +1,12 @@
 //! Uploads: splits a body into parts. While one part is written, the next is read.
 
 use super::{COMPLETE, Caller, OFFSET, UNKNOWN, call, offset_response, settled, spec, submit, tag};
-use crate::http::Server;
 use crate::http::body::Body;
 use crate::http::pace::{Pace, Phase};
 use crate::http::problem::{No, Problem, invalid, quoted};
-use crate::http::to_wire;
+use crate::http::{Server, to_wire};
 use crate::node::{Handle, Pending, Submission};
-use crate::task::{blocking, spawn};
+use crate::support::task::{blocking, spawn};
 use bytes::{Buf, BytesMut};
 use hyper::body::{Body as _, Incoming};
 use hyper::header::{CONTENT_TYPE, ETAG, HeaderMap, HeaderValue, LOCATION};

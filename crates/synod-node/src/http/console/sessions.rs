@@ -6,11 +6,12 @@
 //!
 //! The secret is not stored, so a file is of no use without it. A session ends with its token, and outlasts a restart of the node.
 
-use crate::files::{create_private_dir, write_durably};
-use crate::hex::hex;
-use crate::mutex::locked;
-use crate::node::{Login, chance};
-use crate::stamp::now_ms;
+use crate::node::Login;
+use crate::support::files::{create_private_dir, write_durably};
+use crate::support::hex::hex;
+use crate::support::mutex::locked;
+use crate::support::random;
+use crate::support::stamp::now_ms;
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use ring::aead::{Aad, CHACHA20_POLY1305, LessSafeKey, Nonce, UnboundKey};
 use std::collections::HashMap;
@@ -80,7 +81,7 @@ impl Sessions {
         create_private_dir(&self.dir)?;
         self.sweep()?;
         let (secret, until, mut sealed) =
-            (hex(&chance::bytes::<32>()?), until.to_le_bytes(), Vec::from(token));
+            (hex(&random::bytes::<32>()?), until.to_le_bytes(), Vec::from(token));
         let (key, nonce) = cipher(&secret);
         key.seal_in_place_append_tag(nonce, Aad::from(until), &mut sealed)
             .map_err(|_| io::Error::other("cannot encrypt"))?;

@@ -4,8 +4,8 @@
 
 use super::session::{Error, Session};
 use crate::http::pace::Pace;
-use crate::mutex::locked;
 use crate::node::Handle;
+use crate::support::mutex::locked;
 use bytes::Bytes;
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::{Arc, Mutex};

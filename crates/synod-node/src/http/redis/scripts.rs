@@ -4,8 +4,8 @@
 
 use super::parse::Words;
 use super::session::Error;
-use crate::hex::hex;
-use crate::mutex::locked;
+use crate::support::hex::hex;
+use crate::support::mutex::locked;
 use bytes::Bytes;
 use ring::digest::{SHA1_FOR_LEGACY_USE_ONLY, digest};
 use std::collections::HashMap;

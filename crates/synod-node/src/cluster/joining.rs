@@ -1,0 +1,7 @@
+//! How a machine becomes a member, and how a member gets a copy of a space.
+
+pub(crate) mod bootstrap;
+pub(crate) mod copying;
+pub(crate) mod invitation;
+pub(crate) mod join;
+pub(crate) mod renewal;

@@ -1,0 +1,4 @@
+//! Connections between members.
+
+pub(crate) mod link;
+pub(crate) mod peers;

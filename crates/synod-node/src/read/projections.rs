@@ -1,0 +1,362 @@
+//! Projections: values computed from journal events, outside the machine and never on a loop.
+//!
+//! ```text
+//!   journal.projection ──▶ machine: its definition
+//!                               │
+//!   cached tally, its cursor ───┤      page by page, like any client
+//!                               ▼
+//!                          journal.category · journal.all · journal.read ──▶ fold ──▶ values
+//!                               │                                                     as of the index of the last page
+//!                               └─ if events were removed since: from the beginning
+//! ```
+//!
+//! A tally is the fold of exactly the events that are kept as of an index. It is the same after a restart, on every replica, and when queried `at` that index.
+//! It is cached with the cursor of its last event, so that the next query folds only newer events.
+//! If events of its journals were truncated, deleted or redacted in between, it is computed again from the beginning.
+//!
+//! Events are read with the rights of the caller and through the normal queries.
+//! A query takes at most [`PATIENCE`]. If there is more to read, the answer contains the values so far and `behind`, and the next query continues from there.
+//!
+//! Modules: `exact` (lossless sums), `pointer` (JSON pointers), `fold` (values from events), `reading` (pages).
+
+mod exact;
+mod fold;
+mod pointer;
+mod reading;
+
+use crate::node::handle::{Answer, Asked};
+use crate::node::{AskError, At, Fault, Handle};
+use crate::support::mutex::locked;
+use fold::{Definition, Event, Group, Tally};
+use reading::{Ask, Reading};
+use serde::Deserialize;
+use std::collections::HashMap;
+use std::sync::atomic::{AtomicUsize, Ordering::SeqCst};
+use std::sync::{Arc, Mutex};
+use std::time::{Duration, Instant};
+use synod_core::catalogue::Spec;
+use synod_core::codec::{Reader, Wire};
+use synod_core::entry::{JSON, Payload};
+use synod_core::ids::{Index, Serial};
+use synod_core::json::{Bodies, NoBodies, Render};
+use synod_core::machine::Machine;
+use synod_core::machines::Query;
+use synod_core::machines::journal::{self, Journals};
+use synod_core::record::{BodyOf, Record};
+use synod_core::refusal::Code;
+use synod_core::tables::Body;
+use tokio::sync::oneshot;
+
+/// The maximum duration of a query of the current state.
+const PATIENCE: Duration = Duration::from_secs(5);
+/// The maximum duration of a query of past state.
+const PATIENCE_PAST: Duration = Duration::from_secs(60);
+/// Maximum number of queries in progress.
+const QUESTIONS_MAX: usize = 8;
+/// Maximum number of cached tallies; the least recently used one is dropped first.
+const KEPT_MAX: usize = 256;
+
+/// The cached tallies of a space. See the [module](self).
+#[derive(Debug, Default)]
+pub(crate) struct Projections {
+    kept: Mutex<HashMap<String, Arc<Mutex<Kept>>>>,
+    questions: AtomicUsize,
+}
+
+/// A slot for a running query, released on drop.
+struct Turn(Arc<Projections>);
+
+impl Turn {
+    fn take(of: &Arc<Projections>) -> Option<Turn> {
+        let turn = Turn(of.clone());
+        (of.questions.fetch_add(1, SeqCst) < QUESTIONS_MAX).then_some(turn)
+    }
+}
+
+impl Drop for Turn {
+    fn drop(&mut self) {
+        self.0.questions.fetch_sub(1, SeqCst);
+    }
+}
+
+/// A tally with its position in the journals.
+#[derive(Debug)]
+struct Kept {
+    definition: Definition,
+    reading: Reading,
+    tally: Tally,
+    asked: Instant,
+}
+
+/// The definition of a projection in the machine's answer.
+#[derive(Deserialize)]
+struct Defined {
+    projection: Option<Definition>,
+}
+
+/// Whether the answer to this query contains values computed here.
+pub(crate) fn concerns(spec: &Spec) -> bool {
+    spec.machine == Journals::NAME && ["projection", "state"].contains(&spec.verb)
+}
+
+impl Handle {
+    /// Answers a query about a projection on its own thread.
+    pub(crate) fn ask_folded(
+        &self,
+        principal: &str,
+        query: Vec<u8>,
+        spec: &'static Spec,
+        min_index: Option<u64>,
+    ) -> Asked {
+        let (to, answer) = oneshot::channel();
+        let Some(turn) = Turn::take(&self.shared.projections) else {
+            return Asked::early(Fault::Overloaded { retry_after_ms: 1_000 });
+        };
+        let (handle, principal) = (self.clone(), principal.to_owned());
+        let work = move || {
+            let live = |query: Vec<u8>, spec: &'static Spec| {
+                handle.ask_plain(&principal, query, spec, min_index).wait()
+            };
+            let answered = folded(&live, Some(&turn.0), query, spec, PATIENCE);
+            let _ = to.send(answered);
+        };
+        match crate::support::task::thread("projection", Box::new(work)) {
+            Ok(_) => Asked(answer),
+            Err(error) => Asked::early(Fault::Unavailable(format!("could not start a thread: {error}"))),
+        }
+    }
+
+    /// The same as of an earlier index or time, in the caller's thread.
+    pub(crate) fn ask_folded_at(
+        &self,
+        principal: &str,
+        query: &[u8],
+        spec: &'static Spec,
+        at: At,
+    ) -> Result<Answer, AskError> {
+        let fold = self.fold_at(at)?;
+        let past = |query: Vec<u8>, spec: &'static Spec| {
+            let (mut answer, holes) = super::query::answer_at(&self.shared, &fold, principal, &query, spec)?;
+            self.shared.history.complete(&mut answer.json, &holes)?;
+            Ok(answer)
+        };
+        folded(&past, None, query.to_vec(), spec, PATIENCE_PAST)
+    }
+}
+
+/// The machine's answer with the computed values.
+fn folded(
+    ask: Ask<'_>,
+    projections: Option<&Projections>,
+    query: Vec<u8>,
+    spec: &'static Spec,
+    patience: Duration,
+) -> Result<Answer, AskError> {
+    let until = Instant::now() + patience;
+    let asked = Query::get(&mut Reader::new(&query)).ok();
+    let mut answer = match (ask(query.clone(), spec), projections, &asked) {
+        (
+            Err(AskError::Refused(refusal)),
+            Some(projections),
+            Some(Query::Journal(journal::Query::Projection(of))),
+        ) => {
+            // The projection is missing, or the caller may not see it. The tally of a missing one need not be cached.
+            if refusal.code == Code::NotFound {
+                locked(&projections.kept).remove(of.name);
+            }
+            return Err(AskError::Refused(refusal));
+        }
+        (answer, ..) => answer?,
+    };
+    let defined: Defined = serde_json::from_str(&answer.json).map_err(unreadable)?;
+    let (Some(definition), Some(Query::Journal(asked))) = (defined.projection, asked) else {
+        return Ok(answer);
+    };
+    let values = match &asked {
+        journal::Query::State(asked) => {
+            let mut reading = Reading::of_journal(asked.journal);
+            let (mut tally, mut behind) = (Tally::default(), false);
+            while reading.go_on(ask, &definition, &mut tally, until)? {
+                behind = Instant::now() >= until;
+                if behind {
+                    break;
+                }
+            }
+            shown(&definition, &tally, reading.as_of(answer.index, behind), behind, None, None)
+        }
+        journal::Query::Projection(asked) => {
+            let kept = match projections {
+                Some(projections) => projections.of(asked.name, &definition),
+                None => Arc::new(Mutex::new(Kept::new(definition.clone()))),
+            };
+            let mut kept = locked(&kept);
+            let behind = kept.catch_up(ask, until)?;
+            let as_of = kept.reading.as_of(answer.index, behind);
+            shown(&definition, &kept.tally, as_of, behind, asked.after, asked.limit)
+        }
+        _ => return Ok(answer),
+    };
+    answer.json.pop();
+    answer.json.push_str(",\"values\":");
+    answer.json.push_str(&values.map_err(unreadable)?);
+    answer.json.push('}');
+    Ok(answer)
+}
+
+fn unreadable(error: impl std::fmt::Display) -> AskError {
+    Fault::Unavailable(format!("could not decode an internal answer: {error}; report this bug")).into()
+}
+
+impl Projections {
+    /// The cached tally of a projection; a new one if its definition has changed.
+    fn of(&self, name: &str, definition: &Definition) -> Arc<Mutex<Kept>> {
+        let mut all = locked(&self.kept);
+        if let Some(kept) = all.get(name) {
+            // A tally that is in use has the newest definition known to any caller.
+            let same = kept.try_lock().map_or(true, |kept| kept.definition == *definition);
+            if same {
+                return kept.clone();
+            }
+        }
+        if all.len() >= KEPT_MAX && !all.contains_key(name) {
+            let asked =
+                |kept: &Arc<Mutex<Kept>>| kept.try_lock().map_or_else(|_| Instant::now(), |kept| kept.asked);
+            if let Some(oldest) = all.iter().min_by_key(|(_, kept)| asked(kept)).map(|(name, _)| name.clone())
+            {
+                all.remove(&oldest);
+            }
+        }
+        let kept = Arc::new(Mutex::new(Kept::new(definition.clone())));
+        all.insert(name.to_owned(), kept.clone());
+        kept
+    }
+
+    /// Drops all tallies, because they may contain redacted data.
+    pub fn forget(&self) {
+        locked(&self.kept).clear();
+    }
+}
+
+impl Kept {
+    fn new(definition: Definition) -> Kept {
+        let reading = Reading::of(&definition);
+        Kept { definition, reading, tally: Tally::default(), asked: Instant::now() }
+    }
+
+    /// Folds newer events; true if there are still more.
+    fn catch_up(&mut self, ask: Ask<'_>, until: Instant) -> Result<bool, AskError> {
+        self.asked = Instant::now();
+        loop {
+            if self.reading.is_stale(ask)? {
+                self.restart();
+            }
+            match self.reading.go_on(ask, &self.definition, &mut self.tally, until) {
+                // Events may have been removed while later ones were read.
+                Ok(false) if !self.reading.is_stale(ask)? => return Ok(false),
+                Ok(_) if Instant::now() >= until => return Ok(true),
+                Err(AskError::Refused(refusal)) if refusal.code == Code::Gone => self.restart(),
+                Err(error) => return Err(error),
+                Ok(_) => {}
+            }
+        }
+    }
+
+    fn restart(&mut self) {
+        (self.reading, self.tally) = (Reading::of(&self.definition), Tally::default());
+    }
+}
+
+/// Values that an answer refers to by number.
+struct Texts(Vec<Body>);
+
+impl Bodies for Texts {
+    fn body(&self, key: Serial) -> Option<&Body> {
+        self.0.get(key.0 as usize)
+    }
+    fn of(&self, _: u8) -> Box<dyn Bodies + '_> {
+        Box::new(NoBodies)
+    }
+}
+
+impl Texts {
+    fn put(&mut self, json: &str) -> BodyOf {
+        let payload = Payload {
+            ordinal: 0,
+            media: JSON,
+            len: json.len() as u32,
+            hash: &[0; 32],
+            blobs: &[],
+            bytes: Some(json.as_bytes()),
+            origin: None,
+        };
+        self.0.push(Body::new(Index(0), &payload));
+        BodyOf(Serial(self.0.len() as u64 - 1))
+    }
+
+    /// The last values of a group: that of the field, or an object with all members.
+    fn last(&mut self, of: &Definition, group: &Group) -> Option<BodyOf> {
+        if of.fold != journal::Fold::Last {
+            return None;
+        }
+        match of.field {
+            Some(_) => group.last.get("").map(|value| self.put(value)),
+            None => {
+                let member = |(name, value): (&String, &String)| {
+                    format!("{}:{value}", serde_json::to_string(name).unwrap_or_default())
+                };
+                let members: Vec<String> = group.last.iter().map(member).collect();
+                Some(self.put(&format!("{{{}}}", members.join(","))))
+            }
+        }
+    }
+}
+
+/// A tally as JSON: totals and a page of groups.
+fn shown(
+    of: &Definition,
+    tally: &Tally,
+    as_of: u64,
+    behind: bool,
+    after: Option<&str>,
+    limit: Option<u64>,
+) -> Result<String, synod_core::codec::Malformed> {
+    use std::ops::Bound::{Excluded, Unbounded};
+    let mut texts = Texts(Vec::new());
+    let sum = |sum: &exact::Sum| (of.fold == journal::Fold::Sum).then(|| sum.to_string().into());
+    let alone = of.by.is_none().then(|| tally.groups.get("")).flatten();
+    let last = alone.and_then(|group| texts.last(of, group));
+    let (mut groups, mut next) = (Vec::new(), None);
+    if of.by.is_some() {
+        let limit = limit.unwrap_or(100).clamp(1, 1_000) as usize;
+        let from = after.map_or(Unbounded, Excluded);
+        let mut rest = tally.groups.range::<str, _>((from, Unbounded));
+        for (key, group) in rest.by_ref().take(limit) {
+            let last = texts.last(of, group);
+            groups.push(journal::Group {
+                key: key.as_str().into(),
+                count: group.count,
+                sum: sum(&group.sum),
+                last,
+            });
+        }
+        next = rest.next().and(groups.last().map(|group| group.key.clone()));
+    }
+    let values = journal::Values {
+        events: tally.events,
+        count: tally.count,
+        missing: tally.missing,
+        unusable: tally.unusable,
+        redacted: tally.redacted,
+        others: tally.others,
+        sum: sum(&tally.sum),
+        last,
+        groups,
+        next,
+        as_of,
+        behind,
+    };
+    let (mut record, mut json) = (Vec::new(), String::new());
+    values.put(&mut record);
+    Render::new(&texts).object(journal::Values::FIELDS, &record, &mut json)?;
+    Ok(json)
+}

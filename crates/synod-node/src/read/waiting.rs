@@ -1,0 +1,92 @@
+//! Queries that wait: repeated after events of their machine until the answer is not empty.
+//!
+//! ```text
+//!   ask ─▶ "waiting": true ─▶ its machine emits a durable event ─▶ ask again ─▶ … ─▶ an answer, or the time is up
+//! ```
+//!
+//! The wait is stored neither in the log nor in state: readers of a topic or journal keep their own cursors.
+//! On a busy node one repetition covers many entries, so that a hundred readers at the end of a quiet topic cost little.
+
+use super::page;
+use crate::node::{Answer, AskError, Handle, encode_query, query_fields};
+use std::time::Duration;
+use synod_core::catalogue::Spec;
+use synod_core::ids::Index;
+use tokio::sync::watch;
+use tokio::time::{Instant, sleep, timeout_at};
+
+/// The minimum delay between two repetitions.
+pub(crate) const PAUSE: Duration = Duration::from_millis(3);
+
+/// Each waiting reader beyond this number adds [`EACH`] to the delay of all, so that together they repeat about 10,000 queries per second at most.
+const CROWD: usize = 200;
+const EACH: Duration = Duration::from_micros(100);
+
+/// Repeats the query until the answer is not empty or the time is up, and returns the last answer.
+pub(crate) async fn ask(
+    handle: &Handle,
+    principal: &str,
+    mut query: Vec<u8>,
+    spec: &'static Spec,
+    min_index: Option<u64>,
+) -> Result<Answer, AskError> {
+    let fields = if spec.waits() { query_fields(spec, &query) } else { serde_json::Value::Null };
+    let wait = Duration::from_millis(fields["wait_ms"].as_u64().unwrap_or(0));
+    if wait.is_zero() {
+        return page::ask(handle, principal, query, spec, min_index).await;
+    }
+    let until = Instant::now() + wait;
+    let mut news = handle.news();
+    let mut again = false;
+    loop {
+        news.mark_unchanged();
+        let answer = page::ask(handle, principal, query.clone(), spec, min_index).await?;
+        if !answer.waiting || Instant::now() >= until {
+            return Ok(answer);
+        }
+        // `end` means the end at the time of the first query: continue after its answer.
+        if fields["from"] == "end"
+            && let Some(settled) = from_next(spec, &fields, &answer)
+        {
+            query = settled;
+        }
+        match timeout_at(until, wait_for_event(handle, &mut news, spec, answer.index)).await {
+            Ok(true) => {}
+            // The node is stopping, so nothing more will come: return the answer.
+            Ok(false) => return Ok(answer),
+            // Ask once more, so that the answer reflects the end of the wait.
+            Err(_) => continue,
+        }
+        if Instant::now() + PAUSE < until && std::mem::replace(&mut again, true) {
+            sleep(PAUSE).await;
+        }
+    }
+}
+
+/// Waits until the machine of a query has emitted an event after an index, or rights may have changed. False if the node is stopping.
+pub(crate) async fn wait_for_event(
+    handle: &Handle,
+    news: &mut watch::Receiver<u64>,
+    spec: &'static Spec,
+    since: Index,
+) -> bool {
+    loop {
+        if let crowd @ 1.. = handle.readers().saturating_sub(CROWD) {
+            sleep(EACH * crowd as u32).await;
+        }
+        if handle.announced(spec.machine_tag).max(handle.rights_announced()) > since {
+            return true;
+        }
+        if news.changed().await.is_err() {
+            return false;
+        }
+    }
+}
+
+/// The same query, starting at the `next` cursor of an answer.
+fn from_next(spec: &'static Spec, fields: &serde_json::Value, answer: &Answer) -> Option<Vec<u8>> {
+    let said: serde_json::Value = serde_json::from_str(&answer.json).ok()?;
+    let mut fields = fields.clone();
+    *fields.get_mut("from")? = said.get("next")?.clone();
+    encode_query(spec, &fields.to_string()).ok()
+}

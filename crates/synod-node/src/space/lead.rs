@@ -1,0 +1,206 @@
+//! State that exists only on the leading replica: callers, the clock, and the entry in flight.
+//!
+//! ```text
+//!   the sequencer reports leadership ─▶ barrier passed: all entries of earlier leaders are folded ─▶ an epoch entry
+//!      ─▶ folded as our own: open ─▶ … entries, one in flight at a time …
+//!   leadership lost ─▶ end: all waiting callers get a fault and retry with the same key
+//! ```
+//!
+//! The fold does not compare writers, so two leaders that open the same epoch would each take the other's entries for their own.
+//! Therefore an epoch is opened only after the barrier, and is valid only once it was folded with our own writer number.
+
+use super::channel::{LoopChannel, Question};
+use super::clock::Clock;
+use super::replica::Replica;
+use super::shared::Shared;
+use crate::node::{AskError, Fault};
+use crate::submit::intake::{Batch, FairQueue, Item};
+use crate::submit::replies::{PendingReplies, Waiter};
+use std::collections::VecDeque;
+use std::time::Duration;
+use synod_core::catalogue::Class;
+use synod_core::entry::{HEADER_BYTES, Header, Request, compose};
+use synod_core::fold::FOLD_VERSION;
+use synod_core::ids::{Epoch, Millis};
+
+/// The number of pulses for passed deadlines that may follow each other at once; after that, one per second.
+const PULSES: u64 = 12;
+
+/// A proposed entry that is not folded yet.
+struct Flight {
+    seq: u64,
+    /// The waiting caller of each of its requests.
+    own: Vec<Option<Waiter>>,
+}
+
+/// A query, and the barrier that must pass before it is answered.
+pub(crate) struct WaitingQuery {
+    pub question: Question,
+    pub barrier: u64,
+}
+
+/// One term of leadership. See the [module](self).
+pub(crate) struct Lead {
+    pub term: u64,
+    /// When this barrier has passed, all entries of earlier leaders are folded.
+    pub barrier: u64,
+    /// The epoch entry was folded: requests may be written.
+    pub is_open: bool,
+    writer: u64,
+    epoch: u64,
+    seq: u64,
+    pub clock: Clock,
+    pub reserved: FairQueue,
+    pub normal: FairQueue,
+    pub replies: PendingReplies,
+    flight: Option<Flight>,
+    /// Pulses left, and when one was last added.
+    pulses: (u64, Duration),
+    /// The last pulse found no room on the disk: no immediate pulses until one succeeds.
+    pub cramped: bool,
+}
+
+/// Writer, epoch and seq of an entry, read from its header.
+pub(crate) fn stamp(entry: &[u8]) -> Option<(u64, u64, u64)> {
+    let head = entry.get(..HEADER_BYTES)?;
+    let number = |at: usize| u64::from_le_bytes(head[at..at + 8].try_into().unwrap_or_default());
+    Some((number(8), number(16), number(24)))
+}
+
+impl Lead {
+    /// Starts to lead in this term. `writer` is the random number of this run of the node.
+    pub fn new(
+        term: u64,
+        barrier: u64,
+        writer: u64,
+        clock: Clock,
+        elapsed: Duration,
+        channel: LoopChannel,
+    ) -> Lead {
+        Lead {
+            term,
+            barrier,
+            is_open: false,
+            writer,
+            epoch: 0,
+            seq: 0,
+            clock,
+            reserved: FairQueue::default(),
+            normal: FairQueue::default(),
+            replies: PendingReplies::new(channel),
+            flight: None,
+            pulses: (PULSES, elapsed),
+            cramped: false,
+        }
+    }
+
+    /// Queues a request.
+    pub fn take(&mut self, item: Item) {
+        match item.submission.class {
+            Class::Normal => self.normal.push(item),
+            _ => self.reserved.push(item),
+        }
+    }
+
+    /// Whether anything waits to be written.
+    pub fn has_requests(&self) -> bool {
+        self.has_queued() || self.replies.has_absent()
+    }
+
+    /// Whether requests of callers wait to be written.
+    pub fn has_queued(&self) -> bool {
+        !self.reserved.is_empty() || !self.normal.is_empty()
+    }
+
+    /// Whether no entry is in flight.
+    pub fn is_free(&self) -> bool {
+        self.flight.is_none()
+    }
+
+    /// Composes the next entry of the epoch from these requests.
+    ///
+    /// A node that is `alone` names its outcomes, so that a later start notices if it computes others.
+    /// In a cluster a wrong outcome of the leader would stop every other member.
+    pub fn compose<'r>(
+        &mut self,
+        replica: &Replica,
+        alone: bool,
+        requests: impl Iterator<Item = &'r Request> + Clone,
+    ) -> Vec<u8> {
+        let (known, known_digest) = match alone {
+            true => (replica.fold.index(), replica.fold.outcomes()),
+            false => Default::default(),
+        };
+        let header = Header {
+            fold_version: FOLD_VERSION,
+            writer: self.writer,
+            epoch: Epoch(self.epoch),
+            seq: self.seq + 1,
+            time: Millis(self.clock.now(&*replica.shared.source)),
+            known,
+            known_digest,
+        };
+        compose(&header, requests)
+    }
+
+    /// Makes the next entry start an epoch. Time continues from the newest entry, which may have arrived after this term began.
+    pub fn begin_epoch(&mut self, replica: &Replica, clock: Clock) {
+        (self.epoch, self.seq) = (replica.fold.epoch().0 + 1, 0);
+        self.clock = clock;
+    }
+
+    /// Records that the last composed entry was proposed, with its waiting callers.
+    pub fn proposed(&mut self, own: Vec<Option<Waiter>>) {
+        self.seq += 1;
+        self.flight = Some(Flight { seq: self.seq, own });
+    }
+
+    /// The waiting callers of this entry, if it is the one in flight. `counts`: it was folded, not skipped.
+    pub fn lands(&mut self, entry: &[u8], counts: bool) -> Vec<Option<Waiter>> {
+        let ours = self.flight.as_ref().map(|flight| (self.writer, self.epoch, flight.seq));
+        if ours.is_none() || stamp(entry) != ours {
+            return Vec::new();
+        }
+        self.is_open |= counts;
+        self.flight.take().map_or_else(Vec::new, |flight| flight.own)
+    }
+
+    /// Uses up one pulse if any are left. One per second is added, so that deadlines that are close together share an entry.
+    pub fn may_pulse(&mut self, elapsed: Duration) -> bool {
+        let (left, since) = self.pulses;
+        let back = elapsed.saturating_sub(since).as_secs();
+        let left = (left + back).min(PULSES);
+        self.pulses = (left, if left == PULSES { elapsed } else { since + Duration::from_secs(back) });
+        self.pulses.0 = left.saturating_sub(1);
+        left > 0
+    }
+
+    /// Milliseconds until a pulse is available.
+    pub fn pulse_in(&self, elapsed: Duration) -> u64 {
+        match self.pulses {
+            (0, since) => 1000u64.saturating_sub(elapsed.saturating_sub(since).as_millis() as u64),
+            _ => 0,
+        }
+    }
+
+    /// Stops leading and answers all callers, also of these queries. The outcome of the entry in flight is unknown.
+    pub fn end(mut self, shared: &Shared, questions: VecDeque<WaitingQuery>, why: &str) {
+        let fault = Fault::Unavailable(format!("{why}; retry with the same request key"));
+        for waiter in self.flight.take().into_iter().flat_map(|flight| flight.own).flatten() {
+            waiter.unknown();
+        }
+        let mut never = Vec::new();
+        for line in [&mut self.reserved, &mut self.normal] {
+            line.take(&mut Batch { requests: usize::MAX, bytes: usize::MAX }, &mut never);
+        }
+        for item in never {
+            shared.depth(item.submission.class).leave(item.size());
+            let _ = item.answer.send(Err(fault.clone()));
+        }
+        self.replies.close(&fault);
+        for WaitingQuery { question, .. } in questions {
+            shared.questions.leave(question.query.len());
+            let _ = question.answer.send(Err(AskError::Fault(fault.clone())));
+        }
+    }
+}

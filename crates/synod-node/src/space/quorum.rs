@@ -1,0 +1,150 @@
+//! The sequencer of a cluster: a majority of members decides, by Raft, or the servers of NATS do.
+//!
+//! ```text
+//!   loop ── propose ──▶ engine ──▶ journals of all members ──▶ a majority has flushed: decided
+//!     ▲                                                              │
+//!     └── into the space's log, folded, answered ◀── next ───────────┘
+//! ```
+//!
+//! The space's log is flushed later than the answers leave, because the journals have what it lacks after a crash.
+//! The entry with index `i` of the cluster has the position `base + i + 1` in the log of every member; `base` is where the log ended when the cluster began.
+//! Entries that are only about the cluster stand in the log as entries of epoch 0, which every fold ignores.
+
+use super::clock::SharedClock;
+use super::sequencer::Sequencer;
+use std::collections::VecDeque;
+use std::sync::Arc;
+use synod_core::entry::{Header, Request, compose};
+use synod_core::fold::FOLD_VERSION;
+use synod_core::fold::Fold;
+use synod_core::ids::{Epoch, Index, Millis};
+use synod_log::{Class, Delivered, Fault, Log, Position};
+use synod_raft::{Decided, Group, Journal};
+
+/// The log is flushed after this many bytes; after a pause, the space does it.
+const FLUSH: usize = 1 << 20;
+
+/// One member's sequencer. See the [module](self).
+pub(crate) struct Quorum {
+    engine: Arc<dyn Group>,
+    base: u64,
+    clock: Arc<SharedClock>,
+    /// A decided entry for which the disk had no room.
+    held_up: VecDeque<Decided>,
+    /// Bytes appended since the last flush.
+    unflushed: usize,
+    /// The log says that it belongs to a cluster.
+    is_shared: bool,
+}
+
+impl Quorum {
+    pub fn new(engine: Arc<dyn Group>, base: u64, clock: Arc<SharedClock>) -> Quorum {
+        Quorum { engine, base, clock, held_up: VecDeque::new(), unflushed: 0, is_shared: false }
+    }
+}
+
+/// An entry that every fold ignores.
+pub(crate) fn nothing() -> Vec<u8> {
+    let header = Header {
+        fold_version: FOLD_VERSION,
+        writer: 0,
+        epoch: Epoch(0),
+        seq: 0,
+        time: Millis(0),
+        known: Index(0),
+        known_digest: [0; 32],
+    };
+    compose(&header, std::iter::empty::<&Request>())
+}
+
+impl Sequencer for Quorum {
+    fn term(&self) -> Option<u64> {
+        self.engine.leads()
+    }
+
+    fn is_alone(&self) -> bool {
+        false
+    }
+
+    fn is_free(&self) -> bool {
+        true
+    }
+
+    fn has_news(&self) -> bool {
+        self.held_up.is_empty() && self.engine.has_news()
+    }
+
+    fn propose(&mut self, log: &mut dyn Log, entry: Vec<u8>, class: Class) -> Result<(), Fault> {
+        let is_full = class == Class::Normal && !log.has_room_for_work();
+        self.engine.cramp(is_full);
+        if is_full {
+            return Err(Fault::Full { dir: "the leader".to_owned(), class: "work" });
+        }
+        self.engine.propose(entry);
+        Ok(())
+    }
+
+    fn next(&mut self, log: &mut dyn Log, _: &Fold) -> Result<Option<Delivered>, Fault> {
+        while let Some(decided) = self.held_up.pop_front().or_else(|| self.engine.next()) {
+            let position = Position(self.base + decided.index + 1);
+            // After a restart, entries that the log has already may be decided again.
+            if position <= log.tail() {
+                continue;
+            }
+            let entry = decided.entry.as_ref().map_or_else(nothing, |entry| entry.to_vec());
+            let bytes = entry.len();
+            match log.append(entry, Class::Reserved) {
+                Ok(_) => {
+                    self.unflushed += bytes;
+                    self.engine.took(decided.index + 1);
+                }
+                Err(Fault::Full { .. }) => {
+                    self.engine.cramp(true);
+                    // No query may be answered without it.
+                    self.engine.took(decided.index);
+                    self.held_up.push_front(decided);
+                    return Ok(None);
+                }
+                Err(fault) => return Err(fault),
+            }
+            let delivered = log.deliver();
+            if !self.is_shared {
+                match log.share() {
+                    // Tried again with the next entry.
+                    Err(Fault::Full { .. }) => {}
+                    shared => self.is_shared = shared.map(|()| true)?,
+                }
+            }
+            return Ok(delivered);
+        }
+        Ok(None)
+    }
+
+    fn released(&mut self, log: &mut dyn Log) -> Result<Position, Fault> {
+        if self.unflushed >= FLUSH {
+            log.sync()?;
+        }
+        if log.durable() == log.tail() {
+            self.unflushed = 0;
+        }
+        self.engine.stored(log.durable().0.saturating_sub(self.base));
+        self.engine.cramp(!self.held_up.is_empty() || !log.has_room_for_work());
+        Ok(log.tail())
+    }
+
+    fn barrier(&mut self) -> u64 {
+        self.engine.barrier()
+    }
+
+    fn passed(&self) -> u64 {
+        self.engine.passed()
+    }
+
+    fn clock(&self) -> Option<&SharedClock> {
+        Some(&self.clock)
+    }
+
+    fn journal(&self) -> Option<Journal> {
+        self.engine.journal()
+    }
+}

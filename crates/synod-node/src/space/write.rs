@@ -1,0 +1,218 @@
+//! Builds entries from waiting requests.
+
+use super::clock::SharedClock;
+use super::lead::Lead;
+use super::shared::Shared;
+use super::{Fatal, Fault, GROWTH_MIN, Item, Space};
+use crate::submit::replies::Waiter;
+use std::time::Instant;
+use synod_core::catalogue::Class;
+use synod_core::entry::{Envelope, Request};
+use synod_core::machines::space as verbs;
+
+/// Maximum number of withdrawals in one command.
+const WITHDRAW_MAX: usize = 4096;
+
+/// A request from the node itself.
+pub(crate) fn own(command: &verbs::Command<'_>) -> Request {
+    let mut request = Request::new(&Envelope::default());
+    command.put(&mut request.bytes);
+    request
+}
+
+/// The content of the next entry, in order.
+#[derive(Default)]
+struct Draft {
+    withdrawn: Vec<verbs::Absent>,
+    items: Vec<Item>,
+    /// How many of the items have reserved priority; they come first.
+    reserved: usize,
+    mark: bool,
+}
+
+impl Lead {
+    /// Takes the waiting requests that fit into one entry.
+    fn draft(&mut self, mut room: super::Batch, shared: &Shared) -> Draft {
+        self.replies.expire(|| shared.source.wall_ms());
+        let withdrawn = self.replies.take_absent(WITHDRAW_MAX);
+        let (now, mut chosen) = (Instant::now(), Vec::new());
+        self.reserved.take(&mut room, &mut chosen);
+        let mut items = admitted(chosen, now, shared);
+        let reserved = items.len();
+        if !self.normal.is_empty() {
+            let mut chosen = Vec::new();
+            self.normal.take(&mut room, &mut chosen);
+            items.append(&mut admitted(chosen, now, shared));
+        }
+        Draft { withdrawn, items, reserved, mark: false }
+    }
+}
+
+/// Drops requests whose callers are gone or whose deadline has passed.
+fn admitted(mut chosen: Vec<Item>, now: Instant, shared: &Shared) -> Vec<Item> {
+    chosen.iter().for_each(|item| shared.depth(item.submission.class).leave(item.size()));
+    chosen.retain(|item| !item.answer.is_closed());
+    for item in chosen.extract_if(.., |item| item.submission.deadline.is_some_and(|deadline| deadline < now))
+    {
+        shared.numbers.deadlines.add(1);
+        let _ = item.answer.send(Err(Fault::Deadline));
+    }
+    chosen
+}
+
+impl Space {
+    /// Writes at most one entry with waiting requests; false if there was nothing to write or no room on disk.
+    pub(super) fn write(&mut self) -> Result<bool, Fatal> {
+        let (may_write, batch) = (self.may_write(), self.parts.batch);
+        let Some(lead) = self.lead.as_mut().filter(|_| may_write) else { return Ok(false) };
+        let mut draft = lead.draft(batch, &self.shared);
+        draft.mark = self.wants_mark();
+        if draft.items.len() > draft.reserved {
+            match self.propose_draft(&draft, Class::Normal)? {
+                None => return Ok(self.proposed(draft)),
+                Some(full) => self.refuse_work(&mut draft, &full),
+            }
+        }
+        if draft.items.is_empty() && draft.withdrawn.is_empty() {
+            return Ok(false);
+        }
+        match self.propose_draft(&draft, Class::Reserved)? {
+            None => Ok(self.proposed(draft)),
+            Some(full) => {
+                if let Some(lead) = &mut self.lead {
+                    lead.replies.put_back(std::mem::take(&mut draft.withdrawn));
+                }
+                draft.reserved = 0;
+                self.refuse_work(&mut draft, &full);
+                Ok(false)
+            }
+        }
+    }
+
+    fn wants_mark(&self) -> bool {
+        self.may_mark() && (self.trailing || self.parts.grown + self.freed() >= self.worth_it())
+    }
+
+    /// Whether the checkpointer is free and has rested.
+    pub(super) fn may_mark(&self) -> bool {
+        !self.making && self.shared.source.elapsed() >= self.rests_until
+    }
+
+    /// By how many bytes the log must have grown, or be able to shrink, before another checkpoint is made.
+    pub(super) fn worth_it(&self) -> u64 {
+        self.parts.checkpoint.1.max(GROWTH_MIN)
+    }
+
+    /// Bytes of payloads released by state since it referred to the most, at or after the last mark.
+    pub(super) fn freed(&self) -> u64 {
+        self.parts.referred.saturating_sub(self.parts.replica.fold.machines.referred())
+    }
+
+    /// Answers requests of normal priority with the fault that the disk is full.
+    fn refuse_work(&mut self, draft: &mut Draft, full: &Fault) {
+        self.shared.degrade("disk", Some(full.to_string()));
+        for item in draft.items.split_off(draft.reserved) {
+            self.shared.numbers.full.add(1);
+            let _ = item.answer.send(Err(full.clone()));
+        }
+    }
+
+    /// Proposes an entry. Returns a fault if the disk has no room for this priority; the log is then unchanged.
+    fn propose_draft(&mut self, draft: &Draft, class: Class) -> Result<Option<Fault>, Fatal> {
+        let mut before = Vec::new();
+        if !draft.withdrawn.is_empty() {
+            let callers = draft.withdrawn.clone();
+            before.push(own(&verbs::Command::Withdraw(verbs::Withdraw { callers })));
+        }
+        let after = draft.mark.then(|| own(&verbs::Command::Mark(verbs::Mark {})));
+        let items = draft.items.iter().map(|item| &item.submission.request);
+        self.propose(before.iter().chain(items).chain(after.iter()), class)
+    }
+
+    fn propose<'r>(
+        &mut self,
+        requests: impl Iterator<Item = &'r Request> + Clone,
+        class: Class,
+    ) -> Result<Option<Fault>, Fatal> {
+        let class = match class {
+            Class::Normal => synod_log::Class::Normal,
+            _ => synod_log::Class::Reserved,
+        };
+        let Some(lead) = &mut self.lead else { return Ok(Some(super::elsewhere())) };
+        let bytes = lead.compose(&self.parts.replica, self.parts.sequencer.is_alone(), requests);
+        self.shared.degrade("clock", lead.clock.disagrees().map(super::disagreement));
+        match self.parts.sequencer.propose(&mut *self.parts.log, bytes, class) {
+            Ok(()) => {
+                if class == synod_log::Class::Normal {
+                    self.shared.degrade("disk", None);
+                }
+                Ok(None)
+            }
+            // The path of the disk is not for callers.
+            Err(synod_log::Fault::Full { class, .. }) => Ok(Some(Fault::Full(format!(
+                "the node's disk is full, {class} is refused; free space there, then retry"
+            )))),
+            Err(fault) => Err(self.fatal(fault)),
+        }
+    }
+
+    /// Records which callers wait for the proposed entry.
+    fn proposed(&mut self, draft: Draft) -> bool {
+        let numbers = &self.shared.numbers;
+        numbers.withdrawn.add(draft.withdrawn.len() as u64);
+        numbers.batch_last.set(draft.items.len() as u64);
+        numbers.batch_max.at_least(draft.items.len() as u64);
+        let mut own: Vec<Option<Waiter>> = Vec::with_capacity(draft.items.len() + 1);
+        own.extend((!draft.withdrawn.is_empty()).then_some(None));
+        own.extend(draft.items.into_iter().map(|item| Some(Waiter::of(item))));
+        if let Some(lead) = &mut self.lead {
+            lead.proposed(own);
+        }
+        true
+    }
+
+    /// Writes requests of the node itself as one entry and processes it. Returns a fault if the disk has no room.
+    pub(crate) fn write_own(&mut self, requests: &[Request]) -> Result<Option<Fault>, Fatal> {
+        let full = self.propose(requests.iter(), Class::Reserved)?;
+        if let (None, Some(lead)) = (&full, &mut self.lead) {
+            lead.proposed(Vec::new());
+        }
+        self.drive()?;
+        Ok(full)
+    }
+
+    /// Writes the current time, and a mark if one is due. If the disk has no room even for that, time does not advance.
+    pub(super) fn pulse(&mut self) -> Result<(), Fatal> {
+        let mark = self.wants_mark().then(|| own(&verbs::Command::Mark(verbs::Mark {})));
+        let pulse = own(&verbs::Command::Pulse(verbs::Pulse {}));
+        let requests: Vec<Request> = [pulse].into_iter().chain(mark).collect();
+        let is_full = self.write_own(&requests)?.is_some();
+        if let Some(lead) = &mut self.lead {
+            lead.cramped = is_full;
+        }
+        self.shared.numbers.pulses.add(!is_full as u64);
+        Ok(())
+    }
+
+    /// Starts an epoch once this replica leads and has folded all entries of earlier leaders. The first epoch of a space also writes its genesis.
+    pub(super) fn open_epoch(&mut self) -> Result<(), Fatal> {
+        let (passed, is_free) = (self.parts.sequencer.passed(), self.parts.sequencer.is_free());
+        let fold = &self.parts.replica.fold;
+        let waits = |lead: &&mut Lead| !lead.is_open && lead.is_free() && is_free && lead.barrier <= passed;
+        let Some(lead) = self.lead.as_mut().filter(waits) else { return Ok(()) };
+        let heard = self.parts.sequencer.clock().and_then(SharedClock::last);
+        lead.begin_epoch(&self.parts.replica, self.parts.replica.clock(heard));
+        let genesis = self.parts.genesis.clone().filter(|_| fold.about().is_none());
+        let epoch = own(&verbs::Command::Epoch(verbs::OpenEpoch { version: env!("CARGO_PKG_VERSION") }));
+        let requests: Vec<Request> = genesis.into_iter().chain([epoch]).collect();
+        match self.write_own(&requests)? {
+            None => Ok(()),
+            Some(full) => Err(self.fatal(full)),
+        }
+    }
+
+    /// Whether this replica leads and its epoch has started.
+    pub(crate) fn leads(&self) -> bool {
+        self.lead.as_ref().is_some_and(|lead| lead.is_open)
+    }
+}

@@ -1,0 +1,182 @@
+//! Restores a data directory from a copy.
+
+use super::folder::{MANIFEST, lock, path_of, write_sparse};
+use super::{Kept, Listed, Manifest, now};
+use crate::support::files::{create_private_dir, sync_dir, write_durably};
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeSet;
+use std::fs::{self, File, OpenOptions};
+use std::io::{self, ErrorKind, Read, Seek, SeekFrom};
+use std::os::unix::fs::OpenOptionsExt;
+use std::path::Path;
+
+/// The file in a space's directory that records restores, one per line.
+const RESTORED: &str = "restored";
+const PIECE: usize = 1 << 20;
+
+/// One restore of a space.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Restored {
+    /// The index that the copy had reached: everything above it is lost.
+    pub index: u64,
+    /// When the copy was made, in milliseconds since 1970.
+    pub taken: u64,
+    /// When it was restored, in milliseconds since 1970.
+    pub at: u64,
+    /// The directory of the copy.
+    pub from: String,
+}
+
+/// The restores of a space, newest last. Invalid lines are skipped.
+pub fn restored(space: &Path) -> Vec<Restored> {
+    let text = fs::read_to_string(space.join(RESTORED)).unwrap_or_default();
+    text.lines().filter_map(|line| serde_json::from_str(line).ok()).collect()
+}
+
+/// Restores the copy in `dir` to the empty directory `data`. Returns the defects of the copy, by file; if there are any, `data` is left empty.
+///
+/// With `is_backup`, the restore is recorded, because what the spaces did later is lost. Otherwise the copy is moved, and no longer exists.
+/// `progress` gets the number of bytes written so far.
+pub fn restore(
+    dir: &Path,
+    manifest: &Manifest,
+    data: &Path,
+    is_backup: bool,
+    mut progress: impl FnMut(u64),
+) -> io::Result<Vec<String>> {
+    let _held = lock(dir)?;
+    create_private_dir(data)?;
+    let _data = crate::node::home::lock(data).map_err(io::Error::other)?;
+    if !is_backup {
+        fs::remove_file(dir.join(MANIFEST))?;
+    }
+    let mut wrong = Vec::new();
+    let mut done = 0;
+    // The token is written last, when everything else is complete: no node starts without it.
+    let (token, others): (Vec<_>, Vec<_>) =
+        manifest.files.iter().partition(|kept| kept.listed.path == "token");
+    for kept in others.into_iter().chain(token) {
+        if !wrong.is_empty() && kept.listed.path == "token" {
+            continue;
+        }
+        let come = &mut |bytes| {
+            done += bytes;
+            progress(done);
+        };
+        let placed = if is_backup { copy_file(dir, kept, data, come) } else { move_file(dir, kept, data) };
+        if let Err(why) = placed {
+            wrong.push(format!("{}: {why}", kept.listed.path));
+        }
+    }
+    if wrong.is_empty() {
+        if is_backup {
+            note(dir, manifest, data)?;
+        }
+        flush(manifest, data)?;
+    } else {
+        for entry in fs::read_dir(data)? {
+            let path = entry?.path();
+            if path.is_dir() { fs::remove_dir_all(path)? } else { fs::remove_file(path)? }
+        }
+    }
+    Ok(wrong)
+}
+
+/// Checks the hash of one file and moves it.
+fn move_file(dir: &Path, kept: &Kept, data: &Path) -> io::Result<()> {
+    let (from, to) = (path_of(dir, kept), data.join(&kept.listed.path));
+    create_private_dir(to.parent().unwrap_or(data))?;
+    let file = OpenOptions::new().read(true).write(true).open(&from)?;
+    let mut hasher = blake3::Hasher::new();
+    hasher.update_reader((&file).take(kept.listed.data))?;
+    finish(&file, kept, &hasher)?;
+    fs::rename(from, to)
+}
+
+/// Copies one file and checks its hash.
+fn copy_file(dir: &Path, kept: &Kept, data: &Path, come: &mut impl FnMut(u64)) -> io::Result<()> {
+    let to = data.join(&kept.listed.path);
+    let folder = to.parent().unwrap_or(data);
+    create_private_dir(folder)?;
+    let mut from = File::open(path_of(dir, kept)).map_err(|error| match error.kind() {
+        ErrorKind::NotFound => io::Error::other(format!("files/{} is missing", kept.stored)),
+        _ => error,
+    })?;
+    let file = OpenOptions::new().create_new(true).write(true).mode(0o600).open(&to)?;
+    let (mut hasher, mut at, mut bytes) = (blake3::Hasher::new(), 0, vec![0; PIECE]);
+    while at < kept.listed.data {
+        let most = (kept.listed.data - at).min(PIECE as u64) as usize;
+        let read = from.read(&mut bytes[..most])?;
+        if read == 0 {
+            break;
+        }
+        hasher.update(&bytes[..read]);
+        write_sparse(&file, &bytes[..read], at)?;
+        at += read as u64;
+        come(read as u64);
+    }
+    finish(&file, kept, &hasher)
+}
+
+/// Checks the hash of a file, writes the zeros with which a log reserves room after its data, and flushes it.
+fn finish(mut file: &File, kept: &Kept, hasher: &blake3::Hasher) -> io::Result<()> {
+    if *hasher.finalize().to_hex() != *kept.blake3 {
+        return Err(io::Error::other(format!("files/{} does not match its hash", kept.stored)));
+    }
+    let Listed { bytes, data, .. } = kept.listed;
+    // Zeros at the end of the data were left out as well.
+    file.set_len(data)?;
+    file.seek(SeekFrom::Start(data))?;
+    io::copy(&mut io::repeat(0).take(bytes - data), &mut file)?;
+    file.sync_all()
+}
+
+/// Records the restore in each space.
+fn note(dir: &Path, manifest: &Manifest, data: &Path) -> io::Result<()> {
+    let from = dir.canonicalize().unwrap_or_else(|_| dir.to_owned()).display().to_string();
+    for space in &manifest.spaces {
+        let folder = data.join("spaces").join(&space.space);
+        add(&folder, Restored { index: space.index, taken: manifest.taken, at: now(), from: from.clone() })?;
+        crate::store::repairs::add(
+            &folder,
+            &format!("restored a backup that ends at index {}", space.index),
+            None,
+        )?;
+    }
+    Ok(())
+}
+
+fn add(space: &Path, new: Restored) -> io::Result<()> {
+    let all = restored(space).into_iter().chain([new]);
+    let lines: Vec<String> = all.filter_map(|one| serde_json::to_string(&one).ok()).collect();
+    write_durably(&space.join(RESTORED), &[lines.join("\n").as_bytes(), b"\n"], 0o600)
+}
+
+/// Records in each space that it continues from one member of a cluster. Like a backup, that member may lack the newest entries.
+pub(crate) fn note_recovery(data: &Path) -> io::Result<()> {
+    let home = crate::node::home::names(&data.join("spaces")).map_err(io::Error::other)?;
+    for (name, dir) in home.iter().map(|name| (name, data.join("spaces").join(name))) {
+        // A space that cannot be read is reported when the node starts.
+        let Ok(at) = super::stopped::end(name, &dir) else { continue };
+        add(
+            &dir,
+            Restored {
+                index: at.index,
+                taken: at.time,
+                at: now(),
+                from: "the survivor of a cluster".to_owned(),
+            },
+        )?;
+    }
+    Ok(())
+}
+
+/// Makes the names of all files durable.
+fn flush(manifest: &Manifest, data: &Path) -> io::Result<()> {
+    let mut folders = BTreeSet::new();
+    for kept in &manifest.files {
+        folders.extend(data.join(&kept.listed.path).ancestors().skip(1).map(Path::to_owned));
+    }
+    let within = folders.iter().filter(|folder| folder.starts_with(data));
+    within.rev().try_for_each(|folder| sync_dir(folder))
+}

@@ -1,0 +1,53 @@
+//! Explains refusals of numbers that a restored space has never issued.
+//!
+//! Fences, tasks, tickets and revisions come from earlier answers. If a refused command contains one above the highest number of the space, it comes from history that was lost in a restore.
+
+use crate::node::{Handle, Outcome, Settled};
+use crate::read::page;
+use serde_json::Value;
+use synod_core::catalogue::{self, Spec};
+use synod_core::record::{Field, Kind};
+use synod_core::refusal::Code;
+
+/// Adds this reason to a refusal if it applies.
+pub async fn explain(handle: &Handle, principal: &str, spec: &Spec, fields: &str, settled: &mut Settled) {
+    let Outcome::Refused { refusal, .. } = &mut settled.outcome else { return };
+    if !matches!(refusal.code, Code::Stale | Code::NotFound | Code::Gone | Code::Conflict) {
+        return;
+    }
+    let said: Value = serde_json::from_str(fields).unwrap_or_default();
+    let given = spec.fields.iter().filter(|field| is_given_out(spec, field));
+    let Some(named) = given.filter_map(|field| said[field.name].as_u64()).max() else { return };
+    if let Some(newest) = newest(handle, principal).await.filter(|newest| *newest < named) {
+        let (what, advice) = refusal.text.rsplit_once("; ").unwrap_or((&refusal.text, "check the number"));
+        refusal.text = format!(
+            "{what} (the highest number in this space is {newest}; it may have been restored from an older backup); {advice}"
+        )
+        .into();
+    }
+}
+
+/// Whether a field takes a number that replies of its machine contain.
+fn is_given_out(spec: &Spec, field: &Field) -> bool {
+    let name = field.name.trim_start_matches("if_").trim_start_matches("expected_");
+    let measures = name.ends_with("_ms") || name.ends_with("_bytes") || name.ends_with("_max");
+    let mut replies = catalogue::commands().filter(|other| other.machine == spec.machine);
+    let is_number = |field: &Field| matches!(field.kind, Kind::Number);
+    let answered = |fields: &[Field]| {
+        fields.iter().any(|field| match field.kind {
+            Kind::List(Kind::Record(inner)) => {
+                inner.iter().any(|field| field.name == name && is_number(field))
+            }
+            _ => field.name == name && is_number(field),
+        })
+    };
+    is_number(field) && !measures && replies.any(|other| answered(other.reply))
+}
+
+/// The highest number that the space has issued.
+async fn newest(handle: &Handle, principal: &str) -> Option<u64> {
+    let spec = catalogue::find("space", "show")?;
+    let shown = page::asked(handle, principal, spec, "{}", None).await.ok()?;
+    let shown: Value = serde_json::from_str(&shown.json).ok()?;
+    Some(shown["serial"].as_u64()?.max(shown["index"].as_u64()?))
+}

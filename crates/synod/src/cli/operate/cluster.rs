@@ -1,0 +1,414 @@
+//! `synod cluster`: several machines with the same spaces.
+//!
+//! `init`, `join`, `leave`, `recover` and `move` write into the data directory of a stopped node, and start it.
+
+pub mod status;
+
+use super::copies;
+use super::nats::failure;
+use crate::cli::common::args::{Typed, flag, option, reachable, word};
+use crate::cli::common::exit::{Exit, Failure};
+use crate::cli::common::place::Place;
+use crate::cli::common::start;
+use crate::cli::show::{Progress, say};
+use clap::{Arg, ArgMatches, Command};
+use serde_json::json;
+use std::path::Path;
+use std::time::{Duration, Instant};
+use synod_node::cluster::{self, Addresses, Bootstrap, Identity, Invitation, is_joining, join};
+use synod_node::node::copy::List;
+use synod_node::node::{Config, Node, parts};
+
+/// How long a member may take to restart with a new certificate.
+const ROTATION: Duration = Duration::from_secs(120);
+
+fn address() -> Arg {
+    option("address", "HOST:PORT", "Where the other machines reach this one; the port is for members only")
+        .value_parser(reachable)
+}
+
+fn listen() -> Arg {
+    option(
+        "listen",
+        "HOST:PORT",
+        "Where the port for members listens, if not at --address: behind NAT, or in a container",
+    )
+    .value_parser(reachable)
+}
+
+/// The addresses among the options; `None` without `--address`.
+pub fn addresses(matches: &ArgMatches) -> Option<Addresses> {
+    let listen = matches.word("listen").map(str::to_owned);
+    matches.word("address").map(|address| Addresses { announced: address.to_owned(), listen })
+}
+
+/// Those of a member, with the changes among the options.
+fn changed(identity: &Identity, matches: &ArgMatches) -> Addresses {
+    let listen = matches.word("listen").map(str::to_owned).or_else(|| identity.listen.clone());
+    addresses(matches).unwrap_or(Addresses { announced: identity.address.clone(), listen })
+}
+
+/// The options of `synod serve`.
+pub fn serve_args() -> [Arg; 6] {
+    [
+        option("peers", "LIST", "The addresses of all members, such as a:7172,b:7172,c:7172; they form a cluster, or this machine joins theirs")
+            .requires("secret-file")
+            .conflicts_with("log"),
+        option("secret-file", "FILE", "With --peers: a secret of at least 16 characters that all members share").requires("peers"),
+        address().help("Where the other members reach this one; default: as before, or the one in --peers that this machine has"),
+        listen(),
+        option("heartbeat", "SPAN", "The interval of heartbeats between members; default: 100ms"),
+        option("election-timeout", "SPAN", "How long a leader may be silent; slow links and disks add to it; default: 500ms"),
+    ]
+}
+
+/// Applies these options. With `--peers`, it waits until the node is a member.
+pub fn attach(config: &mut Config, matches: &ArgMatches) -> Result<(), Failure> {
+    let timing = &mut config.timing;
+    timing.heartbeat_ms = matches.span("heartbeat")?.unwrap_or(timing.heartbeat_ms);
+    timing.election_ms = matches
+        .span("election-timeout")?
+        .unwrap_or(timing.election_ms.max(timing.heartbeat_ms.saturating_mul(5)));
+    if !(10..=timing.election_ms / 3).contains(&timing.heartbeat_ms) || timing.election_ms > 60_000 {
+        return Err(Failure::usage(
+            "--heartbeat must be at least 10ms, and --election-timeout between three heartbeats and 1m; the defaults are 100ms and 500ms",
+        ));
+    }
+    config.say = std::sync::Arc::new(say);
+    let given = (matches.word("address"), matches.word("listen"));
+    if let Some(secret) = matches.word("secret-file") {
+        let valid = |peer: String| {
+            reachable(&peer)
+                .map_err(|why| Failure::usage(format!("invalid address `{peer}` in --peers; {why}")))
+        };
+        let peers = matches.list("peers").into_iter().map(valid).collect::<Result<_, _>>()?;
+        let bootstrap = Bootstrap::new(peers, Path::new(secret)).map_err(failure)?;
+        let tell = |line: &str| say(&format!("  {line}"));
+        bootstrap
+            .enter(&config.data, given, config.keeper, &tell, Progress::bytes("copied"))
+            .map_err(failure)?;
+        config.bootstrap = Some(bootstrap);
+    } else if given != (None, None) && matches.word("log").is_none() {
+        let why =
+            "this node runs alone, so it has no port for members; add --peers, or run `synod cluster init`";
+        let identity = Identity::read(&config.data)?.ok_or_else(|| Failure::usage(why))?;
+        cluster::relocate(&config.data, &changed(&identity, matches)).map_err(failure)?;
+    }
+    Ok(())
+}
+
+/// An error of a command that changes the data directory.
+fn refusal(error: std::io::Error) -> Failure {
+    match error.kind() {
+        std::io::ErrorKind::InvalidInput => Failure::refused(error.to_string()),
+        _ => Failure::fault(error.to_string()),
+    }
+}
+
+/// Defines the commands.
+pub fn command() -> Command {
+    let quiet = || flag("no-start", "Do not start the node in the background");
+    let member = || {
+        word("member", "ID", "Its number, as `synod cluster status` shows it")
+            .value_parser(clap::value_parser!(u64))
+    };
+    Command::new("cluster")
+        .about("Run the same spaces on several machines (preview)")
+        .subcommand_required(true)
+        .arg_required_else_help(true)
+        .subcommand(
+            Command::new("init")
+                .about("Make this node the first member of a cluster, with all its spaces")
+                .args([address().required(true), listen()])
+                .arg(quiet()),
+        )
+        .subcommand(Command::new("invite").about("Print an invitation for another machine, valid for 1h"))
+        .subcommand(
+            Command::new("join")
+                .about("Join a cluster: copy its spaces into an empty data directory")
+                .arg(word("invitation", "INVITATION", "The text that `synod cluster invite` printed"))
+                .args([address().required(true), listen()])
+                .arg(flag("keeper", "Only add room for artefacts; this machine never votes or leads"))
+                .arg(quiet()),
+        )
+        .subcommand(
+            Command::new("transfer")
+                .about("Give the leadership of all spaces to another machine, for 10m")
+                .arg(member()),
+        )
+        .subcommand(copies::drain_command(member()))
+        .subcommand(Command::new("remove").about("Remove a machine, for example a dead one").arg(member()))
+        .subcommand(
+            Command::new("leave")
+                .about("Remove this machine from the cluster; its node then runs alone, with all data")
+                .arg(flag("removed", "The other machines have removed this one already"))
+                .arg(flag("incomplete", "Leave even if some parts of artefacts cannot be fetched"))
+                .arg(flag("keep-tokens", "Let the tokens of the cluster work in this copy, too; only if no client uses both"))
+                .arg(quiet()),
+        )
+        .subcommand(
+            Command::new("recover")
+                .about("After a lost majority: make this survivor a cluster again, with every write on its disk")
+                .args([address(), listen(), quiet()])
+                .after_help("Stop all survivors first, and choose the one with the most entries. The others join with empty directories."),
+        )
+        .subcommand(
+            Command::new("move")
+                .about("Give this member another address, and restart it")
+                .args([address().required(true), listen(), quiet()]),
+        )
+        .subcommand(Command::new("rotate").about("Replace the certificate of this member; the old one stops working"))
+        .subcommand(
+            Command::new("status")
+                .about("Show the members, the leader, how many machines may fail, and their artefacts")
+                .after_help("Exits with 4 if a space has no leader that answers."),
+        )
+}
+
+/// Runs one of the commands that read or write the data directory.
+pub fn run(place: &Place, verb: &str, matches: &ArgMatches) -> Result<Exit, Failure> {
+    let data = place.options.data_dir();
+    match verb {
+        "init" => init(place, &data, matches),
+        "invite" => {
+            let invitation = invite(&data)?;
+            place.say(json!({"invitation": invitation.to_string()}), explain(&invitation))
+        }
+        "leave" => leaves(place, &data, matches),
+        "recover" => recover(place, &data, matches),
+        "move" => moves(place, &data, matches),
+        "rotate" => rotate(place, &data),
+        _ => joins(place, &data, matches),
+    }
+}
+
+fn identity(data: &Path) -> Result<Identity, Failure> {
+    Identity::read(data)?.ok_or_else(|| {
+        Failure::refused(format!("the node in {} runs alone; begin with: synod cluster init", data.display()))
+    })
+}
+
+fn invite(data: &Path) -> Result<Invitation, Failure> {
+    let identity = identity(data)?;
+    if identity.log.is_some() {
+        return Err(Failure::refused(
+            "with NATS, a machine needs no invitation; start it with `synod serve --log URL --address HOST:PORT`",
+        ));
+    }
+    Ok(Invitation::create(data, &identity)?)
+}
+
+/// What to run on another machine.
+fn explain(invitation: &Invitation) -> String {
+    format!("on each other machine, within 1h:\n  synod cluster join --address HOST:PORT {invitation}")
+}
+
+/// For commands that require `--address`.
+fn given(matches: &ArgMatches) -> Addresses {
+    addresses(matches).unwrap_or_else(|| "".into())
+}
+
+fn init(place: &Place, data: &Path, matches: &ArgMatches) -> Result<Exit, Failure> {
+    cluster::init(data, &given(matches)).map_err(refusal)?;
+    let invitation = invite(data)?;
+    let began = begin(place, matches)?;
+    place.say(json!({"invitation": invitation.to_string()}), format!("{began}\n{}", explain(&invitation)))
+}
+
+fn joins(place: &Place, data: &Path, matches: &ArgMatches) -> Result<Exit, Failure> {
+    let text = matches.text("invitation");
+    let invitation = Invitation::read(text).ok_or_else(|| {
+        Failure::usage("this is no invitation; copy the whole text that `synod cluster invite` printed")
+    })?;
+    let has_spaces = data.join("spaces").read_dir().is_ok_and(|mut spaces| spaces.next().is_some());
+    if has_spaces && !is_joining(data) {
+        return Err(Failure::refused(format!(
+            "{} has spaces of its own; choose an empty directory with --data, or move this one away",
+            data.display()
+        )));
+    }
+    let joined = join(data, &invitation, &given(matches), matches.is("keeper"), Progress::bytes("copied"));
+    let identity = joined.map_err(|error| Failure::fault(format!("cannot join the cluster: {error}")))?;
+    let began = begin(place, matches)?;
+    place.say(json!({"id": identity.id, "data": data}), format!("joined the cluster; {began}"))
+}
+
+/// Removes this node from the cluster, and makes it run alone.
+fn leaves(place: &Place, data: &Path, matches: &ArgMatches) -> Result<Exit, Failure> {
+    let identity = Identity::read(data)?;
+    let identity =
+        identity.ok_or_else(|| Failure::refused("this node runs alone; there is nothing to leave"))?;
+    let mut is_current = false;
+    if !matches.is("removed") {
+        let removed = crate::cli::quick(async {
+            let synod = place.synod()?;
+            // For this list, the member first gets everything that was acknowledged.
+            let list = synod.get("/copy").await.ok().and_then(|list| List::read(&list).ok());
+            synod.post("/cluster", &json!({"remove": {"id": identity.id}})).await?;
+            Ok(list.is_some_and(|list| list.unconfirmed.is_empty()))
+        });
+        is_current = removed.map_err(|why| Failure {
+            text: format!("{}; if the others have removed this machine already, add --removed", why.text),
+            ..why
+        })?;
+    }
+    super::stop::end(place)?;
+    let lacking = gather(data, matches.is("incomplete"))?;
+    let keeps_tokens = matches.is("keep-tokens");
+    let warnings = cluster::leave(data, keeps_tokens).map_err(refusal)?;
+    warnings.iter().for_each(|warning| eprintln!("warning: {warning}"));
+    let began = begin(place, matches)?;
+    let with = match lacking {
+        Some(0) if is_current && warnings.is_empty() => "with all data".to_owned(),
+        Some(lacking @ 1..) => format!("without {lacking} parts of artefacts"),
+        _ => "with the data of this machine".to_owned(),
+    };
+    let tokens = match keeps_tokens {
+        true => "the tokens of the cluster work here, too".to_owned(),
+        false => format!(
+            "no token of the cluster works here; the owner's new one is in {}",
+            data.join("token").display()
+        ),
+    };
+    let text = format!(
+        "left the cluster {with}; {began}\n{tokens}\ntake this machine out of the SYNOD_URL of the cluster's clients; schedules and webhooks now run in both copies"
+    );
+    place.say(json!({"left": identity.id, "lacking": lacking, "keeps_tokens": keeps_tokens}), text)
+}
+
+fn recover(place: &Place, data: &Path, matches: &ArgMatches) -> Result<Exit, Failure> {
+    let addresses = changed(&identity(data)?, matches);
+    let ask = async { Ok(place.synod()?.get("/cluster").await?) };
+    let about = if super::stop::holder(data)?.is_some() {
+        crate::cli::quick(ask).unwrap_or_default()
+    } else {
+        String::new()
+    };
+    let about: serde_json::Value = serde_json::from_str(&about).unwrap_or_default();
+    if about["spaces"].as_object().is_some_and(|spaces| spaces.values().all(|it| !it["leader"].is_null())) {
+        return Err(Failure::refused(
+            "every space has a leader, so no majority is lost; remove dead machines with `synod cluster remove ID`",
+        ));
+    }
+    let was_running = super::stop::end(place)?.is_some();
+    if let Err(error) = cluster::check_majority_is_lost(data).and_then(|()| addresses.check()) {
+        if was_running {
+            eprintln!("{}", begin(place, matches)?);
+        }
+        return Err(refusal(error));
+    }
+    let mut warnings = Vec::new();
+    // Keepers may still have parts of artefacts.
+    match gather(data, true) {
+        Ok(Some(lacking @ 1..)) => {
+            warnings.push(format!("{lacking} parts of artefacts were only on other machines"))
+        }
+        Ok(_) => {}
+        Err(why) => warnings.push(why.text),
+    }
+    warnings.extend(cluster::recover(data, &addresses).map_err(refusal)?);
+    warnings.iter().for_each(|warning| eprintln!("warning: {warning}"));
+    let (invitation, began) = (invite(data)?, begin(place, matches)?);
+    let text = format!(
+        "this machine is a new cluster, with every write that was on its disk; {began}\nnever start the other members with their old directories: two of them would be a second cluster\n{}",
+        explain(&invitation)
+    );
+    place.say(json!({"invitation": invitation.to_string(), "warnings": warnings}), text)
+}
+
+fn moves(place: &Place, data: &Path, matches: &ArgMatches) -> Result<Exit, Failure> {
+    let (identity, addresses) = (identity(data)?, given(matches));
+    let was_running = super::stop::end(place)?.is_some();
+    let moved = cluster::relocate(data, &addresses).map_err(refusal);
+    let began = if moved.is_ok() || was_running { begin(place, matches)? } else { String::new() };
+    moved?;
+    let text = format!("member {} is now at {}; {began}", identity.id, addresses.announced);
+    place.say(json!({"id": identity.id, "address": addresses.announced}), text)
+}
+
+fn rotate(place: &Place, data: &Path) -> Result<Exit, Failure> {
+    let (old, begun) = (identity(data)?, Instant::now());
+    if super::stop::holder(data)?.is_none() {
+        return Err(Failure::refused("this member does not run; start it first: synod serve"));
+    }
+    cluster::tell_running(data, "/peer/rotate")
+        .map_err(|why| Failure::refused(format!("cannot replace the certificate: {why}")))?;
+    while identity(data)?.member() == old.member() || cluster::tell_running(data, "/peer/alive").is_err() {
+        if begun.elapsed() > ROTATION {
+            return Err(Failure::fault(
+                "the member has not restarted with its new certificate yet; see its output",
+            ));
+        }
+        std::thread::sleep(Duration::from_millis(100));
+    }
+    place.say(
+        json!({"id": old.id}),
+        format!("member {} has a new certificate; the old one is refused", old.id),
+    )
+}
+
+/// `synod repair token` on a member.
+pub fn replace_token(place: &Place, data: &Path) -> Result<Exit, Failure> {
+    let (path, runs) = (data.join("token"), super::stop::holder(data)?.is_some());
+    let replaced =
+        if runs { cluster::tell_running(data, "/peer/token") } else { cluster::replace_token(data) };
+    replaced.map_err(|why| Failure::refused(format!("cannot replace the token: {why}")))?;
+    let when = match runs {
+        true => "the old one has stopped working; members that are away get the new one when they return",
+        false => "the old one works until this member has started and told the others",
+    };
+    let text = format!("the new owner token is in {}; {when}", path.display());
+    place.say(json!({"token_file": path, "at_next_start": !runs}), text)
+}
+
+/// Fetches the parts of artefacts that only other machines have, and returns how many are still missing, if that is known.
+fn gather(data: &Path, may_lack: bool) -> Result<Option<usize>, Failure> {
+    let mut config = Config::new(data);
+    match super::nats::reopen(&mut config) {
+        Err(_) if may_lack => return Ok(None),
+        Err(why) => {
+            let next = "to leave without the artefacts of other machines, add --incomplete";
+            return Err(Failure { text: format!("{}; {next}", why.text), ..why });
+        }
+        Ok(()) => {}
+    }
+    let mut opened = Node::open(config.clone());
+    // The stopped node holds its journals until its last thread has ended.
+    for _ in 0..100 {
+        if opened.as_ref().is_err_and(|error| error.to_string().contains("is in use by")) {
+            std::thread::sleep(std::time::Duration::from_millis(50));
+            opened = Node::open(config.clone());
+        }
+    }
+    let node = opened.map_err(|error| Failure::fault(error.to_string()))?;
+    match &parts::gather(&node, Progress::bytes("fetched"))?[..] {
+        errors @ [first, ..] if !may_lack => Err(Failure::fault(format!(
+            "could not fetch {} parts of artefacts ({first}); run `synod cluster leave --removed` again, with --incomplete to do without them",
+            errors.len()
+        ))),
+        errors => Ok(Some(errors.len())),
+    }
+}
+
+/// Changes the members through a running node: `drain`, `remove` or `transfer`.
+pub async fn change(place: &Place, verb: &str, matches: &ArgMatches) -> Result<Exit, Failure> {
+    if verb == "drain" {
+        copies::drain(place, matches).await?;
+    } else {
+        let id = matches.number("member").unwrap_or_default();
+        place.synod()?.post("/cluster", &json!({verb: {"id": id}})).await?;
+    }
+    // The change was made, also if the next leader is not elected yet.
+    status::run(place).await.map(|_| Exit::Done)
+}
+
+/// Starts the node in the background, unless it shall not.
+fn begin(place: &Place, matches: &ArgMatches) -> Result<String, Failure> {
+    let data = place.options.data_dir();
+    if matches.is("no-start") {
+        return Ok(format!("start the node with: synod serve --data {}", data.display()));
+    }
+    let started = crate::cli::quick(async { Ok(start::ensure(&place.options, &place.space).await) })?;
+    started.map_err(|(why, next)| Failure::fault(format!("{why}; run {next}")))?;
+    Ok(format!("the node runs in the background; its output is in {}", data.join("serve.log").display()))
+}

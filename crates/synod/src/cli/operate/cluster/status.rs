@@ -1,0 +1,146 @@
+//! `synod cluster status`: the leader of each space, and how many machines may fail.
+
+use crate::cli::common::exit::{Exit, Failure};
+use crate::cli::common::place::Place;
+use crate::cli::items;
+use crate::cli::operate::copies;
+use crate::cli::show::{paint::Paint, table::Table};
+use serde_json::Value;
+
+/// A member that is silent, or lacks a committed entry, for this many milliseconds cannot replace another one.
+const CURRENT_MS: u64 = 2_000;
+/// Release 0.2 tells only the number of entries; a member may lack this many.
+const NEAR: u64 = 100;
+/// With more spaces than this, only those with a problem get a table.
+const TABLES_MAX: usize = 8;
+
+/// A space as its leader describes it.
+struct Group<'g> {
+    about: &'g Value,
+    /// The number of the node that was asked.
+    own: &'g Value,
+    has_nats: bool,
+}
+
+impl Group<'_> {
+    fn members(&self) -> &[Value] {
+        items(&self.about["members"])
+    }
+
+    /// Only the leader knows how far the others are. If it does not answer, the asked node says what it knows.
+    fn is_told(&self) -> bool {
+        !self.about["leader"].is_null() && self.members().iter().any(|member| !member["entries"].is_null())
+    }
+
+    fn is_current(&self, member: &Value) -> bool {
+        let is_recent = |name: &str| member[name].as_u64().map(|ms| ms < CURRENT_MS);
+        let has = member["entries"].as_u64().unwrap_or(0);
+        let keeps_up = is_recent("lag_ms").unwrap_or(Some(has + NEAR) >= self.about["entries"].as_u64());
+        let follows = is_recent("heard_ms") == Some(true) && has > 0 && keeps_up;
+        member["votes"] == true && (follows || member["id"] == self.about["leader"])
+    }
+
+    fn is_well(&self) -> bool {
+        let is_well = |member: &Value| member["keeper"] == true || self.is_current(member);
+        self.is_told() && self.waits().is_none() && self.members().iter().all(is_well)
+    }
+
+    /// For how many seconds nothing was committed, if that is long.
+    fn waits(&self) -> Option<u64> {
+        self.about["undecided_ms"].as_u64().filter(|ms| *ms >= CURRENT_MS).map(|ms| ms / 1_000)
+    }
+
+    fn spare(&self) -> usize {
+        let voters = self.members().iter().filter(|member| member["votes"] == true).count();
+        let current = self.members().iter().filter(|member| self.is_current(member)).count();
+        // The servers of NATS form the majority, so one node is enough.
+        current.saturating_sub(if self.has_nats { 1 } else { voters / 2 + 1 })
+    }
+
+    fn verdict(&self) -> String {
+        match self.waits() {
+            _ if self.about["leader"].is_null() => {
+                format!("no leader; {}", self.about["why"].as_str().unwrap_or("no majority"))
+            }
+            _ if !self.is_told() => "its leader does not answer; try again in a second".to_owned(),
+            Some(seconds) => format!("no write was committed for {seconds}s; an entry is still on its way"),
+            None => can_lose(self.spare()),
+        }
+    }
+
+    fn table(&self) -> String {
+        let mut table = Table::new(["member", "address", "role", "entries", "last heard"]);
+        for member in self.members() {
+            let role = match (member["id"] == self.about["leader"], member["votes"] == true) {
+                (true, _) => "leader",
+                (false, true) if self.is_told() && !self.is_current(member) => "behind",
+                (false, true) => "follower",
+                (false, false) if member["keeper"] == true => "keeper",
+                (false, false) => "catching up",
+            };
+            let heard = member["heard_ms"].as_u64().map_or(String::new(), |ms| format!("{ms} ms ago"));
+            let text = |value: &Value| value.as_u64().map_or(String::new(), |number| number.to_string());
+            let address = member["address"].as_str().unwrap_or_default().to_owned();
+            // Without a leader, a member knows only its own entries.
+            let is_own = !self.is_told() && member["id"] == *self.own;
+            let entries = text(if is_own { &self.about["entries"] } else { &member["entries"] });
+            table.row([text(&member["id"]), address, role.to_owned(), entries, heard]);
+        }
+        table.text(Paint::stdout())
+    }
+}
+
+fn can_lose(spare: usize) -> String {
+    format!("you can lose {spare} {}", if spare == 1 { "machine" } else { "machines" })
+}
+
+fn groups(cluster: &Value) -> Vec<(&String, Group<'_>)> {
+    let (spaces, has_nats) =
+        (cluster["spaces"].as_object().into_iter().flatten(), cluster["order"] == "nats");
+    spaces.map(|(name, about)| (name, Group { about, own: &cluster["id"], has_nats })).collect()
+}
+
+/// One line about the weakest space, and whether all spaces are well. `None` if the node runs alone.
+pub fn summary(cluster: &Value) -> Option<(String, bool)> {
+    let groups = groups(cluster);
+    let (name, worst) =
+        groups.iter().min_by_key(|(_, it)| (it.is_told(), it.waits().is_none(), it.spare(), it.is_well()))?;
+    Some(match groups.iter().all(|(_, group)| group.is_well()) {
+        true => (worst.verdict(), true),
+        false => (format!("space {name}: {}", worst.verdict()), false),
+    })
+}
+
+/// Many spaces that are well, as one table of their leaders.
+fn leaders(well: &[(&String, Group<'_>)]) -> Option<[String; 2]> {
+    let (_, weakest) = well.iter().min_by_key(|(_, group)| group.spare())?;
+    let mut table = Table::new(["member", "address", "leads"]);
+    for member in weakest.members() {
+        let leads = well.iter().filter(|(_, group)| group.about["leader"] == member["id"]).count();
+        let address = member["address"].as_str().unwrap_or_default().to_owned();
+        table.row([member["id"].to_string(), address, leads.to_string()]);
+    }
+    Some([format!("{} spaces: {}", well.len(), can_lose(weakest.spare())), table.text(Paint::stdout())])
+}
+
+/// Prints the members. The exit code tells whether every space has a leader that answers.
+pub async fn run(place: &Place) -> Result<Exit, Failure> {
+    let about = copies::cluster(&place.synod()?).await?;
+    if about.is_null() {
+        return place.say(about, "this node runs alone; begin a cluster with: synod cluster init");
+    }
+    let groups = groups(&about);
+    let (has_leaders, are_many) =
+        (groups.iter().all(|(_, group)| group.is_told()), groups.len() > TABLES_MAX);
+    let (well, shown): (Vec<_>, Vec<_>) =
+        groups.into_iter().partition(|(_, group)| are_many && group.is_well());
+    let mut lines = Vec::new();
+    for (nth, (name, group)) in shown.iter().enumerate() {
+        lines.push(format!("space {name}: {}", group.verdict()));
+        lines.extend((nth < TABLES_MAX).then(|| group.table()));
+    }
+    lines.extend(leaders(&well).into_iter().flatten());
+    lines.extend(copies::table(items(&about["artefacts"]), Paint::stdout()));
+    place.say(about.clone(), lines.join("\n"))?;
+    Ok(if has_leaders { Exit::Done } else { Exit::Fault })
+}

@@ -1,0 +1,166 @@
+//! Keys, joining, and starting the proxy and the node of a member.
+
+use super::{motions, status};
+use crate::cli::common::args::Typed;
+use crate::cli::common::exit::{Exit, Failure};
+use crate::cli::common::place::Place;
+use crate::cli::show::{note, say};
+use clap::ArgMatches;
+use serde_json::{Value, json};
+use std::sync::Arc;
+use synod_core::entry::{Envelope, Request};
+use synod_core::vote::hex;
+use synod_council::call::{Replied, Said};
+use synod_council::client::{Client, PATIENCE};
+use synod_council::home::{Home, Identity, SPACE};
+use synod_council::member::{self, Honest, Running};
+use synod_council::proxy::Proxy;
+use synod_council::roll::{Card, Roll, is_invitation};
+use synod_council::{liars, nonce, request};
+use synod_node::node::Config;
+
+/// Runs a command of `synod council`.
+pub fn run(place: &Place, verb: &str, matches: &ArgMatches) -> Result<Exit, Failure> {
+    match verb {
+        "init" => return init(place, matches),
+        "join" => return join(place, &matches.words("cards")),
+        _ => {}
+    }
+    let home = &Home::open(&place.options.data_dir()).map_err(Failure::usage)?;
+    let client = &Client::new(home.identity.clone(), home.roll.clone());
+    crate::cli::quick(async {
+        match verb {
+            "status" => status::show(place, client).await,
+            "receipt" => status::receipt(home, matches.number("index").unwrap_or(0)),
+            "verify" => status::verify(place, home, matches.word("file")),
+            "propose" => motions::propose(place, client, matches).await,
+            "sign" => motions::sign(place, client, matches).await,
+            "admit" => {
+                admit(
+                    place,
+                    client,
+                    &matches.text("card").parse().map_err(Failure::usage)?,
+                    matches.is("replace"),
+                )
+                .await
+            }
+            _ => invite(place, "on the other machine, run:", &present(client).await?),
+        }
+    })
+}
+
+/// If the data directory belongs to a council, makes the node its proxy. For a member, `synod serve` also starts its node.
+pub fn attach(
+    config: &mut Config,
+    runtime: &tokio::runtime::Runtime,
+    matches: &ArgMatches,
+    is_proxy: bool,
+) -> Result<Option<Running>, Failure> {
+    if !is_proxy && !super::is_in(&config.data) {
+        return Ok(None);
+    }
+    let home = Home::open(&config.data).map_err(Failure::usage)?;
+    config.space = SPACE.to_owned();
+    config.remote = Some(Arc::new(Proxy::new(home.clone())));
+    let (name, council) = (&home.identity.card.name, home.roll.fingerprint());
+    if is_proxy || home.identity.card.address.is_none() {
+        say(&format!("proxy of {name} for the council {council}"));
+        return Ok(None);
+    }
+    let running = member::start(runtime.handle(), &home, matches.word("council"), Arc::new(Honest))
+        .map_err(Failure::fault)?;
+    say(&format!("member {name} of the council {council}, at {}", running.address));
+    Ok(Some(running))
+}
+
+fn init(place: &Place, matches: &ArgMatches) -> Result<Exit, Failure> {
+    let identity = Identity::create(&place.options.data_dir(), matches.text("name"), matches.word("address"));
+    let card = identity.map_err(Failure::usage)?.card;
+    if !place.json {
+        note(match card.address {
+            Some(_) => "send this card to the other owners, then run `synod council join` with theirs:",
+            None => "send this card to the owner, who runs `synod council admit` with it:",
+        });
+    }
+    place.say(json!({"card": card.to_string()}), &card)
+}
+
+fn join(place: &Place, words: &[String]) -> Result<Exit, Failure> {
+    let data = place.options.data_dir();
+    let own = Identity::read(&data).map_err(Failure::usage)?.card;
+    let roll = match words {
+        [invitation] if is_invitation(invitation) => invitation.parse(),
+        cards => {
+            let cards = cards
+                .iter()
+                .flat_map(|word| word.split_whitespace())
+                .map(str::parse)
+                .chain([Ok(own.clone())]);
+            cards.collect::<Result<Vec<Card>, _>>().and_then(|cards| Roll::found(&cards))
+        }
+    };
+    let roll = Home::join(&data, roll.map_err(Failure::usage)?).map_err(Failure::usage)?.roll;
+    let names: Vec<&str> = roll.members.iter().map(|member| &*member.name).collect();
+    let start = if own.address.is_some() {
+        "start the node with: synod serve"
+    } else {
+        "start the proxy with: synod proxy"
+    };
+    let text = format!(
+        "council {} of {}; {} of them may lie\ncheck that the others see the same number, then {start}",
+        roll.fingerprint(),
+        names.join(", "),
+        liars(names.len())
+    );
+    place.say(json!({"council": roll.fingerprint(), "members": names}), text)
+}
+
+async fn admit(place: &Place, client: &Client, card: &Card, is_replacement: bool) -> Result<Exit, Failure> {
+    if card.address.is_some() {
+        return Err(Failure::usage(
+            "this is the card of an owner; make it a member with `synod council propose add CARD`",
+        ));
+    }
+    let (roll, name) = (present(client).await?, &client.identity.card.name);
+    if !is_replacement && has_key(client, &card.name).await? {
+        return Err(Failure::refused(format!(
+            "`{}` has a key already; choose another name, or pass --replace to give its account to the new key",
+            card.name
+        )));
+    }
+    let envelope = Envelope { principal: name, agent: name, ..Envelope::default() };
+    let fields = json!({"agent": card.name, "token": hex(&card.key)}).to_string();
+    let request =
+        request::encode(&envelope, "space.enroll", &fields).map_err(|why| Failure::usage(why.text))?;
+    submit(client, client.sign(&request, nonce())).await?;
+    invite(place, &format!("admitted {}; on its machine, run:", card.name), &roll)
+}
+
+/// Whether an agent is a principal of its own.
+async fn has_key(client: &Client, name: &str) -> Result<bool, Failure> {
+    let query = request::query("agent.show", &json!({"agent": name}).to_string())
+        .map_err(|why| Failure::usage(why.text))?;
+    let said = client.ask(&query, 0, None).await.map_err(|no| Failure::fault(no.text))?.said;
+    let principal =
+        |reply: &str| serde_json::from_str::<Value>(reply).unwrap_or_default()["principal"].take();
+    Ok(matches!(said, Said::Replied(it) if principal(it.reply.get()) == name))
+}
+
+pub(super) fn invite(place: &Place, what: &str, roll: &Roll) -> Result<Exit, Failure> {
+    place.say(json!({"invitation": roll.to_string()}), format!("{what}\n  synod council join {roll}"))
+}
+
+/// The members as they are now.
+pub(super) async fn present(client: &Client) -> Result<Roll, Failure> {
+    client.follow(client.roll().number).await.map_err(|no| Failure::fault(no.text))
+}
+
+/// Has a signed request carried out.
+pub(super) async fn submit(client: &Client, request: Request) -> Result<Value, Failure> {
+    match client.submit(request, PATIENCE).await.map(|agreed| agreed.said) {
+        Ok(Said::Replied(Replied { reply, .. })) => Ok(serde_json::from_str(reply.get()).unwrap_or_default()),
+        Ok(Said::Refused(refused)) => Err(Failure::refused(format!("{}: {}", refused.code, refused.detail))),
+        Ok(_) => Err(Failure::fault("the council gave no outcome; see `synod council status`")),
+        Err(no) => Err(Failure::fault(no.text)),
+    }
+}

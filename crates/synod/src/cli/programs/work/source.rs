@@ -1,0 +1,349 @@
+//! Work for a program: a task of a queue, a job of a pipeline, or an award of an auction.
+//!
+//! All of them are renewed while the program runs, and end in the same way; only the names differ ([`Kind`]).
+
+use super::child::{Child, Ended};
+use super::values;
+use crate::cli::agents::setup::shell;
+use crate::cli::common::process::stop_requested;
+use crate::cli::items;
+use base64::Engine;
+use base64::engine::general_purpose::STANDARD;
+use serde_json::{Value, json};
+use std::time::Duration;
+use synod_client::{Agent, Error, Job, Kept, Lease, Space, Task, Work, exact, text_of};
+use synod_core::json::write;
+use tokio::sync::watch;
+
+/// The time between SIGTERM and SIGKILL, after a stop signal or a lost lease.
+const GRACE: Duration = Duration::from_secs(5);
+
+/// How often a running program's task is looked at.
+const LOOK: Duration = Duration::from_secs(1);
+
+/// The names for one kind of work.
+#[derive(Debug)]
+pub struct Kind {
+    machine: &'static str,
+    /// Its name, which is also the field with its number.
+    pub word: &'static str,
+    /// The command that hands in the result.
+    done: &'static str,
+    /// Environment variables for the program, with the field of the grant.
+    env: &'static [(&'static str, &'static str)],
+    /// Whether it can be released and claimed again.
+    returns: bool,
+}
+
+const TASK: Kind = Kind {
+    machine: "queue",
+    word: "task",
+    done: "finish",
+    env: &[
+        ("SYNOD_TASK", "task"),
+        ("SYNOD_FENCE", "fence"),
+        ("SYNOD_ATTEMPT", "attempt"),
+        ("TRACEPARENT", "trace"),
+    ],
+    returns: true,
+};
+const JOB: Kind = Kind {
+    machine: "pipeline",
+    word: "job",
+    done: "finish",
+    env: &[
+        ("SYNOD_JOB", "job"),
+        ("SYNOD_FENCE", "fence"),
+        ("SYNOD_ATTEMPT", "attempt"),
+        ("SYNOD_ITEM", "item"),
+        ("SYNOD_STAGE", "stage"),
+        ("SYNOD_MISSING", "missing"),
+    ],
+    returns: true,
+};
+/// An award; also used for the call for bids before it.
+pub const AWARD: Kind = Kind {
+    machine: "auction",
+    word: "auction",
+    done: "done",
+    env: &[
+        ("SYNOD_AUCTION", "auction"),
+        ("SYNOD_MARKET", "market"),
+        ("SYNOD_ROUND", "round"),
+        ("SYNOD_REPLY_BY", "reply_by"),
+        ("SYNOD_BY", "by"),
+        ("SYNOD_BID", "bid"),
+        ("SYNOD_FENCE", "fence"),
+        ("SYNOD_PRICE", "price"),
+    ],
+    returns: false,
+};
+
+impl Kind {
+    /// The environment variables that describe a grant.
+    pub fn env(&self, grant: &Value) -> Vec<(&'static str, String)> {
+        let said = |(name, field): &(&'static str, &str)| match &grant[*field] {
+            Value::Null => None,
+            Value::String(text) => Some((*name, text.clone())),
+            other => Some((*name, other.to_string())),
+        };
+        self.env.iter().filter_map(said).collect()
+    }
+}
+
+/// The program's input from a payload: JSON text, or the raw bytes; empty if there is none. `raw` removes the quotes of a text.
+pub fn input(of: &Value, payload: &str, raw: bool) -> Vec<u8> {
+    if let Some(bytes) = of[format!("{payload}_base64")].as_str().and_then(|text| STANDARD.decode(text).ok())
+    {
+        return bytes;
+    }
+    match (&of[payload], text_of(of, payload)) {
+        (Value::String(text), Some(json)) if raw && json.starts_with('"') => text.clone().into_bytes(),
+        (_, json) => json.unwrap_or_default().into_owned().into_bytes(),
+    }
+}
+
+/// The source of work.
+pub enum Source {
+    /// The queue of this name.
+    Queue(String),
+    /// A stage of a pipeline; if it is empty, any stage that has work.
+    Stage { pipeline: String, stage: String },
+}
+
+/// One piece of work, as the node granted it.
+pub struct Piece {
+    pub kind: &'static Kind,
+    pub grant: Value,
+}
+
+impl Source {
+    /// Claims work; empty if none came in time.
+    pub async fn take(&self, agent: &Agent, lease_ms: u64, wait_ms: u64) -> Result<Vec<Piece>, Error> {
+        let (kind, verb, list, mut ask) = match self {
+            Source::Queue(queue) => (&TASK, "claim", "tasks", json!({"queue": queue})),
+            Source::Stage { pipeline, stage } => {
+                let stage = Some(stage).filter(|stage| !stage.is_empty());
+                (&JOB, "take", "jobs", json!({"pipeline": pipeline, "stage": stage}))
+            }
+        };
+        for (name, ms) in [("lease_ms", lease_ms), ("wait_ms", wait_ms)] {
+            ask[name] = Some(ms).filter(|ms| *ms > 0).into();
+        }
+        let mut reply = agent.call(kind.machine, verb, &ask).await?;
+        let grants = reply[list].as_array_mut().map(std::mem::take).unwrap_or_default();
+        Ok(grants.into_iter().map(|grant| Piece { kind, grant }).collect())
+    }
+
+    /// A note if the queue does not exist yet: the name may be a typo, or its first task may still come.
+    pub async fn missing(&self, space: &Space) -> Option<String> {
+        let Source::Queue(queue) = self else { return None };
+        match space.call("queue", "stats", &json!({"queue": queue})).await {
+            Err(error) if error.is("not_found") => Some(format!("no queue `{queue}` yet")),
+            _ => None,
+        }
+    }
+
+    /// A note if no work is handed out because the queue, pipeline or stage is paused. `None` also if the node does not report it.
+    pub async fn paused(&self, agent: &Agent) -> Option<String> {
+        let rests = |what: String, resume: String| format!("{what} is paused; resume it with: {resume}");
+        match self {
+            Source::Queue(queue) => {
+                let stats = agent.call("queue", "stats", &json!({"queue": queue})).await.ok()?;
+                let resume = format!("synod queue resume {}", shell(queue));
+                (stats["paused"] == true).then(|| rests(format!("queue `{queue}`"), resume))
+            }
+            Source::Stage { pipeline, stage } => {
+                let all = agent.call("pipeline", "stages", &json!({"pipeline": pipeline})).await.ok()?;
+                let resume = format!("synod pipeline resume {}", shell(pipeline));
+                if all["paused"] == true {
+                    return Some(rests(format!("pipeline `{pipeline}`"), resume));
+                }
+                let is_meant = |shown: &&Value| {
+                    let has = shown["counts"]["ready"].as_u64().unwrap_or(0) > 0;
+                    shown["paused"] == true && (shown["stage"] == **stage || stage.is_empty() && has)
+                };
+                let paused = all["stages"].as_array()?.iter().find(is_meant)?["stage"].as_str()?;
+                Some(rests(
+                    format!("stage `{paused}` of `{pipeline}`"),
+                    format!("{resume} {}", shell(paused)),
+                ))
+            }
+        }
+    }
+
+    /// The environment variable that names the source.
+    pub fn env(&self) -> (&'static str, String) {
+        match self {
+            Source::Queue(queue) => ("SYNOD_QUEUE", queue.clone()),
+            Source::Stage { pipeline, .. } => ("SYNOD_PIPELINE", pipeline.clone()),
+        }
+    }
+}
+
+impl Piece {
+    /// A number of the grant.
+    pub fn number(&self, name: &str) -> u64 {
+        self.grant[name].as_u64().unwrap_or(0)
+    }
+
+    /// The program's input. If there may be several inputs, a list of them, each body as it was handed in.
+    pub fn input(&self, raw: bool) -> Vec<u8> {
+        if self.grant["several"] != true {
+            return input(&self.grant, "body", raw);
+        }
+        let own = |input: &Value| {
+            let mut own = input.clone();
+            if let (Some(text), Some(fields)) = (text_of(input, "body"), own.as_object_mut()) {
+                fields.remove("body_json");
+                fields.insert("body".to_owned(), exact(&text));
+            }
+            own
+        };
+        write(&items(&self.grant["inputs"]).iter().map(own).collect()).into_bytes()
+    }
+
+    /// Starts to renew it in the background.
+    pub fn keep(self, agent: &Agent) -> Result<Held, Error> {
+        let guard = match self.kind.word {
+            "task" => Guard::Task(agent.queue().keep(Task::read(self.grant.clone())?)),
+            _ => Guard::Job(agent.pipeline().keep(Job::read(self.grant.clone())?)),
+        };
+        Ok(Held { piece: self, agent: agent.clone(), guard })
+    }
+}
+
+/// The background renewal.
+pub enum Guard {
+    Task(Lease),
+    Job(Kept),
+    Award(Work),
+}
+
+/// Work that is being renewed.
+pub struct Held {
+    pub piece: Piece,
+    pub agent: Agent,
+    pub guard: Guard,
+}
+
+/// The outcome in a word, and the new state with the reason, or the node's refusal.
+pub type End = (&'static str, Result<(String, String), Error>);
+
+impl Held {
+    /// Waits for the program's end, a lost lease or a stop signal, and reports the outcome to the node.
+    pub async fn see_through(self, mut child: Child, fatal: &[i32], stop: &mut watch::Receiver<bool>) -> End {
+        tokio::select! {
+            ended = child.ended() => match ended {
+                Ended::Well(printed) => match self.finish(&printed).await {
+                    // The space does not accept the result; another attempt would not help.
+                    Err(Error::Refused(no)) if ["invalid", "exhausted", "not_found"].contains(&&*no.code) => {
+                        ("failed", self.fail(no.detail, no.code == "invalid").await)
+                    }
+                    done => ("done", done.map(|()| Default::default())),
+                },
+                Ended::Badly(code, why) => {
+                    let fatal = code.is_some_and(|code| fatal.contains(&code));
+                    ("failed", self.fail(why, fatal).await)
+                }
+            },
+            why = self.lost() => {
+                child.kill(GRACE).await;
+                ("lost", Ok((String::new(), why)))
+            }
+            () = stop_requested(stop) => {
+                child.kill(GRACE).await;
+                self.give_up().await
+            }
+        }
+    }
+
+    /// Waits until the lease is lost, and returns why.
+    pub async fn lost(&self) -> String {
+        match &self.guard {
+            Guard::Task(lease) => tokio::select! {
+                why = lease.stale() => why,
+                why = self.taken_back() => why,
+            },
+            Guard::Job(kept) => kept.stale().await,
+            Guard::Award(work) => work.stale().await,
+        }
+    }
+
+    /// Resolves when another fence than its own holds the task. With a long lease, the next extension would show that too late.
+    async fn taken_back(&self) -> String {
+        let task = json!({"task": self.piece.number("task")});
+        loop {
+            tokio::time::sleep(LOOK).await;
+            if let Ok(shown) = self.agent.call("queue", "show", &task).await
+                && shown["fence"] != self.piece.number("fence")
+            {
+                return format!(
+                    "its lease has ended, and the task is {}",
+                    shown["state"].as_str().unwrap_or_default()
+                );
+            }
+        }
+    }
+
+    /// `"task":7,"fence":8`, which every request about it contains.
+    fn names(&self) -> String {
+        let (word, fence) = (self.piece.kind.word, self.piece.number("fence"));
+        format!("\"{word}\":{},\"fence\":{fence}", self.piece.number(word))
+    }
+
+    async fn say(&self, verb: &str, more: &str) -> Result<Value, Error> {
+        let call = self.agent.request(self.piece.kind.machine, verb);
+        let reply = call.body(format!("{{{}{more}}}", self.names())).send().await?;
+        Ok(serde_json::from_str(&reply).unwrap_or_default())
+    }
+
+    /// Hands in the output. The lease is kept until the node has answered, because a refused result can still be reported as a failure.
+    async fn finish(&self, printed: &[u8]) -> Result<(), Error> {
+        let result = match (self.piece.kind.word, self.piece.grant["fan_out"] == true) {
+            ("job", true) => format!(",\"outputs\":{}", values::each_line(&self.agent, printed).await?),
+            ("job", false) => format!(",\"output\":{}", values::one(&self.agent, printed).await?),
+            _ => format!(",\"result\":{}", values::one(&self.agent, printed).await?),
+        };
+        self.say(self.piece.kind.done, &result).await.map(drop)
+    }
+
+    /// Reports a failed attempt, and returns the new state.
+    pub async fn fail(&self, why: String, fatal: bool) -> Result<(String, String), Error> {
+        let fatal = if fatal && self.piece.kind.returns { ",\"fatal\":true" } else { "" };
+        let reply = self.say("fail", &format!(",\"reason\":{}{fatal}", Value::from(&*why))).await?;
+        Ok((reply["state"].as_str().unwrap_or_default().to_owned(), why))
+    }
+
+    /// Releases it; work that cannot be released fails.
+    pub async fn give_up(&self) -> End {
+        match self.piece.kind.returns {
+            true => ("released", self.say("release", "").await.map(|_| Default::default())),
+            false => ("failed", self.fail("its bidder was told to stop".to_owned(), false).await),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_body_reaches_the_program_as_it_is() {
+        let task = |grant: Value| Piece { kind: &TASK, grant };
+        assert_eq!(task(json!({"body": {"n": 1}})).input(false), b"{\"n\":1}");
+        assert_eq!(task(json!({"body": "hi"})).input(false), b"\"hi\"");
+        assert_eq!(task(json!({"body": "hi"})).input(true), b"hi");
+        assert_eq!(task(json!({"body_base64": "AAE="})).input(false), [0, 1]);
+        assert_eq!(task(json!({})).input(false), b"");
+        assert_eq!(task(json!({"body": null})).input(false), b"null");
+        assert_eq!(task(json!({"body": 1.1, "body_json": "1.10"})).input(false), b"1.10");
+    }
+
+    #[test]
+    fn several_inputs_reach_the_program_as_a_list() {
+        let inputs = json!([{"stage": "read", "ordinal": 0, "body": 1.1, "body_json": "1.10"}]);
+        let job = Piece { kind: &JOB, grant: json!({"several": true, "inputs": inputs}) };
+        assert_eq!(job.input(true), br#"[{"body":1.10,"ordinal":0,"stage":"read"}]"#);
+    }
+}

@@ -1,0 +1,14 @@
+//! `synod MACHINE VERB`: `verb` runs any spec, and the other modules add what a shell needs, such as files and editors.
+
+pub(crate) mod ballot;
+pub(crate) mod blob;
+pub(crate) mod doc;
+pub(crate) mod list;
+pub(crate) mod pipeline;
+pub(crate) mod schedule;
+pub(crate) mod subscribe;
+pub(crate) mod text;
+pub(crate) mod token;
+pub(crate) mod txn;
+pub(crate) mod verb;
+pub(crate) mod words;

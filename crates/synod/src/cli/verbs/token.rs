@@ -1,0 +1,129 @@
+//! `synod agent token NAME`: creates a credential for one agent.
+//!
+//! The token is generated here at random, and only its hash is sent to the node; it is printed once and not stored.
+//! It can act only as this agent and its child agents. A new token for the agent replaces it, and `synod space revoke NAME` ends it.
+
+use crate::cli::common::args::{Typed, option, word};
+use crate::cli::common::exit::{Exit, Failure};
+use crate::cli::common::place::Place;
+use crate::cli::show;
+use crate::cli::show::paint::Paint;
+use clap::{ArgMatches, Command};
+use serde_json::json;
+use std::io::{Read, Write};
+use std::os::unix::fs::OpenOptionsExt;
+
+/// Defines `agent token`.
+pub fn command() -> Command {
+    Command::new("token")
+        .about("Create a token that can act only as this agent and its child agents")
+        .arg(word("agent", "NAME", "The agent; a new one becomes your child agent"))
+        .arg(option(
+            "out",
+            "FILE",
+            "Write the token to this new file, readable only by you, instead of printing it",
+        ))
+        .arg(option("owner", "NAME", "The person who is responsible for it"))
+        .arg(option("ttl", "MS", "How long the token is valid, such as 30d; default: until it is revoked"))
+        .arg(option(
+            "overlap",
+            "MS",
+            "How long the previous token stays valid, such as 1h; default: not at all",
+        ))
+        .after_help("Example: export SYNOD_TOKEN=$(synod agent token heron --ttl 30d --json | jq -r .token)")
+}
+
+/// Creates the token, sends its hash to the node, and prints it.
+pub async fn run(place: &Place, matches: &ArgMatches) -> Result<Exit, Failure> {
+    let (name, out) = (matches.text("agent"), matches.word("out"));
+    let (synod, space) = (place.synod()?, place.space()?);
+    // Create the file before the token: without it, the token would be lost.
+    let file = out.map(create).transpose()?;
+    let token = random_token()?;
+    let hash = blake3::hash(token.as_bytes()).to_hex().to_string();
+    // An agent with a credential of its own is its own principal.
+    let known = space.call("agent", "show", &json!({ "agent": name })).await;
+    let former = known.is_ok_and(|agent| agent["principal"] == name);
+    let mut terms = serde_json::Map::new();
+    for (term, option) in [("ttl_ms", "ttl"), ("overlap_ms", "overlap")] {
+        terms.extend(matches.span(option)?.map(|ms| (term.to_owned(), json!(ms))));
+    }
+    terms.extend(matches.word("owner").map(|owner| ("owner".to_owned(), json!(owner))));
+    let mut fields = json!({"agent": name, "token": hash});
+    if !terms.is_empty() {
+        fields["terms"] = json!(terms);
+    }
+    let overlaps = matches.span("overlap")?.filter(|ms| *ms > 0);
+    let enrolled = space.call("space", "enroll", &fields).await;
+    if let (Err(_), Some(path)) = (&enrolled, out) {
+        let _ = std::fs::remove_file(path);
+    }
+    let enrolled = enrolled?;
+    if let Some(mut file) = file {
+        let written = writeln!(file, "{token}").and_then(|()| file.sync_all());
+        written.map_err(|error| {
+            Failure::fault(format!("cannot write the token: {error}; create another one"))
+        })?;
+    }
+    let asked = space.call("agent", "show", &json!({ "agent": name })).await;
+    let own = asked.is_err_and(|error| error.is("unauthenticated"));
+    let target = synod.target();
+    let url = &target.base;
+    if place.json {
+        let token = if out.is_some() { json!(null) } else { json!(token) };
+        let answer = json!({"agent": name, "principal": enrolled["principal"], "prefixes": enrolled["prefixes"], "token": token, "file": out, "former_ended": former, "own_ended": own, "url": url, "space": place.space});
+        return place.say(answer, "");
+    }
+    let shown = show::harmless(name);
+    // With the certificate from the data directory, the address need not match the certificate's names.
+    let way = match (&target.certificate, &place.options.ca) {
+        (Some(_), _) => format!("SYNOD_DATA={}", place.options.data_dir().display()),
+        (None, Some(ca)) => format!("SYNOD_URL={url} SYNOD_CA={}", ca.display()),
+        (None, None) => format!("SYNOD_URL={url}"),
+    };
+    let (said, value, once) = match out {
+        Some(path) => (
+            format!("the token of `{shown}` is in {path}"),
+            format!("$(cat {path})"),
+            "it is stored nowhere else",
+        ),
+        None => (token.clone(), token, "it is not shown again"),
+    };
+    let mut lines = Vec::new();
+    if former {
+        lines.push(match overlaps {
+            Some(ms) => {
+                format!("the previous token of `{shown}` works for another {}", synod_core::span::about(ms))
+            }
+            None => format!("the previous token of `{shown}` no longer works"),
+        });
+    }
+    if own {
+        lines.push("this command used the previous token; use the new one from now on".to_owned());
+    }
+    lines.push(format!("it can act only as `{shown}` and as agents that it creates; {once}"));
+    lines.push(format!("to use it: export {way} SYNOD_TOKEN={value} SYNOD_AGENT={shown}"));
+    if target.certificate.is_some() {
+        lines.push("on another machine, set SYNOD_URL=https://NAME:PORT and SYNOD_CA=FILE instead of SYNOD_DATA; NAME must be in the certificate".to_owned());
+    }
+    lines.push(format!("to revoke it: synod space revoke {shown}"));
+    place.say("", said)?;
+    let paint = Paint::stderr();
+    lines.iter().for_each(|line| eprintln!("{}", paint.dim(line)));
+    Ok(Exit::Done)
+}
+
+fn create(path: &str) -> Result<std::fs::File, Failure> {
+    let file = std::fs::OpenOptions::new().write(true).create_new(true).mode(0o600).open(path);
+    file.map_err(|error| {
+        Failure::usage(format!("cannot create {path}: {error}; name a file that does not exist yet"))
+    })
+}
+
+/// 256 bits from the system, in hexadecimal.
+pub fn random_token() -> Result<String, Failure> {
+    let mut bytes = [0u8; 32];
+    let read = std::fs::File::open("/dev/urandom").and_then(|mut file| file.read_exact(&mut bytes));
+    read.map_err(|error| Failure::fault(format!("cannot read random bytes from /dev/urandom: {error}")))?;
+    Ok(bytes.iter().map(|byte| format!("{byte:02x}")).collect())
+}

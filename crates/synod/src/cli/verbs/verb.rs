@@ -1,0 +1,160 @@
+//! `synod MACHINE VERB`: runs the command of any spec.
+
+use super::{list, words};
+use crate::cli::common::args::Typed;
+use crate::cli::common::exit::{Exit, Failure};
+use crate::cli::common::place::Place;
+use crate::cli::common::{place, rights};
+use crate::cli::programs::work::source::Source;
+use crate::cli::show::paint::Paint;
+use crate::cli::{grammar, show};
+use clap::ArgMatches;
+use serde_json::Value;
+use std::io::Write;
+use synod_client::repository::Paths;
+use synod_client::{Call, Space};
+use synod_core::catalogue::Spec;
+use synod_core::json;
+
+/// Runs the command.
+pub async fn run(place: &Place, machine: &str, matches: &ArgMatches) -> Result<Exit, Failure> {
+    let Some((verb, matches)) = matches.subcommand() else { return Ok(Exit::Usage) };
+    let Some(spec) = grammar::find(machine, verb) else {
+        return Err(Failure::usage(format!("no command `{machine} {verb}`; see: synod help {machine}")));
+    };
+    send(place, spec, matches).await
+}
+
+/// Sends the command of a spec, and prints the reply.
+pub async fn send(place: &Place, spec: &'static Spec, matches: &ArgMatches) -> Result<Exit, Failure> {
+    let body = named(spec, words::object(spec, matches)?);
+    send_body(place, spec, matches, body).await
+}
+
+/// The same with these fields, as JSON.
+pub async fn send_body(
+    place: &Place,
+    spec: &'static Spec,
+    matches: &ArgMatches,
+    body: String,
+) -> Result<Exit, Failure> {
+    let at = matches.word(grammar::AT).map(place::at).transpose()?;
+    let space = place.space()?;
+    if let (false, Ok(Value::Object(fields))) = (place.json, serde_json::from_str(&body))
+        && let Some(states) = list::states(spec, &fields)
+    {
+        return list::run(&space, spec, fields, states, at.as_deref()).await;
+    }
+    let call = guarded(&space, spec, matches)?;
+    if spec.name() == "queue.claim" {
+        note_missing_queue(&space, &body).await;
+    }
+    let text = call.at(at.as_deref()).body(body.clone()).send().await?;
+    let exit = answer(place, spec, &text)?;
+    if matches!((spec.machine, spec.verb), ("fleet", "budget" | "protect")) && !place.json {
+        rights::warn_without_agents(&space).await;
+    }
+    if spec.name() == "queue.claim" && exit == Exit::Nothing && !place.json {
+        note_other_spaces(&space, &body).await;
+    }
+    Ok(exit)
+}
+
+/// A call with the request key and the guards of the command line.
+pub fn guarded<'s>(space: &'s Space, spec: &Spec, matches: &ArgMatches) -> Result<Call<'s>, Failure> {
+    let mut call = space.request(spec.machine, spec.verb).key(matches.word(grammar::KEY));
+    for lock in matches.words(grammar::IF_LOCK) {
+        let (name, fence) = held(&lock, "--if-lock takes NAME@FENCE, such as src/auth@1240")?;
+        call = call.if_lock(name, fence);
+    }
+    for term in matches.words(grammar::IF_TERM) {
+        let (name, term) = held(&term, "--if-term takes NAME@TERM, such as nightly-job@871")?;
+        call = call.if_term(name, term);
+    }
+    Ok(call)
+}
+
+/// Replaces paths in commands about locks and texts with the names that they have in this repository.
+pub fn named(spec: &Spec, body: String) -> String {
+    let fields: &[&str] = match spec.machine {
+        "lock" => &["names", "name", "touching"],
+        "text" => &["text"],
+        _ => return body,
+    };
+    let Ok(here) = std::env::current_dir() else { return body };
+    let paths = Paths::of(&here);
+    let Ok(Value::Object(mut members)) = serde_json::from_str::<Value>(&body) else { return body };
+    if paths.repository().is_none() {
+        return body;
+    }
+    // Paths outside of the repository are left for the node to refuse.
+    let name = |value: &mut Value| {
+        if let Some(known) = value.as_str().and_then(|typed| paths.lock_name(typed).ok()) {
+            *value = known.into();
+        }
+    };
+    for field in fields {
+        match members.get_mut(*field) {
+            Some(Value::Array(names)) => names.iter_mut().for_each(name),
+            Some(one) => name(one),
+            None => {}
+        }
+    }
+    Value::Object(members).to_string()
+}
+
+/// Prints other spaces in which the queue has ready tasks: agents may have been started in another folder.
+async fn note_other_spaces(space: &Space, body: &str) {
+    let claim: Value = serde_json::from_str(body).unwrap_or_default();
+    let queue = claim["queue"].as_str().unwrap_or_default();
+    for (other, ready) in space.ready_elsewhere(queue).await {
+        let line = format!("space `{other}` has {ready} ready in queue `{queue}`; add --space {other}");
+        show::note(show::harmless(&line));
+    }
+}
+
+/// Notes that a claim is for a queue that does not exist yet: its name may be mistyped.
+async fn note_missing_queue(space: &Space, body: &str) {
+    let Ok(claim) = serde_json::from_str::<Value>(body) else { return };
+    let queue = claim["queue"].as_str().unwrap_or_default().to_owned();
+    if let Some(missing) = Source::Queue(queue).missing(space).await {
+        let then = match claim["wait_ms"].as_u64().unwrap_or(0) {
+            0 => "list the queues with: synod queue queues",
+            _ => "waiting for its first task",
+        };
+        show::note(format!("{}; {then}", show::harmless(&missing)));
+    }
+}
+
+/// A name and the fence behind the last `@`.
+fn held<'t>(text: &'t str, takes: &str) -> Result<(&'t str, u64), Failure> {
+    let held = text.rsplit_once('@').and_then(|(name, fence)| Some((name, fence.parse().ok()?)));
+    held.ok_or_else(|| Failure::usage(format!("{takes}, not `{text}`")))
+}
+
+/// The names of the empty lists in a reply that brought nothing: for a command all lists, for a query only tasks and messages.
+fn brought_nothing<'r>(spec: &Spec, reply: &'r Value) -> Option<Vec<&'r str>> {
+    let counts = |name: &str| !spec.is_query() || ["tasks", "messages"].contains(&name);
+    let members = reply.as_object().into_iter().flatten().filter(|(name, _)| spec.waits() && counts(name));
+    let lists = members.filter_map(|(name, value)| Some((name.as_str(), value.as_array()?)));
+    let lists: Option<Vec<&str>> = lists.map(|(name, list)| list.is_empty().then_some(name)).collect();
+    lists.filter(|lists| !lists.is_empty())
+}
+
+/// Prints a reply: unchanged for programs, formatted for people.
+pub fn answer(place: &Place, spec: &Spec, text: &str) -> Result<Exit, Failure> {
+    let reply: Value = json::read(text)
+        .map_err(|_| Failure::fault("the node's reply is not JSON; check the node with: synod doctor"))?;
+    let mut out = std::io::stdout().lock();
+    let nothing = brought_nothing(spec, &reply);
+    if place.json {
+        writeln!(out, "{text}")?;
+    } else {
+        // A single empty list is reported by `show::reply`.
+        if let Some(lists) = nothing.as_ref().filter(|lists| lists.len() > 1) {
+            writeln!(out, "no {}", lists.join(" and no "))?;
+        }
+        write!(out, "{}", show::reply(spec.reply, &reply, Paint::stdout()))?;
+    }
+    Ok(if nothing.is_some() { Exit::Nothing } else { Exit::Done })
+}

@@ -1,0 +1,199 @@
+//! `synod answer ID TEXT`: answers the question of a parked task, or a message.
+//!
+//! Tasks and messages share one counter, so the number alone identifies which of the two it is.
+//! If the question has options, a number picks one: `answer 42 2` sends the text of the second option.
+//!
+//! An inbox is read in order, but a person may answer in any order.
+//! The reply is sent at once. The message stays in the box, hidden from `inbox`, until everything before it has been answered too; then all of them are acknowledged together.
+
+use super::inbox::questions::{self, Question};
+use crate::cli::common::args::{Typed, word};
+use crate::cli::common::exit::{Exit, Failure};
+use crate::cli::common::place::Place;
+use crate::cli::verbs::words;
+use crate::cli::{items, show};
+use clap::{ArgMatches, Command};
+use serde_json::{Value, json};
+use synod_client::{Error, Space};
+
+/// Lease on the box while answered messages are removed.
+const SWEEP_MS: u64 = 5_000;
+
+/// Defines the command.
+pub fn command() -> Command {
+    let text =
+        "The answer: the number of an option, JSON, or any text; `-` reads standard input, `@FILE` a file";
+    Command::new("answer")
+        .about("Answer a question listed by `inbox`")
+        .arg(word("id", "ID", "Number of the task or the message").value_parser(clap::value_parser!(u64)))
+        .arg(word("text", "TEXT", text).allow_hyphen_values(true))
+        .after_help("Example: synod answer 42 2")
+}
+
+/// Answers the task or the message with this number.
+pub async fn run(place: &Place, matches: &ArgMatches) -> Result<Exit, Failure> {
+    let (id, typed) = (matches.number("id").unwrap_or(0), matches.text("text"));
+    let space = place.space()?;
+    let (is_task, reply) = match found(space.call("queue", "show", &json!({"task": id})).await)? {
+        Some(task) if task["state"] == "parked" => {
+            let answer = said(id, member("answer", typed, Question::of_task(&task).as_ref())?)?;
+            let call = space.request("queue", "answer").body(format!("{{\"task\":{id},{answer}}}"));
+            (true, call.send().await?)
+        }
+        // The node's refusal says what state the task is in.
+        Some(_) => {
+            (true, space.call("queue", "answer", &json!({"task": id, "answer": typed})).await?.to_string())
+        }
+        None => (false, answer(&space, &place.person(&space).await?, id, typed).await?),
+    };
+    let came: Value = serde_json::from_str(&reply).unwrap_or_default();
+    let text = match is_task {
+        true => format!("answered task {id}; it is now {}", show::brief(&came["state"], 20)),
+        false => format!("answered message {id} with message {}", came["message"]),
+    };
+    place.say(reply, text)
+}
+
+/// Replies to a message in the caller's own box, then removes answered messages from the box.
+async fn answer(space: &Space, me: &str, id: u64, typed: &str) -> Result<String, Failure> {
+    let message = found(space.call("mail", "show", &json!({"message": id})).await)?.ok_or_else(|| {
+        Failure::nothing(format!("no task or message {id}; list open questions with: synod inbox"))
+    })?;
+    if message["to"] != me {
+        let (to, me) = (show::brief(&message["to"], 60), show::harmless(me));
+        return Err(Failure::refused(format!(
+            "message {id} is addressed to `{to}`, not to `{me}`; to answer as `{to}`, add --as {to}"
+        )));
+    }
+    let body = said(id, member("body", typed, Question::of_message(&message).as_ref())?)?;
+    // Without --as, the caller is the principal; the box needs the agent's name.
+    let owner = space.agent(me);
+    let text = owner.request("mail", "reply").body(format!("{{\"message\":{id},{body}}}")).send().await?;
+    sweep(space, me).await?;
+    Ok(text)
+}
+
+/// `"answer":JSON`: the option that a number picks, otherwise the text as given.
+fn member(name: &str, typed: &str, question: Option<&Question>) -> Result<String, Failure> {
+    let options = question.map_or(&[][..], |question| &question.options);
+    let text = |text: &str| Ok(format!("{}:{}", words::quoted(name), words::quoted(text)));
+    match typed.parse::<usize>() {
+        _ if options.iter().any(|option| option == typed) => text(typed),
+        Ok(n) if !options.is_empty() => match n.checked_sub(1).and_then(|n| options.get(n)) {
+            Some(option) => text(option),
+            None => Err(Failure::usage(format!("no option {n}; give 1 to {}, or a text", options.len()))),
+        },
+        _ => words::payload(name, typed),
+    }
+}
+
+/// Refuses an empty answer, such as an unset shell variable.
+fn said(id: u64, member: String) -> Result<String, Failure> {
+    let object: Value = serde_json::from_str(&format!("{{{member}}}")).unwrap_or_default();
+    let empty = object.as_object().into_iter().flatten().all(|(_, value)| match value {
+        Value::Null => true,
+        Value::String(text) => text.trim().is_empty(),
+        _ => false,
+    });
+    if empty {
+        return Err(Failure::usage(format!("the answer is empty; give a text: synod answer {id} TEXT")));
+    }
+    Ok(member)
+}
+
+/// Acknowledges the messages at the head of the box that have been answered.
+async fn sweep(space: &Space, me: &str) -> Result<(), Failure> {
+    let (answered, unread) = (questions::answered(space, me).await?, unread(space, me).await?);
+    let head: Vec<u64> = unread.into_iter().take_while(|number| answered.contains(number)).collect();
+    take(space, me, &head).await.map(drop)
+}
+
+/// The numbers of the oldest messages in a box.
+async fn unread(space: &Space, me: &str) -> Result<Vec<u64>, Failure> {
+    let unread = space.call("mail", "inbox", &json!({"agent": me, "limit": 100})).await?;
+    let unread = items(&unread["messages"]).iter();
+    Ok(unread.filter_map(|message| message["message"].as_u64()).collect())
+}
+
+/// Removes these messages, the oldest in the box, and returns how many were removed.
+async fn take(space: &Space, me: &str, head: &[u64]) -> Result<usize, Failure> {
+    if head.is_empty() {
+        return Ok(0);
+    }
+    let owner = space.agent(me);
+    let received = owner.call("mail", "receive", &json!({"max": head.len(), "lease_ms": SWEEP_MS})).await?;
+    let mut keys = Vec::new();
+    for message in items(&received["messages"]) {
+        let mut key = json!({"message": message["message"], "fence": message["fence"]});
+        if message["message"].as_u64().is_some_and(|number| head.contains(&number)) {
+            keys.push(key);
+            continue;
+        }
+        // The box changed in the meantime; return the message.
+        key["reason"] = "not meant to be read yet".into();
+        key["retry_ms"] = 0.into();
+        owner.call("mail", "nack", &key).await?;
+    }
+    if keys.is_empty() {
+        return Ok(0);
+    }
+    let kept = owner.call("mail", "ack_all", &json!({ "messages": keys })).await?;
+    Ok(kept["messages"].as_array().map_or(0, Vec::len))
+}
+
+/// `inbox --read`: removes messages that need no answer.
+pub async fn read(place: &Place, matches: &ArgMatches) -> Result<Exit, Failure> {
+    let space = place.space()?;
+    let me = place.person(&space).await?;
+    let (which, unread) = (matches.text("read"), unread(&space, &me).await?);
+    let head = match which.parse::<u64>() {
+        _ if which == "all" => &unread[..],
+        Err(_) => {
+            return Err(Failure::usage(format!("--read takes a message number or `all`, not `{which}`")));
+        }
+        Ok(number) => match unread.iter().position(|unread| *unread == number) {
+            None => return Err(Failure::nothing(format!("no unread message {number} in your inbox"))),
+            Some(0) => &unread[..1],
+            Some(_) => {
+                let first = unread[0];
+                return Err(Failure::refused(format!(
+                    "held: message {first} is older and must be handled first; answer it, or remove it with: synod inbox --read {first}"
+                )));
+            }
+        },
+    };
+    let taken = take(&space, &me, head).await?;
+    place
+        .say(json!({ "taken": taken }), format!("removed {} from the inbox", show::counted(taken, "message")))
+}
+
+/// Turns `not_found` into `None`.
+fn found(answer: Result<Value, Error>) -> Result<Option<Value>, Failure> {
+    match answer {
+        Ok(value) => Ok(Some(value)),
+        Err(error) if error.is("not_found") => Ok(None),
+        Err(error) => Err(error.into()),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_number_picks_an_option() {
+        let task = json!({"task": 1, "queue": "q", "question": "?", "options": ["yes", "no", "7"]});
+        let question = Question::of_task(&task);
+        let answer = |typed: &str| member("answer", typed, question.as_ref());
+        assert_eq!(answer("2").unwrap(), r#""answer":"no""#);
+        assert_eq!(answer("7").unwrap(), r#""answer":"7""#, "an option's own text comes first");
+        assert_eq!(answer("maybe").unwrap(), r#""answer":"maybe""#);
+        assert!(answer("4").unwrap_err().text.contains("1 to 3"));
+        assert!(answer("0").is_err());
+        assert_eq!(member("answer", "2", None).unwrap(), r#""answer":2"#);
+        for empty in ["", " \n", r#""""#, "null"] {
+            assert!(said(4, member("answer", empty, None).unwrap()).is_err(), "{empty:?}");
+        }
+        assert!(said(4, member("answer", "0", None).unwrap()).is_ok());
+    }
+}

@@ -1,0 +1,195 @@
+//! `synod status`: an overview of the node, its queues, topics and agents, now or at a past index or time.
+
+use super::fleet::{self, Fleet};
+use super::inbox::questions::{self, Question};
+use super::kinds::{Lists, STREAMS};
+use crate::cli::common::args::{Typed, option};
+use crate::cli::common::exit::{Exit, Failure};
+use crate::cli::common::place;
+use crate::cli::common::place::Place;
+use crate::cli::data::restore;
+use crate::cli::operate::copies;
+use crate::cli::show::paint::Paint;
+use crate::cli::show::table::Table;
+use crate::cli::show::{table, time};
+use crate::cli::{items, show};
+use clap::{Arg, ArgMatches, Command};
+use serde_json::{Map, Value, json};
+use synod_client::Synod;
+
+/// Defines the command.
+pub fn command() -> Command {
+    Command::new("status").about("Show an overview of the node, its queues and its agents").arg(at())
+}
+
+/// `--at`, as queries have it.
+pub fn at() -> Arg {
+    option(
+        "at",
+        "INDEX|TIME",
+        "Show past state: an index, a time such as 2026-01-31T10:52:00Z, or `10m` for ten minutes ago",
+    )
+}
+
+/// Queries and prints the overview.
+pub async fn run(place: &Place, matches: &ArgMatches) -> Result<Exit, Failure> {
+    let at = matches.word("at").map(place::at).transpose()?;
+    let at = at.as_deref();
+    let (synod, space) = (place.synod()?, place.space()?);
+    let about = space.request("space", "show").at(at).send().await?;
+    let about: Value = serde_json::from_str(&about).unwrap_or_default();
+    // Metrics exist only for the present.
+    let numbers = if at.is_none() { numbers(&synod, &place.space).await } else { Map::new() };
+    let mut fleet = Fleet::look(&space, at).await?;
+    questions::find_askers(&space, &mut fleet.parked).await;
+    let streams = Lists::look(STREAMS, &space, at).await?;
+    // Without the right to read it, the usage is left out.
+    let usage = space.request("blob", "usage").at(at).send().await.unwrap_or_default();
+    let usage: Value = serde_json::from_str(&usage).unwrap_or_default();
+    let (rows, questions) = (fleet.rows(), questions::asked(&fleet.parked));
+    let ready = ready(&synod).await;
+    let restored = restore::last_restore(&synod, &place.space).await;
+    let cluster = if at.is_none() { copies::cluster(&synod).await.unwrap_or_default() } else { Value::Null };
+    let target = synod.target();
+    if place.json {
+        let node = json!({"http": target.base, "pid": target.pid, "ready": ready, "numbers": numbers, "restored": restored});
+        let questions: Vec<Value> = questions.iter().map(Question::json).collect();
+        let mut streams = streams.json();
+        streams.insert("blobs".to_owned(), usage);
+        let all = json!({"node": node, "space": about, "queues": fleet.queues, "agents": fleet.agents, "fleet": rows, "questions": questions, "streams": streams, "decisions": fleet.decisions.json(), "limits": fleet.limits, "accounts": fleet.accounts, "artefacts": cluster["artefacts"]});
+        return place.say(all, "");
+    }
+    let paint = Paint::stdout();
+    let pid = target.pid.map_or(String::new(), |pid| format!(", process {pid}"));
+    let word = if ready["ready"] == true { paint.green("ready") } else { paint.red("not ready") };
+    let mut out = format!("{} at {}{pid}: {word}\n", paint.bold("node"), target.base);
+    for reason in items(&ready["degraded"]) {
+        out.push_str(&format!("  {} {}\n", paint.yellow("degraded:"), show::brief(reason, 200)));
+    }
+    out.extend(
+        crate::cli::operate::cluster::status::summary(&cluster)
+            .map(|(text, _)| format!("{} {text}\n", paint.bold("cluster:"))),
+    );
+    let name = show::harmless(&place.space);
+    out.push_str(&format!("{} {name}: {}\n", paint.bold("space"), of_space(&about, &numbers)));
+    out.extend(restored.map(|told| format!("  {told}\n")));
+    out.extend(at.map(|_| format!("{} {}\n", paint.bold("as of"), time::rfc3339(fleet.now))));
+    if !questions.is_empty() {
+        out.push_str(&format!("\n{}", questions::head(&questions, usize::MAX, paint)));
+    }
+    if !fleet.queues.is_empty() {
+        out.push_str(&format!("\n{}", of_queues(&fleet.queues, paint)));
+    }
+    out.push_str(&fleet.limits_text(paint));
+    out.push_str(&fleet.decisions.text(fleet.now, paint));
+    out.push_str(&streams.text(fleet.now, paint));
+    out.extend(of_blobs(&usage, paint));
+    out.extend(copies::table(items(&cluster["artefacts"]), paint));
+    if !rows.is_empty() {
+        out.push_str(&format!("\n{}", fleet::board(&rows, fleet.now, table::columns(), paint).text()));
+    }
+    place.say("", out)
+}
+
+pub(crate) async fn ready(synod: &Synod) -> Value {
+    match synod.get("/readyz").await {
+        Ok(text) => serde_json::from_str(&text).unwrap_or_default(),
+        Err(error) => json!({"ready": false, "degraded": [error.to_string()]}),
+    }
+}
+
+/// The metrics of the space and the node, by name without prefix.
+pub(crate) async fn numbers(synod: &Synod, space: &str) -> Map<String, Value> {
+    let text = synod.get("/metrics").await.unwrap_or_default();
+    read_metrics(&text, space)
+}
+
+fn read_metrics(text: &str, space: &str) -> Map<String, Value> {
+    let label = format!("{{space={}}}", crate::cli::verbs::words::quoted(space));
+    let mut numbers = Map::new();
+    for line in text.lines().filter(|line| !line.starts_with('#')) {
+        let Some((name, value)) = line.rsplit_once(' ') else { continue };
+        let name = name.strip_suffix(&label).unwrap_or(name);
+        if let (Some(name), Ok(value)) = (name.strip_prefix("synod_"), value.parse::<u64>())
+            && !name.contains('{')
+        {
+            numbers.insert(name.to_owned(), value.into());
+        }
+    }
+    numbers
+}
+
+fn of_space(about: &Value, numbers: &Map<String, Value>) -> String {
+    let number = |name: &str| numbers.get(name).and_then(Value::as_u64);
+    let mut parts = vec![
+        format!("index {}", about["index"].as_u64().or(number("index")).unwrap_or(0)),
+        format!("epoch {}", about["epoch"]),
+        format!("{} waiting", about["parked"]),
+    ];
+    // In a council the answer comes from a proxy, which has no log and reports zeros.
+    if let Some(bytes @ 1..) = number("log_bytes") {
+        parts.push(format!("log {}", time::bytes(bytes)));
+        if let (Some(p50), Some(p99)) = (number("sync_p50_microseconds"), number("sync_p99_microseconds")) {
+            parts.push(format!("sync {p50} µs, p99 {p99} µs"));
+        }
+    }
+    if let Some(up) = number("uptime_milliseconds") {
+        parts.push(format!("up {}", time::span(up)));
+    }
+    parts.join(" · ")
+}
+
+/// The storage that blobs take; `None` if there are none.
+fn of_blobs(usage: &Value, paint: Paint) -> Option<String> {
+    let [blobs, uploads, bytes, most] =
+        ["blobs", "uploads", "bytes", "bytes_max"].map(|name| usage[name].as_u64().unwrap_or(0));
+    let (name, bytes, most) = (paint.bold("blobs"), time::bytes(bytes), time::bytes(most));
+    (blobs + uploads > 0).then(|| format!("\n{name} {blobs} in {bytes} of {most}\n"))
+}
+
+/// The states of tasks, in the order of a task's life.
+const STATES: [&str; 7] = ["waiting", "ready", "leased", "parked", "done", "dead", "cancelled"];
+
+fn of_queues(queues: &[Value], paint: Paint) -> String {
+    let mut table = Table::new(["queue"].into_iter().chain(STATES).chain(["claimers", ""]));
+    for queue in queues {
+        let counts = &queue["counts"];
+        let numbers = STATES.iter().chain(&["claimers"]).map(|name| match counts[*name].as_u64() {
+            Some(0) | None => paint.dim("·"),
+            Some(n) if *name == "dead" => paint.red(&n.to_string()),
+            Some(n) if *name == "parked" => paint.yellow(&n.to_string()),
+            Some(n) => n.to_string(),
+        });
+        let paused = if counts["paused"] == true { paint.yellow("paused") } else { String::new() };
+        let name = show::brief(&queue["queue"], 40);
+        table.row(std::iter::once(name).chain(numbers).chain([paused]));
+    }
+    table.text(paint)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn metrics_of_one_space_are_read() {
+        let text = "# HELP x\nsynod_ready 1\nsynod_index{space=\"default\"} 412\nsynod_index{space=\"other\"} 9\nsynod_http_responses_total{status=\"2xx\"} 3\n";
+        let numbers = read_metrics(text, "default");
+        assert_eq!(Value::Object(numbers), json!({"ready": 1, "index": 412}));
+    }
+
+    #[test]
+    fn blobs_take_a_line() {
+        let usage = json!({"blobs": 1, "uploads": 1, "bytes": 10, "bytes_max": 2048});
+        assert_eq!(of_blobs(&usage, Paint::off()).unwrap(), "\nblobs 1 in 10 B of 2 KiB\n");
+        assert_eq!(of_blobs(&json!(null), Paint::off()), None);
+    }
+
+    #[test]
+    fn a_queue_shows_what_needs_a_look() {
+        let queues = [json!({"queue": "q", "counts": {"ready": 2, "leased": 0, "dead": 1, "paused": true}})];
+        let text = of_queues(&queues, Paint::off());
+        assert!(text.lines().nth(1).unwrap().starts_with("q      ·        2      ·"), "{text}");
+        assert!(text.contains("paused"));
+    }
+}
