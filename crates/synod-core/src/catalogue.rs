@@ -4,6 +4,7 @@
 //! A verb without a spec does not exist in any API; a test checks every API against the catalogue.
 
 use crate::impact::Impact;
+use crate::need::Need;
 use crate::record::Field;
 use crate::refusal::Code;
 
@@ -50,6 +51,8 @@ pub struct Spec {
     pub does: &'static [Impact],
     /// The verb of the same machine whose effect it can have, and whose protection therefore includes it.
     pub like: Option<&'static str>,
+    /// What the node has to do for it outside of the fold.
+    pub needs: &'static [Need],
     /// Whether it is about a name, to which a prefix can apply.
     pub is_named: bool,
     /// One line for people: what it does.
@@ -72,6 +75,11 @@ impl Spec {
     /// `machine.verb`.
     pub fn name(&self) -> String {
         format!("{}.{}", self.machine, self.verb)
+    }
+
+    /// Whether it has this need.
+    pub fn has(&self, need: Need) -> bool {
+        self.needs.contains(&need)
     }
 
     /// Whether a caller can ask it to wait.
@@ -144,7 +152,7 @@ pub fn event(machine: u8, tag: u8) -> Option<&'static EventSpec> {
 
 /// Declares the commands or the queries of a machine: for each its tag, verb, variant, [`record!`](crate::record!), reply, and the rest of its spec. A record without fields here is declared elsewhere.
 ///
-/// A command declares what it `does`, as a list of [`Impact`]s, and may be `like` another verb: see [`Spec`].
+/// A command declares what it `does`, as a list of [`Impact`]s, and may be `like` another verb; any verb may declare what it `needs` of the node: see [`Spec`].
 ///
 /// Two clauses connect it to the machine:
 /// - `on` gives the name that rights are checked against: `[queue]` is that field of the record, or every name where it is left out; `[queue_of(task)]` calls the machine's method, `[queue_of(each tasks)]` and `[queue_of(task of leases)]` call it for every item of a list; `[own prefix]` is that field of a list that leaves out what the caller may not read; `[*]` is every name, `[]` none; `[|queues, it| …]` is computed.
@@ -155,7 +163,7 @@ pub fn event(machine: u8, tag: u8) -> Option<&'static EventSpec> {
 macro_rules! verbs {
     ($(#[doc = $doc:literal])* pub enum $name:ident<$lt:lifetime> of $machine:tt = $mtag:tt {
         $($(#[doc = $about:literal])* $tag:literal $verb:tt $variant:ident($ty:ty) -> $reply:ty: $class:ident $right:ident
-            $(does [$($impact:ident),+])? $(like $like:ident)? $(named $named:expr;)? args $args:tt refuses [$($code:ident),*] model $model:literal example $example:literal),* $(,)?
+            $(does [$($impact:ident),+])? $(like $like:ident)? $(needs [$($need:ident),+])? $(named $named:expr;)? args $args:tt refuses [$($code:ident),*] model $model:literal example $example:literal),* $(,)?
     }) => {
         $(#[doc = $doc])*
         #[derive(Clone, Debug)]
@@ -196,6 +204,7 @@ macro_rules! verbs {
                     &[$($($crate::impact::Impact::$impact),+)?],
                 ),
                 like: $crate::verbs!(@maybe $(stringify!($like))?),
+                needs: &[$($($crate::need::Need::$need),+)?],
                 is_named: false $(|| $named)?,
                 about: concat!($($about),*),
                 model: $model,
@@ -221,7 +230,7 @@ macro_rules! verbs {
     };
     ($(#[doc = $doc:literal])* pub enum $name:ident<$lt:lifetime> of $machine:ty {
         $($(#[doc = $about:literal])* $tag:literal $verb:ident $variant:ident($record:ident $(<$life:lifetime>)?) $({ $($fields:tt)* })?
-            -> $reply:ty: $class:ident $right:ident $(does $does:tt)? $(like $like:ident)? on $on:tt $(by $method:ident)?
+            -> $reply:ty: $class:ident $right:ident $(does $does:tt)? $(like $like:ident)? $(needs $needs:tt)? on $on:tt $(by $method:ident)?
             args $args:tt refuses $codes:tt
             model $model:literal example $example:literal),* $(,)?
     }) => {
@@ -230,7 +239,7 @@ macro_rules! verbs {
             $(#[doc = $doc])*
             pub enum $name<$lt> of (<$machine as $crate::machine::Machine>::NAME) = (<$machine as $crate::machine::Machine>::TAG) {
                 $($(#[doc = $about])* $tag (stringify!($verb)) $variant($record $(<$life>)?) -> $reply: $class $right
-                    $(does $does)? $(like $like)? named $crate::verbs!(@is_named $on);
+                    $(does $does)? $(like $like)? $(needs $needs)? named $crate::verbs!(@is_named $on);
                     args $args refuses $codes model $model example $example),*
             }
         }

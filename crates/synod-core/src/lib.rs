@@ -14,7 +14,7 @@
 //!
 //! - [`ids`]: the number types that identify things.
 //! - [`codec`] and [`record`]: encoding of values, and the macro that declares a command's struct, encoding and documentation together.
-//! - [`catalogue`] and [`json`]: one spec for each command and query, and the JSON conversion that uses them.
+//! - [`catalogue`] and [`json`]: one spec for each command and query, and the JSON conversion that uses them; [`need`]: what a spec asks of the node.
 //! - [`canonical`] and [`merge`]: canonical JSON, and state that several copies change independently and merge later.
 //! - [`edit`]: edits of a text that were made at the same time, one transformed over the other.
 //! - [`entry`]: the format of log entries; [`content`]: the names of artefacts, and which of them a payload mentions.
@@ -61,6 +61,7 @@ pub mod machine;
 pub mod machines;
 pub mod merge;
 pub mod name;
+pub mod need;
 pub(crate) mod owner;
 pub mod parts;
 pub mod pauses;

@@ -42,7 +42,7 @@ pub use crate::space::sequencer::{OpenSequencer, Sequencer};
 pub use crate::store::{copy, event_log, formats, logs, salvage};
 pub use crate::submit::pending::{Outcome, Pending, Settled};
 pub use crate::submit::replies::Rendered;
-pub(crate) use crate::submit::seal::{NotSealed, Seal};
+pub(crate) use crate::submit::seal::Seal;
 pub use crate::support::files::write_durably;
 pub(crate) use crate::support::random::dice;
 pub(crate) use access::Login;

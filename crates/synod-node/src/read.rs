@@ -1,4 +1,4 @@
-//! Queries and events.
+//! Queries and events. `way` chooses how a query is answered; `listen` delivers events; `history` finds what the log recorded.
 
 pub(crate) mod history;
 pub(crate) mod listen;
@@ -7,3 +7,4 @@ pub(crate) mod past;
 pub(crate) mod projections;
 pub(crate) mod query;
 pub(crate) mod waiting;
+mod way;

@@ -95,7 +95,7 @@ verbs! {
             ttl_ms: Option<u64> [100..=86_400_000],
             /// Signs messages that are pushed to `endpoint`: `whsec_` and 24 to 64 bytes as base64. The previous secret stays valid for `push_overlap_ms`.
             secret: Option<&'a str> [1..=400],
-        } -> Joined: Reserved Write does [Talks] on [|_, it| it.name.unwrap_or_default()] args ["name"] refuses [Denied, Exhausted, NotFound]
+        } -> Joined: Reserved Write does [Talks] needs [Endpoint] on [|_, it| it.name.unwrap_or_default()] args ["name"] refuses [Denied, Exhausted, NotFound]
             model "Join once at the start, then send the returned `handle` with every call (header `Synod-Agent`, or `?as=`). Any call keeps the session alive."
             example r#"{"name":"heron","capabilities":["translate"]}"#,
         /// End this session and release everything tied to it.
@@ -112,7 +112,7 @@ verbs! {
         } -> Beaten: Reserved Write does [Talks] on [] args [] refuses [Gone, Unsupported]
             model "Keep your session alive; needed only if you make no other call for a while." example r#"{"load":40,"slots":2}"#,
         /// Set the URL that receives this agent's messages by HTTP POST, signed by the node.
-        4 endpoint Register(Register<'a>) -> Registered: Reserved Write does [Talks] on [] by register args ["endpoint"] refuses [Exhausted]
+        4 endpoint Register(Register<'a>) -> Registered: Reserved Write does [Talks] needs [Endpoint, Secret] on [] by register args ["endpoint"] refuses [Exhausted]
             model "For agents that are web servers: have your mail sent to a URL by HTTP POST, signed by Standard Webhooks. Store the returned `secret`; it is shown only once."
             example r#"{"endpoint":"https://agent.example/hooks/heron"}"#,
         /// Report whether this agent sleeps, and why. For programs that start an agent when it is needed, such as `synod keep`.

@@ -252,7 +252,7 @@ verbs! {
         5 "mark" Mark(Mark) -> Marked: Reserved Node does [Governs] args [] refuses []
             model "Internal." example "{}",
         /// Carry out several commands as one transaction, all or nothing.
-        6 "txn" Txn(Txn<'a>) -> Done<'a>: Normal Write does [Contains] args [] refuses [Invalid, Unsupported]
+        6 "txn" Txn(Txn<'a>) -> Done<'a>: Normal Write does [Contains] needs [Transaction] args [] refuses [Invalid, Unsupported]
             model "Use it when changes must take effect together, such as finishing a task and pushing the next."
             example r#"{"commands":[{"kv.put":{"key":"a","value":1}},{"kv.put":{"key":"b","value":2}}]}"#,
         /// Change a setting of the space.
@@ -276,7 +276,7 @@ verbs! {
             model "Use it to give a subagent its own token: create a random token, send its blake3 hash in hexadecimal, and pass the token to the subagent."
             example r#"{"agent":"heron","token":"af1349b9f5f9a1a6a0404dea36dcc9499bcb25c9adc112b7cc9a93cae41f3262"}"#,
         /// Erase payloads of a request permanently. The command line's `synod redact` shows them first, and waits until they are gone from disk.
-        12 "redact" Redact(Redact<'a>) -> Erased: Reserved Admin does [Governs] args ["index", "ordinals"] refuses [NotFound, Conflict]
+        12 "redact" Redact(Redact<'a>) -> Erased: Reserved Admin does [Governs] needs [Backup] args ["index", "ordinals"] refuses [NotFound, Conflict]
             model "For admins: only when a person has the right to have content erased." example r#"{"index":4711,"ordinals":[0],"reason":"asked for by its author"}"#,
         /// Raise the fold version, once every replica runs a synod that supports it.
         13 "upgrade" Upgrade(Upgrade) -> Nothing: Reserved Admin does [Governs] args ["to"] refuses [Unsupported, Conflict]

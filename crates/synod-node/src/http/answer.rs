@@ -10,9 +10,7 @@ use super::routes::{self, Route};
 use super::tls::TlsServer;
 use super::to_wire::Reply;
 use super::{Server, console, cors, events, guard, health, openapi, relay, subscribe, to_wire};
-use crate::node::{Answer, AskError, At, Fault, Handle, NodeStatus, Settled, StartError, encode_query};
-use crate::read::{page, waiting};
-use crate::submit::{choice, restored};
+use crate::node::{Answer, Fault, Handle, NodeStatus, Settled, StartError, encode_query};
 use crate::support::task::blocking;
 use bytes::Bytes;
 use hyper::body::Incoming;
@@ -25,7 +23,6 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 use synod_core::catalogue::Spec;
 use synod_core::json;
-use synod_core::refusal::Code;
 use tokio::sync::SemaphorePermit;
 
 /// Answers one request; errors become responses.
@@ -284,12 +281,9 @@ impl Server {
     ) -> Result<Settled, No> {
         let Caller { handle, principal, options } = caller;
         let fields = &*from_wire::readable(body)?;
-        super::copy::pause(spec, fields).await;
-        let fields = &*choice::noted(handle, principal, spec, fields).await;
-        let pending = handle.submit(caller.command(options.key, options.sequence, spec, fields)?);
+        let pending = handle.submit(caller.command(options.key, options.sequence, spec, fields).await?);
         let mut settled = if spec.waits() { self.wait(handle, pending).await? } else { pending.await }?;
-        handle.opened(spec, &mut settled)?;
-        restored::explain(handle, principal, spec, fields, &mut settled).await;
+        handle.finish(principal, spec, fields, &mut settled).await?;
         Ok(settled)
     }
 
@@ -319,44 +313,16 @@ impl Server {
         } else {
             return Err(invalid("the query has fields in both URL and body; use one of them"));
         };
-        let answer = match options.at {
-            None if spec.waits() => {
-                let asked = waiting::ask(handle, principal, query, spec, options.min_index);
-                Box::pin(self.wait(handle, asked)).await?
-            }
-            None => page::ask(handle, principal, query, spec, options.min_index).await,
-            Some(at) => Box::pin(self.past(handle.clone(), principal.clone(), query, spec, at)).await?,
-        };
-        handle.valid_until()?;
-        Ok(answer?)
-    }
-
-    /// Answers from past state. This reads from disk and folds, so it runs on other threads and only a few at a time.
-    async fn past(
-        &self,
-        handle: Handle,
-        principal: Arc<str>,
-        query: Vec<u8>,
-        spec: &'static Spec,
-        at: At,
-    ) -> Result<Result<Answer, AskError>, No> {
-        let _turn = self.past.try_acquire().map_err(|_| {
+        // A query of the past reads from disk and folds, so only a few run at a time.
+        let _turn = options.at.map(|_| self.past.try_acquire()).transpose().map_err(|_| {
             Problem::of("overloaded", "too many queries of past state are running; retry later")
                 .retry_after(1_000)
         })?;
-        let asked = blocking(move || handle.ask_at(&principal, &query, spec, at)).await;
-        let mut answer = asked.ok_or_else(|| {
-            Problem::of("unavailable", "could not read past state; see the node's log output")
-        })?;
-        // It may exist by now.
-        if let Err(AskError::Refused(refusal)) = &mut answer
-            && refusal.code == Code::NotFound
-        {
-            let when =
-                if let At::Index(index) = at { format!("at index {index}") } else { "at that time".into() };
-            refusal.text = format!("{when}: {}", refusal.text).into();
+        let asked = handle.query(principal, query, spec, (options.at, options.min_index));
+        match spec.waits() && options.at.is_none() {
+            true => Ok(Box::pin(self.wait(handle, asked)).await??),
+            false => Ok(asked.await?),
         }
-        Ok(answer)
     }
 
     /// Reads the whole body. Large bodies reserve memory first, so that many of them cannot exhaust it.

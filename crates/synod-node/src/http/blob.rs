@@ -114,8 +114,8 @@ fn spec(verb: &str) -> &'static Spec {
 }
 
 /// Submits a blob command for the caller.
-fn submit(caller: &Caller<'_>, verb: &str, fields: &str) -> Result<Pending, No> {
-    Ok(caller.handle.submit(caller.command(None, None, spec(verb), fields)?))
+async fn submit(caller: &Caller<'_>, verb: &str, fields: &str) -> Result<Pending, No> {
+    Ok(caller.handle.submit(caller.command(None, None, spec(verb), fields).await?))
 }
 
 /// The reply of a command.
@@ -126,7 +126,7 @@ async fn settled(pending: Pending) -> Result<Value, No> {
 }
 
 async fn call(caller: &Caller<'_>, verb: &str, fields: &str) -> Result<Value, No> {
-    settled(submit(caller, verb, fields)?).await
+    settled(submit(caller, verb, fields).await?).await
 }
 
 /// Runs a blob query for the caller.

@@ -17,44 +17,10 @@ use futures_util::{StreamExt as _, stream};
 use hyper::Response;
 use hyper::header::{CONTENT_TYPE, HeaderValue};
 use hyper::http::request::Parts;
-use std::sync::LazyLock;
 use std::time::Duration;
-use synod_core::catalogue::Spec;
-use tokio::sync::watch;
-use tokio::time::Instant;
-
-/// The maximum total delay of a redaction.
-const HOLD_MAX: Duration = Duration::from_secs(5);
 
 /// How many spaces ask their leaders at the same time.
 const PARALLEL: usize = 32;
-
-/// Until when redactions wait for a backup to finish.
-static HELD: LazyLock<watch::Sender<Instant>> = LazyLock::new(|| watch::Sender::new(Instant::now()));
-
-/// Delays a redacting command while a backup is about to finish.
-pub async fn pause(spec: &Spec, fields: &str) {
-    let redacts = match (spec.machine, spec.verb) {
-        ("space", "redact") => true,
-        ("space", "txn") => fields.contains("space.redact"),
-        _ => false,
-    };
-    if !redacts {
-        return;
-    }
-    let latest = Instant::now() + HOLD_MAX;
-    let mut held = HELD.subscribe();
-    loop {
-        let until = (*held.borrow_and_update()).min(latest);
-        if until <= Instant::now() {
-            return;
-        }
-        tokio::select! {
-            () = tokio::time::sleep_until(until) => {}
-            _ = held.changed() => {}
-        }
-    }
-}
 
 impl Server {
     /// Answers with the list of files, or with the requested piece.
@@ -99,7 +65,7 @@ impl Server {
         with_parts: bool,
     ) -> Result<Response<Body>, No> {
         if let Some(ms) = options.word("hold").and_then(|ms| ms.parse::<u64>().ok()) {
-            HELD.send_replace(Instant::now() + Duration::from_millis(ms).min(HOLD_MAX));
+            copy::hold_redactions(Duration::from_millis(ms));
             if ms == 0 {
                 return Ok(to_wire::json(Body::full("{}")));
             }

@@ -61,7 +61,7 @@ impl Server {
         let mut prepared = Vec::with_capacity(commands.len());
         for (n, (spec, fields)) in commands.iter().enumerate() {
             let key = key.as_ref().map(|key| format!("{key}.{n}"));
-            let one = caller.command(key.as_deref(), None, spec, fields.get());
+            let one = caller.command(key.as_deref(), None, spec, fields.get()).await;
             prepared.push(one.map_err(|no| no.within(&format!("command {} ({})", n + 1, spec.name())))?);
         }
         // Submit only if all commands are valid.

@@ -84,7 +84,7 @@ impl Fault {
     }
 }
 
-/// Why a query failed.
+/// Why a query failed, or a command was not submitted.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum AskError {
     /// Refused by a rule.
@@ -93,6 +93,12 @@ pub enum AskError {
     /// This node could not answer.
     #[error("{0}")]
     Fault(Fault),
+}
+
+impl From<Refusal> for AskError {
+    fn from(refusal: Refusal) -> AskError {
+        AskError::Refused(refusal)
+    }
 }
 
 impl From<Fault> for AskError {

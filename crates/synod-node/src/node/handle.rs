@@ -5,26 +5,23 @@ use super::status::SpaceStatus;
 use super::{AskError, Fault};
 use crate::read::listen::{Cursor, Listener};
 use crate::read::past::At;
-use crate::read::projections;
 use crate::space::channel::LoopChannel;
 use crate::space::shared::Shared;
-use crate::submit::pending::{Outcome, Pending, Settled};
+use crate::submit::pending::{Outcome, Pending};
 use crate::submit::replies::Rendered;
-use crate::submit::seal::NotSealed;
-use crate::support::address;
 use crate::support::mutex::locked;
-use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::future::Future;
 use std::pin::Pin;
 use std::sync::Arc;
 use std::task::{Context, Poll};
 use std::time::Instant;
-use synod_core::catalogue::{self, Class, Spec};
+use synod_core::catalogue::{Class, Spec};
 use synod_core::entry::Request;
 use synod_core::fold::Fold;
 use synod_core::history::Recorded;
 use synod_core::ids::{Index, Millis};
+use synod_core::machines::agent;
 use synod_core::machines::mail::Pushes;
 use synod_core::rights::{Principal, Role};
 use tokio::sync::{oneshot, watch};
@@ -72,21 +69,6 @@ pub struct Handle {
     pub(crate) reads_stale: bool,
     /// The caller's token; `None` for the node itself.
     pub(crate) access: Option<Access>,
-}
-
-/// The endpoints that a command contains, directly or within a transaction.
-fn endpoints(spec: &Spec, fields: &str) -> Vec<String> {
-    // Field names may be written with escapes.
-    let about = matches!((spec.machine, spec.verb), ("agent", "join" | "endpoint") | ("space", "txn"));
-    if !about || !(fields.contains("endpoint") || fields.contains('\\')) {
-        return Vec::new();
-    }
-    // Input that is not a JSON object is refused later, with an error message.
-    let said = synod_core::json::read(fields).unwrap_or_default();
-    let within = said["commands"].as_array().into_iter().flatten();
-    let each = within.flat_map(|command| [&command["agent.join"], &command["agent.endpoint"]]);
-    let named = each.chain(Some(&said)).filter_map(|one| one["endpoint"].as_str());
-    named.map(str::to_owned).collect()
 }
 
 /// A query in progress.
@@ -161,21 +143,6 @@ impl Handle {
         crate::support::random::salts(self.shared.rights().secret, agent, key)
     }
 
-    /// The fields of a command with every secret sealed, so that the log contains none in plain text.
-    pub(crate) fn sealed<'f>(
-        &self,
-        spec: &Spec,
-        fields: &'f str,
-        agent: &str,
-        key: Option<&str>,
-    ) -> Result<Cow<'f, str>, NotSealed> {
-        if self.shared.rights().pushes {
-            let check = |url: &str| address::check_url(url, self.shared.push_to_private);
-            endpoints(spec, fields).iter().try_for_each(|url| check(url)).map_err(NotSealed::Refused)?;
-        }
-        self.shared.seal.fields(spec, fields, &self.shared.name, agent, key)
-    }
-
     /// The bytes of a sealed secret.
     pub(crate) fn unsealed(&self, sealed: &str) -> Result<Vec<u8>, Fault> {
         self.shared.seal.open(&self.shared.name, sealed)
@@ -190,10 +157,8 @@ impl Handle {
         let rights = self.shared.rights();
         let admin = |rights: &Principal| rights.role == Role::Admin && rights.prefixes.is_empty();
         let (asker, _) = rights.by_name.iter().find(|(_, rights)| admin(rights))?;
-        let spec = catalogue::find("agent", "show")?;
-        let query = super::encode_query(spec, &serde_json::json!({"agent": agent}).to_string()).ok()?;
-        let shown = self.ask_plain(asker, query, spec, None).await.ok()?;
-        let mut top = serde_json::from_str::<Shown>(&shown.json).ok()?.principal;
+        let show = agent::Query::Show(agent::Show { agent });
+        let mut top = self.look::<Shown>(asker, |query| show.put(query)).await.ok()?.principal;
         // All principals enrolled by a non-admin count as one; those enrolled by an admin are independent.
         let above = |name: &str| rights.by_name.get(name).and_then(|rights| rights.by.as_deref());
         for _ in 0..rights.by_name.len() {
@@ -213,16 +178,6 @@ impl Handle {
     /// The unique ID of the space.
     pub(crate) fn id(&self) -> &str {
         self.shared.id.get().map_or("", |id| id)
-    }
-
-    /// Opens the sealed secret in a reply to this command, for the caller.
-    pub(crate) fn opened(&self, spec: &Spec, settled: &mut Settled) -> Result<(), Fault> {
-        if (spec.machine, spec.verb) == ("agent", "endpoint")
-            && let Outcome::Replied { json } | Outcome::Repeated { json, .. } = &mut settled.outcome
-        {
-            *json = self.shared.seal.reply(json, &self.shared.name)?;
-        }
-        Ok(())
     }
 
     /// Waits until the loop has folded what it has received. Blocks.
@@ -267,30 +222,6 @@ impl Handle {
         }
     }
 
-    /// Runs a query: `query` is machine tag, verb tag and record, as `json::encode` writes them.
-    ///
-    /// With `min_index` the answer reflects at least that index, so that callers read their own writes.
-    pub fn ask(&self, principal: &str, query: Vec<u8>, spec: &'static Spec, min_index: Option<u64>) -> Asked {
-        if projections::concerns(spec) && self.shared.proxy.is_none() {
-            return self.ask_folded(principal, query, spec, min_index);
-        }
-        self.ask_plain(principal, query, spec, min_index)
-    }
-
-    /// Like [`Handle::ask`], without projections.
-    pub(crate) fn ask_plain(
-        &self,
-        principal: &str,
-        query: Vec<u8>,
-        spec: &'static Spec,
-        min_index: Option<u64>,
-    ) -> Asked {
-        match &self.shared.proxy {
-            None => self.shared.ask(&self.channel, principal, query, spec, (min_index, self.reads_stale)),
-            Some(proxy) => proxy.ask(&self.shared, query, min_index, None),
-        }
-    }
-
     /// Durable events after `from` that `principal` may read, in order, without gaps or repeats.
     pub fn listen(&self, principal: &str, from: Cursor) -> Listener {
         Listener::new(self.clone(), principal, from)
@@ -307,27 +238,6 @@ impl Handle {
     pub fn fold_at(&self, at: At) -> Result<Fold, AskError> {
         self.channel.flush_log(&self.shared);
         crate::read::past::fold_at(&self.shared, at)
-    }
-
-    /// Answers a query from earlier state. Blocks like [`Handle::fold_at`].
-    pub fn ask_at(
-        &self,
-        principal: &str,
-        query: &[u8],
-        spec: &'static Spec,
-        at: At,
-    ) -> Result<Answer, AskError> {
-        if let Some(proxy) = &self.shared.proxy {
-            return proxy.ask(&self.shared, query.to_vec(), None, Some(at)).wait();
-        }
-        if projections::concerns(spec) {
-            return self.ask_folded_at(principal, query, spec, at);
-        }
-        self.channel.flush_log(&self.shared);
-        let ask = |fold: &Fold| crate::read::query::answer_at(&self.shared, fold, principal, query, spec);
-        let (mut answer, holes) = crate::read::past::with_fold_at(&self.shared, at, ask)?;
-        self.shared.history.complete(&mut answer.json, &holes)?;
-        Ok(answer)
     }
 
     /// Fills in the payloads of a reply that are only in the log. Blocks and reads from disk.

@@ -39,9 +39,8 @@ use synod_core::codec::{Reader, Wire};
 use synod_core::entry::{JSON, Payload};
 use synod_core::ids::{Index, Serial};
 use synod_core::json::{Bodies, NoBodies, Render};
-use synod_core::machine::Machine;
 use synod_core::machines::Query;
-use synod_core::machines::journal::{self, Journals};
+use synod_core::machines::journal::{self};
 use synod_core::record::{BodyOf, Record};
 use synod_core::refusal::Code;
 use synod_core::tables::Body;
@@ -94,11 +93,6 @@ struct Defined {
     projection: Option<Definition>,
 }
 
-/// Whether the answer to this query contains values computed here.
-pub(crate) fn concerns(spec: &Spec) -> bool {
-    spec.machine == Journals::NAME && ["projection", "state"].contains(&spec.verb)
-}
-
 impl Handle {
     /// Answers a query about a projection on its own thread.
     pub(crate) fn ask_folded(
@@ -115,7 +109,7 @@ impl Handle {
         let (handle, principal) = (self.clone(), principal.to_owned());
         let work = move || {
             let live = |query: Vec<u8>, spec: &'static Spec| {
-                handle.ask_plain(&principal, query, spec, min_index).wait()
+                handle.ask_loop(&principal, query, spec, min_index).wait()
             };
             let answered = folded(&live, Some(&turn.0), query, spec, PATIENCE);
             let _ = to.send(answered);

@@ -21,6 +21,7 @@ mod folder;
 mod restore;
 pub(crate) mod stopped;
 
+pub use crate::submit::backup::hold_redactions;
 pub use files::{Listed, of_part};
 pub use folder::{Folder, Kept, Manifest};
 pub(crate) use restore::note_recovery;

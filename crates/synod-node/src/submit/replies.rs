@@ -26,6 +26,7 @@ use synod_core::ids::{Index, Millis, Serial};
 use synod_core::json::{Hole, Render};
 use synod_core::machines::redis;
 use synod_core::machines::space::Absent;
+use synod_core::need::Need;
 use synod_core::refusal::Refusal;
 use tokio::sync::oneshot;
 
@@ -59,7 +60,7 @@ impl Waiter {
 
 /// Whether a grant in the reply to this command is taken back if the reply is not delivered.
 pub(crate) fn gives_back(spec: &Spec, has_key: bool) -> bool {
-    spec.waits() || (!has_key && (spec.verb == "txn" || takes_next(spec)))
+    spec.waits() || (!has_key && (spec.has(Need::Transaction) || takes_next(spec)))
 }
 
 /// Whether the command can also claim the next task or message.

@@ -2,19 +2,26 @@
 //!
 //! Fences, tasks, tickets and revisions come from earlier answers. If a refused command contains one above the highest number of the space, it comes from history that was lost in a restore.
 
-use crate::node::{Handle, Outcome, Settled};
-use crate::read::page;
+use crate::node::Handle;
 use serde_json::Value;
 use synod_core::catalogue::{self, Spec};
+use synod_core::machines::space;
 use synod_core::record::{Field, Kind};
-use synod_core::refusal::Code;
+use synod_core::refusal::{Code, Refusal};
+
+/// Whether such a number can cause this refusal.
+pub(super) fn may_explain(refusal: &Refusal) -> bool {
+    matches!(refusal.code, Code::Stale | Code::NotFound | Code::Gone | Code::Conflict)
+}
 
 /// Adds this reason to a refusal if it applies.
-pub async fn explain(handle: &Handle, principal: &str, spec: &Spec, fields: &str, settled: &mut Settled) {
-    let Outcome::Refused { refusal, .. } = &mut settled.outcome else { return };
-    if !matches!(refusal.code, Code::Stale | Code::NotFound | Code::Gone | Code::Conflict) {
-        return;
-    }
+pub(super) async fn explain(
+    handle: &Handle,
+    principal: &str,
+    spec: &Spec,
+    fields: &str,
+    refusal: &mut Refusal,
+) {
     let said: Value = serde_json::from_str(fields).unwrap_or_default();
     let given = spec.fields.iter().filter(|field| is_given_out(spec, field));
     let Some(named) = given.filter_map(|field| said[field.name].as_u64()).max() else { return };
@@ -46,8 +53,12 @@ fn is_given_out(spec: &Spec, field: &Field) -> bool {
 
 /// The highest number that the space has issued.
 async fn newest(handle: &Handle, principal: &str) -> Option<u64> {
-    let spec = catalogue::find("space", "show")?;
-    let shown = page::asked(handle, principal, spec, "{}", None).await.ok()?;
-    let shown: Value = serde_json::from_str(&shown.json).ok()?;
-    Some(shown["serial"].as_u64()?.max(shown["index"].as_u64()?))
+    #[derive(serde::Deserialize)]
+    struct Shown {
+        serial: u64,
+        index: u64,
+    }
+    let show = space::Query::Show(space::Show { id: None });
+    let Shown { serial, index } = handle.look(principal, |query| show.put(query)).await.ok()?;
+    Some(serial.max(index))
 }

@@ -16,7 +16,7 @@
 //! Without the key file, sealed secrets cannot be opened, and agents must register their endpoints again.
 //! This module does not decide who may read a secret.
 
-use crate::node::Fault;
+use crate::node::{AskError, Fault};
 use crate::support::files::write_durably;
 use crate::support::hex::hex;
 use crate::support::mutex::locked;
@@ -25,13 +25,11 @@ use base64::Engine;
 use base64::engine::general_purpose::{STANDARD, URL_SAFE_NO_PAD};
 use ring::aead::{Aad, CHACHA20_POLY1305, LessSafeKey, Nonce, UnboundKey};
 use serde_json::{Map, Value};
-use std::borrow::Cow;
 use std::fs::{self, Permissions};
 use std::io;
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 use std::sync::Mutex;
-use synod_core::catalogue::Spec;
 use synod_core::endpoint::SEALED;
 use synod_core::refusal::{self, Refusal};
 
@@ -46,15 +44,6 @@ const MADE_BYTES: usize = 32;
 
 const SALT: usize = 16;
 
-/// Why a secret could not be sealed.
-#[derive(Debug)]
-pub(crate) enum NotSealed {
-    /// The given text is not a valid secret.
-    Refused(Refusal),
-    /// The key cannot be read or created.
-    Fault(Fault),
-}
-
 /// The node key, read on first use.
 #[derive(Debug)]
 pub(crate) struct Seal {
@@ -67,45 +56,26 @@ impl Seal {
         Seal { path: data.join("seal.key"), key: Mutex::default() }
     }
 
-    /// The fields of a command with every secret sealed. An endpoint without a secret gets a generated one. Other commands are unchanged.
-    pub fn fields<'f>(
+    /// The fields of an endpoint with its secret sealed; `None` if there is none.
+    ///
+    /// If the command `registers` it, a given secret replaces the old one, and a missing one is generated.
+    pub(super) fn fields(
         &self,
-        spec: &Spec,
-        fields: &'f str,
-        space: &str,
-        agent: &str,
-        request_key: Option<&str>,
-    ) -> Result<Cow<'f, str>, NotSealed> {
-        let registers = match (spec.machine, spec.verb) {
-            ("agent", "join") if fields.contains('\\') || fields.contains("secret") => false,
-            ("agent", "endpoint") => true,
-            // Field names may be written with escapes.
-            ("space", "txn") if fields.contains('\\') || fields.contains("secret") => {
-                return refuse_inside(fields);
-            }
-            _ => return Ok(Cow::Borrowed(fields)),
-        };
+        fields: &str,
+        registers: bool,
+        context: &Context<'_>,
+    ) -> Result<Option<String>, AskError> {
         // Input that is not a JSON object is refused later, with an error message.
-        let Ok(Value::Object(mut members)) = serde_json::from_str(fields) else {
-            return Ok(Cow::Borrowed(fields));
+        let Ok(Value::Object(mut members)) = serde_json::from_str(fields) else { return Ok(None) };
+        let sealed = match members.get("secret") {
+            Some(Value::String(text)) => self.seal(context, &secret(text)?)?,
+            None if registers && names_one(&members) => self.seal(context, &self.make(context)?)?,
+            _ => return Ok(None),
         };
-        let context = Context { space, agent, request_key };
-        match members.get("secret") {
-            Some(Value::String(text)) => {
-                let sealed = self.seal(&context, &secret(text).map_err(NotSealed::Refused)?)?;
-                members.insert("secret".to_owned(), sealed.into());
-                if registers {
-                    members.insert("renew".to_owned(), true.into());
-                }
-            }
-            Some(_) => {}
-            None if names_one(&members) => {
-                let made = self.make(&context)?;
-                members.insert("secret".to_owned(), self.seal(&context, &made)?.into());
-            }
-            None => {}
+        if members.insert("secret".to_owned(), sealed.into()).is_some() && registers {
+            members.insert("renew".to_owned(), true.into());
         }
-        Ok(Cow::Owned(Value::Object(members).to_string()))
+        Ok(Some(Value::Object(members).to_string()))
     }
 
     /// A reply with its secret opened for the caller.
@@ -139,29 +109,29 @@ impl Seal {
         Ok(secret)
     }
 
-    fn seal(&self, context: &Context<'_>, secret: &[u8]) -> Result<String, NotSealed> {
-        let key = self.key().map_err(NotSealed::Fault)?;
+    fn seal(&self, context: &Context<'_>, secret: &[u8]) -> Result<String, Fault> {
+        let key = self.key()?;
         let salt: [u8; SALT] = match context.hasher(&key, b"salt") {
             Some(mut hasher) => {
                 let hash = hasher.update(secret).finalize();
                 std::array::from_fn(|at| hash.as_bytes()[at])
             }
-            None => random().map_err(NotSealed::Fault)?,
+            None => random()?,
         };
         let (cipher, nonce) = cipher(&key, &salt, context.space);
         let mut sealed = secret.to_vec();
         let appended = cipher.seal_in_place_append_tag(nonce, Aad::empty(), &mut sealed);
-        appended.map_err(|_| NotSealed::Fault(Fault::Unavailable("could not seal the secret".to_owned())))?;
+        appended.map_err(|_| Fault::Unavailable("could not seal the secret".to_owned()))?;
         let text = [&salt[..], &sealed].concat();
         Ok(format!("{SEALED}{}", URL_SAFE_NO_PAD.encode(text)))
     }
 
     /// Generates a secret; a retry gets the same one.
-    fn make(&self, context: &Context<'_>) -> Result<[u8; MADE_BYTES], NotSealed> {
-        let key = self.key().map_err(NotSealed::Fault)?;
+    fn make(&self, context: &Context<'_>) -> Result<[u8; MADE_BYTES], Fault> {
+        let key = self.key()?;
         match context.hasher(&key, b"secret") {
             Some(hasher) => Ok(*hasher.finalize().as_bytes()),
-            None => random().map_err(NotSealed::Fault),
+            None => random(),
         }
     }
 
@@ -205,10 +175,10 @@ impl Seal {
 }
 
 /// The request for which a secret is sealed.
-struct Context<'c> {
-    space: &'c str,
-    agent: &'c str,
-    request_key: Option<&'c str>,
+pub(super) struct Context<'c> {
+    pub space: &'c str,
+    pub agent: &'c str,
+    pub request_key: Option<&'c str>,
 }
 
 impl Context<'_> {
@@ -252,31 +222,14 @@ fn names_one(members: &Map<String, Value>) -> bool {
     members.get("endpoint").and_then(Value::as_str).is_some_and(|url| !url.is_empty())
 }
 
-/// Refuses secrets inside a transaction, because they would be logged in plain text.
-fn refuse_inside(fields: &str) -> Result<Cow<'_, str>, NotSealed> {
-    let parsed = synod_core::json::read(fields).unwrap_or_default();
-    let commands = parsed.get("commands").and_then(Value::as_array).into_iter().flatten();
-    let secret = |command: &Value| {
-        ["agent.join", "agent.endpoint"].iter().any(|name| command[name].get("secret").is_some())
-    };
-    if commands.into_iter().any(secret) {
-        return Err(NotSealed::Refused(refusal::unsupported(
-            "a transaction cannot contain a secret; register the endpoint in a separate request",
-        )));
-    }
-    Ok(Cow::Borrowed(fields))
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
-    use synod_core::catalogue;
 
-    fn fields(seal: &Seal, name: &str, json: &str, key: Option<&str>) -> Result<Value, NotSealed> {
-        let (machine, verb) = name.split_once('.').unwrap();
-        let spec = catalogue::find(machine, verb).unwrap();
-        let text = seal.fields(spec, json, "default", "wren@7", key)?;
-        Ok(serde_json::from_str(&text).unwrap())
+    fn fields(seal: &Seal, name: &str, json: &str, key: Option<&str>) -> Result<Value, AskError> {
+        let context = Context { space: "default", agent: "wren@7", request_key: key };
+        let text = seal.fields(json, name == "agent.endpoint", &context)?;
+        Ok(serde_json::from_str(text.as_deref().unwrap_or(json)).unwrap())
     }
 
     #[test]
@@ -327,20 +280,14 @@ mod tests {
         for secret in ["", "hunter2", "whsec_!", "sealed_AAAA", &short] {
             let json = format!(r#"{{"endpoint":"https://a.example/","secret":"{secret}"}}"#);
             for name in ["agent.endpoint", "agent.join"] {
-                assert!(matches!(fields(&seal, name, &json, None), Err(NotSealed::Refused(_))), "{secret}");
+                assert!(matches!(fields(&seal, name, &json, None), Err(AskError::Refused(_))), "{secret}");
             }
-            let txn = format!(r#"{{"commands":[{{"agent.join":{json}}}]}}"#);
-            assert!(matches!(fields(&seal, "space.txn", &txn, None), Err(NotSealed::Refused(_))));
         }
         // Names may be written with escapes and mean the same.
         let given = format!("whsec_{}", STANDARD.encode([7; 24]));
         let escaped = format!(r#"{{"endpoint":"https://a.example/","\u0073ecret":"{given}"}}"#);
-        let txn = format!(r#"{{"commands":[{{"agent\u002ejoin":{escaped}}}]}}"#);
-        assert!(matches!(fields(&seal, "space.txn", &txn, None), Err(NotSealed::Refused(_))));
         let joined = fields(&seal, "agent.join", &escaped, None).unwrap();
         assert!(joined["secret"].as_str().unwrap().starts_with(SEALED), "{joined}");
-        let other = r#"{"commands":[{"kv.put":{"key":"secret","value":"agent.join"}}]}"#;
-        assert!(fields(&seal, "space.txn", other, None).is_ok());
     }
 
     #[test]

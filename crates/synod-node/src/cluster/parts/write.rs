@@ -14,6 +14,7 @@ use std::io::ErrorKind;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 use synod_core::ids::Index;
+use synod_core::need::Need;
 use synod_core::parts::{PartId, detach};
 use tokio::sync::Semaphore;
 
@@ -28,8 +29,7 @@ static LATE: Semaphore = Semaphore::const_new(64 << 10);
 /// Whether a request can contain parts.
 pub(crate) fn may_carry(submission: &Submission) -> bool {
     let spec = submission.spec;
-    submission.request.payload_count > 0
-        && (spec.machine == "blob" || (spec.machine, spec.verb) == ("space", "txn"))
+    submission.request.payload_count > 0 && (spec.has(Need::Parts) || spec.has(Need::Transaction))
 }
 
 /// Stores the parts of an admitted request and passes it on, or answers it with a fault.

@@ -7,7 +7,6 @@ use crate::http::body::{Body, LastWord, Stream};
 use crate::http::pace::Pace;
 use crate::http::problem::{No, Problem, invalid};
 use crate::node::Handle;
-use crate::read::page;
 use crate::support::task::spawn;
 use bytes::Bytes;
 use hyper::header::{
@@ -22,6 +21,7 @@ use std::ops::Range;
 use std::sync::Arc;
 use synod_core::content;
 use synod_core::ids::Index;
+use synod_core::machines::blob;
 use synod_core::parts::{Part, PartId};
 use tokio::sync::mpsc;
 
@@ -122,9 +122,8 @@ impl Page {
         offset: u64,
         limit: u64,
     ) -> Result<Page, No> {
-        let fields = format!("{{\"blob\":\"{name}\",\"offset\":{offset},\"limit\":{limit}}}");
-        let answer = page::asked(handle, principal, super::spec("parts"), &fields, None).await;
-        serde_json::from_str(&answer?.json).map_err(|_| undecodable())
+        let parts = blob::Query::Parts(blob::Parts { blob: name, offset: Some(offset), limit: Some(limit) });
+        Ok(handle.look(principal, |query| parts.put(query)).await?)
     }
 
     /// Its parts, and whether each is redacted.

@@ -54,7 +54,9 @@ impl Server {
         }
         let mut upload = Upload::new(caller, &begun, 0)?;
         // An upload without a name could not be found again.
-        upload.orphan = name.is_none().then(|| Orphan::of(caller, upload.number));
+        if name.is_none() {
+            upload.orphan = Some(Orphan::of(caller, upload.number).await);
+        }
         let _more = self.upload_room((upload.part_bytes as u64).saturating_sub(PART))?;
         let taken = match upload.take(incoming, pace).await {
             Ok(()) => upload.seal(name.as_deref()).await,
@@ -325,7 +327,7 @@ impl<'c> Upload<'c> {
             // The upload has become a blob, and must not be aborted.
             Ok(_) => self.orphan.take().into_iter().for_each(|mut orphan| orphan.abort = None),
             Err(no) if no.code() == "conflict" && self.orphan.is_none() && self.complete().await => {
-                let abort = submit(self.caller, "abort", &format!("{{\"upload\":{}}}", self.number));
+                let abort = submit(self.caller, "abort", &format!("{{\"upload\":{}}}", self.number)).await;
                 if let Ok(pending) = abort {
                     let _ = pending.await;
                 }
@@ -349,9 +351,9 @@ struct Orphan {
 }
 
 impl Orphan {
-    fn of(caller: &Caller<'_>, upload: u64) -> Orphan {
+    async fn of(caller: &Caller<'_>, upload: u64) -> Orphan {
         let fields = format!("{{\"upload\":{upload}}}");
-        let abort = caller.command(None, None, spec("abort"), &fields).ok();
+        let abort = caller.command(None, None, spec("abort"), &fields).await.ok();
         Orphan { handle: caller.handle.clone(), abort }
     }
 }

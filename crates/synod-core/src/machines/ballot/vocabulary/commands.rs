@@ -112,7 +112,7 @@ verbs! {
             shared_principals: bool,
             /// Commands that run once, when an option wins.
             then: Vec<Then<'a>> [0..=64],
-        } -> Opened: Normal Write does [Writes] on [name] args ["name", "question"] refuses [Invalid, Exhausted, Unsupported]
+        } -> Opened: Normal Write does [Writes] needs [Deferred] on [name] args ["name", "question"] refuses [Invalid, Exhausted, Unsupported]
             model "Let several agents decide a question. List all voters; the commands in `then` run when their option wins."
             example r#"{"name":"release","question":"ship 1.4?","voters":["heron","wren","robin"],"rule":"two-thirds","deadline_ms":600000}"#,
         /// Vote in a ballot.

@@ -84,7 +84,7 @@ verbs! {
             offset: u64,
             /// The content: text, or any bytes as base64 in `content_base64`.
             content: Piece<'a>,
-        } -> Taken: Normal Write does [Writes] on [] args ["upload", "offset"] refuses [Invalid, NotFound, Conflict, Exhausted]
+        } -> Taken: Normal Write does [Writes] needs [Parts] on [] args ["upload", "offset"] refuses [Invalid, NotFound, Conflict, Exhausted]
             model "Send the parts of an upload in order; after a conflict, continue from the returned `current`."
             example r#"{"upload":12,"offset":0,"content":"some text"}"#,
         /// Finish an upload and store its parts as a blob.
@@ -108,7 +108,7 @@ verbs! {
             name: Option<&'a str> [1..=200],
             /// How long the blob is kept if nothing refers to it. Default: the setting `blob_keep_ms`.
             keep_ms: Option<u64> [1_000..=315_360_000_000],
-        } -> Stored: Normal Write does [Writes] on [] args [] refuses [Invalid, Conflict, Exhausted]
+        } -> Stored: Normal Write does [Writes] needs [Parts] on [] args [] refuses [Invalid, Conflict, Exhausted]
             model "Store a short file or text; then refer to it in any task, message or value as `blob:` and its name."
             example r#"{"content":"some text","media_type":"text/plain"}"#,
         /// Abort an upload.

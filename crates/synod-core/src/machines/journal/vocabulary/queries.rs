@@ -300,7 +300,7 @@ verbs! {
             projection: Option<&'a str> [1..=200],
             /// Maximum number of recent events. Default 20.
             limit: Option<u64> [1..=1000],
-        } -> Stated: Query Read on [journal] args ["journal"] refuses [NotFound, Gone]
+        } -> Stated: Query Read needs [Projection] on [journal] args ["journal"] refuses [NotFound, Gone]
             model "Get an overview of a journal, now or, with `at`, at an earlier time." example r#"{"journal":"order-4711"}"#,
         /// Show a projection and its values.
         72 projection Projection(Projection<'a>) {
@@ -310,7 +310,7 @@ verbs! {
             after: Option<&'a str> [0..=500],
             /// Maximum number of groups. Default 100.
             limit: Option<u64> [1..=1000],
-        } -> Projected: Query Read on [over(name)] args ["name"] refuses [NotFound]
+        } -> Projected: Query Read needs [Projection] on [over(name)] args ["name"] refuses [NotFound]
             model "Read the counts, sums or last values that a projection computes." example r#"{"name":"sales"}"#,
         /// List projections.
         73 projections Projections(Projections<'a>) {

@@ -357,7 +357,7 @@ verbs! {
             answer: Payload<'a>,
             /// The number of the suggested answer that this is, from 1. The node adds it if the answer is the text of one.
             choice: Late<u32>,
-        } -> Moved: Reserved Write does [Governs, Runs] on [queue_of(task)] args ["task", "answer"] refuses [NotFound, Conflict, Invalid]
+        } -> Moved: Reserved Write does [Governs, Runs] needs [Choice] on [queue_of(task)] args ["task", "answer"] refuses [NotFound, Conflict, Invalid]
             model "For people only: an agent must not answer a question that was put to a person." example r#"{"task":871,"answer":"yes"}"#,
         /// Cancel tasks, also those that are leased.
         14 cancel Cancel(Cancel<'a>) {

@@ -96,7 +96,7 @@ verbs! {
             end: Option<Millis>,
             /// Fail if the schedule exists.
             if_absent: bool,
-        } -> Planned: Normal Write does [Writes] on [schedule] args ["schedule", "cron"] refuses [Invalid, Conflict, Exhausted, Unsupported]
+        } -> Planned: Normal Write does [Writes] needs [Deferred] on [schedule] args ["schedule", "cron"] refuses [Invalid, Conflict, Exhausted, Unsupported]
             model "Use it to have commands carried out at certain times, exactly once for each; it is safe to set the same schedule again at every start."
             example r#"{"schedule":"nightly","cron":"0 2 * * *","zone":"Europe/Berlin","commands":[{"queue.push":{"queue":"nightly","body":{"n":1}}}]}"#,
         /// Pause a schedule: its runs are skipped until it is resumed.
