@@ -20,24 +20,24 @@ mod health;
 mod identity;
 pub(crate) mod joining;
 mod members;
-pub(crate) mod net;
+pub mod net;
 mod offline;
 mod orderer;
 pub mod parts;
 mod upkeep;
 
 pub(crate) use groups::Opening;
-pub(crate) use identity::check_vacant;
+pub use identity::check_vacant;
 pub use identity::{Addresses, Identity};
 pub use joining::bootstrap::Bootstrap;
 pub use joining::invitation::Invitation;
 pub use joining::join::{is_joining, join};
-pub(crate) use members::Change;
-pub(crate) use net::peers::{Lease, Peers};
+pub use members::Change;
+pub use net::peers::{Lease, Peers};
 pub use offline::{check_majority_is_lost, init, leave, recover, relocate, replace_token, tell_running};
 pub use orderer::{Orderer, Start, enter};
 pub use synod_raft::Timing;
-pub(crate) use upkeep::Upkeep;
+pub use upkeep::Upkeep;
 
 use self::joining::renewal;
 use crate::node::{Config, StartError};
@@ -63,9 +63,12 @@ const SEED: &str = "journal.seed";
 const LATE: Duration = Duration::from_secs(30);
 
 /// This node as a member of its cluster.
-pub(crate) struct Cluster {
+pub struct Cluster {
+    /// Who this node is.
     pub identity: Identity,
+    /// Its connections to other members.
     pub peers: Arc<Peers>,
+    /// Which of them answer.
     pub contacts: Arc<Contacts>,
     /// Decides the order instead of Raft.
     pub orderer: Option<Arc<dyn Orderer>>,
@@ -96,9 +99,12 @@ pub(crate) struct Cluster {
 }
 
 /// Where the leader of a space is.
-pub(crate) enum Leader {
+pub enum Leader {
+    /// This node.
     Here,
+    /// Another member.
     There(Member),
+    /// None is known.
     Unknown,
 }
 
@@ -167,6 +173,7 @@ impl Cluster {
         !locked(&self.serving).is_empty() && !self.contacts.of(self.identity.id).about.is_leaving
     }
 
+    /// What all members have to know.
     pub fn facts(&self) -> Arc<Facts> {
         self.peers.facts()
     }

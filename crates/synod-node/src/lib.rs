@@ -1,21 +1,20 @@
-//! The node: one process that orders, stores and answers requests, with its HTTP API and webhook sender.
+//! The engine of a node: it orders, stores and answers requests, alone or in a cluster.
 //!
 //! ```text
-//!   agents ──▶ HTTP API ───────▶ node ──▶ synod-log     one order, durable
-//!   endpoints ◀── webhooks ◀──────┘└────▶ synod-core    what it means
+//!   synod-api ──▶ node::Handle ─┬─▶ submit ─▶ space ─▶ synod-log     one order, durable
+//!                               │               ├────▶ synod-core    what it means
+//!                               │               ├────▶ store         checkpoints, event log, backups
+//!                               └─▶ read ◀──────┴────▶ cluster       other members
 //! ```
 //!
-//! The HTTP API authenticates and decodes; the node puts requests into the log and folds the entries; the state machines in `synod-core` decide.
-//! The command line is a client and not part of this crate; only `synod serve` opens a node.
+//! It knows no protocol of clients, no MCP and no SDK.
 
 pub mod cluster;
-pub mod http;
 pub mod node;
 mod read;
 mod space;
 mod store;
 mod submit;
-mod support;
-pub mod webhooks;
+pub mod support;
 
 pub use self::support::{files, mutex, stamp, task};

@@ -33,7 +33,8 @@ pub(crate) mod status;
 pub use crate::cluster::parts;
 pub use crate::read::listen::{Cursor, Event, Listener, Silence};
 pub use crate::read::past::{At, agree_to_skip, agreed};
-pub(crate) use crate::read::query::{encode_query, query_fields};
+pub use crate::read::query::{encode_query, query_fields};
+pub use crate::read::{page, waiting};
 pub use crate::space::clock;
 pub use crate::space::loops::OnFatal;
 pub(crate) use crate::space::quorum::nothing;
@@ -44,19 +45,20 @@ pub use crate::submit::pending::{Outcome, Pending, Settled};
 pub use crate::submit::replies::Rendered;
 pub(crate) use crate::submit::seal::Seal;
 pub use crate::support::files::write_durably;
-pub(crate) use crate::support::random::dice;
-pub(crate) use access::Login;
+pub use crate::support::random::dice;
+pub use access::Login;
 pub use config::{Config, FATAL, Say};
-pub(crate) use fault::panic_text;
+pub use fault::panic_text;
 pub use fault::{AskError, Fault, StartError};
 pub use handle::{Answer, Asked, Handle, Submission};
+pub use home::check_name;
 pub use home::renew_token;
-pub(crate) use home::{check_name, new_token, renew_token_held, write_token};
+pub(crate) use home::{new_token, renew_token_held, write_token};
 pub use memory::allowed as memory_allowed;
 pub use remote::{Later, Page, Remote};
 pub(crate) use spaces::discard;
 pub use start::Restart;
-pub(crate) use status::Notices;
+pub use status::Notices;
 pub use status::{NodeStatus, SpaceStatus};
 
 use crate::cluster::Cluster;
@@ -200,7 +202,7 @@ impl Node {
     }
 
     /// The runtime on the thread of a space's loop; without a space, that of the only loop. Its tasks must never block.
-    pub(crate) fn runtime(&self, space: Option<&Handle>) -> Option<&tokio::runtime::Handle> {
+    pub fn runtime(&self, space: Option<&Handle>) -> Option<&tokio::runtime::Handle> {
         match space {
             Some(handle) => self.runtimes.get(handle.channel.space as usize % self.runtimes.len()),
             None => self.runtimes.first().filter(|_| self.runtimes.len() == 1),
@@ -208,7 +210,7 @@ impl Node {
     }
 
     /// The cluster of this node; `None` if it runs alone.
-    pub(crate) fn cluster(&self) -> Option<&Arc<Cluster>> {
+    pub fn cluster(&self) -> Option<&Arc<Cluster>> {
         self.cluster.as_ref()
     }
 
@@ -231,22 +233,22 @@ impl Node {
     }
 
     /// The handles of all spaces, sorted by name.
-    pub(crate) fn handles(&self) -> Vec<Handle> {
+    pub fn handles(&self) -> Vec<Handle> {
         locked(&self.spaces).values().cloned().collect()
     }
 
     /// Changes whenever a space is created or removed.
-    pub(crate) fn spaces_changed(&self) -> watch::Receiver<()> {
+    pub fn spaces_changed(&self) -> watch::Receiver<()> {
         self.spaces_changed.subscribe()
     }
 
     /// The `nth` part of the memory that was free at the start, but not less than `least`: the size limit of a buffer.
-    pub(crate) fn part_of_memory(&self, nth: u64, least: usize) -> usize {
+    pub fn part_of_memory(&self, nth: u64, least: usize) -> usize {
         usize::try_from(self.memory.part(nth, least as u64)).unwrap_or(usize::MAX)
     }
 
     /// Whether webhooks may go to private addresses.
-    pub(crate) fn pushes_to_private(&self) -> bool {
+    pub fn pushes_to_private(&self) -> bool {
         self.config.push_to_private
     }
 
@@ -256,7 +258,7 @@ impl Node {
     }
 
     /// The BLAKE3 hash of the owner's current token, which may create spaces.
-    pub(crate) fn owner(&self) -> [u8; 32] {
+    pub fn owner(&self) -> [u8; 32] {
         self.home.token_hash()
     }
 
@@ -283,7 +285,7 @@ impl Node {
     }
 
     /// Adds the URL of the Redis port to what [`Node::announce`] writes.
-    pub(crate) fn announce_redis(&self, url: String) {
+    pub fn announce_redis(&self, url: String) {
         let _ = self.home.redis.set(url);
     }
 
@@ -303,7 +305,7 @@ impl Node {
     }
 
     /// The warnings, for tasks that may outlive the HTTP API.
-    pub(crate) fn notices(&self) -> Arc<Notices> {
+    pub fn notices(&self) -> Arc<Notices> {
         self.notices.clone()
     }
 
@@ -344,7 +346,7 @@ impl Node {
     }
 
     /// Ends the process, because this node cannot continue.
-    pub(crate) fn fatal(&self, what: &str) {
+    pub fn fatal(&self, what: &str) {
         (self.config.on_fatal)(what);
     }
 

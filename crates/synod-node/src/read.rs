@@ -2,9 +2,9 @@
 
 pub(crate) mod history;
 pub(crate) mod listen;
-pub(crate) mod page;
+pub mod page;
 pub(crate) mod past;
 pub(crate) mod projections;
 pub(crate) mod query;
-pub(crate) mod waiting;
+pub mod waiting;
 mod way;

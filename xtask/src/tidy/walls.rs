@@ -146,12 +146,33 @@ pub fn machines_do_not_know_each_other(files: &[File]) -> Vec<Finding> {
     found
 }
 
-/// The HTTP API submits to a handle and does not know which log is behind it.
-pub fn the_api_names_no_log(files: &[File]) -> Vec<Finding> {
+/// Crates that a crate must not depend on, and why.
+const MAY_NOT: &[(&str, &[&str], &str)] = &[
+    ("synod-node", &["synod-client", "synod-mcp"], "the engine knows no protocol; move this to synod-api"),
+    ("synod-api", &["synod-log"], "a protocol does not know which log is behind its handle"),
+];
+
+/// The engine and the protocols stay apart.
+pub fn engine_and_protocols_stay_apart(files: &[File]) -> Vec<Finding> {
     let mut found = Vec::new();
-    for file in files.iter().filter(|file| file.path.starts_with("crates/synod-node/src/http")) {
-        for (n, _) in file.code().filter(|(_, line)| line.contains("synod_log")) {
-            found.push(finding(file, n, "the HTTP API refers to a log: submit to a handle instead"));
+    for (name, may_not, why) in MAY_NOT {
+        for file in files.iter().filter(|file| file.path == format!("crates/{name}/Cargo.toml")) {
+            let wrong = dependencies(file, "[dependencies]").into_iter();
+            for (n, dependency) in wrong.filter(|(_, dependency)| may_not.contains(&dependency.as_str())) {
+                found.push(finding(file, n, format!("{name} must not depend on {dependency}: {why}")));
+            }
+        }
+    }
+    found
+}
+
+/// The node does for a command what its spec declares, whatever its name.
+pub fn the_node_knows_no_verb_by_name(files: &[File]) -> Vec<Finding> {
+    const COMPARES: [&str; 4] = ["spec.verb ==", "spec.verb !=", "spec.verb)", "spec.machine == \""];
+    let mut found = Vec::new();
+    for file in files.iter().filter(|file| file.path.starts_with("crates/synod-node/src/")) {
+        for (n, _) in file.code().filter(|(_, line)| COMPARES.iter().any(|words| line.contains(words))) {
+            found.push(finding(file, n, "recognises a verb by its name: declare a `Need` in its spec"));
         }
     }
     found
@@ -274,13 +295,16 @@ mod tests {
     }
 
     #[test]
-    fn an_api_that_names_a_log_is_found() {
-        let api = "crates/synod-node/src/http.rs";
-        bites(
-            the_api_names_no_log,
-            &[(api, "use synod_log::Log;")],
-            (api, 1),
-            &[(api, "// synod_log is elsewhere")],
-        );
+    fn an_engine_that_knows_a_protocol_is_found() {
+        let (node, api) = ("crates/synod-node/Cargo.toml", "crates/synod-api/Cargo.toml");
+        let mcp = "[dependencies]\nsynod-mcp.workspace = true\n";
+        bites(engine_and_protocols_stay_apart, &[(node, mcp)], (node, 2), &[(api, mcp)]);
+    }
+
+    #[test]
+    fn a_verb_that_is_known_by_name_is_found() {
+        let file = "crates/synod-node/src/submit.rs";
+        let (bad, good) = ("match (spec.machine, spec.verb) {", "if spec.has(Need::Parts) {");
+        bites(the_node_knows_no_verb_by_name, &[(file, bad)], (file, 1), &[(file, good)]);
     }
 }

@@ -21,7 +21,7 @@ use std::process::{Command, Stdio};
 const PLATFORMS: [&str; 4] = ["darwin-arm64", "darwin-x64", "linux-arm64", "linux-x64"];
 
 /// The crates that users need, each after those that it depends on.
-const CRATES: [&str; 12] = [
+const CRATES: [&str; 13] = [
     "synod-core",
     "synod-log",
     "synod-raft",
@@ -29,6 +29,7 @@ const CRATES: [&str; 12] = [
     "synod-client",
     "synod-mcp",
     "synod-node",
+    "synod-api",
     "synod-council",
     "synod-nats",
     "synod-demo",

@@ -33,7 +33,7 @@ pub struct Running {
 }
 
 /// How a space's group comes to be, if it does not exist yet.
-pub(crate) struct Opening<'a> {
+pub struct Opening<'a> {
     pub name: &'a str,
     pub dir: &'a Path,
     pub logs: &'a dyn Logs,

@@ -37,7 +37,7 @@ impl Addresses {
 
     /// Where a program on this machine reaches the port.
     pub(super) fn local(&self) -> io::Result<SocketAddr> {
-        self.listener().map(crate::http::reachable)
+        self.listener().map(crate::support::address::reachable)
     }
 
     /// Refuses an address that others cannot use, or on which this machine cannot listen.
@@ -64,10 +64,7 @@ impl From<&str> for Addresses {
 }
 
 /// Refuses an address that one of these members has, under any name. It may block for a name server.
-pub(crate) fn check_vacant(
-    address: &str,
-    members: impl IntoIterator<Item = (u64, Member)>,
-) -> io::Result<()> {
+pub fn check_vacant(address: &str, members: impl IntoIterator<Item = (u64, Member)>) -> io::Result<()> {
     let resolved = |address: &str| address.to_socket_addrs().into_iter().flatten().collect::<Vec<_>>();
     let own = resolved(address);
     let is_same = |other: &str| other == address || resolved(other).iter().any(|addr| own.contains(addr));

@@ -28,17 +28,36 @@ const PARALLEL: usize = 16;
 /// A change of the members, as they tell each other.
 #[derive(Clone, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub(crate) enum Change {
+pub enum Change {
     /// Add a node that has a copy. It votes once it has caught up.
-    Add { id: u64, address: String, certificate: [u8; 32] },
+    Add {
+        /// The member.
+        id: u64,
+        /// Where the others reach it.
+        address: String,
+        /// The hash of its certificate.
+        certificate: [u8; 32],
+    },
     /// Remove a node.
-    Remove { id: u64 },
+    Remove {
+        /// The member.
+        id: u64,
+    },
     /// Give the leadership to this node.
-    Transfer { id: u64 },
+    Transfer {
+        /// The member.
+        id: u64,
+    },
     /// Move the artefacts of this node to the others.
-    Drain { id: u64 },
+    Drain {
+        /// The member.
+        id: u64,
+    },
     /// Let it store artefacts again.
-    Undrain { id: u64 },
+    Undrain {
+        /// The member.
+        id: u64,
+    },
 }
 
 impl Change {

@@ -1,4 +1,4 @@
 //! Connections between members.
 
-pub(crate) mod link;
-pub(crate) mod peers;
+pub mod link;
+pub mod peers;

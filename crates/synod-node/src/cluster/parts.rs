@@ -30,9 +30,9 @@ mod write;
 pub use placement::COPIES;
 pub use read::{Missing, gather};
 pub(crate) use repair::Repair;
-pub(crate) use repair::run as repair;
+pub use repair::run as repair;
 pub use report::Usage;
-pub(crate) use report::{report, reports, sole_copies};
+pub use report::{report, reports, sole_copies};
 pub use store::{FOLDER, Store};
 pub(crate) use write::{may_carry, submit};
 

@@ -50,7 +50,7 @@ impl Cluster {
 }
 
 /// A running member.
-pub(crate) struct Upkeep {
+pub struct Upkeep {
     node: Arc<Node>,
     cluster: Arc<Cluster>,
 }

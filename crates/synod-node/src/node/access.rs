@@ -18,7 +18,7 @@ const LOOK: Duration = Duration::from_secs(10);
 
 /// A session that stands for a token, and may end before it.
 #[derive(Clone, Debug)]
-pub(crate) struct Login {
+pub struct Login {
     /// When it expires, in milliseconds since 1970.
     pub until: u64,
     /// Its sender is dropped when the session is closed.
@@ -45,12 +45,12 @@ pub(crate) struct Access {
 
 impl Handle {
     /// The same space, for as long as the token with this hash is valid.
-    pub(crate) fn with_token(self, token: [u8; 32]) -> Handle {
+    pub fn with_token(self, token: [u8; 32]) -> Handle {
         Handle { access: Some(Access { token, login: None }), ..self }
     }
 
     /// The same, and no longer than the session through which the token was shown.
-    pub(crate) fn with_login(mut self, login: Option<&Login>) -> Handle {
+    pub fn with_login(mut self, login: Option<&Login>) -> Handle {
         if let Some(access) = &mut self.access {
             access.login = login.cloned();
         }
@@ -58,7 +58,7 @@ impl Handle {
     }
 
     /// When the token ends unless rights change, in milliseconds since 1970; `u64::MAX` for never. Fails if it has ended.
-    pub(crate) fn valid_until(&self) -> Result<u64, Fault> {
+    pub fn valid_until(&self) -> Result<u64, Fault> {
         let Some(Access { token, login }) = &self.access else { return Ok(u64::MAX) };
         let session = |login: &Login| if login.open.has_changed().is_ok() { login.until } else { 0 };
         match self.shared.rights().until(token).min(login.as_ref().map_or(u64::MAX, session)) {
@@ -68,7 +68,7 @@ impl Handle {
     }
 
     /// Resolves when the token has ended. Cancel-safe.
-    pub(crate) async fn ended(&self) {
+    pub async fn ended(&self) {
         let mut rights = self.shared.rights_changed.subscribe();
         let login = self.access.as_ref().and_then(|access| access.login.as_ref());
         while let Ok(until) = self.valid_until() {
@@ -85,7 +85,7 @@ impl Handle {
     }
 
     /// The result of a wait, unless the token ends before the caller can have it.
-    pub(crate) async fn while_valid<T>(&self, wait: impl Future<Output = T>) -> Result<T, Fault> {
+    pub async fn while_valid<T>(&self, wait: impl Future<Output = T>) -> Result<T, Fault> {
         tokio::select! {
             biased;
             result = wait => self.valid_until().map(|_| result),

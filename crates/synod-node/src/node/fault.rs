@@ -184,7 +184,7 @@ pub enum StartError {
 
 impl StartError {
     /// The reason without paths, for callers of the API.
-    pub(crate) fn brief(&self) -> &'static str {
+    pub fn brief(&self) -> &'static str {
         match self {
             StartError::Log { source: synod_log::Fault::Damaged { .. }, .. } => "its log is damaged",
             StartError::Fold { .. } => "its files do not belong together, or it cannot be folded",
@@ -200,7 +200,7 @@ impl StartError {
 }
 
 /// The message of a panic.
-pub(crate) fn panic_text(panic: &(dyn std::any::Any + Send)) -> String {
+pub fn panic_text(panic: &(dyn std::any::Any + Send)) -> String {
     let text = panic.downcast_ref::<&str>().map(|text| (*text).to_owned());
     text.or_else(|| panic.downcast_ref::<String>().cloned()).unwrap_or_else(|| "no message".to_owned())
 }

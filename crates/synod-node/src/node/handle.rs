@@ -120,19 +120,19 @@ impl Handle {
     }
 
     /// Whether a token may read a name of a machine now.
-    pub(crate) fn may_read(&self, token_hash: &[u8; 32], machine: &str, name: &str) -> bool {
+    pub fn may_read(&self, token_hash: &[u8; 32], machine: &str, name: &str) -> bool {
         let rights = self.shared.rights();
         let principal = rights.of_token(token_hash, self.shared.source.wall_ms());
         principal.is_some_and(|who| who.prefixes.is_empty() || !name.is_empty() && who.reaches(machine, name))
     }
 
     /// The maximum size of a payload in bytes.
-    pub(crate) fn body_max(&self) -> u64 {
+    pub fn body_max(&self) -> u64 {
         self.shared.rights().body_max
     }
 
     /// The time that an entry would have now.
-    pub(crate) fn now(&self) -> Millis {
+    pub fn now(&self) -> Millis {
         Millis(self.shared.source.wall_ms().wrapping_sub(self.shared.numbers.lag.get()))
     }
 
@@ -144,12 +144,12 @@ impl Handle {
     }
 
     /// The bytes of a sealed secret.
-    pub(crate) fn unsealed(&self, sealed: &str) -> Result<Vec<u8>, Fault> {
+    pub fn unsealed(&self, sealed: &str) -> Result<Vec<u8>, Fault> {
         self.shared.seal.open(&self.shared.name, sealed)
     }
 
     /// The principal that is accountable for an agent: its own, or the topmost non-admin principal that enrolled it. `None` if the agent is unknown.
-    pub(crate) async fn answerable(&self, agent: &str) -> Option<Arc<str>> {
+    pub async fn answerable(&self, agent: &str) -> Option<Arc<str>> {
         #[derive(serde::Deserialize)]
         struct Shown {
             principal: String,
@@ -171,17 +171,17 @@ impl Handle {
     }
 
     /// The state of webhook deliveries in this space, as it changes.
-    pub(crate) fn pushes(&self) -> watch::Receiver<Pushes> {
+    pub fn pushes(&self) -> watch::Receiver<Pushes> {
         self.shared.pushes.subscribe()
     }
 
     /// The unique ID of the space.
-    pub(crate) fn id(&self) -> &str {
+    pub fn id(&self) -> &str {
         self.shared.id.get().map_or("", |id| id)
     }
 
     /// Waits until the loop has folded what it has received. Blocks.
-    pub(crate) fn flush(&self) {
+    pub fn flush(&self) {
         self.channel.flush_log(&self.shared);
     }
 
@@ -200,12 +200,12 @@ impl Handle {
     }
 
     /// Tells spaces with the same name apart, of which one was deleted.
-    pub(crate) fn number(&self) -> u32 {
+    pub fn number(&self) -> u32 {
         self.channel.space
     }
 
     /// Digests of all outcomes at the newest checkpoints, by index.
-    pub(crate) fn marks(&self) -> BTreeMap<u64, String> {
+    pub fn marks(&self) -> BTreeMap<u64, String> {
         locked(&self.shared.marks).clone()
     }
 
@@ -264,7 +264,7 @@ impl Handle {
     }
 
     /// An index at or after the last change of rights since the node started.
-    pub(crate) fn rights_announced(&self) -> Index {
+    pub fn rights_announced(&self) -> Index {
         // The machine `space` has the tag 0.
         self.announced(0)
     }

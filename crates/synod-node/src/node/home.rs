@@ -153,7 +153,7 @@ pub(crate) fn names(dir: &Path) -> Result<Vec<String>, StartError> {
 }
 
 /// Checks whether `name` is valid for a space. It becomes a directory and a part of URLs.
-pub(crate) fn check_name(name: &str) -> Result<(), StartError> {
+pub fn check_name(name: &str) -> Result<(), StartError> {
     let plain = |c: u8| c.is_ascii_lowercase() || c.is_ascii_digit() || b"-_.".contains(&c);
     let begins = name.bytes().next().is_some_and(|c| c.is_ascii_alphanumeric());
     match begins && name.len() <= 64 && name.bytes().all(plain) {

@@ -86,7 +86,7 @@ impl Node {
     }
 
     /// Like [`Node::create`]. In a cluster, only the `founder` of a new space begins its group; the others wait for messages.
-    pub(crate) fn open_space(&self, name: &str, founder: bool) -> Result<Handle, StartError> {
+    pub fn open_space(&self, name: &str, founder: bool) -> Result<Handle, StartError> {
         home::check_name(name)?;
         let _turn = self.turns.take(name);
         if let Ok(handle) = self.handle(name) {
@@ -178,7 +178,7 @@ impl Node {
     }
 
     /// Fails unless this space may be deleted.
-    pub(crate) fn check_deletion(&self, name: &str) -> Result<(), &'static str> {
+    pub fn check_deletion(&self, name: &str) -> Result<(), &'static str> {
         if self.config.sequencer.is_some() || self.config.remote.is_some() {
             return Err("a council keeps it; stop the members, and remove their directories");
         }
@@ -196,7 +196,7 @@ impl Node {
     }
 
     /// Closes a space on this node and overwrites its files. Blocks. Its waiting requests and streams end.
-    pub(crate) fn remove_space(&self, name: &str) -> io::Result<()> {
+    pub fn remove_space(&self, name: &str) -> io::Result<()> {
         let _turn = self.turns.take(name);
         let handle = locked(&self.spaces).remove(name);
         handle.iter().for_each(|handle| handle.shared.stopping.store(true, Relaxed));

@@ -32,7 +32,7 @@ impl NodeStatus {
     /// The part of the status that a caller may see who can read the spaces for which `reads` holds, and who `owns` the node or not.
     ///
     /// Other spaces are left out. Of their problems only the subject remains, such as `disk`: the full text names spaces, paths and settings.
-    pub(crate) fn seen(mut self, owns: bool, reads: impl Fn(&str) -> bool) -> NodeStatus {
+    pub fn seen(mut self, owns: bool, reads: impl Fn(&str) -> bool) -> NodeStatus {
         // Only reasons about spaces that are not served begin with the name of the space.
         let about = |why: &str| match why.split_once(':') {
             Some((about, _)) if !why.starts_with("space `") => about.to_owned(),
@@ -152,7 +152,7 @@ pub struct SpaceStatus {
 
 /// Warnings that do not belong to a space, by subject. A raised warning expires unless it is raised again.
 #[derive(Debug, Default)]
-pub(crate) struct Notices(Mutex<BTreeMap<&'static str, (String, Option<Instant>)>>);
+pub struct Notices(Mutex<BTreeMap<&'static str, (String, Option<Instant>)>>);
 
 impl Notices {
     /// Sets the warning about a subject until it is cleared with `None`.

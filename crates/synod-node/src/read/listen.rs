@@ -144,7 +144,7 @@ impl Listener {
     }
 
     /// For reading a range: reads no entry after this index, and blocks briefly until the loop has written it.
-    pub(crate) fn end_at(&mut self, index: u64) {
+    pub fn end_at(&mut self, index: u64) {
         self.end = index;
         for _ in (0..1_000).take_while(|_| self.news.borrow().index < index) {
             std::thread::sleep(std::time::Duration::from_millis(2));

@@ -19,12 +19,12 @@ const LIMITS: ([&str; 2], u64) = (["limit", "max"], 100);
 const BYTES: u64 = 1 << 20;
 
 /// The cursor field of a query.
-pub(crate) fn cursor_of(spec: &Spec) -> Option<&'static str> {
+pub fn cursor_of(spec: &Spec) -> Option<&'static str> {
     field_of(spec, &CURSORS)
 }
 
 /// The field for the maximum number of rows of a query.
-pub(crate) fn limit_of(spec: &Spec) -> Option<&'static str> {
+pub fn limit_of(spec: &Spec) -> Option<&'static str> {
     field_of(spec, &LIMITS.0)
 }
 
@@ -34,7 +34,7 @@ fn field_of(spec: &Spec, names: &[&'static str]) -> Option<&'static str> {
 }
 
 /// Runs a query once and returns the answer unchanged.
-pub(crate) async fn asked(
+pub async fn asked(
     handle: &Handle,
     principal: &str,
     spec: &'static Spec,
@@ -48,7 +48,7 @@ pub(crate) async fn asked(
 }
 
 /// Runs a query; a list has as many rows as requested, or all that exist.
-pub(crate) async fn ask(
+pub(super) async fn ask(
     handle: &Handle,
     principal: &str,
     query: Vec<u8>,

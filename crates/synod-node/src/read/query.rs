@@ -16,14 +16,14 @@ use synod_core::record::{Field, Kind};
 use synod_core::refusal::{self, Code, Refusal};
 
 /// Encodes a query from its fields as JSON.
-pub(crate) fn encode_query(spec: &Spec, fields: &str) -> Result<Vec<u8>, Refusal> {
+pub fn encode_query(spec: &Spec, fields: &str) -> Result<Vec<u8>, Refusal> {
     let mut request = Request::default();
     encode(spec, fields, &mut request, &mut |_| [0; 16])?;
     Ok(request.bytes)
 }
 
 /// Decodes the fields of a query; `null` if it is malformed.
-pub(crate) fn query_fields(spec: &Spec, query: &[u8]) -> Value {
+pub fn query_fields(spec: &Spec, query: &[u8]) -> Value {
     let mut json = String::new();
     let record = Reader::new(query.get(2..).unwrap_or_default());
     let shown = Render::new(&NoBodies).object_from(spec.fields, record, &mut json);

@@ -16,14 +16,14 @@ use tokio::sync::watch;
 use tokio::time::{Instant, sleep, timeout_at};
 
 /// The minimum delay between two repetitions.
-pub(crate) const PAUSE: Duration = Duration::from_millis(3);
+pub const PAUSE: Duration = Duration::from_millis(3);
 
 /// Each waiting reader beyond this number adds [`EACH`] to the delay of all, so that together they repeat about 10,000 queries per second at most.
 const CROWD: usize = 200;
 const EACH: Duration = Duration::from_micros(100);
 
 /// Repeats the query until the answer is not empty or the time is up, and returns the last answer.
-pub(crate) async fn ask(
+pub(super) async fn ask(
     handle: &Handle,
     principal: &str,
     mut query: Vec<u8>,
@@ -64,7 +64,7 @@ pub(crate) async fn ask(
 }
 
 /// Waits until the machine of a query has emitted an event after an index, or rights may have changed. False if the node is stopping.
-pub(crate) async fn wait_for_event(
+pub async fn wait_for_event(
     handle: &Handle,
     news: &mut watch::Receiver<u64>,
     spec: &'static Spec,

@@ -1,4 +1,4 @@
-//! Which addresses webhooks may contact: public ones, and private ones if the node was started with that option.
+//! Addresses. Webhooks may contact public ones, and private ones if the node was started with that option.
 //!
 //! Through an endpoint, an agent could make this node send requests to hosts that the agent itself cannot reach: local services, the private network, the metadata service of a cloud.
 //! So every address that is not known to be public counts as private, and some are always refused.
@@ -125,6 +125,17 @@ pub fn check_url(url: &str, private: bool) -> Result<(), Refusal> {
         )),
         Err(_) => Ok(()),
     }
+}
+
+/// An address that clients on this machine can use: loopback if the server listens on all addresses.
+pub fn reachable(mut addr: SocketAddr) -> SocketAddr {
+    if addr.ip().is_unspecified() {
+        addr.set_ip(match addr {
+            SocketAddr::V4(_) => std::net::Ipv4Addr::LOCALHOST.into(),
+            SocketAddr::V6(_) => std::net::Ipv6Addr::LOCALHOST.into(),
+        });
+    }
+    addr
 }
 
 #[cfg(test)]

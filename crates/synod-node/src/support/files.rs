@@ -112,7 +112,7 @@ fn overwrite(mut file: &File) -> io::Result<()> {
 }
 
 /// Raises the limit of open files as far as allowed, and returns it.
-pub(crate) fn raise_limit() -> usize {
+pub fn raise_limit() -> usize {
     use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
     let limit = getrlimit(Resource::Nofile);
     // If it fails, the old limit stays.

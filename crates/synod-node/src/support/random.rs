@@ -13,7 +13,7 @@ thread_local! {
 }
 
 /// `N` random bytes from the system.
-pub(crate) fn bytes<const N: usize>() -> std::io::Result<[u8; N]> {
+pub fn bytes<const N: usize>() -> std::io::Result<[u8; N]> {
     #[cfg(test)]
     if let Some(seed) = SEEDED.get() {
         SEEDED.set(Some(seed + 1));
@@ -27,7 +27,7 @@ pub(crate) fn bytes<const N: usize>() -> std::io::Result<[u8; N]> {
 }
 
 /// A random number from 0 to 2^32 − 1, for spreading delays.
-pub(crate) fn dice() -> u64 {
+pub fn dice() -> u64 {
     let [a, b, c, d, ..] = random();
     u32::from_le_bytes([a, b, c, d]) as u64
 }

@@ -5,7 +5,7 @@ use crate::servers::Server;
 use crate::wire::{Client, bytes};
 use std::process::Command;
 use std::sync::{Arc, mpsc};
-use synod_node::http::{Options, serve};
+use synod_api::http::{Options, serve};
 use synod_node::node::{Config, Node};
 
 #[test]

@@ -55,7 +55,9 @@ pub struct Origin {
 pub struct Received {
     /// Empty for the node's heartbeat.
     pub space: String,
+    /// Which space of that name.
     pub origin: Origin,
+    /// For the group of the space.
     pub message: Vec<u8>,
 }
 
@@ -66,7 +68,7 @@ struct Call {
 }
 
 /// The connections of this node to other members.
-pub struct Links {
+pub(crate) struct Links {
     peers: Arc<Peers>,
     contacts: Arc<Contacts>,
     runtime: Handle,
@@ -77,7 +79,7 @@ pub struct Links {
 }
 
 /// The network of one space; without a name, that of the node's heartbeats.
-pub struct Route {
+pub(crate) struct Route {
     pub links: Arc<Links>,
     pub space: String,
     pub origin: Origin,

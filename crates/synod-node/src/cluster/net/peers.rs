@@ -143,6 +143,7 @@ impl Peers {
         locked(&self.facts).clone()
     }
 
+    /// Uses the addresses and certificates of these facts from now on.
     pub fn set_facts(&self, facts: Facts) {
         *locked(&self.facts) = Arc::new(facts);
     }

@@ -148,17 +148,17 @@ impl Shared {
 /// The other end of these requests.
 impl Handle {
     /// Stores a part durably, for a request that will follow this index.
-    pub(crate) async fn store_part(&self, id: PartId, bytes: Bytes, after: Index) -> io::Result<()> {
+    pub async fn store_part(&self, id: PartId, bytes: Bytes, after: Index) -> io::Result<()> {
         self.shared.with_store(move |store| store.put(&id, &bytes, after)).await.map_err(for_member)
     }
 
     /// This node's copy of a part.
-    pub(crate) async fn stored_part(&self, id: PartId) -> io::Result<Option<Vec<u8>>> {
+    pub async fn stored_part(&self, id: PartId) -> io::Result<Option<Vec<u8>>> {
         self.shared.with_store(move |store| store.get(&id)).await
     }
 
     /// Which of these parts this node has.
-    pub(crate) async fn stored_parts(&self, parts: Vec<PartId>) -> Vec<Copy> {
+    pub async fn stored_parts(&self, parts: Vec<PartId>) -> Vec<Copy> {
         self.shared.own_copies(parts).await
     }
 }

@@ -68,7 +68,7 @@ struct Walker {
 }
 
 /// Walks the spaces of a node, again and again.
-pub(crate) async fn run(node: Arc<Node>) {
+pub async fn run(node: Arc<Node>) {
     let mut walkers = BTreeMap::<u32, Walker>::new();
     loop {
         let handles = node.handles();

@@ -29,7 +29,7 @@ pub struct Usage {
 }
 
 /// The usage of this node in all spaces, and its disk.
-pub(crate) fn report(node: &Node) -> Value {
+pub fn report(node: &Node) -> Value {
     let (mut sum, mut is_draining) = (Usage::default(), true);
     for handle in node.handles() {
         let repair = locked(&handle.shared.repair);
@@ -45,7 +45,7 @@ pub(crate) fn report(node: &Node) -> Value {
 }
 
 /// The report of every member; only its description if it does not answer.
-pub(crate) async fn reports(node: &Node, cluster: &Cluster) -> Vec<Value> {
+pub async fn reports(node: &Node, cluster: &Cluster) -> Vec<Value> {
     let members: BTreeMap<u64, Member> = cluster.members().map(|one| (one.id, one.member)).collect();
     let asked = members.iter().map(async |(id, member)| {
         let said = match *id == cluster.identity.id {
@@ -68,7 +68,7 @@ fn described(id: u64, member: &Member, said: Option<Value>) -> Value {
 }
 
 /// The number of parts that this member has, and no other one that answers.
-pub(crate) async fn sole_copies(node: &Node, member: u64) -> usize {
+pub async fn sole_copies(node: &Node, member: u64) -> usize {
     let mut sole = 0;
     for handle in node.handles() {
         let mut needed = handle.needed().await.ok().flatten().unwrap_or_default();
@@ -82,7 +82,7 @@ pub(crate) async fn sole_copies(node: &Node, member: u64) -> usize {
 
 impl Handle {
     /// The members, and for each part (with whether it is redacted) those that should have it and those that have it.
-    pub(crate) async fn copies(&self, parts: Vec<(Part, bool)>) -> Value {
+    pub async fn copies(&self, parts: Vec<(Part, bool)>) -> Value {
         let placement = Placement::of(&self.shared);
         let ids: Vec<PartId> = parts.iter().map(|(part, _)| part.id).collect();
         let census = self.shared.census(&placement, &ids).await;

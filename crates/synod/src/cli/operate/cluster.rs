@@ -113,7 +113,7 @@ pub fn command() -> Command {
             .value_parser(clap::value_parser!(u64))
     };
     Command::new("cluster")
-        .about("Run the same spaces on several machines (preview)")
+        .about("Run the same spaces on several machines")
         .subcommand_required(true)
         .arg_required_else_help(true)
         .subcommand(

@@ -15,8 +15,8 @@ use serde_json::json;
 use std::io::{self, BufRead, BufReader, Read, Write};
 use std::net::{TcpStream, ToSocketAddrs};
 use std::time::Duration;
+use synod_api::http::redis::{Support, support};
 use synod_core::machines::redis::Reply;
-use synod_node::http::redis::{Support, support};
 
 /// How long the server may take to connect and to answer.
 const PATIENCE: Duration = Duration::from_secs(10);

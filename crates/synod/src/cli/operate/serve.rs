@@ -17,10 +17,10 @@ use std::path::PathBuf;
 use std::process;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
+use synod_api::{http, webhooks};
 use synod_node::cluster::Identity;
 use synod_node::node::{Config, Node, StartError, memory_allowed};
 use synod_node::task::spawn;
-use synod_node::{http, webhooks};
 use tokio::signal::unix::{SignalKind, signal};
 use tokio::sync::watch;
 

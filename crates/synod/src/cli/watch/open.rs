@@ -11,7 +11,7 @@ use clap::{ArgMatches, Command};
 use serde_json::{Value, json};
 use std::os::unix::process::CommandExt;
 use std::process::{self, Stdio};
-use synod_node::http::LINK_MS;
+use synod_api::http::LINK_MS;
 
 const DAY_MS: u64 = 86_400_000;
 

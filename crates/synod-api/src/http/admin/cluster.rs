@@ -1,0 +1,146 @@
+//! For operators: `/cluster` lists and changes the members, and `/spaces/delete` deletes a space.
+
+use crate::http::Server;
+use crate::http::members::peer::unavailable;
+use crate::http::wire::problem::{No, Problem, invalid};
+use futures_util::future::join_all;
+use serde_json::{Map, Value, json};
+use std::collections::BTreeMap;
+use synod_node::cluster::{Change, Cluster, Identity, Upkeep, parts};
+use synod_node::node::{Fault, check_name};
+use synod_node::support::task::blocking;
+use synod_raft::{MemberStatus, Status};
+
+/// How many members may fail, as far as the leader knows.
+pub(crate) fn spare(cluster: &Cluster, status: &Status) -> usize {
+    let voters = status.members.iter().filter(|one| one.votes).count();
+    let current = status.members.iter().filter(|one| status.is_current(one)).count();
+    // The servers of NATS form the majority, so one node is enough.
+    current.saturating_sub(if cluster.orderer.is_some() { 1 } else { voters / 2 + 1 })
+}
+
+/// A group as JSON.
+pub(crate) fn shown(cluster: &Cluster, status: &Status) -> Value {
+    let facts = cluster.facts();
+    let member = |one: &MemberStatus| json!({"id": one.id, "address": facts.locate(&one.member).address, "votes": one.votes, "entries": one.entries, "heard_ms": one.heard_ms, "lag_ms": one.lag_ms, "keeper": one.member.is_keeper, "draining": one.member.is_draining});
+    let members: Vec<Value> = status.members.iter().map(member).collect();
+    json!({"leader": status.leader, "term": status.term, "entries": status.entries, "undecided_ms": status.undecided_ms, "full": status.is_full, "members": members})
+}
+
+/// The groups that this node leads, by space.
+pub(crate) fn led(cluster: &Cluster) -> Map<String, Value> {
+    let led = cluster.status().into_iter().filter(|(_, status)| status.leader == Some(status.id));
+    led.map(|(name, status)| (name, shown(cluster, &status))).collect()
+}
+
+/// What the leaders say about their groups, by space.
+async fn told(cluster: &Cluster, own: &BTreeMap<String, Status>) -> Map<String, Value> {
+    let mut leaders = cluster.others();
+    leaders.retain(|id, _| own.values().any(|status| status.leader == Some(*id)));
+    let ask = async |(id, leader)| {
+        let led = own.iter().filter(|(_, status)| status.leader == Some(id));
+        let mut told = Map::new();
+        match cluster.contacts.of(id) {
+            // Release 0.2 answers for one space at a time.
+            contact if contact.answers && contact.about.run == 0 => {
+                for (name, _) in led {
+                    told.insert(name.clone(), cluster.about(&leader, name).await);
+                }
+            }
+            _ => {
+                let said = cluster.ask(&leader, "/peer/led").await.unwrap_or_default();
+                told = serde_json::from_slice(&said).unwrap_or_default();
+            }
+        }
+        told
+    };
+    let asked: Vec<_> = leaders.into_iter().map(ask).collect();
+    join_all(asked).await.into_iter().flatten().filter(|(_, group)| !group.is_null()).collect()
+}
+
+impl Server {
+    /// The members of each space's group, as JSON; `null` if the node runs alone. Leaders know how far each member is, so they are asked.
+    pub(crate) async fn members(&self) -> String {
+        let Some(cluster) = self.node.cluster() else { return "null".to_owned() };
+        let (own, mut spaces) = (cluster.status(), Map::new());
+        let mut told = told(cluster, &own).await;
+        for (name, status) in own {
+            let told = told.remove(&name).filter(|_| status.leader != Some(status.id));
+            let mut group = told.unwrap_or_else(|| shown(cluster, &status));
+            if group["leader"].is_null() {
+                group["why"] = cluster.obstacle(&name).into();
+            }
+            spaces.insert(name, group);
+        }
+        let artefacts = parts::reports(&self.node, cluster).await;
+        let Identity { id, address, log, .. } = &cluster.identity;
+        let order = if log.is_some() { "nats" } else { "raft" };
+        json!({"id": id, "address": address, "order": order, "spaces": spaces, "artefacts": artefacts})
+            .to_string()
+    }
+
+    /// Answers `POST /cluster`: removes or drains a member, or gives it the leadership.
+    pub(crate) async fn change_members(&self, token: &[u8; 32], body: &[u8]) -> Result<(), No> {
+        let cluster = self.node.cluster().ok_or_else(|| invalid("this node runs alone"))?;
+        if !synod_node::node::copy::allows(&self.node, token) {
+            return Err(Problem::of(
+                "denied",
+                "only an admin of all spaces may change the members of a cluster",
+            ));
+        }
+        let change = serde_json::from_slice(body).ok().filter(|change| !matches!(change, Change::Add { .. }));
+        let change = change.ok_or_else(|| {
+            invalid(r#"send {"remove": {"id": N}}, or the same with "transfer", "drain" or "undrain""#)
+        })?;
+        let id = change.member();
+        let Some(known) = cluster.members().find(|member| member.id == id) else {
+            return Err(Problem::of("not_found", format!("no member {id}; see `synod cluster status`")));
+        };
+        match change {
+            Change::Transfer { .. } if known.member.is_keeper => {
+                return Err(invalid(format!(
+                    "member {id} is a keeper and cannot lead; choose one that votes"
+                )));
+            }
+            Change::Remove { .. } if !cluster.others().is_empty() => {
+                let sole = parts::sole_copies(&self.node, id).await;
+                if sole > 0 {
+                    let why = format!(
+                        "member {id} has the only reachable copy of {sole} parts of artefacts; first run `synod cluster drain {id}`"
+                    );
+                    return Err(Problem::of("held", why));
+                }
+            }
+            _ => {}
+        }
+        cluster.change(&change).await.map_err(unavailable)
+    }
+
+    /// Answers `POST /spaces/delete`.
+    pub(crate) async fn delete_space(&self, token: &[u8; 32], body: &[u8]) -> Result<String, No> {
+        if *token != self.node.owner() {
+            return Err(Problem::of(
+                "denied",
+                "only the owner may delete a space; use the token in the data directory",
+            ));
+        }
+        let asked: Value = serde_json::from_slice(body).unwrap_or_default();
+        let space = asked["space"].as_str().ok_or_else(|| invalid(r#"send {"space": NAME}"#))?.to_owned();
+        check_name(&space).map_err(|error| invalid(error.to_string()))?;
+        if let Err(Fault::NoSpace(_)) = self.node.handle(&space) {
+            return Err(Problem::of("not_found", format!("no space named `{space}`; nothing was deleted")));
+        }
+        let refused = |why: &dyn std::fmt::Display| {
+            Problem::of("conflict", format!("cannot delete space `{space}`: {why}"))
+        };
+        self.node.check_deletion(&space).map_err(|why| refused(&why))?;
+        let (node, name) = (self.node.clone(), space.clone());
+        let deleted = match Upkeep::of(&node) {
+            Some(upkeep) => upkeep.delete(&space).await,
+            None => {
+                blocking(move || node.remove_space(&name)).await.ok_or_else(|| refused(&"the node failed"))?
+            }
+        };
+        deleted.map(|()| json!({"deleted": space}).to_string()).map_err(|why| refused(&why))
+    }
+}

@@ -1,0 +1,107 @@
+//! `GET /copy`: reads the data directory for `synod backup`, also from other machines.
+//!
+//! Without parameters it lists all files at one time; with `space`, only those of one space. With `path`, `file`, `from` and `max` it returns a piece of a file, or 410 if the file was replaced since it was listed.
+//!
+//! `hold` delays new redactions by that many milliseconds, so that the copy can finish without data redacted in between.
+//! `restored` returns when and from what each space was restored; any valid token may read that.
+//!
+//! A copy contains every space and the owner's token, so it requires the token of an admin of all spaces.
+
+use crate::http::Server;
+use crate::http::wire::body::Body;
+use crate::http::wire::from_wire::RequestOptions;
+use crate::http::wire::problem::{No, Problem, invalid};
+use crate::http::wire::to_wire;
+use futures_util::{StreamExt as _, stream};
+use hyper::Response;
+use hyper::header::{CONTENT_TYPE, HeaderValue};
+use hyper::http::request::Parts;
+use std::time::Duration;
+use synod_node::node::copy;
+use synod_node::support::task::blocking;
+
+/// How many spaces ask their leaders at the same time.
+const PARALLEL: usize = 32;
+
+impl Server {
+    /// Answers with the list of files, or with the requested piece.
+    pub(crate) async fn copy(&self, parts: &Parts) -> Result<Response<Body>, No> {
+        let token = self.authenticate(&parts.headers)?;
+        let options = RequestOptions::read(&parts.headers, parts.uri.query())?;
+        if options.word("restored").is_some() {
+            let restores = serde_json::to_string(&copy::restores(&self.node)).map_err(|_| unreadable())?;
+            return Ok(to_wire::json(Body::full(restores)));
+        }
+        if !copy::allows(&self.node, &token) {
+            return Err(Problem::of(
+                "denied",
+                "a backup contains every space, so only an admin of all spaces may make one; ask such a person",
+            ));
+        }
+        self.copy_of(&options, true).await
+    }
+
+    /// Waits until this member of a cluster has everything that was acknowledged. Returns the spaces for which it cannot tell.
+    async fn unconfirmed(&self, only: Option<&str>) -> Vec<String> {
+        let Some(cluster) = self.node.cluster() else { return Vec::new() };
+        let spaces = self.node.spaces().into_iter().filter(|space| only.is_none_or(|only| only == space));
+        let check = async |space: String| self.keep_up(cluster, &space).await.err().map(|_| space);
+        let checks: Vec<_> = spaces.map(check).collect();
+        let mut checked = stream::iter(checks).buffered(PARALLEL);
+        let mut late = Vec::new();
+        while let Some(space) = checked.next().await {
+            late.extend(space);
+            // Without a majority, every other space would wait just as long.
+            if late.len() == PARALLEL {
+                return self.node.spaces();
+            }
+        }
+        late
+    }
+
+    /// The same for a caller that may make a copy. Members fetch the parts of artefacts later, and only their own.
+    pub(crate) async fn copy_of(
+        &self,
+        options: &RequestOptions<'_>,
+        with_parts: bool,
+    ) -> Result<Response<Body>, No> {
+        if let Some(ms) = options.word("hold").and_then(|ms| ms.parse::<u64>().ok()) {
+            copy::hold_redactions(Duration::from_millis(ms));
+            if ms == 0 {
+                return Ok(to_wire::json(Body::full("{}")));
+            }
+        }
+        let node = self.node.clone();
+        let Some(path) = options.word("path") else {
+            let only = options.word("space");
+            let unconfirmed = if with_parts { self.unconfirmed(only.as_deref()).await } else { Vec::new() };
+            let listed = blocking(move || copy::list(&node, only.as_deref(), with_parts)).await;
+            let list = copy::List { unconfirmed, ..listed.ok_or_else(unreadable)?? };
+            let text = serde_json::to_string(&list).map_err(|_| unreadable())?;
+            return Ok(to_wire::json(Body::full(text)));
+        };
+        let number = |name: &str| options.word(name).and_then(|word| word.parse::<u64>().ok());
+        let (Some(file), Some(from), Some(max)) = (options.word("file"), number("from"), number("max"))
+        else {
+            return Err(invalid("a piece of a file needs `path`, `file`, `from` and `max`"));
+        };
+        match copy::read(node, path, file, from, max).await {
+            Ok(Some(bytes)) => {
+                let mut response = Response::new(Body::full(bytes));
+                let kind = HeaderValue::from_static("application/octet-stream");
+                response.headers_mut().insert(CONTENT_TYPE, kind);
+                Ok(response)
+            }
+            Ok(None) => Err(Problem::of("gone", "the file was replaced since it was listed; list again")),
+            Err(error) if error.kind() == std::io::ErrorKind::InvalidInput => Err(invalid(error.to_string())),
+            Err(error) if error.kind() == std::io::ErrorKind::HostUnreachable => {
+                Err(Problem::of("unavailable", error.to_string()))
+            }
+            Err(_) => Err(unreadable()),
+        }
+    }
+}
+
+fn unreadable() -> No {
+    Problem::of("unavailable", "could not read a file of the data directory; check the node's disk")
+}

@@ -1,0 +1,304 @@
+//! `/metrics`, in the Prometheus text format 0.0.4.
+//!
+//! Without a token, it has only totals of the node. They are read from counters and never involve a loop.
+//! With a token, it has a value for each space that the token may read, and the metrics of queues and spending, which are queries.
+
+use super::health;
+use crate::http::Server;
+use crate::http::connection::guard;
+use crate::http::wire::body::Body;
+use hyper::header::{CONTENT_TYPE, HeaderMap, HeaderValue};
+use hyper::{Response, StatusCode};
+use serde_json::Value;
+use std::fmt::{Display, Write};
+use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
+use std::time::Duration;
+use synod_core::catalogue;
+use synod_core::machines::COUNTERS;
+use synod_node::node::{Handle, NodeStatus, SpaceStatus, page};
+use synod_node::support::stamp::now_ms;
+
+/// The states of tasks that are worth an alert.
+const STATES: [&str; 5] = ["ready", "leased", "waiting", "parked", "dead"];
+
+/// The most pages of a list that are read for one answer, each with a thousand rows.
+const PAGES: usize = 10;
+
+/// Half of the time that Prometheus waits by default. The node's own metrics matter most when its disk hangs.
+const PATIENCE: Duration = Duration::from_secs(5);
+
+/// Counters of the HTTP server.
+#[derive(Debug, Default)]
+pub struct Counts {
+    /// Responses by the first digit of their status.
+    pub responses: [AtomicU64; 6],
+    /// Connections rejected because there were too many.
+    pub turned_away: AtomicU64,
+}
+
+impl Counts {
+    /// Counts a response.
+    pub fn response(&self, status: StatusCode) {
+        self.responses[(status.as_u16() / 100) as usize % 6].fetch_add(1, Relaxed);
+    }
+}
+
+type Read = fn(&SpaceStatus) -> u64;
+
+/// The metrics of each space: name, type, help, value.
+const SPACE: &[(&str, &str, &str, Read)] = &[
+    ("index", "counter", "The newest durable index.", |s| s.index),
+    ("parked", "gauge", "Requests that wait, such as claims on an empty queue.", |s| s.parked),
+    ("work_queued", "gauge", "Requests of normal priority not written yet.", |s| s.work_queued),
+    ("relief_queued", "gauge", "Requests of reserved priority not written yet.", |s| s.relief_queued),
+    ("requests_total", "counter", "Requests answered since the start.", |s| s.requests),
+    ("entries_total", "counter", "Entries written since the start.", |s| s.entries_written),
+    ("pulses_total", "counter", "Entries written only to advance time.", |s| s.pulses),
+    ("withdrawn_total", "counter", "Waits and grants taken back from disconnected callers.", |s| s.withdrawn),
+    ("batch_max", "gauge", "Requests in the largest entry since the start.", |s| s.batch_max),
+    ("syncs_total", "counter", "Syncs of the log since the start.", |s| s.syncs),
+    ("sync_p50_microseconds", "gauge", "Median duration of a sync.", |s| s.sync_p50_us),
+    ("sync_p99_microseconds", "gauge", "99th percentile of the duration of a sync.", |s| s.sync_p99_us),
+    (
+        "parts_rewritten",
+        "counter",
+        "Parts of the log rewritten without redacted or unneeded payloads.",
+        |s| s.parts_rewritten,
+    ),
+    ("bytes_given_back", "counter", "Disk space freed by rewriting, in bytes.", |s| s.bytes_given_back),
+    ("bytes_dead", "gauge", "Unreferenced payloads in the log, in bytes.", |s| s.bytes_dead),
+    ("erasures_under_way", "gauge", "Redactions not yet applied to the files.", |s| s.erasures_under_way),
+    ("artefact_bytes", "gauge", "Parts of artefacts in files of this node, in bytes.", |s| s.artefacts.bytes),
+    ("artefact_parts", "gauge", "Parts of artefacts in files of this node.", |s| s.artefacts.parts),
+    ("artefact_parts_missing", "gauge", "Parts that this node still has to fetch.", |s| s.artefacts.missing),
+    ("artefact_parts_lost", "gauge", "Parts that no node has; each is counted by one node.", |s| {
+        s.artefacts.lost
+    }),
+    ("artefact_parts_damaged_total", "counter", "Parts found damaged.", |s| s.artefact_parts_damaged),
+    ("log_bytes", "gauge", "Size of the readable log in bytes.", |s| s.log_bytes),
+    ("trail_bytes", "gauge", "Size of the event log in bytes.", |s| s.trail_bytes),
+    ("checkpoint_index", "gauge", "The index of the newest checkpoint.", |s| s.checkpoint_index),
+    ("checkpoint_bytes", "gauge", "Size of the newest checkpoint in bytes.", |s| s.checkpoint_bytes),
+    ("overloaded_total", "counter", "Requests rejected because too many were waiting.", |s| s.overloaded),
+    ("full_total", "counter", "Requests rejected because the disk was full.", |s| s.full),
+    ("deadlines_total", "counter", "Requests dropped because their deadline had passed.", |s| s.deadlines),
+    ("listeners", "gauge", "Open event listeners.", |s| s.listeners),
+    ("push_endpoints", "gauge", "Agents with a webhook endpoint.", |s| s.push_endpoints),
+    ("push_breakers_open", "gauge", "Endpoints paused after repeated failures.", |s| s.push_open),
+    ("push_disabled", "gauge", "Endpoints disabled because they answered that they are gone.", |s| {
+        s.push_disabled
+    }),
+    ("push_in_flight", "gauge", "Messages being sent to an endpoint.", |s| s.push_in_flight),
+    ("push_attempts_total", "counter", "Deliveries started since the space was created.", |s| s.push_started),
+    ("push_delivered_total", "counter", "Messages accepted by endpoints.", |s| s.push_delivered),
+    ("push_failed_total", "counter", "Failed deliveries.", |s| s.push_failed),
+    ("push_unknown_total", "counter", "Deliveries with an unknown outcome.", |s| s.push_unknown),
+    ("degraded", "gauge", "Problems that need an operator.", |s| s.degraded.len() as u64),
+];
+
+/// The value for the whole node; `None` if a total has no meaning.
+fn whole(name: &str, of_spaces: impl Iterator<Item = u64>) -> Option<u64> {
+    match name {
+        "index" | "checkpoint_index" => None,
+        "batch_max" | "sync_p50_microseconds" | "sync_p99_microseconds" => of_spaces.max(),
+        _ => Some(of_spaces.sum()),
+    }
+}
+
+/// The text of an answer.
+#[derive(Default)]
+struct Metrics {
+    text: String,
+    /// The metric that was begun last.
+    name: &'static str,
+}
+
+impl Metrics {
+    /// Begins a metric.
+    fn begin(&mut self, name: &'static str, kind: &str, help: &str) -> &mut Self {
+        let _ = writeln!(self.text, "# HELP synod_{name} {help}\n# TYPE synod_{name} {kind}");
+        self.name = name;
+        self
+    }
+
+    /// Adds its only value.
+    fn value(&mut self, value: u64) {
+        let _ = writeln!(self.text, "synod_{} {value}", self.name);
+    }
+
+    /// Adds one of its values.
+    fn labelled(&mut self, labels: &[(&str, &str)], value: &dyn Display) {
+        let labels: Vec<_> = labels.iter().map(|(name, text)| format!("{name}={}", label(text))).collect();
+        let _ = writeln!(self.text, "synod_{}{{{}}} {value}", self.name, labels.join(","));
+    }
+}
+
+impl Server {
+    /// Answers with the metrics that the request's token may see.
+    pub(crate) async fn metrics(&self, headers: &HeaderMap) -> Response<Body> {
+        let (seen, mut out) = (self.seen(headers), Metrics::default());
+        self.node_metrics(&seen, &mut out);
+        self.cluster_metrics(&seen, &mut out);
+        if let Ok(token) = guard::token(headers) {
+            // They are left out if a space does not answer in time.
+            let _ = tokio::time::timeout(PATIENCE, self.fleet_metrics(&token, &seen, &mut out)).await;
+        }
+        let mut response = health::text(out.text);
+        let kind = HeaderValue::from_static("text/plain; version=0.0.4; charset=utf-8");
+        response.headers_mut().insert(CONTENT_TYPE, kind);
+        response
+    }
+
+    /// One value per space in `seen`, or totals if it contains none.
+    fn node_metrics(&self, seen: &NodeStatus, out: &mut Metrics) {
+        out.begin("ready", "gauge", "Whether the node accepts requests.").value(seen.ready.into());
+        out.begin("uptime_milliseconds", "counter", "Time since the start.").value(seen.uptime_ms);
+        if let Some(until) = self.certified_until() {
+            out.begin(
+                "certified_until_seconds",
+                "gauge",
+                "Expiry of the certificate, in seconds since 1970.",
+            )
+            .value(until / 1_000);
+        }
+        out.begin("http_connections", "gauge", "Open connections.").value(self.paces.open_now() as u64);
+        out.begin("http_turned_away_total", "counter", "Connections rejected because there were too many.")
+            .value(self.counts.turned_away.load(Relaxed));
+        out.begin("http_responses_total", "counter", "Responses by status.");
+        for (class, count) in self.counts.responses.iter().enumerate().skip(2) {
+            out.labelled(&[("status", &format!("{class}xx"))], &count.load(Relaxed));
+        }
+        let all = self.node.status().spaces;
+        for (name, kind, help, read) in SPACE {
+            if !seen.spaces.is_empty() {
+                out.begin(name, kind, help);
+                seen.spaces.iter().for_each(|space| out.labelled(&[("space", &space.space)], &read(space)));
+            } else if let Some(total) = whole(name, all.iter().map(read)) {
+                out.begin(name, kind, help).value(total);
+            }
+        }
+    }
+
+    fn cluster_metrics(&self, seen: &NodeStatus, out: &mut Metrics) {
+        let Some(cluster) = self.node.cluster() else { return };
+        let (mut groups, members) = (cluster.status(), cluster.directory());
+        let answering = members.keys().filter(|id| cluster.contacts.of(**id).answers).count();
+        out.begin("cluster_members", "gauge", "Members of the cluster.").value(members.len() as u64);
+        out.begin("cluster_members_answering", "gauge", "Members that answer this node, including itself.")
+            .value(answering as u64);
+        let leaderless = groups.values().filter(|group| group.leader.is_none()).count();
+        out.begin("cluster_leaderless_spaces", "gauge", "Spaces for which this node knows no leader.")
+            .value(leaderless as u64);
+        out.begin(
+            "cluster_leader_changes_max",
+            "gauge",
+            "The most leaders that one space has had since the start.",
+        )
+        .value(groups.keys().map(|space| cluster.leader_changes(space)).max().unwrap_or(0));
+        let led = || groups.values().filter(|group| group.leader == Some(group.id));
+        if let Some(spare) = led().map(|group| super::cluster::spare(cluster, group)).min() {
+            out.begin(
+                "cluster_spare_members",
+                "gauge",
+                "Members that may fail, in the weakest space that this node leads.",
+            )
+            .value(spare as u64);
+        }
+        out.begin("cluster_undecided_milliseconds", "gauge", "The longest current wait for a commit.")
+            .value(led().map(|group| group.undecided_ms).max().unwrap_or(0));
+        out.begin(
+            "cluster_behind_milliseconds",
+            "gauge",
+            "For how long this node has lacked a committed entry.",
+        )
+        .value(groups.values().map(|group| group.lag_ms).max().unwrap_or(0));
+        out.begin(
+            "cluster_flush_milliseconds",
+            "gauge",
+            "The recent duration of this node's slower flushes.",
+        )
+        .value(cluster.contacts.of(cluster.identity.id).about.flush_ms);
+        let slowest = members.keys().map(|id| cluster.contacts.of(*id).round_trip).max().unwrap_or_default();
+        out.begin("cluster_round_trip_milliseconds", "gauge", "The longest round trip to another member.")
+            .value(slowest.as_millis() as u64);
+        groups.retain(|name, _| seen.spaces.iter().any(|space| space.space == *name));
+        if groups.is_empty() {
+            return;
+        }
+        out.begin("cluster_leads", "gauge", "Whether this node leads the space.");
+        for (space, group) in &groups {
+            out.labelled(&[("space", space)], &u8::from(group.leader == Some(group.id)));
+        }
+        out.begin("cluster_lag_entries", "gauge", "Entries that a member lacks; only the leader knows them.");
+        for (space, group) in &groups {
+            for member in &group.members {
+                let Some(lag) = member.entries.map(|has| group.entries.saturating_sub(has)) else { continue };
+                out.labelled(&[("space", space), ("member", &member.id.to_string())], &lag);
+            }
+        }
+    }
+
+    /// The queues, and what agents have spent. Nothing is written before all spaces have answered.
+    async fn fleet_metrics(&self, token: &[u8; 32], seen: &NodeStatus, out: &mut Metrics) {
+        let (mut queues, mut accounts) = (Vec::new(), Vec::new());
+        for SpaceStatus { space, .. } in &seen.spaces {
+            let Ok(handle) = self.node.handle(space).map(Handle::stale) else { continue };
+            let Some(principal) = handle.principal(token) else { continue };
+            let rows = list(&handle, &principal, ("queue", "queues"), "queues").await;
+            queues.extend(rows.into_iter().map(|row| (space, row)));
+            let rows = list(&handle, &principal, ("fleet", "spent"), "accounts").await;
+            accounts.extend(rows.into_iter().map(|row| (space, row)));
+        }
+        if queues.is_empty() {
+            return;
+        }
+        out.begin("queue_tasks", "gauge", "Tasks by state; parked ones wait for a person.");
+        for (space, queue) in &queues {
+            let name = queue["queue"].as_str().unwrap_or_default();
+            for state in STATES {
+                out.labelled(&[("space", space), ("queue", name), ("state", state)], &queue["counts"][state]);
+            }
+        }
+        out.begin("queue_oldest_seconds", "gauge", "Age of the oldest task that can be claimed.");
+        let now = now_ms();
+        for (space, queue) in &queues {
+            let age = queue["counts"]["oldest"].as_u64().map_or(0, |at| now.saturating_sub(at) / 1_000);
+            out.labelled(&[("space", space), ("queue", queue["queue"].as_str().unwrap_or_default())], &age);
+        }
+        out.begin("spent_total", "counter", "What was spent, by account; cost in thousandths of a cent.");
+        // Each task has an account, too many for metrics.
+        for (space, account) in accounts.iter().filter(|(_, account)| account["of"] != "task") {
+            let [of, name] = ["of", "name"].map(|field| account[field].as_str().unwrap_or_default());
+            for counter in COUNTERS {
+                let Some(sum) = account["total"][counter].as_u64() else { continue };
+                out.labelled(&[("space", space), ("of", of), ("name", name), ("counter", counter)], &sum);
+            }
+        }
+    }
+}
+
+/// All rows of a list, up to a limit. Without the right to read it there are none.
+async fn list(handle: &Handle, principal: &str, (machine, verb): (&str, &str), rows: &str) -> Vec<Value> {
+    let mut all = Vec::new();
+    let Some(spec) = catalogue::find(machine, verb) else { return all };
+    let mut after = Value::Null;
+    for _ in 0..PAGES {
+        let mut fields = serde_json::json!({"limit": 1_000});
+        if !after.is_null() {
+            fields["after"] = after;
+        }
+        let Ok(answer) = page::asked(handle, principal, spec, &fields.to_string(), None).await else { break };
+        let mut page: Value = serde_json::from_str(&answer.json).unwrap_or_default();
+        all.extend(page[rows].as_array_mut().map(std::mem::take).unwrap_or_default());
+        after = page["next"].take();
+        if after.is_null() {
+            break;
+        }
+    }
+    all
+}
+
+/// A label's value.
+fn label(text: &str) -> String {
+    format!("\"{}\"", text.replace('\\', "\\\\").replace('"', "\\\"").replace('\n', "\\n"))
+}

@@ -1,0 +1,361 @@
+//! Handles one request.
+
+use super::admin::health;
+use super::caller::Caller;
+use super::connection::pace::{Pace, Phase};
+use super::connection::tls::TlsServer;
+use super::connection::{cors, guard};
+use super::members::peer::Via;
+use super::members::relay;
+use super::routes::{self, Route};
+use super::streams::{events, subscribe};
+use super::wire::body::Body;
+use super::wire::from_wire::RequestOptions;
+use super::wire::problem::{No, Problem, invalid};
+use super::wire::to_wire::Reply;
+use super::wire::{from_wire, to_wire};
+use super::{Server, openapi};
+use crate::console;
+use bytes::Bytes;
+use hyper::body::Incoming;
+use hyper::header::{AUTHORIZATION, CONNECTION, HeaderMap, HeaderValue};
+use hyper::http::request::Parts;
+use hyper::{Method, Request, Response};
+use std::convert::Infallible;
+use std::future::Future;
+use std::net::SocketAddr;
+use std::sync::Arc;
+use synod_core::catalogue::Spec;
+use synod_core::json;
+use synod_node::node::{Answer, Fault, Handle, NodeStatus, Settled, StartError, encode_query};
+use synod_node::support::task::blocking;
+use tokio::sync::SemaphorePermit;
+
+/// Answers one request; errors become responses.
+pub(crate) async fn exchange(
+    server: Arc<Server>,
+    pace: Arc<Pace>,
+    peer: SocketAddr,
+    via: Via,
+    request: Request<Incoming>,
+) -> Result<Response<Body>, Infallible> {
+    pace.enter(Phase::Busy);
+    let (mut parts, incoming) = request.into_parts();
+    server.authorize(&mut parts);
+    let origin = server.origins.allowed(&parts.headers).cloned();
+    let answered = server.answer(&pace, (peer, via), &parts, incoming, origin.is_some()).await;
+    let mut response = server.finish(answered, peer, &parts);
+    if let Some(origin) = origin {
+        cors::expose(response.headers_mut(), origin);
+    }
+    let goes_on = match response.body() {
+        Body::Full(..) => false,
+        Body::Stream(_) => true,
+        Body::Mcp(body, ..) => !hyper::body::Body::is_end_stream(body),
+        Body::Forwarded(answer, _) => !hyper::body::Body::is_end_stream(&answer.0),
+    };
+    if !goes_on {
+        pace.enter(Phase::Leaving);
+    }
+    Ok(response)
+}
+
+impl Server {
+    /// Turns an error into a response, and counts it.
+    pub(crate) fn finish(
+        &self,
+        answered: Result<Response<Body>, No>,
+        peer: SocketAddr,
+        parts: &Parts,
+    ) -> Response<Body> {
+        let mut response = answered.unwrap_or_else(|no| {
+            self.audit.note(&self.node, peer, parts, guard::token(&parts.headers).ok(), &no);
+            no.response(parts.uri.query().is_some_and(|query| query.contains("pretty")))
+        });
+        self.counts.response(response.status());
+        if self.is_stopping() {
+            response.headers_mut().insert(CONNECTION, HeaderValue::from_static("close"));
+        }
+        response
+    }
+
+    async fn answer(
+        &self,
+        pace: &Arc<Pace>,
+        (peer, via): (SocketAddr, Via),
+        parts: &Parts,
+        incoming: Incoming,
+        is_allowed: bool,
+    ) -> Result<Response<Body>, No> {
+        if via != Via::Public
+            && let Some(number) = parts.headers.get(relay::NUMBER)
+        {
+            pace.relays(self.relayed.clone(), number.clone());
+        }
+        if let Via::Members(certificate) = via
+            && parts.uri.path().starts_with("/peer/")
+        {
+            return self.peer(certificate, parts, incoming).await;
+        }
+        let route = routes::find(&parts.method, parts.uri.path());
+        // Blobs are streamed, so only the fold limits their size.
+        let announced = match &route {
+            Ok(Route::Blob(..) | Route::Upload(..)) => None,
+            _ => from_wire::announced(&parts.headers, self.limits.body_max_bytes)?,
+        };
+        let certified = |host: &str| self.tls.as_ref().is_some_and(|tls| tls.is_for(host));
+        if via == Via::Public {
+            self.names.check(&parts.headers, is_allowed, certified)?;
+        }
+        if let Some(response) = cors::preflight(&parts.method).filter(|_| is_allowed) {
+            return Ok(response);
+        }
+        let route = route?;
+        if let Some((space, leader)) = self.elsewhere(&route, parts, via).await? {
+            return self.forward((space, &leader), parts, incoming, pace).await;
+        }
+        match route {
+            Route::Blob(space, blob) => self.blob(pace, parts, &space, &blob, incoming).await,
+            Route::Copies(space, blob) => self.copies(parts, &space, &blob).await,
+            Route::Upload(space, upload) => self.upload(pace, parts, &space, upload, incoming).await,
+            Route::Verb(space, spec) => {
+                let caller = self.caller(parts, &space, !spec.is_query()).await?;
+                caller.check(spec)?;
+                let body = match parts.method {
+                    Method::POST => self.body(&parts.headers, incoming, announced, pace).await?,
+                    _ => Bytes::new(),
+                };
+                Ok(self.verb(&caller, spec, &body).await?.response(pace))
+            }
+            Route::First(space) => {
+                let caller = self.caller(parts, &space, true).await?;
+                let body = self.body(&parts.headers, incoming, announced, pace).await?;
+                self.first(&caller, &body, pace).await
+            }
+            Route::Events(space) => {
+                let Caller { handle, principal, options } = self.caller(parts, &space, false).await?;
+                let last = parts.headers.get("last-event-id").and_then(|last| last.to_str().ok());
+                let stream = events::open(self, &handle, &principal, options, last, pace)?;
+                Ok(to_wire::events(stream))
+            }
+            Route::Subscribe(space, feed) => {
+                let Caller { handle, principal, options } = self.caller(parts, &space, false).await?;
+                let last = parts.headers.get("last-event-id").and_then(|last| last.to_str().ok());
+                let stream = subscribe::open(self, handle, principal, feed, &options, last, pace).await?;
+                Ok(to_wire::events(stream))
+            }
+            Route::Mcp => self.model_context(pace, parts, incoming, announced).await,
+            Route::OpenApi => {
+                let is_known = self.authenticate(&parts.headers).is_ok();
+                Ok(to_wire::json(Body::full(if is_known { openapi::document() } else { openapi::public() })))
+            }
+            Route::Health => Ok(health::text("ok\n")),
+            Route::Ready => Ok(health::readyz(&self.seen(&parts.headers), self.certified_until())),
+            Route::Metrics => {
+                // An unknown token is a configuration error, so report it even on loopback.
+                if !peer.ip().is_loopback() || parts.headers.contains_key(AUTHORIZATION) {
+                    self.authenticate(&parts.headers)?;
+                }
+                Ok(self.metrics(&parts.headers).await)
+            }
+            Route::Copy => self.copy(parts).await,
+            Route::Audit => {
+                let token = self.authenticate(&parts.headers)?;
+                if !synod_node::node::copy::allows(&self.node, &token) {
+                    let why = "the audit log names callers of every space, so only an admin of all spaces may read it; ask such a person";
+                    return Err(Problem::of("denied", why));
+                }
+                let read = self.audit.reader();
+                Ok(health::text(blocking(read).await.unwrap_or_default()))
+            }
+            Route::Cluster => {
+                let token = self.authenticate(&parts.headers)?;
+                if parts.method == Method::POST {
+                    let body = self.body(&parts.headers, incoming, announced, pace).await?;
+                    self.change_members(&token, &body).await?;
+                }
+                Ok(to_wire::json(Body::full(self.members().await)))
+            }
+            Route::DeleteSpace => {
+                let token = self.authenticate(&parts.headers)?;
+                let body = self.body(&parts.headers, incoming, announced, pace).await?;
+                Ok(to_wire::json(Body::full(Box::pin(self.delete_space(&token, &body)).await?)))
+            }
+            Route::Console(name) => {
+                // Signing in needs no token, so only a small body is read.
+                let length = announced.filter(|length| *length <= 1_024).unwrap_or(0);
+                let body = self.body(&parts.headers, incoming, Some(length), pace).await?;
+                Box::pin(self.console(name, parts, &body)).await
+            }
+            Route::Home => Ok(console::redirect(&parts.headers).unwrap_or_else(health::home)),
+        }
+    }
+
+    /// The hash of the request's token, which must be valid in some space.
+    pub(crate) fn authenticate(&self, headers: &HeaderMap) -> Result<[u8; 32], No> {
+        let token = guard::token(headers)?;
+        self.check_token(&token).map(|()| token)
+    }
+
+    /// The status of the node, limited to what the request's token may see.
+    pub(crate) fn seen(&self, headers: &HeaderMap) -> NodeStatus {
+        let token = guard::token(headers).ok();
+        let reads = |space: &str| {
+            let handle = self.node.handle(space);
+            token.is_some_and(|token| handle.is_ok_and(|handle| handle.principal(&token).is_some()))
+        };
+        self.node.status().seen(token == Some(self.node.owner()), reads)
+    }
+
+    /// When the certificate expires, if there is one.
+    pub(crate) fn certified_until(&self) -> Option<u64> {
+        self.tls.as_ref().map(TlsServer::ends)
+    }
+
+    /// The caller with its space and options.
+    pub(crate) async fn caller<'r>(
+        &self,
+        parts: &'r Parts,
+        space: &str,
+        may_begin: bool,
+    ) -> Result<Caller<'r>, No> {
+        let token = guard::token(&parts.headers)?;
+        let options = RequestOptions::read(&parts.headers, parts.uri.query())?;
+        let handle = self.space(space, &token, may_begin).await?;
+        self.begun(&handle).await?;
+        let caller = Caller::new(handle, &token, options)?;
+        Ok(Caller { handle: caller.handle.with_login(parts.extensions.get()), ..caller })
+    }
+
+    /// The space of this name. The owner's first command creates a missing one.
+    async fn space(&self, name: &str, token: &[u8; 32], may_begin: bool) -> Result<Handle, No> {
+        let fault = match self.node.handle(name) {
+            Ok(handle) => return Ok(handle),
+            Err(fault) => fault,
+        };
+        let begins = may_begin && *token == self.node.owner();
+        if !begins || !matches!(fault, Fault::NoSpace(_)) {
+            // Callers without a token must not find out which spaces exist. The tokens of a space that is not served cannot be checked.
+            if !matches!(fault, Fault::Unavailable(_)) {
+                self.check_token(token)?;
+            }
+            return Err(fault.into());
+        }
+        let (node, name) = (self.node.clone(), name.to_owned());
+        let made = blocking(move || node.create(&name)).await;
+        match made {
+            Some(Ok(handle)) => Ok(handle),
+            Some(Err(error @ StartError::Name(_))) => Err(invalid(error.to_string())),
+            // Only the owner gets here, who may know the reason.
+            Some(Err(error)) => {
+                Err(Problem::of("unavailable", format!("could not create the space: {error}")))
+            }
+            None => Err(Problem::of("unavailable", "could not create the space; see the node's log output")),
+        }
+    }
+
+    /// Checks that the token is valid in some space.
+    fn check_token(&self, token: &[u8; 32]) -> Result<(), No> {
+        let knows = |handle: &Handle| handle.principal(token).is_some();
+        let is_valid = *token == self.node.owner() || self.node.handles().iter().any(knows);
+        if is_valid { Ok(()) } else { Err(guard::unauthenticated()) }
+    }
+
+    /// Carries out a command, or answers a query.
+    pub(crate) async fn verb(
+        &self,
+        caller: &Caller<'_>,
+        spec: &'static Spec,
+        body: &[u8],
+    ) -> Result<Reply, No> {
+        let mut reply = match spec.is_query() {
+            true => Reply::from(self.query(caller, spec, body).await?),
+            false => Reply::try_from(self.command(caller, spec, body).await?)?,
+        };
+        if caller.options.pretty {
+            reply.json = super::wire::pretty::pretty(&reply.json);
+        }
+        Ok(reply)
+    }
+
+    /// Carries out a command whose fields are this JSON.
+    pub(crate) async fn command(
+        &self,
+        caller: &Caller<'_>,
+        spec: &'static Spec,
+        body: &[u8],
+    ) -> Result<Settled, No> {
+        let Caller { handle, principal, options } = caller;
+        let fields = &*from_wire::readable(body)?;
+        let pending = handle.submit(caller.command(options.key, options.sequence, spec, fields).await?);
+        let mut settled = if spec.waits() { self.wait(handle, pending).await? } else { pending.await }?;
+        handle.finish(principal, spec, fields, &mut settled).await?;
+        Ok(settled)
+    }
+
+    /// The result of a wait, or an error if the node stops or the caller's token ends first.
+    pub(crate) async fn wait<T>(&self, handle: &Handle, wait: impl Future<Output = T>) -> Result<T, No> {
+        let mut stopping = self.stopping();
+        tokio::select! {
+            ended = handle.while_valid(wait) => Ok(ended?),
+            _ = stopping.wait_for(|stopping| *stopping) => {
+                Err(Problem::of("unavailable", "the node is stopping; retry with the same request key").retry_after(1_000))
+            }
+        }
+    }
+
+    /// Answers a query whose fields are this JSON, or in the URL.
+    pub(crate) async fn query(
+        &self,
+        caller: &Caller<'_>,
+        spec: &'static Spec,
+        body: &[u8],
+    ) -> Result<Answer, No> {
+        let Caller { handle, principal, options } = caller;
+        let query = if body.is_empty() {
+            encode_query(spec, &json::words(spec, &options.words)?)?
+        } else if options.words.is_empty() {
+            encode_query(spec, &from_wire::readable(body)?)?
+        } else {
+            return Err(invalid("the query has fields in both URL and body; use one of them"));
+        };
+        // A query of the past reads from disk and folds, so only a few run at a time.
+        let _turn = options.at.map(|_| self.past.try_acquire()).transpose().map_err(|_| {
+            Problem::of("overloaded", "too many queries of past state are running; retry later")
+                .retry_after(1_000)
+        })?;
+        let asked = handle.query(principal, query, spec, (options.at, options.min_index));
+        match spec.waits() && options.at.is_none() {
+            true => Ok(Box::pin(self.wait(handle, asked)).await??),
+            false => Ok(asked.await?),
+        }
+    }
+
+    /// Reads the whole body. Large bodies reserve memory first, so that many of them cannot exhaust it.
+    pub(crate) async fn body(
+        &self,
+        headers: &HeaderMap,
+        incoming: Incoming,
+        announced: Option<usize>,
+        pace: &Arc<Pace>,
+    ) -> Result<Bytes, No> {
+        if announced == Some(0) {
+            return Ok(Bytes::new());
+        }
+        from_wire::is_json(headers)?;
+        let small = self.limits.body_small_bytes();
+        let max = announced.unwrap_or(self.limits.body_max_bytes);
+        let _room = (max > small).then(|| self.room_for(max as u64)).transpose()?;
+        pace.enter(Phase::Body);
+        let body = from_wire::whole(incoming, max).await?;
+        pace.enter(Phase::Busy);
+        Ok(body)
+    }
+
+    /// Reserves memory for bodies.
+    pub(crate) fn room_for(&self, bytes: u64) -> Result<SemaphorePermit<'_>, No> {
+        self.bodies.try_acquire_many((bytes >> 10) as u32).map_err(|_| {
+            Problem::of("overloaded", "too many large requests at once; retry later").retry_after(1_000)
+        })
+    }
+}

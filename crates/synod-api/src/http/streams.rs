@@ -1,0 +1,4 @@
+//! Server-sent events.
+
+pub(crate) mod events;
+pub(crate) mod subscribe;

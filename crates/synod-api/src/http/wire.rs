@@ -1,0 +1,7 @@
+//! Requests and responses as bytes.
+
+pub(crate) mod body;
+pub(crate) mod from_wire;
+pub(crate) mod pretty;
+pub(crate) mod problem;
+pub(crate) mod to_wire;

@@ -1,0 +1,139 @@
+//! The Redis port: RESP2 and RESP3 for one space ([docs](../../../docs/redis.md)).
+//!
+//! ```text
+//!   bytes ─▶ parse ─▶ session ─┬─ GET, RPUSH, XADD, EVAL … ─▶ keys ──▶ the machine `redis`, all of a pipeline in one request
+//!                              ├─ QUEUE.CLAIM, LOCK.ACQUIRE … ─▶ verbs ─▶ as over HTTP
+//!                              └─ AUTH, INFO, SUBSCRIBE …  ─▶ local, channels
+//! ```
+//!
+//! A connection is served on the loop of its space. A member of a cluster that does not lead passes the connection on to the leader, and it ends with that leadership.
+//!
+//! Modules: `parse`; `session`: the order of commands, and `MULTI`; `keys`; `verbs`; `local`: commands about the connection and the server; `channels`: publish and subscribe; `scripts`: lock scripts; `support`: what is missing, and what to use instead.
+
+mod channels;
+mod keys;
+mod local;
+mod parse;
+mod scripts;
+mod session;
+mod support;
+mod verbs;
+
+pub use support::{Support, support};
+
+use crate::http::Server;
+use crate::http::connection::pace::{Pace, Paced, Phase};
+use crate::http::members::forward::replaced;
+use session::Session;
+use std::net::SocketAddr;
+use std::pin::Pin;
+use std::sync::Arc;
+use std::sync::atomic::AtomicU64;
+use std::time::{Duration, Instant};
+use synod_node::cluster::{Cluster, Leader};
+use synod_node::node::Handle;
+use synod_node::support::line::Stream;
+use synod_raft::Member;
+use tokio::io::{AsyncReadExt, AsyncWriteExt};
+use tokio::net::TcpStream;
+
+/// How long a new connection waits for a leader, and how often it looks.
+const PATIENCE: Duration = Duration::from_secs(5);
+const LOOK: Duration = Duration::from_millis(100);
+
+/// A connection with or without TLS.
+type Io = Pin<Box<dyn Stream>>;
+
+/// What the connections of a node share.
+#[derive(Default)]
+pub(crate) struct Shared {
+    channels: channels::Channels,
+    scripts: scripts::Scripts,
+    /// The number of connections so far.
+    connections: AtomicU64,
+}
+
+impl Server {
+    /// Serves a connection of a client.
+    pub(crate) async fn redis(&self, socket: TcpStream, peer: SocketAddr, space: &str, pace: &Arc<Pace>) {
+        // The time for a request's headers is also that for the handshake and `AUTH`.
+        pace.enter(Phase::Head);
+        let paced = |socket| Paced::new(socket, pace.clone());
+        let mut io: Io = match &self.tls {
+            None => Box::pin(paced(socket)),
+            Some(tls) => match tls.handshake(socket, peer, paced).await {
+                Some(stream) => Box::pin(stream),
+                None => return,
+            },
+        };
+        let why = match (self.node.handle(space), self.node.cluster()) {
+            (Err(fault), _) => format!("ERR {fault}"),
+            (Ok(handle), None) => return Session::new(self, handle, io, peer, pace).run().await,
+            (Ok(handle), Some(cluster)) => match leader(cluster, space).await {
+                Leader::Here => return self.while_leading(cluster, handle, io, peer, pace).await,
+                Leader::There(leader) => match pass_on(cluster, &leader, space, &mut io, pace).await {
+                    Ok(()) => return,
+                    Err(_) => "TRYAGAIN the leader of the space does not answer".to_owned(),
+                },
+                Leader::Unknown => format!("CLUSTERDOWN {}", cluster.leaderless(space)),
+            },
+        };
+        let _ = io.write_all(format!("-{why}\r\n").as_bytes()).await;
+        let _ = io.shutdown().await;
+    }
+
+    /// Serves a connection that another member has passed on. It begins with the name of the space.
+    pub(crate) async fn redis_of_member(&self, mut io: Io, peer: SocketAddr, pace: &Arc<Pace>) -> Option<()> {
+        let mut space = vec![0; io.read_u8().await.ok()?.into()];
+        io.read_exact(&mut space).await.ok()?;
+        let handle = self.node.handle(str::from_utf8(&space).ok()?).ok()?;
+        self.while_leading(self.node.cluster()?, handle, io, peer, pace).await;
+        Some(())
+    }
+
+    async fn while_leading(
+        &self,
+        cluster: &Cluster,
+        handle: Handle,
+        io: Io,
+        peer: SocketAddr,
+        pace: &Arc<Pace>,
+    ) {
+        let Some(group) = cluster.group(handle.space()) else { return };
+        let deposed = async {
+            while group.leads().is_some() {
+                tokio::time::sleep(LOOK).await;
+            }
+        };
+        tokio::select! {
+            () = Session::new(self, handle, io, peer, pace).run() => {}
+            () = deposed => {}
+        }
+    }
+}
+
+async fn leader(cluster: &Cluster, space: &str) -> Leader {
+    let begun = Instant::now();
+    while matches!(cluster.leader(space), Leader::Unknown) && begun.elapsed() < PATIENCE {
+        tokio::time::sleep(LOOK).await;
+    }
+    cluster.leader(space)
+}
+
+/// Copies bytes in both directions while this member leads. The leader enforces the time limits.
+async fn pass_on(
+    cluster: &Cluster,
+    leader: &Member,
+    space: &str,
+    io: &mut Io,
+    pace: &Pace,
+) -> std::io::Result<()> {
+    let mut other = cluster.peers.open(leader, synod_node::cluster::net::peers::TUNNEL).await?;
+    other.write_all(&[&[space.len() as u8], space.as_bytes()].concat()).await?;
+    pace.enter(Phase::Open);
+    tokio::select! {
+        _ = tokio::io::copy_bidirectional(io, &mut other) => {}
+        () = replaced(cluster, space, leader) => {}
+    }
+    Ok(())
+}
