@@ -37,10 +37,15 @@ pub fn every_crate_is_on_the_map(files: &[File]) -> Vec<Finding> {
         .collect()
 }
 
-/// A decision record has all its sections.
+/// A decision record has all its sections, and a row in the index.
 pub fn every_decision_is_whole(files: &[File]) -> Vec<Finding> {
-    let mut found = Vec::new();
-    for file in files.iter().filter(|file| file.path.starts_with("docs/adr/") && file.is(".md")) {
+    const INDEX: &str = "docs/adr/README.md";
+    let (mut found, index) = (Vec::new(), files.iter().find(|file| file.path == INDEX));
+    for file in files.iter().filter(|file| file.is(".md") && file.path != INDEX) {
+        let Some(name) = file.path.strip_prefix("docs/adr/") else { continue };
+        if index.is_some_and(|index| !index.text.contains(name)) {
+            found.push(finding(file, 0, format!("has no row in {INDEX}")));
+        }
         for part in ["## Context", "## Decision", "## Consequences", "## Alternatives"] {
             if !file.lines().any(|(_, line)| line.trim() == part) {
                 found.push(finding(file, 0, format!("has no `{part}`")));
@@ -81,5 +86,7 @@ mod tests {
         let whole = "## Context\n## Decision\n## Consequences\n## Alternatives\n";
         let adr = "docs/adr/0009-x.md";
         bites(every_decision_is_whole, &[(adr, "## Context\n## Decision\n")], (adr, 0), &[(adr, whole)]);
+        let indexed = |rows| [(adr, whole), ("docs/adr/README.md", rows)];
+        bites(every_decision_is_whole, &indexed(""), (adr, 0), &indexed("[x](0009-x.md)"));
     }
 }
