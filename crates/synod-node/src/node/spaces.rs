@@ -203,11 +203,10 @@ impl Node {
         let journal = self.cluster.as_ref().map(|cluster| cluster.end_group(name)).transpose()?;
         if let Some(Handle { channel, shared, .. }) = handle {
             channel.send(Message::Close(channel.space));
-            // Both waits end when their thread has let go of the files.
-            let (done, ended) = mpsc::channel::<()>();
+            // Both waits end when their thread has let go of the files. Work on other spaces does not delay them.
             drop(channel.with_log(|_| Ok(())));
-            drop(self.checkpointer.send(Order::Forget(name.to_owned(), done)));
-            let _ = ended.recv();
+            *locked(&shared.is_deleted) = true;
+            drop(self.checkpointer.send(Order::Forget(name.to_owned())));
             shared.weight.set(&shared.memory, 0);
         }
         if let Some((cluster, journal)) = self.cluster.as_ref().zip(journal) {
@@ -233,4 +232,24 @@ pub(crate) fn discard(data: &Path, name: &str) -> io::Result<()> {
     crate::support::task::thread("wipe", Box::new(move || drop(done.send(wipe_all(&aside)))))?;
     drop(wiped.recv_timeout(WIPED));
     Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::node::Config;
+
+    #[test]
+    fn a_deletion_does_not_wait_for_the_checkpoint_of_another_space() {
+        let dir = tempfile::tempdir().unwrap();
+        let node = Node::open(Config::new(dir.path())).unwrap();
+        let (busy, idle) = (node.create("busy").unwrap(), node.create("idle").unwrap());
+        let ((go_on, blocked), (tell, told)) = (mpsc::channel::<()>(), mpsc::channel());
+        let order = |of: Handle, work| node.checkpointer.send(Order::Rewrite(of.shared, work)).unwrap();
+        order(busy, Box::new(move || blocked.recv().unwrap()));
+        order(idle, Box::new(move || tell.send(()).unwrap()));
+        node.remove_space("idle").unwrap();
+        go_on.send(()).unwrap();
+        assert!(told.recv().is_err(), "the files of a deleted space were used");
+    }
 }

@@ -160,6 +160,8 @@ pub(crate) struct Shared {
     /// The maximum size of a request in bytes.
     pub request_max: usize,
     pub stopping: AtomicBool,
+    /// Whether the space is deleted. The checkpointer holds the lock while it works on its files.
+    pub is_deleted: Mutex<bool>,
     pub numbers: Numbers,
     pub published: watch::Sender<Published>,
     /// The newest durable index, for callers that wait for changes.
@@ -226,6 +228,7 @@ impl Shared {
             questions: Depth::new(limits),
             request_max,
             stopping: AtomicBool::new(false),
+            is_deleted: Mutex::default(),
             numbers: Numbers::default(),
             published: watch::Sender::new(Published::default()),
             news: watch::Sender::new(0),
@@ -267,6 +270,12 @@ impl Shared {
 
     pub fn checkpoint_dir(&self) -> PathBuf {
         self.dir.join("checkpoints")
+    }
+
+    /// Does work on the files of the space, unless it is deleted. A deletion waits for it.
+    pub fn with_files<T>(&self, work: impl FnOnce() -> T) -> Option<T> {
+        let is_deleted = locked(&self.is_deleted);
+        (!*is_deleted).then(work)
     }
 
     pub fn rights(&self) -> Arc<Rights> {

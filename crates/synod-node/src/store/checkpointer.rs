@@ -36,9 +36,9 @@ pub(crate) enum Order {
     /// Remove redacted payloads from the files.
     Erase(Rewriting, Erasure),
     /// Other work that rewrites the log, which only one thread may do.
-    Rewrite(Box<dyn FnOnce() + Send>),
-    /// End all work on a space that is deleted, and then drop the sender.
-    Forget(String, std::sync::mpsc::Sender<()>),
+    Rewrite(Arc<Shared>, Box<dyn FnOnce() + Send>),
+    /// Drop what is left of a deleted space.
+    Forget(String),
 }
 
 /// A checkpoint to be made.
@@ -133,8 +133,8 @@ impl Checkpointer {
                 self.erasing.entry(space).or_insert_with(|| Erasing::new(rewriting)).push(what);
                 self.fresh = true;
             }
-            Order::Rewrite(work) => work(),
-            Order::Forget(space, _done) => {
+            Order::Rewrite(shared, work) => drop(shared.with_files(work)),
+            Order::Forget(space) => {
                 self.erasing.remove(&space);
                 self.compactors.remove(&space);
                 self.looked.remove(&space);
@@ -142,9 +142,10 @@ impl Checkpointer {
             Order::Checkpoint(job) => {
                 let (space, channel) = (job.shared.name.clone(), job.channel.clone());
                 self.compactors.remove(&space);
-                let source = job.shared.source.clone();
+                let (shared, source) = (job.shared.clone(), job.shared.source.clone());
                 let begun = source.worked();
-                let made = self.make(job, &space).unwrap_or_else(Made::Failed);
+                let Some(made) = shared.with_files(|| self.make(job, &space)) else { return };
+                let made = made.unwrap_or_else(Made::Failed);
                 channel.send(Message::Made(channel.space, made, source.worked().saturating_sub(begun)));
             }
         }
@@ -173,7 +174,7 @@ impl Checkpointer {
         self.fresh = false;
         self.erasing.retain(|_, erasing| {
             let shared = erasing.rewriting.shared.clone();
-            let (why, kept) = match erasing.run() {
+            let (why, kept) = match shared.with_files(|| erasing.run()).unwrap_or(Err(Trouble::Over)) {
                 Ok(()) => (None, false),
                 // Unfinished redactions are recorded in a file and continued at the next start.
                 Err(Trouble::Over) => (None, false),
@@ -192,7 +193,7 @@ impl Checkpointer {
         let looked = self.looked.entry(space.clone()).or_default();
         let (begun, worked, requests) =
             (Instant::now(), shared.source.worked(), shared.numbers.requests.get());
-        let stepped = compactor.step(looked);
+        let stepped = shared.with_files(|| compactor.step(looked)).unwrap_or(Err(Trouble::Over));
         if u128::from(shared.numbers.requests.get() - requests) > begun.elapsed().as_millis().max(1) * BUSY {
             self.rest = (shared.source.worked().saturating_sub(worked) * RESTS).min(AGAIN);
         }

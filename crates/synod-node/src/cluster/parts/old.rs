@@ -82,10 +82,10 @@ impl Logged {
             return Ok(());
         }
         let (handle, range) = (handle.clone(), (self.parts[0].index, self.parts[last].index));
-        let (done, result) = oneshot::channel();
+        let (shared, (done, result)) = (handle.shared.clone(), oneshot::channel());
         let work = move || drop(done.send(erase(&handle, range, &ids.into_iter().collect())));
         // Without the checkpointer there is no result.
-        let _ = checkpointer.send(Order::Rewrite(Box::new(work)));
+        let _ = checkpointer.send(Order::Rewrite(shared, Box::new(work)));
         match result.await.unwrap_or(Err(Trouble::Over)) {
             Ok(()) => drop(self.parts.drain(..=last)),
             Err(Trouble::Over) => {}
