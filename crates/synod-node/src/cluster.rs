@@ -3,7 +3,7 @@
 //! ```text
 //!   DATA/cluster.json         who this node is: number, address, certificate, key (`identity`)
 //!   DATA/cluster-facts.json   what belongs to no space (`facts`, `upkeep`)
-//!   DATA/cluster-spaces/      the spaces that this node has had (`held`)
+//!   DATA/cluster-spaces/      the spaces that this node has had (`groups/known`)
 //!   SPACE/journal/            entries that are not decided yet, see `synod-raft`
 //!   DATA/joining/             a join in progress (`join`, `bootstrap`)
 //!   DATA/renewals/            copies of spaces that are too far behind, or lost (`renewal`)

@@ -14,7 +14,7 @@
 //! - An interrupted run leaves the previous copy intact.
 //! - Files that the copy no longer names are overwritten before they are removed.
 //!
-//! Modules: `files`: which files belong to a copy; `still`: a data directory without a running node; `folder`: the directory of the copy; `restore`: copying back.
+//! Modules: `files`: which files belong to a copy; `stopped`: a data directory without a running node; `folder`: the directory of the copy; `restore`: copying back.
 
 mod files;
 mod folder;

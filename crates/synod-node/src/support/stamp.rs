@@ -49,7 +49,9 @@ pub fn read(text: &str) -> Option<u64> {
     let day_of_year = (153 * month_from_march + 2) / 5 + day - 1;
     let days =
         era * 146_097 + year_of_era * 365 + year_of_era / 4 - year_of_era / 100 + day_of_year - 719_468;
-    Some(days * DAY + hour * 3_600_000 + minute * 60_000 + second * 1_000 + ms)
+    // 31 February would be a day of March.
+    let exists = stamp(days * DAY).starts_with(&format!("{:04}-{month:02}", year + u64::from(month <= 2)));
+    exists.then_some(days * DAY + hour * 3_600_000 + minute * 60_000 + second * 1_000 + ms)
 }
 
 fn digits(text: &str) -> Option<u64> {
@@ -78,6 +80,8 @@ mod tests {
             "2025-12-31T23:59:59",
             "2025-12-31T23:59:59+01:00",
             "2025-13-01T00:00:00Z",
+            "2025-02-29T00:00:00Z",
+            "2024-04-31T00:00:00Z",
             "x-1-1T0:0:0Z",
         ] {
             assert_eq!(read(bad), None, "{bad}");
