@@ -96,8 +96,8 @@ def _budget_stops(w: World, coders: Coders) -> None:
     last = w.synod("queue push work faq")["task"]
     w.logged("keep", "asleep: .*budget")
     w.until(lambda: turns("started") == turns("ended"), "all turns have ended")
-    # A client that stops at its limit gives its task back, which can start a turn while the first one ends.
-    assert turns("started") <= started + (2 if "Reached maximum budget" in w.log("keep") else 1)
+    # The end of the first task can start a second turn in the second before the usage is booked.
+    assert turns("started") <= started + 2
     assert w.synod(f"queue show {last}")["state"] == "ready"
     assert not coders.mistakes, coders.mistakes[0]
 
