@@ -96,8 +96,7 @@ def _budget_stops(w: World, coders: Coders) -> None:
     last = w.synod("queue push work faq")["task"]
     w.logged("keep", "asleep: .*budget")
     w.until(lambda: turns("started") == turns("ended"), "all turns have ended")
-    # The end of the first task can start a second turn in the second before the usage is booked.
-    assert turns("started") <= started + 2
+    assert turns("started") == started + 1
     assert w.synod(f"queue show {last}")["state"] == "ready"
     assert not coders.mistakes, coders.mistakes[0]
 

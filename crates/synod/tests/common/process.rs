@@ -2,7 +2,7 @@
 
 use super::child::{Running, SYNOD, clean_command, terminate};
 use super::client::Client;
-use super::{LONG, about, is_long, until_within};
+use super::{LONG, about, is_long, until, until_within};
 use serde_json::Value;
 use std::io::Read;
 use std::path::{Path, PathBuf};
@@ -87,8 +87,7 @@ impl Process {
             Running::start(serve.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::piped()));
         let said = child.listen();
         let mut process = Process { data: data.to_owned(), child, said, ready_after: Duration::ZERO };
-        // A new member first copies and folds all spaces.
-        until_within(LONG * 3, "a node that answers", || {
+        until("a node that answers", || {
             if let Some(status) = process.child.try_wait().unwrap() {
                 panic!("the node did not start: {status}: {}", process.said());
             }

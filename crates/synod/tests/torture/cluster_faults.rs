@@ -278,7 +278,7 @@ fn run(with_nats: bool) {
                 });
             });
             let what = format!("three machines that are well: {fault:?}");
-            until_within(LONG * if is_long() { 6 } else { 3 }, &what, || cluster.is_whole().then_some(()));
+            until_within(if is_long() { LONG * 6 } else { LONG }, &what, || cluster.is_whole().then_some(()));
             pauses.entry(fault).or_default().push(service.pause.load(SeqCst) / 1_000);
         }
     });
