@@ -184,8 +184,14 @@ impl Kept {
                 .into_iter()
                 .for_each(|turn| turn.claimed(task));
         }
-        let Pending { mut items, stop, recalled, cost_left } =
-            Pending::of(&context.space, &self.plan.name, &self.plan.queues).await?;
+        let look = || Pending::of(&context.space, &self.plan.name, &self.plan.queues);
+        let mut pending = look().await?;
+        // The turn that has just made this work ready may have used up the budget.
+        if pending.cost_left.is_some() && pending.stop.is_none() && !pending.items.is_empty() {
+            super::booking::settle().await;
+            pending = look().await?;
+        }
+        let Pending { mut items, stop, recalled, cost_left } = pending;
         self.left = cost_left;
         if let Some(why) = self.plan.lacks_cost().filter(|_| cost_left.is_some()) {
             self.warn_of_cost(context, &why);

@@ -4,14 +4,25 @@ use super::meter::{Meter, Price};
 use super::turn::Shared;
 use serde_json::json;
 use std::sync::atomic::Ordering::SeqCst;
-use std::sync::{Arc, Mutex, MutexGuard};
+use std::sync::{Arc, LazyLock, Mutex, MutexGuard};
 use std::time::{Duration, Instant};
 use synod_client::{Agent, Error};
+use tokio::sync::{broadcast, mpsc};
 
 /// How often the meter is read.
 const TICK: Duration = Duration::from_secs(1);
 /// How long usage is held back for the task that the turn is about to claim.
 const CLAIM: Duration = Duration::from_secs(30);
+
+/// Asks the running turns to report now. Each drops its copy of the sender when it has.
+static ASKED: LazyLock<broadcast::Sender<mpsc::Sender<()>>> = LazyLock::new(|| broadcast::Sender::new(64));
+
+/// Waits until all running turns have reported what they have used so far, but not for a node that is slow.
+pub async fn settle() {
+    let (asked, mut reported) = mpsc::channel(1);
+    drop(ASKED.send(asked));
+    let _ = tokio::time::timeout(TICK * 5, reported.recv()).await;
+}
 
 /// The usage of one turn.
 pub struct Booking {
@@ -40,10 +51,9 @@ impl Booking {
 
     /// Reports until it is dropped.
     pub async fn run(&mut self) -> ! {
-        let (begun, billed) =
-            (Instant::now(), self.meter.lock().map(|it| it.billed.clone()).unwrap_or_default());
+        let (begun, mut asked) = (Instant::now(), ASKED.subscribe());
         loop {
-            let _ = tokio::time::timeout(TICK, billed.notified()).await;
+            let _asker = tokio::time::timeout(TICK, asked.recv()).await;
             if self.shared.task.load(SeqCst) > 0 || begun.elapsed() > CLAIM {
                 let _ = self.book(false).await;
             }

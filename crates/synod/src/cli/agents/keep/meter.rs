@@ -17,9 +17,7 @@ use std::fs::{self, File};
 use std::io::{BufRead, BufReader, Seek, SeekFrom};
 use std::iter::Sum;
 use std::path::PathBuf;
-use std::sync::Arc;
 use std::time::{Duration, SystemTime};
-use tokio::sync::Notify;
 
 /// Tokens, and their cost in thousandths of a cent.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -97,8 +95,6 @@ pub struct Meter {
     total: Used,
     /// Whether the client reports its cost at its end.
     pub cost_comes_last: bool,
-    /// Notified by a total with a cost. The client then gives its task back, and the next turn must see the budget.
-    pub billed: Arc<Notify>,
     record: Option<Record>,
     /// The name of Copilot's session.
     name: Option<String>,
@@ -115,7 +111,6 @@ impl Meter {
             requests: HashMap::new(),
             total: Used::default(),
             cost_comes_last: false,
-            billed: Arc::default(),
             record: None,
             name: None,
             file: None,
@@ -177,11 +172,7 @@ impl Meter {
             let known = self.requests.entry(id.to_owned()).or_default();
             *known = known.with(used, u64::max);
         }
-        let total = total(event).unwrap_or_default();
-        if total.cost > self.total.cost {
-            self.billed.notify_one();
-        }
-        self.total = self.total.with(total, u64::max);
+        self.total = self.total.with(total(event).unwrap_or_default(), u64::max);
     }
 
     /// Reads the lines that the record has got since the last call.
