@@ -151,6 +151,19 @@ impl Listener {
         }
     }
 
+    /// Like [`Listener::end_at`] with the current index, without blocking. A proxy cannot know where the events end, and says false.
+    pub async fn end_now(&mut self) -> bool {
+        let index = self.handle.index().0;
+        self.end = index;
+        self.handle.channel.send(Message::Flush(self.handle.channel.space));
+        self.remote.is_none()
+            && self
+                .news
+                .wait_for(|news| news.index >= index || news.stopped)
+                .await
+                .is_ok_and(|it| !it.stopped)
+    }
+
     /// The position after the events returned so far.
     pub fn cursor(&self) -> Cursor {
         self.cursor

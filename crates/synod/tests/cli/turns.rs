@@ -25,6 +25,22 @@ fn what_a_turn_prints_reaches_the_budgets_although_it_fails() {
 }
 
 #[test]
+fn no_turn_starts_on_a_budget_that_a_running_turn_has_used_up() {
+    for budget in ["--cost $1", "--tokens 100000"] {
+        let house = House::open();
+        house.ask(&format!("fleet budget space {budget}"));
+        house.ask("queue push work 1");
+        let turn = r#"echo $$ >> pids; synod queue claim work
+            echo '{"type":"turn.completed","usage":{"input_tokens":300000,"output_tokens":20000}}'
+            synod queue push work 2
+            for _ in $(seq 1000); do synod fleet spent space --json | grep -q 320000 && break; done"#;
+        let _keeper = keep(&house, "wren --slots 2 --price input=3,output=15", turn);
+        sleeps(&house, "wren", "budget");
+        assert_eq!(house.lines("pids").len(), 1, "{budget}");
+    }
+}
+
+#[test]
 fn a_budget_for_cost_that_cannot_be_enforced_is_reported_at_the_start() {
     let shop = Shop::new();
     shop.sh("synod fleet budget space --cost '$1'");

@@ -74,6 +74,20 @@ fn a_connection_that_breaks_before_the_first_event_resumes_without_a_gap() {
 }
 
 #[test]
+fn a_stream_that_does_not_follow_has_all_earlier_events_and_ends() {
+    let api = Api::open();
+    for _ in 0..20 {
+        let pushed = push(&api, "work");
+        let before = pushed["index"].as_u64().unwrap() - 1;
+        let path = format!("/v1/default/events?event=queue.pushed&from={before}&follow=false");
+        let mut past = listen(&api, &path, "");
+        assert_eq!(next(&mut past).1["data"]["task"], pushed["task"]);
+        past.until("event: end\ndata: {\"code\":\"complete\"");
+        past.until("\r\n0\r\n\r\n");
+    }
+}
+
+#[test]
 fn heartbeats_advance_the_cursor() {
     let api = Api::with(|options| options.limits.heartbeat_ms = 20);
     let mut live = listen(&api, "/v1/default/events?event=kv.put", "");

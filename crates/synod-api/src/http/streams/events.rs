@@ -13,6 +13,7 @@
 //!
 //! `?from=` takes a cursor, an index, `start` or `now` (the default); a cursor that the space never reached is refused as `gone`.
 //! `?machine=`, `?event=` (comma-separated lists) and `?match=` (a prefix of the subject) filter the events that the caller may read.
+//! With `?follow=false` the stream ends after the events that exist already.
 //!
 //! There is no queue for slow readers: events are read from the event log as fast as the client takes them.
 //! If the event log no longer contains the events after the cursor, the stream ends with an event `end`; a new request with such a cursor gets a 410.
@@ -45,6 +46,8 @@ struct Filter {
     machines: Vec<String>,
     events: Vec<String>,
     prefix: String,
+    /// It does not want later events.
+    only_past: bool,
 }
 
 impl Filter {
@@ -75,7 +78,16 @@ fn read(
             "machine" => filter.machines.extend(list()),
             "event" => filter.events.extend(list()),
             "match" => filter.prefix = value,
-            _ => return Err(Problem::unknown_parameter(&name, "events; it has from, machine, event, match")),
+            "follow" => {
+                filter.only_past =
+                    !value.parse::<bool>().map_err(|_| invalid("`follow` is `true` or `false`"))?
+            }
+            _ => {
+                return Err(Problem::unknown_parameter(
+                    &name,
+                    "events; it has from, machine, event, match, follow",
+                ));
+            }
         }
     }
     known(&filter)?;
@@ -195,10 +207,18 @@ struct Writer {
 
 impl Writer {
     async fn run(mut self, mut out: String) {
+        if self.filter.only_past && !self.listener.end_now().await {
+            return self
+                .last(out, "unavailable", "this node cannot tell where the events end; follow them")
+                .await;
+        }
         loop {
             // Send all ready events in one piece.
             while out.len() < PIECE_BYTES {
                 match self.listener.try_next() {
+                    Ok(None) if self.filter.only_past => {
+                        return self.last(out, "complete", "there are no further events").await;
+                    }
                     Ok(None) => break,
                     Ok(Some(event)) => self.show(&mut out, &event),
                     Err(silence) => return self.end(out, silence).await,
@@ -236,12 +256,17 @@ impl Writer {
             );
         }
         if let Silence::Fault(fault @ Fault::Unauthenticated) = silence {
-            let cursor = self.lineage.mark(self.listener.cursor()).to_string();
-            out.push_str(&end_event(&cursor, fault.code(), &fault.to_string()));
+            return self.last(out, fault.code(), &fault.to_string()).await;
         }
         if !out.is_empty() {
             let _ = self.sender.send(out.into()).await;
         }
+    }
+
+    /// Sends the final event with the place where to continue.
+    async fn last(self, out: String, code: &str, detail: &str) {
+        let cursor = self.lineage.mark(self.listener.cursor()).to_string();
+        let _ = self.sender.send((out + &end_event(&cursor, code, detail)).into()).await;
     }
 }
 

@@ -8,11 +8,12 @@
 //!
 //! The keeper only looks: it receives and claims nothing. So nothing is lost or counts as read when it dies, or when a turn does nothing.
 //!
-//! Modules: `plan` options and the fleet file · `agent` decides when one agent runs · `pace` limits how often · `running` the tasks of its turns · `turn` one run of its command · `client` that command for a coding agent · `output`, `meter` and `booking` what it prints and uses · `token` and `home` the credential of turns.
+//! Modules: `plan` options and the fleet file · `events` what happens in the space · `agent` decides when one agent runs · `pace` limits how often · `running` the tasks of its turns · `turn` one run of its command · `client` that command for a coding agent · `output`, `meter` and `booking` what it prints and uses · `token` and `home` the credential of turns.
 
 mod agent;
 mod booking;
 mod client;
+mod events;
 mod home;
 mod meter;
 mod output;
@@ -23,6 +24,8 @@ mod token;
 mod turn;
 
 use self::agent::Kept;
+use self::booking::Bookings;
+use self::events::Follower;
 use self::plan::{FleetFile, Plan};
 use self::token::Policy;
 use crate::cli::common::args::{Typed, program, word};
@@ -32,13 +35,14 @@ use crate::cli::common::process::Signals;
 use crate::cli::common::start;
 use crate::cli::show;
 use clap::{ArgGroup, ArgMatches, Command};
-use serde_json::{Value, json};
+use serde_json::Value;
 use std::cell::RefCell;
 use std::collections::{HashMap, HashSet};
 use std::time::Duration;
 use synod_client::Space;
 use synod_node::task::spawn;
 use tokio::sync::mpsc::{self, UnboundedReceiver, UnboundedSender};
+use tokio::sync::oneshot;
 
 /// Longest time between two looks: delays, pauses and changes of the fleet file have no event.
 const TICK: Duration = Duration::from_secs(1);
@@ -62,6 +66,8 @@ enum News {
     Event(Value),
     /// A turn of this agent in this slot has ended.
     Ended(String, usize, turn::Outcome),
+    /// A turn waits until this is dropped: the loop has then dealt with all events that came before.
+    CaughtUp(oneshot::Sender<()>),
 }
 
 /// What all agents of this process share.
@@ -70,6 +76,8 @@ struct Context {
     space: Space,
     policy: Policy,
     news: UnboundedSender<News>,
+    follower: Follower,
+    bookings: Bookings,
     /// The warnings that were printed.
     warned: RefCell<HashSet<String>>,
 }
@@ -90,7 +98,9 @@ pub async fn run(place: &Place, matches: &ArgMatches) -> Result<Exit, Failure> {
     let (tell, mut news) = mpsc::unbounded_channel();
     let space = place.space()?;
     let policy = Policy::of(&space, place.options.token.is_some()).await?;
-    let context = Context { space, policy, place, news: tell, warned: RefCell::default() };
+    let (follower, bookings) = (Follower::start(&space, tell.clone()).await?, Bookings::default());
+    let context =
+        Context { space, policy, place, news: tell, follower, bookings, warned: RefCell::default() };
     let mut agents: Vec<Kept> = plans.into_iter().map(Kept::new).collect();
     let outcome = tokio::select! {
         outcome = watch(&context, &mut agents, &mut file, &mut news) => outcome,
@@ -122,8 +132,6 @@ async fn watch(
         agent.begin(context).await?;
     }
     context.policy.update(&context.space).await?;
-    let index = context.space.call("space", "show", &json!({})).await?["index"].to_string();
-    spawn(follow(context.space.clone(), index, context.news.clone()));
     loop {
         match file.as_mut().and_then(FleetFile::changed) {
             Some(Ok(plans)) => replan(agents, plans),
@@ -141,6 +149,12 @@ async fn watch(
         let first = tokio::time::timeout(TICK, news.recv()).await.ok().flatten();
         for news in first.into_iter().chain(std::iter::from_fn(|| news.try_recv().ok())) {
             agents.iter_mut().for_each(|agent| agent.hear(context, &news));
+            if let News::CaughtUp(tell) = news {
+                for agent in agents.iter_mut() {
+                    agent.assign_claims(context).await;
+                }
+                drop(tell);
+            }
         }
     }
 }
@@ -172,21 +186,4 @@ fn replan(agents: &mut Vec<Kept>, plans: Vec<Plan>) {
         agent.replan(places.get(&agent.plan.name).and_then(|at| plans[*at].take()));
     }
     agents.extend(plans.into_iter().flatten().map(Kept::new));
-}
-
-/// Passes on the events after this index.
-async fn follow(space: Space, index: String, news: UnboundedSender<News>) {
-    let mut after = Some(index);
-    loop {
-        let mut events = space
-            .events(after.as_deref(), &[("machine", "agent,mail,queue,lock,auction,ballot,fleet,space")]);
-        let error = loop {
-            match events.next().await {
-                Ok(event) => drop(news.send(News::Event(event.json()))),
-                Err(error) => break error,
-            }
-        };
-        after = events.last().filter(|_| !error.is("gone")).map(str::to_owned);
-        tokio::time::sleep(TICK).await;
-    }
 }

@@ -8,7 +8,7 @@ use super::pace::Pace;
 use super::plan::{PRICE, Plan};
 use super::running::{self, Turn};
 use super::token::OwnToken;
-use super::turn::{Outcome, Run, SETTLE, Shared};
+use super::turn::{Outcome, Run, Shared};
 use super::{Context, News};
 use crate::cli::agents::pending;
 use crate::cli::agents::pending::{Item, Pending};
@@ -129,7 +129,7 @@ impl Kept {
     pub async fn begin(&mut self, context: &Context) -> Result<(), Failure> {
         let since = Instant::now();
         while self.lock(context).is_err() && since.elapsed() < TAKEOVER {
-            tokio::time::sleep(SETTLE).await;
+            tokio::time::sleep(super::CALM).await;
         }
         self.lock(context)?;
         self.join(context).await
@@ -178,20 +178,8 @@ impl Kept {
         let lock = self.lock(context)?;
         self.join(context).await?;
         self.tend_token(context).await?;
-        for task in std::mem::take(&mut self.claims) {
-            running::holder(&context.space, &mut self.turns, task)
-                .await
-                .into_iter()
-                .for_each(|turn| turn.claimed(task));
-        }
-        let look = || Pending::of(&context.space, &self.plan.name, &self.plan.queues);
-        let mut pending = look().await?;
-        // The turn that has just made this work ready may have used up the budget.
-        if pending.cost_left.is_some() && pending.stop.is_none() && !pending.items.is_empty() {
-            super::booking::settle().await;
-            pending = look().await?;
-        }
-        let Pending { mut items, stop, recalled, cost_left } = pending;
+        self.assign_claims(context).await;
+        let Pending { mut items, stop, recalled, cost_left } = self.pending(context).await?;
         self.left = cost_left;
         if let Some(why) = self.plan.lacks_cost().filter(|_| cost_left.is_some()) {
             self.warn_of_cost(context, &why);
@@ -215,6 +203,10 @@ impl Kept {
                 .filter(|item| !item.is_tasks())
                 .fold(self.newest, |max, item| max.max(item.newest));
             obstacle = self.pace.obstacle(&self.plan, Instant::now(), newest > self.newest);
+            // The turn that has just made this work ready may have used up a budget.
+            if obstacle.is_none() && context.bookings.settle().await {
+                Pending { stop: obstacle, cost_left: self.left, .. } = self.pending(context).await?;
+            }
             if obstacle.is_none() {
                 let home = self.home(context).await?;
                 if self.token.is_revoked {
@@ -226,6 +218,19 @@ impl Kept {
             }
         }
         self.report(context, self.token.is_revoked.then(|| REVOKED.to_owned()).or(obstacle)).await
+    }
+
+    async fn pending(&self, context: &Context) -> Result<Pending, Failure> {
+        Ok(Pending::of(&context.space, &self.plan.name, &self.plan.queues).await?)
+    }
+
+    /// Finds out which of several turns has claimed which task.
+    pub async fn assign_claims(&mut self, context: &Context) {
+        for task in std::mem::take(&mut self.claims) {
+            if let Some(turn) = running::holder(&context.space, &mut self.turns, task).await {
+                turn.claimed(task);
+            }
+        }
     }
 
     /// Ends the token after the last turn, and ends turns that must not go on with theirs.
@@ -319,8 +324,9 @@ impl Kept {
             (self.plan.clone(), std::mem::take(&mut self.advice), context.news.clone());
         let (name, env) = (plan.name.clone(), place.env(&plan.name));
         let run = Run { plan, slot, items, env, lock, shared, left: self.left, agents, advice };
+        let (bookings, follower) = (context.bookings.clone(), context.follower.clone());
         spawn(async move {
-            let outcome = run.run(stopped).await;
+            let outcome = run.run(stopped, &bookings, &follower).await;
             drop(home);
             let _ = news.send(News::Ended(name, slot, outcome));
         });
@@ -348,7 +354,7 @@ impl Kept {
             News::Ended(name, slot, outcome) if *name == self.plan.name => {
                 self.judge(context, *slot, outcome)
             }
-            News::Ended(..) => {}
+            News::Ended(..) | News::CaughtUp(_) => {}
         }
     }
 

@@ -4,7 +4,7 @@ use super::meter::{Meter, Price};
 use super::turn::Shared;
 use serde_json::json;
 use std::sync::atomic::Ordering::SeqCst;
-use std::sync::{Arc, LazyLock, Mutex, MutexGuard};
+use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::{Duration, Instant};
 use synod_client::{Agent, Error};
 use tokio::sync::{broadcast, mpsc};
@@ -15,13 +15,23 @@ const TICK: Duration = Duration::from_secs(1);
 const CLAIM: Duration = Duration::from_secs(30);
 
 /// Asks the running turns to report now. Each drops its copy of the sender when it has.
-static ASKED: LazyLock<broadcast::Sender<mpsc::Sender<()>>> = LazyLock::new(|| broadcast::Sender::new(64));
+#[derive(Clone)]
+pub struct Bookings(broadcast::Sender<mpsc::Sender<()>>);
 
-/// Waits until all running turns have reported what they have used so far, but not for a node that is slow.
-pub async fn settle() {
-    let (asked, mut reported) = mpsc::channel(1);
-    drop(ASKED.send(asked));
-    let _ = tokio::time::timeout(TICK * 5, reported.recv()).await;
+impl Default for Bookings {
+    fn default() -> Bookings {
+        Bookings(broadcast::Sender::new(64))
+    }
+}
+
+impl Bookings {
+    /// Waits until all running turns have reported what they have used so far, but not for a node that is slow. False if none runs.
+    pub async fn settle(&self) -> bool {
+        let (asked, mut reported) = mpsc::channel(1);
+        let any = self.0.send(asked).is_ok();
+        let _ = tokio::time::timeout(TICK * 5, reported.recv()).await;
+        any
+    }
 }
 
 /// The usage of one turn.
@@ -49,9 +59,16 @@ impl Booking {
         }
     }
 
-    /// Reports until it is dropped.
-    pub async fn run(&mut self) -> ! {
-        let (begun, mut asked) = (Instant::now(), ASKED.subscribe());
+    /// Reports while `work` runs.
+    pub async fn during<T>(&mut self, bookings: &Bookings, work: impl Future<Output = T>) -> T {
+        tokio::select! {
+            done = work => done,
+            never = self.run(bookings) => never,
+        }
+    }
+
+    async fn run(&mut self, bookings: &Bookings) -> ! {
+        let (begun, mut asked) = (Instant::now(), bookings.0.subscribe());
         loop {
             let _asker = tokio::time::timeout(TICK, asked.recv()).await;
             if self.shared.task.load(SeqCst) > 0 || begun.elapsed() > CLAIM {

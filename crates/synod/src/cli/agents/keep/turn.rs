@@ -1,7 +1,9 @@
 //! One run of an agent's command.
 
-use super::booking::Booking;
+use super::booking::{Booking, Bookings};
 use super::client::{Invocation, Known, Setting};
+use super::events::Follower;
+use super::meter::Meter;
 use super::output::Output;
 use super::plan::Plan;
 use crate::cli::agents::pending;
@@ -15,8 +17,8 @@ use crate::cli::verbs::token::random_token;
 use serde_json::Value;
 use std::path::PathBuf;
 use std::process::Stdio;
-use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, AtomicU64, Ordering::SeqCst};
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 use synod_client::Agent;
 use synod_node::task::spawn;
@@ -26,8 +28,8 @@ use tokio::sync::watch;
 
 /// How long a command may take to end after SIGTERM.
 const GRACE: Duration = Duration::from_secs(10);
-/// How long after the end of a command its output and its events may take to arrive.
-pub const SETTLE: Duration = Duration::from_millis(50);
+/// How long after the end of a command its output may take to arrive.
+const OUTPUT: Duration = Duration::from_millis(500);
 
 /// What a running turn and its keeper tell each other. Zero stands for none.
 #[derive(Default)]
@@ -90,7 +92,12 @@ struct Site {
 
 impl Run {
     /// Runs the command to its end.
-    pub async fn run(mut self, mut stop: watch::Receiver<bool>) -> Outcome {
+    pub async fn run(
+        mut self,
+        mut stop: watch::Receiver<bool>,
+        bookings: &Bookings,
+        follower: &Follower,
+    ) -> Outcome {
         let site = tokio::select! {
             site = self.site() => site.map_err(|failure| failure.text),
             () = stop_requested(&mut stop) => Err("interrupted".to_owned()),
@@ -100,8 +107,13 @@ impl Run {
             Err(why) => return Outcome { failure: Some(why), ..Outcome::default() },
         };
         let mut booking = Booking::new(self.agents.clone(), self.plan.price, self.shared.clone());
-        let mut failure = self.command(&site, &mut booking, stop).await.err();
-        tokio::time::sleep(SETTLE * if self.plan.client.is_some() { 3 } else { 1 }).await;
+        let meter = booking.meter.clone();
+        let work = async {
+            let failure = self.command(&site, &meter, stop).await.err();
+            follower.catch_up().await;
+            failure
+        };
+        let mut failure = booking.during(bookings, work).await;
         if let Err(error) = booking.book(true).await {
             failure = Some(format!("budgets lack its last usage: {error}"));
         }
@@ -169,7 +181,7 @@ impl Run {
     async fn command(
         &self,
         site: &Site,
-        booking: &mut Booking,
+        meter: &Arc<Mutex<Meter>>,
         mut stop: watch::Receiver<bool>,
     ) -> Result<(), String> {
         let (plan, prompt, program) =
@@ -194,11 +206,10 @@ impl Run {
         self.shared.pid.store(group.program.id().unwrap_or(0), SeqCst);
         if let Some(mut stdin) = group.program.stdin.take() {
             spawn(async move { drop(stdin.write_all(prompt.as_bytes()).await) });
-        } else if let Ok(mut meter) = booking.meter.lock() {
+        } else if let Ok(mut meter) = meter.lock() {
             meter.follow_copilot(&self.shared.session);
         }
-        let output =
-            |is_condensed| Output { label: self.label(), meter: booking.meter.clone(), is_condensed };
+        let output = |is_condensed| Output { label: self.label(), meter: meter.clone(), is_condensed };
         let printed = spawn(output(plan.client.is_some()).read(group.program.stdout.take()));
         spawn(output(false).read(group.program.stderr.take()));
         let timeout = plan.timeout.unwrap_or(Duration::MAX);
@@ -208,7 +219,6 @@ impl Run {
             })),
             () = tokio::time::sleep(timeout) => (false, Err(format!("timeout of {}", time::span(timeout.as_millis() as u64)))),
             () = stop_requested(&mut stop) => (false, Err("interrupted".to_owned())),
-            never = booking.run() => never,
         };
         match (has_ended, plan.client) {
             // Its launcher may have died alone, and its shell commands have groups of their own.
@@ -217,7 +227,7 @@ impl Run {
             (true, None) => drop(group),
         }
         // A program that has left the group may keep the pipe open.
-        let _ = tokio::time::timeout(SETTLE * 10, printed).await;
+        let _ = tokio::time::timeout(OUTPUT, printed).await;
         result
     }
 }
