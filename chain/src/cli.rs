@@ -11,7 +11,7 @@ use std::path::PathBuf;
 use synod_chain::rpc::Rpc;
 use synod_chain::{Error, Result, address};
 use synod_client::{Options, Space, Synod};
-use synod_core::vote::Rule;
+use synod_values::vote::Rule;
 
 /// Executes the ballots of a Synod space on an EVM chain, and anchors its log there.
 #[derive(Parser)]

@@ -5,7 +5,7 @@ use crate::{Error, Result, harmless};
 use alloy::hex;
 use alloy::primitives::{Address, B256, Bytes, keccak256};
 use alloy::sol_types::{Revert, SolConstructor, SolError, SolInterface, SolStruct, eip712_domain};
-use synod_core::vote::Rule;
+use synod_values::vote::Rule;
 
 pub use abi::{Anchors, Decision, Decisions, Seat};
 

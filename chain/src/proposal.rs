@@ -12,7 +12,7 @@ use alloy::sol_types::SolCall;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 use synod_client::Space;
-use synod_core::vote::Terms;
+use synod_values::vote::Terms;
 
 /// See the [module](self).
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

@@ -168,7 +168,7 @@ pub async fn vote(
     let signature = signed(account.sign_hash_sync(&ballot.digest()))?;
     let put = json!({"key": format!("chain/{number}/{name}"), "value": signature});
     let cast = agent.ballot().signed(number, if is_yes { "yes" } else { "no" }, name, key).await?;
-    if cast["terms"] != synod_core::vote::hex(&ballot.terms.digest()) {
+    if cast["terms"] != synod_values::vote::hex(&ballot.terms.digest()) {
         return Err(Error::NotNow(format!("ballot {number} has just begun another round; look at it again")));
     }
     // A signature is valid on the chain even if its transaction is refused. So it is sent only if the vote will count.

@@ -111,7 +111,7 @@ pub async fn propose(place: &Place, proposed: Proposed) -> Result {
 /// The fields that show what a ballot would do.
 pub fn about(Ballot { proposal, terms, .. }: &Ballot) -> Result<Vec<(&'static str, Value)>> {
     let left =
-        synod_core::span::about(proposal.until.saturating_sub(synod_chain::now()).saturating_mul(1_000));
+        synod_values::span::about(proposal.until.saturating_sub(synod_chain::now()).saturating_mul(1_000));
     Ok(vec![
         ("ballot", terms.ballot.into()),
         ("call", proposal.describe()?.into()),

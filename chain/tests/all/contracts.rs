@@ -8,7 +8,7 @@ use alloy::sol_types::SolCall;
 use serde_json::json;
 use synod_chain::contracts::{self, Anchors, Decision, Decisions, Roster, Seat};
 use synod_chain::rpc::Receipt;
-use synod_core::vote::Rule;
+use synod_values::vote::Rule;
 
 alloy::sol! {
     function hit(uint256 number);

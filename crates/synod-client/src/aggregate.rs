@@ -60,7 +60,7 @@ pub struct Aggregates {
 
 /// An aggregate at a revision.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Held<A> {
+pub struct HeldState<A> {
     /// The state after all events up to `revision`.
     pub state: A,
     /// The revision of the last event in the state; `None` when there are no events.
@@ -73,7 +73,7 @@ pub struct Held<A> {
 #[derive(Clone, Debug, PartialEq)]
 pub struct Decided<A> {
     /// The aggregate after the decision.
-    pub held: Held<A>,
+    pub held: HeldState<A>,
     /// Where the events were appended; `None` when the decision had none.
     pub appended: Option<Appended>,
     /// How many conflicts with other writers came before.
@@ -133,12 +133,12 @@ impl Aggregates {
     }
 
     /// Loads the newest snapshot and all events after it. A journal that does not exist or was deleted gives the default state.
-    pub async fn load<A: Aggregate>(&self) -> Result<Held<A>, Error> {
+    pub async fn load<A: Aggregate>(&self) -> Result<HeldState<A>, Error> {
         let loaded = match self.space.journal().load(&self.journal, Some(A::TYPE)).await {
             Err(error) if error.is("gone") && self.is_deleted().await? => None,
             loaded => loaded?,
         };
-        let mut held = Held { state: A::default(), revision: None, snapshot: None };
+        let mut held = HeldState { state: A::default(), revision: None, snapshot: None };
         let Some(loaded) = loaded else { return Ok(held) };
         if let Some((revision, state)) = loaded.snapshot {
             held.state = serde_json::from_value(state).map_err(|error| {
@@ -154,7 +154,7 @@ impl Aggregates {
     }
 
     /// Reads and applies the events that were appended since.
-    pub async fn catch_up<A: Aggregate>(&self, held: &mut Held<A>) -> Result<(), Error> {
+    pub async fn catch_up<A: Aggregate>(&self, held: &mut HeldState<A>) -> Result<(), Error> {
         loop {
             let Some(revision) = held.revision else {
                 *held = Box::pin(self.load()).await?;
@@ -184,7 +184,7 @@ impl Aggregates {
         &self,
         mut decide: impl FnMut(&A) -> Result<Vec<A::Event>, E>,
     ) -> Result<Decided<A>, Undecided<E>> {
-        let mut held: Held<A> = self.load().await?;
+        let mut held: HeldState<A> = self.load().await?;
         let mut patience = Patience::new(Duration::MAX).at_most(Some(PAUSE));
         for conflicts in 0..self.tries {
             let events = decide(&held.state).map_err(Undecided::Refused)?;
@@ -211,7 +211,11 @@ impl Aggregates {
     }
 
     /// Appends at the revision of the decision, once, even when it has to be sent several times.
-    async fn append<A: Aggregate>(&self, held: &Held<A>, events: &[A::Event]) -> Result<Appended, Error> {
+    async fn append<A: Aggregate>(
+        &self,
+        held: &HeldState<A>,
+        events: &[A::Event],
+    ) -> Result<Appended, Error> {
         let decision = format!("{:x}-{:x}", random::session(), random::session());
         let events = events.iter().enumerate().map(|(nth, event)| {
             let (kind, data) = split(event)?;
@@ -248,7 +252,7 @@ impl Aggregates {
     }
 
     /// Stores a snapshot when it is due. A failure is ignored: the next load reads more events.
-    async fn store<A: Aggregate>(&self, held: &mut Held<A>) {
+    async fn store<A: Aggregate>(&self, held: &mut HeldState<A>) {
         let (Some(revision), Ok(state)) = (held.revision, serde_json::to_value(&held.state)) else { return };
         let since = revision + 1 - held.snapshot.map_or(0, |snapshot| snapshot + 1);
         if A::SNAPSHOT_EVERY > 0 && since >= A::SNAPSHOT_EVERY {
@@ -265,7 +269,7 @@ impl Aggregates {
     }
 }
 
-impl<A: Aggregate> Held<A> {
+impl<A: Aggregate> HeldState<A> {
     fn take(&mut self, events: &[Recorded]) -> Result<(), Error> {
         for event in events {
             if Some(event.revision) > self.revision {

@@ -26,7 +26,7 @@ use crate::error::{Error, Fault};
 use crate::handles::Ballots;
 use crate::verbs::{self, Verb as _, ballot, some, space};
 use serde_json::{Value, json};
-use synod_core::vote::{Rule, Statement, Terms, Voter, hex, public_key, unhex};
+use synod_values::vote::{Rule, Statement, Terms, Voter, hex, public_key, unhex};
 
 pub use ballot::{AwaitReply as Decision, CastReply as Cast};
 

@@ -359,7 +359,7 @@ fn blocking<T: Send + 'static>(
 }
 
 fn name(hasher: &blake3::Hasher) -> String {
-    format!("{}{}", synod_core::content::SCHEME, hasher.finalize().to_hex())
+    format!("{}{}", synod_values::content::SCHEME, hasher.finalize().to_hex())
 }
 
 fn unreadable(error: std::io::Error) -> Error {

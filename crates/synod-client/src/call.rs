@@ -30,7 +30,7 @@ pub struct Call<'s> {
 impl Space {
     /// Builds a call with more options: a request key, a guard, a time in the past, or JSON text that is sent as it is.
     pub fn request(&self, machine: &str, verb: &str) -> Call<'_> {
-        let query = synod_core::catalogue::find(machine, verb).is_some_and(|spec| spec.is_query());
+        let query = synod_values::listed::QUERIES.contains(&(machine, verb));
         let path = self.path(&format!("{}/{}", encode(machine), encode(verb)));
         let (body, key) = (String::new(), self.key.as_deref().map(str::to_owned));
         Call { space: self, path, query, body, key, at: None, headers: Vec::new(), pause: None }
@@ -136,7 +136,7 @@ fn waits(body: &str) -> Duration {
     if !body.contains("wait_ms") {
         return Duration::ZERO;
     }
-    let fields = synod_core::json::read(body).unwrap_or_default();
+    let fields = synod_values::json::read(body).unwrap_or_default();
     // Of several commands in one call, the longest wait counts.
     let inner = fields["commands"].as_array().into_iter().flatten().filter_map(Value::as_object);
     let all = inner.flat_map(|command| command.values()).chain([&fields]);

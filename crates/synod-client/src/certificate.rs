@@ -19,7 +19,7 @@ pub fn read(path: &Path) -> Result<Vec<CertificateDer<'static>>, String> {
 
 /// Reads the certificates of a PEM text, in order.
 pub fn of_pem(text: &[u8]) -> Result<Vec<CertificateDer<'static>>, String> {
-    let text = synod_core::text::decode(text).map_err(|why| format!("it {why}; save it as UTF-8"))?;
+    let text = synod_values::text::decode(text).map_err(|why| format!("it {why}; save it as UTF-8"))?;
     let found: Result<Vec<_>, _> = CertificateDer::pem_slice_iter(text.as_bytes()).collect();
     let found = found.map_err(|_| "it is truncated, or not PEM text")?;
     if found.is_empty() {

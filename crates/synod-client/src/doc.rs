@@ -28,7 +28,7 @@ mod sync;
 pub use copy::DocCopy;
 pub use file::{DocFile, Turn};
 pub use sync::Synced;
-pub use synod_core::merge::{Rule, State};
+pub use synod_values::merge::{Rule, State};
 
 use crate::error::{Error, Refusal};
 use crate::handles::Docs;
@@ -72,7 +72,7 @@ impl Docs<'_> {
 }
 
 /// Turns a refusal of the merge rules into the SDK's error.
-fn refused(by_rule: synod_core::refusal::Refusal) -> Error {
+fn refused(by_rule: synod_values::refusal::Refusal) -> Error {
     refusal(by_rule.code.word(), by_rule.text.into_owned())
 }
 

@@ -87,7 +87,7 @@ pub enum Fault {
 
 /// Parses the text of a reply.
 pub(crate) fn parse_reply(text: &str) -> Result<Value, Error> {
-    synod_core::json::read(text).map_err(|_| Fault::Answer("the reply is not JSON".into()).into())
+    synod_values::json::read(text).map_err(|_| Fault::Answer("the reply is not JSON".into()).into())
 }
 
 /// The error for a reply that lacks a field.
@@ -102,7 +102,7 @@ pub(crate) fn number(reply: &Value, name: &str) -> Result<u64, Error> {
 
 /// Reads a problem document; `None` when the text is something else.
 pub(crate) fn problem(text: &str) -> Option<Refusal> {
-    let Value::Object(fields) = synod_core::json::read(text).ok()? else { return None };
+    let Value::Object(fields) = synod_values::json::read(text).ok()? else { return None };
     let word = |name: &str| fields.get(name).and_then(Value::as_str).map(str::to_owned);
     let number = |name: &str| fields.get(name).and_then(Value::as_u64);
     Some(Refusal {

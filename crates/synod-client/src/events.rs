@@ -29,7 +29,7 @@ pub struct Event {
 impl Event {
     /// The CloudEvent as a value; null when it cannot be read.
     pub fn json(&self) -> Value {
-        synod_core::json::read(&self.text).unwrap_or_default()
+        synod_values::json::read(&self.text).unwrap_or_default()
     }
 }
 

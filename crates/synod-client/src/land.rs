@@ -15,7 +15,7 @@ use crate::repository::Repository;
 use crate::{Error, Space};
 use serde_json::{Value, json};
 use std::path::Path;
-use synod_core::machines::lock::overlap;
+use synod_values::pattern::overlap;
 
 /// The queue of submitted branches, and the election that their lander leads.
 pub const QUEUE: &str = "land";

@@ -82,7 +82,7 @@ mod txn;
 pub mod verbs;
 mod wire;
 
-pub use aggregate::{Aggregate, Aggregates, Decided, Held as HeldState, Undecided};
+pub use aggregate::{Aggregate, Aggregates, Decided, HeldState, Undecided};
 pub use auction::{Asked, Attended, Award, Call as AuctionCall, Offer, Terms, Work};
 pub use ballot::{Ask, Cast, Certified, Decision, Key, certify, check_certificate, key_file};
 pub use blob::{About, Stored};
@@ -107,7 +107,7 @@ pub use queue::{Extended, Failed, Lease, Push, Pushed, Task};
 pub use schedule::{Schedule, When};
 pub use space::{Agent, First, Join, Space, Synod};
 pub use subscription::Subscription;
-pub use synod_core::json::{exact, text_of};
+pub use synod_values::json::{exact, text_of};
 pub use text::{Edit, Step, TextCopy};
 pub use topic::{Delivered, Found, Labels, Messages};
 pub use txn::Txn;

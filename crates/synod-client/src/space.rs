@@ -14,7 +14,7 @@ use serde_json::{Value, json};
 use std::ops::Deref;
 use std::sync::Arc;
 use std::sync::atomic::AtomicU64;
-use synod_core::json;
+use synod_values::json;
 
 options! {
     /// Options of joining. By default the node chooses a name.

@@ -21,8 +21,8 @@ use crate::verbs::{self, Verb as _};
 use serde_json::Value;
 use std::ops::Range;
 use std::sync::Arc;
-use synod_core::edit::{Draft, Misfit, diff};
-pub use synod_core::edit::{Edit, Step};
+use synod_values::edit::{Draft, Misfit, diff};
+pub use synod_values::edit::{Edit, Step};
 
 /// A copy of a text. Edits are made at once, and [`Texts::sync`] exchanges them with the node.
 ///
@@ -165,7 +165,7 @@ impl Texts<'_> {
         let edit = Apply { text: copy.name.clone(), base, steps, unit: None }.json().to_string();
         match self.space.request("text", "apply").body(edit).key(Some(&key)).send().await {
             Ok(reply) => {
-                let reply: WriteReply = verbs::read(synod_core::json::read(&reply).unwrap_or_default())?;
+                let reply: WriteReply = verbs::read(synod_values::json::read(&reply).unwrap_or_default())?;
                 copy.own = Some(reply.version);
                 Ok(None)
             }

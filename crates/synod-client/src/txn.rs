@@ -4,7 +4,7 @@ use crate::error::{Error, missing, parse_reply};
 use crate::space::Space;
 use crate::verbs::Verb;
 use serde_json::{Value, json};
-use synod_core::json;
+use synod_values::json;
 
 /// A transaction that is being built. Nothing is sent before [`Txn::send`].
 #[derive(Clone, Debug)]

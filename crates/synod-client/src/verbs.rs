@@ -82,7 +82,7 @@ impl Deref for Payload {
 
 impl Field for Payload {
     fn write(&self) -> Option<Value> {
-        Some(self.text.as_deref().map_or_else(|| self.value.clone(), synod_core::json::exact))
+        Some(self.text.as_deref().map_or_else(|| self.value.clone(), synod_values::json::exact))
     }
 
     fn read(value: Value) -> Result<Self, &'static str> {
@@ -340,7 +340,7 @@ impl Space {
 
     /// Sends a command or query and returns the reply as JSON.
     pub(crate) fn ask<V: Verb>(&self, verb: &V) -> Boxed<'_, Result<Value, Error>> {
-        self.call_text(V::MACHINE, V::VERB, synod_core::json::write(&verb.json()))
+        self.call_text(V::MACHINE, V::VERB, synod_values::json::write(&verb.json()))
     }
 }
 
@@ -420,14 +420,14 @@ mod tests {
 
     #[test]
     fn a_reply_is_read_with_the_text_of_its_payloads() {
-        let found = synod_core::json::read(
+        let found = synod_values::json::read(
             r#"{"key":"k","value":1.10,"revision":7,"since":1,"changed":2,"agent":"wren"}"#,
         );
         let kv::GetReply { value, revision, until, .. } = read(found.unwrap()).unwrap();
         assert_eq!((value.as_f64(), &*value.text(), revision, until), (Some(1.1), "1.10", 7, None));
-        assert_eq!(synod_core::json::write(&value.write().unwrap()), "1.10");
+        assert_eq!(synod_values::json::write(&value.write().unwrap()), "1.10");
         let claimed = r#"{"tasks":[{"task":7,"fence":9,"attempt":1,"until":0,"body":1.10}]}"#;
-        let claimed: queue::ClaimReply = read(synod_core::json::read(claimed).unwrap()).unwrap();
+        let claimed: queue::ClaimReply = read(synod_values::json::read(claimed).unwrap()).unwrap();
         assert_eq!((claimed.tasks[0].fence, claimed.tasks[0].body_text().as_deref()), (9, Some("1.10")));
     }
 

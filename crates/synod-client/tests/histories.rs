@@ -12,7 +12,7 @@
 
 use serde_json::{Value, json};
 use synod_client::{DocCopy, Edit, Rule, Step};
-use synod_core::edit::transform;
+use synod_values::edit::transform;
 
 const HISTORIES: u64 = 10_000;
 const PER_LINE: u64 = 100;

@@ -20,26 +20,16 @@
 //!
 //! Not supported on purpose: waiting (a command that would have to wait is refused), guards, request keys, and parts of artefacts.
 
-use crate::catalogue;
-use crate::causes::Origin;
 pub use crate::codec::Lent;
-use crate::codec::{Malformed, Reader, Wire};
-use crate::content::Piece;
-use crate::entry::{Detached, Envelope, Payload, Value};
-use crate::halt::Rank;
+use crate::codec::Reader;
+use crate::commands::Commands;
 use crate::ids::{Index, Serial};
-use crate::json::{NoBodies, Render};
 use crate::machine::{Context, Out, View};
-use crate::machines::Command;
-use crate::machines::space::Commands;
 use crate::record;
-use crate::record::{Field, Held, Kind};
-use crate::refusal::{Refusal, invalid, unsupported};
-use crate::sort;
-use crate::tables::{Bodies, Body};
+use crate::refusal::Refusal;
+pub use crate::told::{Known, LENT, Told};
 
-/// The first ordinal of payload aliases: above every ordinal that an entry can hold.
-pub const LENT: u32 = 1 << 30;
+use crate::tables::{Bodies, Body};
 
 record! {
     /// Commands that a machine keeps to carry out later.
@@ -57,33 +47,6 @@ record! {
     }
 }
 
-/// A deferred transaction that is due, with everything that the fold needs to carry it out.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Told {
-    /// The request that submitted it.
-    pub index: Index,
-    /// The principal whose rights apply.
-    pub principal: Box<str>,
-    /// The agent that acts.
-    pub agent: Box<str>,
-    /// The commands.
-    pub commands: Box<[u8]>,
-    /// Their payloads by ordinal within the request; `None` where the bytes were erased.
-    pub payloads: Vec<(u32, Option<Box<[u8]>>)>,
-    /// The caller that runs it by hand.
-    pub(crate) fired: Option<Fired>,
-}
-
-/// A caller that runs stored commands by hand.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Fired {
-    pub principal: Box<str>,
-    pub agent: Box<str>,
-    pub rank: Rank,
-    /// Where the tasks come from that the commands push.
-    pub origin: Option<Origin>,
-}
-
 impl Deferred {
     /// Stores the commands of a request, and their payloads in `bodies`.
     ///
@@ -94,7 +57,7 @@ impl Deferred {
         bodies: &mut Bodies,
         out: &mut Out,
     ) -> Result<Deferred, Refusal> {
-        let ordinals = check(commands, cx.settings.commands_max)?;
+        let ordinals = out.known.deferrable(commands, cx.settings.commands_max)?;
         let mut kept = Vec::with_capacity(ordinals.len());
         for payload in &ordinals {
             let key = out.serial();
@@ -131,8 +94,13 @@ impl Deferred {
     }
 
     /// Its commands by name, such as `queue.push`.
-    pub fn names(&self) -> Vec<Box<str>> {
-        names(&self.commands)
+    pub fn names(&self, known: &dyn Known) -> Vec<Box<str>> {
+        crate::told::names(&self.commands, known)
+    }
+
+    /// The number of its commands.
+    pub fn count(&self) -> usize {
+        Reader::new(&self.commands).count().unwrap_or(0)
     }
 
     /// Its commands as JSON; erased payloads are marked as such. A command that the caller may not see has no fields.
@@ -141,7 +109,12 @@ impl Deferred {
         let payloads = told.detached();
         let mut from = Reader::with_payloads(&told.commands, &payloads);
         let count = from.count().unwrap_or(0);
-        (0..count).map_while(|_| text(&mut from, view).ok()).collect()
+        let text = |_| {
+            let bytes = from.bytes().ok()?;
+            let record = from.lend(bytes);
+            view.known.text(record, (view.shows)(record)).ok()
+        };
+        (0..count).map_while(text).collect()
     }
 
     /// Its size in bytes, for quotas: the commands, and the payloads at their original length.
@@ -149,141 +122,4 @@ impl Deferred {
         let held = self.bodies.iter().filter_map(|(_, key)| bodies.get(*key)).map(Body::size);
         self.commands.len() as u64 + held.sum::<u64>()
     }
-}
-
-impl Told {
-    /// The author, as of a request without anything else.
-    pub(crate) fn envelope(&self) -> Envelope<'_> {
-        Envelope { principal: &self.principal, agent: &self.agent, ..Envelope::default() }
-    }
-
-    /// Its commands by name.
-    pub fn names(&self) -> Vec<Box<str>> {
-        names(&self.commands)
-    }
-
-    /// Passes its commands to `look`.
-    pub(crate) fn read<T>(&self, look: impl FnOnce(&Commands<'_>) -> T) -> T {
-        let payloads = self.detached();
-        look(&Commands::lent(&self.commands, &Lent { payloads: &payloads, index: self.index, base: LENT }))
-    }
-
-    /// The payloads by ordinal, as a [`Reader`] expects them.
-    pub(crate) fn detached(&self) -> Vec<Detached<'_>> {
-        let count = self.payloads.iter().map(|(ordinal, _)| ordinal + 1).max().unwrap_or(0);
-        let mut all = vec![Detached { salt: &[], bytes: None }; count as usize];
-        for (ordinal, bytes) in &self.payloads {
-            all[*ordinal as usize].bytes = bytes.as_deref();
-        }
-        all
-    }
-}
-
-fn names(commands: &[u8]) -> Vec<Box<str>> {
-    let mut from = Reader::new(commands);
-    let count = from.count().unwrap_or(0);
-    let name = |from: &mut Reader<'_>| {
-        let [machine, verb, ..] = *from.bytes().ok()? else { return None };
-        catalogue::command(machine, verb).map(|spec| spec.name().into())
-    };
-    (0..count).map_while(|_| name(&mut from)).collect()
-}
-
-fn text(from: &mut Reader<'_>, view: &View<'_>) -> Result<Box<str>, Malformed> {
-    let bytes = from.bytes()?;
-    let mut record = from.lend(bytes);
-    let is_shown = (view.shows)(record);
-    let spec = catalogue::command(record.byte()?, record.byte()?).ok_or(Malformed("verb"))?;
-    let mut text = format!("{{\"{}\":", spec.name());
-    match is_shown {
-        true => Render::new(&NoBodies).object_from(spec.fields, record, &mut text)?,
-        false => text.push_str("{}"),
-    }
-    text.push('}');
-    Ok(text.into())
-}
-
-/// Refuses commands that cannot be deferred; returns the payloads, by ordinal and without duplicates.
-fn check<'a>(commands: &Commands<'a>, most: u64) -> Result<Vec<Payload<'a>>, Refusal> {
-    let unreadable = |malformed: Malformed| invalid(format!("cannot decode the commands: {malformed}"));
-    let parts = commands.parts().map_err(unreadable)?;
-    if parts.is_empty() {
-        return Err(invalid("no commands to carry out; give at least one"));
-    }
-    if parts.len() as u64 > most {
-        return Err(invalid(format!(
-            "{} commands exceed the limit of {most} in one transaction; send fewer, or raise the limit with `synod space set commands_max`",
-            parts.len()
-        )));
-    }
-    let mut payloads = Vec::new();
-    for (n, (command, record)) in parts.iter().zip(commands.each().map_err(unreadable)?).enumerate() {
-        let spec = command.spec();
-        let place = || format!("command {} ({})", n + 1, spec.name());
-        if matches!(command, Command::Space(_)) || !spec.is_public() {
-            let no = match command {
-                Command::Redis(_) => unsupported("commands of the machine `redis` cannot be deferred"),
-                _ => unsupported("commands of the machine `space` cannot be deferred"),
-            };
-            return Err(no.within(&place()));
-        }
-        if spec.fields.iter().any(|field| matches!(field.kind, Kind::Piece)) {
-            let no = unsupported(
-                "storing an artefact cannot be deferred; store it now and mention it in a payload",
-            );
-            return Err(no.within(&place()));
-        }
-        one(record, &mut payloads).map_err(unreadable)?;
-    }
-    sort::by(&mut payloads, |a, b| a.ordinal.cmp(&b.ordinal));
-    payloads.dedup_by_key(|payload| payload.ordinal);
-    Ok(payloads)
-}
-
-/// Collects the payloads of a command.
-fn one<'a>(mut from: Reader<'a>, payloads: &mut Vec<Payload<'a>>) -> Result<(), Malformed> {
-    let spec = catalogue::command(from.byte()?, from.byte()?).ok_or(Malformed("verb"))?;
-    walk(spec.fields, &mut from, payloads)
-}
-
-/// Collects the payloads of a record.
-fn walk<'a>(
-    fields: &[Field],
-    from: &mut Reader<'a>,
-    payloads: &mut Vec<Payload<'a>>,
-) -> Result<(), Malformed> {
-    Field::walk(fields, from, |field, present, from| match present && !matches!(field.kind, Kind::Bool) {
-        true => value(field.kind, from, payloads),
-        false => Ok(()),
-    })
-}
-
-fn value<'a>(kind: Kind, from: &mut Reader<'a>, payloads: &mut Vec<Payload<'a>>) -> Result<(), Malformed> {
-    match kind {
-        Kind::Bool | Kind::Choice(_) => drop(from.byte()?),
-        Kind::Number | Kind::Integer | Kind::Body => drop(from.varint()?),
-        Kind::Text | Kind::Json | Kind::Bytes | Kind::Replies => drop(from.bytes()?),
-        Kind::Array(len) => drop(from.take(len)?),
-        Kind::Held => drop(Held::get(from)?),
-        Kind::Past(_) => drop((from.varint()?, from.varint()?)),
-        Kind::List(of) => {
-            for _ in 0..from.count()? {
-                value(*of, from, payloads)?;
-            }
-        }
-        Kind::Record(fields) => walk(fields, from, payloads)?,
-        Kind::Payload => payloads.push(Payload::get(from)?),
-        Kind::Piece => payloads.push(Piece::get(from)?.payload),
-        Kind::Value => {
-            if let Value::Payload(payload) = Value::get(from)? {
-                payloads.push(payload);
-            }
-        }
-        Kind::Commands => {
-            for command in Commands::get(from)?.each()? {
-                one(command, payloads)?;
-            }
-        }
-    }
-    Ok(())
 }

@@ -9,47 +9,9 @@
 //!
 //! A command with several impacts has the guards of all, with two exceptions: a paused agent can always end work, and no guard stops a command that governs.
 
-use crate::catalogue::{Class, Spec};
 use crate::rules::Rules;
-
-/// One thing that a command does.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Impact {
-    /// Adds or changes data or work.
-    Writes,
-    /// Deletes, cancels or takes away something.
-    Destroys,
-    /// Gives the caller work, or applies for it.
-    HandsOut,
-    /// Ends, renews or reports on what the caller holds.
-    EndsWork,
-    /// Can make stored commands run.
-    Runs,
-    /// Sends mail. A paused agent can still say why it stops.
-    Sends,
-    /// Shows that the caller is present, or receives its mail.
-    Talks,
-    /// Changes nothing.
-    Reads,
-    /// Changes rights, settings or limits, or answers a question; it has its own rule for who may send it.
-    Governs,
-    /// Consists of other commands, each of which is guarded.
-    Contains,
-}
-
-/// The impacts of a spec. A command without any does not compile:
-///
-/// ```compile_fail
-/// use synod_core::{catalogue::Class, impact::{Impact, declared}};
-/// const DOES: &[Impact] = declared(Class::Normal, &[]);
-/// ```
-pub const fn declared(class: Class, does: &'static [Impact]) -> &'static [Impact] {
-    assert!(
-        matches!(class, Class::Query) == does.is_empty(),
-        "every command, and no query, declares its impact after its right, such as `does [Writes]`"
-    );
-    does
-}
+use crate::spec::{Class, Spec};
+pub use crate::spec::{Impact, declared};
 
 /// The guards that apply to a command.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

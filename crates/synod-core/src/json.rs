@@ -8,33 +8,12 @@
 
 mod decode;
 mod encode;
-mod object;
-mod paired;
-mod value;
 mod words;
 
 pub use decode::{Bodies, Hole, NoBodies, Render, fill, key, number};
 pub use encode::{Encoder, encode};
-pub use paired::paired;
-pub use value::{exact, exact_text, is_payload, portable, read, text_of, typed, write};
+pub use synod_values::json::{exact, exact_text, is_payload, paired, portable, read, text_of, typed, write};
 pub use words::words;
-
-use crate::fold::{Fold, PayloadAlias};
-use crate::ids::{Index, Serial};
-use crate::tables::Body;
-
-/// The bodies of one machine, for showing its replies.
-impl Bodies for (&Fold, u8) {
-    fn body(&self, key: Serial) -> Option<&Body> {
-        self.0.machines.body(self.1, key)
-    }
-    fn lent(&self, index: Index, ordinal: u32) -> Option<&PayloadAlias> {
-        self.0.lent(index, ordinal)
-    }
-    fn of(&self, machine: u8) -> Box<dyn Bodies + '_> {
-        Box::new((self.0, machine))
-    }
-}
 
 #[cfg(test)]
 mod tests;

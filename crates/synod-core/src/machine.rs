@@ -13,10 +13,10 @@
 //!
 //! Effects across patterns are a transaction, or a [`Reaction`] that the fold carries out in the same entry.
 
-use crate::catalogue::{EventSpec, Spec};
 use crate::causes::Causes;
 use crate::codec::{Malformed, Reader, Wire};
 use crate::commands::Commands;
+pub use crate::effects::Event;
 use crate::effects::{Effects, Outcome, What};
 use crate::endpoint::Push;
 use crate::entry::Guard;
@@ -30,7 +30,9 @@ use crate::record::Field;
 use crate::refusal::Refusal;
 use crate::rights::Principal;
 use crate::settings::Settings;
+use crate::spec::{EventSpec, Spec};
 use crate::tables::Body;
+use crate::told::Known;
 use std::cell::Cell;
 use std::ops::Range;
 
@@ -160,17 +162,11 @@ pub enum Cut {
     Stopped,
 }
 
-/// An event that a machine emits.
-pub trait Event {
-    /// The machine's tag.
-    const MACHINE: u8;
-    /// The event's tag within the machine.
-    const TAG: u8;
-}
-
 /// Collects the effects of a command.
-#[derive(Debug, Default)]
+#[derive(Debug)]
 pub struct Out {
+    /// The commands of all machines.
+    pub known: &'static dyn Known,
     /// Outcomes, answers and events of the entry so far.
     pub effects: Effects,
     pub(crate) reply: Vec<u8>,
@@ -278,6 +274,8 @@ pub struct View<'a> {
     pub moment: Timestamp,
     /// The space's replicated settings.
     pub settings: &'a Settings,
+    /// The commands of all machines.
+    pub known: &'static dyn Known,
     /// The restores of the space, to check positions given out before them.
     pub lineage: &'a Lineage,
     /// The caller's rights. The name that the query is about has been checked; this is for other names in its answer.
@@ -398,7 +396,7 @@ macro_rules! machine {
         impl $crate::machine::Machine for $name {
             const NAME: &'static str = $word;
             const TAG: u8 = $tag;
-            const EVENTS: &'static [$crate::catalogue::EventSpec] = EVENTS;
+            const EVENTS: &'static [$crate::spec::EventSpec] = EVENTS;
             type Command<'a> = Command<'a>;
             type Query<'a> = Query<'a>;
         }
@@ -497,4 +495,20 @@ pub trait Hooks: Machine {
 
     /// Asserts every invariant. For tests only; not part of a release build.
     fn check(&self) {}
+}
+
+impl Out {
+    /// Without any effects.
+    pub(crate) fn new(known: &'static dyn Known) -> Out {
+        Out {
+            known,
+            effects: Default::default(),
+            reply: Default::default(),
+            serial: Default::default(),
+            reactions: Default::default(),
+            answers: Default::default(),
+            refused: Default::default(),
+            questions: Default::default(),
+        }
+    }
 }

@@ -1,10 +1,10 @@
 //! Reactions: what one state machine or the fold causes in others, within the same entry.
 
-use crate::deferred::Told;
 use crate::halt::Halt;
 use crate::ids::{Millis, Serial};
 use crate::question::Matter;
 use crate::rights::Principal;
+use crate::told::Told;
 use crate::usage::Of;
 
 /// What has become of a command that needed a person's yes.

@@ -5,11 +5,13 @@
 //! Prefixes limit every role, admins included. Answering questions that agents ask people is a separate right.
 //! Only the blake3 hash of a token is stored. [ADR 28](../../../docs/adr/0028-rights.md) describes the whole model on one page.
 
-use crate::catalogue::{Right, Spec};
+use crate::choice;
 use crate::entry::Digest;
 use crate::ids::{Index, Millis};
+use crate::list::distinct;
+use crate::record;
 use crate::refusal::{self, Refusal};
-use crate::{choice, record, sort};
+use crate::spec::{Right, Spec};
 
 /// A prefix that includes no name, because there is no such machine. An empty list includes all.
 const NO_NAMES: &str = "none:";
@@ -145,7 +147,7 @@ impl Principal {
             false => {
                 let pairs =
                     self.prefixes.iter().flat_map(|own| above.prefixes.iter().map(move |other| (own, other)));
-                let shared = sort::distinct(pairs.filter_map(|(own, other)| shared(own, other)).collect());
+                let shared = distinct(pairs.filter_map(|(own, other)| shared(own, other)).collect());
                 if shared.is_empty() { vec![NO_NAMES.into()] } else { shared }
             }
         };

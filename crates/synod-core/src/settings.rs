@@ -65,10 +65,6 @@ macro_rules! settings {
                 Settings { $($name: { #[allow(unused_variables)] let value = $default; $(let value = $before;)? value },)* pauses: Pauses::default() }
             }
 
-            /// Every setting as genesis records it.
-            pub fn at_genesis(&self) -> Vec<crate::machines::space::Setting<'static>> {
-                vec![$(crate::machines::space::Setting { name: stringify!($name), value: self.$name }),*]
-            }
 
             /// Sets the setting of this name; the caller has checked the range.
             pub fn set(&mut self, name: &str, value: u64) {

@@ -16,8 +16,6 @@
 //!
 //! [`tables!`](crate::tables!) declares a struct of tables only, so that no field can escape undo or checkpoints.
 //!
-//! Most methods are not inlined: the machines call them in thousands of places, and a copy in each would take much longer to compile.
-//!
 //! Tables with payloads also report which blob mentions were added and removed, so that the fold can pass this to the machine that counts them.
 //!
 //! ```text
@@ -124,7 +122,6 @@ macro_rules! tables {
 
         impl $name {
             /// Appends the canonical bytes of every table, in the order of their declaration.
-            #[inline(never)]
             pub fn save(&self, state: &mut Vec<u8>, bodies: &mut Vec<u8>) {
                 $($crate::tables::Journalled::save(&self.$field, state, bodies);)*
                 // Groups in use, and the unused ones before them.
@@ -145,7 +142,6 @@ macro_rules! tables {
             }
 
             /// Reads what `save` wrote into these tables, which must be new.
-            #[inline(never)]
             pub fn load(&mut self, state: &mut $crate::codec::Reader<'_>, bodies: &mut $crate::codec::Reader<'_>) -> Result<(), $crate::codec::Malformed> {
                 $($crate::tables::Journalled::load(&mut self.$field, state, bodies)?;)*
                 $(if !state.is_empty() {
@@ -207,3 +203,9 @@ macro_rules! tables {
 
 #[cfg(test)]
 mod tests;
+
+impl<T> From<Item> for crate::record::Reference<T> {
+    fn from(item: Item) -> Self {
+        Self::new(item.index, item.ordinal)
+    }
+}

@@ -1,5 +1,7 @@
 //! Checks that the files generated from the catalogue are up to date: the reference, and the verbs of the SDKs.
 
+#[path = "../examples/sdk/listed.rs"]
+mod listed;
 #[path = "../examples/reference/pages.rs"]
 mod pages;
 #[path = "../examples/sdk/python.rs"]
@@ -23,6 +25,15 @@ fn the_sdks_have_the_verbs_of_the_catalogue() {
     is_up_to_date("crates/synod-client/src/verbs", &rust::files());
     is_up_to_date("sdk/python/src/synod/verbs", &python::files());
     is_up_to_date("sdk/typescript/src/verbs", &typescript::files());
+}
+
+#[test]
+fn the_values_list_what_the_catalogue_has() {
+    let committed = include_str!("../../synod-values/src/listed.rs");
+    assert!(
+        committed == listed::files()[0].1,
+        "listed.rs is out of date: run `cargo xtask docs` and commit it"
+    );
 }
 
 fn is_up_to_date(folder: &str, made: &[(impl AsRef<Path>, String)]) {

@@ -57,7 +57,7 @@ const LAST: &str = "last-event-id";
 
 /// The caller, as its request names it.
 #[derive(Clone, Debug)]
-pub struct Caller {
+pub struct Bearer {
     /// The bearer token; the HTTP API has checked it.
     pub token: String,
     /// The space: `?space=`.
@@ -104,12 +104,12 @@ impl Mcp {
     /// Handles a request whose body has been read.
     ///
     /// For all but its owner, a protocol session does not exist.
-    pub fn answer(&self, caller: Caller, parts: Parts, body: Bytes) -> Boxed<'_, Answer> {
+    pub fn answer(&self, caller: Bearer, parts: Parts, body: Bytes) -> Boxed<'_, Answer> {
         // Boxed, so that the node's crate does not compile the protocol again.
         Box::pin(self.respond(caller, parts, body))
     }
 
-    async fn respond(&self, caller: Caller, mut parts: Parts, body: Bytes) -> Answer {
+    async fn respond(&self, caller: Bearer, mut parts: Parts, body: Bytes) -> Answer {
         let owner: Owner = (blake3::hash(caller.token.as_bytes()), caller.space.clone());
         let session = parts.headers.get(SESSION).map(|id| id.to_str().unwrap_or_default().to_owned());
         if session.as_ref().is_some_and(|id| !self.owns(&owner, id)) {
@@ -245,3 +245,6 @@ fn cached<K: Hash + Eq, V: Clone, E>(
     }
     Ok(value)
 }
+
+#[doc(hidden)]
+pub use Bearer as Caller;

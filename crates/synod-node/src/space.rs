@@ -32,7 +32,7 @@ pub(crate) use write::own;
 
 use crate::node::{AskError, Fault};
 use crate::read::history::To;
-use crate::space::channel::{LoopChannel, Message, Question};
+use crate::space::channel::{Inquiry, LoopChannel, Message};
 use crate::space::clock::{Clock, SharedClock, Step};
 use crate::space::lead::{Lead, WaitingQuery};
 use crate::space::replica::{Folded, Replica};
@@ -76,7 +76,7 @@ const SLOW_START: Duration = Duration::from_millis(500);
 const WORTH_NOTING_MS: u64 = 60_000;
 
 /// The results of a folded entry that is not released yet.
-struct Held {
+struct Unreleased {
     folded: Folded,
     answers: Vec<Ready>,
     /// The checkpoint that is due at this entry.
@@ -84,7 +84,7 @@ struct Held {
 }
 
 /// The parts of a space.
-pub(crate) struct Parts {
+pub(crate) struct Setup {
     pub channel: LoopChannel,
     pub log: Box<dyn Log>,
     pub sequencer: Box<dyn Sequencer>,
@@ -108,12 +108,12 @@ pub(crate) struct Parts {
 /// A space in its loop. See the [module](self).
 pub(crate) struct Space {
     pub shared: Arc<Shared>,
-    parts: Parts,
+    parts: Setup,
     /// What exists only while this replica leads.
     lead: Option<Lead>,
     /// Queries that wait for their index or barrier.
     questions: VecDeque<WaitingQuery>,
-    held: VecDeque<Held>,
+    held: VecDeque<Unreleased>,
     /// Make another checkpoint when the space is next idle: only data below the second newest checkpoint can be removed.
     trailing: bool,
     making: bool,
@@ -133,7 +133,7 @@ pub(crate) struct Space {
 }
 
 impl Space {
-    pub fn new(parts: Parts) -> Space {
+    pub fn new(parts: Setup) -> Space {
         let shared = parts.replica.shared.clone();
         Space {
             lead: None,
@@ -230,7 +230,7 @@ impl Space {
         lead.take(item);
     }
 
-    fn asked(&mut self, question: Question) {
+    fn asked(&mut self, question: Inquiry) {
         if self.lead.is_none() && !question.stale {
             self.shared.questions.leave(question.query.len());
             return drop(question.answer.send(Err(AskError::Fault(elsewhere()))));
@@ -310,7 +310,7 @@ impl Space {
                 // Only a leader sets and clears these warnings.
                 ["disk", "clock"].into_iter().for_each(|about| self.shared.degrade(about, None));
             }
-            let Parts { sequencer, writer, replica, channel, .. } = &mut self.parts;
+            let Setup { sequencer, writer, replica, channel, .. } = &mut self.parts;
             let clock = replica.clock(sequencer.clock().and_then(SharedClock::last));
             let elapsed = self.shared.source.elapsed();
             self.lead = term
@@ -405,7 +405,7 @@ impl Space {
         let (ready, wait): (VecDeque<WaitingQuery>, VecDeque<WaitingQuery>) = all.partition(answerable);
         self.questions = wait;
         for WaitingQuery { question, .. } in ready {
-            let Question { principal, query, reply, machine, answer: to, .. } = question;
+            let Inquiry { principal, query, reply, machine, answer: to, .. } = question;
             self.shared.questions.leave(query.len());
             match crate::read::query::answer(&self.parts.replica.fold, &principal, &query, reply, machine) {
                 Ok((answer, holes)) if !holes.is_empty() => {

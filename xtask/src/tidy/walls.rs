@@ -24,7 +24,10 @@ const IMPURE: &[(&str, &str)] = &[
 ];
 
 fn core(files: &[File]) -> impl Iterator<Item = &File> {
-    files.iter().filter(|file| file.path.starts_with("crates/synod-core/src/") && file.is(".rs"))
+    files.iter().filter(|file| {
+        ["crates/synod-core/src/", "crates/synod-values/src/"].iter().any(|own| file.path.starts_with(own))
+            && file.is(".rs")
+    })
 }
 
 /// No clock, file, socket, thread, environment or randomness in synod-core.
@@ -74,11 +77,12 @@ const MAY: &[(&str, &[&str])] = &[
             "memchr",
             "serde",
             "serde_json",
-            "unicode-normalization",
             "ropey",
+            "synod-values",
             "xxhash-rust",
         ],
     ),
+    ("synod-values", &["blake3", "memchr", "ropey", "serde", "serde_json", "unicode-normalization"]),
     ("synod-log", &["crc32c", "rustix", "thiserror"]),
     ("xtask", &[]),
 ];
@@ -149,6 +153,7 @@ pub fn machines_do_not_know_each_other(files: &[File]) -> Vec<Finding> {
 /// Crates that a crate must not depend on, and why.
 const MAY_NOT: &[(&str, &[&str], &str)] = &[
     ("synod-node", &["synod-client", "synod-mcp"], "the engine knows no protocol; move this to synod-api"),
+    ("synod-client", &["synod-core"], "the SDK compiles no state machine; use synod-values"),
     ("synod-api", &["synod-log"], "a protocol does not know which log is behind its handle"),
 ];
 
@@ -202,7 +207,7 @@ pub fn only_a_replica_folds(files: &[File]) -> Vec<Finding> {
 pub fn the_core_denies_what_it_may_not_use(files: &[File]) -> Vec<Finding> {
     const DENY: &str = "deny(clippy::disallowed_methods, clippy::disallowed_types)";
     core(files)
-        .filter(|file| file.path.ends_with("synod-core/src/lib.rs") && !file.text.contains(DENY))
+        .filter(|file| file.is("/src/lib.rs") && !file.text.contains(DENY))
         .map(|file| finding(file, 0, format!("without `{DENY}` the lints in clippy.toml have no effect")))
         .collect()
 }

@@ -21,7 +21,8 @@ use std::process::{Command, Stdio};
 const PLATFORMS: [&str; 4] = ["darwin-arm64", "darwin-x64", "linux-arm64", "linux-x64"];
 
 /// The crates that users need, each after those that it depends on.
-const CRATES: [&str; 13] = [
+const CRATES: [&str; 14] = [
+    "synod-values",
     "synod-core",
     "synod-log",
     "synod-raft",

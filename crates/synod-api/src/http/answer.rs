@@ -1,7 +1,7 @@
 //! Handles one request.
 
 use super::admin::health;
-use super::caller::Caller;
+use super::caller::Admitted;
 use super::connection::pace::{Pace, Phase};
 use super::connection::tls::TlsServer;
 use super::connection::{cors, guard};
@@ -133,13 +133,13 @@ impl Server {
                 self.first(&caller, &body, pace).await
             }
             Route::Events(space) => {
-                let Caller { handle, principal, options } = self.caller(parts, &space, false).await?;
+                let Admitted { handle, principal, options } = self.caller(parts, &space, false).await?;
                 let last = parts.headers.get("last-event-id").and_then(|last| last.to_str().ok());
                 let stream = events::open(self, &handle, &principal, options, last, pace)?;
                 Ok(to_wire::events(stream))
             }
             Route::Subscribe(space, feed) => {
-                let Caller { handle, principal, options } = self.caller(parts, &space, false).await?;
+                let Admitted { handle, principal, options } = self.caller(parts, &space, false).await?;
                 let last = parts.headers.get("last-event-id").and_then(|last| last.to_str().ok());
                 let stream = subscribe::open(self, handle, principal, feed, &options, last, pace).await?;
                 Ok(to_wire::events(stream))
@@ -218,13 +218,13 @@ impl Server {
         parts: &'r Parts,
         space: &str,
         may_begin: bool,
-    ) -> Result<Caller<'r>, No> {
+    ) -> Result<Admitted<'r>, No> {
         let token = guard::token(&parts.headers)?;
         let options = RequestOptions::read(&parts.headers, parts.uri.query())?;
         let handle = self.space(space, &token, may_begin).await?;
         self.begun(&handle).await?;
-        let caller = Caller::new(handle, &token, options)?;
-        Ok(Caller { handle: caller.handle.with_login(parts.extensions.get()), ..caller })
+        let caller = Admitted::new(handle, &token, options)?;
+        Ok(Admitted { handle: caller.handle.with_login(parts.extensions.get()), ..caller })
     }
 
     /// The space of this name. The owner's first command creates a missing one.
@@ -264,7 +264,7 @@ impl Server {
     /// Carries out a command, or answers a query.
     pub(crate) async fn verb(
         &self,
-        caller: &Caller<'_>,
+        caller: &Admitted<'_>,
         spec: &'static Spec,
         body: &[u8],
     ) -> Result<Reply, No> {
@@ -281,11 +281,11 @@ impl Server {
     /// Carries out a command whose fields are this JSON.
     pub(crate) async fn command(
         &self,
-        caller: &Caller<'_>,
+        caller: &Admitted<'_>,
         spec: &'static Spec,
         body: &[u8],
     ) -> Result<Settled, No> {
-        let Caller { handle, principal, options } = caller;
+        let Admitted { handle, principal, options } = caller;
         let fields = &*from_wire::readable(body)?;
         let pending = handle.submit(caller.command(options.key, options.sequence, spec, fields).await?);
         let mut settled = if spec.waits() { self.wait(handle, pending).await? } else { pending.await }?;
@@ -307,11 +307,11 @@ impl Server {
     /// Answers a query whose fields are this JSON, or in the URL.
     pub(crate) async fn query(
         &self,
-        caller: &Caller<'_>,
+        caller: &Admitted<'_>,
         spec: &'static Spec,
         body: &[u8],
     ) -> Result<Answer, No> {
-        let Caller { handle, principal, options } = caller;
+        let Admitted { handle, principal, options } = caller;
         let query = if body.is_empty() {
             encode_query(spec, &json::words(spec, &options.words)?)?
         } else if options.words.is_empty() {

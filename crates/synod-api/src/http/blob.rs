@@ -23,7 +23,7 @@ mod take;
 
 use self::give::Page;
 use super::Server;
-use super::caller::Caller;
+use super::caller::Admitted;
 use super::connection::pace::Pace;
 use super::wire::body::Body;
 use super::wire::problem::No;
@@ -77,10 +77,10 @@ impl Server {
     }
 
     /// The caller of a read. A member answers from its own state, which has everything that was acknowledged.
-    async fn reader<'r>(&self, parts: &'r Parts, space: &str) -> Result<Caller<'r>, No> {
+    async fn reader<'r>(&self, parts: &'r Parts, space: &str) -> Result<Admitted<'r>, No> {
         let caller = self.caller(parts, space, false).await?;
         let is_member = self.node.cluster().is_some();
-        Ok(if is_member { Caller { handle: caller.handle.stale(), ..caller } } else { caller })
+        Ok(if is_member { Admitted { handle: caller.handle.stale(), ..caller } } else { caller })
     }
 
     /// Continues an upload, or returns its offset.
@@ -114,7 +114,7 @@ fn spec(verb: &str) -> &'static Spec {
 }
 
 /// Submits a blob command for the caller.
-async fn submit(caller: &Caller<'_>, verb: &str, fields: &str) -> Result<Pending, No> {
+async fn submit(caller: &Admitted<'_>, verb: &str, fields: &str) -> Result<Pending, No> {
     Ok(caller.handle.submit(caller.command(None, None, spec(verb), fields).await?))
 }
 
@@ -125,13 +125,13 @@ async fn settled(pending: Pending) -> Result<Value, No> {
     Ok(serde_json::from_str(&json).unwrap_or_default())
 }
 
-async fn call(caller: &Caller<'_>, verb: &str, fields: &str) -> Result<Value, No> {
+async fn call(caller: &Admitted<'_>, verb: &str, fields: &str) -> Result<Value, No> {
     settled(submit(caller, verb, fields).await?).await
 }
 
 /// Runs a blob query for the caller.
-async fn ask(caller: &Caller<'_>, verb: &str, fields: &str) -> Result<Value, No> {
-    let Caller { handle, principal, options, .. } = caller;
+async fn ask(caller: &Admitted<'_>, verb: &str, fields: &str) -> Result<Value, No> {
+    let Admitted { handle, principal, options, .. } = caller;
     let answer = page::asked(handle, principal, spec(verb), fields, options.min_index).await?;
     Ok(serde_json::from_str(&answer.json).unwrap_or_default())
 }

@@ -10,18 +10,18 @@ use synod_core::ids::Fence;
 use synod_node::node::{Handle, Submission};
 
 /// The caller with its space and options.
-pub struct Caller<'r> {
+pub struct Admitted<'r> {
     pub handle: Handle,
     pub principal: Arc<str>,
     pub options: RequestOptions<'r>,
 }
 
-impl<'r> Caller<'r> {
+impl<'r> Admitted<'r> {
     /// Fails if the space does not know the token.
     pub fn new(handle: Handle, token: &[u8; 32], options: RequestOptions<'r>) -> Result<Self, No> {
         let handle = if options.stale { handle.stale() } else { handle };
         let principal = handle.principal(token).ok_or_else(guard::unauthenticated)?;
-        Ok(Caller { handle: handle.with_token(*token), principal, options })
+        Ok(Admitted { handle: handle.with_token(*token), principal, options })
     }
 
     /// The agent that it acts as.

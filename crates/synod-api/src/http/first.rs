@@ -14,7 +14,7 @@
 //!
 //! A reply counts even if it is empty because of a timeout, so give all commands the same `wait_ms`.
 
-use super::caller::Caller;
+use super::caller::Admitted;
 use super::connection::pace::Pace;
 use super::wire::body::Body;
 use super::wire::problem::{No, Problem, invalid};
@@ -46,11 +46,11 @@ impl Server {
     /// Submits all commands and answers with the first result.
     pub(crate) async fn first(
         &self,
-        caller: &Caller<'_>,
+        caller: &Admitted<'_>,
         body: &[u8],
         pace: &Arc<Pace>,
     ) -> Result<Response<Body>, No> {
-        let Caller { handle, options, .. } = caller;
+        let Admitted { handle, options, .. } = caller;
         let text = from_wire::readable(body)?;
         let commands = read(&text)?;
         let key = match (options.key, options.sequence) {

@@ -14,7 +14,7 @@ use hyper::body::Incoming;
 use hyper::http::request::Parts;
 use hyper::{Method, Response};
 use std::sync::Arc;
-use synod_mcp::http::Caller;
+use synod_mcp::http::Bearer;
 use synod_mcp::tools::Group;
 use synod_node::node::Handle;
 use synod_node::support::task::Work;
@@ -57,9 +57,9 @@ impl Server {
 }
 
 /// The options of the caller from headers and URL.
-fn caller(parts: &Parts, home: impl FnOnce() -> String) -> Result<Caller, No> {
+fn caller(parts: &Parts, home: impl FnOnce() -> String) -> Result<Bearer, No> {
     let options = RequestOptions::read(&parts.headers, parts.uri.query())?;
-    let mut caller = Caller {
+    let mut caller = Bearer {
         token: guard::bearer(&parts.headers)?.to_owned(),
         space: String::new(),
         agent: options.agent.map(|agent| agent.into_owned()),

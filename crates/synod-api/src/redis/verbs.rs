@@ -4,7 +4,7 @@
 //! The reply is the JSON of the HTTP API. An error begins with its code in capitals.
 
 use super::session::{Closed, Command, Session, hung_up, lower};
-use crate::http::caller::Caller;
+use crate::http::caller::Admitted;
 use crate::http::connection::guard;
 use crate::http::routes;
 use crate::http::wire::from_wire::RequestOptions;
@@ -130,7 +130,7 @@ impl Session<'_> {
         let (principal, server) = (self.principal().map_err(|_| guard::unauthenticated()), self.server);
         let options = RequestOptions::of(headers.iter().map(|(name, value)| (name.as_str(), *value)), None);
         let mut caller = match (options, principal) {
-            (Ok(options), Ok(principal)) => Caller { handle: self.handle.clone(), principal, options },
+            (Ok(options), Ok(principal)) => Admitted { handle: self.handle.clone(), principal, options },
             (Err(no), _) | (_, Err(no)) => return Ok(Err(no)),
         };
         if caller.options.agent.is_none() {

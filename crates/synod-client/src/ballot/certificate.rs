@@ -6,7 +6,7 @@ use crate::verbs::{ballot, space};
 use crate::wire::Boxed;
 use ring::signature::{ED25519, UnparsedPublicKey};
 use serde_json::{Value, json};
-use synod_core::vote::certificate::{Verified, check, compose};
+use synod_values::vote::certificate::{Verified, check, compose};
 
 /// The content of a certificate that was checked.
 pub type Certified = Verified;

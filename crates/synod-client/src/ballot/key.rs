@@ -11,7 +11,7 @@ use serde_json::{Value, json};
 use std::io::Write;
 use std::os::unix::fs::{OpenOptionsExt, PermissionsExt};
 use std::path::{Path, PathBuf};
-use synod_core::vote::{did_key, hex, unhex};
+use synod_values::vote::{did_key, hex, unhex};
 
 /// A key pair that signs votes.
 pub struct Key {

@@ -16,9 +16,9 @@ use super::{Error, Rule, State, refusal, refused, rule_named};
 use serde_json::{Map, Value, json};
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::{SystemTime, UNIX_EPOCH};
-use synod_core::canonical::canonical;
-use synod_core::ids::Millis;
-use synod_core::merge::{ACTOR_MAX, Change, KEY_MAX, Stamp};
+use synod_values::canonical::canonical;
+use synod_values::ids::Millis;
+use synod_values::merge::{ACTOR_MAX, Change, KEY_MAX, Stamp};
 
 /// The number of an edit of this copy, and the hash over all its edits up to there.
 pub(super) type Tip = (u64, u64);

@@ -220,7 +220,7 @@ fn setup(named: &Path, error: &io::Error) -> Error {
 mod tests {
     use super::*;
     use serde_json::json;
-    use synod_core::merge::Rule;
+    use synod_values::merge::Rule;
 
     fn file(folder: &Path) -> DocFile {
         let mut copy = DocCopy::new("d", "heron@laptop").unwrap();

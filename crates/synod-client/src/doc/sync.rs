@@ -21,7 +21,7 @@ use crate::wire::Boxed;
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
-use synod_core::merge::{NODE, Seen};
+use synod_values::merge::{NODE, Seen};
 
 /// Entries or spans in one command. Larger changes are split into several commands, all or nothing.
 const PART: usize = 2_000;
@@ -50,7 +50,7 @@ async fn sync(space: &Space, copy: &mut DocCopy) -> Result<Synced, Error> {
     // Edits made at the node exist nowhere else, so a node that lacks them has lost them.
     let is_older = was.map_or(0, |tip| tip.0) < copy.was.map_or(0, |tip| tip.0) || lacks.of(NODE).is_some();
     let came = json!({"entries": answer["entries"], "seen": answer["seen"]});
-    let missing = State::parse(&synod_core::json::write(&came)).map_err(|_| invalid("entries"))?;
+    let missing = State::parse(&synod_values::json::write(&came)).map_err(|_| invalid("entries"))?;
     let part = part(copy, &missing, &lacks);
     copy.state.join(&missing).map_err(refused)?;
     copy.id = Some(id);
@@ -192,7 +192,7 @@ fn part(copy: &DocCopy, missing: &State, lacks: &Seen) -> State {
     let gone = copy.state.about(&there);
     for (actor, from, to) in there.iter() {
         for n in from..=to {
-            let dot = synod_core::merge::Dot { actor: actor.into(), n };
+            let dot = synod_values::merge::Dot { actor: actor.into(), n };
             if gone.entry(&dot).is_none() {
                 part.see(actor, n, n);
             }

@@ -8,7 +8,7 @@
 //! ```
 
 use super::{Checkout, REBASED, SUBMITTED};
-use synod_core::machines::lock::overlap;
+use synod_values::pattern::overlap;
 
 /// How many commits are compared with those that have landed, or searched for changed files.
 const COMMITS_MAX: usize = 1_000;

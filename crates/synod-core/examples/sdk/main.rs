@@ -8,6 +8,7 @@
 //!
 //! The first argument is the root of the repository.
 
+mod listed;
 mod python;
 mod rust;
 mod specs;
@@ -19,6 +20,7 @@ fn main() -> std::io::Result<()> {
     let root = std::env::args().nth(1).expect("the root of the repository");
     for (folder, files) in [
         ("crates/synod-client/src/verbs", rust::files()),
+        ("crates/synod-values/src", listed::files()),
         ("sdk/python/src/synod/verbs", python::files()),
         ("sdk/typescript/src/verbs", typescript::files()),
     ] {

@@ -1,11 +1,11 @@
 //! Answers queries: checks the caller's rights, and limits what an answer shows to them.
 
 use super::Fold;
-use crate::catalogue::{Right, Spec};
 use crate::machine::{Scan, View};
-use crate::machines::{Command, Machines, Query};
 use crate::refusal::{self, Code, Refusal};
+use crate::registry::{Command, Machines, Query};
 use crate::rights::Principal;
+use crate::spec::{Right, Spec};
 use std::fmt;
 
 impl Fold {
@@ -41,6 +41,7 @@ impl Fold {
         };
         allow(principal, rights, query.spec(), name, &query)?;
         let view = View {
+            known: &super::stored::Catalogue,
             moment: self.moment(),
             settings: self.settings(),
             lineage: &self.lineage,

@@ -11,16 +11,15 @@
 
 use super::ask::allow;
 use super::{Fold, Memo};
-use crate::catalogue::Right;
 use crate::entry::{Envelope, Guard};
 use crate::ids::Serial;
 use crate::machine::{Caller, Machine};
 use crate::machines::space::Commands;
-use crate::machines::{
-    Command, Machines, Rank, agent, ballot, election, ledger, lock, mail, queue, schedule,
-};
+use crate::machines::{Rank, agent, ballot, election, ledger, lock, mail, queue, schedule};
 use crate::refusal::{self, Refusal};
+use crate::registry::{Command, Machines};
 use crate::rights::{Principal, Role};
+use crate::spec::Right;
 
 impl Fold {
     /// Whether rights are checked for everything that a command shows or changes.

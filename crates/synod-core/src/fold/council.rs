@@ -6,16 +6,17 @@
 //! No node may end the wait of another's client. Instead, the client signs `space.withdraw`, and names its request by that number.
 
 use super::{Fold, Opened};
-use crate::catalogue::Right;
 use crate::codec::Wire;
 use crate::council::{MEMBERS, Member, Signed, check_members};
 use crate::effects::What;
 use crate::entry::{Digest, Envelope};
 use crate::ids::{Index, Millis, Serial};
 use crate::machine::Verdict;
-use crate::machines::{Command, space as verbs};
+use crate::machines::space as verbs;
 use crate::refusal::{self, Refusal};
+use crate::registry::Command;
 use crate::rights::Role;
+use crate::spec::Right;
 use crate::tables::{Cell, Map};
 use crate::{record, tables};
 

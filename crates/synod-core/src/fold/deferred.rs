@@ -17,20 +17,23 @@
 
 use super::{Fold, REACTIONS_DEEP};
 use crate::codec::Reader;
-use crate::deferred::{LENT, Lent, Told};
+use crate::deferred::{LENT, Lent};
 use crate::entry::Envelope;
-use crate::ids::{Index, Millis, Serial};
+use crate::ids::{Index, Serial};
 use crate::json::{NoBodies, Render};
 use crate::machine::Machine;
+use crate::machines::Rank;
 use crate::machines::ballot::Ballots;
 use crate::machines::fleet::Fleet;
 use crate::machines::space::Commands;
-use crate::machines::{Command, Machines, Rank};
 use crate::reaction::{Notice, Reaction};
 use crate::refusal::{self, Refusal};
+use crate::registry::{Command, Machines};
 use crate::rights::Principal;
+use crate::tables;
 use crate::tables::{Map, Ordered};
-use crate::{record, tables};
+pub use crate::told::PayloadAlias;
+use crate::told::Told;
 
 /// How many unused aliases are deleted for each new one: more than one, so that their number falls.
 const DELETED_EACH: usize = 4;
@@ -43,18 +46,6 @@ pub(super) struct Due {
     /// Its number in that machine.
     pub key: Serial,
     pub told: Box<Told>,
-}
-
-record! {
-    /// The payload that an alias stands for.
-    pub struct PayloadAlias {
-        /// The request that carried the payload.
-        index: Index,
-        /// The ordinal of the payload in that request.
-        ordinal: u32,
-        /// When the deferred transaction ran.
-        time: Millis,
-    }
 }
 
 tables! {
@@ -225,6 +216,7 @@ mod tests {
     use crate::entry::{Entry, Header, Request, compose};
     use crate::fold::{Applied, Stop};
     use crate::ids::Epoch;
+    use crate::ids::Millis;
     use crate::machine::{Caller, Context, Out};
     use crate::machines::space;
     use crate::tables::Bodies;
@@ -315,7 +307,7 @@ mod tests {
             let spec = spec(name);
             let mut request = Request::default();
             crate::json::encode(spec, json, &mut request, &mut |_| [0; 16]).expect("a query");
-            let query = crate::machines::Query::get(&mut Reader::new(&request.bytes)).expect("it reads");
+            let query = crate::registry::Query::get(&mut Reader::new(&request.bytes)).expect("it reads");
             let mut answer = Vec::new();
             self.fold.ask("owner", query, &mut answer).expect("it is answered");
             let mut json = String::new();
@@ -333,7 +325,7 @@ mod tests {
         Envelope { principal, agent, ..Envelope::default() }
     }
 
-    fn spec(name: &str) -> &'static crate::catalogue::Spec {
+    fn spec(name: &str) -> &'static crate::spec::Spec {
         let (machine, verb) = name.split_once('.').expect("machine.verb");
         crate::catalogue::find(machine, verb).expect("a spec")
     }
@@ -378,7 +370,10 @@ mod tests {
         let mut world = World::new();
         world.say("kv.put", r#"{"key":"k","value":1}"#);
         let told = told(BOTH).unwrap();
-        assert_eq!(told.names(), [Box::from("queue.push"), "topic.publish".into()]);
+        assert_eq!(
+            told.names(&crate::fold::stored::Catalogue),
+            [Box::from("queue.push"), "topic.publish".into()]
+        );
         world.deferred(&told);
         world.deferred(&told);
         // The task holds its body; the topic refers to the request that submitted it, each time with its own timestamp.

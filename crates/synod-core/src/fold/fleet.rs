@@ -2,9 +2,7 @@
 //!
 //! A refusal leaves no trace in state. The question that comes with one is put to people afterwards, so that it stays.
 
-use super::Decoded;
-use super::{Fold, Memo};
-use crate::catalogue::Spec;
+use super::{Decoded, Fold, Memo};
 use crate::codec::{Late, put_bytes, put_varint};
 use crate::entry::Envelope;
 use crate::ids::{Serial, Timestamp};
@@ -12,9 +10,11 @@ use crate::json::{NoBodies, Render};
 use crate::machine::Context;
 use crate::machines::fleet::{self, At, Paused, target};
 use crate::machines::space::Commands;
-use crate::machines::{Command, Of, Question, Rank, Spent, lock, queue};
+use crate::machines::{Of, Question, Rank, Spent, lock, queue};
 use crate::reaction::Reaction;
 use crate::refusal::{self, Code, Consequence, Refusal};
+use crate::registry::Command;
+use crate::spec::Spec;
 
 impl Fold {
     /// Refuses to limit what does not exist: probably a typing error.

@@ -12,8 +12,9 @@ use super::Fold;
 use super::fleet::of_queue;
 use crate::impact::{self, Guards};
 use crate::machines::fleet::At;
-use crate::machines::{Command, EVERY, Of, Rank, Spent, lock, queue, redis};
+use crate::machines::{EVERY, Of, Rank, Spent, lock, queue, redis};
 use crate::refusal::{self, Consequence, Refusal};
+use crate::registry::Command;
 
 /// When a caller that gets no work should ask again, in milliseconds.
 const AGAIN_MS: u64 = 10_000;

@@ -2,7 +2,8 @@
 
 use crate::codec::{Malformed, Reader, Wire};
 use crate::entry::Envelope;
-use crate::machines::{Command, space as verbs};
+use crate::machines::space as verbs;
+use crate::registry::Command;
 
 /// A request whose envelope has been read. Small, so that all requests of an entry stay in the L1 cache.
 pub(super) struct Opened<'a> {

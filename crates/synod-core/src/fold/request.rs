@@ -1,17 +1,17 @@
 //! Handles one request.
 
-use super::fleet;
 use super::guards::Limits;
-use super::{Decoded, Fold, Memo, Opened};
-use crate::catalogue::Right;
+use super::{Decoded, Fold, Memo, Opened, fleet};
 use crate::codec::{Wire, put_varint};
 use crate::effects::{Outcome, What};
 use crate::entry::Envelope;
 use crate::ids::{Index, Serial, Timestamp};
 use crate::machine::{Caller, Context, Done, Verdict};
-use crate::machines::{Command, agent, schedule, space as verbs};
+use crate::machines::{agent, schedule, space as verbs};
 use crate::refusal::{self, Refusal};
+use crate::registry::Command;
 use crate::settings::Settings;
+use crate::spec::Right;
 use crate::window::{Key, Known};
 
 /// What the request-key window tells about a request.

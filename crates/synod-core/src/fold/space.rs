@@ -5,9 +5,10 @@ use crate::codec::Wire;
 use crate::entry::Digest;
 use crate::ids::{Index, Millis, Serial};
 use crate::machine::Verdict;
-use crate::machines::{Command, Matter, check_name, check_new, space as verbs};
+use crate::machines::{Matter, check_name, check_new, space as verbs};
 use crate::reaction::Reaction;
 use crate::refusal::{self, Refusal};
+use crate::registry::Command;
 use crate::rights::{Principal, Role};
 use crate::settings::{self, Settings};
 use crate::tables::Body;
@@ -435,7 +436,7 @@ impl Fold {
             ticket: Index(ticket.0),
             agent: name(row.agent).into(),
             session: row.session,
-            machine: crate::machines::NAMES
+            machine: crate::registry::NAMES
                 .iter()
                 .find(|(tag, _)| *tag == row.machine)
                 .map_or("", |(_, name)| name)

@@ -9,8 +9,9 @@ use crate::codec::put_bytes;
 use crate::effort::{EFFORT_MAX, Effort};
 use crate::ids::Index;
 use crate::machine::{Done, Verdict};
-use crate::machines::{Command, schedule, space as verbs};
+use crate::machines::{schedule, space as verbs};
 use crate::refusal::{self, Refusal};
+use crate::registry::Command;
 
 /// The effort of a stored command that a request runs, and of each of its bytes.
 const STORED_COMMAND: u64 = 10_000;

@@ -12,15 +12,15 @@ mod state;
 mod work;
 
 use super::Fold;
-use crate::catalogue::Spec;
 use crate::codec::{Reader, Wire, put_bytes};
 use crate::ids::{Millis, Serial};
 use crate::machine::Scan;
-use crate::machines::Query;
 use crate::machines::space::{Explained, Reasons, Replies, Why};
 use crate::refusal::{self, Code, Refusal};
+use crate::registry::Query;
 use crate::rights::Principal;
 use crate::span;
+use crate::spec::Spec;
 use std::cell::RefCell;
 
 /// Explains the thing that a [`Subject`] names; `None` when it does not exist.
@@ -132,7 +132,6 @@ impl Subject<'_> {
     /// Queries a machine and adds the answer to the facts; `None` when the thing does not exist or the caller may not see it.
     ///
     /// Lists are read to their end, so that "holds nothing" is reported only when it is true.
-    #[inline(never)]
     fn ask<T: for<'w> Wire<'w>>(&mut self, query: Query<'_>) -> Option<T> {
         let (spec, record) = (query.spec(), self.record(query, &Scan::whole())?);
         self.keep(spec, &record);
@@ -145,7 +144,6 @@ impl Subject<'_> {
     }
 
     /// The same without adding it to the facts, and with the row limit of an ordinary query: for details that are optional.
-    #[inline(never)]
     fn look<T: for<'w> Wire<'w>>(&self, query: Query<'_>) -> Option<T> {
         let record = self.record(query, &Scan::short())?;
         T::get(&mut Reader::new(&record)).ok()
@@ -179,12 +177,10 @@ impl Subject<'_> {
         }
     }
 
-    #[inline(never)]
     fn say(&mut self, sentence: impl Into<Box<str>>) {
         self.because.push(sentence.into());
     }
 
-    #[inline(never)]
     fn then(&mut self, step: impl Into<Box<str>>) {
         self.next.push(step.into());
     }

@@ -4,12 +4,12 @@ use super::paired;
 use crate::catalogue;
 use crate::codec::{Malformed, Reader, Wire};
 use crate::entry::{JSON, Payload, RAW};
-use crate::fold::PayloadAlias;
 use crate::hex::hex;
 use crate::ids::{Index, Millis, Serial};
 use crate::reasons;
-use crate::record::{Field, Held, Kind};
+use crate::record::{Field, Kind, Stored};
 use crate::tables::Body;
+use crate::told::PayloadAlias;
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use std::cell::{Cell, RefCell};
@@ -158,9 +158,9 @@ impl<'b> Render<'b> {
                 let view = body.view();
                 payload(field.name, view.media, view.bytes, out);
             }
-            (Kind::Held, true) => match Held::get(from)? {
-                Held::Number(n) => number(n, key(field.name, out)),
-                Held::Body(key) => {
+            (Kind::Held, true) => match Stored::get(from)? {
+                Stored::Number(n) => number(n, key(field.name, out)),
+                Stored::Body(key) => {
                     let Some(body) = self.bodies.body(key) else { return Ok(false) };
                     let view = body.view();
                     payload(field.name, view.media, view.bytes, out);

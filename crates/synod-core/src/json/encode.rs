@@ -1,18 +1,19 @@
 //! Converts JSON to the bytes of a command.
 
-use super::object::{Object, Text};
 use crate::canonical::canonical;
-use crate::catalogue::{self, Spec};
+use crate::catalogue;
 use crate::codec::{Wire, put_bytes, put_varint};
 use crate::content;
 use crate::entry::{JSON, RAW, Request};
 use crate::ids::NUMBER_MAX;
 use crate::record::{Field, Kind};
 use crate::refusal::{self, Refusal};
+use crate::spec::Spec;
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use serde_json::value::RawValue;
 use std::fmt::Display;
+use synod_values::json::{Object, Text};
 
 /// The longest payload that any setting can allow, in bytes.
 const PAYLOAD_MAX: usize = 8 << 20;

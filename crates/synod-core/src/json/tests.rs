@@ -4,6 +4,7 @@ use super::*;
 use crate::catalogue;
 use crate::codec::Wire;
 use crate::entry::{Envelope, Header, Request, compose};
+use crate::record::{Field, Kind};
 
 fn round_trip(name: &str, text: &str) -> Result<String, String> {
     let (machine, verb) = name.split_once('.').unwrap();
@@ -24,9 +25,9 @@ fn round_trip(name: &str, text: &str) -> Result<String, String> {
     let mut from = entry.requests().next().unwrap();
     Envelope::get(&mut from).unwrap();
     if spec.is_query() {
-        crate::machines::Query::get(&mut from.clone()).map_err(|e| e.to_string())?;
+        crate::registry::Query::get(&mut from.clone()).map_err(|e| e.to_string())?;
     } else {
-        crate::machines::Command::get(&mut from.clone()).map_err(|e| e.to_string())?;
+        crate::registry::Command::get(&mut from.clone()).map_err(|e| e.to_string())?;
     }
     from.take(2).unwrap();
     let mut out = String::new();
@@ -127,5 +128,27 @@ fn words_become_json() {
     for (word, json) in [("1.10", "1.10"), ("56e9273", "\"56e9273\""), ("{\"b\": 1E2}", "{\"b\": 1E2}")] {
         let given = [("queue".to_owned(), "q".to_owned()), ("body".to_owned(), word.to_owned())];
         assert_eq!(words(spec, &given).unwrap(), format!(r#"{{"body":{json},"queue":"q"}}"#));
+    }
+}
+
+// `read` recognises payloads by their names alone.
+#[test]
+fn no_record_and_no_list_is_named_like_a_payload() {
+    fn check(fields: &[Field], of: &str) {
+        let has = |name: &str| fields.iter().any(|field| field.name == name);
+        for field in fields {
+            let nested =
+                matches!(field.kind, Kind::Record(_) | Kind::List(_) | Kind::Commands | Kind::Replies);
+            assert!(!nested || !is_payload(field.name, has), "{of}: {}", field.name);
+            match field.kind {
+                Kind::Record(inner) | Kind::Past(inner) => check(inner, of),
+                Kind::List(Kind::Record(inner)) => check(inner, of),
+                _ => {}
+            }
+        }
+    }
+    for spec in catalogue::commands().chain(catalogue::queries()) {
+        check(spec.fields, &spec.name());
+        check(spec.reply, &spec.name());
     }
 }

@@ -2,11 +2,11 @@
 
 use super::decode::{key, number, text};
 use super::encode::{named, parse, wrong};
-use super::value::typed;
-use crate::catalogue::Spec;
+use super::typed;
 use crate::record::{Field, Kind};
 use crate::refusal::{self, Refusal};
-use crate::sort;
+use crate::spec::Spec;
+
 use serde_json::value::RawValue;
 use std::borrow::Cow;
 
@@ -22,7 +22,7 @@ fn spelled(name: &str) -> Cow<'_, str> {
 }
 
 fn object(spec: &Spec, mut given: Vec<(Cow<'_, str>, &str)>) -> Result<String, Refusal> {
-    sort::by(&mut given, |(a, _), (b, _)| a.cmp(b));
+    given.sort_by(|(a, _), (b, _)| a.cmp(b));
     let mut json = String::with_capacity(
         given.iter().map(|(name, word)| name.len() + word.len() + 8).sum::<usize>() + 2,
     );

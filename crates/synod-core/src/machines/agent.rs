@@ -26,6 +26,7 @@ pub use endpoint::{Register, Registered};
 
 use crate::endpoint::Push;
 use crate::ids::{Index, Millis, Serial, Timestamp};
+use crate::list::distinct;
 use crate::machine::{Context, Cut, Hooks, Out, Unpark, Verdict};
 use crate::machines::{check_name, check_new, passed};
 use crate::owner::cut_short;
@@ -33,7 +34,6 @@ use crate::pauses::Gap;
 use crate::reaction::Reaction;
 use crate::refusal::{self, Refusal};
 use crate::settings::Settings;
-use crate::sort;
 use crate::tables::{Map, Ordered, Table, Timers};
 use crate::{choice, events, machine, record, tables, verbs};
 
@@ -488,7 +488,7 @@ impl Agents {
     }
 
     fn update_profile(&mut self, agent: Serial, join: &Join<'_>, parent: Option<Serial>) {
-        let capabilities = sort::distinct(join.capabilities.clone());
+        let capabilities = distinct(join.capabilities.clone());
         let Some(row) = self.tables.agents.edit(agent) else { return };
         if !capabilities.is_empty() {
             row.capabilities = capabilities;

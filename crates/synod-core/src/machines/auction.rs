@@ -46,12 +46,12 @@ mod work;
 pub use vocabulary::*;
 
 use crate::ids::{Fence, Index, Millis, Serial, Timestamp};
+use crate::list::distinct;
 use crate::machine::{Context, Hooks, Machine, Out, Room, Unpark, Verdict, View};
 use crate::pauses::Gap;
 use crate::reaction::Reaction;
 use crate::refusal::Refusal;
 use crate::settings::Settings;
-use crate::sort;
 use crate::tables::{Bodies, Body, Cell, Map, Ordered, Table, Timers};
 use crate::{machine, tables};
 use rows::{Answer, AwardRow, BidRow, Market, Status, Term, Terms, Waiter};
@@ -167,7 +167,7 @@ impl Hooks for Auctions {
             Reaction::SpacePaused(paused) => self.tables.still.set((*paused).into()),
             Reaction::Recalled { agent } => {
                 let sessions = self.tables.binding.under(*agent).map(|(_, session, _)| session);
-                let sessions = sort::distinct(sessions.collect());
+                let sessions = distinct(sessions.collect());
                 for session in sessions {
                     self.let_go(*agent, session, moment.time, settings, out);
                 }

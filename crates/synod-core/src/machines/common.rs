@@ -65,7 +65,6 @@ pub(crate) fn capability(
 }
 
 /// Stores a payload under an unused `key` and counts its bytes.
-#[inline(never)]
 pub(crate) fn hold(held: &mut Bodies, bytes: &mut Cell<u64>, key: Serial, body: Body) {
     bytes.set(bytes.get() + body.size());
     held.put(key, body);

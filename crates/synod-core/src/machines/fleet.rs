@@ -40,7 +40,7 @@ record! {
         gently: bool,
     }
     /// A command that waits for a yes.
-    pub(crate) struct Held {
+    pub(crate) struct Withheld {
         commands: Deferred,
         /// The name that it is about.
         about: Box<str>,
@@ -90,7 +90,7 @@ tables! {
         /// (command, prefix): what needs a person's yes.
         protected: Map<(Box<str>, Box<str>), ()>,
         /// Commands that wait for a yes.
-        held: Table<Held>,
+        held: Table<Withheld>,
         /// Their payloads.
         bodies: Bodies,
         /// Commands that people have decided about, by request key.

@@ -35,7 +35,7 @@ use crate::machine::{Context, Hooks, Out, Verdict, View};
 use crate::machines::passed;
 use crate::pauses::Gap;
 use crate::reaction::Reaction;
-use crate::record::Held;
+use crate::record::Stored;
 use crate::refusal::Refusal;
 use crate::settings::Settings;
 use crate::tables::{Bodies, Body, Cell, Map, Ordered, Table, Timers};
@@ -62,7 +62,7 @@ record! {
     /// A key's value at one revision.
     pub(crate) struct Version {
         /// The value. A payload is held under the revision.
-        value: Held,
+        value: Stored,
         /// The payload's length as sent; redaction does not change it.
         bytes: u64,
         /// When it was written.
@@ -148,9 +148,9 @@ impl Hooks for Keys {
             assert!(tables.names.has(id), "a version belongs to an existing key");
             let version = tables.versions.get(revision).expect("a listed version exists");
             let held = tables.bodies.get(revision).is_some();
-            assert_eq!(held, version.value == Held::Body(revision), "a payload is held under its revision");
+            assert_eq!(held, version.value == Stored::Body(revision), "a payload is held under its revision");
         }
-        let payloads = tables.versions.iter().filter(|(_, version)| matches!(version.value, Held::Body(_)));
+        let payloads = tables.versions.iter().filter(|(_, version)| matches!(version.value, Stored::Body(_)));
         assert_eq!(payloads.count(), tables.bodies.len(), "no payload without a version");
         let bytes: u64 = tables.versions.iter().map(|(_, version)| version.bytes).sum();
         assert_eq!(bytes, *tables.bytes.get(), "bytes is the sum of all lengths");

@@ -43,7 +43,6 @@ mod ask;
 mod deadlock;
 mod hold;
 mod index;
-mod names;
 mod rows;
 mod scope;
 mod vocabulary;
@@ -51,6 +50,7 @@ mod waiting;
 mod why;
 
 pub use names::{common, covers, overlap, reaches};
+use synod_values::pattern as names;
 pub use vocabulary::*;
 
 use crate::effort::EFFORT_MAX;
@@ -239,9 +239,9 @@ impl Locks {
         assert_eq!(tables.holds.len(), tables.hold_of.len(), "only existing locks have an owner");
         let of_tasks =
             tables.holds.iter().filter_map(|(lock, hold)| Some((hold.scope.as_ref()?.task?.0, lock)));
-        assert_eq!(crate::sort::distinct(of_tasks.collect()), tables.of_task.iter().collect::<Vec<_>>());
+        assert_eq!(crate::list::distinct(of_tasks.collect()), tables.of_task.iter().collect::<Vec<_>>());
         let bound = tables.holds.iter().filter_map(|(lock, _)| Some((self.bound_to(lock)?, lock)));
-        assert_eq!(crate::sort::distinct(bound.collect()), tables.until_task.iter().collect::<Vec<_>>());
+        assert_eq!(crate::list::distinct(bound.collect()), tables.until_task.iter().collect::<Vec<_>>());
         assert!(tables.timers.len() <= tables.holds.len(), "only existing locks have a timer");
     }
 

@@ -61,7 +61,6 @@ impl<'v> Pager<'v> {
     }
 
     // Not generic over the iterator, so that all lists of the same rows share one piece of machine code: speed does not matter here.
-    #[inline(never)]
     fn fill<R: Copy, T>(
         mut self,
         next: &mut dyn FnMut() -> Option<R>,

@@ -43,7 +43,7 @@ use crate::effort::Effort;
 use crate::ids::{Index, Millis, Serial, Timestamp};
 use crate::machine::{Context, Hooks, Machine, Out, Unpark, Verdict, View};
 use crate::machines::passed;
-use crate::record::Held;
+use crate::record::Stored;
 use crate::refusal::Refusal;
 use crate::rights::Principal;
 use crate::settings::Settings;
@@ -86,7 +86,7 @@ record! {
     #[derive(Copy)]
     pub(crate) struct Item {
         /// A number, or a body.
-        held: Held,
+        held: Stored,
         /// The fingerprint of a body.
         print: u64,
     }
@@ -220,7 +220,7 @@ impl Hooks for Keyspace {
             assert_eq!(row.kind == Type::Stream, tables.streams.has(key));
             elements += items.len() - usize::from(row.value.is_some());
             bodies.extend(items.iter().filter_map(|held| {
-                if let Held::Body(body) = held { tables.bodies.get(*body) } else { None }
+                if let Stored::Body(body) = held { tables.bodies.get(*body) } else { None }
             }));
         }
         assert_eq!(
@@ -332,3 +332,5 @@ impl Keyspace {
 pub fn is(tag: u8) -> bool {
     tag == Keyspace::TAG
 }
+
+const _: () = assert!(Keyspace::TAG == crate::spec::REDIS);

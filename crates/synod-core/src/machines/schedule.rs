@@ -37,7 +37,6 @@ mod why;
 
 pub use vocabulary::*;
 
-use crate::deferred::Told;
 use crate::ids::{Millis, Serial, Timestamp};
 use crate::machine::{Context, Hooks, Machine, Out, Verdict, View};
 use crate::machines::Halt;
@@ -47,6 +46,7 @@ use crate::reaction::Reaction;
 use crate::refusal::{Code, Refusal};
 use crate::settings::Settings;
 use crate::tables::{Bodies, Body, Cell, Map, Table, Timers};
+use crate::told::Told;
 use crate::{machine, tables};
 use rows::{Plan, Run, Timing};
 

@@ -26,13 +26,6 @@ pub use me::*;
 pub use pending::*;
 pub use why::*;
 
-impl<'a> Commands<'a> {
-    /// Parses the commands.
-    pub(crate) fn parts(&self) -> Result<Vec<super::Command<'a>>, Malformed> {
-        self.each()?.iter_mut().map(super::Command::get).collect()
-    }
-}
-
 /// The replies of a transaction in the order of its commands: machine tag, verb tag, length and record of each.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Replies<'a>(pub &'a [u8]);
@@ -68,13 +61,6 @@ record! {
         fold_version: u16,
         /// The initial value of every setting, so that new defaults do not change existing spaces.
         settings: Vec<Setting<'a>> [0..=1000],
-    }
-    /// A setting's value at genesis.
-    pub struct Setting<'a> {
-        /// The setting's name.
-        name: &'a str,
-        /// Its value.
-        value: u64,
     }
     /// A node starts.
     pub struct OpenEpoch<'a> {
@@ -514,5 +500,24 @@ events! {
             /// The members.
             names: Vec<Box<str>>,
         },
+    }
+}
+
+record! {
+    /// A setting's value at genesis.
+    pub struct Setting<'a> {
+        /// The setting's name.
+        name: &'a str,
+        /// Its value.
+        value: u64,
+    }
+}
+
+impl crate::settings::Settings {
+    /// Every setting as genesis records it.
+    pub fn at_genesis(&self) -> Vec<Setting<'static>> {
+        let value =
+            |it: &crate::settings::Setting| Some(Setting { name: it.name, value: self.get(it.name)? });
+        crate::settings::ALL.iter().filter_map(value).collect()
     }
 }

@@ -103,7 +103,6 @@ impl Bodies {
     }
 
     /// Moves a body in.
-    #[inline(never)]
     pub fn put(&mut self, key: Serial, body: Body) {
         self.moves.record(self.rows.undo.len() + 1, body.view().blobs, true);
         self.bytes += body.0.len() as u64;
@@ -156,7 +155,6 @@ impl Journalled for Bodies {
     fn mark(&self) -> usize {
         self.rows.undo.len()
     }
-    #[inline(never)]
     fn undo_to(&mut self, mark: usize) {
         while let Some(&key) = self.rows.undo.last().filter(|_| self.rows.undo.len() > mark) {
             let one = self.rows.undo.len() - 1;
@@ -189,7 +187,6 @@ impl Journalled for Bodies {
         }
         found.len() as u64
     }
-    #[inline(never)]
     fn save(&self, state: &mut Vec<u8>, bodies: &mut Vec<u8>) {
         put_varint(state, self.len() as u64);
         for (key, body) in self.iter() {
@@ -216,7 +213,6 @@ impl Journalled for Bodies {
     fn weight(&self) -> u64 {
         self.rows.rows_weight() + self.bytes
     }
-    #[inline(never)]
     fn load(&mut self, state: &mut Reader<'_>, bodies: &mut Reader<'_>) -> Result<(), Malformed> {
         for _ in 0..state.count()? {
             let key = Serial::get(state)?;

@@ -29,7 +29,6 @@ impl<T: Clone + for<'a> Wire<'a>> Journalled for Cell<T> {
     fn mark(&self) -> usize {
         self.undo.len()
     }
-    #[inline(never)]
     fn undo_to(&mut self, mark: usize) {
         if self.undo.len() > mark {
             self.undo.truncate(mark + 1);
@@ -42,14 +41,12 @@ impl<T: Clone + for<'a> Wire<'a>> Journalled for Cell<T> {
     fn commit(&mut self) {
         self.undo.clear();
     }
-    #[inline(never)]
     fn save(&self, state: &mut Vec<u8>, _: &mut Vec<u8>) {
         self.value.put(state);
     }
     fn weight(&self) -> u64 {
         size_of::<T>() as u64
     }
-    #[inline(never)]
     fn load(&mut self, state: &mut Reader<'_>, _: &mut Reader<'_>) -> Result<(), Malformed> {
         self.value = T::get(state)?;
         Ok(())

@@ -62,7 +62,6 @@ impl Directory {
     }
 
     /// The slot of `key`; a new key gets the slot `vacant`.
-    #[inline(never)]
     pub(super) fn get_or_set(&mut self, key: Serial, vacant: u32) -> u32 {
         self.get(key).unwrap_or_else(|| {
             self.set(key, vacant);

@@ -12,7 +12,6 @@ pub(super) struct Rows<'t, I, V>(pub I, pub &'t Slab<V>);
 
 impl<'t, K, V, I: Iterator<Item = (K, &'t u32)>> Iterator for Rows<'t, I, V> {
     type Item = (K, &'t V);
-    #[inline(never)]
     fn next(&mut self) -> Option<Self::Item> {
         let (key, slot) = next(&mut self.0)?;
         Some((key, self.1.get(*slot)?))
@@ -20,7 +19,6 @@ impl<'t, K, V, I: Iterator<Item = (K, &'t u32)>> Iterator for Rows<'t, I, V> {
 }
 
 impl<'t, K, V, I: DoubleEndedIterator<Item = (K, &'t u32)>> DoubleEndedIterator for Rows<'t, I, V> {
-    #[inline(never)]
     fn next_back(&mut self) -> Option<Self::Item> {
         let (key, slot) = self.0.next_back()?;
         Some((key, self.1.get(*slot)?))
@@ -46,7 +44,6 @@ impl<'t, K: Key<Packed: 't>, I: DoubleEndedIterator<Item = &'t K::Packed>> Doubl
 }
 
 /// One step through a tree, compiled once for all tables with this type of tree.
-#[inline(never)]
 fn next<I: Iterator>(tree: &mut I) -> Option<I::Item> {
     tree.next()
 }

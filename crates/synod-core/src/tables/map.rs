@@ -39,7 +39,6 @@ impl<K: Ord + Clone, V: Clone> Map<K, V> {
     }
 
     /// The row of `key`.
-    #[inline(never)]
     pub fn get<Q: Ord + ?Sized>(&self, key: &Q) -> Option<&V>
     where
         K: Borrow<Q>,
@@ -48,7 +47,6 @@ impl<K: Ord + Clone, V: Clone> Map<K, V> {
     }
 
     /// The row of `key`, to be changed in place; its previous value is kept for undo.
-    #[inline(never)]
     pub fn edit<Q: Ord + ?Sized>(&mut self, key: &Q) -> Option<&mut V>
     where
         K: Borrow<Q>,
@@ -61,7 +59,6 @@ impl<K: Ord + Clone, V: Clone> Map<K, V> {
     }
 
     /// Writes the row of `key`, whether it exists or not.
-    #[inline(never)]
     pub fn put(&mut self, key: K, row: V) {
         let old = self.set(key.clone(), row);
         self.previous.push(old);
@@ -69,7 +66,6 @@ impl<K: Ord + Clone, V: Clone> Map<K, V> {
     }
 
     /// Removes the row of `key`, and returns whether it existed.
-    #[inline(never)]
     pub fn del<Q: Ord + ?Sized>(&mut self, key: &Q) -> bool
     where
         K: Borrow<Q>,
@@ -103,7 +99,6 @@ impl<K: Ord + Clone, V: Clone> Map<K, V> {
 }
 
 /// The slot of `key`; a new key gets the slot `vacant`. Compiled once for each type of key.
-#[inline(never)]
 fn get_or_set<K: Ord>(slots: &mut BTreeMap<K, u32>, key: K, vacant: u32) -> u32 {
     *slots.entry(key).or_insert(vacant)
 }
@@ -113,7 +108,6 @@ impl<K: Ord + Clone + for<'a> Wire<'a>, V: Clone + for<'a> Wire<'a>> Journalled 
     fn mark(&self) -> usize {
         self.undo.len()
     }
-    #[inline(never)]
     fn undo_to(&mut self, mark: usize) {
         while self.undo.len() > mark {
             let Some(key) = self.undo.pop() else { return };
@@ -134,7 +128,6 @@ impl<K: Ord + Clone + for<'a> Wire<'a>, V: Clone + for<'a> Wire<'a>> Journalled 
             self.previous.clear();
         }
     }
-    #[inline(never)]
     fn save(&self, state: &mut Vec<u8>, _: &mut Vec<u8>) {
         const { assert!(!K::NEEDS_MASK && !V::NEEDS_MASK) };
         (self.len() as u64).put(state);
@@ -146,7 +139,6 @@ impl<K: Ord + Clone + for<'a> Wire<'a>, V: Clone + for<'a> Wire<'a>> Journalled 
     fn weight(&self) -> u64 {
         (self.slots.len() * (size_of::<(K, u32)>() * 4 / 3 + size_of::<Option<V>>())) as u64
     }
-    #[inline(never)]
     fn load(&mut self, state: &mut Reader<'_>, _: &mut Reader<'_>) -> Result<(), Malformed> {
         // Not collected: that would compile a sort for each type of map, and the rows are already in order.
         for _ in 0..state.count()? {

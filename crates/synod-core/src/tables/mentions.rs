@@ -66,7 +66,6 @@ impl Journalled for Mentions {
     fn mark(&self) -> usize {
         self.undo.len()
     }
-    #[inline(never)]
     fn undo_to(&mut self, mark: usize) {
         while self.undo.len() > mark {
             let Some((key, old)) = self.undo.pop() else { break };
@@ -89,7 +88,6 @@ impl Journalled for Mentions {
     fn mentioned(&self, mentioned: &mut Vec<Digest>) {
         self.rows.values().for_each(|blobs| mentioned.extend_from_slice(blobs));
     }
-    #[inline(never)]
     fn save(&self, state: &mut Vec<u8>, _: &mut Vec<u8>) {
         put_varint(state, self.rows.len() as u64);
         for ((list, number), blobs) in &self.rows {
@@ -101,7 +99,6 @@ impl Journalled for Mentions {
     fn weight(&self) -> u64 {
         (self.rows.len() * (size_of::<(Key, Box<[Digest]>)>() + size_of::<Digest>())) as u64
     }
-    #[inline(never)]
     fn load(&mut self, state: &mut Reader<'_>, _: &mut Reader<'_>) -> Result<(), Malformed> {
         for _ in 0..state.count()? {
             let key = (Serial::get(state)?, state.varint()?);

@@ -32,13 +32,11 @@ impl<K: Key> Ordered<K> {
     }
 
     /// Whether the set contains `key`.
-    #[inline(never)]
     pub fn has(&self, key: K) -> bool {
         self.keys.contains(&key.pack())
     }
 
     /// Adds `key`, and returns whether it was new.
-    #[inline(never)]
     pub fn put(&mut self, key: K) -> bool {
         let key = key.pack();
         let new = self.keys.insert(key);
@@ -49,7 +47,6 @@ impl<K: Key> Ordered<K> {
     }
 
     /// Removes `key`, and returns whether it was in the set.
-    #[inline(never)]
     pub fn del(&mut self, key: K) -> bool {
         let key = key.pack();
         let there = self.keys.remove(&key);
@@ -67,7 +64,6 @@ impl<K: Key> Ordered<K> {
     }
 
     /// The first key at or after `from`, if it is not after `to`. Faster than a range: one search instead of two.
-    #[inline(never)]
     pub fn first(&self, from: K, to: K) -> Option<K> {
         let to = to.pack();
         self.keys.range(from.pack()..).next().copied().filter(|key| *key <= to).map(K::unpack)
@@ -84,7 +80,6 @@ impl<K: Key + for<'a> Wire<'a>> Journalled for Ordered<K> {
     fn mark(&self) -> usize {
         self.undo.len()
     }
-    #[inline(never)]
     fn undo_to(&mut self, mark: usize) {
         while self.undo.len() > mark {
             let Some((key, was)) = self.undo.pop() else { return };
@@ -99,7 +94,6 @@ impl<K: Key + for<'a> Wire<'a>> Journalled for Ordered<K> {
     fn commit(&mut self) {
         self.undo.clear();
     }
-    #[inline(never)]
     fn save(&self, state: &mut Vec<u8>, _: &mut Vec<u8>) {
         (self.len() as u64).put(state);
         for key in self.iter() {
@@ -109,7 +103,6 @@ impl<K: Key + for<'a> Wire<'a>> Journalled for Ordered<K> {
     fn weight(&self) -> u64 {
         (self.keys.len() * size_of::<K::Packed>() * 4 / 3) as u64
     }
-    #[inline(never)]
     fn load(&mut self, state: &mut Reader<'_>, _: &mut Reader<'_>) -> Result<(), Malformed> {
         // Not collected: that would compile a sort for each type of key, and the keys are already in order.
         for _ in 0..state.count()? {

@@ -41,19 +41,16 @@ impl<V> Table<V> {
     }
 
     /// The row of `key`.
-    #[inline(never)]
     pub fn get(&self, key: Serial) -> Option<&V> {
         self.rows.get(self.directory.get(key)?)
     }
 
     /// Whether `key` has a row.
-    #[inline(never)]
     pub fn has(&self, key: Serial) -> bool {
         self.directory.get(key).is_some()
     }
 
     /// Writes the row of `key`, whether it exists or not.
-    #[inline(never)]
     pub fn put(&mut self, key: Serial, row: V) {
         let old = self.set(key, row);
         self.previous.push(old);
@@ -61,7 +58,6 @@ impl<V> Table<V> {
     }
 
     /// Removes the row of `key`, and returns whether it existed.
-    #[inline(never)]
     pub fn del(&mut self, key: Serial) -> bool {
         let Some(old) = self.unset(key) else { return false };
         self.previous.push(Some(old));
@@ -92,7 +88,6 @@ impl<V> Table<V> {
 
 impl<V: Clone> Table<V> {
     /// The row of `key`, to be changed in place; its previous value is kept for undo.
-    #[inline(never)]
     pub fn edit(&mut self, key: Serial) -> Option<&mut V> {
         let row = self.rows.get_mut(self.directory.get(key)?)?;
         self.previous.push(Some(row.clone()));
@@ -133,7 +128,6 @@ impl<V: for<'a> Wire<'a>> Journalled for Table<V> {
     fn mark(&self) -> usize {
         self.undo.len()
     }
-    #[inline(never)]
     fn undo_to(&mut self, mark: usize) {
         self.undo_rows(mark);
     }
@@ -141,7 +135,6 @@ impl<V: for<'a> Wire<'a>> Journalled for Table<V> {
     fn commit(&mut self) {
         self.commit_rows();
     }
-    #[inline(never)]
     fn save(&self, state: &mut Vec<u8>, _: &mut Vec<u8>) {
         (self.len() as u64).put(state);
         for (key, row) in self.iter() {
@@ -152,7 +145,6 @@ impl<V: for<'a> Wire<'a>> Journalled for Table<V> {
     fn weight(&self) -> u64 {
         self.rows_weight()
     }
-    #[inline(never)]
     fn load(&mut self, state: &mut Reader<'_>, _: &mut Reader<'_>) -> Result<(), Malformed> {
         for _ in 0..state.count()? {
             let key = Serial::get(state)?;

@@ -416,7 +416,6 @@ impl Journalled for Sequences {
     fn mark(&self) -> usize {
         self.undo.len()
     }
-    #[inline(never)]
     fn undo_to(&mut self, mark: usize) {
         while self.undo.len() > mark {
             let Some(step) = self.undo.pop() else { return };
@@ -459,7 +458,6 @@ impl Journalled for Sequences {
     fn mentioned(&self, mentioned: &mut Vec<Digest>) {
         self.mentions.mentioned(mentioned);
     }
-    #[inline(never)]
     fn save(&self, state: &mut Vec<u8>, bodies: &mut Vec<u8>) {
         put_varint(state, self.lists.len() as u64);
         for (key, list) in &self.lists {
@@ -477,7 +475,6 @@ impl Journalled for Sequences {
     fn weight(&self) -> u64 {
         (self.lists.len() * (size_of::<List>() + size_of::<Chunk>())) as u64 + self.mentions.weight()
     }
-    #[inline(never)]
     fn load(&mut self, state: &mut Reader<'_>, bodies: &mut Reader<'_>) -> Result<(), Malformed> {
         for _ in 0..state.count()? {
             let key = Serial::get(state)?;

@@ -58,7 +58,6 @@ impl<V> Slab<V> {
     }
 
     /// Writes a row into its own slot or into the [vacant](Slab::vacant) one, and returns the old row.
-    #[inline(never)]
     pub fn put(&mut self, slot: u32, row: V) -> Option<V> {
         self.slots.occupy(slot);
         let (nth, at) = (slot as usize / CHUNK, slot as usize % CHUNK);

@@ -43,13 +43,11 @@ impl Timers {
     }
 
     /// The deadline of `key`.
-    #[inline(never)]
     pub fn get(&self, key: Serial) -> Option<Millis> {
         self.places.get(key).map(|place| self.heap[place as usize].0)
     }
 
     /// Sets or moves the deadline of `key`.
-    #[inline(never)]
     pub fn set(&mut self, key: Serial, at: Millis) {
         let old = self.arm(key, at);
         self.undo.push((key, old));
@@ -65,7 +63,6 @@ impl Timers {
     }
 
     /// Cancels the deadline of `key`, and returns whether it existed.
-    #[inline(never)]
     pub fn del(&mut self, key: Serial) -> bool {
         let Some(old) = self.disarm(key) else { return false };
         self.undo.push((key, Some(old)));
@@ -157,7 +154,6 @@ impl Journalled for Timers {
     fn mark(&self) -> usize {
         self.undo.len()
     }
-    #[inline(never)]
     fn undo_to(&mut self, mark: usize) {
         while self.undo.len() > mark {
             let Some((key, old)) = self.undo.pop() else { return };
@@ -171,7 +167,6 @@ impl Journalled for Timers {
     fn commit(&mut self) {
         self.undo.clear();
     }
-    #[inline(never)]
     fn save(&self, state: &mut Vec<u8>, _: &mut Vec<u8>) {
         put_varint(state, self.heap.len() as u64);
         for (key, place) in self.places.iter(Serial(0)) {
@@ -182,7 +177,6 @@ impl Journalled for Timers {
     fn weight(&self) -> u64 {
         (self.heap.len() * (size_of::<(Millis, Serial)>() + size_of::<u32>())) as u64
     }
-    #[inline(never)]
     fn load(&mut self, state: &mut Reader<'_>, _: &mut Reader<'_>) -> Result<(), Malformed> {
         for _ in 0..state.count()? {
             let key = Serial::get(state)?;

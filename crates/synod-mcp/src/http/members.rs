@@ -7,7 +7,7 @@
 //! After a restart a caller continues with its handle or header, and gets unacknowledged mail again.
 
 use super::calls::Call;
-use super::{Answered, Caller, KEPT_MAX, SESSION, TTL, cached};
+use super::{Answered, Bearer, KEPT_MAX, SESSION, TTL, cached};
 use crate::error::ToolError;
 use crate::locked;
 use crate::member::{Find, Member, Wish};
@@ -79,7 +79,7 @@ impl Registry {
 
     fn member(
         self: &Arc<Self>,
-        caller: &Caller,
+        caller: &Bearer,
         name: Option<&str>,
         instance: String,
         must_join: bool,
@@ -109,7 +109,7 @@ impl Registry {
     }
 
     /// The member with this name or handle.
-    fn named(self: &Arc<Self>, caller: &Caller, name: &str) -> Arc<Member> {
+    fn named(self: &Arc<Self>, caller: &Bearer, name: &str) -> Arc<Member> {
         let key = (caller.token.clone(), caller.space.clone(), name.to_owned());
         if let Some((member, used)) = locked(&self.kept).get_mut(&key) {
             *used = Instant::now();
@@ -119,7 +119,7 @@ impl Registry {
     }
 
     /// Keeps a member whose call succeeded, for its next call.
-    fn keep(&self, caller: &Caller, name: String, member: &Arc<Member>) {
+    fn keep(&self, caller: &Bearer, name: String, member: &Arc<Member>) {
         let mut kept = locked(&self.kept);
         let key = (caller.token.clone(), caller.space.clone(), name);
         let now = Instant::now();
@@ -244,8 +244,8 @@ impl Drop for Connection {
 }
 
 /// The caller and headers of the HTTP request.
-fn request(context: &RequestContext<RoleServer>) -> Result<(&Caller, &HeaderMap), ToolError> {
+fn request(context: &RequestContext<RoleServer>) -> Result<(&Bearer, &HeaderMap), ToolError> {
     let parts = context.extensions.get::<Parts>();
-    let found = parts.and_then(|parts| Some((parts.extensions.get::<Caller>()?, &parts.headers)));
+    let found = parts.and_then(|parts| Some((parts.extensions.get::<Bearer>()?, &parts.headers)));
     found.ok_or_else(|| ToolError::new("unavailable", "the request has no HTTP headers"))
 }

@@ -13,7 +13,7 @@ use crate::space::channel::LoopChannel;
 use crate::space::replica::{Opened, Replica};
 use crate::space::sequencer::Sequencer;
 use crate::space::shared::Shared;
-use crate::space::{Fatal, Parts, Space, own};
+use crate::space::{Fatal, Setup, Space, own};
 use crate::store::checkpointer::Order;
 use crate::store::{consistency, repairs};
 use crate::submit::intake::{Batch, Limits};
@@ -116,7 +116,7 @@ impl Opening<'_> {
         let revocations = repairs::are_waiting(dir).then(|| repairs::revocations(&replica.fold));
         let sequencer = sequencer(&*log)?;
         replica.shared.flushes_late.store(!sequencer.is_alone(), Relaxed);
-        let mut space = Space::new(Parts {
+        let mut space = Space::new(Setup {
             channel: self.channel.clone(),
             sequencer,
             log,

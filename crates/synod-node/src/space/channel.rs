@@ -22,7 +22,7 @@ pub(crate) enum Message {
     /// A request for the log.
     Submit(u32, Box<Item>),
     /// A query.
-    Ask(u32, Box<Question>),
+    Ask(u32, Box<Inquiry>),
     /// The caller that waited for this submission is gone.
     Gone(u32, u64),
     /// A reply that granted something was dropped before it was written.
@@ -49,7 +49,7 @@ pub(crate) enum Message {
 pub(crate) type LogWork = Box<dyn FnOnce(&mut dyn Log, &Fold) -> Result<(), synod_log::Fault> + Send>;
 
 /// A query in progress.
-pub(crate) struct Question {
+pub(crate) struct Inquiry {
     pub principal: Box<str>,
     /// Machine tag, verb tag, record.
     pub query: Vec<u8>,

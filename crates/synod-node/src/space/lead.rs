@@ -9,7 +9,7 @@
 //! The fold does not compare writers, so two leaders that open the same epoch would each take the other's entries for their own.
 //! Therefore an epoch is opened only after the barrier, and is valid only once it was folded with our own writer number.
 
-use super::channel::{LoopChannel, Question};
+use super::channel::{Inquiry, LoopChannel};
 use super::clock::Clock;
 use super::replica::Replica;
 use super::shared::Shared;
@@ -35,7 +35,7 @@ struct Flight {
 
 /// A query, and the barrier that must pass before it is answered.
 pub(crate) struct WaitingQuery {
-    pub question: Question,
+    pub question: Inquiry,
     pub barrier: u64,
 }
 

@@ -1,7 +1,7 @@
 //! The results of an entry: folded at once, sent when the entry is released.
 
 use super::shared::{Published, Rights};
-use super::{Erasure, Fatal, GROWTH_MIN, Held, Job, Made, Order, REST_MAX, REST_MIN, RESTS, Space};
+use super::{Erasure, Fatal, GROWTH_MIN, Job, Made, Order, REST_MAX, REST_MIN, RESTS, Space, Unreleased};
 use crate::store::checkpoints::SavedCheckpoint;
 use crate::store::rewriting::Rewriting;
 use crate::submit::replies::{Ready, Waiter};
@@ -60,7 +60,7 @@ impl Space {
         self.parts.grown += delivered.entry.len() as u64;
         self.parts.referred = self.parts.referred.max(self.parts.replica.fold.machines.referred());
         let mark = folded.marked.then(|| self.mark(delivered.position));
-        self.held.push_back(Held { folded, answers, mark });
+        self.held.push_back(Unreleased { folded, answers, mark });
         Ok(())
     }
 
@@ -96,7 +96,7 @@ impl Space {
     fn release(&mut self, released: Position) -> Result<(), Fatal> {
         let ripe = self.held.iter().take_while(|held| held.folded.position <= released).count();
         let Some(newest) = ripe.checked_sub(1).map(|at| &self.held[at].folded) else { return Ok(()) };
-        for Held { folded, .. } in self.held.iter().take(ripe) {
+        for Unreleased { folded, .. } in self.held.iter().take(ripe) {
             let bits = (0..32).filter(|tag| folded.machines >> tag & 1 == 1);
             bits.for_each(|tag| self.shared.announced[tag].set(folded.last.0));
         }
@@ -107,7 +107,7 @@ impl Space {
         }
         self.note(index, position);
         for _ in 0..ripe {
-            let Some(Held { folded, answers, mark }) = self.held.pop_front() else { break };
+            let Some(Unreleased { folded, answers, mark }) = self.held.pop_front() else { break };
             self.shared.numbers.requests.add(folded.requests);
             self.shared.numbers.entries_written.add(1);
             // Hide redacted payloads from history before callers get the answer.

@@ -3,7 +3,7 @@
 //! Rights and the secret for salts are a snapshot that the loop publishes when they change, so that callers are authenticated without the loop.
 //! Limits are enforced here, before the channel, so that an overloaded node answers at once.
 
-use super::channel::{LoopChannel, Message, Question};
+use super::channel::{Inquiry, LoopChannel, Message};
 use super::clock::Source;
 use crate::cluster::{Cluster, parts};
 use crate::node::Fault;
@@ -391,7 +391,7 @@ impl Shared {
             self.numbers.overloaded.add(1);
             return Asked::early(self.overloaded(Class::Query));
         }
-        let question = Question {
+        let question = Inquiry {
             principal: principal.into(),
             query,
             reply: spec.reply,

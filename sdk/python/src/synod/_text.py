@@ -7,7 +7,7 @@
 At most one edit is on its way. While its answer is unknown it is sent again unchanged, so that the node recognises it;
 further edits wait and are sent as one.
 
-The edits are those of the node, which explains them in `crates/synod-core/src/edit.rs`. Here an edit is a list: a
+The edits are those of the node, which explains them in `crates/synod-values/src/edit.rs`. Here an edit is a list: a
 number retains, a negative one deletes, and a text is inserted.
 """
 

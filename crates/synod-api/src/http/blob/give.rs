@@ -1,7 +1,7 @@
 //! Downloads: sends a blob part by part, as fast as the client reads.
 
 use super::range::{Wanted, wanted};
-use super::{Caller, ask, tag};
+use super::{Admitted, ask, tag};
 use crate::http::connection::pace::Pace;
 use crate::http::wire::body::{Body, LastWord, Stream};
 use crate::http::wire::problem::{No, Problem, invalid};
@@ -35,7 +35,7 @@ const NOSNIFF: HeaderName = HeaderName::from_static("x-content-type-options");
 const SANDBOX: &str = "default-src 'none'; sandbox";
 
 pub async fn give(
-    caller: &Caller<'_>,
+    caller: &Admitted<'_>,
     blob: &str,
     Parts { method, headers, .. }: &Parts,
     pace: &Arc<Pace>,
@@ -140,7 +140,7 @@ fn undecodable() -> No {
 }
 
 /// Starts reading. The first part is read before the response begins: a client that continues a broken download gets the reason.
-async fn open(caller: &Caller<'_>, name: &str, range: Range<u64>, pace: &Arc<Pace>) -> Result<Stream, No> {
+async fn open(caller: &Admitted<'_>, name: &str, range: Range<u64>, pace: &Arc<Pace>) -> Result<Stream, No> {
     let (sender, pieces) = mpsc::channel(AHEAD);
     let left = range.end - range.start;
     let (handle, principal) = (caller.handle.clone(), caller.principal.clone());

@@ -1,6 +1,6 @@
 //! Uploads: splits a body into parts. While one part is written, the next is read.
 
-use super::{COMPLETE, Caller, OFFSET, UNKNOWN, call, offset_response, settled, spec, submit, tag};
+use super::{Admitted, COMPLETE, OFFSET, UNKNOWN, call, offset_response, settled, spec, submit, tag};
 use crate::http::Server;
 use crate::http::connection::pace::{Pace, Phase};
 use crate::http::wire::body::Body;
@@ -32,7 +32,7 @@ impl Server {
     /// Stores a whole blob from one body.
     pub(super) async fn take_whole(
         &self,
-        caller: &Caller<'_>,
+        caller: &Admitted<'_>,
         blob: &str,
         headers: &HeaderMap,
         incoming: Incoming,
@@ -79,7 +79,7 @@ impl Server {
     /// Continues an upload.
     pub(super) async fn take_more(
         &self,
-        caller: &Caller<'_>,
+        caller: &Admitted<'_>,
         number: u64,
         headers: &HeaderMap,
         incoming: Incoming,
@@ -115,7 +115,7 @@ impl Server {
 
 /// The fields of blob.begin, from headers and URL.
 fn beginning(
-    caller: &Caller<'_>,
+    caller: &Admitted<'_>,
     headers: &HeaderMap,
     name: Option<&str>,
     size: Option<u64>,
@@ -155,7 +155,7 @@ fn offset_of(headers: &HeaderMap) -> Result<u64, No> {
 }
 
 /// The response for a stored blob, with its name and location.
-fn stored(caller: &Caller<'_>, reply: &Value) -> Result<Response<Body>, No> {
+fn stored(caller: &Admitted<'_>, reply: &Value) -> Result<Response<Body>, No> {
     let name = reply["blob"].as_str().unwrap_or_default();
     let fresh = reply["fresh"] == true;
     let mut response = to_wire::json(Body::full(reply.to_string()));
@@ -170,7 +170,7 @@ fn stored(caller: &Caller<'_>, reply: &Value) -> Result<Response<Body>, No> {
 }
 
 /// The reply for a blob that another caller has just stored.
-async fn stored_by_another(caller: &Caller<'_>, name: &str) -> Option<Value> {
+async fn stored_by_another(caller: &Admitted<'_>, name: &str) -> Option<Value> {
     let begun = call(caller, "begin", &format!("{{\"blob\":\"{name}\"}}")).await.ok()?;
     (begun["stored"] == true).then(|| existing(&begun, name))
 }
@@ -186,7 +186,7 @@ fn existing(begun: &Value, name: &str) -> Value {
 
 /// A body that is being written to the log.
 struct Upload<'c> {
-    caller: &'c Caller<'c>,
+    caller: &'c Admitted<'c>,
     number: u64,
     part_bytes: usize,
     /// The number of bytes read so far, including those before this body.
@@ -204,7 +204,7 @@ struct Upload<'c> {
 
 impl<'c> Upload<'c> {
     /// Continues an upload as `begin` or `upload` describes it; the body starts at `offset`.
-    fn new(caller: &'c Caller<'c>, shown: &Value, offset: u64) -> Result<Self, No> {
+    fn new(caller: &'c Admitted<'c>, shown: &Value, offset: u64) -> Result<Self, No> {
         let number = |name: &str| shown[name].as_u64();
         let (Some(upload), Some(next), Some(part_bytes)) =
             (number("upload"), number("offset"), number("part_bytes"))
@@ -281,7 +281,7 @@ impl<'c> Upload<'c> {
         let bytes = self.gathered.split_to(length).freeze();
         let offset = self.next;
         self.next += length as u64;
-        let Caller { handle, options, .. } = self.caller;
+        let Admitted { handle, options, .. } = self.caller;
         let agent = self.caller.agent();
         let (request, upload) = (Request::new(&self.caller.envelope(None, None)), Serial(self.number));
         let mut salts = handle.salts(agent, None);
@@ -352,7 +352,7 @@ struct Orphan {
 }
 
 impl Orphan {
-    async fn of(caller: &Caller<'_>, upload: u64) -> Orphan {
+    async fn of(caller: &Admitted<'_>, upload: u64) -> Orphan {
         let fields = format!("{{\"upload\":{upload}}}");
         let abort = caller.command(None, None, spec("abort"), &fields).await.ok();
         Orphan { handle: caller.handle.clone(), abort }

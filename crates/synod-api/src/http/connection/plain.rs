@@ -5,7 +5,7 @@
 
 use super::guard;
 use super::pace::{Pace, Paced, Phase};
-use crate::http::caller::Caller;
+use crate::http::caller::Admitted;
 use crate::http::routes::Route;
 use crate::http::wire::from_wire::RequestOptions;
 use crate::http::wire::problem::No;
@@ -198,7 +198,7 @@ impl Connection<'_> {
         };
         let is_post = head.method == Method::POST;
         let mut caller = RequestOptions::of(head.pairs(), Some(query))
-            .and_then(|options| Caller::new(handle, &token, options));
+            .and_then(|options| Admitted::new(handle, &token, options));
         if let Ok(Err(no)) = caller.as_ref().map(|caller| caller.check(spec)) {
             caller = Err(no);
         }

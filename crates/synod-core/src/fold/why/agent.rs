@@ -4,7 +4,8 @@ use super::{Subject, brief, many, names};
 use crate::ids::{Fence, Millis, Serial};
 use crate::machines::agent::{self, Presence, Shown};
 use crate::machines::auction::{self, AuctionState, BidState};
-use crate::machines::{Query, ballot, election, lock, mail, pipeline, queue, space, topic};
+use crate::machines::{ballot, election, lock, mail, pipeline, queue, space, topic};
+use crate::registry::Query;
 
 /// Maximum number of rows of each list.
 const PAGE: Option<u64> = Some(1_000);

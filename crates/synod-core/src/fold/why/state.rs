@@ -5,8 +5,9 @@ use crate::entry::JSON;
 use crate::ids::Serial;
 use crate::machine::Machine;
 use crate::machines::blob::{self, UploadShown};
-use crate::machines::{Query, doc, journal, kv, ledger, lock, text, topic};
-use crate::record::Held;
+use crate::machines::{doc, journal, kv, ledger, lock, text, topic};
+use crate::record::Stored;
+use crate::registry::Query;
 use crate::span;
 
 /// Maximum number of characters of a value.
@@ -61,10 +62,10 @@ pub(super) fn key(subject: &mut Subject<'_>) -> Option<()> {
 }
 
 /// The beginning of a value; `None` if it was erased.
-fn value_of(subject: &Subject<'_>, value: &Held) -> Option<String> {
+fn value_of(subject: &Subject<'_>, value: &Stored) -> Option<String> {
     match value {
-        Held::Number(n) => Some(n.to_string()),
-        Held::Body(body) => body_of(subject, kv::Keys::TAG, *body),
+        Stored::Number(n) => Some(n.to_string()),
+        Stored::Body(body) => body_of(subject, kv::Keys::TAG, *body),
     }
 }
 

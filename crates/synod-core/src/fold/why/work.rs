@@ -8,7 +8,8 @@ use crate::codec::Wire;
 use crate::ids::Serial;
 use crate::machine::Machine;
 use crate::machines::pipeline::{self, ItemShown, StageShown};
-use crate::machines::{Of, Query, auction, ballot, clock, election, fleet, mail, queue, schedule};
+use crate::machines::{Of, auction, ballot, clock, election, fleet, mail, queue, schedule};
+use crate::registry::Query;
 
 pub(super) fn task(subject: &mut Subject<'_>) -> Option<()> {
     let task = subject.number()?;

@@ -1,10 +1,10 @@
 //! Queries about auctions. None of them shows a sealed bid before the award; the agent that opened the auction reads those with the command `review`.
 
 use super::*;
+use crate::list::distinct;
 use crate::machine::Scan;
 use crate::machines::{Pager, behind};
 use crate::record::BodyOf;
-use crate::sort;
 
 /// Awards shown with an auction; `auction.bids` shows all.
 const AWARDS_SHOWN: usize = 100;
@@ -176,7 +176,7 @@ impl Auctions {
     /// Names of the agents that have answered in this round, sorted.
     fn answered(&self, auction: Serial, round: u32) -> Vec<&str> {
         let answers = self.tables.answers.under(auction).filter(|(_, answer)| answer.round == round);
-        sort::distinct(answers.map(|(_, answer)| &*answer.name).collect())
+        distinct(answers.map(|(_, answer)| &*answer.name).collect())
     }
 }
 

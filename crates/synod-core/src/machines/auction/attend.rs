@@ -10,13 +10,13 @@
 
 use super::respond::Bidder;
 use super::*;
+use crate::list::distinct;
 use crate::machine::{Caller, Done};
 use crate::machines::check_name;
 use crate::machines::space::PENDING_MAX;
 use crate::record::BodyOf;
 use crate::refusal::{exhausted, unsupported};
 use crate::rights::Principal;
-use crate::sort;
 
 impl Auctions {
     pub(super) fn attend(&mut self, cx: &Context<'_>, attend: &Attend<'_>, out: &mut Out) -> Verdict {
@@ -207,7 +207,7 @@ impl Auctions {
         };
         let invited = invited.map(|((_, auction), ())| *auction).filter(in_market);
         found.extend(invited.filter(|at| self.may_answer(*at, bidder, now)).take(most));
-        let found = sort::distinct(found);
+        let found = distinct(found);
         let fits = |auction: &Serial| room.takes(self.weight(*auction));
         found.into_iter().take(most).take_while(fits).filter_map(|auction| self.call_shown(auction)).collect()
     }
@@ -310,7 +310,7 @@ impl Auctions {
                 self.may_answer(auction, &bidder, now)
             })
         });
-        sort::rising(&mut tickets);
+        tickets.sort_unstable();
         tickets
     }
 

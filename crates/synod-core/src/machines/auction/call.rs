@@ -3,9 +3,9 @@
 use super::*;
 use crate::entry::Payload;
 use crate::ids::NUMBER_MAX;
+use crate::list::distinct;
 use crate::machines::{capability, check_name, check_new, hold};
 use crate::refusal::{conflict, denied, exhausted, invalid, not_found};
-use crate::sort;
 
 /// How far ahead `reply_by` may be: the maximum of `reply_ms`.
 const REPLY_MAX_MS: u64 = 2_592_000_000;
@@ -282,5 +282,5 @@ fn invited(cx: &Context<'_>, ask: &Ask<'_>) -> Result<Vec<Box<str>>, Refusal> {
             return Err(invalid("you cannot bid in your own auction; invite only other agents"));
         }
     }
-    Ok(sort::distinct(ask.invited.clone()))
+    Ok(distinct(ask.invited.clone()))
 }

@@ -5,7 +5,6 @@
 use super::*;
 use crate::ids::NUMBER_MAX;
 use crate::refusal::{conflict, expired, invalid, not_found};
-use crate::sort;
 
 impl Auctions {
     /// Processes everything that is due in one auction, before a command is applied to it.
@@ -14,7 +13,7 @@ impl Auctions {
             .workers(auction)
             .filter_map(|bid| Some((self.tables.leases.get(bid).filter(|at| *at <= now)?, bid)))
             .collect();
-        sort::rising(&mut over);
+        over.sort_unstable();
         for (_, bid) in over {
             self.award_expired(bid, now, settings, out);
         }

@@ -3,7 +3,6 @@
 use super::*;
 use crate::ids::NUMBER_MAX;
 use crate::refusal::invalid;
-use crate::sort;
 
 /// Attributes that are fields of their own in a bid.
 const COST: &str = "cost";
@@ -38,7 +37,7 @@ pub(super) fn check_attributes(bid: &Bid<'_>) -> Result<(), Refusal> {
 
 fn once(what: &str, names: &[&str]) -> Result<(), Refusal> {
     let mut sorted = names.to_vec();
-    sort::rising(&mut sorted);
+    sorted.sort_unstable();
     match sorted.windows(2).find(|pair| pair[0] == pair[1]) {
         Some(pair) => Err(invalid(format!("`{}` is listed twice in `{what}`; send it once", pair[0]))),
         None => Ok(()),

@@ -118,7 +118,8 @@ impl Auctions {
         rights: Option<&Principal>,
         out: &mut Out,
     ) {
-        let bid = crate::catalogue::find(Self::NAME, "bid");
+        let bid =
+            <super::Command<'_> as crate::machine::Verbs<'_>>::SPECS.iter().find(|spec| spec.verb == "bid");
         let may = |market: &str| {
             rights.zip(bid).is_some_and(|(rights, spec)| rights.allow("", spec, market).is_ok())
         };

@@ -56,8 +56,12 @@ impl Ballots {
             }
             let deferred = Deferred::keep(cx, &given.commands, &mut self.tables.bodies, out)
                 .map_err(|refusal| refusal.within(&format!("`then` for `{}`", given.choice)))?;
-            let following =
-                Following { names: deferred.names(), deferred: Some(deferred), at: None, refused: None };
+            let following = Following {
+                names: deferred.names(out.known),
+                deferred: Some(deferred),
+                at: None,
+                refused: None,
+            };
             self.tables.following.put((ballot, option), following);
         }
         let given = then.iter().map(|given| (given.choice, given.commands.bytes()));

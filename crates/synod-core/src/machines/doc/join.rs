@@ -2,10 +2,10 @@
 
 use super::*;
 use crate::ids::NUMBER_MAX;
+use crate::list::distinct;
 use crate::machines::check_name;
 use crate::merge::{ACTOR_MAX, NODE, check_value, two_minds};
 use crate::refusal::{conflict, denied, invalid};
-use crate::sort;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The changes that a merge makes.
@@ -48,7 +48,7 @@ impl Docs {
                 row.tip = Some(tip);
             }
         }
-        sort::distinct(keys).into_iter().for_each(|key| self.tidy_key(doc, key));
+        distinct(keys).into_iter().for_each(|key| self.tidy_key(doc, key));
         self.check_limits(doc, &before, cx.settings)?;
         if added + removed > 0 {
             self.touch(cx, doc);
@@ -155,7 +155,7 @@ impl Docs {
             let here = self.tables.entries.range((actor, span.from)..=(actor, span.to)).map(|(dot, _)| *dot);
             plan.removed.extend(here.filter(|(_, n)| !sent.contains_key(&(span.actor, *n))));
         }
-        plan.removed = sort::distinct(plan.removed);
+        plan.removed = distinct(plan.removed);
         self.check_subtotals(doc, &plan)?;
         Ok(plan)
     }

@@ -4,7 +4,6 @@ use super::*;
 use crate::ids::Millis;
 use crate::machines::clock;
 use crate::merge::{NODE, Rule, Stamp};
-use crate::sort;
 
 /// Maximum number of entries that are listed.
 const LISTED_MAX: usize = 10;
@@ -26,7 +25,7 @@ impl Docs {
                 Some((row.stamp.unwrap_or(Stamp { ms: row.at.0, n: 0 }), &*actor.name, dot.1, row))
             })
             .collect();
-        sort::by(&mut entries, |a, b| (b.0, b.1, b.2).cmp(&(a.0, a.1, a.2)));
+        entries.sort_by(|a, b| (b.0, b.1, b.2).cmp(&(a.0, a.1, a.2)));
         if entries.is_empty() {
             because.push(format!(
                 "The key has no value; write one with `synod doc write {} {name} VALUE`.",

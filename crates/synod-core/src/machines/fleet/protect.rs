@@ -8,7 +8,6 @@
 //! A task that is pushed to a protected queue is accepted, and parked with the question: so its pusher gets its number.
 
 use super::*;
-use crate::catalogue;
 use crate::codec::{Malformed, Reader, Wire};
 use crate::machines::space::Commands;
 use crate::machines::{Matter, Question};
@@ -49,7 +48,7 @@ impl<'a> Wire<'a> for Ended {
 impl Fleet {
     pub(super) fn protect(&mut self, cx: &Context<'_>, protect: &Protect<'_>, out: &mut Out) -> Verdict {
         let Protect { command, prefix } = *protect;
-        let known = catalogue::commands().find(|spec| spec.name() == command || spec.machine == command);
+        let known = out.known.named(command);
         let one = known.filter(|spec| spec.machine != command && cx.settings.rules().derives_guards());
         if known.is_none_or(|spec| matches!(spec.machine, "space" | "fleet" | "agent" | "blob"))
             || one.is_some_and(|spec| !spec.is_public())
@@ -134,10 +133,10 @@ impl Fleet {
         let text = format!(
             "`{}` wants to send {} about `{name}`; may it?",
             cx.caller.name,
-            commands.names().join(", ")
+            commands.names(out.known).join(", ")
         );
         let key = out.serial();
-        let held = Held { commands, about: name.into(), trace: cx.trace.map(Into::into), key: cx.key };
+        let held = Withheld { commands, about: name.into(), trace: cx.trace.map(Into::into), key: cx.key };
         self.tables.held.put(key, held);
         Ok(Question::of(Matter::Command, key.to_string(), text))
     }
@@ -161,10 +160,11 @@ impl Fleet {
     }
 
     pub(super) fn finish(&mut self, key: Serial, outcome: &str, out: &mut Out) {
-        let Some(Held { commands, about, trace, key: request }) = self.tables.held.get(key).cloned() else {
+        let Some(Withheld { commands, about, trace, key: request }) = self.tables.held.get(key).cloned()
+        else {
             return;
         };
-        let (command, agent) = (commands.names().join(", "), &commands.agent);
+        let (command, agent) = (commands.names(out.known).join(", "), &commands.agent);
         out.event(&Released { command: &command, agent, outcome, trace: trace.as_deref() });
         // The fold sends the reply of a command that was carried out.
         if outcome != "done" {

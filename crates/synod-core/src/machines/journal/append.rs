@@ -1,8 +1,8 @@
 //! The command `append`: checks the expected revision and detects repeated events.
 
 use super::*;
+use crate::list::distinct;
 use crate::refusal::{conflict, exhausted, invalid};
-use crate::sort;
 use std::collections::BTreeMap;
 
 /// Which events of an append the journal already contains.
@@ -298,7 +298,7 @@ fn check_events(settings: &Settings, events: &[Event<'_>]) -> Result<(), Refusal
     }
     let ids: Vec<&str> = events.iter().filter_map(|event| event.id).collect();
     let given = ids.len();
-    if sort::distinct(ids).len() < given {
+    if distinct(ids).len() < given {
         return Err(invalid("two events have the same id; use a different id for each"));
     }
     for event in events {

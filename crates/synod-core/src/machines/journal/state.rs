@@ -4,7 +4,7 @@ use super::read::snapshot_shown;
 use super::*;
 use crate::machine::Room;
 use crate::record::Reference;
-use crate::sort;
+
 use std::collections::BTreeMap;
 
 /// Number of newest events that are searched for the newest of each type.
@@ -64,7 +64,7 @@ impl Journals {
             *row = (row.0 + 1, revision, item);
         }
         let mut types: Vec<(u64, u64, Item)> = types.into_values().collect();
-        sort::by(&mut types, |(_, a, _), (_, b, _)| b.cmp(a));
+        types.sort_by(|(_, a, _), (_, b, _)| b.cmp(a));
         types.truncate(TYPES_SHOWN_MAX);
         let mut room = Room::of(RECENT_BYTES);
         types.retain(|(.., item)| room.takes(item.len as u64));

@@ -4,8 +4,8 @@
 //! An agent that creates too many types fills only its own category; deleting the category's journals frees the numbers.
 
 use super::*;
+use crate::list::distinct;
 use crate::refusal::exhausted;
-use crate::sort;
 
 impl Journals {
     /// The number of a type in a category; none if no event of the category has this type.
@@ -41,7 +41,7 @@ impl Journals {
         let Settings { journal_types_max, journal_category_types_max, .. } = *settings;
         let category = self.tables.category_names.get(name).copied();
         kinds.retain(|kind| category.is_none_or(|category| self.type_number(category, kind).is_none()));
-        let kinds = sort::distinct(kinds);
+        let kinds = distinct(kinds);
         let new = kinds.len() as u64;
         let known = category.and_then(|category| self.tables.counts.get(category));
         if new > 0 && known.map_or(0, |counts| counts.types) + new > journal_category_types_max {

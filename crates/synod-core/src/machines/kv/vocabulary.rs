@@ -2,7 +2,7 @@
 
 use crate::entry::Value;
 use crate::ids::{Millis, Revision, Serial};
-use crate::record::Held;
+use crate::record::Stored;
 use crate::{choice, events, record, verbs};
 
 record! {
@@ -86,7 +86,7 @@ record! {
     pub struct Shown {
         key: Box<str>,
         /// The value; omitted with `keys_only`.
-        value: Option<Held>,
+        value: Option<Stored>,
         /// The key's revision.
         revision: Revision,
         /// When the key was created.
@@ -109,7 +109,7 @@ record! {
     pub struct VersionShown {
         revision: Revision,
         /// The value at this revision.
-        value: Option<Held>,
+        value: Option<Stored>,
         /// When it was written.
         at: Millis,
         /// The agent that wrote it.

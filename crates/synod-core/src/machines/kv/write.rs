@@ -42,8 +42,8 @@ impl Keys {
         let old = self.expire_if_due(key, cx.now(), out);
         let before = match old.map(|id| (id, self.value(id))) {
             None => 0,
-            Some((_, Held::Number(n))) => n,
-            Some((id, Held::Body(_))) => {
+            Some((_, Stored::Number(n))) => n,
+            Some((id, Stored::Body(_))) => {
                 return Err(self.with_current(
                     id,
                     conflict(format!("`{key}` is not a whole number; `put` a whole number first")),
@@ -107,8 +107,8 @@ impl Keys {
     fn with_current(&self, id: Serial, refusal: Refusal) -> Refusal {
         let revision = self.revision(id).0;
         match self.value(id) {
-            Held::Number(n) => refusal.current(revision, None).counted(n),
-            Held::Body(body) => refusal.current(revision, Some(body.0)),
+            Stored::Number(n) => refusal.current(revision, None).counted(n),
+            Stored::Body(body) => refusal.current(revision, Some(body.0)),
         }
     }
 
@@ -140,10 +140,10 @@ impl Keys {
         let bytes = self.check_quotas(cx.settings, old, value)?;
         let revision = out.serial();
         let held = match value {
-            Value::Number(n) => Held::Number(*n),
+            Value::Number(n) => Stored::Number(*n),
             Value::Payload(payload) => {
                 self.tables.bodies.put(revision, Body::new(cx.moment.index, payload));
-                Held::Body(revision)
+                Stored::Body(revision)
             }
         };
         let id = old.unwrap_or(revision);
@@ -278,9 +278,9 @@ impl Keys {
         self.tables.rows.get(id).map(|row| row.revision).unwrap_or_default()
     }
 
-    fn value(&self, id: Serial) -> Held {
+    fn value(&self, id: Serial) -> Stored {
         let revision = Serial(self.revision(id).0);
-        self.tables.versions.get(revision).map_or(Held::Number(0), |version| version.value)
+        self.tables.versions.get(revision).map_or(Stored::Number(0), |version| version.value)
     }
 }
 

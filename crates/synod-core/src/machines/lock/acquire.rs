@@ -2,10 +2,10 @@
 
 use super::waiting::LockRequest;
 use super::*;
+use crate::list::distinct;
 use crate::machine::Done;
 use crate::refusal::{exhausted, invalid, unsupported};
 use crate::rules::Rules;
-use crate::sort;
 
 /// Maximum number of names in one `acquire`: each costs a look-up in the index, also while the request waits.
 pub const NAMES_MAX: usize = 64;
@@ -172,7 +172,7 @@ impl Locks {
         let places = overlapping.flat_map(|name| waiter.mode.against().iter().map(move |mode| (name, *mode)));
         let holders = places.flat_map(|(name, mode)| self.holders(name, mode));
         let expired = holders.map(|at| at.lock).filter(|lock| self.is_expired(*lock, now)).collect();
-        for lock in sort::distinct(expired) {
+        for lock in distinct(expired) {
             self.expire(lock, End::Ttl, out);
         }
     }

@@ -2,9 +2,9 @@
 
 use super::hold::unknown_lock;
 use super::*;
+use crate::list::distinct;
 use crate::machine::Machine as _;
 use crate::machines::{Pager, behind};
-use crate::sort;
 
 /// Maximum number of conflicts shown for a waiting request.
 const BEHIND_SHOWN: usize = 10;
@@ -21,7 +21,7 @@ impl Locks {
             let against = hold.mode.against().iter();
             waits.extend(against.flat_map(|mode| self.waiters_for(name, *mode, Index(u64::MAX))));
         }
-        let waits = sort::distinct(waits).into_iter();
+        let waits = distinct(waits).into_iter();
         let waits = waits.filter(|ticket| {
             let waiter = self.tables.waiters.get(Serial(ticket.0));
             waiter.is_some_and(|it| {
@@ -43,7 +43,7 @@ impl Locks {
                     [Mode::Exclusive, Mode::Shared].into_iter().flat_map(move |mode| self.holders(name, mode))
                 });
                 let locks = places.map(|at| at.lock).filter(|lock| *lock >= after);
-                Box::new(sort::distinct(locks.collect()).into_iter())
+                Box::new(distinct(locks.collect()).into_iter())
             }
         };
         let page = Pager::new(list.limit).show(locks, |lock| {

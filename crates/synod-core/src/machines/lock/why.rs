@@ -2,11 +2,11 @@
 
 use super::waiting::{Conflict, LockRequest};
 use super::*;
+use crate::list::distinct;
 use crate::machine::{Cut, Machine as _};
 use crate::machines::clock;
 use crate::owner::{cut_short, quoted};
 use crate::refusal::held;
-use crate::sort;
 use crate::span;
 
 /// Maximum number of locks, and of waiting agents, that `why` describes.
@@ -103,11 +103,11 @@ impl Locks {
         let (mode, before) = (Mode::Exclusive, Index(u64::MAX));
         let request = LockRequest { owner: no_one, mode, names: vec![&text], inside: &[], before };
         let locks = near.iter().flat_map(|name| self.conflicting_locks(*name, &request, false, now));
-        let locks: Vec<Serial> = sort::distinct(locks.collect());
+        let locks: Vec<Serial> = distinct(locks.collect());
         let waits = near.iter().flat_map(|name| {
             request.mode.against().iter().flat_map(|mode| self.waiters_for(*name, *mode, request.before))
         });
-        let waits: Vec<Index> = sort::distinct(waits.collect());
+        let waits: Vec<Index> = distinct(waits.collect());
         let mut because = Vec::new();
         if locks.is_empty() && waits.is_empty() {
             because.push(format!(

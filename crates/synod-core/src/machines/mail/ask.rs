@@ -5,7 +5,6 @@ use crate::machine::Machine as _;
 use crate::machines::space::PENDING_MAX;
 use crate::machines::{Pager, behind, named};
 use crate::record::BodyOf;
-use crate::sort;
 
 impl Mail {
     pub(super) fn show(&self, view: &View<'_>, &Show { message }: &Show) -> Result<Message, Refusal> {
@@ -81,7 +80,7 @@ impl Mail {
             let all = (of, behind(inbox.after))..=(of, Serial(u64::MAX));
             let waiting = self.tables.waiting.range(all.clone()).take(most);
             unread.extend(self.tables.leased.range(all).take(most).chain(waiting).map(|(_, id)| id));
-            sort::rising(&mut unread);
+            unread.sort_unstable();
         }
         Ok(self.page(view, inbox.limit, unread.into_iter(), |_| true))
     }

@@ -3,7 +3,6 @@
 use super::*;
 use crate::machines::{capability, check_name};
 use crate::refusal::{exhausted, invalid};
-use crate::sort;
 
 /// Maximum number of stages in all stored versions of a pipeline: taking a job from any stage visits each of them.
 const STAGES_MAX: usize = 1_000;
@@ -214,7 +213,7 @@ fn step(stages: &[Stage<'_>], at: usize, stage: &Stage<'_>, before: &[Step]) -> 
     if from.is_empty() && at > 0 {
         from.push(at as u32 - 1);
     }
-    sort::rising(&mut from);
+    from.sort_unstable();
     if let Some(twice) = from.windows(2).find(|pair| pair[0] == pair[1]) {
         let other = stages[twice[0] as usize].name;
         return Err(invalid(format!("stage `{name}` comes from `{other}` twice; name it once")));

@@ -2,9 +2,9 @@
 
 use super::*;
 use crate::ids::NUMBER_MAX;
+use crate::list::distinct;
 use crate::machine::Done;
 use crate::refusal::{exhausted, invalid, unsupported};
-use crate::sort;
 
 /// The worker and the terms of its lease: the same for a request that is served at once and for one that waited.
 #[derive(Clone, Copy)]
@@ -66,7 +66,7 @@ impl Pipelines {
         for name in &cx.caller.capabilities {
             capabilities.push(self.capability(Some(name))?);
         }
-        let capabilities = sort::distinct(capabilities);
+        let capabilities = distinct(capabilities);
         let waiter = Waiter {
             source,
             agent: cx.caller.agent,

@@ -3,7 +3,7 @@
 use super::commands::{Op, find};
 use super::{Item, Word};
 use crate::ids::{Millis, Serial, Timestamp};
-use crate::record::Held;
+use crate::record::Stored;
 use crate::rights::Principal;
 use std::borrow::Cow;
 
@@ -71,8 +71,8 @@ impl<'a> Args<'a> {
     /// Whether the value at a position equals a stored one.
     pub fn equals(&self, at: usize, item: &Item) -> bool {
         match item.held {
-            Held::Number(number) => integer(self.text(at)) == Some(number),
-            Held::Body(Serial(_)) => self.word(at).print == Some(item.print),
+            Stored::Number(number) => integer(self.text(at)) == Some(number),
+            Stored::Body(Serial(_)) => self.word(at).print == Some(item.print),
         }
     }
 

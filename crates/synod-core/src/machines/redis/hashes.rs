@@ -6,7 +6,7 @@ use super::*;
 
 impl Keyspace {
     /// The value of the field at a position.
-    fn field(&self, args: &Args<'_>, key: Option<Serial>, at: usize) -> Option<Held> {
+    fn field(&self, args: &Args<'_>, key: Option<Serial>, at: usize) -> Option<Stored> {
         self.tables.fields.get(&(key?, args.text(at).into())).map(|(_, item)| item.held)
     }
 
@@ -39,11 +39,11 @@ impl Keyspace {
         let by = args.integer(3)?;
         let number = match self.field(args, self.find(args, 1, Type::Hash)?, 2) {
             None => by,
-            Some(Held::Number(number)) => super::strings::add(number, by)?,
-            Some(Held::Body(_)) => return fail("hash value is not an integer"),
+            Some(Stored::Number(number)) => super::strings::add(number, by)?,
+            Some(Stored::Body(_)) => return fail("hash value is not an integer"),
         };
         let key = self.find_or_create(args, 1, Type::Hash, out)?;
-        let is_new = self.set_field(args, key, 2, Item { held: Held::Number(number), print: 0 }, out);
+        let is_new = self.set_field(args, key, 2, Item { held: Stored::Number(number), print: 0 }, out);
         self.changed(args, 1, key, is_new.into(), out);
         reply.integer(number);
         Ok(())

@@ -84,30 +84,30 @@ impl Keyspace {
     pub(super) fn store(&mut self, args: &Args<'_>, at: usize, out: &mut Out) -> Item {
         let word = args.word(at);
         let Some(payload) = word.value else {
-            return Item { held: Held::Number(integer(args.text(at)).unwrap_or(0)), print: 0 };
+            return Item { held: Stored::Number(integer(args.text(at)).unwrap_or(0)), print: 0 };
         };
         let body = out.serial();
         self.tables.bodies.put(body, Body::new(args.moment.index, &payload));
         self.tables.bytes.set(self.tables.bytes.get() + u64::from(payload.len));
-        Item { held: Held::Body(body), print: word.print.unwrap_or(0) }
+        Item { held: Stored::Body(body), print: word.print.unwrap_or(0) }
     }
 
     /// Gives up a value that no element has any more.
-    pub(super) fn spend(&mut self, held: Held, now: Millis) {
-        let Held::Body(body) = held else { return };
+    pub(super) fn spend(&mut self, held: Stored, now: Millis) {
+        let Stored::Body(body) = held else { return };
         let len = self.tables.bodies.get(body).map_or(0, |body| body.view().len);
         self.tables.bytes.set(self.tables.bytes.get() - u64::from(len));
         self.tables.spent.put((now, body));
     }
 
     /// All values of a key.
-    pub(super) fn items(&self, key: Serial) -> Vec<Held> {
+    pub(super) fn items(&self, key: Serial) -> Vec<Stored> {
         let Some(row) = self.tables.rows.get(key) else { return Vec::new() };
         match row.kind {
             Type::String => row.value.iter().map(|item| item.held).collect(),
             Type::Hash => named(&self.tables.fields, key).map(|(_, (_, item))| item.held).collect(),
             Type::List => self.elements(key).map(|(_, item)| item.held).collect(),
-            Type::Stream => self.entries(key, Id::MIN, Id::MAX).map(|(_, body)| Held::Body(body)).collect(),
+            Type::Stream => self.entries(key, Id::MIN, Id::MAX).map(|(_, body)| Stored::Body(body)).collect(),
         }
     }
 

@@ -7,7 +7,7 @@ use super::args::Outcome;
 use super::{Keyspace, Replies};
 use crate::codec::{Reader, Wire};
 use crate::ids::Serial;
-use crate::record::Held;
+use crate::record::Stored;
 
 /// A body that the command has removed. It is sent however large the reply is, or it would be lost.
 const TAKEN: u8 = 0xfc;
@@ -122,17 +122,17 @@ impl Reply {
     }
 
     /// A stored value, or a missing one.
-    pub(super) fn value(&mut self, held: Option<Held>) -> &mut Reply {
+    pub(super) fn value(&mut self, held: Option<Stored>) -> &mut Reply {
         match held {
             None => self.null(),
-            Some(Held::Number(number)) => self.bulk(itoa::Buffer::new().format(number)),
-            Some(Held::Body(body)) => self.marked(VALUE, body),
+            Some(Stored::Number(number)) => self.bulk(itoa::Buffer::new().format(number)),
+            Some(Stored::Body(body)) => self.marked(VALUE, body),
         }
     }
 
     /// A value that the command removes.
-    pub(super) fn taken(&mut self, held: Held) -> &mut Reply {
-        if let Held::Body(body) = held { self.marked(TAKEN, body) } else { self.value(Some(held)) }
+    pub(super) fn taken(&mut self, held: Stored) -> &mut Reply {
+        if let Stored::Body(body) = held { self.marked(TAKEN, body) } else { self.value(Some(held)) }
     }
 
     /// The fields of a stream's entry.

@@ -287,7 +287,7 @@ impl Keyspace {
 
     fn remove_entry(&mut self, key: Serial, id: Id, now: Millis) -> bool {
         let Some(&body) = self.tables.entries.get(&(key, id)) else { return false };
-        self.spend(Held::Body(body), now);
+        self.spend(Stored::Body(body), now);
         self.tables.entries.del(&(key, id))
     }
 
@@ -336,7 +336,7 @@ impl Keyspace {
             return fail("The ID specified in XADD is equal or smaller than the target stream top item");
         }
         let key = found.map_or_else(|| self.find_or_create(args, 1, Type::Stream, out), Ok)?;
-        if let Held::Body(body) = self.store(args, trim.end + 1, out).held {
+        if let Stored::Body(body) = self.store(args, trim.end + 1, out).held {
             self.tables.entries.put((key, id), body);
         }
         self.tables.streams.put(key, Stream { last: id, added: stream.added + 1, ..stream });

@@ -154,10 +154,10 @@ impl Keyspace {
         };
         let number = match self.string(args, 1)?.map(|(_, item)| item.held) {
             None => by,
-            Some(Held::Number(number)) => add(number, by)?,
-            Some(Held::Body(_)) => return Err(NO_INTEGER),
+            Some(Stored::Number(number)) => add(number, by)?,
+            Some(Stored::Body(_)) => return Err(NO_INTEGER),
         };
-        self.assign(args, 1, Item { held: Held::Number(number), print: 0 }, out)?;
+        self.assign(args, 1, Item { held: Stored::Number(number), print: 0 }, out)?;
         reply.integer(number);
         Ok(())
     }

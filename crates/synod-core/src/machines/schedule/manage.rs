@@ -1,7 +1,6 @@
 //! Pausing, resuming, running by hand and deleting schedules.
 
 use super::*;
-use crate::deferred;
 use crate::refusal::{gone, not_found};
 
 impl Schedules {
@@ -63,7 +62,7 @@ impl Schedules {
         if let Some(halt) = self.tables.halts.get(key) {
             halt.check_end(cx, &format!("the schedule `{}`", fire.schedule))?;
         }
-        let fired = cx.settings.rules().checks_causes().then(|| deferred::Fired {
+        let fired = cx.settings.rules().checks_causes().then(|| crate::told::Fired {
             principal: cx.caller.principal.clone(),
             agent: cx.caller.name.clone(),
             rank: cx.rank,

@@ -10,7 +10,6 @@
 
 use super::times::Due;
 use super::*;
-use crate::deferred;
 use crate::reaction::Reaction;
 
 /// How many due runs cost one item of `wake_max` when they are counted.
@@ -94,7 +93,7 @@ impl Schedules {
     ) {
         let Some(plan) = self.tables.plans.get(key) else { return };
         // Each command of a run counts as an item.
-        *budget = budget.saturating_sub(plan.deferred.names().len().saturating_sub(1) as u64);
+        *budget = budget.saturating_sub(plan.deferred.count().saturating_sub(1) as u64);
         out.event(&Ticked { schedule: &plan.name, tick, at: moment.time, missed });
         self.carry_out(key, tick, None, moment, out);
     }
@@ -104,7 +103,7 @@ impl Schedules {
         &mut self,
         key: Serial,
         tick: Millis,
-        fired: Option<deferred::Fired>,
+        fired: Option<crate::told::Fired>,
         moment: Timestamp,
         out: &mut Out,
     ) {

@@ -72,7 +72,7 @@ impl Schedules {
             plan.deferred.forget(&mut self.tables.bodies);
         }
         let deferred = Deferred::keep(cx, &set.commands, &mut self.tables.bodies, out)?;
-        if deferred.names().iter().any(|name| **name == *FORBIDDEN) {
+        if deferred.names(out.known).iter().any(|name| **name == *FORBIDDEN) {
             return Err(unsupported(
                 "a schedule cannot contain `schedule.fire`; put the commands of that schedule into this one",
             ));

@@ -16,7 +16,12 @@ impl Schedules {
         let mut because = vec![describe_state(plan, state, next, view.moment.time)];
         because.push(format!(
             "it carries out {} as `{}`, which set it at {}, with the rights of `{}`",
-            plan.deferred.names().iter().map(|name| format!("`{name}`")).collect::<Vec<_>>().join(", "),
+            plan.deferred
+                .names(view.known)
+                .iter()
+                .map(|name| format!("`{name}`"))
+                .collect::<Vec<_>>()
+                .join(", "),
             plan.deferred.agent,
             plan.timing.local(plan.since),
             plan.deferred.principal,

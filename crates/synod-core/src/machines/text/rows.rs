@@ -3,6 +3,7 @@
 use super::*;
 use crate::codec::{Malformed, Reader, Wire, put_varint};
 use crate::edit::Step;
+pub(super) use crate::edit::shown;
 use crate::ids::Millis;
 use crate::record;
 use crate::record::{Kind, Typed};
@@ -23,37 +24,6 @@ impl<'a> Wire<'a> for Content {
     fn get(from: &mut Reader<'a>) -> Result<Self, Malformed> {
         from.text().map(|text| Content(Rope::from_str(text)))
     }
-}
-
-impl Typed for Edit {
-    const KIND: Kind = <Vec<StepShown>>::KIND;
-}
-
-impl<'a> Wire<'a> for Edit {
-    fn put(&self, out: &mut Vec<u8>) {
-        shown(self.steps()).put(out);
-    }
-    fn get(from: &mut Reader<'a>) -> Result<Self, Malformed> {
-        Ok(Vec::<StepShown>::get(from)?
-            .into_iter()
-            .map(|StepShown { retain, insert, delete }| match (insert, delete) {
-                (Some(new), _) => Step::Insert(new),
-                (_, Some(n)) => Step::Delete(n),
-                _ => Step::Retain(retain.unwrap_or_default()),
-            })
-            .collect())
-    }
-}
-
-/// Steps as the API shows them.
-pub(super) fn shown(steps: &[Step]) -> Vec<StepShown> {
-    let nothing = StepShown { retain: None, insert: None, delete: None };
-    let shown = |step: &Step| match step {
-        Step::Retain(n) => StepShown { retain: Some(*n), ..nothing.clone() },
-        Step::Insert(new) => StepShown { insert: Some(new.clone()), ..nothing.clone() },
-        Step::Delete(n) => StepShown { delete: Some(*n), ..nothing.clone() },
-    };
-    steps.iter().map(shown).collect()
 }
 
 record! {
@@ -150,7 +120,8 @@ impl Text {
 
     /// Moves the parts as an edit requires. `inserted` are those of what it inserts; returns those of what it deletes. Versions before `oldest` are no longer named.
     pub fn attribute(&mut self, edit: &Edit, inserted: Vec<Part>, oldest: Revision) -> Vec<Part> {
-        let (mut inserted, mut before) = (Parts::of(inserted), Parts::of(std::mem::take(&mut self.parts)));
+        let (mut inserted, mut before) =
+            (Remaining::of(inserted), Remaining::of(std::mem::take(&mut self.parts)));
         let mut deleted = Vec::new();
         for step in edit.steps() {
             match step {
@@ -181,15 +152,15 @@ impl Text {
 }
 
 /// Parts that are passed from the first one on.
-struct Parts {
+struct Remaining {
     rest: std::vec::IntoIter<Part>,
     now: Option<Part>,
 }
 
-impl Parts {
-    fn of(parts: Vec<Part>) -> Parts {
+impl Remaining {
+    fn of(parts: Vec<Part>) -> Remaining {
         let mut rest = parts.into_iter();
-        Parts { now: rest.next(), rest }
+        Remaining { now: rest.next(), rest }
     }
 
     /// Passes this many characters on, and joins neighbours that are alike.

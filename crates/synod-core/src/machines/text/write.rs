@@ -2,7 +2,7 @@
 
 use super::rows::{Content, Part};
 use super::*;
-use crate::edit::{Change, Parts, Step, changes, edit, replace, replace_mixed};
+use crate::edit::{Change, Passages, Step, changes, edit, replace, replace_mixed};
 use crate::machines::{check_name, check_new};
 use crate::refusal::exhausted;
 
@@ -37,7 +37,7 @@ impl Texts {
             ))
             .current(newest.0, None));
         }
-        self.commit_model(cx, id, base, edit, Parts::new(changes.iter().map(Change::part)), out)
+        self.commit_model(cx, id, base, edit, Passages::new(changes.iter().map(Change::part)), out)
     }
 
     fn create(&mut self, cx: &Context<'_>, write: &Write<'_>, out: &mut Out) -> Verdict {
@@ -98,7 +98,7 @@ impl Texts {
             let (version, merged) = (text.version, self.merged(cx, id, base));
             return out.reply(&Edited { version, merged, changed: false });
         }
-        self.commit_model(cx, id, base, edit, Parts::new(parts), out)
+        self.commit_model(cx, id, base, edit, Passages::new(parts), out)
     }
 
     pub(super) fn apply(&mut self, cx: &Context<'_>, asked: &Apply<'_>, out: &mut Out) -> Verdict {
@@ -222,7 +222,7 @@ impl Texts {
         id: Serial,
         base: Revision,
         mut edit: Edit,
-        mut parts: Parts,
+        mut parts: Passages,
         out: &mut Out,
     ) -> Verdict {
         self.check_effort(id, base, &edit)?;

@@ -3,7 +3,6 @@
 use super::names::{cursor, start};
 use super::*;
 use crate::machines::{Pager, named};
-use crate::sort;
 
 /// Maximum number of groups of a topic, and of members and topics of a group, in one reply.
 const SHOWN_MAX: usize = 1_000;
@@ -106,7 +105,7 @@ impl Topics {
             holds: member.holds,
         };
         let mut topics: Vec<Serial> = self.topics_of(group, usize::MAX).collect();
-        sort::rising(&mut topics);
+        topics.sort_unstable();
         let share = |topic: Serial| {
             let cursor = self.cursor(group, topic, now);
             let next = self.tables.messages.range(topic).end;

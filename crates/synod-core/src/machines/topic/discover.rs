@@ -17,7 +17,7 @@
 
 use super::names::fits;
 use super::*;
-use crate::sort;
+use crate::list::distinct;
 
 /// How many topics of a group over a pattern a command visits to calculate the lag for its reply.
 pub(super) const LAG_TOPICS_MAX: usize = 1_000;
@@ -184,7 +184,7 @@ impl Topics {
     pub(super) fn groups_on(&self, topic: Serial) -> Vec<Serial> {
         let rows = self.tables.readers.under(topic).map(|(_, group)| group);
         let wild = self.tables.wild.iter().filter(|group| self.reads(*group, topic));
-        sort::distinct(rows.chain(wild).collect())
+        distinct(rows.chain(wild).collect())
     }
 
     /// Number of unfinished messages of a group, in at most `most` of its topics.

@@ -61,7 +61,7 @@ impl<'a> Head<'a> {
 }
 
 /// The decoded parts of a frame.
-struct Parts<'a> {
+struct Sections<'a> {
     heads: &'a [u8],
     starts: Vec<usize>,
     stream: &'a [u8],
@@ -136,19 +136,19 @@ impl Frame {
         u32_at(&self.0, 32)
     }
 
-    fn parts(&self) -> Result<Parts<'_>, Malformed> {
+    fn parts(&self) -> Result<Sections<'_>, Malformed> {
         let (heads, stream) = (u32_at(&self.0, 36) as usize, u32_at(&self.0, 40) as usize);
         let mut from = Reader::new(&self.0[HEAD..]);
         let heads = from.take(heads)?;
         let starts = from.take(self.requests() as usize * 4)?;
         let stream = from.take(stream)?;
         let starts = starts.chunks_exact(4).map(|at| (u32_at(at, 0) as usize).min(stream.len()));
-        Ok(Parts { heads, starts: starts.collect(), stream, texts: from.rest() })
+        Ok(Sections { heads, starts: starts.collect(), stream, texts: from.rest() })
     }
 
     /// Its events, in order.
     pub fn events(&self) -> Result<Vec<Event>, Malformed> {
-        let Parts { heads, starts, stream, .. } = self.parts()?;
+        let Sections { heads, starts, stream, .. } = self.parts()?;
         let mut heads = Reader::new(heads);
         let mut found = Vec::new();
         let due = starts.first().copied().unwrap_or(stream.len());
@@ -194,7 +194,7 @@ impl Frame {
 
     /// Its requests with their outcomes, in order.
     pub fn lines(&self) -> Result<Vec<Line>, Malformed> {
-        let Parts { heads, starts, stream, texts } = self.parts()?;
+        let Sections { heads, starts, stream, texts } = self.parts()?;
         let mut heads = Reader::new(heads);
         let texts = <Vec<(u64, &str)>>::get(&mut Reader::new(texts))?;
         let mut lines = Vec::with_capacity(starts.len());

@@ -22,7 +22,7 @@
 mod price;
 
 use super::work::child::Child;
-use super::work::source::{self, AWARD, End, Guard, Held, Piece};
+use super::work::source::{self, AWARD, End, Guard, Piece, Renewed};
 use crate::cli::common::args::{Typed, option, program};
 use crate::cli::common::exit::{Exit, Failure};
 use crate::cli::common::place::Place;
@@ -234,7 +234,7 @@ async fn do_award(bidder: Arc<Bidder>, session: Agent, award: Award, mut stop: w
     // Requests about an award that is bound to the session need the session's handle.
     let agent = if award.until == 0 { session } else { bidder.agent.clone() };
     let guard = Guard::Award(agent.auction().keep(award));
-    let held = Held { piece: Piece { kind: &AWARD, grant }, agent, guard };
+    let held = Renewed { piece: Piece { kind: &AWARD, grant }, agent, guard };
     let (word, said) = run_program(&bidder, work, held, &mut stop).await;
     report(&bidder.plan, auction, word, &said.map(|(_, why)| why));
     bidder.ended.fetch_add(1, Ordering::Relaxed);
@@ -242,7 +242,7 @@ async fn do_award(bidder: Arc<Bidder>, session: Agent, award: Award, mut stop: w
 }
 
 /// Runs the program once a slot is free. The award is renewed from the beginning, also while it waits.
-async fn run_program(bidder: &Bidder, work: &str, held: Held, stop: &mut watch::Receiver<bool>) -> End {
+async fn run_program(bidder: &Bidder, work: &str, held: Renewed, stop: &mut watch::Receiver<bool>) -> End {
     let _place = tokio::select! {
         place = bidder.places.acquire() => place,
         why = held.lost() => return ("lost", Ok((String::new(), why))),

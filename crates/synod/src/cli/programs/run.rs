@@ -17,7 +17,7 @@
 
 mod hold;
 
-use self::hold::{Held, SESSION_MS, Want};
+use self::hold::{SESSION_MS, Tenure, Want};
 use crate::cli::common::args::{Typed, flag, option, program};
 use crate::cli::common::exit::{Exit, Failure};
 use crate::cli::common::place::Place;
@@ -95,7 +95,7 @@ async fn under(
     for want in wants {
         let left = plan.wait.map(|wait| wait.saturating_sub(since.elapsed()));
         let taken = tokio::select! {
-            taken = Held::take(agent, want, left) => taken,
+            taken = Tenure::take(agent, want, left) => taken,
             // Dropping the request ends the wait.
             signal = signals.next() => {
                 release(held).await;
@@ -151,14 +151,14 @@ async fn under(
 }
 
 /// Releases everything in reverse order.
-async fn release(held: Vec<Held>) {
+async fn release(held: Vec<Tenure>) {
     for one in held.into_iter().rev() {
         one.release().await;
     }
 }
 
 /// Waits until one of them is lost, and returns which and why.
-async fn lost(held: &[Held]) -> (&'static str, String) {
+async fn lost(held: &[Tenure]) -> (&'static str, String) {
     let [first, rest @ ..] = held else { return std::future::pending().await };
     tokio::select! {
         why = first.lost() => (first.want.called, why),
@@ -182,12 +182,12 @@ fn start(
     place: &Place,
     plan: &Plan,
     agent: &Agent,
-    held: &[Held],
+    held: &[Tenure],
     group: bool,
 ) -> std::io::Result<tokio::process::Child> {
     let mut command = tokio::process::Command::new(&plan.cmd[0]);
     command.args(&plan.cmd[1..]).envs(place.env(agent.handle())).kill_on_drop(true);
-    for Held { want, name, number, fence, .. } in held {
+    for Tenure { want, name, number, fence, .. } in held {
         let (number, fence, guard) = (number.to_string(), fence.to_string(), format!("{name}@{fence}"));
         match want.called {
             "lock" => {

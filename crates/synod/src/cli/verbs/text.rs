@@ -23,7 +23,7 @@ use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 use synod_client::repository::Paths;
 use synod_client::{Error, Space, TextCopy};
-use synod_core::edit::{Change, Edit, Parts, changes, diff, edit as edit_of, transform};
+use synod_core::edit::{Change, Edit, Passages, changes, diff, edit as edit_of, transform};
 
 /// How often the file is compared with the last save.
 const LOOK: Duration = Duration::from_millis(200);
@@ -271,7 +271,7 @@ impl Desk<'_> {
             // Others may have made the same correction.
             let own: Vec<Change<'_>> =
                 changes(&self.saved, &now).into_iter().filter(|change| !theirs.contains(change)).collect();
-            let clash = Parts::new(own.iter().map(Change::part)).changed_by(&self.unseen);
+            let clash = Passages::new(own.iter().map(Change::part)).changed_by(&self.unseen);
             let (_, own) = transform(&self.unseen, &edit_of(&own));
             if let Some(at) = clash {
                 let before: String = text.chars().take(self.unseen.moved(at, false) as usize).collect();

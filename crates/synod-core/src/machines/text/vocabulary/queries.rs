@@ -1,6 +1,7 @@
 //! Queries about texts and their answers.
 
 use super::Unit;
+pub use crate::edit::StepShown;
 use crate::ids::{Millis, Revision};
 use crate::{record, verbs};
 
@@ -40,15 +41,6 @@ record! {
         marks: Vec<MarkShown>,
         /// Send this as `from_line` to read on; left out at the end of the text.
         next_line: Option<u64>,
-    }
-    /// A step through the text: one of `retain`, `insert` and `delete`.
-    pub struct StepShown {
-        /// This many characters stay as they are.
-        retain: Option<u64>,
-        /// This text is inserted.
-        insert: Option<std::sync::Arc<str>>,
-        /// This many characters are deleted.
-        delete: Option<u64>,
     }
     /// A version, as a change of the one before it.
     pub struct Change {

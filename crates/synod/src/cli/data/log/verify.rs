@@ -27,7 +27,7 @@ use synod_core::effects::What;
 use synod_core::entry::{Entry, Envelope, Payload, Value};
 use synod_core::fold::Applied;
 use synod_core::history::Recorded;
-use synod_core::record::{Field, Held, Kind};
+use synod_core::record::{Field, Kind, Stored};
 use synod_core::vote::hex;
 use synod_log::Delivered;
 
@@ -177,7 +177,7 @@ impl Check {
             Kind::Number | Kind::Integer | Kind::Body => drop(from.varint()?),
             Kind::Text | Kind::Json | Kind::Bytes | Kind::Replies => drop(from.bytes()?),
             Kind::Array(len) => drop(from.take(len)?),
-            Kind::Held => drop(Held::get(from)?),
+            Kind::Held => drop(Stored::get(from)?),
             Kind::Past(_) => drop((from.varint()?, from.varint()?)),
             Kind::List(of) => {
                 for _ in 0..from.count()? {

@@ -85,7 +85,7 @@ impl Want {
 }
 
 /// A lock or term that is held.
-pub struct Held {
+pub struct Tenure {
     agent: Agent,
     /// What it is.
     pub want: Want,
@@ -99,9 +99,9 @@ pub struct Held {
     keepers: Vec<JoinHandle<()>>,
 }
 
-impl Held {
+impl Tenure {
     /// Acquires it, waiting at most `wait`; `None` waits without a limit.
-    pub async fn take(agent: &Agent, mut want: Want, wait: Option<Duration>) -> Result<Held, Failure> {
+    pub async fn take(agent: &Agent, mut want: Want, wait: Option<Duration>) -> Result<Tenure, Failure> {
         let since = Instant::now();
         // The first request does not wait: its refusal names the holder.
         let held = loop {
@@ -133,10 +133,10 @@ impl Held {
             let ms = left.map_or(WAIT_MS, |left| (left.as_millis() as u64).clamp(1, WAIT_MS));
             want.ask["wait_ms"] = ms.into();
         };
-        Held::keep(agent, want, &held)
+        Tenure::keep(agent, want, &held)
     }
 
-    fn keep(agent: &Agent, want: Want, held: &Value) -> Result<Held, Failure> {
+    fn keep(agent: &Agent, want: Want, held: &Value) -> Result<Tenure, Failure> {
         let number = held[want.number].as_u64();
         // A term is its own fence, and the request names the election.
         let fence = held["fence"].as_u64().or(number);
@@ -148,7 +148,7 @@ impl Held {
         let events = agent.events(Some(&held["index"].to_string()), &[("event", want.ends)]);
         let keepers =
             vec![spawn(heart(agent.clone(), tell.clone())), spawn(listen(events, want.number, number, tell))];
-        Ok(Held { agent: agent.clone(), want, number, fence, name, lost, keepers })
+        Ok(Tenure { agent: agent.clone(), want, number, fence, name, lost, keepers })
     }
 
     /// Waits until it is lost, and returns why. Cancel-safe.
@@ -176,7 +176,7 @@ impl Held {
     }
 }
 
-impl Drop for Held {
+impl Drop for Tenure {
     fn drop(&mut self) {
         self.keepers.iter().for_each(JoinHandle::abort);
     }

@@ -204,12 +204,12 @@ impl Piece {
     }
 
     /// Starts to renew it in the background.
-    pub fn keep(self, agent: &Agent) -> Result<Held, Error> {
+    pub fn keep(self, agent: &Agent) -> Result<Renewed, Error> {
         let guard = match self.kind.word {
             "task" => Guard::Task(agent.queue().keep(Task::read(self.grant.clone())?)),
             _ => Guard::Job(agent.pipeline().keep(Job::read(self.grant.clone())?)),
         };
-        Ok(Held { piece: self, agent: agent.clone(), guard })
+        Ok(Renewed { piece: self, agent: agent.clone(), guard })
     }
 }
 
@@ -221,7 +221,7 @@ pub enum Guard {
 }
 
 /// Work that is being renewed.
-pub struct Held {
+pub struct Renewed {
     pub piece: Piece,
     pub agent: Agent,
     pub guard: Guard,
@@ -230,7 +230,7 @@ pub struct Held {
 /// The outcome in a word, and the new state with the reason, or the node's refusal.
 pub type End = (&'static str, Result<(String, String), Error>);
 
-impl Held {
+impl Renewed {
     /// Waits for the program's end, a lost lease or a stop signal, and reports the outcome to the node.
     pub async fn see_through(self, mut child: Child, fatal: &[i32], stop: &mut watch::Receiver<bool>) -> End {
         tokio::select! {

@@ -1,0 +1,92 @@
+//! What commands spend, and which queue, pipeline and task that counts for.
+
+use super::{Command, Machines};
+use crate::ids::Serial;
+use crate::machine::Machine;
+use crate::machines::{fleet, pipeline, queue};
+use crate::usage::{LostLease, Of, Places, Spent, Usage};
+
+impl Machines {
+    /// Usage in a command of an agent. Reports about work that the agent did not hold are left out.
+    pub(crate) fn spending(&self, command: &Command<'_>, agent: Serial) -> Vec<Spent> {
+        let of_task = |task, fence, usage: Option<Usage>| {
+            let usage = usage?;
+            let (late, lease) = (!self.queue.is_held(task, fence, agent), (task, Serial(fence.0), agent));
+            (!late || self.queue.has_lost(lease)).then(|| Spent {
+                places: self.places_of_task(task),
+                usage,
+                late: late.then_some(lease),
+            })
+        };
+        let of_job = |job, fence, usage: Option<Usage>| {
+            let usage = usage?;
+            let (late, lease) = (!self.pipeline.is_held(job, fence, agent), (job, Serial(fence.0), agent));
+            (!late || self.pipeline.has_lost(lease)).then(|| Spent {
+                places: vec![(Of::Pipeline, self.pipeline.pipeline_of_job(job).into())],
+                usage,
+                late: late.then_some(lease),
+            })
+        };
+        let one = match command {
+            Command::Queue(queue::Command::Progress(it)) => of_task(it.task, it.fence, it.usage.0),
+            Command::Queue(queue::Command::Finish(it)) => of_task(it.task, it.fence, it.usage),
+            Command::Queue(queue::Command::Fail(it)) => of_task(it.task, it.fence, it.usage),
+            Command::Queue(queue::Command::FinishAll(it)) => {
+                let mut seen = std::collections::BTreeSet::new();
+                let each = it.tasks.iter().filter(|done| seen.insert(done.task.0));
+                return each.filter_map(|done| of_task(done.task, done.fence, done.usage)).collect();
+            }
+            Command::Pipeline(pipeline::Command::Finish(it)) => of_job(it.job, it.fence, it.usage),
+            Command::Pipeline(pipeline::Command::Fail(it)) => of_job(it.job, it.fence, it.usage),
+            Command::Fleet(fleet::Command::Spend(it)) => {
+                let task = it.task.filter(|task| self.queue.has_worked_on(*task, agent));
+                Some(Spent {
+                    places: task.map(|task| self.places_of_task(task)).unwrap_or_default(),
+                    usage: it.usage,
+                    late: None,
+                })
+            }
+            _ => None,
+        };
+        one.into_iter().collect()
+    }
+
+    /// A lost lease was reported about. Numbers of tasks and jobs differ.
+    pub(crate) fn forget_lost(&mut self, lost: LostLease) {
+        self.with_queue(|queues| queues.forget_lost(lost));
+        self.concerned |= 1 << pipeline::Pipelines::TAG;
+        self.pipeline.forget_lost(lost);
+    }
+
+    /// The places that a command takes work from, or reports about.
+    pub(crate) fn places(&self, command: &Command<'_>) -> Places {
+        match command {
+            Command::Queue(queue::Command::Claim(it)) => vec![(Of::Queue, it.queue.into())],
+            Command::Queue(queue::Command::Extend(it)) => self.places_of_task(it.task),
+            Command::Queue(queue::Command::Progress(it)) => self.places_of_task(it.task),
+            Command::Queue(queue::Command::Finish(it)) => self.places_of_task(it.task),
+            Command::Queue(queue::Command::Fail(it)) => self.places_of_task(it.task),
+            Command::Pipeline(command) => vec![(Of::Pipeline, command.name(&self.pipeline).into())],
+            _ => Vec::new(),
+        }
+    }
+
+    fn places_of_task(&self, task: Serial) -> Places {
+        vec![
+            (Of::Queue, self.queue.queue_of(task).into()),
+            (Of::Task, self.queue.root_of(task).to_string().into()),
+        ]
+    }
+
+    /// Changes queues outside of their commands.
+    pub(crate) fn with_queue<T>(&mut self, act: impl FnOnce(&mut queue::Queues) -> T) -> T {
+        self.concerned |= 1 << queue::Queues::TAG;
+        act(&mut self.queue)
+    }
+
+    /// Changes the limits of the fleet outside of their commands.
+    pub(crate) fn with_fleet<T>(&mut self, act: impl FnOnce(&mut fleet::Fleet) -> T) -> T {
+        self.concerned |= 1 << fleet::Fleet::TAG;
+        act(&mut self.fleet)
+    }
+}

@@ -1,0 +1,9 @@
+//! JSON for clients that use a `serde_json::Value`: payloads keep their original text, so that no number is rounded and no member reordered.
+
+mod object;
+mod paired;
+mod value;
+
+pub use object::{Object, Text};
+pub use paired::paired;
+pub use value::{exact, exact_text, is_payload, portable, read, text_of, typed, write};

@@ -1,0 +1,93 @@
+//! What work costs, and whom it is charged to: counters that agents report and budgets limit.
+
+use crate::ids::Serial;
+use crate::{choice, record};
+
+choice! {
+    /// What a pause, a budget or an account is about.
+    pub enum Of {
+        /// The space as a whole.
+        Space = "space",
+        /// A queue.
+        Queue = "queue",
+        /// A pipeline.
+        Pipeline = "pipeline",
+        /// An agent.
+        Agent = "agent",
+        /// A credential: a principal with all its agents.
+        Credential = "credential",
+        /// A task, with all tasks that it led to.
+        Task = "task",
+    }
+}
+
+record! {
+    /// What a piece of work has used.
+    #[derive(Copy, Default)]
+    pub struct Usage {
+        /// Tokens of language models.
+        tokens: Option<u64> [0..=1_000_000_000_000],
+        /// Cost in thousandths of a cent: 100000 is one dollar.
+        cost: Option<u64> [0..=1_000_000_000_000],
+        /// Time of computers or people, in seconds.
+        seconds: Option<u64> [0..=1_000_000_000_000],
+        /// Calls of tools or other services.
+        calls: Option<u64> [0..=1_000_000_000_000],
+    }
+}
+
+/// A lease that was taken from its holder: task or job, fence, holder.
+pub type LostLease = (Serial, Serial, Serial);
+
+/// The accounts of the work itself; those of the agent are known to the fold.
+pub type Places = Vec<(Of, Box<str>)>;
+
+/// Usage that an agent reports.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Spent {
+    /// What the agent worked on.
+    pub places: Places,
+    /// What it used.
+    pub usage: Usage,
+    /// The lease, if the agent has lost it. Such a report counts once.
+    pub late: Option<LostLease>,
+}
+
+/// The names of the counters, in their order.
+pub const COUNTERS: [&str; 4] = ["tokens", "cost", "seconds", "calls"];
+
+/// Sums of the counters, in the order of [`COUNTERS`].
+pub type Sums = [u64; 4];
+
+impl Usage {
+    /// The counters in their order; `None` where one was left out.
+    pub fn counters(&self) -> [Option<u64>; 4] {
+        [self.tokens, self.cost, self.seconds, self.calls]
+    }
+
+    /// The usage with these sums; zeros are left out.
+    pub fn of(sums: &Sums) -> Usage {
+        let [tokens, cost, seconds, calls] = sums.map(|sum| Some(sum).filter(|sum| *sum > 0));
+        Usage { tokens, cost, seconds, calls }
+    }
+
+    /// Adds it to sums.
+    pub fn add_to(&self, sums: &mut Sums) {
+        for (sum, amount) in sums.iter_mut().zip(self.counters()) {
+            *sum = sum.saturating_add(amount.unwrap_or(0));
+        }
+    }
+}
+
+/// An amount of the counter with this name, for people.
+pub fn amount(counter: &str, amount: u64) -> String {
+    match counter {
+        "cost" => {
+            let text = format!("${}.{:05}", amount / 100_000, amount % 100_000);
+            let cents = text.len() - 3;
+            format!("{}{}", &text[..cents], text[cents..].trim_end_matches('0'))
+        }
+        "seconds" => crate::span::about(amount.saturating_mul(1_000)),
+        name => format!("{amount} {name}"),
+    }
+}
