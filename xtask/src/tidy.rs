@@ -7,8 +7,9 @@
 //! A rule is a function from all files to findings, so its test can pass it a bad sample and a good one.
 //! Rules read text, not syntax, and each finding says how to fix it.
 //!
-//! Modules: `walls` forbidden dependencies · `modules` module docs and length · `words` leftovers and paths · `style` phrases that are hard to read · `markdown` links and sentences · `tables` required rows and sections.
+//! Modules: `walls` forbidden dependencies · `circles` imports that lead back · `modules` module docs and length · `words` leftovers and paths · `style` phrases that are hard to read · `markdown` links and sentences · `tables` required rows and sections.
 
+mod circles;
 mod markdown;
 mod modules;
 mod style;
@@ -85,6 +86,7 @@ const RULES: &[Rule] = &[
     walls::engine_and_protocols_stay_apart,
     walls::the_node_knows_no_verb_by_name,
     walls::only_a_replica_folds,
+    circles::modules_form_layers,
     modules::every_file_has_module_docs,
     modules::no_file_is_an_orphan,
     modules::files_stay_readable,

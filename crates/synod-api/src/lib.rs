@@ -9,7 +9,7 @@
 //! A protocol checks limits and credentials, and converts between its bytes and JSON.
 //! What a command needs is done by the node, and what it means is decided by the fold.
 
-mod console;
 pub mod http;
 pub mod redis;
+mod serve;
 pub mod webhooks;

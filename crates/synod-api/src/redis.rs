@@ -19,9 +19,10 @@ mod session;
 mod support;
 mod verbs;
 
+use crate::http::{RedisPort, Server};
+use futures_util::future::BoxFuture;
 pub use support::{Support, support};
 
-use crate::http::Server;
 use crate::http::connection::pace::{Pace, Paced, Phase};
 use crate::http::members::forward::replaced;
 use session::Session;
@@ -53,24 +54,54 @@ pub(crate) struct Shared {
     connections: AtomicU64,
 }
 
-impl Server {
+impl RedisPort for Shared {
+    fn client<'a>(
+        &'a self,
+        server: &'a Server,
+        socket: TcpStream,
+        peer: SocketAddr,
+        space: &'a str,
+        pace: &'a Arc<Pace>,
+    ) -> BoxFuture<'a, ()> {
+        Box::pin(self.serve(server, socket, peer, space, pace))
+    }
+
+    fn member<'a>(
+        &'a self,
+        server: &'a Server,
+        io: Io,
+        peer: SocketAddr,
+        pace: &'a Arc<Pace>,
+    ) -> BoxFuture<'a, Option<()>> {
+        Box::pin(self.serve_member(server, io, peer, pace))
+    }
+}
+
+impl Shared {
     /// Serves a connection of a client.
-    pub(crate) async fn redis(&self, socket: TcpStream, peer: SocketAddr, space: &str, pace: &Arc<Pace>) {
+    async fn serve(
+        &self,
+        server: &Server,
+        socket: TcpStream,
+        peer: SocketAddr,
+        space: &str,
+        pace: &Arc<Pace>,
+    ) {
         // The time for a request's headers is also that for the handshake and `AUTH`.
         pace.enter(Phase::Head);
         let paced = |socket| Paced::new(socket, pace.clone());
-        let mut io: Io = match &self.tls {
+        let mut io: Io = match &server.tls {
             None => Box::pin(paced(socket)),
             Some(tls) => match tls.handshake(socket, peer, paced).await {
                 Some(stream) => Box::pin(stream),
                 None => return,
             },
         };
-        let why = match (self.node.handle(space), self.node.cluster()) {
+        let why = match (server.node.handle(space), server.node.cluster()) {
             (Err(fault), _) => format!("ERR {fault}"),
-            (Ok(handle), None) => return Session::new(self, handle, io, peer, pace).run().await,
+            (Ok(handle), None) => return Session::new((server, self), handle, io, peer, pace).run().await,
             (Ok(handle), Some(cluster)) => match leader(cluster, space).await {
-                Leader::Here => return self.while_leading(cluster, handle, io, peer, pace).await,
+                Leader::Here => return self.while_leading(server, cluster, handle, io, peer, pace).await,
                 Leader::There(leader) => match pass_on(cluster, &leader, space, &mut io, pace).await {
                     Ok(()) => return,
                     Err(_) => "TRYAGAIN the leader of the space does not answer".to_owned(),
@@ -83,16 +114,23 @@ impl Server {
     }
 
     /// Serves a connection that another member has passed on. It begins with the name of the space.
-    pub(crate) async fn redis_of_member(&self, mut io: Io, peer: SocketAddr, pace: &Arc<Pace>) -> Option<()> {
+    async fn serve_member(
+        &self,
+        server: &Server,
+        mut io: Io,
+        peer: SocketAddr,
+        pace: &Arc<Pace>,
+    ) -> Option<()> {
         let mut space = vec![0; io.read_u8().await.ok()?.into()];
         io.read_exact(&mut space).await.ok()?;
-        let handle = self.node.handle(str::from_utf8(&space).ok()?).ok()?;
-        self.while_leading(self.node.cluster()?, handle, io, peer, pace).await;
+        let handle = server.node.handle(str::from_utf8(&space).ok()?).ok()?;
+        self.while_leading(server, server.node.cluster()?, handle, io, peer, pace).await;
         Some(())
     }
 
     async fn while_leading(
         &self,
+        server: &Server,
         cluster: &Cluster,
         handle: Handle,
         io: Io,
@@ -106,7 +144,7 @@ impl Server {
             }
         };
         tokio::select! {
-            () = Session::new(self, handle, io, peer, pace).run() => {}
+            () = Session::new((server, self), handle, io, peer, pace).run() => {}
             () = deposed => {}
         }
     }

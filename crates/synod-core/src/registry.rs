@@ -311,9 +311,12 @@ macro_rules! machines {
             /// Takes the mentions of blobs that changed and are not applied yet.
             fn take_moved(&mut self) -> Vec<Moved> {
                 let mut moved = std::mem::take(&mut self.moved);
-                $(if self.concerns($tag) {
-                    self.$field.tables.moved(&mut moved);
-                })*
+                for tag in self.concerned_tags() {
+                    match tag {
+                        $($tag => self.$field.tables.moved(&mut moved),)*
+                        _ => {}
+                    }
+                }
                 moved
             }
 
@@ -353,15 +356,28 @@ macro_rules! machines {
             pub(crate) fn commit(&mut self, now: Millis) {
                 // Changes by timers only remove mentions, so nothing can be refused.
                 let _ = self.refer(now, false);
-                $(if self.concerns($tag) {
-                    self.$field.tables.commit();
-                })*
+                for tag in self.concerned_tags() {
+                    match tag {
+                        $($tag => self.$field.tables.commit(),)*
+                        _ => {}
+                    }
+                }
                 self.concerned = 0;
             }
 
             /// Whether a machine may have changed. The fold itself changes agents with every request.
             fn concerns(&self, tag: u8) -> bool {
                 tag == agent::Agents::TAG || self.concerned >> tag & 1 == 1
+            }
+
+            /// The tags of those machines, rising. Most requests concern two.
+            fn concerned_tags(&self) -> impl Iterator<Item = u32> + use<> {
+                let mut left = self.concerned | 1 << agent::Agents::TAG;
+                std::iter::from_fn(move || {
+                    let tag = (left != 0).then(|| left.trailing_zeros())?;
+                    left &= left - 1;
+                    Some(tag)
+                })
             }
 
             /// Writes a section for each machine that was used: tag, length, bytes. Unused machines write nothing, so a new machine does not change older states.

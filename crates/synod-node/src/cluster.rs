@@ -14,18 +14,21 @@
 //! Members know each other by their certificates; the members of a group are part of its replicated order.
 //! A node without `cluster.json` runs alone, whatever its spaces contain.
 
-mod facts;
-mod groups;
+pub(crate) mod facts;
+pub(crate) mod groups;
 mod health;
-mod identity;
+pub(crate) mod identity;
 pub(crate) mod joining;
 mod members;
 pub mod net;
-mod offline;
-mod orderer;
-pub mod parts;
-mod upkeep;
+pub(crate) mod orderer;
 
+pub use crate::operate::enter::enter;
+pub use crate::operate::offline::{
+    check_majority_is_lost, init, leave, recover, relocate, replace_token, tell_running,
+};
+pub use crate::operate::upkeep::Upkeep;
+pub use crate::parts;
 pub(crate) use groups::Opening;
 pub use identity::check_vacant;
 pub use identity::{Addresses, Identity};
@@ -34,13 +37,14 @@ pub use joining::invitation::Invitation;
 pub use joining::join::{is_joining, join};
 pub use members::Change;
 pub use net::peers::{Lease, Peers};
-pub use offline::{check_majority_is_lost, init, leave, recover, relocate, replace_token, tell_running};
-pub use orderer::{Orderer, Start, enter};
+pub use orderer::Orderer;
+pub use orderer::Start;
 pub use synod_raft::Timing;
-pub use upkeep::Upkeep;
 
 use self::joining::renewal;
-use crate::node::{Config, StartError};
+use crate::common::fault::StartError;
+use crate::common::status::Say;
+use crate::store::logs::Logs;
 use crate::support::mutex::locked;
 use crate::support::random;
 use crate::support::task::{Threads, Work, thread};
@@ -58,7 +62,7 @@ use tokio::sync::watch;
 use tokio::task::JoinSet;
 
 /// The file in a joining node's space with the place of its copy in Raft's order.
-const SEED: &str = "journal.seed";
+pub(crate) const SEED: &str = "journal.seed";
 /// How long the connection of a question stays open for an answer that no caller waits for any more.
 const LATE: Duration = Duration::from_secs(30);
 
@@ -77,7 +81,7 @@ pub struct Cluster {
     /// A member that is silent for this long is replaced as a holder of artefacts.
     pub repair_after: Duration,
     data: PathBuf,
-    bootstrap: Option<Bootstrap>,
+    pub(crate) bootstrap: Option<Bootstrap>,
     links: Arc<Links>,
     groups: Mutex<BTreeMap<String, groups::Running>>,
     /// The generation of each space that this node has or has had.
@@ -87,7 +91,7 @@ pub struct Cluster {
     /// While the node starts: the groups that it has to begin, once the others have told who the members are.
     unbegun: Mutex<Option<Vec<Arc<Engine>>>>,
     /// Held while facts are stored; only by threads that may block.
-    learning: Mutex<()>,
+    pub(crate) learning: Mutex<()>,
     led: Mutex<BTreeMap<String, health::Led>>,
     /// Until when this node keeps leaderships that it should give to others.
     keeps_until: Mutex<Option<Instant>>,
@@ -96,6 +100,18 @@ pub struct Cluster {
     /// What runs while the port for members is open.
     serving: Mutex<JoinSet<()>>,
     runtime: Threads,
+}
+
+/// The part of a node's configuration that its cluster needs.
+pub(crate) struct Options<'a> {
+    pub data: &'a std::path::Path,
+    pub logs: &'a dyn Logs,
+    pub keeper: bool,
+    pub timing: Timing,
+    pub repair_after: Duration,
+    pub orderer: Option<Arc<dyn Orderer>>,
+    pub bootstrap: Option<Bootstrap>,
+    pub say: Say,
 }
 
 /// Where the leader of a space is.
@@ -110,8 +126,11 @@ pub enum Leader {
 
 impl Cluster {
     /// The cluster of this data directory; `None` if the node runs alone. `steps` show whether the loops work.
-    pub fn open(config: &Config, steps: Vec<Arc<AtomicU64>>) -> Result<Option<Arc<Cluster>>, StartError> {
-        let (data, logs) = (&*config.data, &*config.logs);
+    pub(crate) fn open(
+        config: Options<'_>,
+        steps: Vec<Arc<AtomicU64>>,
+    ) -> Result<Option<Arc<Cluster>>, StartError> {
+        let (data, logs) = (config.data, config.logs);
         let failed = |error| StartError::io("read", data.join(identity::FILE))(error);
         let Some(mut identity) = Identity::read(data).map_err(failed)? else { return Ok(None) };
         identity.keeper |= config.keeper;

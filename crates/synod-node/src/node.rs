@@ -11,66 +11,53 @@
 //! Loops are threads without timers on the hot path. Protocols are asynchronous and reach a loop through a [`Handle`].
 //! Nothing derived from an entry leaves before that entry is durable: no reply, answer, event or checkpoint.
 //!
-//! This module has the node and its handles, and names what other crates use of the engine:
-//!
-//! - `handle`: submit, ask, listen; `access`: the token behind a handle; `remote`: a space that other nodes keep, for `synod proxy`
-//! - `spaces`: opening and removing; `start`, `home`: the data directory
-//! - `config`, `memory`, `status`, `fault`
+//! This module has the node, and names what other crates use of the engine.
+//! `config` has its settings, `spaces` opens and removes spaces, and `start` recovers one.
 //!
 //! A node does not decide anything (the fold does), does not retry a failed flush and speaks no protocol itself.
 
-pub(crate) mod access;
 pub(crate) mod config;
-pub(crate) mod fault;
-pub(crate) mod handle;
-pub(crate) mod home;
-pub(crate) mod memory;
-pub(crate) mod remote;
 pub(crate) mod spaces;
 pub(crate) mod start;
-pub(crate) mod status;
 
-pub use crate::cluster::parts;
-pub use crate::read::listen::{Cursor, Event, Listener, Silence};
-pub use crate::read::past::{At, agree_to_skip, agreed};
-pub use crate::read::query::{encode_query, query_fields};
+pub use crate::common::clock;
+pub use crate::common::event::{Cursor, Event, Silence};
+pub use crate::common::fault::{AskError, Fault, StartError, panic_text};
+pub use crate::common::memory::allowed as memory_allowed;
+pub use crate::common::request::{Answer, Asked, At, Submission, encode_query, query_fields};
+pub use crate::common::status::{NodeStatus, Notices, Say, SpaceStatus};
+pub use crate::handle::Handle;
+pub use crate::handle::access::Login;
+pub use crate::operate::formats;
+pub use crate::parts;
+pub use crate::read::listen::Listener;
 pub use crate::read::{page, waiting};
-pub use crate::space::clock;
 pub use crate::space::loops::OnFatal;
-pub(crate) use crate::space::quorum::nothing;
-pub use crate::space::replica::step;
+pub use crate::space::proxy::{Later, Page, Remote};
+pub use crate::space::queues::pending::{Outcome, Pending, Settled};
+pub use crate::space::queues::replies::Rendered;
 pub use crate::space::sequencer::{OpenSequencer, Sequencer};
-pub use crate::store::{copy, event_log, formats, logs, salvage};
-pub use crate::submit::pending::{Outcome, Pending, Settled};
-pub use crate::submit::replies::Rendered;
-pub(crate) use crate::submit::seal::Seal;
+pub use crate::store::home::{check_name, renew_token};
+pub use crate::store::replay::step;
+pub(crate) use crate::store::seal::Seal;
+pub use crate::store::skips::{agree_to_skip, agreed};
+pub use crate::store::{copy, event_log, logs, salvage};
 pub use crate::support::files::write_durably;
 pub use crate::support::random::dice;
-pub use access::Login;
-pub use config::{Config, FATAL, Say};
-pub use fault::panic_text;
-pub use fault::{AskError, Fault, StartError};
-pub use handle::{Answer, Asked, Handle, Submission};
-pub use home::check_name;
-pub use home::renew_token;
-pub(crate) use home::{new_token, renew_token_held, write_token};
-pub use memory::allowed as memory_allowed;
-pub use remote::{Later, Page, Remote};
-pub(crate) use spaces::discard;
+pub use config::Config;
+pub use config::FATAL;
 pub use start::Restart;
-pub use status::Notices;
-pub use status::{NodeStatus, SpaceStatus};
 
 use crate::cluster::Cluster;
-use crate::read::history::{PAYLOAD_READERS, PayloadReaders};
-use crate::space::channel::{LoopChannel, Message};
+use crate::common::memory::Memory;
+use crate::space::answers::payload_reader::{PAYLOAD_READERS, PayloadReaders};
 use crate::space::loops;
-use crate::store::checkpointer;
-use crate::store::checkpointer::Order;
-use crate::submit::verifier::Verifier;
+use crate::space::queues::channel::{LoopChannel, Message};
+use crate::space::queues::verifier::Verifier;
+use crate::space::upkeep::checkpointer;
+use crate::space::upkeep::checkpointer::Order;
+use crate::store::home::Home;
 use crate::support::mutex::locked;
-use home::Home;
-use memory::Memory;
 use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::atomic::{AtomicU32, Ordering::Relaxed};
@@ -119,7 +106,7 @@ impl Node {
         // Each space has open files.
         crate::support::files::raise_limit();
         // What remains is tried again at the next start.
-        let deleted = config.data.join(spaces::DELETED);
+        let deleted = config.data.join(crate::store::home::DELETED);
         let _ = crate::support::files::wipe_all(&deleted);
         // Now, because a space is also deleted to make room on a full disk.
         let _ = crate::support::files::create_private_dir(&deleted);
@@ -146,7 +133,7 @@ impl Node {
             loops.push(channel);
         }
         let node = Node {
-            cluster: Cluster::open(&config, steps)?,
+            cluster: Cluster::open(config.of_cluster(), steps)?,
             seal: Arc::new(Seal::new(&config.data)),
             spaces_changed: watch::Sender::new(()),
             home,
@@ -368,7 +355,7 @@ impl Node {
             let own = cluster.clone();
             let _ = cluster.wait(async move { own.hand_over().await });
         }
-        locked(&self.spaces).values().for_each(|handle| handle.shared.stopping.store(true, Relaxed));
+        locked(&self.spaces).values().for_each(|handle| handle.shared.queues.stopping.store(true, Relaxed));
         self.loops.iter().for_each(|channel| drop(channel.send(Message::Stop)));
         // A task on a loop may drop the last reference.
         for thread in loops.into_iter().filter(|thread| thread.thread().id() != std::thread::current().id()) {

@@ -1,10 +1,7 @@
-//! Queries and events. `way` chooses how a query is answered; `listen` delivers events; `history` finds what the log recorded.
+//! Queries and events. `way` chooses how a query is answered; `page`, `waiting` and `projections` are such ways; `listen` delivers events.
 
-pub(crate) mod history;
 pub(crate) mod listen;
 pub mod page;
-pub(crate) mod past;
 pub(crate) mod projections;
-pub(crate) mod query;
 pub mod waiting;
 mod way;

@@ -13,12 +13,13 @@
 //!
 //! A full disk is not fatal: new work is answered with `Full`, requests of reserved priority use the log's reserve, and the next turn tries the log again.
 //!
-//! Modules: `loops` and `channel` the threads and their messages · `shared` what any thread may read · `lead` and `write` build entries · `sequencer` and `quorum` order them · `replica` folds them · `settle` sends the results · `clock` their time.
+//! Modules: `loops` the threads · `queues` what waits for them · `shared` what any thread may read · `lead` and `write` build entries · `sequencer` and `quorum` order them · `replica` folds them · `settle` sends the results · `answers` queries · `upkeep` checkpoints and rewriting · `proxy` a space that other nodes keep.
 
-pub(crate) mod channel;
-pub mod clock;
+pub(crate) mod answers;
 pub(crate) mod lead;
 pub(crate) mod loops;
+pub(crate) mod proxy;
+pub(crate) mod queues;
 pub(crate) mod quorum;
 pub(crate) mod replica;
 pub(crate) mod sequencer;
@@ -26,22 +27,23 @@ mod settle;
 pub(crate) mod shared;
 #[cfg(test)]
 pub(crate) mod simulation;
+pub(crate) mod upkeep;
 mod write;
 
-pub(crate) use write::own;
+pub(crate) use crate::common::request::own;
 
-use crate::node::{AskError, Fault};
-use crate::read::history::To;
-use crate::space::channel::{Inquiry, LoopChannel, Message};
-use crate::space::clock::{Clock, SharedClock, Step};
+use crate::common::clock::{Clock, SharedClock, Step};
+use crate::common::fault::{AskError, Fault};
+use crate::space::answers::payload_reader::To;
 use crate::space::lead::{Lead, WaitingQuery};
+use crate::space::queues::channel::{Inquiry, LoopChannel, Message};
+use crate::space::queues::intake::{Batch, Item};
+use crate::space::queues::replies::Ready;
 use crate::space::replica::{Folded, Replica};
 use crate::space::sequencer::Sequencer;
 use crate::space::shared::Shared;
-use crate::store::checkpointer::{Job, Made, Order};
-use crate::store::redactor::Erasure;
-use crate::submit::intake::{Batch, Item};
-use crate::submit::replies::Ready;
+use crate::space::upkeep::checkpointer::{Job, Made, Order};
+use crate::space::upkeep::redactor::Erasure;
 use std::collections::VecDeque;
 use std::sync::{Arc, mpsc};
 use std::time::Duration;
@@ -224,7 +226,7 @@ impl Space {
 
     fn submitted(&mut self, item: Item) {
         let Some(lead) = &mut self.lead else {
-            self.shared.depth(item.submission.class).leave(item.size());
+            self.shared.queues.depth(item.submission.class).leave(item.size());
             return drop(item.answer.send(Err(elsewhere())));
         };
         lead.take(item);
@@ -232,7 +234,7 @@ impl Space {
 
     fn asked(&mut self, question: Inquiry) {
         if self.lead.is_none() && !question.stale {
-            self.shared.questions.leave(question.query.len());
+            self.shared.queues.questions.leave(question.query.len());
             return drop(question.answer.send(Err(AskError::Fault(elsewhere()))));
         }
         let barrier = if question.stale { 0 } else { self.parts.sequencer.barrier() };
@@ -406,12 +408,18 @@ impl Space {
         self.questions = wait;
         for WaitingQuery { question, .. } in ready {
             let Inquiry { principal, query, reply, machine, answer: to, .. } = question;
-            self.shared.questions.leave(query.len());
-            match crate::read::query::answer(&self.parts.replica.fold, &principal, &query, reply, machine) {
+            self.shared.queues.questions.leave(query.len());
+            match crate::space::answers::query::answer(
+                &self.parts.replica.fold,
+                &principal,
+                &query,
+                reply,
+                machine,
+            ) {
                 Ok((answer, holes)) if !holes.is_empty() => {
                     // The payload readers read the files.
                     self.parts.log.sync().map_err(|fault| self.fatal(fault))?;
-                    self.shared.payload_readers.send(&self.shared, To::Asked(to, answer), holes);
+                    self.shared.answers.payload_readers.send(&self.shared, To::Asked(to, answer), holes);
                 }
                 answer => drop(to.send(answer.map(|(answer, _)| answer))),
             }
@@ -427,7 +435,7 @@ impl Space {
         self.questions = patient;
         let newest = self.parts.replica.fold.index();
         for WaitingQuery { question, .. } in late {
-            self.shared.questions.leave(question.query.len());
+            self.shared.queues.questions.leave(question.query.len());
             let refused = match question.min_index > newest {
                 // This node only returns indexes that it has folded: the caller has this one from history that was lost.
                 true => AskError::Refused(ahead(
@@ -459,7 +467,7 @@ impl Space {
         }
         self.publish()?;
         self.parts.log.close().map_err(|fault| self.fatal(fault))?;
-        self.shared.published.send_modify(|published| published.stopped = true);
+        self.shared.news.published.send_modify(|published| published.stopped = true);
         Ok(())
     }
 
@@ -499,9 +507,10 @@ impl Space {
     /// The number of tasks ever pushed to a queue.
     pub fn tasks(&self, queue: &str) -> u64 {
         let spec = synod_core::catalogue::find("queue", "stats").unwrap();
-        let query = crate::node::encode_query(spec, &format!("{{\"queue\":\"{queue}\"}}")).unwrap();
+        let query =
+            crate::common::request::encode_query(spec, &format!("{{\"queue\":\"{queue}\"}}")).unwrap();
         let fold = &self.parts.replica.fold;
-        let asked = crate::read::query::answer(fold, "owner", &query, spec.reply, spec.machine_tag);
+        let asked = crate::space::answers::query::answer(fold, "owner", &query, spec.reply, spec.machine_tag);
         let shown: serde_json::Value =
             serde_json::from_str(&asked.map_or("0".into(), |(answer, _)| answer.json)).unwrap();
         shown["pushed"].as_u64().unwrap_or_default()

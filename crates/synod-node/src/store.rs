@@ -1,19 +1,21 @@
-//! The files of a space besides its log, and the work on them that runs next to the loop.
+//! The files of a node and its spaces.
 //!
-//! - `event_log`, `checkpointer`, `checkpoints`: what is derived from the log
-//! - `rewriting`, `compactor`, `redactor`: rewriting old parts of the log
-//! - `copy`: backups; `formats`: upgrades
-//! - `consistency`: whether the files belong together; `salvage`, `repairs`: continuing when they do not
+//! - `home`: the data directory; `files`: those of one space; `logs`, `parts`, `seal`: its log, artefacts and key
+//! - `event_log`, `checkpoints`: what `replay` derives from the log; `history`: what the log recorded
+//! - `copy`: backups
+//! - `consistency`: whether the files belong together; `salvage`, `repairs`, `skips`: continuing when they do not
 
-pub(crate) mod checkpointer;
 pub(crate) mod checkpoints;
-pub(crate) mod compactor;
 pub(crate) mod consistency;
 pub mod copy;
 pub mod event_log;
-pub mod formats;
+pub(crate) mod files;
+pub(crate) mod history;
+pub(crate) mod home;
 pub mod logs;
-pub(crate) mod redactor;
+pub(crate) mod parts;
 pub(crate) mod repairs;
-pub(crate) mod rewriting;
+pub(crate) mod replay;
 pub mod salvage;
+pub(crate) mod seal;
+pub(crate) mod skips;

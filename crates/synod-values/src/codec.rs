@@ -248,7 +248,7 @@ impl<'a> Reader<'a> {
     }
 
     /// Reads a varint length and that many bytes.
-    #[inline]
+    #[inline(always)]
     pub fn bytes(&mut self) -> Result<&'a [u8], Malformed> {
         let n = self.varint()?;
         if n > self.rest.len() as u64 {

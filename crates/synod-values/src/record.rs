@@ -119,6 +119,7 @@ impl Mask {
     }
 
     /// Reads the next field.
+    #[inline]
     pub fn field<'a, T: Wire<'a>>(&mut self, from: &mut Reader<'a>) -> Result<T, Malformed> {
         if T::OPTIONAL {
             let is_present = self.0 & 1 == 1;

@@ -31,6 +31,7 @@ use self::common::args::Typed;
 use self::common::exit::{Exit, Failure};
 use self::common::place;
 use self::common::place::Place;
+use self::common::runtime::quick;
 use self::data::{audit, backup, export, import, log, redact, repair, restore, upgrade};
 use self::operate::{cluster, copies, council, doctor, redis_check, serve, space, stop};
 use self::programs::{bid, chaos, run, work};
@@ -38,12 +39,10 @@ use self::verbs::{ballot, blob, doc, pipeline, schedule, subscribe, text, token,
 use self::watch::{answer, inbox, open, status, top, why};
 use clap::error::{ContextKind, ContextValue, ErrorKind};
 use clap::{Arg, ArgAction, ArgMatches, Command};
-use serde_json::{Map, Value};
 use std::ffi::OsString;
 use std::io::Write;
 use std::pin::Pin;
 use std::process::ExitCode;
-use tokio::runtime::Runtime;
 
 /// The version that `--version` and `doctor` print.
 pub const VERSION: &str = env!("CARGO_PKG_VERSION");
@@ -274,44 +273,6 @@ fn dispatch(matches: &ArgMatches) -> Result<Exit, Failure> {
         (machine, _) => Box::pin(verb::run(place, machine, matches)),
     };
     quick(work)
-}
-
-/// Runs a future on this thread, without a thread pool that a short command would have to stop.
-pub(crate) fn quick<T>(work: impl Future<Output = Result<T, Failure>>) -> Result<T, Failure> {
-    let runtime = runtime()?;
-    let result = wait(&runtime, work);
-    // A thread may still be blocked on standard input; do not wait for it.
-    runtime.shutdown_background();
-    result
-}
-
-/// Runs a future on this thread. It is boxed, so that the runtime's code is compiled for one type of future.
-pub(crate) fn wait<T>(runtime: &Runtime, work: impl Future<Output = T>) -> T {
-    let mut done = None;
-    drive(runtime, Box::pin(async { done = Some(work.await) }));
-    done.expect("the runtime returns when the work is done")
-}
-
-fn drive(runtime: &Runtime, work: Pin<Box<dyn Future<Output = ()> + '_>>) {
-    runtime.block_on(work);
-}
-
-/// The items of a JSON list; empty for any other value.
-pub(crate) fn items(list: &Value) -> &[Value] {
-    list.as_array().map_or(&[], Vec::as_slice)
-}
-
-/// A JSON object of these members. `collect` would compile a sort for each kind of iterator.
-pub(crate) fn object_of(members: impl IntoIterator<Item = (String, Value)>) -> Map<String, Value> {
-    let mut object = Map::new();
-    object.extend(members);
-    object
-}
-
-/// A single-threaded runtime.
-pub(crate) fn runtime() -> Result<Runtime, Failure> {
-    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
-    runtime.map_err(|error| Failure::fault(format!("cannot start the runtime: {error}")))
 }
 
 /// `demo` (and the processes that it starts from this binary) and `bench` parse all arguments after their name.

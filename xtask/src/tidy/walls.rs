@@ -185,7 +185,7 @@ pub fn the_node_knows_no_verb_by_name(files: &[File]) -> Vec<Finding> {
 
 /// One way from an entry to state, so that a start, the running node and a look at the past agree.
 pub fn only_a_replica_folds(files: &[File]) -> Vec<Finding> {
-    const ONLY: &str = "crates/synod-node/src/space/replica.rs";
+    const ONLY: &str = "crates/synod-node/src/store/replay.rs";
     // The core is the fold, and the benchmarks time it alone.
     let may = |path: &str| {
         path == ONLY
@@ -288,8 +288,7 @@ mod tests {
 
     #[test]
     fn a_second_way_to_fold_is_found() {
-        let (past, replica) =
-            ("crates/synod-node/src/read/past.rs", "crates/synod-node/src/space/replica.rs");
+        let (past, replica) = ("crates/synod-node/src/read/past.rs", "crates/synod-node/src/store/replay.rs");
         let folds = "fold.apply(&entry);";
         bites(
             only_a_replica_folds,

@@ -155,12 +155,7 @@ impl Session<'_> {
                 token: token.into(),
                 pace: self.pace.clone(),
             });
-            Subscriber {
-                channels: &self.server.redis.channels,
-                id: self.id,
-                mailbox,
-                names: Default::default(),
-            }
+            Subscriber { channels: &self.shared.channels, id: self.id, mailbox, names: Default::default() }
         });
         let names: Vec<Bytes> =
             if names.is_empty() { subscriber.names[kind].iter().cloned().collect() } else { names.to_vec() };

@@ -208,7 +208,7 @@ impl Session<'_> {
     pub fn relay(&mut self, call: &Call, reply: &[u8]) {
         match (call.op.name, &call.words[..]) {
             ("publish", [_, channel, message]) if reply.starts_with(b":") => {
-                self.out.count(self.server.redis.channels.publish(&self.handle, channel, message));
+                self.out.count(self.shared.channels.publish(&self.handle, channel, message));
             }
             _ => self.out.bytes.extend_from_slice(reply),
         }

@@ -50,7 +50,7 @@ impl Session<'_> {
     }
 
     fn answer(&mut self, name: &str, args: &[Bytes]) -> Result<(), Error> {
-        let (out, scripts) = (&mut self.out, &self.server.redis.scripts);
+        let (out, scripts) = (&mut self.out, &self.shared.scripts);
         match (name, args) {
             ("ping", [] | [_]) if self.subscriber.is_some() && !out.resp3 => {
                 out.array(2).bulk("pong").bulk(args.concat())

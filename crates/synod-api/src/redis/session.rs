@@ -62,6 +62,7 @@ pub struct User {
 
 pub struct Session<'s> {
     pub server: &'s Server,
+    pub shared: &'s super::Shared,
     pub handle: Handle,
     pub io: Io,
     pub peer: SocketAddr,
@@ -91,11 +92,18 @@ pub fn lower(word: &[u8]) -> String {
 }
 
 impl<'s> Session<'s> {
-    pub fn new(server: &'s Server, handle: Handle, io: Io, peer: SocketAddr, pace: &'s Arc<Pace>) -> Self {
-        let id = server.redis.connections.fetch_add(1, Relaxed) + 1;
+    pub fn new(
+        (server, shared): (&'s Server, &'s super::Shared),
+        handle: Handle,
+        io: Io,
+        peer: SocketAddr,
+        pace: &'s Arc<Pace>,
+    ) -> Self {
+        let id = shared.connections.fetch_add(1, Relaxed) + 1;
         let (input, out, name, user, multi, watched, subscriber, batch) = Default::default();
         Session {
             server,
+            shared,
             handle,
             io,
             peer,
@@ -238,7 +246,7 @@ impl<'s> Session<'s> {
         }
         let op = match op {
             None if name.starts_with("eval") => {
-                match self.server.redis.scripts.translate(name == "eval", &mut words) {
+                match self.shared.scripts.translate(name == "eval", &mut words) {
                     Err(error) if error.starts_with("NOSCRIPT") => return Ok(Command::Unloaded(error)),
                     op => Some(op?),
                 }

@@ -41,6 +41,7 @@ impl<V> Table<V> {
     }
 
     /// The row of `key`.
+    #[inline]
     pub fn get(&self, key: Serial) -> Option<&V> {
         self.rows.get(self.directory.get(key)?)
     }

@@ -4,12 +4,18 @@
 //! So members exchange their facts in any order, whenever the digests in their heartbeats differ, and one that was away catches up.
 //! A change counts once a majority has stored it.
 
+use crate::cluster::Cluster;
 use crate::support::files::{found, write_durably};
+use crate::support::mutex::locked;
 use crate::support::stamp::now_ms;
+use crate::support::task::blocking;
+use futures_util::future::join_all;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::path::Path;
+use std::sync::Arc;
+use std::time::Duration;
 use synod_raft::Member;
 
 pub const FILE: &str = "cluster-facts.json";
@@ -124,3 +130,35 @@ fn facts_end_the_same_in_whatever_order_they_arrive() {
     assert_eq!((merged.generation("a"), &merged.token), (2, &token(10).token));
     assert_eq!([1, 2, 3, 4].map(|nth| merged.locate(&member(nth))), [3, 3, 3, 4].map(member));
 }
+
+impl Cluster {
+    /// Returns all facts that this node has now. Blocks; the caller holds `learning`.
+    pub(crate) fn store(&self, new: Facts) -> io::Result<Arc<Facts>> {
+        let old = self.facts();
+        let facts = Facts::clone(&old).with(new);
+        if facts != *old {
+            facts.write(&self.data)?;
+            self.set_facts(facts);
+        }
+        Ok(self.facts())
+    }
+
+    /// Tells the members that one was removed, so that no new space begins with it.
+    pub(crate) async fn note_removed(self: &Arc<Self>, id: u64) -> io::Result<()> {
+        let fact = Facts { removed: [id].into(), ..Facts::default() };
+        let others = self.others();
+        let tell =
+            |member| tokio::time::timeout(EXCHANGE, self.peers.post(member, "/peer/facts", fact.bytes()));
+        let answering = others.iter().filter(|(id, _)| self.contacts.of(**id).answers);
+        join_all(answering.map(|(_, member)| tell(member)).collect::<Vec<_>>()).await;
+        let cluster = self.clone();
+        let stored = blocking(move || {
+            let _turn = locked(&cluster.learning);
+            cluster.store(fact).map(drop)
+        });
+        stored.await.ok_or(io::ErrorKind::Other)?
+    }
+}
+
+/// How long a member may take to store facts and to delete spaces.
+pub(crate) const EXCHANGE: Duration = Duration::from_secs(10);

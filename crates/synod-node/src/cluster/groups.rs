@@ -5,9 +5,11 @@ pub(crate) mod leaders;
 pub(crate) mod raft;
 
 use super::net::link::{Origin, Route};
-use super::{Cluster, SEED, Start};
-use crate::node::{StartError, discard};
-use crate::space::clock::SharedClock;
+use super::{Cluster, SEED};
+use crate::cluster::orderer::Start;
+use crate::common::clock::SharedClock;
+use crate::common::fault::StartError;
+use crate::store::home::discard;
 use crate::store::logs::Logs;
 use crate::support::mutex::locked;
 use crate::support::random;
@@ -159,7 +161,7 @@ impl Cluster {
     }
 
     /// The generation of a space, if this node has it or has lost it.
-    pub(super) fn held(&self, space: &str) -> Option<u64> {
+    pub(crate) fn held(&self, space: &str) -> Option<u64> {
         locked(&self.held).get(space).copied()
     }
 
@@ -174,7 +176,7 @@ impl Cluster {
     }
 
     /// The spaces that this node still has although they were deleted. It keeps its last one, which tells it who the members are.
-    pub(super) fn deleted(&self) -> Vec<String> {
+    pub(crate) fn deleted(&self) -> Vec<String> {
         let (facts, held) = (self.facts(), locked(&self.held).clone());
         let (mut deleted, kept): (Vec<_>, Vec<_>) =
             held.into_iter().partition(|(space, own)| *own < facts.generation(space));
@@ -192,7 +194,7 @@ impl Cluster {
     }
 
     /// The spaces of which this node has only heard a request for a vote.
-    pub(super) fn unborn(&self) -> Vec<String> {
+    pub(crate) fn unborn(&self) -> Vec<String> {
         let is_unborn = |group: &dyn Group| {
             group.journal().is_some() && group.taken() == 0 && group.status().members.is_empty()
         };

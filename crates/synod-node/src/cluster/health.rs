@@ -1,7 +1,7 @@
 //! What a member says about itself: its readiness, its warnings, and one line of output for each change.
 
 use super::Cluster;
-use crate::node::Say;
+use crate::common::status::Say;
 use crate::support::mutex::locked;
 use crate::support::stamp::{now_ms, stamp};
 use std::collections::{BTreeMap, BTreeSet};

@@ -1,6 +1,6 @@
 //! Who this node is in its cluster.
 
-use super::offline::refused;
+use crate::common::fault::refused;
 use crate::support::files::{found, write_durably};
 use crate::support::hex::{hex, unhex};
 use serde::{Deserialize, Serialize};
@@ -36,7 +36,7 @@ impl Addresses {
     }
 
     /// Where a program on this machine reaches the port.
-    pub(super) fn local(&self) -> io::Result<SocketAddr> {
+    pub(crate) fn local(&self) -> io::Result<SocketAddr> {
         self.listener().map(crate::support::address::reachable)
     }
 
@@ -115,11 +115,11 @@ impl Identity {
     }
 
     /// The same member with another certificate.
-    pub(super) fn with_new_key(&self) -> io::Result<Identity> {
+    pub(crate) fn with_new_key(&self) -> io::Result<Identity> {
         Identity::create(&self.addresses()).map(|new| self.with_key_of(new))
     }
 
-    pub(super) fn with_key_of(&self, Identity { certificate, key, .. }: Identity) -> Identity {
+    pub(crate) fn with_key_of(&self, Identity { certificate, key, .. }: Identity) -> Identity {
         Identity { certificate, key, ..self.clone() }
     }
 
@@ -133,7 +133,7 @@ impl Identity {
         Identity::read_from(&data.join(FILE))
     }
 
-    pub(super) fn read_from(path: &Path) -> io::Result<Option<Identity>> {
+    pub(crate) fn read_from(path: &Path) -> io::Result<Option<Identity>> {
         found(std::fs::read(path))?.map(|text| Ok(serde_json::from_slice(&text)?)).transpose()
     }
 
@@ -142,7 +142,7 @@ impl Identity {
         self.write_as(&data.join(FILE))
     }
 
-    pub(super) fn write_as(&self, path: &Path) -> io::Result<()> {
+    pub(crate) fn write_as(&self, path: &Path) -> io::Result<()> {
         write_durably(path, &[&serde_json::to_vec(self)?], 0o600)
     }
 

@@ -1,17 +1,17 @@
 //! The configuration of a node, with its defaults.
 
-use super::{OnFatal, OpenSequencer, Remote};
 use crate::cluster;
-use crate::space::clock;
-use crate::space::clock::Source;
+use crate::common::clock;
+use crate::common::clock::Source;
+use crate::common::status::Say;
+use crate::space::loops::OnFatal;
+use crate::space::proxy::Remote;
+use crate::space::sequencer::OpenSequencer;
 use crate::store::logs;
 use crate::store::logs::Logs;
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
-
-/// Prints a line for operators.
-pub type Say = Arc<dyn Fn(&str) + Send + Sync>;
 
 /// Configuration of a node. Limits of spaces are replicated settings and not listed here.
 #[derive(Clone)]
@@ -94,3 +94,18 @@ impl Config {
 
 /// The exit status of a node that cannot continue: a failed flush, damage, a divergence, a bug.
 pub const FATAL: i32 = 70;
+
+impl Config {
+    pub(crate) fn of_cluster(&self) -> cluster::Options<'_> {
+        cluster::Options {
+            data: &self.data,
+            logs: &*self.logs,
+            keeper: self.keeper,
+            timing: self.timing,
+            repair_after: self.repair_after,
+            orderer: self.orderer.clone(),
+            bootstrap: self.bootstrap.clone(),
+            say: self.say.clone(),
+        }
+    }
+}

@@ -2,32 +2,29 @@
 //!
 //! Both block for the disk and for other threads, so they hold no lock that a request needs: only the name is taken while they run.
 
+use super::Node;
 use super::start::Opening;
-use super::{Config, Fault, Handle, Node, Remote, Sequencer, StartError, home, remote};
 use crate::cluster;
-use crate::space::channel::{LoopChannel, Message};
-use crate::space::clock::SharedClock;
+use crate::common::clock::SharedClock;
+use crate::common::fault::{Fault, StartError};
+use crate::handle::Handle;
+use crate::node::config::Config;
+use crate::space::proxy;
+use crate::space::proxy::Remote;
+use crate::space::queues::channel::{LoopChannel, Message};
+use crate::space::queues::intake;
 use crate::space::quorum::Quorum;
-use crate::space::sequencer::Alone;
+use crate::space::sequencer::{Alone, Sequencer};
 use crate::space::shared::Shared;
-use crate::store::checkpointer::Order;
-use crate::submit::intake;
-use crate::support::files::{create_private_dir, found, sync_dir, wipe_all};
-use crate::support::hex::hex;
+use crate::space::upkeep::checkpointer::Order;
+use crate::store::home;
+use crate::store::home::discard;
 use crate::support::mutex::locked;
-use crate::support::random;
 use std::collections::BTreeSet;
 use std::io;
 use std::path::Path;
 use std::sync::atomic::Ordering::Relaxed;
-use std::sync::{Arc, Condvar, Mutex, PoisonError, mpsc};
-use std::time::Duration;
-
-/// The folder in which deleted spaces wait until they are overwritten.
-pub(crate) const DELETED: &str = "deleted";
-
-/// How long a deletion waits for that.
-const WIPED: Duration = Duration::from_secs(2);
+use std::sync::{Arc, Condvar, Mutex, PoisonError};
 
 /// The names of the spaces that are being opened or removed.
 #[derive(Default)]
@@ -150,8 +147,8 @@ impl Node {
         let limits = intake::Limits { requests: queue_requests, bytes: queue_bytes };
         let (dir, readers) = (self.home.space(name), self.payload_readers.clone());
         let mut shared = Shared::new(name, &dir, logs, source, limits, batch_bytes, readers);
-        shared.verifier = self.verifier.clone();
-        let (shared, channel) = remote::start(shared, remote, self.home.token_hash(), &self.runtimes[0]);
+        shared.queues.verifier = self.verifier.clone();
+        let (shared, channel) = proxy::start(shared, remote, self.home.token_hash(), &self.runtimes[0]);
         Ok(Handle { shared, channel, reads_stale: false, access: None })
     }
 
@@ -199,13 +196,13 @@ impl Node {
     pub fn remove_space(&self, name: &str) -> io::Result<()> {
         let _turn = self.turns.take(name);
         let handle = locked(&self.spaces).remove(name);
-        handle.iter().for_each(|handle| handle.shared.stopping.store(true, Relaxed));
+        handle.iter().for_each(|handle| handle.shared.queues.stopping.store(true, Relaxed));
         let journal = self.cluster.as_ref().map(|cluster| cluster.end_group(name)).transpose()?;
         if let Some(Handle { channel, shared, .. }) = handle {
             channel.send(Message::Close(channel.space));
             // Both waits end when their thread has let go of the files. Work on other spaces does not delay them.
             drop(channel.with_log(|_| Ok(())));
-            *locked(&shared.is_deleted) = true;
+            *locked(&shared.files.is_deleted) = true;
             drop(self.checkpointer.send(Order::Forget(name.to_owned())));
             shared.weight.set(&shared.memory, 0);
         }
@@ -221,23 +218,11 @@ impl Node {
     }
 }
 
-/// Removes the folder of a closed space at once. Its files are overwritten on another thread, for which this waits briefly.
-pub(crate) fn discard(data: &Path, name: &str) -> io::Result<()> {
-    let aside = data.join(DELETED).join(hex(&random::bytes::<8>()?));
-    create_private_dir(&data.join(DELETED))?;
-    found(std::fs::rename(data.join("spaces").join(name), &aside))?;
-    sync_dir(&data.join("spaces"))?;
-    let (done, wiped) = mpsc::channel();
-    // If it fails, the next start overwrites them.
-    crate::support::task::thread("wipe", Box::new(move || drop(done.send(wipe_all(&aside)))))?;
-    drop(wiped.recv_timeout(WIPED));
-    Ok(())
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::node::Config;
+    use crate::node::config::Config;
+    use std::sync::mpsc;
 
     #[test]
     fn a_deletion_does_not_wait_for_the_checkpoint_of_another_space() {

@@ -5,20 +5,22 @@
 //!       ─▶ an epoch entry (with genesis if the log is new) ─▶ the loop
 //! ```
 
-use super::memory::Memory;
-use super::{Config, StartError};
 use crate::cluster::Cluster;
-use crate::read::history::PayloadReaders;
-use crate::space::channel::LoopChannel;
+use crate::common::fault::StartError;
+use crate::common::memory::Memory;
+use crate::common::request::own;
+use crate::node::config::Config;
+use crate::space::answers::payload_reader::PayloadReaders;
+use crate::space::queues::channel::LoopChannel;
+use crate::space::queues::intake::{Batch, Limits};
+use crate::space::queues::verifier::Verifier;
 use crate::space::replica::{Opened, Replica};
 use crate::space::sequencer::Sequencer;
 use crate::space::shared::Shared;
-use crate::space::{Fatal, Setup, Space, own};
-use crate::store::checkpointer::Order;
+use crate::space::upkeep::checkpointer::Order;
+use crate::space::{Fatal, Setup, Space};
+use crate::store::seal::Seal;
 use crate::store::{consistency, repairs};
-use crate::submit::intake::{Batch, Limits};
-use crate::submit::seal::Seal;
-use crate::submit::verifier::Verifier;
 use crate::support::hex::hex;
 use crate::support::random;
 use std::path::Path;
@@ -103,8 +105,8 @@ impl Opening<'_> {
         let (logs, source) = (config.logs.clone(), config.source.clone());
         let mut shared =
             Shared::new(name, dir, logs, source, limits, request_max, self.payload_readers.clone());
-        (shared.seal, shared.push_to_private) = (self.seal.clone(), config.push_to_private);
-        (shared.verifier, shared.memory) = (self.verifier.clone(), self.memory.clone());
+        (shared.files.seal, shared.push_to_private) = (self.seal.clone(), config.push_to_private);
+        (shared.queues.verifier, shared.memory) = (self.verifier.clone(), self.memory.clone());
         shared.cluster = self.cluster.clone();
         let Opened { replica, base, tail, referred, erasures } = Replica::open(&Arc::new(shared), &mut *log)?;
         if replica.fold.council().is_some() && config.sequencer.is_none() {

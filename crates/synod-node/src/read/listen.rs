@@ -3,109 +3,15 @@
 //! A listener has no queue of its own. It reads the event log and is woken when more of it is durable.
 //! So catching up and following live work the same way, and a slow listener costs the loop nothing. A listener that falls behind the oldest kept event gets [`Silence::Gone`].
 
-use crate::node::{Fault, Handle};
-use crate::space::channel::Message;
-use crate::space::shared::Published;
+use crate::common::event::{Cursor, Event, Silence};
+use crate::common::fault::Fault;
+use crate::handle::Handle;
+use crate::space::proxy::Page;
+use crate::space::queues::channel::Message;
+use crate::space::shared::news::Published;
 use crate::store::event_log::{Frame, Lost, Reader};
 use std::collections::VecDeque;
-use std::fmt;
 use tokio::sync::{mpsc, watch};
-
-/// A position in the event stream: everything up to the `n`th event of `index` was read.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
-pub struct Cursor {
-    /// The index of the request; zero for the beginning.
-    pub index: u64,
-    /// The number of events of that index that were read.
-    pub n: u64,
-}
-
-impl fmt::Display for Cursor {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self.n {
-            u64::MAX => write!(f, "{}", self.index),
-            n => write!(f, "{}.{n}", self.index),
-        }
-    }
-}
-
-impl std::str::FromStr for Cursor {
-    type Err = std::num::ParseIntError;
-
-    /// Parses `412.3`, or `412` for everything up to and including that index.
-    fn from_str(text: &str) -> Result<Self, Self::Err> {
-        match text.split_once('.') {
-            Some((index, n)) => Ok(Cursor { index: index.parse()?, n: n.parse()? }),
-            None => Ok(Cursor { index: text.parse()?, n: u64::MAX }),
-        }
-    }
-}
-
-/// An event as it is shown.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Event {
-    /// The position of the event; also the cursor for reading on after it.
-    pub cursor: Cursor,
-    /// Replicated time, in milliseconds since 1970.
-    pub time: u64,
-    /// The machine that emitted it.
-    pub machine: &'static str,
-    /// The name of the event, a past participle.
-    pub event: &'static str,
-    /// The agent whose request caused it; empty if a deadline or the node itself did.
-    pub agent: Box<str>,
-    /// The W3C traceparent of that request; empty if it had none.
-    pub trace: Box<str>,
-    /// The fields of the event as a JSON object.
-    pub data: String,
-}
-
-impl Event {
-    /// The full name, such as `queue.pushed`.
-    pub fn name(&self) -> String {
-        format!("{}.{}", self.machine, self.event)
-    }
-
-    /// The whole event as a JSON object.
-    pub fn json(&self) -> String {
-        let text = |s: &str| serde_json::Value::from(s).to_string();
-        let trace = match &*self.trace {
-            "" => String::new(),
-            trace => format!(",\"traceparent\":{}", text(trace)),
-        };
-        format!(
-            "{{\"id\":\"{}\",\"index\":{},\"n\":{},\"time\":{},\"event\":\"{}\",\"agent\":{}{trace},\"data\":{}}}",
-            self.cursor,
-            self.cursor.index,
-            self.cursor.n,
-            self.time,
-            self.name(),
-            text(&self.agent),
-            self.data
-        )
-    }
-}
-
-/// Why a listener ended.
-#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum Silence {
-    /// The events after the cursor are no longer kept.
-    #[error(
-        "events after {cursor} are no longer kept, the oldest index is {floor}; read the state and listen from there"
-    )]
-    Gone {
-        /// The position of the listener.
-        cursor: Cursor,
-        /// The oldest index that is kept.
-        floor: u64,
-    },
-    /// The node is stopping. Listen again from the cursor after it has restarted.
-    #[error("the node is stopping; listen again from {0}")]
-    Stopped(Cursor),
-    /// The event log cannot be read, or the listener's token has ended.
-    #[error("{0}")]
-    Fault(Fault),
-}
 
 /// Reads all events that a principal may read. See the [module](self).
 #[derive(Debug)]
@@ -126,11 +32,11 @@ impl Listener {
     pub(crate) fn new(handle: Handle, principal: &str, from: Cursor) -> Listener {
         let Handle { shared, channel, .. } = &handle;
         shared.numbers.listeners.add(1);
-        let news = shared.published.subscribe();
+        let news = shared.news.published.subscribe();
         // Earlier events may still be in the loop's buffer.
         channel.send(Message::Flush(channel.space));
         let wanted = if from.n == u64::MAX { from.index.saturating_add(1) } else { from.index };
-        let reader = Reader::new(&shared.event_log_dir(), wanted);
+        let reader = Reader::new(&shared.files.event_log_dir(), wanted);
         Listener {
             remote: shared.proxy.as_ref().map(|proxy| proxy.listen(shared, from)),
             handle,
@@ -266,4 +172,28 @@ fn name_in(event: &Event) -> String {
         .into_iter()
         .find_map(|field| data.get(field)?.as_str());
     name.unwrap_or_default().to_owned()
+}
+
+impl Handle {
+    /// Durable events after `from` that `principal` may read, in order, without gaps or repeats.
+    pub fn listen(&self, principal: &str, from: Cursor) -> Listener {
+        Listener::new(self.clone(), principal, from)
+    }
+
+    /// The events of each entry from `index` on, for `log show`.
+    pub fn event_log(&self, index: u64) -> Listener {
+        self.listen("", Cursor { index: index.saturating_sub(1), n: u64::MAX })
+    }
+}
+
+impl Handle {
+    /// The page of at most `max` events for [`Remote::events`]. Blocks and reads from disk.
+    pub fn page(&self, principal: &str, after: Cursor, until: u64, max: usize) -> Result<Page, Silence> {
+        let mut listener = self.listen(principal, after);
+        listener.end_at(until);
+        let is_written = self.shared.news.published.borrow().index >= until;
+        let next = std::iter::from_fn(|| listener.try_next().transpose());
+        let events = next.take(max).collect::<Result<Vec<_>, _>>()?;
+        Ok(Page { is_last: is_written && events.len() < max, cursor: listener.cursor(), events })
+    }
 }

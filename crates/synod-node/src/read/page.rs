@@ -4,7 +4,9 @@
 //! If a filter matches only a few rows, the page ends early.
 //! This module then requests the rest from the cursor, so that the caller gets a full page.
 
-use crate::node::{Answer, AskError, Handle, encode_query, query_fields};
+use crate::common::fault::AskError;
+use crate::common::request::{Answer, encode_query, query_fields};
+use crate::handle::Handle;
 use serde_json::value::RawValue;
 use serde_json::{Map, Value};
 use std::collections::BTreeMap;

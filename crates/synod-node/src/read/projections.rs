@@ -17,21 +17,16 @@
 //! Events are read with the rights of the caller and through the normal queries.
 //! A query takes at most [`PATIENCE`]. If there is more to read, the answer contains the values so far and `behind`, and the next query continues from there.
 //!
-//! Modules: `exact` (lossless sums), `pointer` (JSON pointers), `fold` (values from events), `reading` (pages).
+//! The cache and its arithmetic are in `tallies`.
 
-mod exact;
-mod fold;
-mod pointer;
-mod reading;
-
-use crate::node::handle::{Answer, Asked};
-use crate::node::{AskError, At, Fault, Handle};
+use crate::common::fault::{AskError, Fault};
+use crate::common::request::{Answer, Asked, At};
+use crate::handle::Handle;
 use crate::support::mutex::locked;
-use fold::{Definition, Event, Group, Tally};
-use reading::{Ask, Reading};
+use crate::tallies::fold::{Definition, Group, Tally};
+use crate::tallies::reading::{Ask, Reading, unreadable};
+use crate::tallies::{Kept, Projections, Turn, exact};
 use serde::Deserialize;
-use std::collections::HashMap;
-use std::sync::atomic::{AtomicUsize, Ordering::SeqCst};
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 use synod_core::catalogue::Spec;
@@ -50,42 +45,6 @@ use tokio::sync::oneshot;
 const PATIENCE: Duration = Duration::from_secs(5);
 /// The maximum duration of a query of past state.
 const PATIENCE_PAST: Duration = Duration::from_secs(60);
-/// Maximum number of queries in progress.
-const QUESTIONS_MAX: usize = 8;
-/// Maximum number of cached tallies; the least recently used one is dropped first.
-const KEPT_MAX: usize = 256;
-
-/// The cached tallies of a space. See the [module](self).
-#[derive(Debug, Default)]
-pub(crate) struct Projections {
-    kept: Mutex<HashMap<String, Arc<Mutex<Kept>>>>,
-    questions: AtomicUsize,
-}
-
-/// A slot for a running query, released on drop.
-struct Turn(Arc<Projections>);
-
-impl Turn {
-    fn take(of: &Arc<Projections>) -> Option<Turn> {
-        let turn = Turn(of.clone());
-        (of.questions.fetch_add(1, SeqCst) < QUESTIONS_MAX).then_some(turn)
-    }
-}
-
-impl Drop for Turn {
-    fn drop(&mut self) {
-        self.0.questions.fetch_sub(1, SeqCst);
-    }
-}
-
-/// A tally with its position in the journals.
-#[derive(Debug)]
-struct Kept {
-    definition: Definition,
-    reading: Reading,
-    tally: Tally,
-    asked: Instant,
-}
 
 /// The definition of a projection in the machine's answer.
 #[derive(Deserialize)]
@@ -103,7 +62,7 @@ impl Handle {
         min_index: Option<u64>,
     ) -> Asked {
         let (to, answer) = oneshot::channel();
-        let Some(turn) = Turn::take(&self.shared.projections) else {
+        let Some(turn) = Turn::take(&self.shared.answers.projections) else {
             return Asked::early(Fault::Overloaded { retry_after_ms: 1_000 });
         };
         let (handle, principal) = (self.clone(), principal.to_owned());
@@ -130,8 +89,9 @@ impl Handle {
     ) -> Result<Answer, AskError> {
         let fold = self.fold_at(at)?;
         let past = |query: Vec<u8>, spec: &'static Spec| {
-            let (mut answer, holes) = super::query::answer_at(&self.shared, &fold, principal, &query, spec)?;
-            self.shared.history.complete(&mut answer.json, &holes)?;
+            let (mut answer, holes) =
+                crate::space::answers::query::answer_at(&self.shared, &fold, principal, &query, spec)?;
+            self.shared.files.history.complete(&mut answer.json, &holes)?;
             Ok(answer)
         };
         folded(&past, None, query.to_vec(), spec, PATIENCE_PAST)
@@ -195,69 +155,6 @@ fn folded(
     answer.json.push_str(&values.map_err(unreadable)?);
     answer.json.push('}');
     Ok(answer)
-}
-
-fn unreadable(error: impl std::fmt::Display) -> AskError {
-    Fault::Unavailable(format!("could not decode an internal answer: {error}; report this bug")).into()
-}
-
-impl Projections {
-    /// The cached tally of a projection; a new one if its definition has changed.
-    fn of(&self, name: &str, definition: &Definition) -> Arc<Mutex<Kept>> {
-        let mut all = locked(&self.kept);
-        if let Some(kept) = all.get(name) {
-            // A tally that is in use has the newest definition known to any caller.
-            let same = kept.try_lock().map_or(true, |kept| kept.definition == *definition);
-            if same {
-                return kept.clone();
-            }
-        }
-        if all.len() >= KEPT_MAX && !all.contains_key(name) {
-            let asked =
-                |kept: &Arc<Mutex<Kept>>| kept.try_lock().map_or_else(|_| Instant::now(), |kept| kept.asked);
-            if let Some(oldest) = all.iter().min_by_key(|(_, kept)| asked(kept)).map(|(name, _)| name.clone())
-            {
-                all.remove(&oldest);
-            }
-        }
-        let kept = Arc::new(Mutex::new(Kept::new(definition.clone())));
-        all.insert(name.to_owned(), kept.clone());
-        kept
-    }
-
-    /// Drops all tallies, because they may contain redacted data.
-    pub fn forget(&self) {
-        locked(&self.kept).clear();
-    }
-}
-
-impl Kept {
-    fn new(definition: Definition) -> Kept {
-        let reading = Reading::of(&definition);
-        Kept { definition, reading, tally: Tally::default(), asked: Instant::now() }
-    }
-
-    /// Folds newer events; true if there are still more.
-    fn catch_up(&mut self, ask: Ask<'_>, until: Instant) -> Result<bool, AskError> {
-        self.asked = Instant::now();
-        loop {
-            if self.reading.is_stale(ask)? {
-                self.restart();
-            }
-            match self.reading.go_on(ask, &self.definition, &mut self.tally, until) {
-                // Events may have been removed while later ones were read.
-                Ok(false) if !self.reading.is_stale(ask)? => return Ok(false),
-                Ok(_) if Instant::now() >= until => return Ok(true),
-                Err(AskError::Refused(refusal)) if refusal.code == Code::Gone => self.restart(),
-                Err(error) => return Err(error),
-                Ok(_) => {}
-            }
-        }
-    }
-
-    fn restart(&mut self) {
-        (self.reading, self.tally) = (Reading::of(&self.definition), Tally::default());
-    }
 }
 
 /// Values that an answer refers to by number.

@@ -8,7 +8,9 @@
 //! On a busy node one repetition covers many entries, so that a hundred readers at the end of a quiet topic cost little.
 
 use super::page;
-use crate::node::{Answer, AskError, Handle, encode_query, query_fields};
+use crate::common::fault::AskError;
+use crate::common::request::{Answer, encode_query, query_fields};
+use crate::handle::Handle;
 use std::time::Duration;
 use synod_core::catalogue::Spec;
 use synod_core::ids::Index;

@@ -9,9 +9,11 @@
 //!
 //! [`Handle::query`] repeats it while its answer is empty and it may wait (`waiting`), and until its page is full (`page`).
 
-use super::past::{self, At};
-use super::{page, query, waiting};
-use crate::node::{Answer, AskError, Asked, Fault, Handle};
+use super::{page, waiting};
+use crate::common::fault::{AskError, Fault};
+use crate::common::request::{Answer, Asked, At};
+use crate::handle::Handle;
+use crate::space::answers::{past, query};
 use crate::support::task::blocking;
 use serde::de::DeserializeOwned;
 use synod_core::catalogue::{self, Spec};
@@ -92,7 +94,7 @@ impl Handle {
         self.channel.flush_log(&self.shared);
         let ask = |fold: &Fold| query::answer_at(&self.shared, fold, principal, query, spec);
         let (mut answer, holes) = past::with_fold_at(&self.shared, at, ask)?;
-        self.shared.history.complete(&mut answer.json, &holes)?;
+        self.shared.files.history.complete(&mut answer.json, &holes)?;
         Ok(answer)
     }
 

@@ -9,13 +9,13 @@
 //! The fold does not compare writers, so two leaders that open the same epoch would each take the other's entries for their own.
 //! Therefore an epoch is opened only after the barrier, and is valid only once it was folded with our own writer number.
 
-use super::channel::{Inquiry, LoopChannel};
-use super::clock::Clock;
+use super::queues::channel::{Inquiry, LoopChannel};
+use super::queues::intake::{Batch, FairQueue, Item};
+use super::queues::replies::{PendingReplies, Waiter};
 use super::replica::Replica;
 use super::shared::Shared;
-use crate::node::{AskError, Fault};
-use crate::submit::intake::{Batch, FairQueue, Item};
-use crate::submit::replies::{PendingReplies, Waiter};
+use crate::common::clock::Clock;
+use crate::common::fault::{AskError, Fault};
 use std::collections::VecDeque;
 use std::time::Duration;
 use synod_core::catalogue::Class;
@@ -194,12 +194,12 @@ impl Lead {
             line.take(&mut Batch { requests: usize::MAX, bytes: usize::MAX }, &mut never);
         }
         for item in never {
-            shared.depth(item.submission.class).leave(item.size());
+            shared.queues.depth(item.submission.class).leave(item.size());
             let _ = item.answer.send(Err(fault.clone()));
         }
         self.replies.close(&fault);
         for WaitingQuery { question, .. } in questions {
-            shared.questions.leave(question.query.len());
+            shared.queues.questions.leave(question.query.len());
             let _ = question.answer.send(Err(AskError::Fault(fault.clone())));
         }
     }

@@ -11,7 +11,7 @@
 //! A space without a message or an alarm is not looked at, so idle spaces cost nothing.
 //! A turn blocks the thread, including its flush; sockets are served between two turns.
 
-use super::channel::Message;
+use super::queues::channel::Message;
 use super::{Fatal, Space};
 use crate::support::task::Work;
 use std::collections::{BTreeMap, BTreeSet};

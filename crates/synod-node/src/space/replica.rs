@@ -9,16 +9,17 @@
 //! [`step`] is the only caller of [`Fold::apply`] in the product. So a start, the running node, a query of past state and a checkpoint always reach the same state.
 
 use super::Fatal;
-use super::clock::Clock;
+use super::answers::past;
 use super::shared::Shared;
-use crate::node::StartError;
-use crate::read::history::Points;
-use crate::read::past;
+use super::upkeep::redactor;
+use super::upkeep::redactor::Erasure;
+use crate::common::clock::Clock;
+use crate::common::fault::StartError;
 use crate::store::checkpoints::SavedCheckpoint;
-use crate::store::redactor::Erasure;
-use crate::store::{checkpoints, consistency, event_log, redactor};
+use crate::store::history::points::Points;
+use crate::store::replay::step;
+use crate::store::{checkpoints, consistency, event_log};
 use std::cmp::Ordering;
-use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
 use std::time::Duration;
 use synod_core::fold::{Applied, Fold};
@@ -27,19 +28,6 @@ use synod_log::{Delivered, Log, Position, Read};
 
 /// Bytes of the log read at once.
 const CHUNK: usize = 4 << 20;
-
-/// Folds one entry, or returns why this log cannot be folded further. After an error the fold must not be used.
-pub fn step(fold: &mut Fold, delivered: &Delivered) -> Result<Applied, String> {
-    match catch_unwind(AssertUnwindSafe(|| fold.apply(&delivered.entry))) {
-        Ok(applied) => applied.map_err(|stop| stop.to_string()),
-        Err(_) => {
-            let (index, position) = (fold.index(), delivered.position);
-            Err(format!(
-                "folding index {index} (log position {position}) panicked; keep the data directory and report this bug, or skip the request with `synod repair void {index}`"
-            ))
-        }
-    }
-}
 
 /// The results of an entry that the caller must act on. They are the same on every replica.
 pub(crate) struct Folded {
@@ -80,17 +68,18 @@ pub(crate) struct Opened {
 impl Replica {
     /// Loads the newest valid checkpoint and folds the entries after it.
     pub fn open(shared: &Arc<Shared>, log: &mut dyn Log) -> Result<Opened, StartError> {
-        let dir = shared.event_log_dir();
+        let dir = shared.files.event_log_dir();
         let mut event_log = event_log::Writer::open(&dir).map_err(StartError::io("open", dir))?;
         let (fold, base) = begin(shared, log, &mut event_log)?;
         let reached = base.as_ref().map_or((0, 0), |saved| (saved.position, saved.index));
         shared.weight.written(fold.weight(), base.as_ref().map_or(0, |saved| saved.bytes));
-        shared.history.begin(Points::load(&shared.history_file(), reached));
+        shared.files.history.begin(Points::load(&shared.files.history_file(), reached));
         let referred = fold.machines.referred();
-        let mut erasures = redactor::begun(&shared.dir).map_err(StartError::io("read", &shared.dir))?;
+        let mut erasures =
+            redactor::begun(&shared.files.dir).map_err(StartError::io("read", &shared.files.dir))?;
         let mut replica = Replica { fold, event_log, shared: shared.clone() };
         let tail = replica.catch_up(log, Position(reached.0), &mut erasures)?;
-        erasures.iter().for_each(|what| shared.history.hide(what.index, &what.ordinals));
+        erasures.iter().for_each(|what| shared.files.history.hide(what.index, &what.ordinals));
         Ok(Opened { replica, base, tail, referred, erasures })
     }
 
@@ -137,7 +126,7 @@ impl Replica {
         let position = delivered.position.0;
         let (requests, effects) = ((last.0 + 1).saturating_sub(first.0), self.fold.effects());
         if requests > 0 {
-            self.shared.history.note(first.0, position, delivered.entry.len());
+            self.shared.files.history.note(first.0, position, delivered.entry.len());
         }
         match position.cmp(&self.event_log.tail().0) {
             Ordering::Greater => self.event_log.push(position, requests as u32, effects),
@@ -196,7 +185,7 @@ fn begin(
     log: &dyn Log,
     event_log: &mut event_log::Writer,
 ) -> Result<(Fold, Option<SavedCheckpoint>), StartError> {
-    let failed = || StartError::io("read", shared.checkpoint_dir());
+    let failed = || StartError::io("read", shared.files.checkpoint_dir());
     let (tail, oldest) = (log.tail().0, log.oldest().0);
     let (trailed, reached, time) = event_log.tail();
     let is_reached = |saved: &SavedCheckpoint| {
@@ -214,13 +203,13 @@ fn begin(
         let what = format!("the log starts at position {oldest}, and no checkpoint reaches that far");
         return Err(lost(shared, format!("{what}; {}", consistency::WHAT_TO_DO)));
     }
-    let checkpoints = checkpoints::list(&shared.checkpoint_dir()).map_err(failed())?;
+    let checkpoints = checkpoints::list(&shared.files.checkpoint_dir()).map_err(failed())?;
     let passed_over = checkpoints.iter().rfind(|saved| usable(saved)).filter(|saved| saved.index > from.1);
-    if let Some(saved) = passed_over.filter(|saved| consistency::is_foreign(shared, saved)) {
+    if let Some(saved) = passed_over.filter(|saved| consistency::is_foreign(&shared.files, saved)) {
         return Err(lost(shared, consistency::foreign(saved)));
     }
     if reached < from.1 {
-        event_log.clear().map_err(StartError::io("clear", shared.event_log_dir()))?;
+        event_log.clear().map_err(StartError::io("clear", shared.files.event_log_dir()))?;
     }
     Ok((fold, saved))
 }

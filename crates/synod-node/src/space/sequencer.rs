@@ -15,8 +15,8 @@
 //! - Every proposal is delivered, or the term ends.
 //! - An entry may be delivered twice.
 
-use super::clock::SharedClock;
-use crate::node::StartError;
+use crate::common::clock::SharedClock;
+use crate::common::fault::StartError;
 use std::path::Path;
 use std::sync::Arc;
 use synod_core::fold::Fold;

@@ -1,10 +1,11 @@
 //! The results of an entry: folded at once, sent when the entry is released.
 
-use super::shared::{Published, Rights};
+use super::queues::replies::{Ready, Waiter};
+use super::shared::news::Published;
+use super::upkeep::rewriting::Rewriting;
 use super::{Erasure, Fatal, GROWTH_MIN, Job, Made, Order, REST_MAX, REST_MIN, RESTS, Space, Unreleased};
+use crate::space::shared::rights::Rights;
 use crate::store::checkpoints::SavedCheckpoint;
-use crate::store::rewriting::Rewriting;
-use crate::submit::replies::{Ready, Waiter};
 use crate::support::hex::hex;
 use crate::support::mutex::locked;
 use std::time::Duration;
@@ -78,7 +79,7 @@ impl Space {
             rewriter: self.parts.log.rewriter(),
         };
         {
-            let mut marks = locked(&self.shared.marks);
+            let mut marks = locked(&self.shared.news.marks);
             marks.insert(job.index, hex(&job.outcomes));
             while marks.len() > MARKS {
                 marks.pop_first();
@@ -98,7 +99,7 @@ impl Space {
         let Some(newest) = ripe.checked_sub(1).map(|at| &self.held[at].folded) else { return Ok(()) };
         for Unreleased { folded, .. } in self.held.iter().take(ripe) {
             let bits = (0..32).filter(|tag| folded.machines >> tag & 1 == 1);
-            bits.for_each(|tag| self.shared.announced[tag].set(folded.last.0));
+            bits.for_each(|tag| self.shared.news.announced[tag].set(folded.last.0));
         }
         let (index, position) = (newest.last.0, newest.position.0);
         // Rights first: a caller that sees the new index must also see the new rights.
@@ -130,8 +131,8 @@ impl Space {
 
     /// Hides redacted payloads and starts their removal from the files.
     pub(super) fn erase(&mut self, what: Erasure) {
-        self.shared.history.hide(what.index, &what.ordinals);
-        self.shared.projections.forget();
+        self.shared.files.history.hide(what.index, &what.ordinals);
+        self.shared.answers.projections.forget();
         self.shared.numbers.erasures.add(1);
         let (shared, channel) = (self.shared.clone(), self.parts.channel.clone());
         let (rewriter, journal) = (self.parts.log.rewriter(), self.parts.sequencer.journal());
@@ -142,7 +143,7 @@ impl Space {
     fn note(&self, index: u64, position: u64) {
         let (numbers, fold) = (&self.shared.numbers, &self.parts.replica.fold);
         numbers.index.set(index);
-        self.shared.news.send_replace(index);
+        self.shared.news.index.send_replace(index);
         numbers.entries.set(position);
         numbers.epoch.set(fold.epoch().0);
         let time = fold.time().0;
@@ -152,8 +153,8 @@ impl Space {
         numbers.log_bytes.set(self.parts.log.bytes());
         self.shared.weight.set(&self.shared.memory, fold.weight());
         let pushes = fold.machines.mail.pushes();
-        if *self.shared.pushes.borrow() != pushes {
-            self.shared.pushes.send_replace(pushes);
+        if *self.shared.news.pushes.borrow() != pushes {
+            self.shared.news.pushes.send_replace(pushes);
         }
         if let (None, Some(about)) = (self.shared.id.get(), fold.about()) {
             let _ = self.shared.id.set(about.id.clone());
@@ -176,7 +177,7 @@ impl Space {
         self.shared.degrade("trail", failed);
         self.shared.numbers.trail_bytes.set(event_log.bytes());
         let index = event_log.written();
-        self.shared.published.send_if_modified(|published| {
+        self.shared.news.published.send_if_modified(|published| {
             let news = published.index != index;
             *published = Published { index, ..*published };
             news
@@ -239,7 +240,7 @@ impl Space {
         self.trimmed = floor.position;
         let before = Position(oldest.unwrap_or(u64::MAX).min(floor.position + 1));
         self.parts.log.trim(before).map_err(|fault| self.fatal(fault))?;
-        self.shared.history.trim(self.parts.log.oldest().0);
+        self.shared.files.history.trim(self.parts.log.oldest().0);
         if let Err(error) = self.parts.replica.event_log.trim(floor.index) {
             self.shared.degrade("trail", Some(error.to_string()));
         }

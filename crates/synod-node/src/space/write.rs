@@ -1,24 +1,18 @@
 //! Builds entries from waiting requests.
 
-use super::clock::SharedClock;
 use super::lead::Lead;
+use super::queues::replies::Waiter;
 use super::shared::Shared;
 use super::{Fatal, Fault, GROWTH_MIN, Item, Space};
-use crate::submit::replies::Waiter;
+use crate::common::clock::SharedClock;
+use crate::common::request::own;
 use std::time::Instant;
 use synod_core::catalogue::Class;
-use synod_core::entry::{Envelope, Request};
+use synod_core::entry::Request;
 use synod_core::machines::space as verbs;
 
 /// Maximum number of withdrawals in one command.
 const WITHDRAW_MAX: usize = 4096;
-
-/// A request from the node itself.
-pub(crate) fn own(command: &verbs::Command<'_>) -> Request {
-    let mut request = Request::new(&Envelope::default());
-    command.put(&mut request.bytes);
-    request
-}
 
 /// The content of the next entry, in order.
 #[derive(Default)]
@@ -50,7 +44,7 @@ impl Lead {
 
 /// Drops requests whose callers are gone or whose deadline has passed.
 fn admitted(mut chosen: Vec<Item>, now: Instant, shared: &Shared) -> Vec<Item> {
-    chosen.iter().for_each(|item| shared.depth(item.submission.class).leave(item.size()));
+    chosen.iter().for_each(|item| shared.queues.depth(item.submission.class).leave(item.size()));
     chosen.retain(|item| !item.answer.is_closed());
     for item in chosen.extract_if(.., |item| item.submission.deadline.is_some_and(|deadline| deadline < now))
     {

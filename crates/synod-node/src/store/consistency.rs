@@ -13,8 +13,8 @@
 
 use super::checkpoints::{self, SavedCheckpoint};
 use super::event_log;
+use super::files::Files;
 use super::logs::View;
-use crate::space::shared::Shared;
 use std::io;
 use std::path::Path;
 use std::time::{Duration, SystemTime};
@@ -111,14 +111,14 @@ pub(crate) fn foreign(saved: &SavedCheckpoint) -> String {
 }
 
 /// Whether a checkpoint was made from another log (and is not damaged).
-pub(crate) fn is_foreign(shared: &Shared, saved: &SavedCheckpoint) -> bool {
-    load(shared, saved).is_err_and(|why| why == foreign(saved))
+pub(crate) fn is_foreign(files: &Files, saved: &SavedCheckpoint) -> bool {
+    load(files, saved).is_err_and(|why| why == foreign(saved))
 }
 
 /// Loads a checkpoint, or returns why it is invalid.
-pub(crate) fn load(shared: &Shared, saved: &SavedCheckpoint) -> Result<Fold, String> {
-    let fold = checkpoints::load(&shared.checkpoint_dir(), saved)?;
-    let mut log = shared.logs.view(&shared.log_dir()).map_err(|fault| fault.to_string())?;
+pub(crate) fn load(files: &Files, saved: &SavedCheckpoint) -> Result<Fold, String> {
+    let fold = checkpoints::load(&files.checkpoint_dir(), saved)?;
+    let mut log = files.logs.view(&files.log_dir()).map_err(|fault| fault.to_string())?;
     match fits(&fold, saved.position, &mut *log) {
         Ok(false) => Err(foreign(saved)),
         // An unreadable entry here is reported when it is folded.

@@ -14,37 +14,31 @@
 //! - An interrupted run leaves the previous copy intact.
 //! - Files that the copy no longer names are overwritten before they are removed.
 //!
-//! Modules: `files`: which files belong to a copy; `stopped`: a data directory without a running node; `folder`: the directory of the copy; `restore`: copying back.
+//! Modules: `files`: which files belong to a copy; `look`: where a stopped log ends; `folder`: the directory of the copy; `restore`: copying back.
 
-mod files;
-mod folder;
-mod restore;
-pub(crate) mod stopped;
+pub(crate) mod files;
+pub(crate) mod folder;
+pub(crate) mod look;
+pub(crate) mod restore;
 
+pub use crate::operate::backup::{allows, list, read, restores};
+pub use crate::operate::stopped::Stopped;
+#[doc(hidden)]
+pub use crate::operate::stopped::Stopped as Still;
 pub use crate::submit::backup::hold_redactions;
 pub use files::{Listed, of_part};
 pub use folder::{Folder, Kept, Manifest};
-pub(crate) use restore::note_recovery;
 pub use restore::{Restored, restore, restored};
-pub use stopped::Stopped;
-#[doc(hidden)]
-pub use stopped::Stopped as Still;
 
 pub use crate::support::stamp::now_ms as now;
 
-use crate::cluster::parts;
-use crate::node::{Fault, Handle, Node, StartError};
-use crate::space::shared::Shared;
+use crate::common::fault::StartError;
 use crate::support::hex::hex;
 use crate::support::random;
-use crate::support::task::blocking;
 use serde::{Deserialize, Serialize};
-use serde_json::{Map, Value};
-use std::io;
-use std::sync::{Arc, LazyLock};
+use std::sync::LazyLock;
 use synod_core::ids::Index;
 use synod_core::lineage::Lineage;
-use synod_core::rights::Role;
 
 /// Identifies this process: files are known to be append-only just while one node runs.
 pub(crate) static LIFE: LazyLock<String> =
@@ -115,116 +109,13 @@ pub trait Source {
     fn read(&mut self, file: &Listed, from: u64) -> Result<Option<Vec<u8>>, Self::Error>;
 }
 
-/// The last restore of each restored space, by name.
-pub fn restores(node: &Node) -> Map<String, Value> {
-    let last = |handle: Handle| {
-        let last = restored(&handle.shared.dir).pop()?;
-        Some((handle.space().to_owned(), serde_json::to_value(last).ok()?))
-    };
-    node.handles().into_iter().filter_map(last).collect()
-}
-
 /// The restores of a space, for its readers.
 pub(crate) fn lineage(space: &std::path::Path) -> Lineage {
     let name = |one: &Restored| one.at / 1_000;
     Lineage::new(restored(space).iter().map(|one| (name(one), Index(one.index))).collect())
 }
 
-impl Handle {
-    /// Which cursors and indexes from before a restore are still valid. Reads a short file.
-    pub fn lineage(&self) -> Lineage {
-        lineage(&self.shared.dir)
-    }
-}
-
 /// Locks a data directory until the guard is dropped; `Locked` if a node uses it.
 pub fn hold(data: &std::path::Path) -> Result<std::fs::File, StartError> {
-    crate::node::home::lock(data)
-}
-
-/// Lists the data directory of a running node, or only one of its spaces. Blocks for one turn of each loop.
-///
-/// A backup needs `with_parts`: it then lists the parts of artefacts as files, on whichever node they are.
-pub fn list(node: &Node, only: Option<&str>, with_parts: bool) -> Result<List, Fault> {
-    let mut list = List { life: LIFE.clone(), taken: now(), ..List::default() };
-    // A copy without a space that is not served could replace one that contains it, so this is an error.
-    let lacking = node.cluster().into_iter().flat_map(|cluster| cluster.lacking());
-    let not_served: Vec<String> =
-        node.not_served().into_iter().map(|(name, _)| name).chain(lacking).collect();
-    let wanted = |name: &String| only.is_none_or(|only| only == name);
-    for name in not_served.into_iter().chain(node.spaces()).filter(wanted) {
-        let is_deleted = || only.is_none() && matches!(node.handle(&name), Err(Fault::NoSpace(_)));
-        if is_deleted() {
-            continue;
-        }
-        let handle = node.handle(&name)?;
-        let (shared, data) = (handle.shared.clone(), node.data().to_owned());
-        let looked = handle.channel.with_state(move |log, fold| {
-            // In a cluster, the log is flushed later than answers leave.
-            log.sync()?;
-            let numbers = &shared.numbers;
-            let at = SpaceAt {
-                space: shared.name.clone(),
-                id: shared.id.get().map(|id| id.to_string()).unwrap_or_default(),
-                index: numbers.index.get(),
-                position: log.durable().0,
-                time: numbers.time.get(),
-            };
-            let redactions = (numbers.erasures.get(), shared.announced[SPACE as usize].get());
-            let needed =
-                if with_parts && shared.has_parts() { fold.machines.blob.needed() } else { Vec::new() };
-            Ok((files::of_space(&data, &shared.dir, log.bytes()), needed, at, redactions))
-        });
-        if is_deleted() {
-            continue;
-        }
-        let (files, needed, at, (redacting, redacted)) = looked.map_err(|_| Shared::stopped())?;
-        list.files.extend(files.map_err(|error| unreadable(&format!("space `{name}`"), &error))?);
-        let (parts, lost) = handle.shared.copyable(needed);
-        list.files.extend(parts.iter().map(|part| files::of_part(&name, part)));
-        list.lost.extend(lost.iter().map(|part| files::of_part(&name, part)));
-        list.spaces.push(at);
-        list.redacting += redacting;
-        list.redacted += redacted;
-    }
-    if only.is_none() {
-        let files = files::of_node(node.data());
-        list.files.extend(files.map_err(|error| unreadable("the data directory", &error))?);
-    }
-    Ok(list)
-}
-
-/// Reads a listed file from an offset on; `None` if the file was replaced.
-pub async fn read(
-    node: Arc<Node>,
-    path: String,
-    file: String,
-    from: u64,
-    max: u64,
-) -> io::Result<Option<Vec<u8>>> {
-    let Some((space, part)) = files::as_part(&path, &file) else {
-        let read = blocking(move || files::read(node.data(), &path, &file, from, max)).await;
-        return read.ok_or(io::ErrorKind::Other)?;
-    };
-    match node.handle(space).map_err(io::Error::other)?.read_part(part).await {
-        Ok(mut bytes) => {
-            bytes.truncate(from.saturating_add(max) as usize);
-            bytes.drain(..bytes.len().min(from as usize));
-            Ok(Some(bytes))
-        }
-        Err(parts::Missing::Lost) => Ok(None),
-        Err(unreachable) => Err(io::Error::new(io::ErrorKind::HostUnreachable, unreachable)),
-    }
-}
-
-fn unreadable(what: &str, error: &std::io::Error) -> Fault {
-    Fault::Unavailable(format!("could not list the files of {what}: {error}"))
-}
-
-/// Whether the token with this hash may make a copy. That requires an admin of all spaces, because a copy contains every space and the owner's token.
-pub fn allows(node: &Node, token: &[u8; 32]) -> bool {
-    node.handles().iter().all(|handle| {
-        let rights = handle.shared.rights();
-        rights.of_token(token, now()).is_some_and(|who| who.role == Role::Admin && who.prefixes.is_empty())
-    })
+    super::home::lock(data)
 }

@@ -4,7 +4,7 @@
 //!   SPACE/repairs      {"what":"…","token":"…"}      one per line, until it is in the log
 //! ```
 
-use crate::space::own;
+use crate::common::request::own;
 use crate::support::files::{found, write_durably};
 use crate::support::hex::{hex, unhex};
 use serde_json::{Value, json};

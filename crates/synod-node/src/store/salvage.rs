@@ -241,7 +241,7 @@ impl Plan {
             }
         }
         // These files contain indexes, which have a new meaning from now on.
-        for name in [crate::read::past::SKIPS, "erasures"] {
+        for name in [crate::store::skips::SKIPS, "erasures"] {
             self.shorten(name)?;
         }
         Os.sync_dir(&self.space)?;

@@ -2,7 +2,7 @@
 //!
 //! Payloads may be erased, so the state machines cannot read an answer. Where it decides something, they need its number.
 
-use crate::node::Handle;
+use crate::handle::Handle;
 use serde::Deserialize;
 use serde::de::IgnoredAny;
 use serde_json::Value;

@@ -1,7 +1,9 @@
 //! Completes an outcome for its caller.
 
 use super::restored;
-use crate::node::{Fault, Handle, Outcome, Settled};
+use crate::common::fault::Fault;
+use crate::handle::Handle;
+use crate::space::queues::pending::{Outcome, Settled};
 use synod_core::catalogue::Spec;
 use synod_core::need::Need;
 
@@ -16,7 +18,7 @@ impl Handle {
     ) -> Result<(), Fault> {
         match &mut settled.outcome {
             Outcome::Replied { json } | Outcome::Repeated { json, .. } if spec.has(Need::Secret) => {
-                *json = self.shared.seal.reply(json, &self.shared.name)?;
+                *json = self.shared.files.seal.reply(json, &self.shared.name)?;
             }
             Outcome::Refused { refusal, .. } if restored::may_explain(refusal) => {
                 Box::pin(restored::explain(self, principal, spec, fields, refusal)).await;

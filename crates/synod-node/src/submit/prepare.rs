@@ -1,8 +1,10 @@
 //! Makes a request of a command in JSON, after meeting the needs of its spec, and of each command of a transaction.
 
-use super::seal::Context;
 use super::{backup, choice};
-use crate::node::{AskError, Handle, Submission};
+use crate::common::fault::AskError;
+use crate::common::request::Submission;
+use crate::handle::Handle;
+use crate::store::seal::Context;
 use crate::support::address;
 use serde_json::Value;
 use serde_json::value::RawValue;
@@ -73,7 +75,7 @@ impl Handle {
                     self.check_endpoint(&fields)?;
                     let (space, key) = (&self.shared.name, request_key(envelope));
                     let context = Context { space, agent: envelope.agent, request_key: key.as_deref() };
-                    self.shared.seal.fields(&fields, spec.has(Need::Secret), &context)?
+                    self.shared.files.seal.fields(&fields, spec.has(Need::Secret), &context)?
                 }
                 Need::Choice => choice::noted(self, envelope.principal, &fields).await,
                 Need::Deferred => refuse_secrets(spec, &fields).map(|()| None)?,

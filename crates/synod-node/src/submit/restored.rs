@@ -2,7 +2,7 @@
 //!
 //! Fences, tasks, tickets and revisions come from earlier answers. If a refused command contains one above the highest number of the space, it comes from history that was lost in a restore.
 
-use crate::node::Handle;
+use crate::handle::Handle;
 use serde_json::Value;
 use synod_core::catalogue::{self, Spec};
 use synod_core::machines::space;

@@ -410,6 +410,19 @@ pub fn cut(text: &str, max: usize) -> String {
     }
 }
 
+/// `heron: src/auth/**`: the agent in the way, and its lock.
+pub fn behind(line: &Value) -> String {
+    let first = &line["behind"][0];
+    let names = match &first["names"][0] {
+        Value::Null => &line["names"][0],
+        name => name,
+    };
+    match first["agent"].as_str() {
+        Some(agent) => format!("{}: {}", harmless(agent), brief(names, 40)),
+        None => brief(names, 40),
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

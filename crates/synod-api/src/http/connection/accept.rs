@@ -98,7 +98,7 @@ impl Server {
                     (self.node.handle(space).ok().filter(|_| self.uses_loops), space.clone());
                 let runtime = handle.and_then(|handle| self.node.runtime(Some(&handle))).unwrap_or(&here);
                 self.start(runtime, accepted, move |server, socket, pace| {
-                    Box::pin(async move { server.redis(socket, peer, &space, &pace).await })
+                    Box::pin(async move { server.redis.client(&server, socket, peer, &space, &pace).await })
                 });
             }
             (Port::Http, None) => self.start_hyper(&here, accepted, BytesMut::new()),
@@ -194,7 +194,7 @@ impl Server {
             }
             (Some(GREETING), Some(shown)) => return drop(cluster.welcome(Box::pin(stream), shown).await),
             (Some(TUNNEL), Some(shown)) if cluster.knows(&shown) => {
-                Box::pin(async move { _ = self.redis_of_member(Box::pin(stream), peer, &pace).await })
+                Box::pin(async move { _ = self.redis.member(&self, Box::pin(stream), peer, &pace).await })
             }
             (Some(_), _) => return,
             (None, _) => {

@@ -1,8 +1,9 @@
 //! Starts the Raft group of a space from its journal.
 
 use super::Writing;
-use crate::cluster::{Cluster, Opening};
-use crate::node::StartError;
+use crate::cluster::Cluster;
+use crate::cluster::groups::Opening;
+use crate::common::fault::StartError;
 use crate::store::salvage;
 use crate::support::mutex::locked;
 use crate::support::task::Work;

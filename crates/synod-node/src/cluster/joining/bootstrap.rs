@@ -9,12 +9,12 @@
 //! A cluster begins only when every machine says that it has none, so a machine with a new disk never begins a second one.
 //! Both sides of a greeting prove the secret for the two certificates of this connection; the secret itself is never sent.
 
-use super::join::{FOLDER, candidate, join, move_in};
-use crate::cluster::identity::Addresses;
-use crate::cluster::net::peers::{GREETING, fingerprint};
-use crate::cluster::offline::{init, refused, relocate};
-use crate::cluster::{Change, Cluster, Identity, Invitation, Peers, is_joining};
-use crate::store::copy::hold;
+use crate::cluster::Cluster;
+use crate::cluster::identity::Identity;
+use crate::cluster::joining::invitation::Invitation;
+use crate::cluster::members::Change;
+use crate::cluster::net::peers::{GREETING, Peers, fingerprint};
+use crate::common::fault::refused;
 use crate::support::line::Stream;
 use crate::support::task::blocking;
 use futures_util::future::join_all;
@@ -31,7 +31,7 @@ use tokio::net::TcpListener;
 use tokio::time::timeout;
 
 /// The pause between two rounds of greetings.
-const AGAIN: Duration = Duration::from_millis(300);
+pub(crate) const AGAIN: Duration = Duration::from_millis(300);
 /// How long a greeting may take; it may include the removal of a member.
 const PATIENCE: Duration = Duration::from_secs(30);
 /// A member whose address a new machine has taken is removed after this silence.
@@ -102,78 +102,8 @@ impl Bootstrap {
         blake3::keyed_hash(&self.key, &[from, to, role.as_bytes()].concat())
     }
 
-    /// Makes a data directory a member, unless it is one. Waits for the other machines; `say` gets the reasons, `progress` the bytes copied.
-    ///
-    /// Without an `announced` address, this machine is the one in the list whose IP address it has.
-    pub fn enter(
-        &self,
-        data: &Path,
-        (announced, listen): (Option<&str>, Option<&str>),
-        keeper: bool,
-        say: &dyn Fn(&str),
-        mut progress: impl FnMut(u64, u64),
-    ) -> io::Result<()> {
-        let mut said = String::new();
-        let mut wait = |why: String| {
-            if why != said {
-                say(&format!("waiting: {why}"));
-            }
-            said = why;
-            std::thread::sleep(AGAIN);
-        };
-        let known = Identity::read(data)?;
-        let announced = loop {
-            let kept = known
-                .as_ref()
-                .map(|known| &*known.address)
-                .filter(|it| self.peers.iter().any(|peer| peer == it));
-            match announced.or(kept).map_or_else(|| self.own_address(), |given| Ok(Some(given)))? {
-                Some(address) => break address.to_owned(),
-                None => wait(
-                    "no name in --peers resolves to this machine yet; or name it with --address".to_owned(),
-                ),
-            }
-        };
-        let addresses = Addresses { announced, listen: listen.map(str::to_owned) };
-        if known.is_some() {
-            if is_joining(data) {
-                let _held = hold(data).map_err(io::Error::other)?;
-                move_in(&data.join(FOLDER), data)?;
-            }
-            return relocate(data, &addresses);
-        }
-        addresses.check()?;
-        let has_data = data.join("spaces").read_dir().is_ok_and(|mut spaces| spaces.next().is_some());
-        let dir = data.join(FOLDER);
-        crate::support::files::create_private_dir(&dir)?;
-        loop {
-            let identity = candidate(&dir, &addresses, keeper)?;
-            let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
-            let invitation = runtime.block_on(self.meet(&identity, has_data, say));
-            drop(runtime);
-            let invitation = match invitation {
-                Ok(Some(invitation)) if !has_data => invitation,
-                other => {
-                    std::fs::remove_dir_all(&dir)?;
-                    return match other? {
-                        None => init(data, &addresses).map(|_| say("this machine begins the cluster")),
-                        Some(_) => Err(refused(
-                            "the others have a cluster already, and this directory has spaces of its own; start with an empty --data",
-                        )),
-                    };
-                }
-            };
-            match join(data, &invitation, &addresses, keeper, &mut progress) {
-                Ok(_) => break,
-                Err(error) => wait(format!("cannot join yet: {error}")),
-            }
-        }
-        say("joined the cluster");
-        Ok(())
-    }
-
     /// `None` while a name does not resolve.
-    fn own_address(&self) -> io::Result<Option<&str>> {
+    pub(crate) fn own_address(&self) -> io::Result<Option<&str>> {
         let own: Vec<&str> = self.peers.iter().map(|peer| &**peer).filter(|peer| is_local(peer)).collect();
         match own[..] {
             [own] => Ok(Some(own)),
@@ -186,7 +116,7 @@ impl Bootstrap {
     }
 
     /// Greets and is greeted, until there is an invitation or this machine has to begin the cluster.
-    async fn meet(
+    pub(crate) async fn meet(
         &self,
         identity: &Identity,
         has_data: bool,

@@ -7,7 +7,10 @@
 
 use crate::cluster::groups::known::Begun;
 use crate::cluster::net::peers::{Peers, refusal, whole};
-use crate::store::copy::{Folder, List, Listed, Manifest, Source, SpaceAt, restore};
+use crate::store::copy::files::Listed;
+use crate::store::copy::folder::{Folder, Manifest};
+use crate::store::copy::restore::restore;
+use crate::store::copy::{List, Source, SpaceAt};
 use crate::support::files::{found, write_durably};
 use http_body_util::BodyExt;
 use hyper::header::AUTHORIZATION;

@@ -2,7 +2,7 @@
 //!
 //! It contains the address and the certificate of a member, and a secret of which the data directory has only the hash.
 
-use crate::cluster::Identity;
+use crate::cluster::identity::Identity;
 use crate::support::files::write_durably;
 use crate::support::hex::{hex, unhex};
 use crate::support::random;

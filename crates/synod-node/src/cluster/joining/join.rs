@@ -9,8 +9,10 @@
 //! The node gets the entries since the copy when it starts.
 
 use super::copying::Remote;
+use crate::cluster::identity;
+use crate::cluster::identity::{Addresses, Identity};
+use crate::cluster::joining::invitation::Invitation;
 use crate::cluster::net::peers::Peers;
-use crate::cluster::{Addresses, Identity, Invitation, identity};
 use crate::store::copy::hold;
 use crate::support::files::{found, sync_dir};
 use serde_json::{Value, json};
@@ -84,7 +86,7 @@ pub(crate) fn candidate(dir: &Path, addresses: &Addresses, keeper: bool) -> io::
     Ok(identity)
 }
 
-/// Moves the copy to its place. Until that has ended, [`crate::cluster::Cluster::open`] refuses the directory.
+/// Moves the copy to its place. Until that has ended, the node refuses the directory.
 pub(crate) fn move_in(dir: &Path, data: &Path) -> io::Result<()> {
     let spaces = dir.join("data/spaces");
     if spaces.exists() {

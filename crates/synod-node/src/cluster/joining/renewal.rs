@@ -10,8 +10,8 @@
 
 use super::copying::Remote;
 use crate::cluster::groups::known;
-use crate::cluster::parts::FOLDER as PARTS;
 use crate::cluster::{Cluster, SEED};
+use crate::parts::FOLDER as PARTS;
 use crate::store::logs::Logs;
 use crate::support::files::{entries, found, sync_dir, wipe_all};
 use crate::support::mutex::locked;

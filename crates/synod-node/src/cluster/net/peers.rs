@@ -1,7 +1,7 @@
 //! Connections to other members: HTTP over TLS, where both sides know the other's certificate by its hash.
 
-use crate::cluster::Identity;
 use crate::cluster::facts::Facts;
+use crate::cluster::identity::Identity;
 use crate::support::line::{Line, line};
 use crate::support::mutex::locked;
 use http_body_util::{BodyExt, Full, combinators::BoxBody};

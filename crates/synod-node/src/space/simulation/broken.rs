@@ -1,7 +1,7 @@
 //! Sequencers with a bug, to test that the simulation finds it.
 
-use super::super::clock::SharedClock;
 use super::super::sequencer::Sequencer;
+use crate::common::clock::SharedClock;
 use synod_core::fold::Fold;
 use synod_log::{Class, Delivered, Fault, Log, Position};
 

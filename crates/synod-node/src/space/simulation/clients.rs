@@ -3,8 +3,9 @@
 //! Like the SDK, a client repeats a request with its key on any replica until it has an answer.
 
 use super::dice::Chance;
-use crate::node::handle::{Asked, Handle, Submission};
-use crate::submit::pending::{Outcome, Pending};
+use crate::common::request::{Asked, Submission};
+use crate::handle::Handle;
+use crate::space::queues::pending::{Outcome, Pending};
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
 use std::pin::Pin;

@@ -1,6 +1,6 @@
 //! Which files of a data directory belong to a copy, and how a replaced file is recognised.
 
-use crate::cluster::parts::FOLDER;
+use crate::store::parts::FOLDER;
 use crate::support::files::{entries, found, read_at};
 use serde::{Deserialize, Serialize};
 use std::fs::{File, Metadata};

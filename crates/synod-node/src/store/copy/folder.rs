@@ -9,7 +9,8 @@
 //! A file that was appended to is extended here, beyond the length in the previous manifest; a replaced file gets a new number.
 //! So the previous manifest stays valid until the new one replaces it atomically at the end.
 
-use super::{List, Listed, Source, SpaceAt};
+use super::{List, Source, SpaceAt};
+use crate::store::copy::files::Listed;
 use crate::support::files::{create_private_dir, found, sync_dir, wipe, write_durably};
 use blake3::Hasher;
 use serde::{Deserialize, Serialize};

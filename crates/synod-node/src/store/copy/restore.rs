@@ -1,7 +1,10 @@
 //! Restores a data directory from a copy.
 
 use super::folder::{MANIFEST, lock, path_of, write_sparse};
-use super::{Kept, Listed, Manifest, now};
+use super::look::end;
+use super::now;
+use crate::store::copy::files::Listed;
+use crate::store::copy::folder::{Kept, Manifest};
 use crate::support::files::{create_private_dir, sync_dir, write_durably};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
@@ -46,7 +49,7 @@ pub fn restore(
 ) -> io::Result<Vec<String>> {
     let _held = lock(dir)?;
     create_private_dir(data)?;
-    let _data = crate::node::home::lock(data).map_err(io::Error::other)?;
+    let _data = crate::store::home::lock(data).map_err(io::Error::other)?;
     if !is_backup {
         fs::remove_file(dir.join(MANIFEST))?;
     }
@@ -154,10 +157,10 @@ fn add(space: &Path, new: Restored) -> io::Result<()> {
 
 /// Records in each space that it continues from one member of a cluster. Like a backup, that member may lack the newest entries.
 pub(crate) fn note_recovery(data: &Path) -> io::Result<()> {
-    let home = crate::node::home::names(&data.join("spaces")).map_err(io::Error::other)?;
+    let home = crate::store::home::names(&data.join("spaces")).map_err(io::Error::other)?;
     for (name, dir) in home.iter().map(|name| (name, data.join("spaces").join(name))) {
         // A space that cannot be read is reported when the node starts.
-        let Ok(at) = super::stopped::end(name, &dir) else { continue };
+        let Ok(at) = end(name, &dir) else { continue };
         add(
             &dir,
             Restored {

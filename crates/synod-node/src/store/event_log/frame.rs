@@ -1,6 +1,6 @@
 //! One frame: the outcomes and events of one entry.
 
-use crate::read::listen::{Cursor, Event};
+use crate::common::event::{Cursor, Event};
 use synod_core::catalogue;
 use synod_core::codec::{Malformed, Reader, Wire, put_bytes, put_varint};
 use synod_core::effects::{Effects, Item, items};

@@ -40,6 +40,7 @@ use super::clients::Client;
 use super::setup;
 use crate::cli::common::args::{Typed, flag, option};
 use crate::cli::common::exit::Failure;
+use crate::cli::common::runtime::quick;
 use crate::cli::verbs::words;
 use clap::builder::PossibleValuesParser;
 use clap::{Arg, ArgMatches, Command};
@@ -164,7 +165,7 @@ fn run(matches: &ArgMatches) -> Result<Output, Failure> {
         return Ok(Output::default());
     }
     let event_name = event.as_ref().and_then(|event| event.name.clone());
-    let answer = crate::cli::quick(async {
+    let answer = quick(async {
         Ok(match kind {
             HookKind::Edit => edits(&context, &event.map_or(paths, |event| event.edits())).await,
             HookKind::Commit => edit(&context, &git::staged(&context.here)?, true).await,

@@ -2,8 +2,9 @@
 //!
 //! The text has counts and names, but no content of messages or tasks: clients treat it as the user's own words, and nothing counts as delivered.
 
+use crate::cli::common::json::items;
+use crate::cli::show;
 use crate::cli::show::counted;
-use crate::cli::{items, show};
 use serde_json::{Value, json};
 use synod_client::{Error, Space};
 

@@ -26,8 +26,10 @@ mod precommit;
 mod suggest;
 mod toml;
 
-pub use self::plan::{has_own_hook, shell};
+pub use self::plan::has_own_hook;
 pub use self::toml::VARIABLES;
+pub use crate::cli::common::process::shell;
+use crate::cli::common::runtime::quick;
 
 use self::file::Change;
 use super::clients::Client;
@@ -150,7 +152,7 @@ pub fn run(place: &Place, matches: &ArgMatches) -> Result<Exit, Failure> {
         let mut place = place.clone();
         // Setting up needs no node, so it does not wait for one.
         (place.options.patience, place.options.timeout) = (Duration::ZERO, Duration::from_secs(1));
-        crate::cli::quick(async {
+        quick(async {
             crate::cli::common::rights::warn_of_admin(
                 &place,
                 "coding agents that start without $SYNOD_TOKEN",

@@ -1,7 +1,6 @@
 //! Arguments of the commands that have no command spec: declaring and reading them.
 
 use super::exit::Failure;
-use crate::cli::verbs::words::milliseconds;
 use clap::builder::{IntoResettable, StyledStr};
 use clap::{Arg, ArgAction, ArgMatches};
 
@@ -79,4 +78,27 @@ impl Typed for ArgMatches {
     fn words(&self, name: &str) -> Vec<String> {
         self.try_get_many(name).ok().flatten().into_iter().flatten().cloned().collect()
     }
+}
+
+/// Milliseconds, from a number or a duration.
+pub fn milliseconds(name: &str, word: &str) -> Result<u64, Failure> {
+    let takes = "milliseconds, or a duration such as 30s, 5m, 2h or 1d";
+    span(word).ok_or_else(|| {
+        Failure::usage(format!("`{}` takes {takes}, not `{word}`", crate::cli::grammar::spelling(name)))
+    })
+}
+
+/// Milliseconds from `1500`, `30s`, `5m`, `2h`, `1d` or `250ms`.
+pub fn span(word: &str) -> Option<u64> {
+    let digits = word.find(|c: char| !c.is_ascii_digit()).unwrap_or(word.len());
+    let (number, unit) = word.split_at(digits);
+    let unit = match unit {
+        "" | "ms" => 1,
+        "s" => 1_000,
+        "m" => 60_000,
+        "h" => 3_600_000,
+        "d" => 86_400_000,
+        _ => return None,
+    };
+    number.parse::<u64>().ok()?.checked_mul(unit)
 }

@@ -4,7 +4,6 @@ use super::args::{Typed, flag, option};
 use super::exit::{Exit, Failure};
 use super::process;
 use crate::cli::show::{harmless, note, time};
-use crate::cli::verbs::words;
 use clap::{Arg, ArgMatches};
 use std::fmt::Display;
 use std::io::Write;
@@ -152,7 +151,7 @@ impl Place {
     /// The spaces in the data directory, by name; in that of a council's member, those of its replica.
     pub fn spaces(&self) -> Vec<(String, PathBuf)> {
         let data = self.options.data_dir();
-        let data = if crate::cli::operate::council::is_in(&data) { data.join("replica") } else { data };
+        let data = if crate::cli::common::place::is_in(&data) { data.join("replica") } else { data };
         let entries = std::fs::read_dir(data.join("spaces")).into_iter().flatten();
         let dirs = entries.flatten().map(|entry| (entry.file_name(), entry.path()));
         let dirs = dirs.filter(|(_, path)| path.is_dir());
@@ -225,12 +224,17 @@ pub fn at(word: &str) -> Result<String, Failure> {
         return Ok(word.to_owned());
     }
     let ago = word.trim_start_matches('-').trim_end_matches("ago").trim();
-    match words::span(ago) {
+    match crate::cli::common::args::span(ago) {
         Some(ms) => Ok(time::rfc3339(time::now().saturating_sub(ms))),
         None => Err(Failure::usage(format!(
             "--at takes an index, a time such as 2026-01-31T10:52:00Z, or a duration such as 10m for ten minutes ago, not `{word}`"
         ))),
     }
+}
+
+/// Whether a data directory belongs to a council, even if its key is missing.
+pub fn is_in(data: &std::path::Path) -> bool {
+    ["council.key", "council.json"].iter().any(|name| data.join(name).exists())
 }
 
 #[cfg(test)]

@@ -166,3 +166,9 @@ pub fn find(name: &str) -> Option<PathBuf> {
 pub fn instance() -> String {
     format!("{}:{}", host(), std::process::id())
 }
+
+/// Quotes a word for a shell.
+pub fn shell(word: &str) -> String {
+    let plain = |c: char| c.is_ascii_alphanumeric() || "/._-+:@%".contains(c);
+    if word.chars().all(plain) { word.to_owned() } else { format!("'{}'", word.replace('\'', r"'\''")) }
+}

@@ -2,7 +2,8 @@
 
 use super::exit::Failure;
 use super::place::Place;
-use crate::cli::{items, show};
+use crate::cli::common::json::items;
+use crate::cli::show;
 use serde_json::{Value, json};
 use std::time::Duration;
 use synod_client::{Error, Space};

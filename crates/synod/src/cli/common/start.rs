@@ -147,9 +147,9 @@ fn spawn(data: &Path, log: &Path, space: &str) -> io::Result<Child> {
     let out = OpenOptions::new().append(true).create(true).mode(0o600).open(log)?;
     let err = out.try_clone()?;
     // Use the default port if it is free. Any other works too, because clients read the address from the directory.
-    let free = TcpListener::bind((Ipv4Addr::LOCALHOST, crate::cli::operate::serve::PORT)).is_ok();
+    let free = TcpListener::bind((Ipv4Addr::LOCALHOST, crate::cli::common::start::PORT)).is_ok();
     let addr = if free {
-        format!("127.0.0.1:{}", crate::cli::operate::serve::PORT)
+        format!("127.0.0.1:{}", crate::cli::common::start::PORT)
     } else {
         "127.0.0.1:0".to_owned()
     };
@@ -177,3 +177,6 @@ fn last_line(log: &Path) -> String {
     let text = read().unwrap_or_default();
     text.lines().rfind(|line| !line.trim().is_empty()).unwrap_or("no output").trim().to_owned()
 }
+
+/// The default port.
+pub(crate) const PORT: u16 = 7171;

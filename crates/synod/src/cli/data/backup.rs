@@ -115,7 +115,7 @@ impl Remote {
         if !waits {
             options.patience = Duration::ZERO;
         }
-        Ok(Remote { synod: Synod::connect(options)?, runtime: crate::cli::runtime()? })
+        Ok(Remote { synod: Synod::connect(options)?, runtime: crate::cli::common::runtime::runtime()? })
     }
 }
 
@@ -124,7 +124,7 @@ impl Source for Remote {
 
     fn list(&mut self, last: bool) -> Result<List, Failure> {
         let path = if last { format!("/copy?hold={HOLD_MS}") } else { "/copy".to_owned() };
-        let text = match crate::cli::wait(&self.runtime, self.synod.get(&path)) {
+        let text = match crate::cli::common::runtime::wait(&self.runtime, self.synod.get(&path)) {
             Err(Error::Refused(refusal)) if refusal.detail.contains("nothing at `/copy`") => {
                 return Err(Failure::refused(
                     "a node of 0.1.0 has no backups; stop it, and copy its data directory",
@@ -138,14 +138,14 @@ impl Source for Remote {
 
     fn end(&mut self) -> Result<(), Failure> {
         // An error does not matter: delayed redactions continue by themselves.
-        let _ = crate::cli::wait(&self.runtime, self.synod.get("/copy?hold=0"));
+        let _ = crate::cli::common::runtime::wait(&self.runtime, self.synod.get("/copy?hold=0"));
         Ok(())
     }
 
     fn read(&mut self, file: &Listed, from: u64) -> Result<Option<Vec<u8>>, Failure> {
         let (at, max) = (from.to_string(), PIECE.min(file.data - from).to_string());
         let query = [("path", &*file.path), ("file", &*file.file), ("from", &*at), ("max", &*max)];
-        match crate::cli::wait(&self.runtime, self.synod.bytes("/copy", &query)) {
+        match crate::cli::common::runtime::wait(&self.runtime, self.synod.bytes("/copy", &query)) {
             Ok(bytes) => Ok(Some(bytes)),
             Err(Error::Refused(refusal)) if refusal.code == "gone" => Ok(None),
             Err(error) => Err(error.into()),
@@ -312,13 +312,13 @@ fn age(list: &List) -> String {
 /// A channel that receives the first stop signal; the second one ends the process.
 fn stop_signal() -> Result<mpsc::Receiver<()>, Failure> {
     let (say, told) = mpsc::channel();
-    let runtime = crate::cli::runtime()?;
+    let runtime = crate::cli::common::runtime::runtime()?;
     let stopped = {
         let _within = runtime.enter();
         process::stop_signal()?
     };
     std::thread::spawn(move || {
-        crate::cli::wait(&runtime, async {
+        crate::cli::common::runtime::wait(&runtime, async {
             stopped.await;
             let _ = say.send(());
             std::future::pending::<()>().await;

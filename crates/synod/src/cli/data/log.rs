@@ -21,6 +21,7 @@ mod verify;
 use crate::cli::common::args::{Typed, flag, number, option};
 use crate::cli::common::exit::{Exit, Failure};
 use crate::cli::common::place::Place;
+use crate::cli::common::runtime::quick;
 use clap::{Arg, ArgMatches, Command};
 use std::path::PathBuf;
 
@@ -85,7 +86,7 @@ pub fn command() -> Command {
 pub fn run(place: &Place, matches: &ArgMatches) -> Result<Exit, Failure> {
     let Some((verb, matches)) = matches.subcommand() else { return Ok(Exit::Usage) };
     if verb == "tail" {
-        return crate::cli::quick(tail::run(place, matches));
+        return quick(tail::run(place, matches));
     }
     let dir = dir(place, matches.word("log"))?;
     match verb {

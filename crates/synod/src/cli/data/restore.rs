@@ -8,10 +8,9 @@ use crate::cli::common::place::Place;
 use crate::cli::show;
 use crate::cli::show::time;
 use clap::{ArgMatches, Command};
-use serde_json::{Value, json};
+use serde_json::json;
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
-use synod_client::Synod;
 use synod_node::node::copy::{Manifest, hold, now, restore};
 
 /// Most damaged files that are named.
@@ -24,19 +23,6 @@ pub fn command() -> Command {
         .long_about("Create a data directory from a backup, at --data.\n\nEvery file is compared with its hash. Never run the restored node next to the original one: both would assign the same numbers. Changes made after the backup are lost; a request with a number from that time is refused.")
         .arg(word("dir", "DIR", "Folder that `synod backup` wrote"))
         .arg(flag("replace", "If the data directory exists, rename it first"))
-}
-
-/// When and from what a space of a running node was last restored; `None` if it never was.
-pub async fn last_restore(synod: &Synod, space: &str) -> Option<String> {
-    let all: Value = serde_json::from_str(&synod.get("/copy?restored").await.ok()?).ok()?;
-    let last = &all[space];
-    Some(format!(
-        "restored {} from {}, a backup of {} up to index {}",
-        time::rfc3339(last["at"].as_u64()?),
-        show::harmless(last["from"].as_str()?),
-        time::rfc3339(last["taken"].as_u64()?),
-        last["index"]
-    ))
 }
 
 /// Checks the backup and restores it.

@@ -9,6 +9,7 @@ use super::nats::failure;
 use crate::cli::common::args::{Typed, flag, option, reachable, word};
 use crate::cli::common::exit::{Exit, Failure};
 use crate::cli::common::place::Place;
+use crate::cli::common::runtime::quick;
 use crate::cli::common::start;
 use crate::cli::show::{Progress, say};
 use clap::{Arg, ArgMatches, Command};
@@ -240,7 +241,7 @@ fn leaves(place: &Place, data: &Path, matches: &ArgMatches) -> Result<Exit, Fail
         identity.ok_or_else(|| Failure::refused("this node runs alone; there is nothing to leave"))?;
     let mut is_current = false;
     if !matches.is("removed") {
-        let removed = crate::cli::quick(async {
+        let removed = quick(async {
             let synod = place.synod()?;
             // For this list, the member first gets everything that was acknowledged.
             let list = synod.get("/copy").await.ok().and_then(|list| List::read(&list).ok());
@@ -279,11 +280,8 @@ fn leaves(place: &Place, data: &Path, matches: &ArgMatches) -> Result<Exit, Fail
 fn recover(place: &Place, data: &Path, matches: &ArgMatches) -> Result<Exit, Failure> {
     let addresses = changed(&identity(data)?, matches);
     let ask = async { Ok(place.synod()?.get("/cluster").await?) };
-    let about = if super::stop::holder(data)?.is_some() {
-        crate::cli::quick(ask).unwrap_or_default()
-    } else {
-        String::new()
-    };
+    let about =
+        if super::stop::holder(data)?.is_some() { quick(ask).unwrap_or_default() } else { String::new() };
     let about: serde_json::Value = serde_json::from_str(&about).unwrap_or_default();
     if about["spaces"].as_object().is_some_and(|spaces| spaces.values().all(|it| !it["leader"].is_null())) {
         return Err(Failure::refused(
@@ -408,7 +406,7 @@ fn begin(place: &Place, matches: &ArgMatches) -> Result<String, Failure> {
     if matches.is("no-start") {
         return Ok(format!("start the node with: synod serve --data {}", data.display()));
     }
-    let started = crate::cli::quick(async { Ok(start::ensure(&place.options, &place.space).await) })?;
+    let started = quick(async { Ok(start::ensure(&place.options, &place.space).await) })?;
     started.map_err(|(why, next)| Failure::fault(format!("{why}; run {next}")))?;
     Ok(format!("the node runs in the background; its output is in {}", data.join("serve.log").display()))
 }

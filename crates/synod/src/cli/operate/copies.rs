@@ -1,12 +1,13 @@
 //! Artefacts in a cluster: `synod blob where`, `synod cluster drain`, and the table of nodes in `status`.
 
-use crate::cli::common::args::{Typed, flag, word};
+use crate::cli::common::args::{Typed, flag};
 use crate::cli::common::exit::{Exit, Failure};
+use crate::cli::common::json::items;
 use crate::cli::common::place::Place;
+use crate::cli::show;
 use crate::cli::show::paint::Paint;
 use crate::cli::show::table::Table;
 use crate::cli::show::{counted, time};
-use crate::cli::{items, show};
 use clap::{Arg, ArgMatches, Command};
 use serde_json::{Value, json};
 use std::time::Duration;
@@ -15,15 +16,6 @@ use synod_node::node::parts::COPIES;
 
 /// How often `drain` looks at the progress.
 const LOOK: Duration = Duration::from_millis(250);
-
-/// Defines `blob where`.
-pub fn where_command() -> Command {
-    Command::new("where")
-        .about("Show which nodes have the copies of a blob")
-        .arg(word("blob", "BLOB", "Name of the blob: `blake3:HEX`"))
-        .arg(flag("parts", "List every part"))
-        .after_help("Exits with 5 if a part is on no node that answers.")
-}
 
 /// Defines `cluster drain`.
 pub fn drain_command(member: Arg) -> Command {

@@ -11,6 +11,7 @@ mod status;
 
 use crate::cli::common::args::{flag, option, word};
 use crate::cli::common::exit::Failure;
+use crate::cli::common::place::is_in;
 use clap::{Arg, Command};
 
 #[cfg(feature = "bft")]
@@ -69,11 +70,6 @@ pub fn command() -> Command {
         .subcommand(sub("verify", "Check a receipt, or this member's whole log").arg(
             Arg::new("file").value_name("FILE").help("A receipt; `-` reads standard input"),
         ))
-}
-
-/// Whether a data directory belongs to a council, even if its key is missing.
-pub fn is_in(data: &std::path::Path) -> bool {
-    ["council.key", "council.json"].iter().any(|name| data.join(name).exists())
 }
 
 /// Refuses commands for the files of an ordinary node in the data directory of a council.

@@ -7,11 +7,14 @@
 mod sandbox;
 
 use crate::cli::common::exit::{Exit, Failure};
+use crate::cli::common::json::items;
 use crate::cli::common::place::Place;
+use crate::cli::common::runtime::quick;
+use crate::cli::show;
 use crate::cli::show::paint::Paint;
 use crate::cli::show::{Progress, time};
-use crate::cli::{items, show};
 use clap::Command;
+use serde_json::Value;
 use serde_json::json;
 use std::fs;
 use std::os::unix::fs::{MetadataExt, PermissionsExt};
@@ -77,7 +80,7 @@ pub fn run(place: &Place) -> Result<Exit, Failure> {
                 .flat_map(|(name, path)| space(name, path).into_iter().chain(parts(name, path))),
         );
     }
-    lines.extend(crate::cli::quick(async { Ok(node(place).await) })?);
+    lines.extend(quick(async { Ok(node(place).await) })?);
     lines.extend(sandbox::lines(&lines, &dir));
     let worst = lines.iter().map(|line| line.mark).max().unwrap_or(Mark::Ok);
     let word = |mark| ["ok", "warn", "fail"][mark as usize];
@@ -295,7 +298,7 @@ async fn node(place: &Place) -> Vec<Line> {
     });
     lines.extend(until.map(|until| certificate(until, time::now())));
     lines.extend(
-        crate::cli::data::restore::last_restore(&synod, &place.space).await.map(|told| ok("backup", told)),
+        crate::cli::operate::doctor::last_restore(&synod, &place.space).await.map(|told| ok("backup", told)),
     );
     let cluster = super::copies::cluster(&synod).await.unwrap_or_default();
     lines.extend(super::cluster::status::summary(&cluster).map(|summary| match summary {
@@ -360,6 +363,19 @@ fn clock(node: u64, here: u64) -> Line {
         ),
         _ => ok("clock", format!("the space's time is {}", time::rfc3339(node))),
     }
+}
+
+/// When and from what a space of a running node was last restored; `None` if it never was.
+pub async fn last_restore(synod: &Synod, space: &str) -> Option<String> {
+    let all: Value = serde_json::from_str(&synod.get("/copy?restored").await.ok()?).ok()?;
+    let last = &all[space];
+    Some(format!(
+        "restored {} from {}, a backup of {} up to index {}",
+        time::rfc3339(last["at"].as_u64()?),
+        show::harmless(last["from"].as_str()?),
+        time::rfc3339(last["taken"].as_u64()?),
+        last["index"]
+    ))
 }
 
 #[cfg(test)]

@@ -7,6 +7,7 @@
 use crate::cli::common::args::{Typed, flag, option};
 use crate::cli::common::exit::{Exit, Failure};
 use crate::cli::common::process::stop_signal;
+use crate::cli::common::start::PORT;
 use crate::cli::show::paint::Paint;
 use crate::cli::show::say;
 use clap::{ArgAction, ArgMatches, Command};
@@ -24,8 +25,6 @@ use synod_node::task::spawn;
 use tokio::signal::unix::{SignalKind, signal};
 use tokio::sync::watch;
 
-/// The default port.
-pub(crate) const PORT: u16 = 7171;
 /// The default port for the Redis protocol, next to that of Redis itself.
 const REDIS_PORT: u16 = 6380;
 /// Most threads for HTTP; more would only wait for the same log.
@@ -160,7 +159,7 @@ pub fn run(matches: &ArgMatches, is_proxy: bool) -> Result<Exit, Failure> {
         }
     };
     let (renews, renewed) = watch::channel(false);
-    let served = crate::cli::wait(&runtime, async {
+    let served = crate::cli::common::runtime::wait(&runtime, async {
         let told = stop_signal()?;
         if let Some(tls) = tls {
             spawn(reload_on_hangup(tls)?);

@@ -5,11 +5,12 @@
 //! A download is written to a temporary file next to the target, and renamed when its hash is verified; an incomplete file is removed.
 
 use super::{verb, words};
-use crate::cli::common::args::{Typed, option, word};
+use crate::cli::common::args::{Typed, flag, option, word};
 use crate::cli::common::exit::{Exit, Failure};
+use crate::cli::common::json::items;
 use crate::cli::common::place::Place;
 use crate::cli::common::process::unless_interrupted;
-use crate::cli::{grammar, items};
+use crate::cli::grammar;
 use clap::{Arg, ArgMatches, Command};
 use serde_json::{Value, json};
 use std::fs::File;
@@ -32,7 +33,7 @@ pub fn command(machine: Command) -> Command {
             .after_help("Example: synod blob put build.tar.gz --keep-ms 30d")
             .mut_arg("content", |content| content.help("Short text instead of a file"))
     };
-    machine.mut_subcommand("put", put).subcommand(crate::cli::operate::copies::where_command()).subcommand(
+    machine.mut_subcommand("put", put).subcommand(where_command()).subcommand(
         Command::new("get")
             .about("Download a blob and verify its hash")
             .arg(word("blob", "BLOB", "Name of the blob: `blake3:HEX`"))
@@ -225,6 +226,15 @@ fn text(done: u64, all: Option<u64>, rate: f64) -> String {
         mega(done),
         mega(all)
     )
+}
+
+/// Defines `blob where`.
+fn where_command() -> Command {
+    Command::new("where")
+        .about("Show which nodes have the copies of a blob")
+        .arg(word("blob", "BLOB", "Name of the blob: `blake3:HEX`"))
+        .arg(flag("parts", "List every part"))
+        .after_help("Exits with 5 if a part is on no node that answers.")
 }
 
 #[cfg(test)]

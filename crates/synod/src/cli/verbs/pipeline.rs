@@ -14,6 +14,7 @@
 use super::{verb, words};
 use crate::cli::common::args::{Typed, word};
 use crate::cli::common::exit::{Exit, Failure};
+use crate::cli::common::json::items;
 use crate::cli::common::place::Place;
 use crate::cli::common::{input, place};
 use crate::cli::programs::work;
@@ -21,7 +22,7 @@ use crate::cli::programs::work::source::Source;
 use crate::cli::show::paint::Paint;
 use crate::cli::show::table::Table;
 use crate::cli::show::time;
-use crate::cli::{grammar, items, show};
+use crate::cli::{grammar, show};
 use clap::{Arg, ArgMatches, Command};
 use serde_json::{Map, Value, json};
 use toml_edit::{Array, DocumentMut, Item, TableLike, Value as Toml};
@@ -158,7 +159,7 @@ fn of_value(name: &str, value: &Toml) -> Result<Value, String> {
     let all = |array: &Array| array.iter().map(|value| of_value(name, value)).collect();
     Ok(match value {
         Toml::String(text) if name.ends_with("_ms") => {
-            let ms = words::span(text.value());
+            let ms = crate::cli::common::args::span(text.value());
             json!(ms.ok_or_else(|| format!("`{name}` takes milliseconds, or a duration such as \"30s\""))?)
         }
         Toml::String(text) => json!(text.value()),

@@ -12,10 +12,11 @@
 use super::{verb, words};
 use crate::cli::common::args::{Typed, flag, option, word};
 use crate::cli::common::exit::{Exit, Failure};
+use crate::cli::common::json::items;
 use crate::cli::common::place;
 use crate::cli::common::place::Place;
 use crate::cli::show::paint::Paint;
-use crate::cli::{grammar, items, show};
+use crate::cli::{grammar, show};
 use clap::builder::PossibleValuesParser;
 use clap::{Arg, ArgMatches, Command};
 use serde_json::{Map, Value, json};
@@ -100,7 +101,9 @@ async fn set(place: &Place, kind: &str, matches: &ArgMatches) -> Result<Exit, Fa
     let mut fields = Map::from_iter([("schedule".to_owned(), Value::from(name))]);
     match kind {
         "cron" => fields.insert("cron".into(), when.into()),
-        "every" => fields.insert("every_ms".into(), words::milliseconds("every", when)?.into()),
+        "every" => {
+            fields.insert("every_ms".into(), crate::cli::common::args::milliseconds("every", when)?.into())
+        }
         _ => fields.insert("local".into(), when.into()),
     };
     for field in ["zone", "missed"] {

@@ -5,9 +5,10 @@
 use crate::cli::common::args::{Typed, option, word};
 use crate::cli::common::exit::{Exit, Failure};
 use crate::cli::common::input;
+use crate::cli::common::json::items;
 use crate::cli::common::place::Place;
 use crate::cli::show::paint::Paint;
-use crate::cli::{grammar, items, show};
+use crate::cli::{grammar, show};
 use clap::{ArgMatches, Command};
 use serde_json::value::RawValue;
 use std::collections::BTreeMap;

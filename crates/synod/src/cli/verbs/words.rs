@@ -3,6 +3,7 @@
 //! Text, not a tree: a payload reaches the node exactly as typed, without rounded numbers or reordered keys.
 //! The type is checked here. The range is checked by the node, because limits are replicated.
 
+use crate::cli::common::args::{milliseconds, span};
 use crate::cli::common::exit::Failure;
 use crate::cli::common::input;
 use crate::cli::grammar;
@@ -145,13 +146,6 @@ fn dollars(word: &str) -> Option<u64> {
     whole.parse::<u64>().ok()?.checked_mul(100_000)?.checked_add(format!("{part:0<5}").parse().ok()?)
 }
 
-/// Milliseconds, from a number or a duration.
-pub fn milliseconds(name: &str, word: &str) -> Result<u64, Failure> {
-    let takes = "milliseconds, or a duration such as 30s, 5m, 2h or 1d";
-    span(word)
-        .ok_or_else(|| Failure::usage(format!("`{}` takes {takes}, not `{word}`", grammar::spelling(name))))
-}
-
 fn json(field: &Field, word: &str) -> Result<String, Failure> {
     let raw: &RawValue = serde_json::from_str(word).map_err(|error| not_json(field, &error))?;
     Ok(raw.get().to_owned())
@@ -226,21 +220,6 @@ fn bytes(word: &str) -> Result<Option<Vec<u8>>, Failure> {
         }),
         _ => Ok(None),
     }
-}
-
-/// Milliseconds from `1500`, `30s`, `5m`, `2h`, `1d` or `250ms`.
-pub fn span(word: &str) -> Option<u64> {
-    let digits = word.find(|c: char| !c.is_ascii_digit()).unwrap_or(word.len());
-    let (number, unit) = word.split_at(digits);
-    let unit = match unit {
-        "" | "ms" => 1,
-        "s" => 1_000,
-        "m" => 60_000,
-        "h" => 3_600_000,
-        "d" => 86_400_000,
-        _ => return None,
-    };
-    number.parse::<u64>().ok()?.checked_mul(unit)
 }
 
 /// A JSON string.

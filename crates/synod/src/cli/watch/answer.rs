@@ -9,9 +9,10 @@
 use super::inbox::questions::{self, Question};
 use crate::cli::common::args::{Typed, word};
 use crate::cli::common::exit::{Exit, Failure};
+use crate::cli::common::json::items;
 use crate::cli::common::place::Place;
+use crate::cli::show;
 use crate::cli::verbs::words;
-use crate::cli::{items, show};
 use clap::{ArgMatches, Command};
 use serde_json::{Value, json};
 use synod_client::{Error, Space};

@@ -14,7 +14,6 @@ mod money;
 mod rows;
 
 pub use board::board;
-pub use rows::behind;
 
 pub use crate::cli::common::pages::list;
 pub use crate::cli::show::counted;

@@ -8,11 +8,12 @@
 //! Empty lists are not shown.
 
 use crate::cli::common::exit::Failure;
+use crate::cli::common::json::{items, object_of};
 use crate::cli::common::pages::list;
+use crate::cli::show;
 use crate::cli::show::paint::Paint;
 use crate::cli::show::table::Table;
 use crate::cli::show::{counted, time};
-use crate::cli::{items, object_of, show};
 use serde_json::{Map, Value, json};
 use synod_client::Space;
 

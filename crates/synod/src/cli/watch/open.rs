@@ -2,11 +2,12 @@
 
 use crate::cli::common::args::{Typed, flag, option};
 use crate::cli::common::exit::{Exit, Failure};
+use crate::cli::common::json::items;
 use crate::cli::common::place::Place;
 use crate::cli::common::start;
+use crate::cli::show;
 use crate::cli::show::time;
 use crate::cli::verbs::token;
-use crate::cli::{items, show};
 use clap::{ArgMatches, Command};
 use serde_json::{Value, json};
 use std::os::unix::process::CommandExt;

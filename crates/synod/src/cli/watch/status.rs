@@ -5,14 +5,15 @@ use super::inbox::questions::{self, Question};
 use super::kinds::{Lists, STREAMS};
 use crate::cli::common::args::{Typed, option};
 use crate::cli::common::exit::{Exit, Failure};
+use crate::cli::common::json::items;
 use crate::cli::common::place;
 use crate::cli::common::place::Place;
-use crate::cli::data::restore;
 use crate::cli::operate::copies;
+use crate::cli::operate::doctor::last_restore;
+use crate::cli::show;
 use crate::cli::show::paint::Paint;
 use crate::cli::show::table::Table;
 use crate::cli::show::{table, time};
-use crate::cli::{items, show};
 use clap::{Arg, ArgMatches, Command};
 use serde_json::{Map, Value, json};
 use synod_client::Synod;
@@ -48,7 +49,7 @@ pub async fn run(place: &Place, matches: &ArgMatches) -> Result<Exit, Failure> {
     let usage: Value = serde_json::from_str(&usage).unwrap_or_default();
     let (rows, questions) = (fleet.rows(), questions::asked(&fleet.parked));
     let ready = ready(&synod).await;
-    let restored = restore::last_restore(&synod, &place.space).await;
+    let restored = last_restore(&synod, &place.space).await;
     let cluster = if at.is_none() { copies::cluster(&synod).await.unwrap_or_default() } else { Value::Null };
     let target = synod.target();
     if place.json {

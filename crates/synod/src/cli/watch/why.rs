@@ -5,12 +5,13 @@
 
 use super::status;
 use crate::cli::common::exit::{Exit, Failure};
+use crate::cli::common::json::object_of;
 use crate::cli::common::place;
 use crate::cli::common::place::Place;
 use crate::cli::programs::run;
+use crate::cli::show;
 use crate::cli::show::paint::Paint;
 use crate::cli::show::time;
-use crate::cli::{object_of, show};
 use clap::{Arg, ArgMatches, Command};
 use serde_json::{Map, Value, json};
 use std::io::Write;

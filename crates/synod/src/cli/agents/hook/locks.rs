@@ -1,7 +1,7 @@
 //! Finds the locks that cover a set of names.
 
+use crate::cli::common::json::items;
 use crate::cli::common::pages::Pages;
-use crate::cli::items;
 use serde_json::{Value, json};
 use synod_client::{Error, Space};
 use synod_core::machines::lock;

@@ -5,7 +5,7 @@
 
 use super::context::Context;
 use crate::cli::agents::pending::Item;
-use crate::cli::{items, object_of};
+use crate::cli::common::json::{items, object_of};
 use serde_json::{Map, Value, json};
 use std::fs::{self, DirBuilder};
 use std::os::unix::fs::{DirBuilderExt, MetadataExt};

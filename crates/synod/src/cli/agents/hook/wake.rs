@@ -16,7 +16,7 @@ use super::memory::Memory;
 use crate::cli::agents::clients::{Client, is_codex_daemon};
 use crate::cli::agents::pending;
 use crate::cli::agents::pending::{Item, Pending};
-use crate::cli::items;
+use crate::cli::common::json::items;
 use crate::cli::show::time;
 use serde_json::{Value, json};
 use std::os::unix::process::CommandExt;

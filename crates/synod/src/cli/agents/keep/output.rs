@@ -1,7 +1,8 @@
 //! Prints the output of a turn on standard error, with the agent's name before each line, and gives its JSON to the meter.
 
 use super::meter::Meter;
-use crate::cli::{items, show};
+use crate::cli::common::json::items;
+use crate::cli::show;
 use serde_json::Value;
 use std::sync::{Arc, Mutex};
 use tokio::io::{AsyncBufReadExt, AsyncRead, AsyncReadExt, BufReader};

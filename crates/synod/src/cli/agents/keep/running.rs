@@ -3,7 +3,7 @@
 use super::agent::Expected;
 use super::turn::Shared;
 use crate::cli::agents::pending::Item;
-use crate::cli::items;
+use crate::cli::common::json::items;
 use serde_json::{Value, json};
 use std::sync::Arc;
 use std::sync::atomic::Ordering::SeqCst;

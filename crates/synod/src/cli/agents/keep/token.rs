@@ -11,8 +11,8 @@
 use super::Context;
 use super::plan::Plan;
 use crate::cli::common::exit::{Exit, Failure};
+use crate::cli::common::json::items;
 use crate::cli::common::rights;
-use crate::cli::items;
 use crate::cli::show::{self, time};
 use crate::cli::verbs::token::random_token;
 use serde_json::{Value, json};

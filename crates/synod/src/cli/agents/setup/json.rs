@@ -2,7 +2,7 @@
 //!
 //! Existing entries count as correct: an entry that starts this server, or a hook that calls this program, stays as it is.
 
-use crate::cli::{items, object_of};
+use crate::cli::common::json::{items, object_of};
 use jsonc_parser::ParseOptions;
 use jsonc_parser::cst::{CstInputValue as V, CstNode, CstObject, CstRootNode};
 use serde_json::Value;

@@ -6,6 +6,7 @@ use super::json::{self, Document};
 use super::{SetupOptions, block, toml};
 use crate::cli::agents::clients::Client;
 use crate::cli::common::exit::Failure;
+use crate::cli::common::process::shell;
 use jsonc_parser::cst::CstInputValue as V;
 use std::path::Path;
 
@@ -327,12 +328,6 @@ pub fn renewed(line: &str, hook_name: &str, options: &SetupOptions) -> Option<St
     }
     let space = options.space.as_deref().or(space);
     Some(format!("{program} hook {hook_name}{client}{}", flags(hook_name, options.require_lock, space)))
-}
-
-/// Quotes a word for a shell.
-pub fn shell(word: &str) -> String {
-    let plain = |c: char| c.is_ascii_alphanumeric() || "/._-+:@%".contains(c);
-    if word.chars().all(plain) { word.to_owned() } else { format!("'{}'", word.replace('\'', r"'\''")) }
 }
 
 fn object(fields: Vec<(&str, V)>) -> V {

@@ -96,7 +96,7 @@ fn runs(mode: Option<u32>) -> bool {
 }
 
 fn lines(options: &SetupOptions) -> String {
-    let program = plan::shell(&options.program);
+    let program = crate::cli::common::process::shell(&options.program);
     let flags = plan::flags(HOOK_NAME, options.require_lock, options.space.as_deref());
     // Without `synod`, commits work as before.
     format!(

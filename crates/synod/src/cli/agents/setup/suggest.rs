@@ -1,7 +1,7 @@
 //! Suggests the settings that worktrees of this repository need, from the files in it.
 
-use super::shell;
 use crate::cli::agents::worktree::{Git, PREPARE, WORKTREES};
+use crate::cli::common::process::shell;
 use rustix::fs::{Access, access};
 use synod_client::git;
 use synod_client::repository::Repository;

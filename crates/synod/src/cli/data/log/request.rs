@@ -2,7 +2,7 @@
 
 use crate::cli::common::args::Typed;
 use crate::cli::common::exit::Failure;
-use crate::cli::items;
+use crate::cli::common::json::items;
 use crate::cli::show::one_line;
 use crate::cli::verbs::words::quoted;
 use clap::ArgMatches;

@@ -2,8 +2,8 @@
 
 use super::{Found, which};
 use crate::cli::common::exit::Failure;
+use crate::cli::common::json::items;
 use crate::cli::common::place::Place;
-use crate::cli::items;
 use crate::cli::show::{Progress, counted};
 use serde_json::json;
 use synod_node::node::copy::{Listed, of_part};

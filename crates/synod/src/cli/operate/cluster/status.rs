@@ -1,8 +1,8 @@
 //! `synod cluster status`: the leader of each space, and how many machines may fail.
 
 use crate::cli::common::exit::{Exit, Failure};
+use crate::cli::common::json::items;
 use crate::cli::common::place::Place;
-use crate::cli::items;
 use crate::cli::operate::copies;
 use crate::cli::show::{paint::Paint, table::Table};
 use serde_json::Value;

@@ -3,6 +3,7 @@
 use super::setup::{invite, present, submit};
 use crate::cli::common::args::Typed;
 use crate::cli::common::exit::{Exit, Failure};
+use crate::cli::common::json::items;
 use crate::cli::common::place::Place;
 use crate::cli::show::{counted, harmless, note};
 use clap::ArgMatches;
@@ -113,7 +114,7 @@ fn describe(roll: &Roll, Motion(checked): &Motion) -> String {
     let of_json = |it: &Value| {
         card(&text(it, "name"), &text(it, "address"), &unhex(&text(it, "key")).unwrap_or_default())
     };
-    let new: Vec<String> = crate::cli::items(&fields["members"]).iter().map(of_json).collect();
+    let new: Vec<String> = items(&fields["members"]).iter().map(of_json).collect();
     let removed = old.iter().filter(|card| !new.contains(card)).map(|card| format!("\n  remove {card}"));
     let added = new.iter().filter(|card| !old.contains(card)).map(|card| format!("\n  add    {card}"));
     // A motion for a later list would be compared with the wrong members here.

@@ -3,7 +3,8 @@
 use super::{motions, status};
 use crate::cli::common::args::Typed;
 use crate::cli::common::exit::{Exit, Failure};
-use crate::cli::common::place::Place;
+use crate::cli::common::place::{Place, is_in};
+use crate::cli::common::runtime::quick;
 use crate::cli::show::{note, say};
 use clap::ArgMatches;
 use serde_json::{Value, json};
@@ -28,7 +29,7 @@ pub fn run(place: &Place, verb: &str, matches: &ArgMatches) -> Result<Exit, Fail
     }
     let home = &Home::open(&place.options.data_dir()).map_err(Failure::usage)?;
     let client = &Client::new(home.identity.clone(), home.roll.clone());
-    crate::cli::quick(async {
+    quick(async {
         match verb {
             "status" => status::show(place, client).await,
             "receipt" => status::receipt(home, matches.number("index").unwrap_or(0)),
@@ -56,7 +57,7 @@ pub fn attach(
     matches: &ArgMatches,
     is_proxy: bool,
 ) -> Result<Option<Running>, Failure> {
-    if !is_proxy && !super::is_in(&config.data) {
+    if !is_proxy && !is_in(&config.data) {
         return Ok(None);
     }
     let home = Home::open(&config.data).map_err(Failure::usage)?;

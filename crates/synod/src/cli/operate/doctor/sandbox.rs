@@ -12,7 +12,7 @@
 
 use super::{Line, Mark, fail, ok, warn};
 use crate::cli::agents::clients::Client;
-use crate::cli::items;
+use crate::cli::common::json::items;
 use serde_json::Value;
 use std::fs;
 use std::path::{Path, PathBuf};

@@ -5,8 +5,8 @@
 
 use crate::cli::common::exit::{Exit, Failure};
 use crate::cli::show;
+use crate::cli::show::behind;
 use crate::cli::show::paint::Paint;
-use crate::cli::watch::fleet::behind;
 use serde_json::{Value, json};
 use std::time::{Duration, Instant};
 use synod_client::{Agent, Error, Events};

@@ -5,8 +5,8 @@
 use super::child::{Child, Ended};
 use super::values;
 use crate::cli::agents::setup::shell;
+use crate::cli::common::json::items;
 use crate::cli::common::process::stop_requested;
-use crate::cli::items;
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use serde_json::{Value, json};

@@ -3,7 +3,7 @@
 //! JSON is handed in as it was printed, other text as a JSON string, and empty output as null.
 //! Output that is too long for a payload, or not text, is stored as a blob, and its name is handed in: `"blob:blake3:…"`.
 
-use crate::cli::items;
+use crate::cli::common::json::items;
 use serde_json::{Value, json};
 use synod_client::{About, Agent, Error};
 use synod_core::json::typed;

@@ -1,10 +1,11 @@
 //! The rows as a table, with the most important columns on the left, because a narrow terminal cuts the right ones.
 
 use super::counted;
+use crate::cli::common::json::items;
+use crate::cli::show;
 use crate::cli::show::paint::Paint;
 use crate::cli::show::table::Table;
 use crate::cli::show::time;
-use crate::cli::{items, show};
 use serde_json::Value;
 
 /// Agents that left longer ago and hold nothing are only counted.

@@ -1,9 +1,10 @@
 //! What was spent, and what is paused or has no budget left.
 
 use super::Fleet;
+use crate::cli::common::json::items;
+use crate::cli::show;
 use crate::cli::show::paint::Paint;
 use crate::cli::show::time;
-use crate::cli::{items, show};
 use serde_json::Value;
 use synod_core::machines::{COUNTERS, amount};
 

@@ -14,6 +14,7 @@
 
 use super::Fleet;
 use crate::cli::show;
+use crate::cli::show::behind;
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
 
@@ -154,19 +155,6 @@ fn state(own: &Own<'_>, asks: &[&Value], now: u64) -> (&'static str, String) {
     match asks.first() {
         Some(task) => ("waiting", format!("waiting for an answer to {task}")),
         None => ("idle", "idle".to_owned()),
-    }
-}
-
-/// `heron: src/auth/**`: the agent in the way, and its lock.
-pub fn behind(line: &Value) -> String {
-    let first = &line["behind"][0];
-    let names = match &first["names"][0] {
-        Value::Null => &line["names"][0],
-        name => name,
-    };
-    match first["agent"].as_str() {
-        Some(agent) => format!("{}: {}", show::harmless(agent), show::brief(names, 40)),
-        None => show::brief(names, 40),
     }
 }
 

@@ -4,10 +4,11 @@
 //! For tasks that are parked already, the events since the oldest of them are read once, as far as the node keeps them.
 
 use crate::cli::common::exit::Failure;
+use crate::cli::common::json::items;
 use crate::cli::common::pages::list;
+use crate::cli::show;
 use crate::cli::show::paint::Paint;
 use crate::cli::show::time;
-use crate::cli::{items, show};
 use serde_json::{Value, json};
 use std::collections::HashSet;
 use std::time::Duration;

@@ -4,7 +4,7 @@
 //! Custom statuses of a project count as closed if they mean that the work is done, otherwise as open; both are reported.
 
 use super::super::when::when;
-use crate::cli::{items, object_of};
+use crate::cli::common::json::{items, object_of};
 use serde_json::Value;
 use serde_json::value::RawValue;
 use std::collections::BTreeMap;

@@ -1,0 +1,262 @@
+//! Applies redactions to the files: what `space.redact` erased from state is also erased on disk.
+//!
+//! ```text
+//!   space.redact, durable ─▶ the loop hides it ─▶ Erasure ─▶ SPACE/erasures     survives a crash from here on
+//!                                                               │
+//!        log: turn · parts that contain it · spare files     checkpoints: all that contain it
+//!                               └──────── each rewritten, the old one overwritten ────────┘
+//!                                                               │
+//!                                                   the line in SPACE/erasures is removed
+//! ```
+//!
+//! Payloads are found by hash, so that copies are erased as well: a retry with the same request key is in the log with the same salt and bytes.
+//! The hash is looked up once, before anything is erased, and stored in the file.
+//!
+//! The checkpointer's thread applies redactions in the order of the log.
+//! So the line is in the file before any checkpoint that follows the command is made.
+//! Redactions that wait at the same time are applied together.
+//!
+//! Parts of artefacts that this node stores in files are overwritten as well.
+//!
+//! Not covered: copies and backups, snapshots of the file system, and names, keys and reasons, which are not payloads.
+
+use super::rewriting::{Rewriting, pace};
+use crate::common::fault::Trouble;
+use crate::space::shared::Shared;
+use crate::store::checkpoints;
+use crate::support::files::{found, write_durably};
+use crate::support::hex::{hex, unhex};
+use std::collections::BTreeMap;
+use std::collections::BTreeSet;
+use std::io;
+use std::path::{Path, PathBuf};
+use synod_core::entry::{self, Asked, Digest};
+use synod_core::ids::Index;
+
+/// Payloads to erase from the files.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Erasure {
+    /// The index of the request that contained them.
+    pub index: u64,
+    /// Which of its payloads; empty for all.
+    pub ordinals: Vec<u32>,
+    /// Their hashes, if the log still contained them.
+    hashes: Vec<Digest>,
+}
+
+impl Erasure {
+    /// A redaction from an entry; no ordinals means all payloads.
+    pub fn new((index, ordinals): (Index, Vec<u32>)) -> Erasure {
+        Erasure { index: index.0, ordinals, hashes: Vec::new() }
+    }
+
+    /// Whether both refer to the same payloads.
+    pub fn same(&self, other: &Erasure) -> bool {
+        (self.index, &self.ordinals) == (other.index, &other.ordinals)
+    }
+
+    /// Whether it refers to this payload of its request.
+    pub fn means(&self, ordinal: u32) -> bool {
+        self.ordinals.is_empty() || self.ordinals.contains(&ordinal)
+    }
+
+    /// Format: `INDEX ORDINAL,… HASH,…`
+    fn line(&self) -> String {
+        let ordinals: Vec<String> = self.ordinals.iter().map(u32::to_string).collect();
+        let hashes: Vec<String> = self.hashes.iter().map(|hash| hex(hash)).collect();
+        format!("{} {} {}\n", self.index, ordinals.join(","), hashes.join(","))
+    }
+
+    fn parse(line: &str) -> Option<Erasure> {
+        let mut words = line.split(' ');
+        let index = words.next()?.parse().ok()?;
+        let mut list = || Some(words.next()?.split(',').filter(|word| !word.is_empty()));
+        let ordinals = list()?.map(|word| word.parse().ok()).collect::<Option<_>>()?;
+        let hashes = list()?.map(unhex).collect::<Option<_>>()?;
+        Some(Erasure { index, ordinals, hashes })
+    }
+}
+
+fn file(space: &Path) -> PathBuf {
+    space.join("erasures")
+}
+
+/// Redactions that were recorded and are not finished.
+pub(crate) fn begun(space: &Path) -> io::Result<Vec<Erasure>> {
+    let path = file(space);
+    let text = found(std::fs::read_to_string(&path))?.unwrap_or_default();
+    let invalid =
+        |line| io::Error::other(format!("{}: invalid line `{line}`; restore the file", path.display()));
+    text.lines().map(|line| Erasure::parse(line).ok_or_else(|| invalid(line))).collect()
+}
+
+fn write(space: &Path, erasures: &[Erasure]) -> io::Result<()> {
+    let text: String = erasures.iter().map(Erasure::line).collect();
+    write_durably(&file(space), &[text.as_bytes()], 0o600)
+}
+
+/// One pending redaction.
+struct Task {
+    what: Erasure,
+    /// It is recorded in the file.
+    noted: bool,
+    /// The log no longer contains the payloads.
+    is_out: bool,
+}
+
+/// The pending redactions of a space, applied together in one pass over the log.
+pub(crate) struct Erasing {
+    pub rewriting: Rewriting,
+    tasks: Vec<Task>,
+}
+
+impl Erasing {
+    /// An empty list.
+    pub fn new(rewriting: Rewriting) -> Erasing {
+        Erasing { rewriting, tasks: Vec::new() }
+    }
+
+    /// Adds a redaction.
+    pub fn push(&mut self, what: Erasure) {
+        self.tasks.push(Task { what, noted: false, is_out: false });
+    }
+
+    /// Records the redactions durably before any of them is applied.
+    pub fn note(&mut self) -> Result<(), Trouble> {
+        let shared = &self.rewriting.shared;
+        let fresh: Vec<&mut Task> = self.tasks.iter_mut().filter(|task| !task.noted).collect();
+        if fresh.is_empty() {
+            return Ok(());
+        }
+        self.rewriting.channel.flush_log(shared);
+        let mut all = begun(&shared.files.dir).map_err(Trouble::later)?;
+        for task in fresh {
+            match all.iter().find(|other| other.same(&task.what)) {
+                Some(known) => task.what = known.clone(),
+                None => {
+                    find(shared, task)?;
+                    all.push(task.what.clone());
+                }
+            }
+            task.noted = true;
+        }
+        write(&shared.files.dir, &all).map_err(Trouble::later).inspect_err(|_| {
+            self.tasks.iter_mut().for_each(|task| task.noted = false);
+        })
+    }
+
+    /// Applies all redactions, or returns why they must be tried again.
+    pub fn run(&mut self) -> Result<(), Trouble> {
+        self.note()?;
+        if !self.tasks.iter().all(|task| task.is_out) {
+            self.clear_log()?;
+        }
+        self.clear_checkpoints()?;
+        redact(&self.rewriting, self.tasks.iter().map(|task| &task.what))?;
+        let shared = &self.rewriting.shared;
+        let mut left = begun(&shared.files.dir).map_err(Trouble::later)?;
+        left.retain(|other| !self.tasks.iter().any(|task| task.what.same(other)));
+        write(&shared.files.dir, &left).map_err(Trouble::later)?;
+        shared.numbers.erasures.sub(self.tasks.len() as u64);
+        self.tasks.clear();
+        Ok(())
+    }
+
+    /// Erases the payloads from every part of the log and from files kept for reuse.
+    fn clear_log(&mut self) -> Result<(), Trouble> {
+        let hashes: BTreeSet<Digest> =
+            self.tasks.iter().flat_map(|task| task.what.hashes.iter().copied()).collect();
+        let goes = |asked: &Asked<'_>| hashes.contains(&asked.hash());
+        let rewriting = &mut self.rewriting;
+        rewriting.turn()?;
+        rewriting.shed()?;
+        let parts = rewriting.parts()?;
+        for (nth, part) in parts.iter().enumerate() {
+            let mut found = false;
+            if !hashes.is_empty() {
+                rewriting.read(part, |_, bytes| {
+                    // Only collects the answers; nothing is erased here.
+                    let _ = entry::erase(bytes, |asked| {
+                        found |= goes(asked);
+                        false
+                    });
+                })?;
+            }
+            // The last part was closed early and takes more room than it needs; a recycled file may contain old data.
+            if found || part.recycled || nth + 1 == parts.len() {
+                rewriting.rewrite(part, |_, bytes| entry::erase(bytes, goes))?;
+            }
+        }
+        if let Some(journal) = rewriting.journal.as_ref().filter(|_| !hashes.is_empty()) {
+            journal.erase(&|bytes| entry::erase(bytes, goes), &mut pace)?;
+        }
+        Ok(())
+    }
+
+    /// Erases the payloads from every checkpoint made after the requests.
+    fn clear_checkpoints(&self) -> Result<(), Trouble> {
+        let dir = self.rewriting.shared.files.checkpoint_dir();
+        for saved in checkpoints::list(&dir).map_err(Trouble::later)? {
+            self.rewriting.goes_on()?;
+            let mut after = self.tasks.iter().map(|task| &task.what).filter(|what| saved.index >= what.index);
+            let first = after.next();
+            if first.is_some() {
+                checkpoints::edit(&dir, &saved, |fold| {
+                    let all = first.into_iter().chain(after);
+                    all.map(|what| fold.erase(Index(what.index), &what.ordinals)).sum::<u64>() > 0
+                })
+                .map_err(Trouble::later)?;
+            }
+        }
+        checkpoints::clear(&dir).map_err(Trouble::later)
+    }
+}
+
+/// Looks up the hashes of the payloads while the log still contains them.
+fn find(shared: &Shared, task: &mut Task) -> Result<(), Trouble> {
+    let what = &task.what;
+    let looked = shared.files.history.look_behind(Index(what.index), |recorded| {
+        let meant = (0..recorded.payloads).filter(|ordinal| what.means(*ordinal));
+        let there = meant.filter_map(|ordinal| {
+            let detached = recorded.payload(ordinal)?;
+            Some(Asked { request: 0, ordinal, salt: detached.salt, bytes: detached.bytes? }.hash())
+        });
+        // A part that has left the log may still be in the journal of a cluster.
+        let moved = recorded
+            .parts()
+            .map(|(part, _)| part)
+            .filter(|part| shared.cluster.is_some() && part.bytes.is_none());
+        there.chain(moved.filter(|part| what.means(part.ordinal)).map(|part| *part.hash)).collect::<Vec<_>>()
+    });
+    let hashes = looked.map_err(Trouble::later)?;
+    // If the log no longer contains them, they were erased before a restart, after the newest checkpoint.
+    task.is_out = hashes.as_ref().is_some_and(Vec::is_empty);
+    task.what.hashes = hashes.unwrap_or_default();
+    Ok(())
+}
+
+/// Overwrites this node's copies of the parts that redactions mean, unless another blob contains the same part.
+pub(crate) fn redact<'e>(
+    rewriting: &Rewriting,
+    erasures: impl Iterator<Item = &'e Erasure>,
+) -> Result<(), Trouble> {
+    let Rewriting { shared, channel, .. } = rewriting;
+    let mut meant = BTreeMap::new();
+    for what in erasures.filter(|_| shared.has_parts()) {
+        let index = Index(what.index);
+        let looked = shared.files.history.look_behind(index, |recorded| {
+            meant.extend(
+                recorded.parts().filter(|(part, _)| what.means(part.ordinal)).map(|(_, id)| (id, index)),
+            );
+        });
+        looked.map_err(Trouble::later)?;
+    }
+    if meant.is_empty() {
+        return Ok(());
+    }
+    for part in channel.with_state(|_, fold| Ok(fold.machines.blob.needed()))? {
+        meant.remove(&part.id);
+    }
+    let erased = meant.iter().try_for_each(|(id, index)| shared.files.parts.redact(id, *index));
+    erased.and_then(|()| shared.files.parts.clear()).map_err(Trouble::later)
+}

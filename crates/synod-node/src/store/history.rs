@@ -1,0 +1,229 @@
+//! Finds what the log recorded at an index.
+//!
+//! State refers to long payloads by index; this module reads them from the log.
+//!
+//! ```text
+//!   incomplete answer ──▶ payload reader ──▶ points: the nearest known (index, position) below
+//!                                 │              ▼
+//!                                 │        reader: entries from there on, counted
+//!                                 ▼              ▼
+//!   complete answer ◀── fill ◀── the request that contained the payload
+//! ```
+//!
+//! Points are few (one per 64 KiB of log) and derived. The loop adds them while folding, the checkpointer saves them with each checkpoint, and a start without them counts again.
+//! They only save time: a reader counts requests from the nearest point, so a missing point makes the scan longer but the answer stays correct.
+//!
+//! Nothing here runs on a loop: a few threads per node, the payload readers, complete answers and send them.
+//! They take turns between answers, so a query with many scattered payloads delays only its own caller.
+//! Modules: `points`, `reader`, `ahead` (checks of numbers that the space never returned).
+
+mod ahead;
+pub(crate) mod points;
+mod reader;
+
+pub(crate) use ahead::check_place;
+pub(crate) use points::{MAGIC, Points, append};
+
+use crate::common::fault::Fault;
+use crate::store::logs::Logs;
+use crate::support::mutex::locked;
+use reader::{Placed, Reader};
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
+use std::sync::atomic::{AtomicU64, Ordering::SeqCst};
+use std::sync::{Arc, Mutex};
+use synod_core::entry::{Entry, erase};
+use synod_core::history::{Recorded, Succession};
+use synod_core::ids::Index;
+use synod_core::json::{Hole, fill};
+
+/// Maximum number of idle readers to keep. Each remembers its place in the log.
+const IDLE_MAX: usize = 4;
+
+/// A space's history. See the [module](self).
+pub(crate) struct History {
+    logs: Arc<dyn Logs>,
+    dir: PathBuf,
+    points: Mutex<Points>,
+    idle: Mutex<Vec<Reader>>,
+    /// How often the log was trimmed: an older reader may remember removed entries.
+    trims: AtomicU64,
+    /// Payloads redacted since the node started, by index: their ordinals, or all if the list is empty. The log may still contain them.
+    hidden: Mutex<BTreeMap<u64, Vec<u32>>>,
+}
+
+impl History {
+    /// The history of the log in `dir`.
+    pub fn new(logs: Arc<dyn Logs>, dir: &Path) -> History {
+        History {
+            logs,
+            dir: dir.to_owned(),
+            points: Mutex::default(),
+            idle: Mutex::default(),
+            trims: AtomicU64::new(0),
+            hidden: Mutex::default(),
+        }
+    }
+
+    /// Sets the points known from the checkpoint.
+    pub fn begin(&self, points: Points) {
+        *locked(&self.points) = points;
+    }
+
+    /// Records that the entry at `position`, `bytes` long, begins with index `first`.
+    pub fn note(&self, first: u64, position: u64, bytes: usize) {
+        locked(&self.points).note(first, position, bytes);
+    }
+
+    /// Shows these payloads of a request as erased, even if the log still contains them.
+    pub fn hide(&self, index: u64, ordinals: &[u32]) {
+        let mut hidden = locked(&self.hidden);
+        let of = hidden.entry(index).or_insert_with(|| ordinals.to_vec());
+        match ordinals.is_empty() || of.is_empty() {
+            true => of.clear(),
+            false => of.extend(ordinals),
+        }
+    }
+
+    /// The entry without its hidden payloads.
+    fn visible(&self, placed: &Placed) -> Option<Vec<u8>> {
+        let hidden = locked(&self.hidden);
+        let range = placed.first..placed.first + placed.requests;
+        hidden.range(range).next()?;
+        erase(&placed.entry, |asked| {
+            let of = hidden.get(&(placed.first + asked.request as u64));
+            of.is_some_and(|ordinals| ordinals.is_empty() || ordinals.contains(&asked.ordinal))
+        })
+    }
+
+    /// Forgets everything before a position, because the log was trimmed.
+    pub fn trim(&self, position: u64) {
+        self.trims.fetch_add(1, SeqCst);
+        locked(&self.idle).clear();
+        locked(&self.points).trim(position);
+    }
+
+    /// Completes an answer. Blocks and reads from disk.
+    pub fn complete(&self, json: &mut String, holes: &[Hole]) -> Result<(), Fault> {
+        let mut shown = Vec::with_capacity(holes.len());
+        while !self.look_on(holes, &mut shown, u64::MAX)? {}
+        fill_in(json, holes, shown);
+        Ok(())
+    }
+
+    /// Continues to look for missing payloads until `budget` bytes of the log have been read; true if the answer is complete.
+    pub(crate) fn look_on(
+        &self,
+        holes: &[Hole],
+        shown: &mut Vec<Option<String>>,
+        budget: u64,
+    ) -> Result<bool, Fault> {
+        self.with_reader(|reader| {
+            let enough = reader.read.saturating_add(budget);
+            while let Some(hole) = holes.get(shown.len()) {
+                if reader.read >= enough {
+                    return Ok(false);
+                }
+                let Some(placed) = reader.find(hole.index.0, &self.points)? else {
+                    shown.push(None);
+                    continue;
+                };
+                let rest = &holes[shown.len()..];
+                let here = rest.iter().take_while(|hole| placed.holds(hole.index.0)).count();
+                let visible = self.visible(placed);
+                match Entry::parse(visible.as_deref().unwrap_or(&placed.entry)) {
+                    Ok(entry) => show(&entry, placed.first, &rest[..here], shown),
+                    Err(_) => shown.resize(shown.len() + here, None),
+                }
+            }
+            Ok(true)
+        })
+    }
+
+    /// Reads the request at an index, as the log recorded it; `None` if it is no longer kept. Blocks and reads from disk.
+    pub fn look<T>(&self, index: Index, look: impl FnOnce(&Recorded<'_>) -> T) -> Result<Option<T>, Fault> {
+        self.look_at(index, |placed| self.visible(placed), look)
+    }
+
+    /// Like [`History::look`], including payloads that are hidden but not erased yet.
+    pub fn look_behind<T>(
+        &self,
+        index: Index,
+        look: impl FnOnce(&Recorded<'_>) -> T,
+    ) -> Result<Option<T>, Fault> {
+        self.look_at(index, |_| None, look)
+    }
+
+    /// The position of an entry at or slightly before an index. Blocks and may read from disk.
+    pub fn before(&self, index: Index) -> Result<u64, Fault> {
+        let near = self.with_reader(|reader| reader.near(index.0, &self.points))?;
+        Ok(near.map_or(0, |(_, position)| position))
+    }
+
+    /// The next index at a position, and the state of the writers' sequence there; `None` if unknown. Blocks and reads from disk.
+    pub fn place(&self, position: u64) -> Result<Option<(u64, Succession)>, Fault> {
+        self.with_reader(|reader| reader.place(position, &self.points))
+    }
+
+    fn look_at<T>(
+        &self,
+        index: Index,
+        visible: impl FnOnce(&Placed) -> Option<Vec<u8>>,
+        look: impl FnOnce(&Recorded<'_>) -> T,
+    ) -> Result<Option<T>, Fault> {
+        self.with_reader(|reader| {
+            let Some(placed) = reader.find(index.0, &self.points)? else { return Ok(None) };
+            let visible = visible(placed);
+            let entry = Entry::parse(visible.as_deref().unwrap_or(&placed.entry)).ok();
+            let nth = (index.0 - placed.first) as usize;
+            Ok(entry.as_ref().and_then(|entry| Recorded::of(entry, nth)).map(|recorded| look(&recorded)))
+        })
+    }
+
+    fn with_reader<T>(
+        &self,
+        read: impl FnOnce(&mut Reader) -> Result<T, synod_log::Fault>,
+    ) -> Result<T, Fault> {
+        let trims = self.trims.load(SeqCst);
+        let idle = locked(&self.idle).pop();
+        let mut reader = match idle {
+            Some(reader) => reader,
+            None => Reader::new(self.logs.view(&self.dir).map_err(unreadable)?),
+        };
+        let read = read(&mut reader).map_err(unreadable)?;
+        // A reader is reused unless it returned a fault, or the log was trimmed in between.
+        let mut idle = locked(&self.idle);
+        if idle.len() < IDLE_MAX && self.trims.load(SeqCst) == trims {
+            idle.push(reader);
+        }
+        Ok(read)
+    }
+}
+
+/// Inserts the payloads that were found into the answer.
+pub(crate) fn fill_in(json: &mut String, holes: &[Hole], shown: Vec<Option<String>>) {
+    let mut shown = shown.into_iter();
+    fill(json, holes, |_, out| match shown.next().flatten() {
+        Some(members) => {
+            out.push_str(&members);
+            true
+        }
+        None => false,
+    });
+}
+
+/// Renders the missing payloads that come from one entry.
+fn show(entry: &Entry<'_>, first: u64, holes: &[Hole], shown: &mut Vec<Option<String>>) {
+    for same in holes.chunk_by(|one, other| one.index == other.index) {
+        let recorded = Recorded::of(entry, (same[0].index.0 - first) as usize);
+        shown.extend(same.iter().map(|hole| {
+            let mut members = String::new();
+            let there = recorded.as_ref()?.show(hole.ordinal, hole.at, &mut members);
+            matches!(there, Ok(true)).then_some(members)
+        }));
+    }
+}
+
+fn unreadable(fault: synod_log::Fault) -> Fault {
+    Fault::Unavailable(format!("could not read the history: {fault}"))
+}

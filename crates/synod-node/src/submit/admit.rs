@@ -1,0 +1,83 @@
+//! Accepts a request for the loop. Limits are enforced here, before the channel, so that an overloaded node answers at once.
+
+use crate::common::fault::Fault;
+use crate::common::request::Submission;
+use crate::handle::Handle;
+use crate::parts;
+use crate::space::queues::channel::LoopChannel;
+use crate::space::queues::intake::Item;
+use crate::space::queues::pending::Pending;
+use crate::space::queues::verifier;
+use crate::space::shared::Shared;
+use std::sync::Arc;
+use std::sync::atomic::Ordering::Relaxed;
+use synod_core::catalogue::Class;
+use tokio::sync::oneshot;
+
+impl Shared {
+    /// Accepts a request, or returns a fault at once. It waits no longer than `until`, the end of its token.
+    pub fn admit(self: &Arc<Self>, channel: &LoopChannel, mut submission: Submission, until: u64) -> Pending {
+        let is_signed = verifier::concerns(&mut submission.request);
+        let bytes = submission.request.size();
+        if self.queues.stopping.load(Relaxed) {
+            return Pending::early(Self::stopped());
+        }
+        // Check the limit that callers know first. The fold would refuse such a request as well, but only after writing it to the log permanently.
+        let (longest, allowed) = (submission.request.payload_longest(), self.rights().body_max);
+        if longest > allowed && submission.request.payload_count > 0 {
+            return Pending::early(Fault::TooLarge { bytes: longest as usize, max: allowed as usize });
+        }
+        if bytes > self.queues.request_max {
+            return Pending::early(Fault::TooLarge { bytes, max: self.queues.request_max });
+        }
+        if let Some(exhausted) = self.exhausted(&submission) {
+            return Pending::early(exhausted);
+        }
+        if !self.queues.depth(submission.class).enter(bytes) {
+            self.numbers.overloaded.add(1);
+            return Pending::early(self.overloaded(submission.class));
+        }
+        let (answer, settled) = oneshot::channel();
+        let id = self.queues.submissions.fetch_add(1, Relaxed);
+        let gone = submission.spec.waits().then(|| (channel.clone(), id));
+        let item = Box::new(Item { id, submission, answer, until });
+        let is_sent = match &self.cluster {
+            Some(cluster) if parts::may_carry(&item.submission) => {
+                cluster.spawn(parts::submit(self.clone(), channel.clone(), item, is_signed));
+                true
+            }
+            _ => self.pass_on(channel, item, is_signed),
+        };
+        if is_sent { Pending::new(settled, gone) } else { Pending::early(Self::stopped()) }
+    }
+
+    /// The fault if memory is used up and this request would store something. Claims are still accepted, because they lead to tasks being finished.
+    fn exhausted(&self, submission: &Submission) -> Option<Fault> {
+        let takes = submission.spec.waits() && submission.request.payload_count == 0;
+        if submission.class == Class::Normal && !takes { self.memory.refusal() } else { None }
+    }
+}
+
+impl Handle {
+    /// Submits a request. Its outcome is durable when the returned future resolves.
+    pub fn submit(&self, submission: Submission) -> Pending {
+        match self.valid_until() {
+            Ok(until) => self.shared.admit(&self.channel, submission, until),
+            Err(ended) => Pending::early(ended),
+        }
+    }
+
+    /// Gives the owner of the space the token with this hash.
+    pub(crate) fn set_owner(&self, token: [u8; 32]) -> Pending {
+        let spec = synod_core::catalogue::find("space", "repair").expect("the space has this command");
+        let request = crate::store::repairs::new_owner(token);
+        self.submit(Submission {
+            request,
+            class: spec.class,
+            agent: String::new(),
+            key: None,
+            deadline: None,
+            spec,
+        })
+    }
+}
