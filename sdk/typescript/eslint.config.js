@@ -3,7 +3,7 @@ import { globalIgnores } from "eslint/config";
 import ts from "typescript-eslint";
 
 export default ts.config(
-  globalIgnores(["dist"]),
+  globalIgnores(["dist", "plugins"]),
   js.configs.recommended,
   ts.configs.recommendedTypeChecked,
   { languageOptions: { parserOptions: { projectService: { allowDefaultProject: ["*.js", "bin/*.js"] } } } },

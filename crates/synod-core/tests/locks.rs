@@ -63,44 +63,9 @@ fn actions() -> impl Strategy<Value = Vec<(u64, Action)>> {
     proptest::collection::vec((spans, action), 1..100)
 }
 
-/// The state machine and the model.
-#[derive(Default)]
-struct Pair {
-    world: World,
-    model: Model,
-    handles: Handles,
-    requests: u64,
-    newest: u64,
-}
+grants::pair!();
 
 impl Pair {
-    fn act(&mut self, span: u64, action: &Action) {
-        let was = self.world.fold.time().0;
-        self.world.time += span;
-        let now = self.world.time;
-        self.model.outcomes.clear();
-        if let Action::Restart = action {
-            self.model.restart(was, now);
-            self.world.restart();
-            return self.compare();
-        }
-        self.model.wake(now);
-        let index = self.world.fold.index().0 + 1;
-        // A refusal changes nothing.
-        let before = self.model.clone();
-        let outcome = self.apply(action, index, now).unwrap_or_else(|| {
-            self.world.pulse();
-            Outcome::Fine
-        });
-        if let Outcome::Refused(_) = outcome {
-            self.model = before;
-        } else {
-            self.model.settle(now);
-        }
-        self.model.outcomes.insert(index, outcome);
-        self.compare();
-    }
-
     /// Applies an action to both and returns the outcome that the model expects; none if the action is not possible.
     fn apply(&mut self, action: &Action, index: u64, now: u64) -> Option<Outcome> {
         match action {

@@ -13,7 +13,6 @@ use crate::space::shared::Shared;
 use crate::store::copy::lineage;
 use crate::support::mutex::locked;
 use std::collections::BTreeMap;
-use std::future::Future;
 use std::sync::Arc;
 use synod_core::fold::Fold;
 use synod_core::history::Recorded;

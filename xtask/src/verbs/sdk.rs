@@ -35,7 +35,7 @@ pub fn tests(long: bool) -> Tally {
     let target = target();
     let synod = target.join("debug/synod");
     check(install("sdk/typescript"));
-    for script in ["build", "check"] {
+    for script in ["build", "check", "plugins"] {
         check(npm(&["run", "--silent", script]));
     }
     let sdk = root().join("sdk/python");
@@ -48,7 +48,7 @@ pub fn tests(long: bool) -> Tally {
     };
     let others = format!("../../{} ../../crates/synod/src/cli/agents/worktree", super::test::clients::FOLDER);
     for command in [
-        &format!("ruff check --quiet . ../../crates/synod/tests/redis {others}"),
+        &format!("ruff check --quiet . ../../crates/synod/tests/redis ../../examples/any-language {others}"),
         &format!("ruff format --check --quiet . {others}"),
         "mypy",
         &format!("mypy {others}"),

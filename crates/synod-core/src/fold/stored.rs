@@ -84,7 +84,7 @@ impl Known for Catalogue {
             }
             one(record, &mut payloads).map_err(unreadable)?;
         }
-        payloads.sort_by(|a, b| a.ordinal.cmp(&b.ordinal));
+        payloads.sort_by_key(|payload| payload.ordinal);
         payloads.dedup_by_key(|payload| payload.ordinal);
         Ok(payloads)
     }

@@ -38,6 +38,7 @@ mod vocabulary;
 mod wake;
 mod why;
 
+pub use vocabulary::Queues as ListQueues;
 pub use vocabulary::*;
 
 use crate::causes::Origin;

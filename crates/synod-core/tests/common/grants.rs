@@ -55,3 +55,48 @@ pub fn compare(
     assert_eq!(outcomes, expected, "outcomes of this entry");
     grants
 }
+
+/// Declares `Pair`, which drives a machine and its `Model` through each `Action`. The test adds `apply` and `compare`.
+macro_rules! pair {
+    () => {
+        /// The machine and the model.
+        #[derive(Default)]
+        struct Pair {
+            world: World,
+            model: Model,
+            handles: Handles,
+            requests: u64,
+            newest: u64,
+        }
+
+        impl Pair {
+            fn act(&mut self, span: u64, action: &Action) {
+                let was = self.world.fold.time().0;
+                self.world.time += span;
+                let now = self.world.time;
+                self.model.outcomes.clear();
+                if let Action::Restart = action {
+                    self.model.restart(was, now);
+                    self.world.restart();
+                    return self.compare();
+                }
+                self.model.wake(now);
+                let index = self.world.fold.index().0 + 1;
+                // A refusal undoes all changes.
+                let before = self.model.clone();
+                let outcome = self.apply(action, index, now).unwrap_or_else(|| {
+                    self.world.pulse();
+                    Outcome::Fine
+                });
+                if let Outcome::Refused(_) = outcome {
+                    self.model = before;
+                } else {
+                    self.model.settle(now);
+                }
+                self.model.outcomes.insert(index, outcome);
+                self.compare();
+            }
+        }
+    };
+}
+pub(crate) use pair;

@@ -8,7 +8,6 @@ use crate::store::copy::files::Listed;
 use crate::store::copy::look::{Look, look};
 use crate::store::copy::{List, Source, files, now};
 use crate::store::home;
-use crate::store::logs::Logs;
 use std::fs::File;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};

@@ -2,12 +2,14 @@
 
 use super::fold::{Definition, Event, Tally};
 use crate::common::fault::{AskError, Fault};
-use crate::common::request::{Answer, encode_query};
+use crate::common::request::Answer;
 use serde::Deserialize;
-use serde_json::{Value, json};
+use serde_json::Value;
 use std::time::Instant;
-use synod_core::catalogue::{self, Spec};
+use synod_core::catalogue::Spec;
 use synod_core::ids::Index;
+use synod_core::machine::Verbs;
+use synod_core::machines::journal::{self, Query};
 use synod_core::refusal::Code;
 
 /// Maximum size of the payloads in a page, in bytes.
@@ -19,10 +21,7 @@ pub type Ask<'a> = &'a dyn Fn(Vec<u8>, &'static Spec) -> Result<Answer, AskError
 /// A position in the events, and what is known about events removed before it.
 #[derive(Clone, Debug, Default)]
 pub struct Reading {
-    verb: &'static str,
-    /// The query, without its cursor.
-    query: Value,
-    cursor: &'static str,
+    source: Source,
     /// The cursor of the next page.
     next: Value,
     /// Changes when events are removed: the number of removed events of a category, or the first revision of a journal.
@@ -31,6 +30,26 @@ pub struct Reading {
     read_at: u64,
     /// The index of the last event.
     last: u64,
+}
+
+/// The journals that are read.
+#[derive(Clone, Debug)]
+enum Source {
+    Journal(String),
+    Category(String),
+    Pattern(Option<String>),
+}
+
+impl Default for Source {
+    fn default() -> Source {
+        Source::Pattern(None)
+    }
+}
+
+/// The part of the answer to `show` that is needed.
+#[derive(Deserialize)]
+struct Shown {
+    oldest: u64,
 }
 
 /// A page of events, from any of the queries.
@@ -48,17 +67,17 @@ impl Reading {
     /// Starts at the beginning of a projection's events.
     pub fn of(definition: &Definition) -> Reading {
         let Definition { journal, category, pattern, .. } = definition;
-        let several = |verb, query| Reading { verb, query, cursor: "after", ..Reading::default() };
-        match (journal, category) {
-            (Some(journal), _) => Reading::of_journal(journal),
-            (_, Some(category)) => several("category", json!({"category": category})),
-            _ => several("all", json!({"pattern": pattern})),
-        }
+        let source = match (journal, category) {
+            (Some(journal), _) => Source::Journal(journal.clone()),
+            (_, Some(category)) => Source::Category(category.clone()),
+            _ => Source::Pattern(pattern.clone()),
+        };
+        Reading { source, ..Reading::default() }
     }
 
     /// Starts at the beginning of one journal.
     pub fn of_journal(journal: &str) -> Reading {
-        Reading { verb: "read", query: json!({"journal": journal}), cursor: "from", ..Reading::default() }
+        Reading { source: Source::Journal(journal.to_owned()), ..Reading::default() }
     }
 
     /// The index that the values reflect. If nothing could be read, that of the `answer`.
@@ -72,17 +91,15 @@ impl Reading {
 
     /// Whether events that were already read have been removed.
     pub fn is_stale(&mut self, ask: Ask<'_>) -> Result<bool, AskError> {
-        let is_journal = self.verb == "read";
-        let mut query = self.query.clone();
-        if !is_journal {
-            query["limit"] = 1.into();
-            query["after"] = self.next.clone();
-        }
-        let now = match self.ask(ask, if is_journal { "show" } else { self.verb }, query) {
-            Ok(answer) if is_journal => {
-                serde_json::from_str::<Value>(&answer.json).unwrap_or_default()["oldest"].as_u64()
-            }
-            Ok(answer) => serde_json::from_str::<Page<'_>>(&answer.json).ok().and_then(|page| page.removed),
+        let now = match &self.source {
+            Source::Journal(journal) => run(ask, &Query::Show(journal::Show { journal }))
+                .map(|answer| serde_json::from_str::<Shown>(&answer.json).ok().map(|shown| shown.oldest)),
+            _ => run(ask, &self.page(Vec::new(), 1, None)).map(|answer| {
+                serde_json::from_str::<Page<'_>>(&answer.json).ok().and_then(|page| page.removed)
+            }),
+        };
+        let now = match now {
+            Ok(now) => now,
             Err(error) if is_absent(&error) => None,
             Err(error) => return Err(error),
         };
@@ -100,12 +117,8 @@ impl Reading {
         until: Instant,
     ) -> Result<bool, AskError> {
         loop {
-            let mut query = self.query.clone();
-            query[self.cursor] = self.next.clone();
-            query["types"] = of.types.clone().into();
-            query["limit"] = 1_000.into();
-            query["max_bytes"] = PAGE_BYTES.into();
-            let answer = match self.ask(ask, self.verb, query) {
+            let types = of.types.iter().map(String::as_str).collect();
+            let answer = match run(ask, &self.page(types, 1_000, Some(PAGE_BYTES))) {
                 Ok(answer) => answer,
                 // No events exist yet, or they were all removed.
                 Err(error) if is_absent(&error) && self.next.is_null() => {
@@ -132,10 +145,38 @@ impl Reading {
         }
     }
 
-    fn ask(&self, ask: Ask<'_>, verb: &str, query: Value) -> Result<Answer, AskError> {
-        let spec = catalogue::find("journal", verb).ok_or_else(|| unreadable("a verb"))?;
-        ask(encode_query(spec, &query.to_string()).map_err(AskError::Refused)?, spec)
+    /// The query for the next page.
+    fn page<'a>(&'a self, types: Vec<&'a str>, limit: u64, max_bytes: Option<u64>) -> Query<'a> {
+        let (after, from, limit, wait_ms) = (self.next.as_str(), self.next.as_u64(), Some(limit), None);
+        match &self.source {
+            Source::Journal(journal) => Query::Read(journal::Read {
+                journal,
+                from,
+                backwards: false,
+                types,
+                limit,
+                max_bytes,
+                wait_ms,
+            }),
+            Source::Category(category) => {
+                Query::Category(journal::Category { category, after, types, limit, max_bytes, wait_ms })
+            }
+            Source::Pattern(pattern) => Query::All(journal::All {
+                pattern: pattern.as_deref(),
+                after,
+                types,
+                limit,
+                max_bytes,
+                wait_ms,
+            }),
+        }
     }
+}
+
+fn run(ask: Ask<'_>, query: &Query<'_>) -> Result<Answer, AskError> {
+    let mut bytes = Vec::new();
+    query.put(&mut bytes);
+    ask(bytes, query.spec())
 }
 
 /// Whether the journal does not exist, or not any more.

@@ -29,7 +29,7 @@ impl Passages {
             Part { from, to, new: new.into(), edges }
         };
         let mut all: Vec<Part> = parts.into_iter().map(part).collect();
-        all.sort_by(|a, b| (a.from, a.to).cmp(&(b.from, b.to)));
+        all.sort_by_key(|part| (part.from, part.to));
         let each = all.len().div_ceil(PARTS_MAX);
         let mut parts: Vec<Part> = Vec::new();
         for (n, part) in all.into_iter().enumerate() {

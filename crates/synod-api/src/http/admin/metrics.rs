@@ -9,13 +9,15 @@ use crate::http::connection::guard;
 use crate::http::wire::body::Body;
 use hyper::header::{CONTENT_TYPE, HeaderMap, HeaderValue};
 use hyper::{Response, StatusCode};
-use serde_json::Value;
+use serde::Deserialize;
+use serde::de::DeserializeOwned;
+use std::collections::BTreeMap;
 use std::fmt::{Display, Write};
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 use std::time::Duration;
-use synod_core::catalogue;
 use synod_core::machines::COUNTERS;
-use synod_node::node::{Handle, NodeStatus, SpaceStatus, page};
+use synod_core::machines::{fleet, queue};
+use synod_node::node::{Handle, NodeStatus, SpaceStatus};
 use synod_node::support::stamp::now_ms;
 
 /// The states of tasks that are worth an alert.
@@ -244,54 +246,95 @@ impl Server {
         for SpaceStatus { space, .. } in &seen.spaces {
             let Ok(handle) = self.node.handle(space).map(Handle::stale) else { continue };
             let Some(principal) = handle.principal(token) else { continue };
-            let rows = list(&handle, &principal, ("queue", "queues"), "queues").await;
+            let rows = list::<Queue>(&handle, &principal, |after, query| {
+                queue::Query::Queues(queue::ListQueues { prefix: None, after, limit: ROWS }).put(query)
+            })
+            .await;
             queues.extend(rows.into_iter().map(|row| (space, row)));
-            let rows = list(&handle, &principal, ("fleet", "spent"), "accounts").await;
+            let rows = list::<Account>(&handle, &principal, |after, query| {
+                fleet::Query::Spent(fleet::ListSpent { of: None, name: None, after, limit: ROWS }).put(query)
+            })
+            .await;
             accounts.extend(rows.into_iter().map(|row| (space, row)));
         }
         if queues.is_empty() {
             return;
         }
         out.begin("queue_tasks", "gauge", "Tasks by state; parked ones wait for a person.");
-        for (space, queue) in &queues {
-            let name = queue["queue"].as_str().unwrap_or_default();
-            for state in STATES {
-                out.labelled(&[("space", space), ("queue", name), ("state", state)], &queue["counts"][state]);
+        for (space, Queue { queue, counts }) in &queues {
+            let Tasks { ready, leased, waiting, parked, dead, .. } = counts;
+            for (state, count) in STATES.into_iter().zip([ready, leased, waiting, parked, dead]) {
+                out.labelled(&[("space", space), ("queue", queue), ("state", state)], count);
             }
         }
         out.begin("queue_oldest_seconds", "gauge", "Age of the oldest task that can be claimed.");
         let now = now_ms();
-        for (space, queue) in &queues {
-            let age = queue["counts"]["oldest"].as_u64().map_or(0, |at| now.saturating_sub(at) / 1_000);
-            out.labelled(&[("space", space), ("queue", queue["queue"].as_str().unwrap_or_default())], &age);
+        for (space, Queue { queue, counts }) in &queues {
+            let age = counts.oldest.map_or(0, |at| now.saturating_sub(at) / 1_000);
+            out.labelled(&[("space", space), ("queue", queue)], &age);
         }
         out.begin("spent_total", "counter", "What was spent, by account; cost in thousandths of a cent.");
         // Each task has an account, too many for metrics.
-        for (space, account) in accounts.iter().filter(|(_, account)| account["of"] != "task") {
-            let [of, name] = ["of", "name"].map(|field| account[field].as_str().unwrap_or_default());
+        for (space, Account { of, name, total }) in
+            accounts.iter().filter(|(_, account)| account.of != "task")
+        {
             for counter in COUNTERS {
-                let Some(sum) = account["total"][counter].as_u64() else { continue };
-                out.labelled(&[("space", space), ("of", of), ("name", name), ("counter", counter)], &sum);
+                let Some(sum) = total.get(counter) else { continue };
+                out.labelled(&[("space", space), ("of", of), ("name", name), ("counter", counter)], sum);
             }
         }
     }
 }
 
-/// All rows of a list, up to a limit. Without the right to read it there are none.
-async fn list(handle: &Handle, principal: &str, (machine, verb): (&str, &str), rows: &str) -> Vec<Value> {
-    let mut all = Vec::new();
-    let Some(spec) = catalogue::find(machine, verb) else { return all };
-    let mut after = Value::Null;
+/// The rows of a page.
+const ROWS: Option<u64> = Some(1_000);
+
+#[derive(Deserialize)]
+struct Page<T> {
+    #[serde(alias = "queues", alias = "accounts")]
+    rows: Vec<T>,
+    next: Option<String>,
+}
+
+#[derive(Deserialize)]
+struct Queue {
+    queue: String,
+    counts: Tasks,
+}
+
+#[derive(Deserialize)]
+struct Tasks {
+    ready: u64,
+    leased: u64,
+    waiting: u64,
+    parked: u64,
+    dead: u64,
+    oldest: Option<u64>,
+}
+
+#[derive(Deserialize)]
+struct Account {
+    of: String,
+    #[serde(default)]
+    name: String,
+    total: BTreeMap<String, u64>,
+}
+
+/// All rows of the list whose query `put` writes for a cursor, up to a limit. Without the right to read it there are none.
+async fn list<T: DeserializeOwned>(
+    handle: &Handle,
+    principal: &str,
+    put: fn(Option<&str>, &mut Vec<u8>),
+) -> Vec<T> {
+    let (mut all, mut after) = (Vec::new(), None::<String>);
     for _ in 0..PAGES {
-        let mut fields = serde_json::json!({"limit": 1_000});
-        if !after.is_null() {
-            fields["after"] = after;
-        }
-        let Ok(answer) = page::asked(handle, principal, spec, &fields.to_string(), None).await else { break };
-        let mut page: Value = serde_json::from_str(&answer.json).unwrap_or_default();
-        all.extend(page[rows].as_array_mut().map(std::mem::take).unwrap_or_default());
-        after = page["next"].take();
-        if after.is_null() {
+        let Ok(Page { rows, next }) = handle.look(principal, |query| put(after.as_deref(), query)).await
+        else {
+            break;
+        };
+        all.extend::<Vec<T>>(rows);
+        after = next;
+        if after.is_none() {
             break;
         }
     }

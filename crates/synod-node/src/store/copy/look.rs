@@ -2,7 +2,7 @@
 
 use crate::common::fault::StartError;
 use crate::store::checkpoints;
-use crate::store::copy::{Source, SpaceAt};
+use crate::store::copy::SpaceAt;
 use crate::store::logs::{Disk, Logs};
 use crate::store::parts::Store;
 use crate::store::replay::step;

@@ -7,6 +7,7 @@ const PROGRAM = "@PROGRAM@"
 const SPACE = ["@SPACE@"]
 
 const session = await joinSession({})
+/** @type {import("node:child_process").ChildProcess | undefined} */
 let waiter
 
 const stopWaiting = () => waiter?.kill()

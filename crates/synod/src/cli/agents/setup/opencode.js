@@ -6,7 +6,10 @@ const PROGRAM = "@PROGRAM@"
 const INSIST = ["@INSIST@"]
 const SPACE = ["@SPACE@"]
 
-// Without the program, locks are not checked and nothing is blocked.
+/**
+ * Without the program, locks are not checked and nothing is blocked.
+ * @type {(name: string, words: string[], event: object) => Promise<{ code: number | null, out: string, err: string }>}
+ */
 const hook = (name, words, event) =>
   new Promise((done) => {
     const child = spawn(PROGRAM, ["hook", name, "--client", "opencode", ...words, ...SPACE])
@@ -19,18 +22,25 @@ const hook = (name, words, event) =>
     child.on("close", (code) => done({ code, out: out.trim(), err: err.trim() }))
     child.stdin.end(JSON.stringify(event))
     // This hook waits for a long time, and must not keep OpenCode from exiting.
-    if (name === "wake") for (const handle of [child, child.stdout, child.stderr]) handle.unref?.()
+    if (name === "wake") {
+      for (const handle of /** @type {{ unref?: () => void }[]} */ ([child, child.stdout, child.stderr])) handle.unref?.()
+    }
   })
 
+/** @type {(tool: string, args: unknown, cwd: string) => Promise<void>} */
 const before = async (tool, args, cwd) => {
   const said = await hook("pre-edit", INSIST, { tool_name: tool, tool_input: args, cwd })
   if (said.code === 2) throw new Error(said.err)
 }
 
+/** @type {(tool: string, cwd: string) => Promise<string>} */
 const after = async (tool, cwd) =>
   ["bash", "shell"].includes(tool) ? (await hook("post-shell", INSIST, { tool_name: tool, cwd })).out : ""
 
-// Sends what waits now, or else what comes while the session is idle.
+/**
+ * Sends what waits now, or else what comes while the session is idle.
+ * @type {(cwd: string, send: (text: string) => unknown) => Promise<unknown>}
+ */
 const idle = async (cwd, send) => {
   const { out } = await hook("idle", [], { cwd })
   if (out) return send(out)
@@ -39,6 +49,7 @@ const idle = async (cwd, send) => {
     .catch(() => {})
 }
 
+/** @type {OpenCode.Server} */
 const server = async ({ client, directory }) => {
   // Sessions that a person or an error stopped; they must not start again.
   const stopped = new Set()
@@ -67,6 +78,7 @@ const server = async ({ client, directory }) => {
   }
 }
 
+/** @type {OpenCode.Setup} */
 const setup = async (ctx) => {
   // One service handles all directories, and calls `setup` for each.
   const cwd = ctx.location.directory
@@ -78,6 +90,7 @@ const setup = async (ctx) => {
     const parts = typeof content === "string" ? [{ type: "text", text: content }] : content
     event.result = { ...event.result, content: [...parts, { type: "text", text }] }
   })
+  /** @param {string} sessionID */
   const ended = async (sessionID) => {
     // Every instance gets the events of all sessions.
     const session = await ctx.session.get({ sessionID })
