@@ -21,7 +21,7 @@
 
 use crate::error::{Error, missing, number};
 use crate::guard::Guard;
-use crate::handles::Auctions;
+use crate::verbs::handles::Auctions;
 use crate::verbs::{self, Verb as _, auction, some};
 use serde_json::Value;
 

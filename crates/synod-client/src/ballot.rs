@@ -23,7 +23,7 @@ pub use certificate::{Certified, certify, check_certificate};
 pub use key::{Key, key_file};
 
 use crate::error::{Error, Fault};
-use crate::handles::Ballots;
+use crate::verbs::handles::Ballots;
 use crate::verbs::{self, Verb as _, ballot, some, space};
 use serde_json::{Value, json};
 use synod_values::vote::{Rule, Statement, Terms, Voter, hex, public_key, unhex};

@@ -16,9 +16,9 @@
 //! Only one piece is in memory, whatever the length.
 
 use crate::error::{Error, Fault, parse_reply};
-use crate::handles::Blobs;
 use crate::patience::Patience;
 use crate::percent::encode;
+use crate::verbs::handles::Blobs;
 use crate::verbs::{self, blob};
 use crate::wire::{Boxed, Outgoing, broke_off};
 use bytes::Bytes;

@@ -31,8 +31,8 @@ pub use sync::Synced;
 pub use synod_values::merge::{Rule, State};
 
 use crate::error::{Error, Refusal};
-use crate::handles::Docs;
 use crate::verbs::doc;
+use crate::verbs::handles::Docs;
 use serde_json::Value;
 
 impl Docs<'_> {

@@ -17,8 +17,8 @@
 
 use crate::error::Error;
 use crate::guard::Guard;
-use crate::handles::Elections;
 use crate::options::options;
+use crate::verbs::handles::Elections;
 use crate::verbs::{election, some};
 
 pub use election::ObserveLeader as Leader;

@@ -2,9 +2,9 @@
 
 use crate::error::{Error, number};
 use crate::events::Events;
-use crate::handles::Journals;
 use crate::space::Space;
 use crate::subscription::Subscription;
+use crate::verbs::handles::Journals;
 use crate::verbs::{self, Verb as _, journal, some, space};
 use serde_json::Value;
 use std::collections::VecDeque;

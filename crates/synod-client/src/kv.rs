@@ -1,8 +1,8 @@
 //! Key-value state with conditional writes.
 
 use crate::error::Error;
-use crate::handles::Kv;
 use crate::options::options;
+use crate::verbs::handles::Kv;
 use crate::verbs::{Verb as _, kv};
 use serde_json::Value;
 

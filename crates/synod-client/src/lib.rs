@@ -56,7 +56,6 @@ mod events;
 mod find;
 pub mod git;
 mod guard;
-mod handles;
 mod journal;
 mod kv;
 pub mod land;
@@ -93,10 +92,6 @@ pub use error::{Error, Fault, Refusal};
 pub use events::{Event, Events};
 pub use find::{Options, Target, data_dir};
 pub use guard::Guard;
-pub use handles::{
-    Admin, Agents, Auctions, Ballots, Blobs, Docs, Elections, Fleet, Journals, Kv, Ledgers, Locks, Mail,
-    Pipelines, Queues, Schedules, Texts, Topics,
-};
 pub use journal::{Appended, Expect, Follow, Loaded, NewEvent, Page, Places, Recorded, Which, append_fields};
 pub use kv::Put;
 pub use lock::{Acquire, Held, Lock};
@@ -111,6 +106,7 @@ pub use synod_values::json::{exact, text_of};
 pub use text::{Edit, Step, TextCopy};
 pub use topic::{Delivered, Found, Labels, Messages};
 pub use txn::Txn;
+pub use verbs::handles::*;
 
 /// The result of every call.
 pub type Result<T> = std::result::Result<T, Error>;

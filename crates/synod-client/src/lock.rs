@@ -16,8 +16,8 @@
 
 use crate::error::{Error, Refusal};
 use crate::guard::Guard;
-use crate::handles::Locks;
 use crate::options::options;
+use crate::verbs::handles::Locks;
 use crate::verbs::{self, Verb as _, lock, texts};
 use serde_json::Value;
 

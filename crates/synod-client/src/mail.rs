@@ -1,8 +1,8 @@
 //! Mail: send messages to agents and receive those of this agent.
 
 use crate::error::Error;
-use crate::handles::Mail;
 use crate::options::{Receive, options};
+use crate::verbs::handles::Mail;
 use crate::verbs::{self, Verb as _, mail};
 use serde_json::Value;
 

@@ -19,8 +19,8 @@
 
 use crate::error::Error;
 use crate::guard::Guard;
-use crate::handles::Pipelines;
 use crate::options::Take;
+use crate::verbs::handles::Pipelines;
 use crate::verbs::{self, pipeline};
 use serde_json::{Value, json};
 

@@ -2,8 +2,8 @@
 
 use crate::error::Error;
 use crate::guard::Guard;
-use crate::handles::Queues;
 use crate::options::{Claim, options};
+use crate::verbs::handles::Queues;
 use crate::verbs::{Verb as _, queue};
 use serde_json::Value;
 

@@ -13,7 +13,7 @@
 //! ```
 
 use crate::error::Error;
-use crate::handles::Schedules;
+use crate::verbs::handles::Schedules;
 use crate::verbs::{self, schedule};
 use serde_json::{Value, json};
 

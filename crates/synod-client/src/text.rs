@@ -14,8 +14,8 @@
 
 use crate::error::{Error, Fault, Refusal};
 use crate::events::Events;
-use crate::handles::Texts;
 use crate::random;
+use crate::verbs::handles::Texts;
 use crate::verbs::text::{Apply, ApplyStep, Changes, ChangesReply, Read, WriteReply};
 use crate::verbs::{self, Verb as _};
 use serde_json::Value;

@@ -2,8 +2,8 @@
 
 use crate::error::{Error, number};
 use crate::events::Events;
-use crate::handles::Topics;
 use crate::subscription::Subscription;
+use crate::verbs::handles::Topics;
 use crate::verbs::{Field as _, Verb as _, some, topic};
 use serde_json::{Value, json};
 

@@ -285,24 +285,32 @@ macro_rules! replayed {
     };
 }
 
-pub mod agent;
-pub mod auction;
-pub mod ballot;
-pub mod blob;
-pub mod doc;
-pub mod election;
-pub mod fleet;
-pub mod journal;
-pub mod kv;
-pub mod ledger;
-pub mod lock;
-pub mod mail;
-pub mod pipeline;
-pub mod queue;
-pub mod schedule;
-pub mod space;
-pub mod text;
-pub mod topic;
+/// Declares the module and the handle of each machine. Methods that do more than send a command are in the file of the machine.
+macro_rules! machines {
+    ($($machine:ident $method:ident $handle:ident;)*) => {
+        $(pub mod $machine;)*
+
+        pub(crate) mod handles {
+            $(#[doc = concat!("The commands and queries of [`", stringify!($machine), "`](crate::verbs::", stringify!($machine), "), as methods.")]
+            #[derive(Clone, Copy, Debug)]
+            pub struct $handle<'s> {
+                pub(crate) space: &'s crate::Space,
+            })*
+        }
+
+        impl Space {
+            $(#[doc = concat!("The commands and queries of [`", stringify!($machine), "`].")]
+            pub fn $method(&self) -> handles::$handle<'_> {
+                handles::$handle { space: self }
+            })*
+        }
+
+        #[cfg(test)]
+        const MACHINES: &[(&str, &[(&str, tests::Replay)])] = &[$((stringify!($machine), $machine::REPLAYED),)*];
+    };
+}
+
+include!("verbs/machines.rs");
 
 fn member<T: Field>(whole: &Value, name: &'static str) -> Result<T, &'static str> {
     T::read(whole[name].clone()).map_err(|_| name)
@@ -378,27 +386,7 @@ mod tests {
 
     #[test]
     fn recorded_calls_are_sent_and_read_by_every_verb() {
-        let machines = [
-            ("agent", agent::REPLAYED),
-            ("auction", auction::REPLAYED),
-            ("ballot", ballot::REPLAYED),
-            ("blob", blob::REPLAYED),
-            ("doc", doc::REPLAYED),
-            ("election", election::REPLAYED),
-            ("fleet", fleet::REPLAYED),
-            ("journal", journal::REPLAYED),
-            ("kv", kv::REPLAYED),
-            ("lock", lock::REPLAYED),
-            ("mail", mail::REPLAYED),
-            ("pipeline", pipeline::REPLAYED),
-            ("queue", queue::REPLAYED),
-            ("schedule", schedule::REPLAYED),
-            ("space", space::REPLAYED),
-            ("text", text::REPLAYED),
-            ("ledger", ledger::REPLAYED),
-            ("topic", topic::REPLAYED),
-        ];
-        for (machine, verbs) in machines {
+        for (machine, verbs) in MACHINES {
             let path = format!("{}/../../sdk/calls/{machine}.jsonl", env!("CARGO_MANIFEST_DIR"));
             for line in std::fs::read_to_string(&path).expect(&path).lines() {
                 let call: Value = serde_json::from_str(line).unwrap();

@@ -5,26 +5,13 @@
 
 use super::specs::{self, Holds, MADE, Machine, Member, Record, Verb, camel, sentence};
 
-/// The machines, and the handle types that have their methods.
-const HANDLES: &[(&str, &str)] = &[
-    ("space", "Admin"),
-    ("agent", "Agents"),
-    ("queue", "Queues"),
-    ("kv", "Kv"),
-    ("mail", "Mail"),
-    ("lock", "Locks"),
-    ("topic", "Topics"),
-    ("journal", "Journals"),
-    ("blob", "Blobs"),
-    ("election", "Elections"),
-    ("schedule", "Schedules"),
-    ("ballot", "Ballots"),
-    ("pipeline", "Pipelines"),
-    ("doc", "Docs"),
-    ("text", "Texts"),
-    ("ledger", "Ledgers"),
-    ("auction", "Auctions"),
-    ("fleet", "Fleet"),
+/// Handles whose method and type are not the machine's name and its plural.
+const HANDLES: &[(&str, &str, &str)] = &[
+    ("space", "admin", "Admin"),
+    ("agent", "agents", "Agents"),
+    ("kv", "kv", "Kv"),
+    ("mail", "mail", "Mail"),
+    ("fleet", "fleet", "Fleet"),
 ];
 
 /// Verbs with handwritten methods, which do more than send the command.
@@ -139,7 +126,28 @@ const ZEROS: &[&str] = &["lock.acquire", "election.campaign"];
 
 /// Every file: name and text.
 pub fn files() -> Vec<(String, String)> {
-    specs::machines().iter().map(|machine| (format!("{}.rs", machine.name), file(machine))).collect()
+    let machines = specs::machines();
+    let files = machines.iter().map(|machine| (format!("{}.rs", machine.name), file(machine)));
+    files.chain([("machines.rs".to_owned(), list(&machines))]).collect()
+}
+
+/// The method and the type of a machine's handle.
+fn handle(machine: &str) -> (&str, String) {
+    match HANDLES.iter().find(|(name, ..)| *name == machine) {
+        Some((_, method, handle)) => (method, (*handle).to_owned()),
+        None => (machine, camel(machine) + "s"),
+    }
+}
+
+fn list(machines: &[Machine]) -> String {
+    let line = |machine: &Machine| {
+        let (method, handle) = handle(machine.name);
+        format!("    {} {method} {handle};\n", machine.name)
+    };
+    let lines: String = machines.iter().map(line).collect();
+    format!(
+        "// The state machines, each with the method and the type of its handle. {MADE}\n\nmachines! {{\n{lines}}}\n"
+    )
 }
 
 fn file(machine: &Machine) -> String {
@@ -157,8 +165,7 @@ fn file(machine: &Machine) -> String {
             spec.machine, spec.verb
         );
     }
-    let (_, handle) =
-        HANDLES.iter().find(|(name, _)| *name == machine.name).expect("a handle for each machine");
+    let (_, handle) = handle(machine.name);
     let methods: Vec<String> = machine.verbs.iter().filter_map(|verb| method(machine, verb)).collect();
     text += &format!("\nmethods! {{ {handle}\n{}}}\n", methods.concat());
     let all: Vec<_> = machine
