@@ -50,6 +50,14 @@ pub struct Refusal {
     pub document: String,
 }
 
+impl Refusal {
+    /// The case of the code, such as `deadlock` for `held`. Most refusals have none, and new reasons may be added.
+    pub fn reason(&self) -> Option<String> {
+        let document = synod_values::json::read(&self.document).ok()?;
+        document["reason"].as_str().map(str::to_owned)
+    }
+}
+
 impl fmt::Display for Refusal {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{}: {}", self.code, self.detail)
@@ -127,6 +135,9 @@ mod tests {
         let refusal = problem(text).unwrap();
         assert_eq!((refusal.code.as_str(), refusal.revision), ("conflict", Some(9)));
         assert_eq!(refusal.current, Some(serde_json::json!({"a": 1})));
+        assert_eq!(refusal.reason(), None);
+        let deadlock = problem(r#"{"code":"held","reason":"deadlock"}"#).unwrap();
+        assert_eq!(deadlock.reason().as_deref(), Some("deadlock"));
         assert_eq!(problem("<html>"), None);
         assert_eq!(problem("{}"), None);
     }

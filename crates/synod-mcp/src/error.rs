@@ -10,15 +10,15 @@
 //! So it is cut off, and a tool or the table in [`ToolError::from_tool`] names a call instead.
 
 use synod_client::{Error, Fault};
-
-/// Part of every refusal of a protected command.
-const YES: &str = "a person's yes";
+use synod_core::refusal::Reason;
 
 /// An error: its code, what failed, and what to call next.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ToolError {
     /// The code of a refusal or a fault.
     pub code: String,
+    /// The case of the code, if the node names one that this version knows.
+    pub reason: Option<Reason>,
     /// What failed, without advice.
     pub what: String,
     /// What to call next; `None`: take it from the table.
@@ -53,7 +53,15 @@ impl ToolError {
 
     /// An error without advice, whatever its text contains.
     pub(crate) fn bare(code: &str, what: String) -> ToolError {
-        ToolError { code: code.into(), what, next: None, retry_after_ms: None, current: None, revision: None }
+        ToolError {
+            code: code.into(),
+            reason: None,
+            what,
+            next: None,
+            retry_after_ms: None,
+            current: None,
+            revision: None,
+        }
     }
 
     /// An error with the code `invalid`.
@@ -69,7 +77,9 @@ impl ToolError {
 
     /// Replaces the advice if the error has this code, and is not about a person's yes.
     pub fn then_if(self, code: &str, next: impl Into<String>) -> ToolError {
-        if self.code == code && !self.what.contains(YES) { self.then(next) } else { self }
+        let is_protected =
+            matches!(self.reason, Some(Reason::NeedsApproval | Reason::CannotDefer | Reason::AwaitsApproval));
+        if self.code == code && !is_protected { self.then(next) } else { self }
     }
 
     /// Adds the usual advice for the code unless the error has its own; `tool` is the tool that failed.
@@ -106,11 +116,15 @@ impl From<Error> for ToolError {
                 let cut = refusal.next.as_deref().or(last).and_then(|next| {
                     refusal.detail.trim_end_matches('.').strip_suffix(next)?.strip_suffix("; ")
                 });
-                let (what, next) = match about_people(&refusal.detail) {
+                let reason = refusal
+                    .reason()
+                    .and_then(|word| Reason::ALL.iter().copied().find(|known| known.word() == word));
+                let (what, next) = match reason.and_then(about_people) {
                     Some((true, next)) => (&*refusal.detail, Some(next.to_owned())),
                     other => (cut.unwrap_or(&refusal.detail), other.map(|(_, next)| next.to_owned())),
                 };
                 ToolError {
+                    reason,
                     what: crate::quote::plain(what),
                     next,
                     retry_after_ms: refusal.retry_after_ms,
@@ -125,21 +139,15 @@ impl From<Error> for ToolError {
 }
 
 /// For a refusal that people decide about: whether the end of its text is news and not advice, and what to call next.
-fn about_people(detail: &str) -> Option<(bool, &'static str)> {
-    let (is_protected, last) = (detail.contains(YES), detail.rsplit("; ").next().unwrap_or_default());
-    let outcome = "do not repeat it: call wait {\"for\":[\"mail\"]} for the outcome";
-    Some(match () {
-        () if last.contains("has said no") => (true, "do not repeat it: call next_work {}"),
-        () if last.contains("has been asked") && !is_protected => {
-            (true, "call wait {\"seconds\":50} before you repeat it")
-        }
-        () if is_protected && last.starts_with("send it") => {
+fn about_people(reason: Reason) -> Option<(bool, &'static str)> {
+    Some(match reason {
+        Reason::Declined => (true, "do not repeat it: call next_work {}"),
+        Reason::PersonAsked => (true, "call wait {\"seconds\":50} before you repeat it"),
+        Reason::CannotDefer => {
             (false, "no person has been asked yet: call it again without `wait_s`, `if_lock` and `if_term`")
         }
-        () if is_protected && (last.contains("has been asked") || last.contains("message")) => {
-            (true, outcome)
-        }
-        () => return None,
+        Reason::AwaitsApproval => (true, "do not repeat it: call wait {\"for\":[\"mail\"]} for the outcome"),
+        _ => return None,
     })
 }
 

@@ -2,6 +2,7 @@
 //!
 //! A refusal is deterministic and recorded like a reply, and leaves state unchanged, except that people may be asked about it.
 //! Programs act on the [`Code`], which the digest covers; the text is for people and models, may be reworded in any release, and ends with what to do.
+//! A [`Reason`] tells cases of one code apart. Like the text, it is neither stored nor covered by the digest.
 //!
 //! Faults (`unavailable`, `overloaded`, `unknown`) are not refusals. They are local to a node, never replicated, and defined in the node's crate.
 
@@ -12,7 +13,7 @@ use std::borrow::Cow;
 use std::fmt;
 
 choice! {
-    /// The reason for a refusal. There are different codes only where a caller would act differently.
+    /// The kind of a refusal. There are different codes only where a caller would act differently.
     pub enum Code {
         /// The request is wrong: correct it.
         Invalid = "invalid",
@@ -64,11 +65,39 @@ impl Code {
     }
 }
 
+choice! {
+    /// The case of a [`Code`], where a program would otherwise have to read the text. Most refusals have none.
+    pub enum Reason {
+        /// The command needs a person's yes, and this request does not ask for one.
+        NeedsApproval = "needs_approval",
+        /// The command needs a person's yes, and can wait for one only if it is sent alone, without guards and without waiting.
+        CannotDefer = "cannot_defer",
+        /// The command is kept until a person decides; its outcome arrives as mail.
+        AwaitsApproval = "awaits_approval",
+        /// A limit is reached, and a person has been asked whether the work may go on.
+        PersonAsked = "person_asked",
+        /// A person was asked and has said no.
+        Declined = "declined",
+        /// The request key was used for another command.
+        KeyReused = "key_reused",
+        /// Waiting for the lock would deadlock.
+        Deadlock = "deadlock",
+        /// Too many voters share a credential for any option to win.
+        SharedCredential = "shared_credential",
+        /// There is no text of this name.
+        NoText = "no_text",
+        /// The quoted part of a text occurs several times.
+        AmbiguousQuote = "ambiguous_quote",
+    }
+}
+
 /// A refusal with the details that a caller needs to continue.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Refusal {
     /// The code for programs.
     pub code: Code,
+    /// The case of the code, if it has several that callers tell apart.
+    pub reason: Option<Reason>,
     /// The text for people: lower case; what failed, the relevant value, then what to do.
     pub text: Cow<'static, str>,
     /// The current holder, for [`Code::Held`] and [`Code::Stale`].
@@ -101,6 +130,7 @@ impl Refusal {
     pub fn new(code: Code, text: impl Into<Cow<'static, str>>) -> Self {
         Refusal {
             code,
+            reason: None,
             text: text.into(),
             holder: None,
             retry_after_ms: None,
@@ -109,6 +139,12 @@ impl Refusal {
             number: None,
             then: None,
         }
+    }
+
+    /// Adds the reason.
+    pub fn because(mut self, reason: Reason) -> Self {
+        self.reason = Some(reason);
+        self
     }
 
     /// Asks people a question, unless they have been asked already.

@@ -3,6 +3,7 @@
 /** The content of a problem document (RFC 9457). */
 export interface Problem {
   code?: string;
+  reason?: string;
   title?: string;
   detail?: string;
   retry_after_ms?: number;
@@ -23,6 +24,8 @@ export class SynodError extends Error {
 export class Refusal extends SynodError {
   /** The code for programs, such as `held`. */
   declare readonly code: string;
+  /** The case of the code, such as `deadlock`. Most refusals have none. */
+  declare readonly reason?: string;
   /** When to try again, in milliseconds from now. */
   declare readonly retryAfterMs?: number;
   /** The agent that holds the resource. */
@@ -34,9 +37,9 @@ export class Refusal extends SynodError {
   /** The index of the command in the event log; missing if it was refused before it came there. */
   declare readonly index?: number;
 
-  constructor(detail: string, { code = "", retry_after_ms: retryAfterMs, holder, revision, current, index }: Problem = {}) {
+  constructor(detail: string, { code = "", reason, retry_after_ms: retryAfterMs, holder, revision, current, index }: Problem = {}) {
     super(detail);
-    const members = Object.entries({ code, retryAfterMs, holder, revision, current, index });
+    const members = Object.entries({ code, reason, retryAfterMs, holder, revision, current, index });
     // Node.js prints all members of an error, also undefined ones.
     Object.assign(this, Object.fromEntries(members.filter(([, value]) => value !== undefined)));
   }

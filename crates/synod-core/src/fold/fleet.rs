@@ -12,7 +12,7 @@ use crate::machines::fleet::{self, At, Paused, target};
 use crate::machines::space::Commands;
 use crate::machines::{Of, Question, Rank, Spent, lock, queue};
 use crate::reaction::Reaction;
-use crate::refusal::{self, Code, Consequence, Refusal};
+use crate::refusal::{self, Code, Consequence, Reason, Refusal};
 use crate::registry::Command;
 use crate::spec::Spec;
 
@@ -101,7 +101,7 @@ impl Fold {
     }
 
     /// Asks people in the name of the caller.
-    fn ask_people(&mut self, question: &Question, moment: Timestamp) -> String {
+    fn ask_people(&mut self, question: &Question, moment: Timestamp) -> (Reason, String) {
         let (caller, out) =
             (Some(&self.memo.caller).filter(|_| self.memo.used == moment.index), &mut self.out);
         self.machines.with_queue(|queues| queues.put_to_people(question, caller, moment, out))
@@ -124,7 +124,7 @@ impl Fold {
             (Consequence::Ask(question), _) => Ok(question),
             (Consequence::Hold, Some(_)) if !envelope.guards.is_empty() => {
                 let text = "it would be carried out later, when its condition (`if_lock`, `if_term`) may not hold any more; send it without one";
-                return refusal::denied(format!("{}: {text}", refusal.text));
+                return refusal::denied(format!("{}: {text}", refusal.text)).because(Reason::CannotDefer);
             }
             (Consequence::Hold, Some(request)) => self.hold(request),
             (Consequence::Hold, None) => return refusal,
@@ -142,7 +142,11 @@ impl Fold {
             self.machines.refer(self.time, true).map(|()| asked)
         });
         match asked {
-            Ok(asked) => {
+            Ok((reason, asked)) => {
+                refusal.reason = Some(match (refusal.reason, reason) {
+                    (Some(Reason::NeedsApproval), Reason::PersonAsked) => Reason::AwaitsApproval,
+                    _ => reason,
+                });
                 refusal.text = format!("{}; {asked}", refusal.text).into();
                 self.follow(moment);
                 self.commit();
@@ -164,15 +168,16 @@ impl Fold {
         let commands = Commands::of(from.lend(&commands));
         let name: Box<str> = self.machines.name_of(&decoded.command).into();
         if decoded.command.spec().waits() && asks_to_wait(decoded) {
-            let advice = match decoded.command.spec() {
+            let (reason, advice) = match decoded.command.spec() {
                 Spec { machine, like: Some(verb), .. } => {
-                    format!("use {machine}.{verb}, which does not wait")
+                    (Reason::NeedsApproval, format!("use {machine}.{verb}, which does not wait"))
                 }
-                _ => "send it without `wait_ms`".to_owned(),
+                _ => (Reason::CannotDefer, "send it without `wait_ms`".to_owned()),
             };
             return Err(refusal::denied(format!(
                 "this needs a person's yes, and its reply is sent as a message; {advice}"
-            )));
+            ))
+            .because(reason));
         }
         let key = decoded.opened.key.map(|(key, hash)| (key.to_bytes(), hash));
         let cx = Context {

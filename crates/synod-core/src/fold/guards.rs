@@ -13,7 +13,7 @@ use super::fleet::of_queue;
 use crate::impact::{self, Guards};
 use crate::machines::fleet::At;
 use crate::machines::{EVERY, Of, Rank, Spent, lock, queue, redis};
-use crate::refusal::{self, Consequence, Refusal};
+use crate::refusal::{self, Consequence, Reason, Refusal};
 use crate::registry::Command;
 
 /// When a caller that gets no work should ask again, in milliseconds.
@@ -106,11 +106,11 @@ impl Fold {
             ) => Ok(true),
             _ if is_alone => Err(refusal::denied(format!(
                 "{name} needs a person's yes here, and is carried out as soon as a person agrees"
-            ))
+            )).because(Reason::NeedsApproval)
             .then(Consequence::Hold)),
             _ => Err(refusal::denied(format!(
                 "{name} needs a person's yes here, so it cannot be part of a transaction or a schedule; send it alone"
-            ))),
+            )).because(Reason::CannotDefer)),
         }
     }
 
@@ -145,7 +145,7 @@ impl Fold {
             Some(op) => Err(refusal::denied(format!(
                 "this key is protected, and a Redis command cannot wait for a person's yes; ask a person to send `{}`",
                 op.name.to_uppercase()
-            ))),
+            )).because(Reason::NeedsApproval)),
             None => Ok(()),
         }
     }

@@ -8,7 +8,7 @@ use crate::entry::Envelope;
 use crate::ids::{Index, Serial, Timestamp};
 use crate::machine::{Caller, Context, Done, Verdict};
 use crate::machines::{agent, schedule, space as verbs};
-use crate::refusal::{self, Refusal};
+use crate::refusal::{self, Reason, Refusal};
 use crate::registry::Command;
 use crate::settings::Settings;
 use crate::spec::Right;
@@ -157,7 +157,7 @@ impl Fold {
             Known::Conflict(index) => {
                 self.refuse(refusal::conflict(format!(
                     "this request key was used for another command at index {index}; use a new key for a new command"
-                )));
+                )).because(Reason::KeyReused));
                 Way::Over
             }
         }

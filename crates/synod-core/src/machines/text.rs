@@ -39,7 +39,7 @@ use crate::edit::{Edit, Unclear};
 use crate::ids::{Revision, Serial, Timestamp};
 use crate::machine::{Context, Hooks, Out, Verdict, View};
 use crate::reaction::Reaction;
-use crate::refusal::{Refusal, conflict, gone, invalid, not_found};
+use crate::refusal::{Reason, Refusal, conflict, gone, invalid, not_found};
 use crate::settings::Settings;
 use crate::tables::{Cell, Map, Table};
 use crate::{machine, tables};
@@ -100,6 +100,7 @@ impl Texts {
             not_found(format!(
                 "no text `{name}`; create it with `synod text write`, or see `synod text list`"
             ))
+            .because(Reason::NoText)
         })
     }
 
@@ -159,7 +160,7 @@ fn unclear(unclear: Unclear, name: &str, version: Revision) -> Refusal {
             invalid(format!(
                 "`old_text` occurs {count} times in version {version} of `{name}`, in {in_lines} {}{more}; quote more of its surroundings, or add \"near\" with the line that you mean",
                 lines.join(", ")
-            ))
+            )).because(Reason::AmbiguousQuote)
         }
     }
 }

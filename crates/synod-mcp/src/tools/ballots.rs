@@ -7,6 +7,7 @@ use crate::member::Role;
 use crate::quote::{quoted, rows, short, word};
 use crate::reply::Reply;
 use serde_json::{Value, json};
+use synod_core::refusal::Reason;
 
 /// Ballots in one reply.
 const PAGE: u64 = 20;
@@ -30,7 +31,7 @@ pub(super) const TOOLS: [Tool; 4] = [
             let open = format!("ballot {ballot} is open: an option needs {needed} of {total}");
             outcome.reply(format!("{open}; call ballots {on} to wait for the result"))
         },
-        on_refusal: |args, error| match args.given("shared") == false && error.what.contains("credential") {
+        on_refusal: |_, error| match error.reason == Some(Reason::SharedCredential) {
             true => error.then("call put_to_vote without `shared`, so that each agent has a vote"),
             false => error,
         },

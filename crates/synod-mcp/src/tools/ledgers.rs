@@ -1,6 +1,7 @@
 //! `pay`, `balance`: amounts in ledgers. Enabled by `--tools pay`.
 
 use super::{Group, READ_ONLY, Tool};
+use synod_core::refusal::Reason;
 
 const NAMES: &str = "check the names, or call ask to get them from a person";
 
@@ -17,7 +18,7 @@ pub(super) const TOOLS: [Tool; 2] = [
             outcome.reply(format!("{paid}; a payment sends no mail: call say if `{to}` waits for it"))
         },
         on_refusal: |_, error| {
-            let next = match error.what.contains("request key") {
+            let next = match error.reason == Some(Reason::KeyReused) {
                 true => "call pay with a new key if this is another payment",
                 false => "call pay with a smaller amount, or tell a person that you need more",
             };

@@ -13,6 +13,7 @@ use crate::reply::Reply;
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
 use std::time::Duration;
+use synod_core::refusal::Reason;
 
 /// How long a lock is waited for.
 const LINE_MS: u64 = 600_000;
@@ -105,7 +106,7 @@ pub(super) fn name(cx: &Cx, path: &str) -> Result<String, ToolError> {
 
 /// Adds the next call to the refusal `held`. `paths` is empty for a wait that failed after its call.
 pub(super) fn with_advice(cx: &Cx, error: ToolError, paths: &[String]) -> ToolError {
-    let next = if error.what.contains("deadlock") {
+    let next = if error.reason == Some(Reason::Deadlock) {
         // The same call would cause it again.
         let first = match cx.member.locks().first() {
             Some(lock) => format!("call unlock {{\"lock\":\"{lock}\"}} first"),

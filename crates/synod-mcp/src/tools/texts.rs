@@ -5,6 +5,7 @@ use super::{CHANGES, Group, Outcome, READ_ONLY, Tool};
 use crate::quote::{cut, lines, many, short};
 use crate::reply::Reply;
 use serde_json::json;
+use synod_core::refusal::Reason;
 
 pub(super) const TOOLS: [Tool; 2] = [
     Tool {
@@ -53,10 +54,10 @@ pub(super) const TOOLS: [Tool; 2] = [
             })
         },
         on_refusal: |args, error| {
-            if error.what.starts_with("no text") {
+            if error.reason == Some(Reason::NoText) {
                 return error.then("call edit_text with `content` and without `base` to create it, or read_text {} to list the texts");
             }
-            if error.what.contains("occurs") && error.code == "invalid" {
+            if error.reason == Some(Reason::AmbiguousQuote) {
                 return error
                     .then("quote more of its surroundings, or add `near` with the line that you mean");
             }

@@ -151,3 +151,20 @@ fn the_node_announces_its_address() {
     let dir = api.close();
     assert!(!dir.path().join("node.json").exists(), "removed when it stops");
 }
+
+#[test]
+fn a_reason_tells_cases_of_one_code_apart() {
+    let api = Api::open();
+    let mut wire = Wire::open(api.addr);
+    let mut post =
+        |verb: &str, body: &str| wire.send(api.post(&format!("/v1/default/{verb}"), body)).response();
+    assert_eq!(post("text/write", r#"{"text":"notes","content":"milk milk"}"#).status, 200);
+    let twice =
+        post("text/replace", r#"{"text":"notes","edits":[{"old_text":"milk","new_text":"tea"}]}"#).json();
+    assert_eq!(
+        (twice["code"].as_str(), twice["reason"].as_str()),
+        (Some("invalid"), Some("ambiguous_quote"))
+    );
+    let other = post("queue/push", "{}").json();
+    assert_eq!((other["code"].as_str(), other.get("reason")), (Some("invalid"), None));
+}

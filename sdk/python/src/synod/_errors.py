@@ -23,6 +23,8 @@ class Refusal(SynodError):
         document = document or {}
         self.detail = detail
         """What is wrong, and what to do."""
+        self.reason: str | None = document.get("reason")
+        """The case of the code, such as `deadlock`. Most refusals have none."""
         self.retry_after_ms: int | None = document.get("retry_after_ms")
         """When to try again, in milliseconds from now."""
         self.holder: str | None = document.get("holder")

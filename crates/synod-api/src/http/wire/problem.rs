@@ -14,7 +14,7 @@ use hyper::{Response, StatusCode};
 use std::borrow::Cow;
 use std::fmt::Write;
 use std::time::Duration;
-use synod_core::refusal::Refusal;
+use synod_core::refusal::{Reason, Refusal};
 use synod_node::node::{AskError, Fault};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
@@ -69,6 +69,8 @@ pub struct Problem {
 /// Optional members of a problem.
 #[derive(Debug, Default)]
 pub struct Details {
+    /// The case of the code.
+    pub reason: Option<Reason>,
     /// When to retry, in milliseconds from now.
     pub retry_after_ms: Option<u64>,
     /// The current holder.
@@ -123,6 +125,7 @@ impl Problem {
     pub fn refused(refusal: Refusal, current: Option<String>, index: Option<u64>) -> No {
         let mut problem = Problem::of(refusal.code.word(), refusal.text);
         problem.details = Details {
+            reason: refusal.reason,
             retry_after_ms: refusal.retry_after_ms,
             holder: refusal.holder,
             revision: refusal.revision,
@@ -171,7 +174,7 @@ impl Problem {
     /// The problem as JSON.
     pub fn json(&self) -> String {
         let (detail, next) = (&*self.detail, self.next());
-        let Details { retry_after_ms, holder, revision, current, index, .. } = &self.details;
+        let Details { reason, retry_after_ms, holder, revision, current, index, .. } = &self.details;
         let mut out = String::with_capacity(256);
         let _ = write!(
             out,
@@ -187,6 +190,7 @@ impl Problem {
             }
         };
         member("next", next.map(quoted));
+        member("reason", reason.map(|reason| quoted(reason.word())));
         member("retry_after_ms", retry_after_ms.map(|ms| ms.to_string()));
         member("holder", holder.as_deref().map(quoted));
         member("revision", revision.map(|n| n.to_string()));

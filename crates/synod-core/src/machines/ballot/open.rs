@@ -4,7 +4,7 @@ use super::rows::Tally;
 use super::*;
 use crate::entry::Digest;
 use crate::machines::{check_name, check_new};
-use crate::refusal::{conflict, exhausted, invalid};
+use crate::refusal::{Reason, conflict, exhausted, invalid};
 use crate::vote::{self, Terms};
 use std::collections::BTreeMap;
 
@@ -195,7 +195,7 @@ pub(crate) fn check_hope<'p>(
     match most {
         Some((principal, (_, voters))) if countable < needed => Err(invalid(format!(
             "an option needs {needed} of {total}, and only {countable} can be counted: {voters} of the voters use the credential of `{principal}`, which has one vote; give each a token of its own with `synod agent token`, or open the ballot with `shared_principals`"
-        ))),
+        )).because(Reason::SharedCredential)),
         _ => Ok(()),
     }
 }

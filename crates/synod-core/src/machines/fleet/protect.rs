@@ -12,7 +12,7 @@ use crate::codec::{Malformed, Reader, Wire};
 use crate::machines::space::Commands;
 use crate::machines::{Matter, Question};
 use crate::reaction::Notice;
-use crate::refusal;
+use crate::refusal::{self, Reason};
 
 /// How many commands of an agent may wait for a yes. Equal ones are not recognised, because payloads may be erased.
 const HELD_EACH: usize = 20;
@@ -107,10 +107,14 @@ impl Fleet {
             }
             _ => return Ok(()),
         };
-        Err(refusal::conflict(match own == Some(hash) {
-            true => text,
-            false => "this request key was used for another command; use a new key for a new command",
-        }))
+        Err(match own == Some(hash) {
+            true if held.is_some() => refusal::conflict(text).because(Reason::AwaitsApproval),
+            true => refusal::conflict(text),
+            false => refusal::conflict(
+                "this request key was used for another command; use a new key for a new command",
+            )
+            .because(Reason::KeyReused),
+        })
     }
 
     /// Keeps a command until a person has decided about it. Returns the question.
@@ -126,7 +130,8 @@ impl Fleet {
             return Err(refusal::exhausted(format!(
                 "{open} commands of `{}` wait for a person's yes, the maximum; wait for the answers",
                 cx.caller.name
-            )));
+            ))
+            .because(Reason::NeedsApproval));
         }
         let commands = Deferred::keep(cx, command, &mut self.tables.bodies, out)?;
         // The text is stored, so it must not depend on payloads, which may be erased.

@@ -21,7 +21,7 @@
 
 use super::waiting::LockRequest;
 use super::*;
-use crate::refusal::held;
+use crate::refusal::{Reason, held};
 use crate::rules::Rules;
 use std::collections::{BTreeMap, VecDeque};
 
@@ -79,6 +79,7 @@ impl Locks {
                 "deadlock: {}{more}; release your locks, or lock all names in one `acquire`",
                 shown.join("; ")
             ))
+            .because(Reason::Deadlock)
             .held_by(next),
         )
     }

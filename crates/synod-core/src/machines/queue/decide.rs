@@ -11,26 +11,26 @@
 use super::*;
 use crate::machine::Caller;
 use crate::machines::{Halt, Matter, Question};
-use crate::refusal;
+use crate::refusal::{self, Reason};
 
 /// The queue of the questions that are not about one task.
 const QUEUE: &str = "fleet";
 
 impl Queues {
-    /// Asks a person, unless the same question is open or was answered with no. Returns where that stands.
+    /// Asks a person, unless the same question is open or was answered with no. Returns where that stands, as a reason and in words.
     pub(crate) fn put_to_people(
         &mut self,
         question: &Question,
         asker: Option<&Caller>,
         moment: Timestamp,
         out: &mut Out,
-    ) -> String {
+    ) -> (Reason, String) {
         let key = (question.matter as u32, question.subject.clone());
         if let Some(task) = self.tables.decisions.get(&key) {
             let answered = self.tables.extras.get(*task).and_then(|extra| extra.answered.as_ref());
             return match answered {
-                Some(by) => format!("`{}` has said no (task {task})", by.agent),
-                None => format!("a person has been asked (task {task})"),
+                Some(by) => (Reason::Declined, format!("`{}` has said no (task {task})", by.agent)),
+                None => (Reason::PersonAsked, format!("a person has been asked (task {task})")),
             };
         }
         let queue = self.tables.names.get(QUEUE).copied().unwrap_or_else(|| self.create_queue(QUEUE));
@@ -60,7 +60,7 @@ impl Queues {
         }
         let asker = asker.map(|asker| asker.agent);
         self.question(task, &question.text, options, asker, Some(question.matter), out);
-        format!("a person has been asked (task {task})")
+        (Reason::PersonAsked, format!("a person has been asked (task {task})"))
     }
 
     /// Withdraws a question that needs no answer any more, or forgets a no: next time, people are asked again.

@@ -2,7 +2,7 @@
 
 use super::*;
 use crate::machines::{Halt, Matter, Rank, hold, let_go};
-use crate::refusal;
+use crate::refusal::{self, Reason};
 
 /// Maximum number of tasks that one purge handles.
 const PURGE_MAX: usize = 1_000;
@@ -118,7 +118,7 @@ impl Queues {
                 matter if matter == Some(Matter::Task) || cx.needs_yes => {
                     return Err(refusal::denied(format!(
                         "task {task} needs a person's yes; push it again to ask for it, or ask a person to retry it"
-                    )));
+                    )).because(Reason::NeedsApproval));
                 }
                 Some(_) => {
                     return Err(refusal::conflict(format!(

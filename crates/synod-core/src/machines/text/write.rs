@@ -18,7 +18,8 @@ impl Texts {
                 return Err(not_found(format!(
                     "no text `{}`, so it has no version {base}; leave out `base` to create it",
                     write.text
-                )));
+                ))
+                .because(Reason::NoText));
             }
             return self.create(cx, write, out);
         };
