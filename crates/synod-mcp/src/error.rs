@@ -22,7 +22,7 @@ pub struct ToolError {
     /// What failed, without advice.
     pub what: String,
     /// What to call next; `None`: take it from the table.
-    pub next: Option<String>,
+    pub next: Option<Box<str>>,
     /// When to try again, in milliseconds.
     pub retry_after_ms: Option<u64>,
     /// The current revision or offset where the node reports one; negative if there is none.
@@ -71,7 +71,7 @@ impl ToolError {
 
     /// Replaces the advice.
     pub fn then(mut self, next: impl Into<String>) -> ToolError {
-        self.next = Some(next.into());
+        self.next = Some(next.into().into_boxed_str());
         self
     }
 
@@ -85,7 +85,7 @@ impl ToolError {
     /// Adds the usual advice for the code unless the error has its own; `tool` is the tool that failed.
     pub fn from_tool(mut self, tool: &str) -> ToolError {
         let wait = self.retry_after_ms.map_or(5, |ms| ms.div_ceil(1000).clamp(1, 50));
-        self.next.get_or_insert_with(|| match self.code.as_str() {
+        let usual = || match self.code.as_str() {
             "invalid" => format!("correct this and call {tool} again"),
             "unauthenticated" => "ask a person for a new token, then call join {}".into(),
             "denied" => "ask a person for the missing right, then call join {}".into(),
@@ -96,13 +96,16 @@ impl ToolError {
             "gone" | "expired" => "call why {\"about\":\"me\"} to see what you hold".into(),
             "unsupported" => "call why {\"about\":\"me\"} and do it another way".into(),
             "unknown" => {
-                format!("call why {{\"about\":\"me\"}} to check whether it was done, before you call {tool} again")
+                format!(
+                    "call why {{\"about\":\"me\"}} to check whether it was done, before you call {tool} again"
+                )
             }
             "unavailable" => format!(
                 "nothing was changed: call {tool} again in a few seconds, and if this continues, ask a person to start the node"
             ),
             _ => format!("nothing was changed: call {tool} again in a few seconds"),
-        });
+        };
+        self.next.get_or_insert_with(|| usual().into());
         self
     }
 }
@@ -120,8 +123,8 @@ impl From<Error> for ToolError {
                     .reason()
                     .and_then(|word| Reason::ALL.iter().copied().find(|known| known.word() == word));
                 let (what, next) = match reason.and_then(about_people) {
-                    Some((true, next)) => (&*refusal.detail, Some(next.to_owned())),
-                    other => (cut.unwrap_or(&refusal.detail), other.map(|(_, next)| next.to_owned())),
+                    Some((true, next)) => (&*refusal.detail, Some(next.into())),
+                    other => (cut.unwrap_or(&refusal.detail), other.map(|(_, next)| next.into())),
                 };
                 ToolError {
                     reason,

@@ -48,6 +48,7 @@ use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 use synod_client::repository::Paths;
 use synod_client::seat::{Seat, Taken};
+use synod_client::verbs::Field;
 use synod_client::{Agent, Error, First, Space};
 use synod_core::json;
 use tokio::sync::{OnceCell, watch};
@@ -58,6 +59,12 @@ pub(crate) type Boxed<'f, T> = Pin<Box<dyn Future<Output = T> + Send + 'f>>;
 
 /// The node's response to a command or query.
 pub(crate) type Response<'f> = Boxed<'f, Result<Value, ToolError>>;
+
+/// Reads a response of the node into its struct of the SDK.
+pub(crate) fn typed<T: Field>(response: Value) -> Result<T, ToolError> {
+    T::read(response)
+        .map_err(|name| ToolError::bare("unknown", format!("the node's response has no `{name}`")))
+}
 
 /// Finds the space, and starts a node if none runs; called again until it succeeds.
 pub type Find = Box<dyn Fn() -> Boxed<'static, Result<Space, ToolError>> + Send + Sync>;

@@ -4,6 +4,7 @@
 //! A model sees it behind `> `, below a line that names the author and says that it is not an instruction; in structured results it has a field of its own.
 
 use serde_json::Value;
+use synod_client::verbs;
 use synod_core::json;
 
 /// The first `max` bytes of a text, cut between characters; `…` marks a cut.
@@ -77,8 +78,8 @@ pub fn text_of(value: &Value) -> String {
 }
 
 /// A count with its noun.
-pub fn many(n: &Value, what: &str) -> String {
-    format!("{n} {what}{}", if *n == 1 { "" } else { "s" })
+pub fn many(n: u64, what: &str) -> String {
+    format!("{n} {what}{}", if n == 1 { "" } else { "s" })
 }
 
 /// The rows of a list in a response; empty if there is no such list.
@@ -107,6 +108,15 @@ pub struct Part {
 }
 
 impl Payload {
+    /// A payload of a typed response; `None` if it is absent.
+    pub fn of(sent: &verbs::Payload) -> Option<Payload> {
+        if let Some(text) = sent.as_str().or(sent.base64.as_deref()) {
+            return Some(Payload { value: text.into(), text: text.to_owned() });
+        }
+        let text = (!sent.is_null()).then(|| sent.text())?;
+        Some(Payload { value: json::portable(&text), text })
+    }
+
     /// Its first `room` bytes below the line `lead`; `whole` is the address of the complete payload.
     pub fn part(&self, lead: &str, room: usize, whole: &str) -> Part {
         if self.text.len() <= room {

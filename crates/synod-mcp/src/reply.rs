@@ -119,12 +119,14 @@ impl Rows {
         [&[head], &self.lines[..]].concat().join("\n")
     }
 
+    /// The last row that fitted; `None` if all rows did.
+    pub fn cut_after<'r, R>(&self, found: &'r [R]) -> Option<&'r R> {
+        (self.values.len() < found.len()).then(|| &found[self.values.len() - 1])
+    }
+
     /// The cursor of the next page: the field `place` of the last row that fitted, or `node`, the node's own cursor, if all rows fitted.
     pub fn next<'v>(&self, found: &'v [Value], place: &str, node: &'v Value) -> &'v Value {
-        match self.values.len() < found.len() {
-            true => &found[self.values.len() - 1][place],
-            false => node,
-        }
+        self.cut_after(found).map_or(node, |row| &row[place])
     }
 }
 

@@ -3,12 +3,13 @@
 //! A page has at most 4 KiB; `more` is the address of the next one. The tool `why` accepts these addresses, too.
 
 use crate::error::ToolError;
-use crate::member::{Boxed, Member};
+use crate::member::{Boxed, Member, typed};
 use crate::quote::{brief, cut, payload, quoted, rest, rows as list, text_of};
 use crate::reply::{REPLY_MAX, Reply, Rows};
 use rmcp::model::{Resource, ResourceTemplate};
 use serde_json::{Map, Value, json};
 use synod_client::percent::{decode, encode};
+use synod_client::verbs::topic;
 use synod_core::catalogue;
 use synod_core::json::is_payload;
 use synod_core::record::Kind;
@@ -176,7 +177,7 @@ async fn page(member: &Member, uri: &str) -> Result<Page, ToolError> {
         },
         "delivery" => {
             let shown = member.ask("topic", "group", json!({"group": words["group"]})).await?;
-            words.insert("topic".into(), shown["topic"].clone());
+            words.insert("topic".into(), typed::<topic::GroupReply>(shown)?.topic.into());
         }
         _ => {}
     }

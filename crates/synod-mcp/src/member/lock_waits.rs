@@ -12,15 +12,16 @@
 //!
 //! A client may stay open after its model has stopped: a lock granted to it must not block others.
 
-use super::Member;
 use super::holds::same;
+use super::{Member, typed};
 use crate::error::ToolError;
-use crate::handle::Handle;
 use crate::quote::{clock, now_ms, short};
-use serde_json::{Value, json};
+use serde_json::json;
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 use synod_client::Error;
+use synod_client::verbs::Verb;
+use synod_client::verbs::lock::{Acquire, AcquireReply, Release};
 use tokio::sync::watch;
 use tokio::task::AbortHandle;
 use tokio::time::Instant;
@@ -31,7 +32,7 @@ pub const UNASKED: Duration = Duration::from_secs(60);
 /// One wait.
 pub(super) struct LockWait {
     /// The result; `None` while it waits.
-    ended: Option<Result<Value, ToolError>>,
+    ended: Option<Result<AcquireReply, ToolError>>,
     /// Cancels the request.
     task: Option<AbortHandle>,
     /// The lock is being released; no call may return it any more.
@@ -104,10 +105,8 @@ pub(crate) fn line_name(number: u64) -> String {
 
 impl Member {
     /// Starts to wait for a lock.
-    pub(crate) fn queue_for_lock(self: &Arc<Self>, client: &str, acquire: Value) -> QueuedLock {
-        let names = acquire["names"].as_array().into_iter().flatten().filter_map(Value::as_str);
-        let names = names.map(str::to_owned).collect();
-        let shared = acquire["shared"] == true;
+    pub(crate) fn queue_for_lock(self: &Arc<Self>, client: &str, acquire: Acquire) -> QueuedLock {
+        let (names, shared) = (acquire.names.clone(), acquire.shared);
         let number = {
             let mut state = self.state();
             state.last_wait += 1;
@@ -118,7 +117,8 @@ impl Member {
         };
         let (member, client) = (self.clone(), client.to_owned());
         let task = tokio::spawn(async move {
-            let ended = member.call(&client, "lock", "acquire", &acquire, None, &[]).await;
+            let ended =
+                member.call(&client, "lock", "acquire", &acquire.json(), None, &[]).await.and_then(typed);
             let granted = ended.as_ref().ok().cloned();
             if let Some(wait) = member.state().lock_waits.get_mut(&number) {
                 wait.ended = Some(ended);
@@ -149,7 +149,7 @@ impl Member {
         &self,
         which: Option<u64>,
         limit: Duration,
-    ) -> Option<Result<Value, ToolError>> {
+    ) -> Option<Result<AcquireReply, ToolError>> {
         let mut news = self.news.subscribe();
         let ended = async {
             loop {
@@ -175,7 +175,7 @@ impl Member {
     }
 
     /// Cancels a wait; `None` if there is none of this name. Returns a lock that was already granted, to be released.
-    pub(crate) fn cancel_lock_wait(&self, name: &str) -> Option<Option<Value>> {
+    pub(crate) fn cancel_lock_wait(&self, name: &str) -> Option<Option<AcquireReply>> {
         let number: u64 = name.strip_prefix("line-")?.parse().ok()?;
         let mut state = self.state();
         if state.lock_waits.get(&number)?.returning {
@@ -209,9 +209,9 @@ impl Member {
     }
 
     /// Releases a lock that was not reported to the model; `false` after a fault, when it may still be held.
-    async fn release(&self, granted: &Value) -> bool {
+    async fn release(&self, granted: &AcquireReply) -> bool {
         let Some(agent) = self.joined() else { return true };
-        let body = Handle::of(granted, "lock").fields("lock");
+        let body = Release { lock: granted.lock, fence: granted.fence }.json();
         !matches!(agent.call("lock", "release", &body).await, Err(Error::Fault(_)))
     }
 
@@ -246,7 +246,7 @@ impl Member {
 async fn keep_while_asked(
     member: &Weak<Member>,
     number: u64,
-    granted: &Value,
+    granted: &AcquireReply,
     patience: Duration,
     mut calls: watch::Receiver<Activity>,
 ) {

@@ -2,7 +2,7 @@
 
 use super::Member;
 use crate::error::ToolError;
-use serde_json::{Value, json};
+use synod_client::verbs::agent::{Show, ShowReply};
 use synod_client::{Agent, Join, Space};
 
 /// Names to try; no machine runs more agents of one client.
@@ -51,9 +51,9 @@ impl Member {
 
     /// The live session of this instance, if any.
     async fn session_of(&self, space: &Space, name: &str) -> Option<Agent> {
-        let shown = space.call("agent", "show", &json!({ "agent": name })).await.ok()?;
-        let own = shown["sessions"].as_array()?.iter().find(|row| row["instance"] == *self.wish.instance)?;
-        Some(space.agent(&format!("{name}@{}", own["session"].as_u64()?)))
+        let shown = space.send(&Show { agent: name.into() }).await.ok()?;
+        let own = shown.sessions.iter().find(|row| row.instance == self.wish.instance)?;
+        Some(space.agent(&format!("{name}@{}", own.session)))
     }
 
     /// Joins as `CLIENT-N` with the lowest free number. See the [module](super).
@@ -91,8 +91,8 @@ impl Member {
     }
 
     /// The agent with this name, if it exists.
-    async fn shown(&self, space: &Space, name: &str) -> Result<Option<Value>, ToolError> {
-        match space.call("agent", "show", &json!({ "agent": name })).await {
+    async fn shown(&self, space: &Space, name: &str) -> Result<Option<ShowReply>, ToolError> {
+        match space.send(&Show { agent: name.into() }).await {
             Ok(shown) => Ok(Some(shown)),
             Err(error) if error.is("not_found") => Ok(None),
             Err(error) => Err(ToolError::from(error).then_if("denied", ALLOWED)),
@@ -100,13 +100,11 @@ impl Member {
     }
 
     /// Whether another process has a live session under this name; with `than`, only sessions older than that count.
-    fn is_taken(&self, shown: Option<Value>, than: Option<u64>) -> bool {
-        let shown = shown.unwrap_or_default();
-        let sessions = shown["sessions"].as_array().map_or(&[][..], Vec::as_slice);
-        sessions.iter().any(|row| {
-            let older = than.is_none_or(|than| row["session"].as_u64().is_some_and(|other| other < than));
-            older && row["instance"] != *self.wish.instance
-        })
+    fn is_taken(&self, shown: Option<ShowReply>, than: Option<u64>) -> bool {
+        let sessions = shown.unwrap_or_default().sessions;
+        sessions
+            .iter()
+            .any(|row| than.is_none_or(|than| row.session < than) && row.instance != self.wish.instance)
     }
 }
 

@@ -8,14 +8,14 @@
 //!
 //! An idle model calls `wait` in a loop. Reusing the request costs no log entry and keeps its place in the queue.
 
-use super::{Acquired, Member};
+use super::{Acquired, Member, typed};
 use crate::error::ToolError;
 use crate::handle::Handle;
-use crate::quote::rows;
 use serde_json::Value;
 use std::sync::{Arc, Weak};
 use std::time::{Duration, Instant};
 use synod_client::First;
+use synod_client::verbs::{mail, queue};
 use tokio::task::AbortHandle;
 
 /// How long a request stays without a listener; a model may think for a while before its next `wait`.
@@ -123,11 +123,15 @@ impl Member {
         let mut acquired = Acquired::default();
         for First { n, outcome } in came.into_iter().flatten() {
             let Ok(reply) = outcome else { continue };
-            let (held, list, field) = match asked[n].0 {
-                "queue.claim" => (&mut acquired.tasks, "tasks", "task"),
-                _ => (&mut acquired.mail, "messages", "message"),
-            };
-            held.extend(rows(&reply, list).iter().map(|row| Handle::of(row, field)));
+            if asked[n].0 == "queue.claim" {
+                let tasks = typed::<queue::ClaimReply>(reply).unwrap_or_default().tasks;
+                acquired.tasks.extend(tasks.iter().map(|row| Handle { number: row.task, fence: row.fence }));
+            } else {
+                let messages = typed::<mail::ReceiveReply>(reply).unwrap_or_default().messages;
+                acquired
+                    .mail
+                    .extend(messages.iter().map(|row| Handle { number: row.message, fence: row.fence }));
+            }
         }
         self.give_back(client, acquired).await;
     }

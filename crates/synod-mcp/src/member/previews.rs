@@ -3,11 +3,11 @@
 //! It stays in the mailbox, because a program reads mail only from `wait`.
 //! A model has read it, so for a coding client it is acknowledged at the next call, unless that is `wait`.
 
-use super::Member;
+use super::{Member, typed};
 use crate::handle::Handle;
-use crate::quote::rows;
-use serde_json::{Value, json};
+use serde_json::json;
 use std::sync::Arc;
+use synod_client::verbs::mail::ReceiveReply;
 
 /// Words in the names of clients whose calls a model makes.
 const CODING: [&str; 6] = ["claude", "codex", "copilot", "cursor", "gemini", "opencode"];
@@ -27,8 +27,9 @@ impl Member {
             return;
         }
         let receive = json!({"max": shown.len(), "session": true});
-        let received = self.call(client, "mail", "receive", &receive, None, &[]).await.unwrap_or_default();
-        for message in rows(&received, "messages").iter().map(|row: &Value| Handle::of(row, "message")) {
+        let received = self.call(client, "mail", "receive", &receive, None, &[]).await;
+        let received: ReceiveReply = received.and_then(typed).unwrap_or_default();
+        for message in received.messages.iter().map(|row| Handle { number: row.message, fence: row.fence }) {
             if shown.contains(&message.number) {
                 self.state().unread.push(message);
             } else {

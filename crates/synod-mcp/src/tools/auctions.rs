@@ -11,10 +11,14 @@ use super::items::{self, Item};
 use super::{Cx, Group, IDEMPOTENT, Outcome, READ_ONLY, Tool, WAIT_MAX_S};
 use crate::args::Args;
 use crate::error::ToolError;
-use crate::member::Role;
-use crate::quote::{many, rows, short, text_of, word};
+use crate::handle::Handle;
+use crate::member::{Role, typed};
+use crate::quote::{many, rows, short, word};
 use crate::reply::{Reply, Rows};
 use serde_json::{Value, json};
+use synod_client::verbs::auction::{
+    AskReply, AttendAsk, AttendAward, AttendReply, DeclineReply, List, ShowAward, ShowReply,
+};
 
 /// Auctions and awards in one reply.
 const PAGE: u64 = 5;
@@ -29,8 +33,9 @@ pub(super) const TOOLS: [Tool; 5] = [
         takes: "market* task* capability to=invited most=reserve seconds=reply_ms sealed !key",
         returns: "auction*",
         render: |outcome, _| {
-            outcome.cx.member.watch(outcome["auction"].as_u64().unwrap_or_default(), Role::Called);
-            let on = json!({"auction": outcome["auction"], "wait_s": WAIT_MAX_S});
+            let AskReply { auction, .. } = outcome.read();
+            outcome.cx.member.watch(auction, Role::Called);
+            let on = json!({"auction": auction, "wait_s": WAIT_MAX_S});
             let market = outcome.sent("market");
             outcome.reply(format!("bidding is open in `{market}`; call auction {on} to wait for the winner"))
         },
@@ -64,7 +69,7 @@ pub(super) const TOOLS: [Tool; 5] = [
         returns: "auction*=<auction:number bid",
         render: |outcome, _| {
             let auction = outcome.number("auction");
-            if outcome["bid"].is_null() {
+            if outcome.args.has("decline") {
                 return outcome.reply(format!("you declined auction {auction}"));
             }
             outcome.cx.member.watch(auction, Role::Bid);
@@ -87,8 +92,8 @@ pub(super) const TOOLS: [Tool; 5] = [
         render: |outcome, _| {
             let how = if outcome.args.has("failed") { "failed" } else { "delivered" };
             let (award, auction) = (outcome.given("award"), outcome.number("auction"));
-            outcome
-                .reply(format!("award {award}: {how}; auction {auction} is {}", text_of(&outcome["state"])))
+            let DeclineReply { state } = outcome.read();
+            outcome.reply(format!("award {award}: {how}; auction {auction} is {state}"))
         },
         on_refusal: |_, error| {
             error.then_if("stale", "stop working on it; call market {} for other auctions")
@@ -98,93 +103,83 @@ pub(super) const TOOLS: [Tool; 5] = [
 ];
 
 fn auction(outcome: &Outcome<'_>, room: usize) -> Reply {
-    let (shown, number) = (&outcome.answer, outcome.number("auction"));
+    let (shown, number) = (&outcome.read::<ShowReply>(), outcome.number("auction"));
     if is_over(shown) {
         outcome.cx.member.unwatch(number);
     }
-    let reason = shown["reason"].as_str().filter(|reason| !reason.is_empty());
+    let reason = Some(&*shown.reason).filter(|reason| !reason.is_empty());
     let then = match reason {
         Some(reason) => format!(": {}", short(reason, 300)),
         None if is_over(shown) => String::new(),
         None => {
             let on = outcome.args.again(json!({"wait_s": WAIT_MAX_S}));
-            let bids = many(&shown["standing"], "open bid");
+            let bids = many(shown.standing, "open bid");
             format!(", with {bids}; call {on} for the next stage")
         }
     };
-    let head = format!("auction {number} is {}{then}", word(&text_of(&shown["state"])));
-    let page = Rows::that_fit(rows(shown, "awards"), room, |award, room| result(shown, award).rendered(room));
+    let head = format!("auction {number} is {}{then}", word(&shown.state));
+    let awards = shown.awards.iter().zip(rows(&outcome.answer, "awards"));
+    let page = Rows::that_fit(awards, room, |(award, row), room| result(number, award, row).rendered(room));
     let closed = closed(shown).map(|why| format!("\n{why}")).unwrap_or_default();
     Reply::new(format!("{}{closed}", page.below(head)))
-        .with("state", shown["state"].clone())
-        .with("bids", shown["bids"].clone())
+        .with("state", &*shown.state)
+        .with("bids", shown.bids)
         .with("awards", page.values)
         .maybe("reason", reason)
 }
 
 /// Why bidding closed early, if it did.
-fn closed(shown: &Value) -> Option<String> {
-    let since = shown["awards"][0]["since"].as_u64()?;
-    let is_full = shown["bids_max"].as_u64().is_some_and(|most| shown["bids"].as_u64() >= Some(most));
-    let why = match rows(shown, "invited") {
-        _ if is_full => "the limit of bids was reached",
+fn closed(shown: &ShowReply) -> Option<String> {
+    let is_early = shown.awards.first()?.since < shown.reply_by;
+    let why = match shown.invited[..] {
+        _ if shown.bids_max.is_some_and(|most| shown.bids >= most) => "the limit of bids was reached",
         [] => "its author awarded it",
         _ => "all invited agents had answered",
     };
-    let is_early = since < shown["reply_by"].as_u64()?;
     is_early.then(|| format!("bidding closed early, because {why}"))
 }
 
-pub(super) fn is_over(shown: &Value) -> bool {
-    matches!(shown["state"].as_str(), Some("done" | "failed" | "cancelled"))
+pub(super) fn is_over(shown: &ShowReply) -> bool {
+    matches!(&*shown.state, "done" | "failed" | "cancelled")
 }
 
-/// A winner and its result.
-fn result(shown: &Value, award: &Value) -> Item {
-    let how = match award["state"].as_str() {
-        Some("accepted") => "is working on it",
-        Some("done") => "has delivered",
-        Some("failed") => "failed",
+/// A winner and its result; `row` is the award as the node sent it.
+fn result(auction: u64, award: &ShowAward, row: &Value) -> Item {
+    let ShowAward { agent, state, cost, price, bid, .. } = award;
+    let how = match state.as_str() {
+        "accepted" => "is working on it",
+        "done" => "has delivered",
+        "failed" => "failed",
         _ => "no longer works on it",
     };
-    let head = format!(
-        "{} won with {} at a price of {} and {how}",
-        word(&text_of(&award["agent"])),
-        award["cost"],
-        award["price"],
-    );
-    let whole = format!("synod://auction/{}/result/{}", shown["auction"], award["bid"]);
-    Item::of(award, head, "result", whole, "agent state cost price reason")
+    let head = format!("{} won with {cost} at a price of {price} and {how}", word(agent));
+    let whole = format!("synod://auction/{auction}/result/{bid}");
+    Item::of(row, head, "result", whole, "agent state cost price reason")
 }
 
 async fn market(cx: Cx, args: Args) -> Result<Reply, ToolError> {
     let mut asked = args.fields("auction", "attend", &[])?;
     asked["max"] = PAGE.into();
-    let mut attended = cx.call("auction", "attend", asked).await?;
-    let mut awards = attended["awards"].as_array_mut().map(std::mem::take).unwrap_or_default();
+    let AttendReply { awards, asks } = typed(cx.call("auction", "attend", asked).await?)?;
+    let mut items: Vec<Item> = awards.iter().map(won).collect();
     let me = cx.member.name().unwrap_or_default();
     // The node reports an award once, and the model may have lost that reply.
-    let listed = cx
-        .ask("auction", "list", json!({"state": "awarded", "market": args.text("market"), "limit": LOOK}))
-        .await?;
-    for row in rows(&listed, "auctions") {
-        let is_new = awards.iter().all(|award| award["auction"] != row["auction"]);
-        if is_new && rows(row, "workers").iter().any(|worker| *worker == *me) {
-            let mut shown = cx.ask("auction", "show", json!({"auction": row["auction"]})).await?;
-            let own = rows(&shown, "awards")
-                .iter()
-                .find(|award| award["agent"] == *me && award["state"] == "accepted");
+    let (state, market) = (Some("awarded".into()), args.text("market"));
+    for row in cx.query(List { state, market, limit: Some(LOOK), ..Default::default() }).await?.auctions {
+        if awards.iter().all(|award| award.auction != row.auction) && row.workers.contains(&me) {
+            let mut shown = cx.ask("auction", "show", json!({"auction": row.auction})).await?;
+            let ShowReply { awards, .. } = typed(shown.clone())?;
+            let own = awards.iter().find(|award| award.agent == me && award.state == "accepted");
             let Some(own) = own else { continue };
-            (shown["fence"], shown["cost"], shown["price"]) =
-                (own["fence"].clone(), own["cost"].clone(), own["price"].clone());
-            awards.push(shown);
+            (shown["cost"], shown["price"]) = (own.cost.into(), own.price.into());
+            items.push(to_deliver(Handle { number: row.auction, fence: own.fence }, &shown));
         }
     }
-    let asks = rows(&attended, "asks");
-    let items: Vec<Item> = awards.iter().map(won).chain(asks.iter().map(asked_for)).collect();
+    let won_count = items.len();
+    items.extend(asks.iter().map(asked_for));
     Ok(Reply::fit(|room| {
         let (mut won, mut lines) = items::all(&items, room);
-        let asked = won.split_off(awards.len());
+        let asked = won.split_off(won_count);
         if lines.is_empty() {
             let on = args.again(json!({"wait_s": WAIT_MAX_S}));
             lines.push(format!("no auctions to bid in and no tasks won; call {on} to wait for one"));
@@ -194,27 +189,30 @@ async fn market(cx: Cx, args: Args) -> Result<Reply, ToolError> {
 }
 
 /// A task that the agent has won.
-pub(super) fn won(award: &Value) -> Item {
-    let handle = format!("{}@{}", award["auction"], award["fence"]);
+pub(super) fn won(award: &AttendAward) -> Item {
+    to_deliver(Handle { number: award.auction, fence: award.fence }, &award.grant)
+}
+
+fn to_deliver(handle: Handle, award: &Value) -> Item {
     let head = format!(
         "you won auction {} with {}; do the task, then call deliver {{\"award\":\"{handle}\"}}",
-        award["auction"], award["cost"]
+        handle.number, award["cost"]
     );
-    let mut item = Item::of(award, head, "task", whole(award), "market by price");
-    item.fields.insert("award".into(), handle.into());
+    let mut item = Item::of(award, head, "task", whole(handle.number), "market by price");
+    item.fields.insert("award".into(), handle.to_string().into());
     item
 }
 
 /// An auction to bid in.
-pub(super) fn asked_for(call: &Value) -> Item {
-    let most = call["reserve"].as_u64().map(|most| format!(", at most {most}")).unwrap_or_default();
-    let (number, market) = (&call["auction"], word(&text_of(&call["market"])));
+pub(super) fn asked_for(call: &AttendAsk) -> Item {
+    let most = call.ask["reserve"].as_u64().map(|most| format!(", at most {most}")).unwrap_or_default();
+    let (number, market) = (call.auction, word(&call.market));
     let head = format!(
         "auction {number} in {market}{most}: call bid with `auction` {number} and your `cost`, or `decline` with the reason"
     );
-    Item::of(call, head, "task", whole(call), "auction market by reserve=most reply_by=until")
+    Item::of(&call.ask, head, "task", whole(number), "auction market by reserve=most reply_by=until")
 }
 
-fn whole(of: &Value) -> String {
-    format!("synod://auction/{}/task", of["auction"])
+fn whole(auction: u64) -> String {
+    format!("synod://auction/{auction}/task")
 }

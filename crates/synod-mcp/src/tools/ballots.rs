@@ -3,10 +3,11 @@
 use super::{Cx, Group, IDEMPOTENT, READ_ONLY, Tool, WAIT_MAX_S, why};
 use crate::args::Args;
 use crate::error::ToolError;
-use crate::member::Role;
-use crate::quote::{quoted, rows, short, word};
+use crate::member::{Role, typed};
+use crate::quote::{quoted, short, word};
 use crate::reply::Reply;
 use serde_json::{Value, json};
+use synod_client::verbs::ballot::{AwaitReply, CastReply, OpenReply, Show, ShowReply};
 use synod_core::refusal::Reason;
 
 /// Ballots in one reply.
@@ -24,9 +25,8 @@ pub(super) const TOOLS: [Tool; 4] = [
             Ok(())
         },
         render: |outcome, _| {
-            let ballot = &outcome["ballot"];
-            outcome.cx.member.watch(ballot.as_u64().unwrap_or_default(), Role::Votes);
-            let (needed, total) = (&outcome["needed"], &outcome["total"]);
+            let OpenReply { ballot, needed, total, .. } = outcome.read();
+            outcome.cx.member.watch(ballot, Role::Votes);
             let on = json!({"ballot": ballot, "wait_s": WAIT_MAX_S});
             let open = format!("ballot {ballot} is open: an option needs {needed} of {total}");
             outcome.reply(format!("{open}; call ballots {on} to wait for the result"))
@@ -46,12 +46,13 @@ pub(super) const TOOLS: [Tool; 4] = [
         returns: "ballot*=<ballot:number state* choice",
         render: |outcome, _| {
             let ballot = outcome.number("ballot");
-            match outcome["state"] == "open" {
+            let CastReply { state, choice, again, .. } = outcome.read();
+            match state == "open" {
                 true => outcome.cx.member.watch(ballot, Role::Votes),
                 false => outcome.cx.member.unwatch(ballot),
             }
-            let again = if outcome["again"] == true { " already" } else { "" };
-            outcome.reply(format!("you voted{again}; {}", status(ballot, &outcome.answer)))
+            let again = if again { " already" } else { "" };
+            outcome.reply(format!("you voted{again}; {}", status(ballot, &state, choice.as_deref())))
         },
         on_refusal: |_, error| {
             error
@@ -88,40 +89,46 @@ pub(super) const TOOLS: [Tool; 4] = [
 ];
 
 /// The state of a ballot, in a sentence.
-pub(super) fn status(ballot: u64, of: &Value) -> String {
-    match (of["state"].as_str(), of["choice"].as_str()) {
-        (Some("open"), _) => format!("ballot {ballot} is open"),
-        (Some(_), Some(choice)) => format!("ballot {ballot} is decided: {}", word(choice)),
-        (state, None) => format!("ballot {ballot} ended without a decision: {}", state.unwrap_or_default()),
-        (None, Some(_)) => String::new(),
+pub(super) fn status(ballot: u64, state: &str, choice: Option<&str>) -> String {
+    match (state, choice) {
+        ("open", _) => format!("ballot {ballot} is open"),
+        (_, Some(choice)) => format!("ballot {ballot} is decided: {}", word(choice)),
+        (_, None) => format!("ballot {ballot} ended without a decision: {state}"),
     }
+}
+
+/// Sends `ballot.await`; returns its response and whether the ballot is over.
+pub(super) async fn awaited(cx: &Cx, asked: Value) -> Result<(AwaitReply, bool), ToolError> {
+    let ended = cx.ask("ballot", "await", asked).await?;
+    // The SDK's struct does not have this field.
+    let is_over = ended["waiting"] != true;
+    Ok((typed(ended)?, is_over))
 }
 
 async fn ballots(cx: Cx, args: Args) -> Result<Reply, ToolError> {
     let Some(ballot) = args.number("ballot") else { return open(&cx).await };
-    let ended = cx.ask("ballot", "await", args.fields("ballot", "await", &[])?).await?;
-    if ended["waiting"] != true {
+    let (AwaitReply { state, choice, .. }, is_over) =
+        awaited(&cx, args.fields("ballot", "await", &[])?).await?;
+    if is_over {
         cx.member.unwatch(ballot);
     }
     let because = why::because(&cx, &format!("ballot:{ballot}")).await?;
     Ok(Reply::fit(|room| {
-        why::rendered(&status(ballot, &ended), &because, room)
-            .with("state", ended["state"].clone())
-            .maybe("choice", ended["choice"].as_str())
+        why::rendered(&status(ballot, &state, choice.as_deref()), &because, room)
+            .with("state", &*state)
+            .maybe("choice", choice.as_deref())
     }))
 }
 
 /// Ballots that need the caller's vote.
 async fn open(cx: &Cx) -> Result<Reply, ToolError> {
     let me = cx.member.name().ok_or_else(|| ToolError::invalid("you have not joined; call join {} first"))?;
-    let asked = json!({"voter": me, "unvoted": true, "state": "open", "limit": PAGE});
-    let listed = cx.ask("ballot", "list", asked).await?;
     let mut shown = Vec::new();
-    for row in rows(&listed, "ballots") {
-        shown.push(cx.ask("ballot", "show", json!({"ballot": row["ballot"]})).await?);
+    for row in cx.open_ballots(&me, true, PAGE).await? {
+        shown.push(cx.query(Show { ballot: row.ballot }).await?);
     }
     if shown.is_empty() {
-        return Ok(Reply::new("no ballot needs your vote").with("ballots", shown));
+        return Ok(Reply::new("no ballot needs your vote").with("ballots", json!([])));
     }
     Ok(Reply::fit(|room| {
         let rendered = shown.iter().map(|ballot| question(ballot, room / shown.len()));
@@ -131,22 +138,19 @@ async fn open(cx: &Cx) -> Result<Reply, ToolError> {
 }
 
 /// A ballot that needs a vote, with at most `room` bytes of its question.
-pub(super) fn question(shown: &Value, room: usize) -> (Value, String) {
-    let question = short(shown["question"].as_str().unwrap_or_default(), room);
-    let options = rows(shown, "options").iter();
-    let options: Vec<&str> = options.filter_map(|option| option["choice"].as_str()).collect();
+pub(super) fn question(shown: &ShowReply, room: usize) -> (Value, String) {
+    let (ballot, question) = (shown.ballot, short(&shown.question, room));
+    let options: Vec<&str> = shown.options.iter().map(|option| &*option.choice).collect();
     let choices: Vec<String> = options.iter().map(|option| word(option)).collect();
     let line = format!(
-        "ballot {} by {} needs your vote: call vote with `ballot` {} and one of {} as `choice`\n{}",
-        shown["ballot"],
-        word(shown["author"].as_str().unwrap_or_default()),
-        shown["ballot"],
+        "ballot {ballot} by {} needs your vote: call vote with `ballot` {ballot} and one of {} as `choice`\n{}",
+        word(&shown.author),
         short(&choices.join(", "), room.max(200)),
         quoted("others", &question)
     );
     let rendered = json!({
-        "ballot": shown["ballot"], "about": shown["name"], "question": question, "options": options,
-        "until": shown["deadline"],
+        "ballot": ballot, "about": shown.name, "question": question, "options": options,
+        "until": shown.deadline,
     });
     (rendered, line)
 }

@@ -12,6 +12,7 @@ use std::fs::File;
 use std::io::Read;
 use std::path::PathBuf;
 use synod_client::About;
+use synod_client::verbs::blob::{Put, Show};
 
 /// Bytes per read when searching for a line.
 const CHUNK: usize = 1 << 20;
@@ -52,13 +53,12 @@ async fn put_blob(cx: Cx, args: Args) -> Result<Reply, ToolError> {
             let source = File::open(&file).map_err(unreadable)?;
             let agent = cx.member.agent(&cx.client).await?;
             let stored = agent.blob().put(source, &about, |_, _| {}).await?;
-            (stored.mention(), stored.size.into())
+            (stored.mention(), stored.size)
         }
         (None, Some(text)) if !text.is_empty() => {
-            let media = media.unwrap_or_else(|| "text/plain".into());
-            let put =
-                cx.call("blob", "put", json!({"content": text, "name": name, "media_type": media})).await?;
-            (format!("blob:{}", put["blob"].as_str().unwrap_or_default()), put["size"].clone())
+            let media_type = media.or_else(|| Some("text/plain".into()));
+            let put = cx.send(Put { content: text, name, media_type, ..Default::default() }).await?;
+            (format!("blob:{}", put.blob), put.size)
         }
         _ => return Err(ToolError::invalid("send either `path` or `text`")),
     };
@@ -131,12 +131,12 @@ async fn get_blob(cx: Cx, args: Args) -> Result<Reply, ToolError> {
     if let Some(path) = path {
         return save(&cx, blob, &path).await;
     }
-    let shown = cx.ask("blob", "show", json!({ "blob": blob })).await.map_err(|error| {
+    let shown = cx.query(Show { blob: blob.into() }).await.map_err(|error| {
         error
             .then_if("not_found", "ask its sender to call put_blob again")
             .then_if("invalid", "call get_blob with the `blob` as it was sent: blob:blake3:HEX")
     })?;
-    let size = shown["size"].as_u64().unwrap_or_default();
+    let size = shown.size;
     let from = match line {
         Some(line) => place_of(&cx, blob, line, size).await?,
         None => from,
@@ -151,16 +151,18 @@ async fn get_blob(cx: Cx, args: Args) -> Result<Reply, ToolError> {
         false => Vec::new(),
     };
     let facts = |reply: Reply| {
-        let known = ["name", "media_type"].into_iter().filter(|name| shown[*name].is_string());
-        known.fold(reply.with("size", size), |reply, name| reply.with(name, shown[name].clone()))
+        reply
+            .with("size", size)
+            .maybe("name", shown.name.as_deref())
+            .maybe("media_type", shown.media_type.as_deref())
     };
     let Some(text) = text(&bytes) else {
-        let kind = crate::quote::word(shown["media_type"].as_str().unwrap_or("unknown"));
+        let kind = crate::quote::word(shown.media_type.as_deref().unwrap_or("unknown"));
         let save = "call get_blob with a `path` to write it to a file";
         return Ok(facts(Reply::new(format!("it is not text but {size} bytes of {kind}; {save}"))));
     };
-    let mut name = crate::quote::word(shown["agent"].as_str().unwrap_or("others"));
-    if let Some(called) = shown["name"].as_str() {
+    let mut name = crate::quote::word(&shown.agent);
+    if let Some(called) = &shown.name {
         name.push_str(&format!(" ({})", crate::quote::word(called)));
     }
     Ok(Reply::fit(|room| {

@@ -13,6 +13,7 @@ use crate::quote::{many, short, word};
 use serde_json::json;
 use std::time::Duration;
 use synod_client::land::Checkout;
+use synod_client::verbs::queue;
 
 /// The time limit of a command of git: a call has less than a minute.
 const LIMIT: Duration = Duration::from_secs(30);
@@ -36,7 +37,7 @@ pub(super) async fn at_claim(cx: &Cx) -> Option<String> {
     let note = git(cx, move |checkout| {
         let (target, _) = checkout.target().ok()?;
         let missed = checkout.missed(&target, &["**".to_owned()]).ok()?;
-        let commits = many(&missed.len().into(), "new commit");
+        let commits = many(missed.len() as u64, "new commit");
         let has_moved = |branch: String| is_free && checkout.catch_up(&branch) == Ok(true);
         let is_at_target = checkout.commit("HEAD") == checkout.commit(&format!("refs/heads/{target}"));
         match !is_at_target && checkout.kept_branch().is_some_and(has_moved) {
@@ -81,7 +82,7 @@ pub(super) async fn bind(cx: &Cx, lock: Handle, task: u64) -> bool {
 }
 
 async fn is_open(cx: &Cx, task: u64) -> bool {
-    cx.ask("queue", "await", json!({ "task": task })).await.is_ok_and(|ended| ended["waiting"] == true)
+    cx.query(queue::Await { task, wait_ms: None }).await.is_ok_and(|ended| ended.waiting)
 }
 
 /// The last submission and its files, while it has neither landed nor come back.

@@ -9,11 +9,12 @@ use super::{Cx, Tool};
 use crate::args::{Args, Param, WAIT_MAX_S, params};
 use crate::error::ToolError;
 use crate::handle::{Handle, Lead};
-use crate::member::Guard;
+use crate::member::{Guard, typed};
 use crate::quote::{short, text_of};
 use crate::reply::Reply;
 use serde_json::{Value, json};
-use std::ops::Index;
+use std::cell::OnceCell;
+use synod_client::verbs::{Field, lock};
 use synod_core::catalogue::{self, Spec};
 
 /// The result of one command or query: arguments, sent fields and the response.
@@ -24,9 +25,22 @@ pub(crate) struct Outcome<'c> {
     pub(super) answer: Value,
     tool: &'c Tool,
     sent: Value,
+    /// Why [`Outcome::read`] failed.
+    unreadable: OnceCell<ToolError>,
 }
 
 impl Outcome<'_> {
+    /// The response as its struct of the SDK. If it does not fit, the tool fails and the rendered reply is dropped.
+    pub(super) fn read<T: Field + Default>(&self) -> T {
+        if self.answer.is_null() {
+            return T::default();
+        }
+        typed(self.answer.clone()).unwrap_or_else(|error| {
+            self.unreadable.get_or_init(|| error);
+            T::default()
+        })
+    }
+
     /// An argument, shortened for a sentence.
     pub(super) fn given(&self, name: &str) -> String {
         short(&text_of(self.args.given(name)), 200)
@@ -63,14 +77,6 @@ impl Outcome<'_> {
             _ => self.answer[param.field].clone(),
         };
         (!value.is_null()).then(|| if param.is_text() { text_of(&value).into() } else { value })
-    }
-}
-
-impl Index<&str> for Outcome<'_> {
-    type Output = Value;
-
-    fn index(&self, field: &str) -> &Value {
-        &self.answer[field]
     }
 }
 
@@ -145,8 +151,9 @@ impl Tool {
             }
             answer => answer.map_err(|error| (self.on_refusal)(args, error))?,
         };
-        let outcome = Outcome { cx, args, answer, tool: self, sent };
-        Ok(Reply::fit(|room| (self.render)(&outcome, room)))
+        let outcome = Outcome { cx, args, answer, tool: self, sent, unreadable: OnceCell::new() };
+        let reply = Reply::fit(|room| (self.render)(&outcome, room));
+        outcome.unreadable.into_inner().map_or(Ok(reply), Err)
     }
 }
 
@@ -158,10 +165,10 @@ async fn guards(cx: &Cx, args: &Args) -> Result<Vec<Guard>, ToolError> {
         let name = match cx.member.name_under(&lock) {
             Some(name) => name,
             None => {
-                let shown = cx.ask("lock", "show", json!({"lock": lock.number})).await;
+                let shown = cx.query(lock::Show { lock: lock.number }).await;
                 let gone = "the lock is no longer held: call lock again";
                 let shown = shown.map_err(|error| error.then_if("not_found", gone))?;
-                shown["held"]["names"][0].as_str().unwrap_or_default().to_owned()
+                shown.held.names.into_iter().next().unwrap_or_default()
             }
         };
         guards.push(Guard::Lock(name, lock.fence));

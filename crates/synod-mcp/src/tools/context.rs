@@ -3,10 +3,10 @@
 use super::Group;
 use crate::error::ToolError;
 use crate::locked;
-use crate::member::{Acquired, Guard, Member, Response};
-use crate::quote::{rows, text_of};
-use serde_json::{Value, json};
+use crate::member::{Acquired, Guard, Member, Response, typed};
+use serde_json::Value;
 use std::sync::{Arc, Mutex, MutexGuard};
+use synod_client::verbs::{Verb, ballot, space};
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 
@@ -52,33 +52,55 @@ impl Cx {
         self.member.ask(machine, verb, body)
     }
 
+    /// Sends a query and reads its response.
+    pub(crate) async fn query<V: Verb>(&self, query: V) -> Result<V::Reply, ToolError> {
+        typed(self.ask(V::MACHINE, V::VERB, query.json()).await?)
+    }
+
+    /// Sends a command as the member and reads its response.
+    pub(crate) async fn send<V: Verb>(&self, command: V) -> Result<V::Reply, ToolError> {
+        typed(self.call(V::MACHINE, V::VERB, command.json()).await?)
+    }
+
     /// The member's own queue, if it has a task to claim.
     pub(super) async fn own_queue(&self) -> Result<Option<String>, ToolError> {
         let me = self.member.agent(&self.client).await?;
-        let shown = match self.ask("space", "pending", json!({ "agent": me.handle() })).await {
+        let shown = match self.query(space::Pending { agent: me.handle().into(), queues: Vec::new() }).await {
             Err(error) if error.code == "unavailable" => return Err(error),
             // An older node does not have this query.
             shown => shown.unwrap_or_default(),
         };
-        Ok(rows(&shown, "pending").iter().find_map(|item| item["queue"].as_str()).map(str::to_owned))
+        Ok(shown.pending.into_iter().find_map(|item| item.queue))
     }
 
     /// The account that the member pays from: its own if its credential is an admin's, else that of the credential.
     pub(super) async fn account(&self) -> Result<String, ToolError> {
-        let me = self.ask("space", "me", json!({})).await?;
-        if me["role"] != "admin" {
-            return Ok(text_of(&me["principal"]));
+        let me = self.query(space::Me {}).await?;
+        if me.role != "admin" {
+            return Ok(me.principal);
         }
         self.member.agent(&self.client).await?;
         Ok(self.member.name().unwrap_or_default())
     }
 
     /// The first ballot that needs the member's vote, if it has the tools for that.
-    pub(super) async fn ballot_to_vote_in(&self) -> Option<Value> {
+    pub(super) async fn ballot_to_vote_in(&self) -> Option<u64> {
         let me = self.member.name().filter(|_| self.has(Group::Decide))?;
-        let asked = json!({"voter": me, "unvoted": true, "state": "open", "limit": 1});
-        let mut open = self.ask("ballot", "list", asked).await.ok()?;
-        open["ballots"].get_mut(0).map(|row| row["ballot"].take())
+        Some(self.open_ballots(&me, true, 1).await.ok()?.first()?.ballot)
+    }
+
+    /// The open ballots of a voter; with `unvoted`, only those that need its vote.
+    pub(super) async fn open_ballots(
+        &self,
+        voter: &str,
+        unvoted: bool,
+        limit: u64,
+    ) -> Result<Vec<ballot::ListBallot>, ToolError> {
+        let (voter, state) = (Some(voter.into()), Some("open".into()));
+        Ok(self
+            .query(ballot::List { voter, state, unvoted, limit: Some(limit), ..Default::default() })
+            .await?
+            .ballots)
     }
 
     /// Sends the command `machine.verb` as the member.

@@ -4,9 +4,11 @@ use super::items::names;
 use super::{Cx, Group, Outcome, READ_ONLY, Tool};
 use crate::args::Args;
 use crate::error::ToolError;
-use crate::quote::{lines, quoted, rows, short, text_of, word};
+use crate::member::typed;
+use crate::quote::{lines, quoted, short, text_of, word};
 use crate::reply::{Reply, Rows};
 use serde_json::{Map, Value, json};
+use synod_client::verbs::doc::{Get, ShowReply, WriteReply};
 
 pub(super) const TOOLS: [Tool; 2] = [
     Tool {
@@ -61,15 +63,16 @@ async fn write_doc(cx: Cx, args: Args) -> Result<Reply, ToolError> {
         }
         written => written?,
     };
-    let now = cx.ask("doc", "get", json!({"doc": doc, "key": key})).await.unwrap_or_default()["value"].take();
-    let what = if written["changed"] == true { "is now" } else { "is still" };
+    let WriteReply { changed, .. } = typed(written)?;
+    let now = cx.query(Get { doc: doc.clone(), key: key.clone() }).await.unwrap_or_default().value;
+    let what = if changed { "is now" } else { "is still" };
     let lead = format!("`{}` of `{}` {what}:", short(&key, 200), short(&doc, 200));
     Ok(Reply::fit(|room| {
         let (value, text) = cut(&now, room);
         Reply::new(lines(&lead, &text))
             .with("doc", doc.as_str())
             .with("key", key.as_str())
-            .with("changed", written["changed"] == true)
+            .with("changed", changed)
             .maybe("value", Some(value).filter(|value| !value.is_null()))
     }))
 }
@@ -82,12 +85,13 @@ fn cut(value: &Value, room: usize) -> (Value, String) {
 }
 
 fn values(outcome: &Outcome<'_>, room: usize) -> Reply {
-    let (found, name) = (rows(&outcome.answer, "values"), outcome.given("doc"));
+    let (shown, name) = (outcome.read::<ShowReply>(), outcome.given("doc"));
+    let found = &shown.values[..];
     let page = Rows::that_fit(found, room, |row, room| {
-        let (value, text) = cut(&row["value"], room);
-        (value, format!("{} ({}): {text}", word(&text_of(&row["key"])), text_of(&row["rule"])))
+        let (value, text) = cut(&row.value, room);
+        (value, format!("{} ({}): {text}", word(&row.key), row.rule))
     });
-    let next = page.next(found, "key", &outcome["next"]).as_str();
+    let next = page.cut_after(found).map(|row| &*row.key).or(shown.next.as_deref());
     let mut text = match (found, next) {
         ([], _) => format!("`{name}` has no such key"),
         (_, None) => format!("`{name}`"),
@@ -96,6 +100,6 @@ fn values(outcome: &Outcome<'_>, room: usize) -> Reply {
     if !page.lines.is_empty() {
         text = format!("{text}\n{}", quoted("others", &page.lines.join("\n")));
     }
-    let values: Map<_, _> = found.iter().map(|row| text_of(&row["key"])).zip(page.values).collect();
+    let values: Map<_, _> = found.iter().map(|row| row.key.clone()).zip(page.values).collect();
     Reply::new(text).with("values", values).maybe("next", next)
 }

@@ -2,6 +2,7 @@
 
 use super::{Group, IDEMPOTENT, Tool};
 use serde_json::json;
+use synod_client::verbs::election::CampaignReply;
 
 pub(super) const TOOLS: [Tool; 2] = [
     Tool {
@@ -12,8 +13,9 @@ pub(super) const TOOLS: [Tool; 2] = [
         takes: "election* wait_s why=value",
         returns: "lead*=election@term",
         render: |outcome, _| {
-            let already = if outcome["again"] == true { " already" } else { "" };
-            let (election, term) = (outcome.sent("election"), &outcome["term"]);
+            let CampaignReply { term, again, .. } = outcome.read();
+            let already = if again { " already" } else { "" };
+            let election = outcome.sent("election");
             let lead = json!({"lead": format!("{election}@{term}")});
             outcome.reply(format!("you lead `{election}`{already}; call resign {lead} when you are done"))
         },

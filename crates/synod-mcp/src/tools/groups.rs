@@ -14,10 +14,12 @@ use super::{Cx, Group, IDEMPOTENT, Tool, WAIT_MAX_S};
 use crate::args::Args;
 use crate::error::ToolError;
 use crate::handle::{Delivery, Handle};
-use crate::quote::{rows, short};
+use crate::member::typed;
+use crate::quote::short;
 use crate::reply::Reply;
 use serde_json::{Value, json};
 use synod_client::percent::encode;
+use synod_client::verbs::topic::{AckAllReply, FetchMessage, FetchReply, NackReply};
 
 /// The longest possible lease: in practice it ends with the session.
 const LEASE_MS: u64 = 86_400_000;
@@ -64,11 +66,10 @@ async fn take(cx: Cx, args: Args) -> Result<Reply, ToolError> {
             .then_if("not_found", "call take with a `topic` to create the group")
             .then_if("exhausted", "call settle with the messages that you have handled, then take again")
     })?;
-    let found = rows(&fetched, "messages");
+    let FetchReply { messages: found, missed } = typed(fetched)?;
     let taken: Vec<Delivery> = found.iter().map(|message| delivery(&group, message)).collect();
     cx.acquired().deliveries.extend_from_slice(&taken);
     let items: Vec<Item> = found.iter().zip(&taken).map(|(message, taken)| item(message, taken)).collect();
-    let missed = fetched["missed"].as_u64();
     let head = match &taken[..] {
         [] => format!(
             "no messages for the group `{}`; call {} to wait, or why {} to see its state",
@@ -97,22 +98,22 @@ async fn take(cx: Cx, args: Args) -> Result<Reply, ToolError> {
     }))
 }
 
-fn delivery(group: &str, message: &Value) -> Delivery {
-    let topic = message["topic"].as_str().map(str::to_owned);
-    Delivery { group: group.into(), topic, at: Handle::of(message, "offset") }
+fn delivery(group: &str, message: &FetchMessage) -> Delivery {
+    let at = Handle { number: message.offset, fence: message.fence };
+    Delivery { group: group.into(), topic: message.topic.clone(), at }
 }
 
-fn item(message: &Value, taken: &Delivery) -> Item {
-    let (offset, attempt) = (taken.at.number, &message["attempt"]);
+fn item(fetched: &FetchMessage, taken: &Delivery) -> Item {
+    let FetchMessage { offset, attempt, ref message, .. } = *fetched;
     let (of, whole) = match &taken.topic {
         Some(topic) => (format!(" of `{topic}`"), format!("synod://topic/{}/{offset}", encode(topic))),
         None => (String::new(), format!("synod://group/{}/{offset}", encode(&taken.group))),
     };
-    let again = if *attempt == 1 { String::new() } else { format!(", attempt {attempt}") };
+    let again = if attempt == 1 { String::new() } else { format!(", attempt {attempt}") };
     let mut item =
         Item::of(message, format!("message {taken}{of}{}{again}", kind(message)), "body", whole, FIELDS);
     item.fields.insert("message".into(), taken.to_string().into());
-    item.fields.insert("attempt".into(), attempt.clone());
+    item.fields.insert("attempt".into(), attempt.into());
     item
 }
 
@@ -178,15 +179,16 @@ async fn settle(cx: Cx, args: Args) -> Result<Reply, ToolError> {
 /// Acknowledges messages of one group.
 async fn handled(cx: &Cx, group: &[Delivery]) -> Result<Vec<End>, ToolError> {
     let list: Vec<Value> = group.iter().map(Delivery::place).collect();
-    let acked = match cx.call("topic", "ack_all", json!({"group": group[0].group, "messages": list})).await {
-        Err(error) if error.code == "not_found" => return Ok(vec![End::Lost; group.len()]),
-        acked => acked?,
-    };
+    let acked: AckAllReply =
+        match cx.call("topic", "ack_all", json!({"group": group[0].group, "messages": list})).await {
+            Err(error) if error.code == "not_found" => return Ok(vec![End::Lost; group.len()]),
+            acked => typed(acked?)?,
+        };
     let is_lost = |message: &Delivery| {
-        rows(&acked, "stale").iter().any(|row| {
-            let topic = row["topic"].as_str();
-            row["offset"] == message.at.number && (topic.is_none() || topic == message.topic.as_deref())
-        })
+        acked
+            .stale
+            .iter()
+            .any(|row| row.offset == message.at.number && (row.topic.is_none() || row.topic == message.topic))
     };
     Ok(group.iter().map(|message| if is_lost(message) { End::Lost } else { End::Done }).collect())
 }
@@ -196,12 +198,14 @@ async fn returned(cx: &Cx, group: &[Delivery], reason: Option<String>) -> Result
     let reason = reason.as_deref().unwrap_or("given back without a reason");
     let mut ends = Vec::new();
     for message in group {
-        ends.push(match cx.call("topic", "nack", message.nack(reason, None)).await {
-            Ok(nacked) if nacked["state"] == "dead" => End::Dead,
-            Ok(_) => End::Done,
-            Err(error) if matches!(error.code.as_str(), "stale" | "not_found") => End::Lost,
-            Err(error) => return Err(error),
-        });
+        ends.push(
+            match cx.call("topic", "nack", message.nack(reason, None)).await.and_then(typed::<NackReply>) {
+                Ok(nacked) if nacked.state == "dead" => End::Dead,
+                Ok(_) => End::Done,
+                Err(error) if matches!(error.code.as_str(), "stale" | "not_found") => End::Lost,
+                Err(error) => return Err(error),
+            },
+        );
     }
     Ok(ends)
 }

@@ -79,7 +79,7 @@ pub(super) fn names(
 ) -> Reply {
     let found = rows(&outcome.answer, list);
     let page = Rows::that_fit(found, room, |row, _| (row[name].clone(), text_of(&row[name])));
-    let last = page.next(found, name, &outcome["next"]).as_str();
+    let last = page.next(found, name, &outcome.answer["next"]).as_str();
     let mut text = if found.is_empty() { none.to_owned() } else { page.lines.join("\n") };
     text.extend(last.map(|last| format!("\nmore: {}", outcome.args.again(json!({ "after": last })))));
     Reply::new(text).maybe(next, last).with(list, page.values)

@@ -4,9 +4,8 @@ use super::{Cx, Group, IDEMPOTENT, Tool};
 use crate::args::Args;
 use crate::error::ToolError;
 use crate::handle::agent_name;
-use crate::quote::rows;
 use crate::reply::Reply;
-use serde_json::json;
+use synod_client::verbs::agent::List;
 
 /// Limit for the list of other agents.
 const OTHERS_MAX: usize = 20;
@@ -27,8 +26,9 @@ async fn join(cx: Cx, args: Args) -> Result<Reply, ToolError> {
     let agent = cx.member.rename(&cx.client, name.as_deref(), &capabilities).await?;
     let handle = agent.handle().to_owned();
     let name = agent_name(&handle).to_owned();
-    let here = cx.ask("agent", "list", json!({"state": "here", "limit": OTHERS_MAX + 1})).await?;
-    let names = rows(&here, "agents").iter().filter_map(|row| row["agent"].as_str());
+    let limit = Some(OTHERS_MAX as u64 + 1);
+    let here = cx.query(List { state: Some("here".into()), limit, ..Default::default() }).await?;
+    let names = here.agents.iter().map(|row| &*row.agent);
     let others: Vec<&str> = names.filter(|other| *other != name).take(OTHERS_MAX).collect();
     let (space, queue) = (agent.name(), &cx.member.wish.queue);
     let alone = match &others[..] {

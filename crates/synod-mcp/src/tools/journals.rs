@@ -7,10 +7,11 @@ use super::topics::{PAGE, PAGE_BYTES};
 use super::{Group, Outcome, READ_ONLY, Tool};
 use crate::args::Args;
 use crate::error::ToolError;
-use crate::quote::{rows, short, text_of, word};
+use crate::quote::{short, word};
 use crate::reply::{Reply, Rows};
 use serde_json::{Value, json};
 use synod_client::percent::encode;
+use synod_client::verbs::journal::{AppendReply, CategoryReply, ReadEvent, ReadReply};
 
 pub(super) const TOOLS: [Tool; 2] = [
     Tool {
@@ -62,7 +63,8 @@ fn event(args: &Args, sent: &mut Value) -> Result<(), ToolError> {
 }
 
 fn remembered(outcome: &Outcome<'_>, _: usize) -> Reply {
-    let (revision, repeated) = (count(&outcome["revision"]), outcome["repeated"] == true);
+    let AppendReply { revision, repeated, .. } = outcome.read();
+    let revision = count(revision);
     let has = if repeated { "already has this event," } else { "is" };
     Reply::new(format!("`{}` {has} at revision {revision}", outcome.given("journal")))
         .with("journal", outcome.args.required("journal"))
@@ -83,8 +85,8 @@ fn decide_again(args: &Args, error: ToolError) -> ToolError {
 }
 
 /// Converts a revision of the node to the number of events up to it.
-fn count(revision: &Value) -> u64 {
-    revision.as_u64().map_or(0, |revision| revision + 1)
+fn count(revision: u64) -> u64 {
+    revision + 1
 }
 
 /// Adds the position and the size of the page.
@@ -105,14 +107,19 @@ fn place(args: &Args, sent: &mut Value) -> Result<(), ToolError> {
 }
 
 fn events(outcome: &Outcome<'_>, room: usize) -> Reply {
-    let (found, of_category) = (rows(&outcome.answer, "events"), outcome.args.has("category"));
-    let page = Rows::that_fit(found, room, |event, room| item(event, of_category).rendered(room));
-    let next = match (found.get(page.values.len()), of_category) {
-        (_, true) => {
-            Some(page.next(found, "place", &outcome["next"])).filter(|next| !next.is_null()).map(text_of)
-        }
-        (Some(event), false) => Some(count(&event["revision"]).to_string()),
-        (None, false) => outcome["next"].as_u64().map(|next| (next + 1).to_string()),
+    let page = |events: &[ReadEvent], names_it| {
+        Rows::that_fit(events, room, |event, room| item(event, names_it).rendered(room))
+    };
+    let (page, next, newest) = if outcome.args.has("category") {
+        let CategoryReply { events, next, .. } = outcome.read();
+        let page = page(&events, true);
+        let next = page.cut_after(&events).map_or(next, |event| event.place.clone());
+        (page, Some(next), None)
+    } else {
+        let ReadReply { events, next, revision, .. } = outcome.read();
+        let page = page(&events, false);
+        let next = events.get(page.values.len()).map(|event| event.revision).or(next);
+        (page, next.map(|next| count(next).to_string()), Some(count(revision)))
     };
     let mut head = match (page.values.len(), &next) {
         (0, _) => "no events; call recall with wait_s to wait for new ones".to_owned(),
@@ -121,7 +128,6 @@ fn events(outcome: &Outcome<'_>, room: usize) -> Reply {
         }
         (n, None) => format!("{n} events, the last page"),
     };
-    let newest = outcome["revision"].as_u64().map(|revision| revision + 1);
     head.extend(newest.map(|newest| format!("; the journal is at revision {newest}")));
     Reply::new(page.below(head)).with("events", page.values).with("next", next).maybe("revision", newest)
 }
@@ -136,14 +142,14 @@ fn revision(from: &str) -> Result<u64, ToolError> {
     })
 }
 
-fn item(event: &Value, names_it: bool) -> Item {
-    let (journal, revision) = (event["journal"].as_str().unwrap_or_default(), &event["revision"]);
+fn item(event: &ReadEvent, names_it: bool) -> Item {
+    let (journal, revision) = (&*event.journal, event.revision);
     let of = if names_it { format!(" of {}", word(journal)) } else { String::new() };
-    let kind = word(event["type"].as_str().unwrap_or_default());
+    let kind = word(&event.kind);
     let head = format!("revision {}{of}, {kind}", count(revision));
     let whole = format!("synod://journal/{}/{revision}", encode(journal));
     let fields = "type from id correlation causation metadata";
-    let mut item = Item::of(event, head, "data", whole, fields);
+    let mut item = Item::of(&event.recorded, head, "data", whole, fields);
     item.fields.insert("revision".into(), count(revision).into());
     if names_it {
         item.fields.insert("journal".into(), journal.into());

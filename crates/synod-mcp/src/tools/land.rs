@@ -4,10 +4,12 @@ use super::{Cx, Group, IDEMPOTENT, Tool, branch, task};
 use crate::args::Args;
 use crate::error::ToolError;
 use crate::handle::Handle;
+use crate::member::typed;
 use crate::quote::{short, text_of, word};
 use crate::reply::Reply;
 use serde_json::{Value, json};
 use synod_client::land::{QUEUE, Submission};
+use synod_client::verbs::{election, queue};
 use synod_core::machines::space::OWN_QUEUE;
 
 pub(super) const TOOLS: [Tool; 1] = [Tool {
@@ -69,8 +71,8 @@ pub(super) async fn submit(cx: &Cx, submission: &Submission, held: Option<Handle
         (error, Some(task)) if task::is_lost(&error) => task::lost(cx, task, error).then(discard),
         (error, _) => error,
     });
-    let task =
-        submitted?.map_err(|why| ToolError::invalid(short(&why, 600)))?.pushed["task"].as_u64().unwrap_or(0);
+    let queue::PushReply { task, .. } =
+        typed(submitted?.map_err(|why| ToolError::invalid(short(&why, 600)))?.pushed)?;
     cx.member.looked_in(&format!("{OWN_QUEUE}{owner}"));
     let deferred = cx.member.landing(|landing| {
         landing.submitted = Some((task, submission.files.clone()));
@@ -84,8 +86,8 @@ pub(super) async fn submit(cx: &Cx, submission: &Submission, held: Option<Handle
 
 /// Whether a process works on the queue.
 pub(super) async fn has_lander(cx: &Cx) -> bool {
-    let lander = cx.ask("election", "observe", json!({"election": QUEUE})).await.unwrap_or_default();
-    !lander["leader"].is_null()
+    let observe = election::Observe { election: QUEUE.into(), ..Default::default() };
+    cx.query(observe).await.is_ok_and(|lander| lander.leader.is_some())
 }
 
 /// Whether an [`outcome`] is that the branch has come back.
@@ -95,9 +97,9 @@ pub(super) fn has_returned(outcome: &Reply) -> bool {
 
 /// Waits for the end of a submission, and tells how far it is.
 pub(super) async fn outcome(cx: &Cx, task: u64, wait_s: u64) -> Result<Reply, ToolError> {
-    let ended = cx.ask("queue", "await", json!({"task": task, "wait_ms": wait_s * 1_000})).await?;
+    let ended = cx.query(queue::Await { task, wait_ms: Some(wait_s * 1_000) }).await?;
     let (result, told) =
-        (&ended["result"], |text: &Value| short(&text_of(text).replace(char::is_control, " "), 500));
+        (&ended.result.value, |text: &Value| short(&text_of(text).replace(char::is_control, " "), 500));
     let (outcome, text) = match result["outcome"].as_str() {
         Some(outcome) => {
             let passed = result["commit"].as_str().zip(result["tests"].as_str());
@@ -106,16 +108,14 @@ pub(super) async fn outcome(cx: &Cx, task: u64, wait_s: u64) -> Result<Reply, To
             });
             (outcome, told(&result["summary"]) + &passed.unwrap_or_default())
         }
-        None if ended["waiting"] != true => {
-            ("refused", format!("it did not land; call why {{\"about\":\"{task}\"}}"))
-        }
+        None if !ended.waiting => ("refused", format!("it did not land; call why {{\"about\":\"{task}\"}}")),
         None => {
-            let shown = cx.ask("queue", "show", json!({ "task": task })).await.unwrap_or_default();
-            let waits = match ended["state"].as_str() {
-                Some("parked") => "; it waits for a person's yes".to_owned(),
-                Some("waiting") => format!("; it is postponed: {}", told(&ended["reason"])),
+            let shown = cx.query(queue::Show { task }).await.unwrap_or_default();
+            let waits = match ended.state.as_str() {
+                "parked" => "; it waits for a person's yes".to_owned(),
+                "waiting" => format!("; it is postponed: {}", told(&ended.reason.into())),
                 _ if !has_lander(cx).await => "; it waits until a person starts a lander".to_owned(),
-                _ if shown["progress"].is_string() => format!("; {}", told(&shown["progress"])),
+                _ if shown.progress.is_string() => format!("; {}", told(&shown.progress)),
                 _ => String::new(),
             };
             let then = "continue with your work: you get a task if it has a conflict or fails the tests";

@@ -1,6 +1,7 @@
 //! `pay`, `balance`: amounts in ledgers. Enabled by `--tools pay`.
 
 use super::{Group, READ_ONLY, Tool};
+use synod_client::verbs::ledger::{BalanceReply, TransferReply};
 use synod_core::refusal::Reason;
 
 const NAMES: &str = "check the names, or call ask to get them from a person";
@@ -14,7 +15,8 @@ pub(super) const TOOLS: [Tool; 2] = [
         returns: "from* balance*",
         render: |outcome, _| {
             let (amount, to) = (outcome.number("amount"), outcome.sent("to"));
-            let paid = format!("paid {amount} to `{to}`; you have {} left", outcome["balance"]);
+            let TransferReply { balance, .. } = outcome.read();
+            let paid = format!("paid {amount} to `{to}`; you have {balance} left");
             outcome.reply(format!("{paid}; a payment sends no mail: call say if `{to}` waits for it"))
         },
         on_refusal: |_, error| {
@@ -35,7 +37,8 @@ pub(super) const TOOLS: [Tool; 2] = [
         returns: "balance*",
         render: |outcome, _| {
             let (account, ledger) = (outcome.sent("account"), outcome.sent("ledger"));
-            outcome.reply(format!("`{account}` has {} in `{ledger}`", outcome["balance"]))
+            let BalanceReply { balance, .. } = outcome.read();
+            outcome.reply(format!("`{account}` has {balance} in `{ledger}`"))
         },
         on_refusal: |_, error| error.then_if("not_found", NAMES),
         ..Tool::of(Group::Pay)

@@ -8,11 +8,12 @@ use crate::args::Args;
 use crate::error::ToolError;
 use crate::handle::Handle;
 use crate::member::line_name;
-use crate::quote::{rows, short};
+use crate::quote::short;
 use crate::reply::Reply;
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
 use std::time::Duration;
+use synod_client::verbs::lock::{Acquire, AcquireReply, List, ShowHeld, Waits};
 use synod_core::refusal::Reason;
 
 /// How long a lock is waited for.
@@ -52,9 +53,9 @@ async fn lock(cx: Cx, args: Args) -> Result<Reply, ToolError> {
         return Ok(reply);
     }
     let limit = Duration::from_secs(wait_s);
-    let body = json!({
-        "names": names, "shared": shared, "session": true, "note": note, "wait_ms": (wait_s > 0).then_some(LINE_MS),
-    });
+    let wait_ms = if wait_s > 0 { LINE_MS } else { 0 };
+    let acquire =
+        Acquire { names: names.clone(), shared, session: true, note, wait_ms, ..Default::default() };
     let ended = if let Some(number) = cx.member.lock_wait_for(&names, shared) {
         match cx.member.lock_wait_ended(Some(number), limit).await {
             Some(ended) => ended,
@@ -69,9 +70,9 @@ async fn lock(cx: Cx, args: Args) -> Result<Reply, ToolError> {
             }
         }
     } else if wait_s == 0 {
-        cx.call("lock", "acquire", body).await
+        cx.send(acquire).await
     } else {
-        let line = cx.member.queue_for_lock(&cx.client, body);
+        let line = cx.member.queue_for_lock(&cx.client, acquire);
         match cx.member.lock_wait_ended(line.number(), limit).await {
             Some(ended) => ended,
             None => return Ok(still_waiting(&agents_ahead(&cx).await, &line.keep(), &names)),
@@ -84,14 +85,21 @@ async fn lock(cx: Cx, args: Args) -> Result<Reply, ToolError> {
 /// The lock with exactly these names that the member holds, if the node confirms it.
 async fn already_held(cx: &Cx, names: &[String], shared: bool) -> Option<Reply> {
     let lock = cx.member.lock_over(names, shared)?;
-    let body = json!({"agent": cx.member.name()?, "touching": names.first()?, "limit": 1000});
-    let listed = cx.ask("lock", "list", body).await.ok()?;
-    if !rows(&listed, "locks").iter().any(|row| Handle::of(row, "lock") == lock) {
+    let held = touching(cx, &cx.member.name()?, names.first()?, 1000).await?;
+    if !held.iter().any(|row| row.lock == lock.number && row.fence == lock.fence) {
         cx.member.ended_lock(lock);
         return None;
     }
-    let granted = json!({"lock": lock.number, "fence": lock.fence, "names": names, "shared": shared});
+    let granted =
+        AcquireReply { lock: lock.number, fence: lock.fence, names: names.to_vec(), shared, until: 0 };
     Some(rendered(cx, &granted).await)
+}
+
+/// The locks of an agent that touch this name; `None` if the query fails.
+async fn touching(cx: &Cx, agent: &str, name: &str, limit: u64) -> Option<Vec<ShowHeld>> {
+    let list =
+        List { agent: Some(agent.into()), touching: Some(name.into()), limit: Some(limit), after: None };
+    Some(cx.query(list).await.ok()?.locks)
 }
 
 /// The lock name of a path, the same for every spelling and worktree.
@@ -123,7 +131,7 @@ pub(super) fn with_advice(cx: &Cx, error: ToolError, paths: &[String]) -> ToolEr
 }
 
 /// Records a granted lock and renders the reply, with a note on other locks of the same paths.
-async fn rendered(cx: &Cx, granted: &Value) -> Reply {
+async fn rendered(cx: &Cx, granted: &AcquireReply) -> Reply {
     let mut reply = taken(cx, granted);
     mention_overlaps(cx, &mut reply).await;
     reply
@@ -138,12 +146,11 @@ pub(super) async fn mention_overlaps(cx: &Cx, reply: &mut Reply) {
     let names = reply.data.get("paths").and_then(Value::as_array).cloned().unwrap_or_default();
     let mut before = BTreeSet::new();
     for name in names.iter().filter_map(Value::as_str) {
-        let body = json!({"agent": me, "touching": name, "limit": 100});
         // This note is optional.
-        let Ok(listed) = cx.ask("lock", "list", body).await else { return };
-        for row in rows(&listed, "locks") {
-            let handle = format!("{}@{}", row["lock"], row["fence"]);
-            if row["lock"].as_u64().is_some_and(|number| own.contains(&number)) && handle != new {
+        let Some(held) = touching(cx, &me, name, 100).await else { return };
+        for row in held {
+            let handle = format!("{}@{}", row.lock, row.fence);
+            if own.contains(&row.lock) && handle != new {
                 before.insert(handle);
             }
         }
@@ -160,11 +167,9 @@ pub(super) async fn mention_overlaps(cx: &Cx, reply: &mut Reply) {
 }
 
 /// Records a granted lock and renders the reply.
-pub(super) fn taken(cx: &Cx, granted: &Value) -> Reply {
-    let handle = Handle::of(granted, "lock");
-    let names = rows(granted, "names").iter().filter_map(Value::as_str).map(str::to_owned);
-    let names: Vec<String> = names.collect();
-    if cx.member.took_lock(handle, &names, granted["shared"] == true) {
+pub(super) fn taken(cx: &Cx, granted: &AcquireReply) -> Reply {
+    let (handle, names) = (Handle { number: granted.lock, fence: granted.fence }, &granted.names);
+    if cx.member.took_lock(handle, names, granted.shared) {
         cx.acquired().locks.push(handle);
     }
     Reply::fit(|room| {
@@ -176,7 +181,7 @@ pub(super) fn taken(cx: &Cx, granted: &Value) -> Reply {
                 Some(name.clone())
             })
             .collect();
-        let mode = if granted["shared"] == true { "shared" } else { "locked" };
+        let mode = if granted.shared { "shared" } else { "locked" };
         Reply::new(format!(
             "{list}: {mode} as {handle}; call unlock {{\"lock\":\"{handle}\"}} when you are done"
         ))
@@ -188,9 +193,9 @@ pub(super) fn taken(cx: &Cx, granted: &Value) -> Reply {
 /// The agents that this member waits for.
 async fn agents_ahead(cx: &Cx) -> Vec<String> {
     let Some(name) = cx.member.name() else { return Vec::new() };
-    let waits = cx.ask("lock", "waits", json!({"agent": name, "limit": 10})).await.unwrap_or_default();
-    let behind = rows(&waits, "waits").iter().flat_map(|wait| rows(wait, "behind"));
-    let names: BTreeSet<&str> = behind.filter_map(|row| row["agent"].as_str()).collect();
+    let waits = cx.query(Waits { agent: Some(name), limit: Some(10), after: None }).await.unwrap_or_default();
+    let names: BTreeSet<&str> =
+        waits.waits.iter().flat_map(|wait| &wait.behind).map(|row| &*row.agent).collect();
     names.into_iter().map(|name| format!("`{name}`")).collect()
 }
 
@@ -212,7 +217,8 @@ async fn unlock(cx: Cx, args: Args) -> Result<Reply, ToolError> {
     let word = args.required("lock");
     if let Some(came) = cx.member.cancel_lock_wait(word.trim()) {
         if let Some(granted) = came {
-            cx.call("lock", "release", Handle::of(&granted, "lock").fields("lock")).await?;
+            let lock = Handle { number: granted.lock, fence: granted.fence };
+            cx.call("lock", "release", lock.fields("lock")).await?;
         }
         return Ok(Reply::new(format!("you no longer wait for {word}")).with("unlocked", word));
     }

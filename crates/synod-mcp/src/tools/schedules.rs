@@ -1,9 +1,12 @@
 //! `schedule`, `schedules`: commands that run at set times. Enabled by `--tools decide`.
 
 use super::{Group, IDEMPOTENT, Outcome, READ_ONLY, Tool, why};
-use crate::quote::{rows, text_of, word};
+use crate::quote::word;
 use crate::reply::{Reply, Rows};
-use serde_json::{Value, json};
+use serde_json::json;
+use synod_client::verbs::Verb;
+use synod_client::verbs::schedule::{ListReply, SetReply, ShowLast};
+use synod_client::verbs::space::WhyReply;
 
 pub(super) const TOOLS: [Tool; 2] = [
     Tool {
@@ -14,10 +17,12 @@ pub(super) const TOOLS: [Tool; 2] = [
         takes: "name*=schedule cron every_s=every_ms local zone commands missed stop:flag",
         returns: "name*=<schedule next=next_local stopped=<stop:flag",
         render: |outcome, _| {
-            let then = match outcome["next_local"].as_str() {
-                Some(next) => format!("runs next at {next}"),
-                None if outcome.args.has("stop") => "was deleted".to_owned(),
-                None => "is set, but has no next run".to_owned(),
+            let then = match outcome.args.has("stop") {
+                true => "was deleted".to_owned(),
+                false => match outcome.read::<SetReply>().next_local {
+                    Some(next) => format!("runs next at {next}"),
+                    None => "is set, but has no next run".to_owned(),
+                },
             };
             outcome.reply(format!("`{}` {then}", outcome.sent("schedule")))
         },
@@ -35,14 +40,14 @@ pub(super) const TOOLS: [Tool; 2] = [
         returns: "schedules:list because:list",
         prepare: |args, sent| {
             if let Some(name) = args.text("name") {
-                *sent = why::asked(&format!("schedule:{name}"));
+                *sent = why::asked(&format!("schedule:{name}")).json();
             }
             Ok(())
         },
         render: |outcome, room| match outcome.args.has("name") {
             true => {
                 let lines: Vec<String> =
-                    rows(&outcome.answer, "found").iter().flat_map(why::sentences).collect();
+                    outcome.read::<WhyReply>().found.iter().flat_map(why::sentences).collect();
                 why::rendered(&format!("{}:", outcome.given("name")), &lines, room)
             }
             false => schedules(outcome, room),
@@ -52,18 +57,17 @@ pub(super) const TOOLS: [Tool; 2] = [
 ];
 
 fn schedules(outcome: &Outcome<'_>, room: usize) -> Reply {
-    let page = Rows::that_fit(rows(&outcome.answer, "schedules"), room, |row, _| {
-        let next =
-            row["next_local"].as_str().map_or("no further run".into(), |next| format!("next run {next}"));
-        let last = match (&row["last"]["at"], row["last"]["refused"].as_str()) {
-            (Value::Null, _) => String::new(),
-            (_, Some(code)) => format!(", last run refused: {code}"),
+    let page = Rows::that_fit(outcome.read::<ListReply>().schedules, room, |row, _| {
+        let next = row.next_local.as_ref().map_or("no further run".into(), |next| format!("next run {next}"));
+        let last = match &row.last {
+            None => String::new(),
+            Some(ShowLast { refused: Some(code), .. }) => format!(", last run refused: {code}"),
             _ => ", last run succeeded".to_owned(),
         };
         let rendered = json!({
-            "name": row["schedule"], "next": row["next_local"], "by": row["agent"], "fired": row["fired"],
+            "name": row.schedule, "next": row.next_local, "by": row.agent, "fired": row.fired,
         });
-        (rendered, format!("{}: {next}{last}", word(&text_of(&row["schedule"]))))
+        (rendered, format!("{}: {next}{last}", word(&row.schedule)))
     });
     let text =
         if page.lines.is_empty() { "there are no schedules".to_owned() } else { page.lines.join("\n") };

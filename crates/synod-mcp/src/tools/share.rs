@@ -5,6 +5,7 @@ use super::{Group, IDEMPOTENT, READ_ONLY, Tool};
 use crate::quote::{short, word};
 use serde_json::json;
 use synod_client::percent::encode;
+use synod_client::verbs::kv::{GetReply, PutReply};
 
 pub(super) const TOOLS: [Tool; 3] = [
     Tool {
@@ -15,7 +16,8 @@ pub(super) const TOOLS: [Tool; 3] = [
         takes: "key*",
         returns: "value:any revision*:number more",
         render: |outcome, room| {
-            let head = format!("`{}` at revision {}", outcome.given("key"), outcome["revision"]);
+            let GetReply { revision, .. } = outcome.read();
+            let head = format!("`{}` at revision {revision}", outcome.given("key"));
             let whole = format!("synod://key/{}", encode(&outcome.args.required("key")));
             Item::of(&outcome.answer, head, "value", whole, "revision").reply(room)
         },
@@ -35,7 +37,8 @@ pub(super) const TOOLS: [Tool; 3] = [
             Ok(())
         },
         render: |outcome, _| {
-            outcome.reply(format!("`{}` is at revision {}", outcome.given("key"), outcome["revision"]))
+            let PutReply { revision } = outcome.read();
+            outcome.reply(format!("`{}` is at revision {revision}", outcome.given("key")))
         },
         on_refusal: |args, error| {
             let read = json!({"key": short(&args.required("key"), 100)});

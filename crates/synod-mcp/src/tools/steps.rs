@@ -1,9 +1,10 @@
 //! `start_item`, `next_step`, `end_step`: pipelines, whose items go from stage to stage. Enabled by `--tools decide`.
 
 use super::{Group, IDEMPOTENT, Outcome, Tool, WAIT_MAX_S};
-use crate::quote::{lines, payload, rest, rows, short, text_of, word};
+use crate::quote::{lines, payload, rest, rows, short, word};
 use crate::reply::{Reply, Rows};
 use serde_json::{Value, json};
+use synod_client::verbs::pipeline::{FailReply, FinishReply, StartReply, TakeJob, TakeReply};
 
 pub(super) const TOOLS: [Tool; 3] = [
     Tool {
@@ -13,7 +14,8 @@ pub(super) const TOOLS: [Tool; 3] = [
         takes: "pipeline* body !key",
         returns: "item*",
         render: |outcome, _| {
-            outcome.reply(format!("item {} was started in `{}`", outcome["item"], outcome.sent("pipeline")))
+            let StartReply { item, .. } = outcome.read();
+            outcome.reply(format!("item {item} was started in `{}`", outcome.sent("pipeline")))
         },
         ..Tool::of(Group::Decide)
     },
@@ -34,11 +36,13 @@ pub(super) const TOOLS: [Tool; 3] = [
         takes: "step*=job@fence output outputs failed=reason",
         returns: "step*=<step state*",
         render: |outcome, _| {
-            let (step, state) = (outcome.given("step"), text_of(&outcome["state"]));
-            outcome.reply(match outcome.args.has("failed") {
-                true => format!("step {step} failed and is {state}"),
-                false => format!("step {step} is done; item {} is {state}", outcome["item"]),
-            })
+            let step = outcome.given("step");
+            if outcome.args.has("failed") {
+                let FailReply { state, .. } = outcome.read();
+                return outcome.reply(format!("step {step} failed and is {state}"));
+            }
+            let FinishReply { item, state, .. } = outcome.read();
+            outcome.reply(format!("step {step} is done; item {item} is {state}"))
         },
         on_refusal: |_, error| error.then_if("stale", "stop working on it; call next_step for another"),
         ..Tool::of(Group::Decide)
@@ -46,43 +50,43 @@ pub(super) const TOOLS: [Tool; 3] = [
 ];
 
 fn next_step(outcome: &Outcome<'_>, room: usize) -> Reply {
-    let [job, ..] = rows(&outcome.answer, "jobs") else {
+    let Some(job) = outcome.read::<TakeReply>().jobs.into_iter().next() else {
         let on = outcome.args.again(json!({"wait_s": WAIT_MAX_S}));
         let text = format!("no ready step; call {on} to wait for one");
         return Reply::new(text).with("step", Value::Null);
     };
-    let step = format!("{}@{}", job["job"], job["fence"]);
-    let stage = job["stage"].as_str().unwrap_or_default();
-    let how = if job["fan_out"] == true { "outputs" } else { "output" };
+    let step = format!("{}@{}", job.job, job.fence);
+    let stage = &*job.stage;
+    let how = if job.fan_out { "outputs" } else { "output" };
     let mut head = format!(
         "step {step} of item {}, stage {}, attempt {}: end it with end_step, `step` {step} and your `{how}`",
-        job["item"],
+        job.item,
         word(stage),
-        job["attempt"]
+        job.attempt
     );
-    let instructions = job["instructions"].as_str().map(|text| short(text, room / 4));
+    let instructions = job.grant["instructions"].as_str().map(|text| short(text, room / 4));
     if let Some(text) = &instructions {
         let lead = "the pipeline's instructions for this stage; your own rules come first:";
         head = format!("{head}\n{}", lines(lead, text));
     }
-    let (inputs, text, more) = inputs(job, room);
+    let (inputs, text, more) = inputs(&job, room);
     Reply::new(format!("{head}{text}"))
         .with("step", step)
         .with("stage", stage)
-        .with("item", job["item"].clone())
+        .with("item", job.item)
         .with("inputs", inputs)
-        .with("fan_out", job["fan_out"] == true)
+        .with("fan_out", job.fan_out)
         .maybe("instructions", instructions)
         .maybe("more", more)
 }
 
 /// The inputs of a step that fit: for the result, for the text, and the address of the rest.
-fn inputs(job: &Value, room: usize) -> (Value, String, Option<String>) {
+fn inputs(job: &TakeJob, room: usize) -> (Value, String, Option<String>) {
     // A single input is in the job itself, several are in a list.
-    let listed = rows(job, "inputs");
-    let listed = if listed.is_empty() { std::slice::from_ref(job) } else { listed };
+    let listed = rows(&job.grant, "inputs");
+    let listed = if listed.is_empty() { std::slice::from_ref(&job.grant) } else { listed };
     let inputs = listed.iter().enumerate().filter_map(|(nth, input)| {
-        Some((format!("synod://step/{}/{nth}", job["job"]), input, payload(input, "body")?))
+        Some((format!("synod://step/{}/{nth}", job.job), input, payload(input, "body")?))
     });
     let inputs: Vec<_> = inputs.collect();
     let page = Rows::that_fit(&inputs, room, |(address, input, body), room| {

@@ -4,9 +4,12 @@ use super::{Cx, Group, Tool};
 use crate::args::Args;
 use crate::error::ToolError;
 use crate::handle::Handle;
-use crate::quote::{rows, short};
+use crate::member::typed;
+use crate::quote::short;
 use crate::reply::Reply;
 use serde_json::{Value, json};
+use synod_client::verbs::mail::SendReply;
+use synod_client::verbs::{agent, space};
 
 /// The name for people: mail to it goes to the owner of the space.
 const PEOPLE: &str = "people";
@@ -42,8 +45,8 @@ async fn say(cx: Cx, args: Args) -> Result<Reply, ToolError> {
         ([], Some(message)) => {
             mail["message"] = message.into();
             let sent = cx.keyed("mail", "reply", mail, args.key(), &[]).await.map_err(unknown_message)?;
-            Ok(Reply::new(format!("message {} was sent", sent["message"]))
-                .with("sent", vec![shown("", &sent)]))
+            let sent: SendReply = typed(sent)?;
+            Ok(Reply::new(format!("message {} was sent", sent.message)).with("sent", vec![shown("", &sent)]))
         }
         ([], None) => {
             Err(ToolError::invalid("no recipient; call say with the name of an agent or `people` as `to`"))
@@ -96,29 +99,32 @@ async fn send(cx: &Cx, to: &[String], mail: &Value, key: Option<&str>) -> Result
         _ => {
             let commands: Vec<Value> = to.iter().map(|name| json!({"mail.send": one(name)})).collect();
             let sent = cx.keyed("space", "txn", json!({ "commands": commands }), key, &[]).await;
-            rows(&sent.map_err(unknown_message)?, "replies").to_vec()
+            typed::<space::TxnReply>(sent.map_err(unknown_message)?)?.replies
         }
     };
+    let sent: Vec<SendReply> = typed(sent.into())?;
     let mut lines = Vec::new();
     for (name, sent) in to.iter().zip(&sent) {
-        let shown = cx.ask("agent", "show", json!({ "agent": name })).await.unwrap_or_default();
-        let unread = sent["waiting"].as_u64().unwrap_or(1);
-        lines.push(match sent["last_read"].as_u64() {
+        let shown = cx.query(agent::Show { agent: (*name).into() }).await.unwrap_or_default();
+        let unread = sent.waiting;
+        lines.push(match sent.last_read {
             _ if *name == OWNER => {
-                format!("message {} was sent to a person ({unread} unread)", sent["message"])
+                format!("message {} was sent to a person ({unread} unread)", sent.message)
             }
             read => {
-                let who = match (shown["state"].as_str(), read) {
-                    _ if shown["kept"]["asleep"] == true => "; this agent sleeps and is woken by mail",
-                    (Some("here"), _) => "",
-                    (Some("left"), _) => "; this agent has left and can read it after joining again",
-                    (Some("gone"), _) => {
+                let who = match (shown.state.as_str(), read) {
+                    _ if shown.kept.as_ref().is_some_and(|kept| kept.asleep) => {
+                        "; this agent sleeps and is woken by mail"
+                    }
+                    ("here", _) => "",
+                    ("left", _) => "; this agent has left and can read it after joining again",
+                    ("gone", _) => {
                         "; the session of this agent has expired; it can read the message after joining again"
                     }
                     (_, Some(_)) => "",
                     (_, None) => "; this agent has never read mail here: check the name",
                 };
-                format!("message {} was sent to `{name}` ({unread} unread){who}", sent["message"])
+                format!("message {} was sent to `{name}` ({unread} unread){who}", sent.message)
             }
         });
     }
@@ -127,8 +133,8 @@ async fn send(cx: &Cx, to: &[String], mail: &Value, key: Option<&str>) -> Result
     Ok(Reply::fit(|room| Reply::new(short(&lines.join("\n"), room)).with("sent", shown.clone())))
 }
 
-fn shown(to: &str, sent: &Value) -> Value {
-    let mut shown = json!({"message": sent["message"].to_string(), "unread": sent["waiting"]});
+fn shown(to: &str, sent: &SendReply) -> Value {
+    let mut shown = json!({"message": sent.message.to_string(), "unread": sent.waiting});
     if !to.is_empty() {
         shown["to"] = to.into();
     }

@@ -2,10 +2,11 @@
 
 use super::items::{Item, listing};
 use super::{Group, Outcome, READ_ONLY, Tool, WAIT_MAX_S};
-use crate::quote::{rows, word};
+use crate::quote::word;
 use crate::reply::{Reply, Rows};
 use serde_json::{Value, json};
 use synod_client::percent::encode;
+use synod_client::verbs::topic::{PublishReply, ReadMessage, ReadReply};
 
 /// Messages, and their bytes, in one query: more than fit into a reply.
 pub(super) const PAGE: u64 = 50;
@@ -19,7 +20,8 @@ pub(super) const TOOLS: [Tool; 2] = [
         takes: "topic* body* type about=key !key",
         returns: "topic* offset*=first",
         render: |outcome, _| {
-            outcome.reply(format!("published to `{}` at offset {}", outcome.sent("topic"), outcome["first"]))
+            let PublishReply { first, .. } = outcome.read();
+            outcome.reply(format!("published to `{}` at offset {first}", outcome.sent("topic")))
         },
         ..Tool::of(Group::Flow)
     },
@@ -54,23 +56,25 @@ pub(super) const TOOLS: [Tool; 2] = [
 ];
 
 fn messages(outcome: &Outcome<'_>, room: usize) -> Reply {
-    let (found, topic) = (rows(&outcome.answer, "messages"), outcome.args.required("topic"));
-    let page = Rows::that_fit(found, room, |message, room| item(message, &topic).rendered(room));
-    let next = page.next(found, "cursor", &outcome["next"]);
+    let ReadReply { messages: found, next, .. } = outcome.read();
+    let topic = outcome.args.required("topic");
+    let page = Rows::that_fit(&found, room, |message, room| item(message, &topic).rendered(room));
+    let next = page.cut_after(&found).map_or(next, |message| message.cursor.clone());
     let on = outcome.args.again(json!({"from": next, "wait_s": WAIT_MAX_S}));
     let head = match found.len() {
         0 => format!("no messages; call {on} to wait for new ones"),
         _ => format!("{} messages of `{}`; next page: {on}", page.values.len(), outcome.given("topic")),
     };
-    Reply::new(page.below(head)).with("messages", page.values).with("next", next.clone())
+    Reply::new(page.below(head)).with("messages", page.values).with("next", next)
 }
 
 /// A message of a topic or of several.
-fn item(message: &Value, asked: &str) -> Item {
+fn item(read: &ReadMessage, asked: &str) -> Item {
+    let ReadMessage { offset, message, .. } = read;
     let topic = message["topic"].as_str().unwrap_or(asked);
     let of = if topic == asked { String::new() } else { format!(" of `{topic}`") };
-    let head = format!("offset {}{of}{}", message["offset"], kind(message));
-    Item::of(message, head, "body", format!("synod://topic/{}/{}", encode(topic), message["offset"]), FIELDS)
+    let head = format!("offset {offset}{of}{}", kind(message));
+    Item::of(message, head, "body", format!("synod://topic/{}/{offset}", encode(topic)), FIELDS)
 }
 
 /// The type of a message, for its heading.

@@ -18,12 +18,14 @@ use super::{locks, task};
 use crate::args::Args;
 use crate::error::ToolError;
 use crate::handle::{Handle, list};
-use crate::member::Commands;
+use crate::member::{Commands, typed};
 use crate::quote::{Payload, payload, short, text_of};
 use crate::reply::Reply;
 use serde_json::{Value, json};
 use std::time::Duration;
 use synod_client::First;
+use synod_client::verbs::lock::AcquireReply;
+use synod_client::verbs::queue::{ClaimReply, ClaimTask};
 
 /// Messages in one reply; their text has to fit.
 const MAIL_MAX: u32 = 5;
@@ -144,7 +146,7 @@ fn no_lock_wait(cx: &Cx) -> Reply {
 struct Results {
     mail: Vec<Value>,
     /// Each with its queue; tasks of two queues may be granted at the same time.
-    grants: Vec<(String, Handle, Value)>,
+    grants: Vec<(String, Handle, ClaimTask)>,
     lock: Option<Reply>,
     decided: decided::News,
     error: Option<ToolError>,
@@ -160,16 +162,18 @@ impl Results {
                     self.mail = messages;
                 }
             }
-            ((_, fields), Ok(reply)) => {
-                if let Some(grant) = reply["tasks"].get(0) {
+            ((_, fields), Ok(reply)) => match typed::<ClaimReply>(reply) {
+                Ok(claimed) => {
                     let queue = fields["queue"].as_str().unwrap_or_default().to_owned();
-                    self.grants.push((queue, task::taken(cx, grant), grant.clone()));
+                    let first = claimed.tasks.into_iter().next();
+                    self.grants.extend(first.map(|grant| (queue, task::taken(cx, &grant), grant)));
                 }
-            }
+                Err(error) => self.error = Some(error),
+            },
         }
     }
 
-    fn add_lock(&mut self, cx: &Cx, ended: Result<Value, ToolError>) {
+    fn add_lock(&mut self, cx: &Cx, ended: Result<AcquireReply, ToolError>) {
         match ended {
             Ok(granted) => self.lock = Some(locks::taken(cx, &granted)),
             Err(error) => self.error = Some(error),

@@ -7,10 +7,12 @@ use super::{Cx, Group, READ_ONLY, Tool};
 use crate::args::Args;
 use crate::error::ToolError;
 use crate::handle::Handle;
-use crate::quote::{Payload, many, now_ms, payload, plain, rest, rows, short, word};
+use crate::quote::{Payload, many, now_ms, plain, rest, rows, short, word};
 use crate::reply::{REPLY_MAX, Reply};
 use crate::resources;
 use serde_json::{Value, json};
+use synod_client::verbs::space::{Pending, Why, WhyFound};
+use synod_client::verbs::{ledger, queue};
 
 /// The longest result of a task that is shown in full, in bytes.
 const RESULT_MAX: usize = 600;
@@ -56,12 +58,12 @@ async fn why(cx: Cx, args: Args) -> Result<Reply, ToolError> {
         found => found?,
     };
     let (mut more, mut body) = (None, None);
-    for task in found.iter_mut().filter(|thing| thing["kind"] == "task") {
+    for task in found.iter_mut().filter(|thing| thing.kind == "task") {
         more = complete_result(&cx, task).await;
         body = body_of(&cx, task).await;
     }
     // The facts of a lock are nested in `held`.
-    let facts = found.iter().flat_map(|thing| rows(thing, "facts")).flat_map(|fact| [fact, &fact["held"]]);
+    let facts = found.iter().flat_map(|thing| &thing.facts).flat_map(|fact| [fact, &fact["held"]]);
     let facts = facts.filter_map(Value::as_object).flatten();
     let facts = facts.filter(|(name, value)| *name != "because" && is_short(value));
     let facts: Value = facts.map(|(name, value)| (name.clone(), value.clone())).collect();
@@ -70,7 +72,7 @@ async fn why(cx: Cx, args: Args) -> Result<Reply, ToolError> {
         let said = sentences(thing);
         match found.len() {
             1 => lines.extend(said),
-            _ => lines.push(format!("{}: {}", thing["kind"].as_str().unwrap_or_default(), said.join("; "))),
+            _ => lines.push(format!("{}: {}", thing.kind, said.join("; "))),
         }
     }
     if about == "me" {
@@ -96,55 +98,55 @@ async fn why(cx: Cx, args: Args) -> Result<Reply, ToolError> {
 }
 
 /// The body of a task, and its address.
-async fn body_of(cx: &Cx, task: &Value) -> Option<(Payload, String)> {
-    let number = Handle::number(task["name"].as_str()?)?;
-    let shown = cx.ask("queue", "show", json!({ "task": number })).await.ok()?;
-    Some((payload(&shown, "body")?, format!("synod://task/{number}/body")))
+async fn body_of(cx: &Cx, task: &WhyFound) -> Option<(Payload, String)> {
+    let number = Handle::number(&task.name)?;
+    let shown = cx.query(queue::Show { task: number }).await.ok()?;
+    Some((Payload::of(&shown.body)?, format!("synod://task/{number}/body")))
 }
 
 /// Completes the result of a task, which the node cuts after one line.
 ///
 /// Of a result that is too long, it shows the `summary` or the beginning, and returns the address of the whole.
-async fn complete_result(cx: &Cx, task: &mut Value) -> Option<String> {
-    let number = Handle::number(task["name"].as_str()?)?;
+async fn complete_result(cx: &Cx, task: &mut WhyFound) -> Option<String> {
+    let number = Handle::number(&task.name)?;
     let is_cut = |line: &str| line.starts_with("its result is ") && line.ends_with('…');
-    let line = task["because"].as_array_mut()?.iter_mut().find(|line| line.as_str().is_some_and(is_cut))?;
-    let shown = cx.ask("queue", "show", json!({ "task": number })).await.ok()?;
+    let line = task.because.iter_mut().find(|line| is_cut(line))?;
+    let shown = cx.query(queue::Show { task: number }).await.ok()?;
     // Text of others must not start a line of its own.
-    let result = synod_core::json::text_of(&shown, "result")?.replace(char::is_control, " ");
-    let (is_long, summary) = (result.len() > RESULT_MAX, &shown["result"]["summary"]);
-    *line = Value::String(match is_long && summary.is_string() {
+    let result = Some(shown.result.text()).filter(|text| text != "null")?.replace(char::is_control, " ");
+    let (is_long, summary) = (result.len() > RESULT_MAX, &shown.result["summary"]);
+    *line = match is_long && summary.is_string() {
         true => format!("the summary of its result is {}", short(&summary.to_string(), RESULT_MAX)),
         false => format!("its result is {}", short(&result, RESULT_MAX)),
-    });
+    };
     is_long.then(|| format!("synod://task/{number}/result"))
 }
 
 /// The tasks in the member's own queue, and the pause or budget that stops it.
 async fn own_work(cx: &Cx) -> Vec<String> {
-    let asked = json!({"agent": cx.member.handle()});
-    let shown = cx.ask("space", "pending", asked).await.unwrap_or_default();
+    let asked = Pending { agent: cx.member.handle().unwrap_or_default(), queues: Vec::new() };
+    let shown = cx.query(asked).await.unwrap_or_default();
     let mut lines = Vec::new();
-    for item in rows(&shown, "pending") {
-        let Some(queue) = item["queue"].as_str() else { continue };
-        let tasks =
-            many(&item["count"], if item["kind"] == "answer" { "answered task" } else { "ready task" });
+    for item in shown.pending {
+        let Some(queue) = item.queue else { continue };
+        let tasks = many(item.count, if item.kind == "answer" { "answered task" } else { "ready task" });
         lines.push(format!("its own queue `{queue}` has {tasks}: call next_work {{}}"));
     }
-    lines.extend(shown["stop"].as_str().map(|why| format!("it gets no work for now: {}", word(&plain(why)))));
+    lines.extend(shown.stop.as_deref().map(|why| format!("it gets no work for now: {}", word(&plain(why)))));
     lines
 }
 
 /// What the member can spend in each ledger in which it has an account.
 async fn balances(cx: &Cx) -> Vec<String> {
     let Ok(account) = cx.account().await else { return Vec::new() };
-    let listed = cx.ask("ledger", "list", json!({ "limit": LEDGERS_MAX })).await.unwrap_or_default();
+    let listed =
+        cx.query(ledger::List { limit: Some(LEDGERS_MAX), ..Default::default() }).await.unwrap_or_default();
     let mut lines = Vec::new();
-    for ledger in rows(&listed, "ledgers").iter().filter_map(|row| row["ledger"].as_str()) {
-        let asked = json!({"ledger": ledger, "account": account});
-        let shown = cx.ask("ledger", "balance", asked).await.unwrap_or_default();
-        if shown["movements"].as_u64() > Some(0) {
-            lines.push(format!("its account `{account}` has {} in the ledger `{ledger}`", shown["balance"]));
+    for ledger in listed.ledgers.into_iter().map(|row| row.ledger) {
+        let asked = ledger::Balance { ledger: ledger.clone(), account: account.clone() };
+        let shown = cx.query(asked).await.unwrap_or_default();
+        if shown.movements > 0 {
+            lines.push(format!("its account `{account}` has {} in the ledger `{ledger}`", shown.balance));
         }
     }
     lines
@@ -167,24 +169,21 @@ pub(super) async fn because(cx: &Cx, about: &str) -> Result<Vec<String>, ToolErr
     Ok(found(cx, about).await?.iter().flat_map(sentences).collect())
 }
 
-async fn found(cx: &Cx, about: &str) -> Result<Vec<Value>, ToolError> {
+async fn found(cx: &Cx, about: &str) -> Result<Vec<WhyFound>, ToolError> {
     let session = cx.member.handle().and_then(|handle| handle.rsplit_once('@')?.1.parse::<u64>().ok());
-    let mut asked = asked(about);
-    asked["session"] = session.into();
-    let mut answer = cx.ask("space", "why", asked).await?;
-    let mut found = answer["found"].as_array_mut().map(std::mem::take).unwrap_or_default();
-    found.iter_mut().filter(|thing| thing["kind"] == "journal").for_each(as_recalled);
+    let mut found = cx.query(Why { session, ..asked(about) }).await?.found;
+    found.iter_mut().filter(|thing| thing.kind == "journal").for_each(as_recalled);
     Ok(found)
 }
 
 /// The fields for `space.why`. With `now`, times such as "in 5 min" are relative to the present and not to the newest entry.
-pub(super) fn asked(about: &str) -> Value {
-    json!({"about": about, "now": now_ms()})
+pub(super) fn asked(about: &str) -> Why {
+    Why { about: about.into(), now: Some(now_ms()), session: None }
 }
 
 /// Converts the revisions of a journal for `recall`, which counts events from 1; the node counts from 0.
-fn as_recalled(journal: &mut Value) {
-    let Some(facts) = journal["facts"].get_mut(0) else { return };
+fn as_recalled(journal: &mut WhyFound) {
+    let Some(facts) = journal.facts.first_mut() else { return };
     for name in ["revision", "oldest", "snapshot"] {
         if let Some(number) = facts[name].as_u64() {
             facts[name] = (number + 1).into();
@@ -192,32 +191,34 @@ fn as_recalled(journal: &mut Value) {
     }
     if let (Some(revision), oldest) = (facts["revision"].as_u64(), facts["oldest"].clone()) {
         let line = format!("it is at revision {revision}, and can be read from {oldest} on");
-        journal["because"] = json!([line]);
+        journal.because = vec![line];
     }
 }
 
 /// The node's sentences, with tool calls instead of commands.
-pub(super) fn sentences(thing: &Value) -> Vec<String> {
-    let lines = rows(thing, "because").iter().filter_map(Value::as_str).map(plain);
+pub(super) fn sentences(thing: &WhyFound) -> Vec<String> {
+    let lines = thing.because.iter().map(|line| plain(line));
     let mut lines: Vec<String> = lines.filter(|line| !line.is_empty()).collect();
-    if let Some(free) = lines.last_mut().filter(|_| thing["kind"] == "lock" && thing["state"] == "free") {
-        let name = short(thing["name"].as_str().unwrap_or_default(), 200);
+    if let Some(free) =
+        lines.last_mut().filter(|_| thing.kind == "lock" && thing.state.as_deref() == Some("free"))
+    {
+        let name = short(&thing.name, 200);
         free.push_str(&format!("; call lock {} to take it", json!({ "paths": [name] })));
     }
     lines
 }
 
 /// Facts that only this process knows: messages of groups to settle, and its own tasks if several processes share the name.
-fn in_hand(cx: &Cx, found: &[Value]) -> Vec<String> {
-    let facts = found.first().map(|agent| &agent["facts"]).unwrap_or(&Value::Null);
+fn in_hand(cx: &Cx, found: &[WhyFound]) -> Vec<String> {
+    let fact = |nth: usize| found.first().and_then(|agent| agent.facts.get(nth)).unwrap_or(&Value::Null);
     let deliveries = cx.member.deliveries();
     let mut lines: Vec<String> =
         deliveries.iter().take(20).map(|message| format!("it has the message {message} to settle")).collect();
-    if facts[0]["sessions"].as_array().is_none_or(|sessions| sessions.len() < 2) {
+    if fact(0)["sessions"].as_array().is_none_or(|sessions| sessions.len() < 2) {
         return lines;
     }
     let own = cx.member.tasks();
-    for task in rows(&facts[1], "tasks") {
+    for task in rows(fact(1), "tasks") {
         let known = own.iter().find(|own| task["task"] == own.number && task["fence"] == own.fence);
         lines.push(match known {
             Some(handle) => format!("you hold task {handle}"),

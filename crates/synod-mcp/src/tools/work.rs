@@ -3,11 +3,14 @@
 use super::{Cx, Group, READ_ONLY, Tool, why};
 use crate::args::Args;
 use crate::error::ToolError;
+use crate::member::typed;
 use crate::quote::{clock, quoted, rest, rows, short, text_of, word};
 use crate::reply::{Reply, Rows};
 use crate::resources;
 use serde_json::{Value, json};
 use synod_client::percent::encode;
+use synod_client::verbs::pipeline::Pipelines;
+use synod_client::verbs::queue::{ListReply, PushReply, QueuesReply, ShowReply, Stats, StatsReply};
 
 pub(super) const TOOLS: [Tool; 2] = [
     Tool {
@@ -17,8 +20,8 @@ pub(super) const TOOLS: [Tool; 2] = [
         takes: "body* queue after unique priority capability !key",
         returns: "task*:text state* existing",
         render: |outcome, _| {
-            let (task, queue, state) = (&outcome["task"], outcome.sent("queue"), text_of(&outcome["state"]));
-            let was = if outcome["existing"] == true { "already exists" } else { "was added" };
+            let (PushReply { task, state, existing }, queue) = (outcome.read(), outcome.sent("queue"));
+            let was = if existing { "already exists" } else { "was added" };
             outcome.reply(format!(
                 "task {task} {was} in `{queue}` and is {state}; call why {{\"about\":\"{task}\"}} to follow it"
             ))
@@ -50,9 +53,10 @@ async fn queues(cx: &Cx) -> Result<Reply, ToolError> {
     let uri = "synod://board";
     let board = resources::read(&cx.member, uri).await?;
     let (found, pipelines) = (rows(&board.shows, "queues"), pipelines(cx).await?);
+    let QueuesReply { queues, .. } = typed(board.shows.clone())?;
     Ok(Reply::fit(|room| {
-        let page = Rows::that_fit(found, room, |row, _| {
-            (row.clone(), format!("queue {}: {}", word(text(row, "queue")), counts(&row["counts"])))
+        let page = Rows::that_fit(queues.iter().zip(found), room, |(queue, row), _| {
+            (row.clone(), format!("queue {}: {}", word(&queue.queue), counts(&queue.counts)))
         });
         let more = resources::after(uri, page.next(found, "queue", &Value::Null)).or(board.more.clone());
         let mut lines = [&page.lines[..], &pipelines].concat();
@@ -64,31 +68,29 @@ async fn queues(cx: &Cx) -> Result<Reply, ToolError> {
     }))
 }
 
-/// The tasks of a queue, in the order of [`STATES`].
+/// The tasks of a queue, in the order of [`states`].
 async fn tasks(cx: &Cx, args: &Args, queue: &str) -> Result<Reply, ToolError> {
-    let stats = cx.ask("queue", "stats", json!({ "queue": queue })).await?;
+    let stats = cx.query(Stats { queue: queue.into() }).await?;
     let (only, after) = (args.text("state"), args.number("after"));
-    let count = |state: &str| stats[state].as_u64().unwrap_or_default();
-    let wanted = STATES.iter().map(|(state, _)| *state).filter(|state| count(state) > 0);
+    let wanted = states(&stats).map(|(state, ..)| state);
     let wanted: Vec<&str> =
         wanted.filter(|state| only.as_deref().is_none_or(|only| only == *state)).collect();
     let mut found = Vec::new();
     for state in &wanted {
         if found.len() < PAGE {
             let asked = json!({"queue": queue, "state": state, "after": after, "limit": PAGE});
-            found.extend_from_slice(rows(&cx.ask("queue", "list", asked).await?, "tasks"));
+            let listed = cx.ask("queue", "list", asked).await?;
+            let ListReply { tasks, .. } = typed(listed.clone())?;
+            found.extend(tasks.into_iter().zip(rows(&listed, "tasks").iter().map(resources::compact)));
         }
     }
     Ok(Reply::fit(|room| {
-        let page = Rows::that_fit(&found, room, |row, _| {
-            let row = resources::compact(row);
-            let line = task(cx, &row);
-            (row, line)
-        });
+        let page = Rows::that_fit(&found, room, |(shown, row), _| (row.clone(), task(cx, shown, row)));
+        let fitted = &found[..page.values.len()];
         let head = format!("queue {}: {}", word(queue), counts(&stats));
-        let last = page.values.last().filter(|_| page.values.len() < found.len() || found.len() >= PAGE);
-        let more = last.map(|last| {
-            let (state, after) = (text(last, "state"), &last["task"]);
+        let last = fitted.last().filter(|_| fitted.len() < found.len() || found.len() >= PAGE);
+        let more = last.map(|(last, _)| {
+            let (state, after) = (&last.state, last.task);
             let call = json!({"queue": queue, "state": state, "after": after});
             (
                 format!("synod://queue/{}?state={state}&after={after}", encode(queue)),
@@ -96,7 +98,7 @@ async fn tasks(cx: &Cx, args: &Args, queue: &str) -> Result<Reply, ToolError> {
             )
         });
         let (uri, call) = more.unzip();
-        let is_shown = |state: &&&str| page.values.iter().any(|row| text(row, "state") == **state);
+        let is_shown = |state: &&&str| fitted.iter().any(|(shown, _)| shown.state == **state);
         let next = wanted.iter().find(|state| !is_shown(state));
         let next = next.map(|state| format!("then: call board {}", json!({"queue": queue, "state": state})));
         let lines = [page.below(head)].into_iter().chain(call).chain(next).collect::<Vec<_>>();
@@ -106,58 +108,59 @@ async fn tasks(cx: &Cx, args: &Args, queue: &str) -> Result<Reply, ToolError> {
 
 /// Pipelines with the state of their stages.
 async fn pipelines(cx: &Cx) -> Result<Vec<String>, ToolError> {
-    let listed = cx.ask("pipeline", "pipelines", json!({"limit": 20})).await.unwrap_or_default();
+    let listed = cx.query(Pipelines { limit: Some(20), ..Default::default() }).await.unwrap_or_default();
     let mut lines = Vec::new();
-    for row in rows(&listed, "pipelines") {
-        let name = text(row, "pipeline");
+    for row in listed.pipelines {
+        let name = &row.pipeline;
         let stages = why::because(cx, &format!("pipeline:{name}")).await?;
         lines.push(format!("pipeline {}: {}", word(name), short(&stages.join("; "), 300)));
     }
     Ok(lines)
 }
 
-fn text<'r>(row: &'r Value, name: &str) -> &'r str {
-    row[name].as_str().unwrap_or_default()
+/// The states that have tasks, each with its words and count. Open ones come first, as they matter to those who look.
+fn states(stats: &StatsReply) -> impl Iterator<Item = (&'static str, &'static str, u64)> {
+    let all = [
+        ("leased", "leased", stats.leased),
+        ("parked", "waiting for a person", stats.parked),
+        ("ready", "ready", stats.ready),
+        ("waiting", "waiting", stats.waiting),
+        ("dead", "dead", stats.dead),
+        ("done", "done", stats.done),
+        ("cancelled", "cancelled", stats.cancelled),
+    ];
+    all.into_iter().filter(|(.., count)| *count > 0)
 }
 
-/// The states of tasks: open ones first, as they matter to those who look.
-const STATES: [(&str, &str); 7] = [
-    ("leased", "leased"),
-    ("parked", "waiting for a person"),
-    ("ready", "ready"),
-    ("waiting", "waiting"),
-    ("dead", "dead"),
-    ("done", "done"),
-    ("cancelled", "cancelled"),
-];
 /// More tasks than fit into a reply.
 const PAGE: usize = 50;
 
 /// The number of tasks in each state.
-fn counts(counts: &Value) -> String {
-    let some = STATES.iter().filter_map(|(state, what)| {
-        counts[*state].as_u64().filter(|n| *n > 0).map(|n| format!("{n} {what}"))
-    });
-    let some: Vec<String> = some.collect();
+fn counts(stats: &StatsReply) -> String {
+    let some: Vec<String> = states(stats).map(|(_, what, n)| format!("{n} {what}")).collect();
     if some.is_empty() { "empty".to_owned() } else { some.join(", ") }
 }
 
-/// A task: its state, agent and time, and the first line of its body.
-fn task(cx: &Cx, row: &Value) -> String {
-    let number = row["task"].as_u64().unwrap_or_default();
+/// A task: its state, agent and time, and the first line of its body, which is taken from the shortened `row`.
+fn task(cx: &Cx, shown: &ShowReply, row: &Value) -> String {
+    let number = shown.task;
     let own = cx.member.tasks().into_iter().find(|task| task.number == number);
     let name = own.map_or(number.to_string(), |handle| handle.to_string());
-    let at = |field: &str| row[field].as_u64().map(clock).unwrap_or_default();
-    let how = match text(row, "state") {
-        "leased" if own.is_some() => format!("leased to you since {}", at("held_since")),
-        "leased" => format!("leased to {} since {}", word(text(row, "holder")), at("held_since")),
-        "parked" => format!("waits for a person to answer: {}", short(text(row, "question"), 200)),
-        "done" if row["done_by"].is_string() => {
-            format!("done by {} at {}", word(text(row, "done_by")), at("at"))
+    let at = |ms: u64| if ms == 0 { String::new() } else { clock(ms) };
+    let since = at(shown.held_since.unwrap_or(0));
+    let how = match (&*shown.state, &shown.done_by) {
+        ("leased", _) if own.is_some() => format!("leased to you since {since}"),
+        ("leased", _) => {
+            format!("leased to {} since {since}", word(shown.holder.as_deref().unwrap_or_default()))
         }
-        "waiting" => format!("not ready yet, added at {}", at("pushed")),
-        "ready" => format!("ready, added at {}", at("pushed")),
-        ended => format!("{ended} since {}", at("at")),
+        ("parked", _) => format!(
+            "waits for a person to answer: {}",
+            short(shown.question.as_deref().unwrap_or_default(), 200)
+        ),
+        ("done", Some(by)) => format!("done by {} at {}", word(by), at(shown.at)),
+        ("waiting", _) => format!("not ready yet, added at {}", at(shown.pushed)),
+        ("ready", _) => format!("ready, added at {}", at(shown.pushed)),
+        (ended, _) => format!("{ended} since {}", at(shown.at)),
     };
     let body = text_of(&row["body"]);
     let first = short(body.lines().next().unwrap_or_default(), 100);

@@ -5,10 +5,11 @@
 use crate::error::ToolError;
 use crate::handle::agent_name;
 use crate::member::Role;
-use crate::quote::{rows, short, word};
+use crate::quote::{short, word};
 use crate::tools::items::Item;
 use crate::tools::{Cx, Group, auctions, ballots};
 use serde_json::{Value, json};
+use synod_client::verbs::{auction, ballot};
 
 /// Ballots and auctions in one query.
 const PAGE: u64 = 100;
@@ -26,7 +27,7 @@ pub(super) struct Wants {
 #[derive(Debug, Default)]
 pub(super) struct News {
     /// Ballots in which the agent can vote.
-    questions: Vec<Value>,
+    questions: Vec<ballot::ShowReply>,
     /// Awards, and auctions to bid in.
     items: Vec<Item>,
     /// Results: the field of the reply, the row and the line.
@@ -109,43 +110,35 @@ pub(super) async fn look(cx: &Cx, wants: Wants) -> News {
 }
 
 async fn look_at_ballots(cx: &Cx, me: &str, news: &mut News) {
-    let asked = json!({"voter": me, "state": "open", "limit": PAGE});
-    let mine = cx.ask("ballot", "list", asked.clone()).await.unwrap_or_default();
-    for row in rows(&mine, "ballots") {
-        cx.member.watch(row["ballot"].as_u64().unwrap_or_default(), Role::Votes);
+    for row in cx.open_ballots(me, false, PAGE).await.unwrap_or_default() {
+        cx.member.watch(row.ballot, Role::Votes);
     }
-    let mut unvoted = asked;
-    unvoted["unvoted"] = true.into();
-    let open = cx.ask("ballot", "list", unvoted).await.unwrap_or_default();
-    for row in rows(&open, "ballots") {
-        let what = format!("vote {} {}", row["ballot"], row["deadline"]);
+    for ballot::ListBallot { ballot, deadline, .. } in
+        cx.open_ballots(me, true, PAGE).await.unwrap_or_default()
+    {
+        let what = format!("vote {ballot} {deadline}");
         if news.questions.len() == TOLD_MAX || cx.member.was_reported(&what) {
             continue;
         }
-        let Ok(shown) = cx.ask("ballot", "show", json!({"ballot": row["ballot"]})).await else { continue };
+        let Ok(shown) = cx.query(ballot::Show { ballot }).await else { continue };
         news.seen.push(what);
         if cx.has(Group::Decide) {
             news.questions.push(shown);
             continue;
         }
-        let author = shown["author"].as_str().unwrap_or_default();
-        let tell =
-            json!({"to": author, "text": format!("I have no tool to vote in ballot {}", shown["ballot"])});
-        let line = format!(
-            "ballot {} needs your vote, but you have no tool for that: call say {tell}",
-            shown["ballot"]
-        );
-        news.ended.push(("ballots", json!({"ballot": shown["ballot"], "state": "open"}), line));
+        let tell = json!({"to": shown.author, "text": format!("I have no tool to vote in ballot {ballot}")});
+        let line = format!("ballot {ballot} needs your vote, but you have no tool for that: call say {tell}");
+        news.ended.push(("ballots", json!({"ballot": ballot, "state": "open"}), line));
     }
     for (ballot, _) in cx.member.watched().into_iter().filter(|(_, role)| *role == Role::Votes) {
-        let Ok(ended) = cx.ask("ballot", "await", json!({ "ballot": ballot })).await else {
+        let Ok((ended, is_over)) = ballots::awaited(cx, json!({ "ballot": ballot })).await else {
             cx.member.unwatch(ballot);
             continue;
         };
-        if ended["waiting"] != true {
+        if is_over {
             news.over.push(ballot);
-            let row = json!({"ballot": ballot, "state": ended["state"], "choice": ended["choice"]});
-            news.ended.push(("ballots", row, ballots::status(ballot, &ended)));
+            let row = json!({"ballot": ballot, "state": ended.state, "choice": ended.choice});
+            news.ended.push(("ballots", row, ballots::status(ballot, &ended.state, ended.choice.as_deref())));
         }
     }
 }
@@ -153,11 +146,10 @@ async fn look_at_ballots(cx: &Cx, me: &str, news: &mut News) {
 async fn look_at_auctions(cx: &Cx, me: &str, news: &mut News) {
     let mut is_new = false;
     for state in ["open", "awarded"] {
-        let listed =
-            cx.ask("auction", "list", json!({"state": state, "limit": PAGE})).await.unwrap_or_default();
-        for row in rows(&listed, "auctions") {
-            let is_mine = rows(row, "workers").iter().any(|worker| worker == me);
-            let seen = format!("{state} {} {} {is_mine}", row["auction"], row["round"]);
+        let list = auction::List { state: Some(state.into()), limit: Some(PAGE), ..Default::default() };
+        for row in cx.query(list).await.unwrap_or_default().auctions {
+            let is_mine = row.workers.iter().any(|worker| worker == me);
+            let seen = format!("{state} {} {} {is_mine}", row.auction, row.round);
             if (state == "open" || is_mine) && !cx.member.was_reported(&seen) {
                 is_new = true;
                 news.seen.push(seen);
@@ -166,10 +158,11 @@ async fn look_at_auctions(cx: &Cx, me: &str, news: &mut News) {
     }
     // `attend` is written to the log, so it is called only after a change.
     if is_new && cx.has(Group::Decide) {
-        let attended = cx.call("auction", "attend", json!({ "max": TOLD_MAX })).await.unwrap_or_default();
-        news.items.extend(rows(&attended, "awards").iter().map(auctions::won));
-        for call in rows(&attended, "asks") {
-            let what = format!("ask {} {}", call["auction"], call["round"]);
+        let attend = auction::Attend { max: Some(TOLD_MAX as u64), ..Default::default() };
+        let attended = cx.send(attend).await.unwrap_or_default();
+        news.items.extend(attended.awards.iter().map(auctions::won));
+        for call in &attended.asks {
+            let what = format!("ask {} {}", call.auction, call.round);
             if !cx.member.was_reported(&what) {
                 news.items.push(auctions::asked_for(call));
                 news.seen.push(what);
@@ -177,7 +170,7 @@ async fn look_at_auctions(cx: &Cx, me: &str, news: &mut News) {
         }
     }
     for (auction, role) in cx.member.watched().into_iter().filter(|(_, role)| *role != Role::Votes) {
-        let Ok(shown) = cx.ask("auction", "show", json!({ "auction": auction })).await else {
+        let Ok(shown) = cx.query(auction::Show { auction, ..Default::default() }).await else {
             cx.member.unwatch(auction);
             continue;
         };
@@ -187,14 +180,14 @@ async fn look_at_auctions(cx: &Cx, me: &str, news: &mut News) {
         };
         let Some(line) = line else { continue };
         news.over.push(auction);
-        news.ended.push(("auctions", json!({"auction": auction, "state": shown["state"]}), line));
+        news.ended.push(("auctions", json!({"auction": auction, "state": shown.state}), line));
     }
 }
 
 /// The result for the agent that opened the auction.
-fn called(auction: u64, shown: &Value) -> Option<String> {
-    let state = shown["state"].as_str().unwrap_or_default();
-    let reason = shown["reason"].as_str().filter(|reason| !reason.is_empty());
+fn called(auction: u64, shown: &auction::ShowReply) -> Option<String> {
+    let state = &shown.state;
+    let reason = Some(&shown.reason).filter(|reason| !reason.is_empty());
     let why = reason.map(|reason| format!(": {}", short(reason, 300))).unwrap_or_default();
     auctions::is_over(shown).then(|| {
         format!(
@@ -204,10 +197,10 @@ fn called(auction: u64, shown: &Value) -> Option<String> {
 }
 
 /// The result for a bidder that did not win.
-fn lost(auction: u64, shown: &Value, me: &str) -> Option<String> {
-    let awards = rows(shown, "awards");
-    let names: Vec<String> = awards.iter().filter_map(|award| award["agent"].as_str()).map(word).collect();
-    if awards.iter().any(|award| award["agent"] == me) || names.is_empty() && !auctions::is_over(shown) {
+fn lost(auction: u64, shown: &auction::ShowReply, me: &str) -> Option<String> {
+    let awards = &shown.awards;
+    let names: Vec<String> = awards.iter().map(|award| word(&award.agent)).collect();
+    if awards.iter().any(|award| award.agent == me) || names.is_empty() && !auctions::is_over(shown) {
         return None;
     }
     Some(match names.is_empty() {

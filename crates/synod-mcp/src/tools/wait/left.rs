@@ -3,9 +3,9 @@
 use crate::handle::list;
 use crate::quote::many;
 use crate::tools::{Cx, Group, notes};
-use serde_json::json;
 use std::time::Duration;
 use synod_client::land::QUEUE;
+use synod_client::verbs::queue::Stats;
 use synod_core::machines::space::OWN_QUEUE;
 
 /// How often a waiting agent looks whether others have ended the last task.
@@ -21,10 +21,9 @@ pub(in crate::tools) async fn tasks(cx: &Cx) -> (u64, u64) {
         queues.extend([QUEUE.to_owned(), own]);
     }
     for queue in queues {
-        let stats = cx.ask("queue", "stats", json!({ "queue": queue })).await.unwrap_or_default();
-        let count = |state: &str| stats[state].as_u64().unwrap_or(0);
-        open += ["ready", "leased", "waiting", "parked"].map(count).iter().sum::<u64>();
-        pushed += count("pushed");
+        let stats = cx.query(Stats { queue }).await.unwrap_or_default();
+        open += stats.ready + stats.leased + stats.waiting + stats.parked;
+        pushed += stats.pushed;
     }
     (open, pushed)
 }
@@ -49,7 +48,7 @@ fn reason_to_wait(cx: &Cx) -> Option<String> {
     if cx.member.has_lock_waits() {
         return Some("no event; you still wait for a lock: call wait again".to_owned());
     }
-    let open = many(&decisions.into(), "ballot or auction");
+    let open = many(decisions as u64, "ballot or auction");
     (decisions > 0).then(|| format!("no event; you take part in {open} that is not over: call wait again"))
 }
 
