@@ -37,7 +37,10 @@ impl Cluster {
         founder: bool,
     ) -> Result<(Arc<dyn Group>, Writing), StartError> {
         let failed = |error| StartError::io("start", dir.join("journal"))(error);
-        let fault = |fault| StartError::Fold { space: name.to_owned(), what: salvage::in_journal(&fault) };
+        let fault = |source| match source {
+            synod_log::Fault::Locked { .. } => StartError::Log { space: name.to_owned(), source },
+            _ => StartError::Fold { space: name.to_owned(), what: salvage::in_journal(&source) },
+        };
         let (journal, writer) =
             Journal::open(logs.open(&dir.join("journal")).map_err(fault)?, wake).map_err(fault)?;
         let (space, on_fault) = (name.to_owned(), on_fatal.clone());
