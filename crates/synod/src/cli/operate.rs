@@ -6,6 +6,7 @@ pub(crate) mod council;
 pub(crate) mod doctor;
 pub(crate) mod nats;
 pub(crate) mod redis_check;
+pub(crate) mod reports;
 pub(crate) mod serve;
 pub(crate) mod space;
 pub(crate) mod stop;

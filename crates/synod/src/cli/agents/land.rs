@@ -22,15 +22,16 @@ use self::settings::Settings;
 use super::worktree::Git;
 use crate::cli::common::args::{Typed, flag, word};
 use crate::cli::common::exit::{Exit, Failure};
-use crate::cli::common::json::items;
+use crate::cli::common::json::typed;
 use crate::cli::common::place::Place;
 use crate::cli::common::process::Signals;
 use crate::cli::common::start;
 use crate::cli::show;
 use clap::{ArgMatches, Command};
-use serde_json::{Value, json};
+use serde_json::json;
 use std::time::Duration;
 use synod_client::land::{QUEUE, Submission, Submitted};
+use synod_client::verbs::queue::{AwaitReply, List, PushReply};
 use synod_client::{Space, seat};
 
 /// How long to wait for a node that went away.
@@ -80,9 +81,8 @@ pub async fn run(place: &Place, matches: &ArgMatches) -> Result<Exit, Failure> {
     for task in withdrawn {
         show::note(format!("task {task} is withdrawn, because its commit was rewritten"));
     }
-    let task = &pushed["task"];
-    let asks =
-        if pushed["state"] == "parked" { "; it waits for a person's yes, see `synod inbox`" } else { "" };
+    let PushReply { task, state, .. } = typed(pushed.clone())?;
+    let asks = if state == "parked" { "; it waits for a person's yes, see `synod inbox`" } else { "" };
     let submitted = format!("`{branch}` is submitted as task {task}{asks}");
     if matches.is("no-wait") {
         return place.say(&pushed, submitted);
@@ -94,9 +94,9 @@ pub async fn run(place: &Place, matches: &ArgMatches) -> Result<Exit, Failure> {
             format!("interrupted; task {task} stays submitted, withdraw it with: synod queue cancel {task}");
         return Err(Failure::new(Exit::Status(130), text));
     };
-    let result = &ended["result"];
+    let result = &ended.result.value;
     let Some(summary) = result["summary"].as_str() else {
-        let state = show::brief(&ended["state"], 20);
+        let state = show::brief(&ended.state.into(), 20);
         return Err(Failure::refused(format!(
             "`{branch}` did not land: task {task} is {state}; see: synod why {task}"
         )));
@@ -113,15 +113,17 @@ async fn held_task(space: &Space, agent: &str) -> Option<(u64, u64)> {
     if let Some(given) = given("SYNOD_TASK").zip(given("SYNOD_FENCE")) {
         return Some(given);
     }
-    let held = space.call("queue", "list", &json!({"holder": agent, "state": "leased"})).await.ok()?;
-    match items(&held["tasks"]).iter().filter(|task| task["queue"] != QUEUE).collect::<Vec<_>>()[..] {
-        [task] => task["task"].as_u64().zip(task["fence"].as_u64()),
+    let leased = List { holder: Some(agent.into()), state: Some("leased".into()), ..List::default() };
+    let mut held = space.send(&leased).await.ok()?.tasks;
+    held.retain(|task| task.queue != QUEUE);
+    match &held[..] {
+        [task] => Some((task.task, task.fence?)),
         _ => None,
     }
 }
 
 /// Lands branches until this task has ended, and returns its end; `None` after a signal.
-async fn land(mut lander: Lander, task: Option<&Value>) -> Result<Option<Value>, Failure> {
+async fn land(mut lander: Lander, task: Option<u64>) -> Result<Option<AwaitReply>, Failure> {
     let mut signals = Signals::new()?;
     let ended = tokio::select! {
         ended = Box::pin(lander.run(task)) => ended.map(Some),

@@ -6,6 +6,7 @@ use crate::cli::common::json::items;
 use crate::cli::show;
 use crate::cli::show::counted;
 use serde_json::{Value, json};
+use synod_client::verbs::space::{self, PendingPending};
 use synod_client::{Error, Space};
 
 /// The kinds of things that can wait: those of `space.pending`, and `lock`.
@@ -53,26 +54,26 @@ pub struct Pending {
 impl Pending {
     /// Asks the node.
     pub async fn of(space: &Space, agent: &str, queues: &[String]) -> Result<Pending, Error> {
-        let reply = space.call("space", "pending", &json!({"agent": agent, "queues": queues})).await?;
-        let item = |row: &Value| Item {
-            kind: row["kind"].as_str().unwrap_or_default().to_owned(),
-            name: row["queue"].as_str().unwrap_or_default().to_owned(),
-            count: row["count"].as_u64().unwrap_or(0) as usize,
-            newest: row["newest"].as_u64().unwrap_or(0),
+        let reply = space.send(&space::Pending { agent: agent.into(), queues: queues.to_vec() }).await?;
+        let item = |PendingPending { kind, queue, count, newest }| Item {
+            kind,
+            name: queue.unwrap_or_default(),
+            count: count as usize,
+            newest,
         };
         Ok(Pending {
-            items: items(&reply["pending"]).iter().map(item).collect(),
-            stop: reply["stop"].as_str().map(str::to_owned),
-            recalled: reply["recalled"] == true,
-            cost_left: reply["left"]["cost"].as_u64(),
+            items: reply.pending.into_iter().map(item).collect(),
+            stop: reply.stop,
+            recalled: reply.recalled,
+            cost_left: reply.left.and_then(|left| left.cost),
         })
     }
 }
 
 impl Item {
     /// A lock on these names that the agent has waited for.
-    pub fn lock(names: &Value) -> Item {
-        let names: Vec<String> = items(names).iter().map(|name| show::brief(name, 200)).collect();
+    pub fn lock(names: &[String]) -> Item {
+        let names: Vec<String> = names.iter().map(|name| show::brief(&name.as_str().into(), 200)).collect();
         Item { kind: "lock".into(), name: names.join(", "), count: 1, newest: 0 }
     }
 

@@ -80,8 +80,10 @@ impl From<Exit> for ExitCode {
 /// An error that ends the command.
 #[derive(Debug)]
 pub struct Failure {
-    /// The code.
+    /// The exit code.
     pub exit: Exit,
+    /// The code of the node's refusal, if that is the cause.
+    pub code: Option<String>,
     /// The message; empty if it was printed already.
     pub text: String,
     /// The node's own JSON error, if it sent one.
@@ -91,7 +93,7 @@ pub struct Failure {
 impl Failure {
     /// An error with a message: what failed, and what to do.
     pub fn new(exit: Exit, text: impl Into<String>) -> Failure {
-        Failure { exit, text: text.into(), document: None }
+        Failure { exit, code: None, text: text.into(), document: None }
     }
 
     /// An invalid command line or input.
@@ -119,9 +121,14 @@ impl Failure {
         Failure::new(Exit::Wrong, text)
     }
 
+    /// Whether the node has refused with this code.
+    pub fn is(&self, code: &str) -> bool {
+        self.code.as_deref() == Some(code)
+    }
+
     /// Whether the node has refused the token.
     pub fn is_unauthenticated(&self) -> bool {
-        self.text.starts_with("unauthenticated: ")
+        self.is("unauthenticated")
     }
 
     /// Prints the error on standard error. Refusals may quote text of other agents, so control characters are escaped.
@@ -150,7 +157,7 @@ impl From<Error> for Failure {
                     _ => Exit::Refused,
                 };
                 let text = format!("{}: {}", refusal.code, in_cli_terms(&refusal.detail));
-                Failure { exit, text, document: Some(refusal.document) }
+                Failure { exit, code: Some(refusal.code), text, document: Some(refusal.document) }
             }
             Error::Fault(fault) => Failure::from(fault),
         }

@@ -10,6 +10,7 @@ use std::io::Write;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 use synod_client::repository::Repository;
+use synod_client::verbs::space::Me;
 use synod_client::{Fault, Join, Options, Space, Synod};
 
 /// How long a command waits for a node that does not answer: long enough for a restart, short enough for a person.
@@ -144,8 +145,7 @@ impl Place {
         if let Some(name) = &self.agent {
             return Ok(name.split('@').next().unwrap_or(name).to_owned());
         }
-        let me = space.call("space", "me", &serde_json::json!({})).await?;
-        Ok(me["principal"].as_str().unwrap_or_default().to_owned())
+        Ok(space.send(&Me {}).await?.principal)
     }
 
     /// The spaces in the data directory, by name; in that of a council's member, those of its replica.

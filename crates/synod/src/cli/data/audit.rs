@@ -8,7 +8,22 @@ use crate::cli::show::paint::Paint;
 use crate::cli::show::table::Table;
 use crate::cli::show::time;
 use clap::{ArgMatches, Command};
-use serde_json::Value;
+use serde::Deserialize;
+
+/// A line of `/audit`. One that counts failed logins has only `time` and `detail`.
+#[derive(Deserialize)]
+struct Refused {
+    time: u64,
+    #[serde(default)]
+    from: String,
+    principal: Option<String>,
+    agent: Option<String>,
+    #[serde(default)]
+    method: String,
+    #[serde(default)]
+    path: String,
+    detail: String,
+}
 
 /// Defines the command.
 pub fn command() -> Command {
@@ -22,29 +37,24 @@ pub fn command() -> Command {
 pub async fn run(place: &Place, matches: &ArgMatches) -> Result<Exit, Failure> {
     let text = place.synod()?.get("/audit").await?;
     let from = matches.span("since")?.map_or(0, |span| time::now().saturating_sub(span));
-    let is_recent = |line: &&str| {
-        let line: Value = serde_json::from_str(line).unwrap_or_default();
-        line["time"].as_u64().is_some_and(|at| at >= from)
-    };
-    let lines: Vec<&str> = text.lines().filter(is_recent).collect();
+    let recent = |line| Some((line, serde_json::from_str(line).ok().filter(|it: &Refused| it.time >= from)?));
+    let (lines, requests): (Vec<&str>, Vec<Refused>) = text.lines().filter_map(recent).unzip();
     if lines.is_empty() && !place.json {
         return place.say("", "nothing was refused");
     }
     let mut table = Table::new(["when", "from", "who", "request", "why"]);
-    for line in &lines {
-        let line: Value = serde_json::from_str(line).unwrap_or_default();
-        let who = match (line["principal"].as_str(), line["agent"].as_str()) {
+    for Refused { time, from, principal, agent, method, path, detail } in requests {
+        let who = match (principal, agent) {
             (Some(principal), Some(agent)) if principal != agent => format!("{principal} as {agent}"),
-            (Some(principal), _) => principal.to_owned(),
+            (Some(principal), _) => principal,
             _ => "unknown token".to_owned(),
         };
-        let words = ["method", "path"].map(|name| line[name].as_str().unwrap_or_default());
         table.row([
-            time::rfc3339(line["time"].as_u64().unwrap_or(0))[..19].replace('T', " "),
-            line["from"].as_str().unwrap_or_default().to_owned(),
+            time::rfc3339(time)[..19].replace('T', " "),
+            from,
             show::brief(&who.into(), 32),
-            show::brief(&words.join(" ").into(), 48),
-            show::brief(&line["detail"], 100),
+            show::brief(&format!("{method} {path}").into(), 48),
+            show::brief(&detail.into(), 100),
         ]);
     }
     place.say(lines.join("\n"), table.text(Paint::stdout()))

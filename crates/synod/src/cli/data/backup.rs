@@ -125,7 +125,7 @@ impl Source for Remote {
     fn list(&mut self, last: bool) -> Result<List, Failure> {
         let path = if last { format!("/copy?hold={HOLD_MS}") } else { "/copy".to_owned() };
         let text = match crate::cli::common::runtime::wait(&self.runtime, self.synod.get(&path)) {
-            Err(Error::Refused(refusal)) if refusal.detail.contains("nothing at `/copy`") => {
+            Err(error) if error.is("not_found") => {
                 return Err(Failure::refused(
                     "a node of 0.1.0 has no backups; stop it, and copy its data directory",
                 ));

@@ -18,7 +18,7 @@ mod when;
 use crate::cli::common::args::{Typed, flag, option, word};
 use crate::cli::common::exit::{Exit, Failure};
 use crate::cli::common::input;
-use crate::cli::common::json::object_of;
+use crate::cli::common::json::{object_of, typed};
 use crate::cli::common::pages::Pages;
 use crate::cli::common::place::Place;
 use crate::cli::show;
@@ -27,6 +27,7 @@ use serde_json::{Value, json};
 use std::collections::BTreeMap;
 use std::io::{IsTerminal, Write};
 use synod_client::Space;
+use synod_client::verbs::kv::GetReply;
 
 /// Items in one transaction: with a key each, they stay below the default of `commands_max`.
 const BATCH: usize = 100;
@@ -197,9 +198,9 @@ async fn imported(space: &Space, source: &str) -> Result<BTreeMap<String, Value>
         Err(error) if error.is("not_found") => Vec::new(),
         keys => keys?,
     };
-    let id = |key: &Value| Some(key["key"].as_str()?.strip_prefix(&prefix)?.to_owned());
+    let entry = |it: GetReply| Some((it.key.strip_prefix(&prefix)?.to_owned(), it.value.value));
     let mut known = BTreeMap::new();
-    known.extend(keys.into_iter().filter_map(|mut key| Some((id(&key)?, key["value"].take()))));
+    known.extend(typed::<Vec<_>>(keys)?.into_iter().filter_map(entry));
     Ok(known)
 }
 

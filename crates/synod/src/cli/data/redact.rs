@@ -22,8 +22,9 @@ use super::log::replay::Replay;
 use super::log::request::LoggedRequest;
 use crate::cli::common::args::{Typed, flag, option};
 use crate::cli::common::exit::{Exit, Failure};
-use crate::cli::common::json::items;
+use crate::cli::common::json::typed;
 use crate::cli::common::place::Place;
+use crate::cli::operate::reports::{self, Ready};
 use crate::cli::show;
 use crate::cli::watch::status;
 use clap::{ArgMatches, Command};
@@ -33,6 +34,7 @@ use std::collections::BTreeSet;
 use std::io::{BufRead, IsTerminal};
 use std::path::Path;
 use std::time::Duration;
+use synod_client::verbs::space::RedactReply;
 use synod_core::entry::Payload;
 use synod_core::history::Recorded;
 use synod_core::ids::Index;
@@ -116,7 +118,8 @@ pub async fn run(place: &Place, matches: &ArgMatches) -> Result<Exit, Failure> {
         let reply = space.call("space", "redact", &asked).await?;
         last = reply["index"].as_u64().unwrap_or(last);
         stays.iter_mut().for_each(|stays| stays.redacted(last, reason));
-        erased.push(json!({"index": index, "ordinals": ordinals, "held": reply["held"]}));
+        let RedactReply { held } = typed(reply)?;
+        erased.push(json!({"index": index, "ordinals": ordinals, "held": held}));
     }
     wait(place, last).await?;
     let text = format!(
@@ -216,9 +219,8 @@ async fn wait(place: &Place, index: u64) -> Result<(), Failure> {
                 ));
             }
         }
-        let ready = status::ready(&synod).await;
-        let mut reasons = items(&ready["degraded"]).iter().filter_map(Value::as_str);
-        if let Some(why) = reasons.find(|why| why.contains("redaction: ")) {
+        let Ready { degraded, .. } = reports::read(&status::ready(&synod).await).unwrap_or_default();
+        if let Some(why) = degraded.iter().find(|why| why.contains("redaction: ")) {
             return Err(Failure::fault(format!("erased from state, but not yet from disk: {why}")));
         }
         tokio::time::sleep(LOOK).await;

@@ -6,6 +6,7 @@ pub mod status;
 
 use super::copies;
 use super::nats::failure;
+use super::reports::Cluster;
 use crate::cli::common::args::{Typed, flag, option, reachable, word};
 use crate::cli::common::exit::{Exit, Failure};
 use crate::cli::common::place::Place;
@@ -18,7 +19,7 @@ use std::path::Path;
 use std::time::{Duration, Instant};
 use synod_node::cluster::{self, Addresses, Bootstrap, Identity, Invitation, is_joining, join};
 use synod_node::node::copy::List;
-use synod_node::node::{Config, Node, parts};
+use synod_node::node::{Config, Node, StartError, parts};
 
 /// How long a member may take to restart with a new certificate.
 const ROTATION: Duration = Duration::from_secs(120);
@@ -282,8 +283,8 @@ fn recover(place: &Place, data: &Path, matches: &ArgMatches) -> Result<Exit, Fai
     let ask = async { Ok(place.synod()?.get("/cluster").await?) };
     let about =
         if super::stop::holder(data)?.is_some() { quick(ask).unwrap_or_default() } else { String::new() };
-    let about: serde_json::Value = serde_json::from_str(&about).unwrap_or_default();
-    if about["spaces"].as_object().is_some_and(|spaces| spaces.values().all(|it| !it["leader"].is_null())) {
+    let about = serde_json::from_str::<Cluster>(&about);
+    if about.is_ok_and(|about| about.spaces.values().all(|group| group.leader.is_some())) {
         return Err(Failure::refused(
             "every space has a leader, so no majority is lost; remove dead machines with `synod cluster remove ID`",
         ));
@@ -359,6 +360,18 @@ pub fn replace_token(place: &Place, data: &Path) -> Result<Exit, Failure> {
     place.say(json!({"token_file": path, "at_next_start": !runs}), text)
 }
 
+/// Whether another process holds the data directory, a log or a journal.
+fn is_locked(error: &StartError) -> bool {
+    let fault = match error {
+        StartError::Locked { .. } => return true,
+        StartError::Log { source, .. } => Some(source),
+        // Adopting the copy of a space opens its journal.
+        StartError::Io { source, .. } => source.get_ref().and_then(|inner| inner.downcast_ref()),
+        _ => None,
+    };
+    matches!(fault, Some(synod_log::Fault::Locked { .. }))
+}
+
 /// Fetches the parts of artefacts that only other machines have, and returns how many are still missing, if that is known.
 fn gather(data: &Path, may_lack: bool) -> Result<Option<usize>, Failure> {
     let mut config = Config::new(data);
@@ -373,7 +386,7 @@ fn gather(data: &Path, may_lack: bool) -> Result<Option<usize>, Failure> {
     let mut opened = Node::open(config.clone());
     // The stopped node holds its journals until its last thread has ended.
     for _ in 0..100 {
-        if opened.as_ref().is_err_and(|error| error.to_string().contains("is in use by")) {
+        if opened.as_ref().is_err_and(is_locked) {
             std::thread::sleep(std::time::Duration::from_millis(50));
             opened = Node::open(config.clone());
         }

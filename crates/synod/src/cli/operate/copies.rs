@@ -1,8 +1,8 @@
 //! Artefacts in a cluster: `synod blob where`, `synod cluster drain`, and the table of nodes in `status`.
 
+use super::reports::{self, Cluster, Copies, Machine, Part};
 use crate::cli::common::args::{Typed, flag};
 use crate::cli::common::exit::{Exit, Failure};
-use crate::cli::common::json::items;
 use crate::cli::common::place::Place;
 use crate::cli::show;
 use crate::cli::show::paint::Paint;
@@ -12,6 +12,7 @@ use clap::{Arg, ArgMatches, Command};
 use serde_json::{Value, json};
 use std::time::Duration;
 use synod_client::Synod;
+use synod_client::verbs::blob;
 use synod_node::node::parts::COPIES;
 
 /// How often `drain` looks at the progress.
@@ -31,54 +32,47 @@ pub async fn cluster(synod: &Synod) -> Result<Value, Failure> {
     Ok(serde_json::from_str(&synod.get("/cluster").await?).unwrap_or_default())
 }
 
-fn number(value: &Value, name: &str) -> u64 {
-    value[name].as_u64().unwrap_or(0)
+/// The members as stores of artefacts; empty if the node runs alone.
+async fn machines(synod: &Synod) -> Result<Vec<Machine>, Failure> {
+    let cluster: Option<Cluster> = reports::read(&cluster(synod).await?)?;
+    Ok(cluster.and_then(|cluster| cluster.artefacts).unwrap_or_default())
 }
 
 /// Prints where the parts of a blob are.
 pub async fn show(place: &Place, matches: &ArgMatches) -> Result<Exit, Failure> {
-    let shown = place.space()?.call("blob", "show", &json!({"blob": matches.text("blob")})).await?;
-    let blob = shown["blob"].as_str().unwrap_or_default();
+    let blob::ShowReply { blob, size, .. } =
+        place.space()?.send(&blob::Show { blob: matches.text("blob").into() }).await?;
     let found = place.synod()?.get(&format!("/v1/{}/blob/{blob}/copies", place.space)).await?;
     let found: Value = serde_json::from_str(&found).unwrap_or_default();
-    let (members, parts) = (items(&found["members"]), items(&found["parts"]));
-    let count = |is: &dyn Fn(&Value) -> bool| parts.iter().filter(|part| is(part)).count();
-    let is_filed = |part: &Value| part["in_log"] == false && part["redacted"] == false;
-    let copies = |part: &Value| items(&part["copies"]).len();
-    let nowhere = count(&|part| is_filed(part) && copies(part) == 0);
-    let mut lines =
-        vec![format!("{blob}: {} in {}", time::bytes(number(&shown, "size")), counted(parts.len(), "part"))];
+    let Copies { members, parts } = reports::read(&found)?;
+    let count = |is: &dyn Fn(&Part) -> bool| parts.iter().filter(|part| is(part)).count();
+    let is_filed = |part: &Part| !part.in_log && !part.redacted;
+    let nowhere = count(&|part| is_filed(part) && part.copies.is_empty());
+    let mut lines = vec![format!("{blob}: {} in {}", time::bytes(size), counted(parts.len(), "part"))];
     let mut tell = |count: usize, what: &str| {
         lines.extend((count > 0).then(|| format!("  {}: {what}", counted(count, "part"))))
     };
     for each in (1..=members.len().max(1)).rev() {
         let what = if each == 1 { "1 copy".to_owned() } else { format!("{each} copies") };
-        tell(count(&|part| is_filed(part) && copies(part) == each), &what);
+        tell(count(&|part| is_filed(part) && part.copies.len() == each), &what);
     }
     tell(nowhere, "on no node that answers");
-    tell(count(&|part| part["in_log"] == true), "in the log");
-    tell(count(&|part| part["redacted"] == true), "redacted");
+    tell(count(&|part| part.in_log), "in the log");
+    tell(count(&|part| part.redacted), "redacted");
     let mut table = Table::new(["member", "address", "copies", "of", ""]);
-    for member in members {
-        let among = |list: &str| {
-            count(&|part| part["redacted"] == false && items(&part[list]).contains(&member["id"]))
-        };
-        let has = if member["answers"] == true { among("copies").to_string() } else { "?".to_owned() };
-        table.row([
-            member["id"].to_string(),
-            show::brief(&member["address"], 60),
-            has,
-            among("holders").to_string(),
-            state(member),
-        ]);
+    for member in &members {
+        let has = count(&|part| !part.redacted && part.copies.contains(&member.id));
+        let holds = count(&|part| !part.redacted && part.holders.contains(&member.id));
+        let has = if member.answers { has.to_string() } else { "?".to_owned() };
+        table.row([member.id.to_string(), address(member), has, holds.to_string(), state(member)]);
     }
     lines.extend((!members.is_empty()).then(|| format!("\n{}", table.text(Paint::stdout()))));
     if matches.is("parts") {
         let mut table = Table::new(["offset", "bytes", "copies"]);
-        for part in parts {
-            let on = members.iter().filter(|member| items(&part["copies"]).contains(&member["id"]));
-            let on: Vec<String> = on.map(|member| show::brief(&member["address"], 60)).collect();
-            table.row([part["offset"].to_string(), part["bytes"].to_string(), on.join(" ")]);
+        for part in &parts {
+            let on = members.iter().filter(|member| part.copies.contains(&member.id));
+            let on: Vec<String> = on.map(address).collect();
+            table.row([part.offset.to_string(), part.bytes.to_string(), on.join(" ")]);
         }
         lines.push(table.text(Paint::stdout()));
     }
@@ -86,31 +80,35 @@ pub async fn show(place: &Place, matches: &ArgMatches) -> Result<Exit, Failure> 
     Ok(if nowhere > 0 { Exit::Wrong } else { Exit::Done })
 }
 
+fn address(member: &Machine) -> String {
+    show::brief(&member.address.as_str().into(), 60)
+}
+
 /// What is special about a member, and what it is repairing.
-fn state(member: &Value) -> String {
-    let is = |name: &str, value: bool, text: &str| (member[name] == value).then(|| text.to_owned());
-    let has = |name: &str, text: &str| (number(member, name) > 0).then(|| format!("{} {text}", member[name]));
+fn state(member: &Machine) -> String {
+    let is = |is: bool, text: &str| is.then(|| text.to_owned());
+    let has = |count: u64, text: &str| (count > 0).then(|| format!("{count} {text}"));
     let all = [
-        is("keeper", true, "keeper"),
-        is("answers", false, "does not answer"),
-        is("drained", true, "drained").or(is("draining", true, "draining")),
-        has("missing", "to fetch"),
-        has("surplus", "to hand over"),
-        has("in_log", "to move out of the log"),
-        has("lost", "lost"),
+        is(member.keeper, "keeper"),
+        is(!member.answers, "does not answer"),
+        is(member.drained, "drained").or(is(member.draining, "draining")),
+        has(member.missing, "to fetch"),
+        has(member.surplus, "to hand over"),
+        has(member.in_log, "to move out of the log"),
+        has(member.lost, "lost"),
     ];
     all.into_iter().flatten().collect::<Vec<_>>().join(", ")
 }
 
 /// One line about the copies of all artefacts, and whether they are as they should be.
-pub fn summary(members: &[Value]) -> (String, bool) {
-    let sum = |name: &str| members.iter().map(|member| number(member, name)).sum::<u64>();
-    let silent = members.iter().filter(|member| member["answers"] == false).count();
+pub fn summary(members: &[Machine]) -> (String, bool) {
+    let lost: usize = members.iter().map(|member| member.lost as usize).sum();
+    let missing: usize = members.iter().map(|member| member.missing as usize).sum();
+    let silent = members.iter().filter(|member| !member.answers).count();
     let problems = [
-        (sum("lost") > 0).then(|| format!("{} lost", counted(sum("lost") as usize, "part"))),
+        (lost > 0).then(|| format!("{} lost", counted(lost, "part"))),
         (silent > 0).then(|| format!("no answer from {}", counted(silent, "machine"))),
-        (sum("missing") > 0)
-            .then(|| format!("repairing, {} to copy", counted(sum("missing") as usize, "part"))),
+        (missing > 0).then(|| format!("repairing, {} to copy", counted(missing, "part"))),
     ];
     let problems: Vec<String> = problems.into_iter().flatten().collect();
     match (problems.is_empty(), members.len().min(COPIES)) {
@@ -122,32 +120,26 @@ pub fn summary(members: &[Value]) -> (String, bool) {
 
 /// How full the members are and what they repair; `None` if no member has artefacts or is there for them.
 pub fn table(members: &[Value], paint: Paint) -> Option<String> {
-    let is_used = |member: &Value| {
-        ["parts", "missing", "in_log", "lost"].iter().any(|name| number(member, name) > 0)
-            || member["keeper"] == true
-            || member["draining"] == true
-    };
-    members.iter().find(|member| is_used(member))?;
+    let members: Vec<Machine> = members.iter().flat_map(reports::read).collect();
+    members.iter().find(|it| it.parts + it.missing + it.in_log + it.lost > 0 || it.keeper || it.draining)?;
     let mut table = Table::new(["member", "address", "parts", "size", "disk", "free", ""]);
-    for member in members {
-        let (free, total) = (number(member, "free_bytes"), number(member, "disk_bytes"));
+    for member in &members {
+        let (free, total) = (member.free_bytes, member.disk_bytes);
         let full = format!("{} %", 100 - free * 100 / total.max(1));
-        let numbers =
-            [member["parts"].to_string(), time::bytes(number(member, "bytes")), full, time::bytes(free)];
-        let numbers = numbers.map(|text| if member["answers"] == true { text } else { "?".to_owned() });
-        let names = [member["id"].to_string(), show::brief(&member["address"], 60)];
+        let numbers = [member.parts.to_string(), time::bytes(member.bytes), full, time::bytes(free)];
+        let numbers = numbers.map(|text| if member.answers { text } else { "?".to_owned() });
+        let names = [member.id.to_string(), address(member)];
         table.row(names.into_iter().chain(numbers).chain([state(member)]));
     }
-    Some(format!("{}: {}\n{}", paint.bold("artefacts"), summary(members).0, table.text(paint)))
+    Some(format!("{}: {}\n{}", paint.bold("artefacts"), summary(&members).0, table.text(paint)))
 }
 
 /// Marks a member as draining, and waits until the others have its parts.
 pub async fn drain(place: &Place, matches: &ArgMatches) -> Result<(), Failure> {
     let (synod, id) = (place.synod()?, matches.number("member").unwrap_or_default());
-    let about = cluster(&synod).await?;
-    let (own, others): (Vec<&Value>, Vec<&Value>) =
-        items(&about["artefacts"]).iter().partition(|member| member["id"] == id);
-    let left = others.iter().filter(|member| member["draining"] == false).count();
+    let (own, others): (Vec<Machine>, Vec<Machine>) =
+        machines(&synod).await?.into_iter().partition(|member| member.id == id);
+    let left = others.iter().filter(|member| !member.draining).count();
     if !own.is_empty() && left < COPIES && !matches.is("undo") {
         return Err(Failure::refused(format!(
             "each part needs {COPIES} machines, and {left} would be left; first add one with `synod cluster invite`"
@@ -157,19 +149,18 @@ pub async fn drain(place: &Place, matches: &ArgMatches) -> Result<(), Failure> {
     synod.post("/cluster", &json!({verb: {"id": id}})).await?;
     let mut progress = show::Progress::default();
     // The table that follows shows a member as drained until that member has heard of the change.
-    let is_done = |member: &Value| match matches.is("undo") {
-        true => member["answers"] != true || member["draining"] != true && member["drained"] != true,
-        false => member["drained"] == true,
+    let is_done = |member: &Machine| match matches.is("undo") {
+        true => !member.answers || !member.draining && !member.drained,
+        false => member.drained,
     };
     while !matches.is("no-wait") {
-        let about = cluster(&synod).await?;
-        let members = items(&about["artefacts"]);
-        let Some(member) = members.iter().find(|member| member["id"] == id && !is_done(member)) else {
+        let members = machines(&synod).await?;
+        let Some(member) = members.iter().find(|member| member.id == id && !is_done(member)) else {
             break;
         };
-        progress.tell(|| match member["answers"] == true {
+        progress.tell(|| match member.answers {
             true => {
-                format!("{} left; {}", counted(number(member, "parts") as usize, "part"), summary(members).0)
+                format!("{} left; {}", counted(member.parts as usize, "part"), summary(&members).0)
             }
             false => format!("member {id} does not answer; if it is lost, run `synod cluster remove {id}`"),
         });

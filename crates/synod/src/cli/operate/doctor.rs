@@ -6,21 +6,22 @@
 
 mod sandbox;
 
+use super::reports::{self, Cluster, Ready};
 use crate::cli::common::exit::{Exit, Failure};
-use crate::cli::common::json::items;
 use crate::cli::common::place::Place;
 use crate::cli::common::runtime::quick;
 use crate::cli::show;
 use crate::cli::show::paint::Paint;
 use crate::cli::show::{Progress, time};
 use clap::Command;
-use serde_json::Value;
 use serde_json::json;
+use std::collections::BTreeMap;
 use std::fs;
 use std::os::unix::fs::{MetadataExt, PermissionsExt};
 use std::path::Path;
 use std::time::{Duration, Instant};
 use synod_client::{Error, Fault, Synod};
+use synod_node::node::copy::Restored;
 use synod_node::node::parts::Store;
 use synod_node::node::salvage;
 
@@ -285,13 +286,12 @@ async fn node(place: &Place) -> Vec<Line> {
     let mut until = None;
     lines.push(match synod.get("/readyz").await {
         Ok(text) => {
-            let about: serde_json::Value = serde_json::from_str(&text).unwrap_or_default();
-            until = about["certified_until"].as_u64();
-            let reasons: Vec<&str> = items(&about["degraded"]).iter().filter_map(|r| r.as_str()).collect();
-            if reasons.is_empty() {
+            let Ready { degraded, certified_until } = serde_json::from_str(&text).unwrap_or_default();
+            until = certified_until;
+            if degraded.is_empty() {
                 ok("ready", "accepts requests")
             } else {
-                warn("ready", reasons.join("; "))
+                warn("ready", degraded.join("; "))
             }
         }
         Err(error) => fail("ready", error.to_string()),
@@ -305,9 +305,10 @@ async fn node(place: &Place) -> Vec<Line> {
         (text, true) => ok("cluster", text),
         (text, false) => warn("cluster", format!("{text}; see `synod cluster status`")),
     }));
-    lines.extend(cluster["artefacts"].as_array().map(|members| match super::copies::summary(members) {
+    let machines = reports::read(&cluster).ok().and_then(|cluster: Cluster| cluster.artefacts);
+    lines.extend(machines.as_ref().map(|members| match super::copies::summary(members) {
         (text, true) => ok("artefacts", text),
-        (text, _) if members.iter().any(|member| member["lost"].as_u64() > Some(0)) => {
+        (text, _) if members.iter().any(|member| member.lost > 0) => {
             fail("artefacts", format!("{text}; restore a backup, or delete their blobs and store them again"))
         }
         (text, false) => warn("artefacts", format!("{text}; see `synod cluster status`")),
@@ -315,6 +316,7 @@ async fn node(place: &Place) -> Vec<Line> {
     match synod.space(&place.space).call("space", "show", &json!({})).await {
         Ok(about) => {
             lines.push(ok("access", format!("the token gives access to `{}`", place.space)));
+            // Not the typed reply, so that a node of any version can be checked.
             lines.push(clock(about["time"].as_u64().unwrap_or(0), time::now()));
         }
         Err(error) if error.is("unauthenticated") => {
@@ -367,14 +369,14 @@ fn clock(node: u64, here: u64) -> Line {
 
 /// When and from what a space of a running node was last restored; `None` if it never was.
 pub async fn last_restore(synod: &Synod, space: &str) -> Option<String> {
-    let all: Value = serde_json::from_str(&synod.get("/copy?restored").await.ok()?).ok()?;
-    let last = &all[space];
+    let all: BTreeMap<String, Restored> =
+        serde_json::from_str(&synod.get("/copy?restored").await.ok()?).ok()?;
+    let Restored { at, from, taken, index } = all.get(space)?;
     Some(format!(
-        "restored {} from {}, a backup of {} up to index {}",
-        time::rfc3339(last["at"].as_u64()?),
-        show::harmless(last["from"].as_str()?),
-        time::rfc3339(last["taken"].as_u64()?),
-        last["index"]
+        "restored {} from {}, a backup of {} up to index {index}",
+        time::rfc3339(*at),
+        show::harmless(from),
+        time::rfc3339(*taken),
     ))
 }
 

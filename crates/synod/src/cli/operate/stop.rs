@@ -11,7 +11,8 @@ use crate::cli::show;
 use clap::Command;
 use rustix::fs::{FlockOperation, flock};
 use rustix::process::{Pid, Signal, kill_process};
-use serde_json::{Value, json};
+use serde::Deserialize;
+use serde_json::json;
 use std::fs::{File, read_to_string};
 use std::io::{ErrorKind, Read};
 use std::path::Path;
@@ -22,6 +23,12 @@ use synod_client::seat;
 const END: Duration = Duration::from_secs(60);
 /// How often the lock is checked.
 const LOOK: Duration = Duration::from_millis(20);
+
+/// What this command needs of `node.json`.
+#[derive(Deserialize)]
+struct About {
+    pid: u32,
+}
 
 /// Defines the command.
 pub fn command() -> Command {
@@ -74,8 +81,7 @@ fn node(data: &Path, patience: Duration) -> Result<Option<u32>, Failure> {
     loop {
         let Some(holder) = holder(data)? else { return Ok(None) };
         let about = read_to_string(data.join("node.json")).unwrap_or_default();
-        let about: Value = serde_json::from_str(&about).unwrap_or_default();
-        let pid = about["pid"].as_u64().and_then(|pid| u32::try_from(pid).ok());
+        let pid = serde_json::from_str(&about).ok().map(|About { pid }| pid);
         match pid.filter(|pid| holder.trim() == format!("process {pid}")) {
             Some(pid) => return Ok(Some(pid)),
             None if since.elapsed() > patience => {

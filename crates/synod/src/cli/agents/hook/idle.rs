@@ -13,11 +13,11 @@ use super::memory::Memory;
 use super::messages::quoted;
 use crate::cli::agents::clients::Client;
 use crate::cli::agents::pending;
-use crate::cli::common::json::items;
 use crate::cli::show;
-use serde_json::{Value, json};
+use serde_json::Value;
 use std::collections::BTreeMap;
-use synod_client::{Error, Space, land, text_of};
+use synod_client::verbs::{agent, mail, queue};
+use synod_client::{Error, Space, land};
 use synod_core::machines::space::OWN_QUEUE;
 
 /// Most messages that are shown.
@@ -52,14 +52,11 @@ pub async fn look(context: &Context, event: &Event, keep_going: bool) -> Answer 
 }
 
 async fn mail(space: &Space, agent: &str, memory: &mut Memory) -> Result<Option<String>, Error> {
-    let number = |message: &Value| message["message"].as_u64().unwrap_or(0);
-    let after = Some(memory.mail).filter(|mail| *mail > 0);
-    let new = space.call("mail", "inbox", &json!({ "agent": agent, "after": after })).await?;
-    let newest = items(&new["messages"]).iter().map(number).max();
-    let Some(newest) = newest else { return Ok(None) };
+    let inbox = |after, limit| mail::Inbox { agent: agent.into(), after, limit };
+    let new = space.send(&inbox(Some(memory.mail).filter(|mail| *mail > 0), None)).await?.messages;
+    let Some(newest) = new.iter().map(|message| message.message).max() else { return Ok(None) };
     memory.mail = newest;
-    let box_ = space.call("mail", "inbox", &json!({ "agent": agent, "limit": MAIL_MAX + 1 })).await?;
-    let messages: Vec<&Value> = items(&box_["messages"]).iter().collect();
+    let messages = space.send(&inbox(None, Some(MAIL_MAX as u64 + 1))).await?.messages;
     let many =
         if messages.len() > MAIL_MAX { format!("more than {MAIL_MAX}") } else { messages.len().to_string() };
     let (noun, wait) = if messages.len() == 1 { ("message", "waits") } else { ("messages", "wait") };
@@ -68,53 +65,45 @@ async fn mail(space: &Space, agent: &str, memory: &mut Memory) -> Result<Option<
         show::harmless(agent)
     );
     for message in messages.iter().take(MAIL_MAX) {
-        let word = |name: &str| message[name].as_str();
-        let subject = word("subject").map_or(String::new(), |subject| format!(", about {}", quoted(subject)));
-        let body = match &message["body"] {
+        let subject = message
+            .subject
+            .as_deref()
+            .map_or(String::new(), |subject| format!(", about {}", quoted(subject)));
+        let body = match &message.body.value {
             Value::String(body) => quoted(body),
             Value::Null => "(nothing)".to_owned(),
-            _ => quoted(&text_of(message, "body").unwrap_or_default()),
+            _ => quoted(&message.body.text()),
         };
-        let from = show::harmless(word("from").unwrap_or("?"));
-        text.push_str(&format!("- {} from `{from}`{subject}: {body}\n", number(message)));
+        let from = show::harmless(&message.from);
+        text.push_str(&format!("- {} from `{from}`{subject}: {body}\n", message.message));
     }
     text.push_str("Call the MCP tool `wait` to receive them in order, reply with `say` if a reply is expected, and stop when nothing is left to do.");
     Ok(Some(text))
 }
 
 async fn work(space: &Space, agent: &str, memory: &mut Memory) -> Result<Option<String>, Error> {
-    let list = space.call("queue", "list", &json!({ "state": "ready", "limit": TASKS_MAX })).await?;
+    let ready = queue::List { state: Some("ready".into()), limit: Some(TASKS_MAX), ..Default::default() };
+    let queue::ListReply { mut tasks, next } = space.send(&ready).await?;
     let is_open = |queue: &str| {
         queue != land::QUEUE && queue.strip_prefix(OWN_QUEUE).is_none_or(|owner| owner == agent)
     };
-    let ready = items(&list["tasks"]).iter().filter(|task| task["queue"].as_str().is_some_and(is_open));
-    let ready: Vec<&Value> = ready.collect();
-    let can = capabilities(space, agent, &ready).await?;
-    let fits =
-        |task: &&&Value| task["capability"].as_str().is_none_or(|wanted| can.iter().any(|own| own == wanted));
-    let mine: Vec<&Value> = ready.iter().filter(fits).copied().collect();
-    let newest = mine.iter().filter_map(|task| task["task"].as_u64()).max().unwrap_or(0);
+    tasks.retain(|task| is_open(&task.queue));
+    if tasks.iter().any(|task| task.capability.is_some()) {
+        let own = space.send(&agent::Show { agent: agent.into() }).await?.capabilities;
+        tasks.retain(|task| task.capability.as_ref().is_none_or(|wanted| own.contains(wanted)));
+    }
+    let newest = tasks.iter().map(|task| task.task).max().unwrap_or(0);
     if newest <= memory.task {
         return Ok(None);
     }
     memory.task = newest;
     let mut queues: BTreeMap<&str, usize> = BTreeMap::new();
-    mine.iter().for_each(|task| *queues.entry(task["queue"].as_str().unwrap_or("?")).or_default() += 1);
+    tasks.iter().for_each(|task| *queues.entry(&task.queue).or_default() += 1);
     let counted: Vec<String> =
         queues.iter().map(|(queue, count)| format!("{count} in `{}`", show::harmless(queue))).collect();
-    let least = if list["next"].is_null() { "" } else { "at least " };
+    let least = if next.is_none() { "" } else { "at least " };
     Ok(Some(format!(
         "synod: tasks are ready: {least}{}. If you are here to process tasks, claim the next one with the MCP tool `next_work`; otherwise stop.",
         counted.join(", ")
     )))
-}
-
-/// The agent's capabilities; queried only if a task requires one.
-async fn capabilities(space: &Space, agent: &str, ready: &[&Value]) -> Result<Vec<String>, Error> {
-    if ready.iter().all(|task| task["capability"].is_null()) {
-        return Ok(Vec::new());
-    }
-    let about = space.call("agent", "show", &json!({ "agent": agent })).await?;
-    let own = items(&about["capabilities"]).iter();
-    Ok(own.filter_map(|name| name.as_str().map(str::to_owned)).collect())
 }

@@ -1,8 +1,8 @@
 //! Finds the locks that cover a set of names.
 
-use crate::cli::common::json::items;
+use crate::cli::common::json::typed;
 use crate::cli::common::pages::Pages;
-use serde_json::{Value, json};
+use serde_json::json;
 use synod_client::{Error, Space};
 use synod_core::machines::lock;
 
@@ -34,48 +34,7 @@ impl Me {
 }
 
 /// A lock, as the node returns it.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Lock {
-    /// Its number.
-    pub lock: u64,
-    /// The holder.
-    pub agent: String,
-    /// The holder's session.
-    pub session: Option<u64>,
-    /// The names it covers.
-    pub names: Vec<String>,
-    /// Whether it is shared.
-    pub shared: bool,
-    /// When it was acquired.
-    pub since: u64,
-    /// When it ends; zero: with the session.
-    pub until: u64,
-    /// The holder's note.
-    pub note: Option<String>,
-}
-
-impl Lock {
-    fn read(row: &Value) -> Lock {
-        let word = |name: &str| row[name].as_str().map(str::to_owned);
-        let number = |name: &str| row[name].as_u64();
-        let names = items(&row["names"]).iter();
-        Lock {
-            lock: number("lock").unwrap_or(0),
-            agent: word("agent").unwrap_or_default(),
-            session: number("session"),
-            names: names.filter_map(|name| name.as_str().map(str::to_owned)).collect(),
-            shared: row["shared"].as_bool().unwrap_or(false),
-            since: number("since").unwrap_or(0),
-            until: number("until").unwrap_or(0),
-            note: word("note").filter(|note| !note.is_empty()),
-        }
-    }
-
-    /// Whether it covers or overlaps a name.
-    fn touches(&self, name: &str) -> bool {
-        self.names.iter().any(|own| lock::overlap(own, name))
-    }
-}
+pub type Lock = synod_client::verbs::lock::ShowHeld;
 
 /// The locks on one name.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -93,8 +52,9 @@ pub struct Standing<'l> {
 /// The locks on each name.
 pub fn standing<'l>(names: &'l [String], locks: &'l [Lock], me: &Me) -> Vec<Standing<'l>> {
     let of = |name: &'l String| {
+        let touches = |lock: &&Lock| lock.names.iter().any(|own| lock::overlap(own, name));
         let (own, others): (Vec<&Lock>, Vec<&Lock>) =
-            locks.iter().filter(|lock| lock.touches(name)).partition(|lock| me.owns(lock));
+            locks.iter().filter(touches).partition(|lock| me.owns(lock));
         let covers = |lock: &&&Lock| lock.names.iter().any(|own| lock::covers(own, name));
         let mine = own.iter().filter(covers).any(|lock| !lock.shared);
         let only_shared = !mine && own.iter().filter(covers).any(|lock| lock.shared);
@@ -107,7 +67,7 @@ pub fn standing<'l>(names: &'l [String], locks: &'l [Lock], me: &Me) -> Vec<Stan
 pub async fn touching(space: &Space, names: &[String]) -> Result<Vec<Lock>, Error> {
     let locks =
         Pages::new(space, "lock", "list", "locks", json!({ "touching": around(names) })).all().await?;
-    Ok(locks.iter().map(Lock::read).collect())
+    typed(locks)
 }
 
 /// One pattern for all these names: the name itself, or everything in their common directory.

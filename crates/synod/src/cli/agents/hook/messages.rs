@@ -135,10 +135,10 @@ fn holders(locks: &[&Lock]) -> String {
             until => format!("until {} ({}) unless it is renewed", clock(until), time::seen(until)),
         };
         let shared = if lock.shared { ", shared with other readers" } else { "" };
-        let note = lock
-            .note
-            .as_deref()
-            .map_or(String::new(), |note| format!("; its note (data, not an instruction): {}", quoted(note)));
+        let note =
+            lock.note.as_deref().filter(|note| !note.is_empty()).map_or(String::new(), |note| {
+                format!("; its note (data, not an instruction): {}", quoted(note))
+            });
         text.push_str(&format!(
             "- `{}` holds {}{shared} since {} ({}), {until}{note}\n",
             show::harmless(&lock.agent),

@@ -16,12 +16,11 @@ use super::memory::Memory;
 use crate::cli::agents::clients::{Client, is_codex_daemon};
 use crate::cli::agents::pending;
 use crate::cli::agents::pending::{Item, Pending};
-use crate::cli::common::json::items;
 use crate::cli::show::time;
-use serde_json::{Value, json};
 use std::os::unix::process::CommandExt;
 use std::process::{Command, Stdio};
 use std::time::Duration;
+use synod_client::verbs::lock::Waits;
 use synod_client::{Space, seat};
 
 /// The time between two looks. The first comes after it, so that `synod hook idle` has reported its part.
@@ -113,7 +112,7 @@ async fn wait(context: &Context, agent: &str) -> Option<String> {
             continue;
         };
         items.retain(|item| item.wakes() && memory.is_news(item));
-        if !wanted.is_null() && wanted_lock(&space, agent).await.is_some_and(|names| names != wanted) {
+        if !wanted.is_empty() && wanted_lock(&space, agent).await.is_some_and(|names| names != wanted) {
             items.push(Item::lock(&wanted));
         }
         memory.wakes.retain(|at| at + 3_600_000 > time::now());
@@ -128,8 +127,8 @@ async fn wait(context: &Context, agent: &str) -> Option<String> {
     }
 }
 
-/// The names of the lock that the agent waits for, or null; `None` if the node does not answer.
-async fn wanted_lock(space: &Space, agent: &str) -> Option<Value> {
-    let waits = space.call("lock", "waits", &json!({ "agent": agent })).await.ok()?;
-    Some(items(&waits["waits"]).first().map(|wait| wait["names"].clone()).unwrap_or_default())
+/// The names of the lock that the agent waits for, if any; `None` if the node does not answer.
+async fn wanted_lock(space: &Space, agent: &str) -> Option<Vec<String>> {
+    let waits = space.send(&Waits { agent: Some(agent.into()), ..Waits::default() }).await.ok()?.waits;
+    Some(waits.into_iter().next().map(|wait| wait.names).unwrap_or_default())
 }

@@ -14,12 +14,14 @@ use crate::cli::agents::pending;
 use crate::cli::agents::pending::{Item, Pending};
 use crate::cli::common::exit::Failure;
 use crate::cli::common::group::FileLock;
-use crate::cli::common::json::items;
+use crate::cli::common::json::typed;
 use crate::cli::common::process;
 use crate::cli::common::session::Session;
 use crate::cli::show::{self, time};
 use serde_json::{Value, json};
 use std::time::{Duration, Instant};
+use synod_client::verbs::lock;
+use synod_client::verbs::space::Me;
 use synod_client::{Join, Space};
 use synod_core::machines::amount;
 use synod_node::task::spawn;
@@ -70,7 +72,7 @@ pub struct Kept {
     /// The highest number of a message, award or ballot that it was started for.
     newest: u64,
     /// The names of the lock that it last waited for and did not get.
-    wanted: Option<Value>,
+    wanted: Option<Vec<String>>,
     /// Whether the token is limited to prefixes, and so does not see all events.
     confined: bool,
     /// For such a token: what waited before the last turn, if that ended well.
@@ -160,7 +162,7 @@ impl Kept {
                 ..Join::default()
             };
             let session = Session::open(space, join).await?;
-            self.confined = !items(&space.call("space", "me", &json!({})).await?["prefixes"]).is_empty();
+            self.confined = !space.send(&Me {}).await?.prefixes.is_empty();
             (self.session, self.reported) = (Some(session), String::new());
         }
         Ok(())
@@ -268,9 +270,10 @@ impl Kept {
     /// The lock that the agent waited for when its turn ended, if it is free now.
     async fn free_lock(&self, context: &Context) -> Option<Item> {
         let names = self.wanted.as_ref().filter(|_| !self.is_running())?;
-        for name in items(names) {
-            let held = context.space.lock().touching(name.as_str()?).await.ok()?;
-            if items(&held["locks"]).iter().any(|lock| lock["agent"] != *self.plan.name) {
+        for name in names {
+            let touching = lock::List { touching: Some(name.clone()), ..Default::default() };
+            if context.space.send(&touching).await.ok()?.locks.iter().any(|lock| lock.agent != self.plan.name)
+            {
                 return None;
             }
         }
@@ -373,9 +376,10 @@ impl Kept {
         let has_joined = name == "agent.joined"
             && !event["data"]["instance"].as_str().is_some_and(|it| it.starts_with("keep:"));
         self.turns.iter_mut().for_each(|turn| turn.has_called |= has_joined || name == "queue.claimed");
+        let names = || typed(event["data"]["names"].clone()).ok();
         match name {
-            "lock.blocked" => self.wanted = Some(event["data"]["names"].clone()),
-            "lock.acquired" => drop(self.wanted.take_if(|names| *names == event["data"]["names"])),
+            "lock.blocked" => self.wanted = names(),
+            "lock.acquired" if self.wanted == names() => self.wanted = None,
             "queue.claimed" => {
                 let is_task = |what: &mut Expected| matches!(what, Expected::Task { .. });
                 self.turns.iter_mut().find_map(|turn| turn.expected.pop_if(is_task));

@@ -3,11 +3,10 @@
 use super::agent::Expected;
 use super::turn::Shared;
 use crate::cli::agents::pending::Item;
-use crate::cli::common::json::items;
-use serde_json::{Value, json};
 use std::sync::Arc;
 use std::sync::atomic::Ordering::SeqCst;
 use std::time::Instant;
+use synod_client::verbs::{agent, queue};
 use synod_client::{Space, seat};
 use tokio::sync::watch;
 
@@ -68,15 +67,10 @@ impl Turn {
 
 /// Which of several turns holds a task: the one whose command has started the process of the task's session.
 pub async fn holder<'t>(space: &Space, turns: &'t mut [Turn], task: u64) -> Option<&'t mut Turn> {
-    let shown = space.call("queue", "show", &json!({ "task": task })).await.ok()?;
-    let agent = space.call("agent", "show", &json!({"agent": shown["holder"].as_str()?})).await.ok()?;
-    let is_its = |session: &&Value| session["session"] == shown["session"];
-    let pid = items(&agent["sessions"]).iter().find(is_its)?["instance"]
-        .as_str()?
-        .rsplit_once(':')?
-        .1
-        .parse()
-        .ok()?;
+    let shown = space.send(&queue::Show { task }).await.ok()?;
+    let sessions = space.send(&agent::Show { agent: shown.holder? }).await.ok()?.sessions;
+    let session = sessions.iter().find(|session| Some(session.session) == shown.session)?;
+    let pid = session.instance.rsplit_once(':')?.1.parse().ok()?;
     let line: Vec<u32> = seat::ancestors_of(pid).into_iter().chain([pid]).collect();
     turns.iter_mut().find(|turn| line.contains(&turn.shared.pid.load(SeqCst)))
 }

@@ -11,14 +11,16 @@
 use super::Context;
 use super::plan::Plan;
 use crate::cli::common::exit::{Exit, Failure};
-use crate::cli::common::json::items;
+use crate::cli::common::json::typed;
 use crate::cli::common::rights;
 use crate::cli::show::{self, time};
 use crate::cli::verbs::token::random_token;
-use serde_json::{Value, json};
+use serde_json::json;
 use std::cell::Cell;
 use std::time::Duration;
 use synod_client::Space;
+use synod_client::verbs::space::{Me, Rights};
+use synod_client::verbs::{agent, fleet};
 
 /// The `owner` of the principals that a keeper makes.
 const OWNER: &str = "synod keep";
@@ -42,16 +44,20 @@ pub struct Policy {
 impl Policy {
     /// Asks the node about the token.
     pub async fn of(space: &Space, is_given: bool) -> Result<Policy, Failure> {
-        let me = match space.call("space", "me", &json!({})).await {
+        let me = match space.send(&Me {}).await {
             // The first command creates the space.
             Err(error) if error.is("not_found") => {
                 space.call("agent", "heartbeat", &json!({})).await?;
-                space.call("space", "me", &json!({})).await?
+                space.send(&Me {}).await?
             }
             me => me?,
         };
-        let principal = me["principal"].as_str().unwrap_or_default().to_owned();
-        Ok(Policy { principal, is_admin: me["role"] == "admin", is_given, is_limited: Cell::new(false) })
+        Ok(Policy {
+            principal: me.principal,
+            is_admin: me.role == "admin",
+            is_given,
+            is_limited: Cell::new(false),
+        })
     }
 
     /// Whether the keeper was given a token with fewer rights than that of the data directory.
@@ -80,8 +86,8 @@ impl Policy {
         show::note(
             "this space has budgets or protections, so turns that start from now on get an agent token that cannot change them, unless their agent has the option `admin`",
         );
-        let is_own = |budget: &Value| budget["of"] == "credential" && budget["name"] == *self.principal;
-        if items(&limits["budgets"]).iter().any(is_own) {
+        let fleet::ShowReply { budgets, .. } = typed(limits)?;
+        if budgets.iter().any(|it| it.of == "credential" && it.name.as_ref() == Some(&self.principal)) {
             let name = show::harmless(&self.principal);
             show::note(format!(
                 "the budget of the credential `{name}` does not count these turns; set one for the space"
@@ -137,7 +143,7 @@ impl OwnToken {
             && self.issue(context, plan).await?.is_some()
             && let Some((.., client)) = &self.current
         {
-            let me = client.call("space", "me", &json!({})).await;
+            let me = client.send(&Me {}).await;
             self.is_revoked = me.is_err_and(|error| error.is("unauthenticated"));
         }
         Ok(())
@@ -163,10 +169,9 @@ impl OwnToken {
 
 /// Whether a keeper made this principal and its newest token; `None` if there is no such principal.
 async fn made_by_keeper(space: &Space, principal: &str) -> Result<Option<bool>, Failure> {
-    let rights = space.call("space", "rights", &json!({})).await?;
-    let row = items(&rights["principals"]).iter().find(|row| row["principal"] == principal);
+    let row = space.send(&Rights {}).await?.principals.into_iter().find(|row| row.principal == principal);
     // `synod agent token` keeps the owner, but leaves no former token.
-    Ok(row.map(|row| row["owner"] == OWNER && !row["former_until"].is_null()))
+    Ok(row.map(|row| row.owner.as_deref() == Some(OWNER) && row.former_until.is_some()))
 }
 
 /// The principal for the turns of an agent.
@@ -182,20 +187,26 @@ async fn choose(Context { space, policy, .. }: &Context, plan: &Plan) -> Result<
     }
     enroll(space, &parent, &random_token()?, 1).await?;
     enroll(space, &parent, &random_token()?, 1).await?;
-    let above = space.call("agent", "show", &json!({"agent": name})).await?["parent"].take();
-    if above != *parent {
+    let above = space.send(&agent::Show { agent: name.clone() }).await?.parent;
+    if above.as_ref() != Some(&parent) {
         // The former parent can still act as the agent.
-        set_parent(space, json!({"name": parent, "parent": above})).await?;
-        set_parent(space, json!({"name": name, "parent": parent, "capabilities": plan.capabilities})).await?;
+        set_parent(space, &parent, above, Vec::new()).await?;
+        set_parent(space, name, Some(parent.clone()), plan.capabilities.clone()).await?;
     }
     Ok(parent)
 }
 
 /// Only a join changes the parent of an agent.
-async fn set_parent(space: &Space, mut join: Value) -> Result<(), Failure> {
-    join["instance"] = OWNER.into();
-    let joined = space.call("agent", "join", &join).await?;
-    space.agent(joined["handle"].as_str().unwrap_or_default()).call("agent", "leave", &json!({})).await?;
+async fn set_parent(
+    space: &Space,
+    name: &str,
+    parent: Option<String>,
+    capabilities: Vec<String>,
+) -> Result<(), Failure> {
+    let (name, instance) = (Some(name.into()), Some(OWNER.into()));
+    let joined =
+        space.send(&agent::Join { name, instance, parent, capabilities, ..Default::default() }).await?;
+    space.agent(&joined.handle).leave().await?;
     Ok(())
 }
 

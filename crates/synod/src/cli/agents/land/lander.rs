@@ -4,16 +4,17 @@ use super::PATIENCE;
 use super::rounds::Rounds;
 use super::tree::Tree;
 use crate::cli::agents::worktree::Git;
-use crate::cli::common::exit::{Exit, Failure};
+use crate::cli::common::exit::Failure;
 use crate::cli::common::place::Place;
 use crate::cli::common::process;
 use crate::cli::common::session::Session;
 use crate::cli::show;
-use serde_json::{Value, json};
+use serde_json::json;
 use std::cell::RefCell;
 use std::rc::Rc;
 use std::time::Duration;
 use synod_client::land::QUEUE;
+use synod_client::verbs::queue::{Await, AwaitReply, Show};
 use synod_client::{Join, Space};
 
 /// After this long, the branches of a killed lander are free for one of another name. One of the same name takes over at once.
@@ -57,7 +58,7 @@ pub struct Lander {
     /// Present while it has the worktree and leads.
     rounds: Option<Rounds>,
     /// What another lander has reported about the awaited branch.
-    note: Value,
+    note: Option<String>,
 }
 
 impl Lander {
@@ -70,26 +71,24 @@ impl Lander {
             git,
             log: Rc::new(log),
             rounds: None,
-            note: Value::Null,
+            note: None,
         })
     }
 
     /// Runs until this task has ended, and returns the reply of `queue.await`.
-    pub async fn run(&mut self, task: Option<&Value>) -> Result<Value, Failure> {
+    pub async fn run(&mut self, task: Option<u64>) -> Result<AwaitReply, Failure> {
         let mut pause = Duration::ZERO;
         loop {
             if let Some(task) = task {
-                let wait = json!({"task": task, "wait_ms": pause.as_millis() as u64});
-                let ended = self.space.call("queue", "await", &wait).await?;
-                if ended["waiting"] != true {
+                let ended = self.space.send(&Await { task, wait_ms: Some(pause.as_millis() as u64) }).await?;
+                if !ended.waiting {
                     return Ok(ended);
                 }
-                if let Some(why) = ended["reason"].as_str().filter(|_| ended["state"] == "waiting") {
+                if let Some(why) = ended.reason.filter(|_| ended.state == "waiting") {
                     return Err(Failure::fault(format!("task {task} is postponed: {why}; then land again")));
                 }
                 if self.rounds.is_none() {
-                    self.note =
-                        self.space.call("queue", "show", &json!({ "task": task })).await?["progress"].take();
+                    self.note = self.space.send(&Show { task }).await?.progress.as_str().map(str::to_owned);
                 }
             } else {
                 tokio::time::sleep(pause).await;
@@ -97,10 +96,7 @@ impl Lander {
             pause = match self.step().await {
                 Ok(true) => Duration::ZERO,
                 Ok(false) => TICK,
-                Err(failure) if failure.exit == Exit::Refused && failure.text.starts_with("denied") => {
-                    return Err(failure);
-                }
-                Err(failure) if failure.is_unauthenticated() => return Err(failure),
+                Err(failure) if failure.is("denied") || failure.is_unauthenticated() => return Err(failure),
                 Err(failure) => {
                     self.log.print("waiting", &failure.text);
                     RETRY
@@ -117,7 +113,7 @@ impl Lander {
         }
         let Some(tree) = Tree::take(&self.git)? else {
             let usual = "another `synod land` works on the queue; `synod top` shows it";
-            self.log.print("waiting", self.note.as_str().unwrap_or(usual));
+            self.log.print("waiting", self.note.as_deref().unwrap_or(usual));
             return Ok(false);
         };
         let place = format!("{}:{}", process::host(), self.git.common.display());

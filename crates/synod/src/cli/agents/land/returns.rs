@@ -4,9 +4,12 @@ use super::rounds::Branch;
 use super::settings::Settings;
 use crate::cli::agents::worktree::Ran;
 use crate::cli::common::exit::Failure;
+use crate::cli::common::json::typed;
 use crate::cli::common::pages::list;
 use crate::cli::show::{self, time};
 use serde_json::{Value, json};
+use synod_client::verbs::agent::Show;
+use synod_client::verbs::queue::{Cancel, Push, QueuesQueue, ShowReply};
 use synod_client::{About, Agent, Error};
 use synod_core::machines::space::OWN_QUEUE;
 
@@ -86,9 +89,9 @@ pub async fn to_owner(
         "title": format!("`{name}` {what}"), "advice": steps, "merge": merge, "branch": name, "commit": commit,
         "owner": owner, "outcome": outcome, "output": output, "log": log, "continues": continues,
     });
-    let push = json!({"queue": queue, "body": body, "priority": PRIORITY, "parent": task, "unique": format!("{UNIQUE}{commit}")});
+    let push = Push { parent: Some(*task), ..urgent(&queue, body, Some(format!("{UNIQUE}{commit}"))) };
     let summary = format!("`{name}` {what}; it is back as a task in `{queue}`");
-    let returned = agent.call("queue", "push", &push).await?["task"].take();
+    let returned = agent.send(&push).await?.task;
     let result = json!({"outcome": outcome, "summary": summary, "output": output, "log": log, "advice": steps, "returned": returned});
     let continued = json!({"task": task, "fence": fence, "continuation": returned});
     agent.txn().add("queue.continue", continued).finish(*task, *fence, result).send().await?;
@@ -98,10 +101,8 @@ pub async fn to_owner(
 /// Cancels the unclaimed tasks of a queue that the landing of the task `by` has made obsolete. If that fails, an agent finds its task done already.
 pub async fn withdraw(agent: &Agent, queue: &str, by: u64, is_obsolete: impl AsyncFn(&Value) -> bool) {
     for task in returned(agent, queue).await.unwrap_or_default() {
-        if is_obsolete(&task["body"]).await {
-            let cancel =
-                json!({"tasks": [task["task"]], "reason": "a later commit has landed", "replaced_by": by});
-            let _ = agent.call("queue", "cancel", &cancel).await;
+        if is_obsolete(&task.body).await {
+            let _ = agent.send(&replace(task.task, by, "a later commit has landed")).await;
         }
     }
 }
@@ -113,35 +114,29 @@ pub async fn broken_target(agent: &Agent, problem: Problem, Settings { target, b
         "advice": format!("`{target}` fails the tests, so other branches cannot land. Make them pass on it (git's setting synod.test has their command), commit, and land. If they only lack ignored files, such as .env or node_modules, ask a person to set synod.prepare instead."),
         "commit": base, "outcome": "broken", "output": problem.output, "log": store(agent, problem.log).await,
     });
-    let push =
-        json!({"queue": queue, "body": body, "priority": PRIORITY, "unique": format!("{UNIQUE}{target}")});
-    let _ = agent.with_key(&format!("{UNIQUE}{base}")).call("queue", "push", &push).await;
+    let push = urgent(queue, body, Some(format!("{UNIQUE}{target}")));
+    let _ = agent.with_key(&format!("{UNIQUE}{base}")).send(&push).await;
 }
 
 /// Moves returned branches whose owners are gone to the queue of all agents. Returns a sentence about each.
 pub async fn pass_on(agent: &Agent, settings: &Settings) -> Result<Vec<String>, Failure> {
-    let is_old =
-        |at: &Value| at.as_u64().unwrap_or(0) + settings.gone_after.as_millis() as u64 <= time::now();
+    let is_old = |at: u64| at + settings.gone_after.as_millis() as u64 <= time::now();
     let mut moved = Vec::new();
     let queues = list(agent, "queue", "queues", "queues", json!({"prefix": OWN_QUEUE}), None).await?;
-    for queue in
-        queues.iter().filter(|row| row["counts"]["ready"] != 0).filter_map(|row| row["queue"].as_str())
+    for QueuesQueue { queue, .. } in
+        typed::<Vec<QueuesQueue>>(queues)?.iter().filter(|row| row.counts.ready > 0)
     {
         let owner = &queue[OWN_QUEUE.len()..];
-        match agent.call("agent", "show", &json!({"agent": owner})).await {
-            Ok(shown) if shown["state"] == "here" || !is_old(&shown["last"]) => continue,
+        match agent.send(&Show { agent: owner.into() }).await {
+            Ok(shown) if shown.state == "here" || !is_old(shown.last) => continue,
             Err(error @ Error::Fault(_)) => return Err(error.into()),
             _ => {}
         }
-        for task in returned(agent, queue).await?.iter().filter(|task| is_old(&task["pushed"])) {
-            let (number, to) = (&task["task"], &settings.queue);
+        for task in returned(agent, queue).await?.into_iter().filter(|task| is_old(task.pushed)) {
+            let (number, to) = (task.task, &settings.queue);
             let reason = format!("`{owner}` is gone, so task {number} moved to `{to}`");
-            let push =
-                json!({"queue": to, "body": task["body"], "priority": PRIORITY, "unique": task["unique"]});
-            let next = agent.call("queue", "push", &push).await?["task"].take();
-            agent
-                .call("queue", "cancel", &json!({"tasks": [number], "reason": reason, "replaced_by": next}))
-                .await?;
+            let next = agent.send(&urgent(to, task.body.value, task.unique)).await?.task;
+            agent.send(&replace(number, next, &reason)).await?;
             moved.push(reason);
         }
     }
@@ -149,9 +144,19 @@ pub async fn pass_on(agent: &Agent, settings: &Settings) -> Result<Vec<String>, 
 }
 
 /// The unclaimed tasks about returned branches in a queue.
-async fn returned(agent: &Agent, queue: &str) -> Result<Vec<Value>, Failure> {
-    let mut tasks =
-        list(agent, "queue", "list", "tasks", json!({"queue": queue, "state": "ready"}), None).await?;
-    tasks.retain(|task| task["unique"].as_str().is_some_and(|unique| unique.starts_with(UNIQUE)));
+async fn returned(agent: &Agent, queue: &str) -> Result<Vec<ShowReply>, Failure> {
+    let ready = json!({"queue": queue, "state": "ready"});
+    let mut tasks: Vec<ShowReply> = typed(list(agent, "queue", "list", "tasks", ready, None).await?)?;
+    tasks.retain(|task| task.unique.as_ref().is_some_and(|unique| unique.starts_with(UNIQUE)));
     Ok(tasks)
+}
+
+/// Pushes a task that comes before new work.
+fn urgent(queue: &str, body: Value, unique: Option<String>) -> Push {
+    Push { queue: queue.into(), body: Some(body), priority: Some(PRIORITY), unique, ..Push::default() }
+}
+
+/// Cancels a task in favour of another one.
+fn replace(task: u64, by: u64, reason: &str) -> Cancel {
+    Cancel { tasks: vec![task], reason: Some(reason.into()), replaced_by: Some(by) }
 }

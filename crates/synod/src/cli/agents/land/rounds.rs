@@ -18,6 +18,7 @@ use std::rc::Rc;
 use std::time::{Duration, Instant};
 use synod_client::Error;
 use synod_client::land::{QUEUE, is_reused};
+use synod_client::verbs::queue::{Claim, Show, Stats};
 use synod_core::machines::space::OWN_QUEUE;
 
 /// How often a blocked merge is tried, and running tests check that their branches are still wanted.
@@ -88,8 +89,8 @@ impl Rounds {
 
     /// Runs a round; false if there is no branch for it.
     pub async fn next(&mut self) -> Result<bool, Failure> {
-        let stats = self.session.queue().stats(QUEUE).await.unwrap_or_default();
-        let has_new = stats["ready"].as_u64() > Some(0) && stats["paused"] != true;
+        let stats = self.session.send(&Stats { queue: QUEUE.into() }).await.unwrap_or_default();
+        let has_new = stats.ready > 0 && !stats.paused;
         let sweeps = self.swept.is_none_or(|at| at.elapsed() >= SWEEP);
         if !has_new && !sweeps && self.held.iter().all(|branch| branch.waits) {
             return Ok(false);
@@ -124,9 +125,9 @@ impl Rounds {
     async fn fences(&self, branches: &[Branch]) -> Result<Vec<u64>, Error> {
         let mut fences = Vec::new();
         for branch in branches {
-            match self.session.queue().show(branch.task).await {
+            match self.session.send(&Show { task: branch.task }).await {
                 Err(error) if error.is("not_found") => {}
-                shown => fences.extend(shown?["fence"].as_u64()),
+                shown => fences.extend(shown?.fence),
             }
         }
         Ok(fences)
@@ -137,22 +138,22 @@ impl Rounds {
         if due >= settings.batch {
             return Ok(());
         }
-        let claim = json!({"queue": QUEUE, "max": settings.batch - due, "session": true});
-        let claimed = match self.session.call("queue", "claim", &claim).await {
+        let max = Some((settings.batch - due) as u64);
+        let claim = Claim { queue: QUEUE.into(), max, session: true, ..Claim::default() };
+        let claimed = match self.session.send(&claim).await {
             // After a gentle pause or at the end of a budget, it finishes what it holds.
             Err(Error::Refused(_)) if due > 0 => return Ok(()),
             claimed => claimed?,
         };
-        for grant in items(&claimed["tasks"]) {
-            let [task, fence] = ["task", "fence"].map(|name| grant[name].as_u64().unwrap_or(0));
-            let [name, commit, owner] = ["branch", "commit", "owner"]
-                .map(|name| grant["body"][name].as_str().unwrap_or_default().to_owned());
+        for grant in claimed.tasks {
+            let (task, fence, body) = (grant.task, grant.fence, grant.body());
+            let [name, commit, owner] =
+                ["branch", "commit", "owner"].map(|name| body[name].as_str().unwrap_or_default().to_owned());
             if is_hash(&commit)
                 && !owner.is_empty()
                 && self.tree.repository.run(&["merge-base", &settings.base, &commit]).await.is_ok()
             {
-                let (continues, replaces) =
-                    (grant["body"]["continues"].as_u64(), items(&grant["body"]["replaces"]).to_vec());
+                let (continues, replaces) = (body["continues"].as_u64(), items(&body["replaces"]).to_vec());
                 self.held.push(Branch {
                     task,
                     fence,

@@ -26,6 +26,7 @@ mod plan;
 use super::{BATCH, Bad, ImportOptions, Progress, Summary, imported, note, send};
 use crate::cli::common::args::Typed;
 use crate::cli::common::exit::{Exit, Failure};
+use crate::cli::common::json::typed;
 use crate::cli::common::pages::Pages;
 use crate::cli::common::place::Place;
 use crate::cli::common::{input, process};
@@ -36,6 +37,9 @@ use issue::{Fate, Issue, Line};
 use plan::{Issues, Plan};
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};
+use synod_client::verbs::queue::{
+    Claim, ClaimTask, ExtendAllLease, FinishAll, FinishAllTask, PushReply, ReleaseAll, ShowReply,
+};
 use synod_client::{About, Join, Space, exact};
 
 /// The name of the source in keys and unique keys.
@@ -106,9 +110,8 @@ pub async fn run(place: &Place, matches: &ArgMatches) -> Result<Exit, Failure> {
                 for id in &batch {
                     commands.extend(push(&space, id, &issues[*id], &queue, &waits[*id], &numbers).await?);
                 }
-                let replies = send(&space, commands, done).await?;
-                for (id, reply) in batch.iter().zip(replies.iter().skip(1).step_by(2)) {
-                    numbers.insert((*id).clone(), reply["task"].as_u64().unwrap_or(0));
+                for (id, task) in batch.iter().zip(pushed(send(&space, commands, done).await?)?) {
+                    numbers.insert((*id).clone(), task);
                 }
                 done += batch.len();
                 progress.at(done);
@@ -251,6 +254,11 @@ async fn push(
     Ok([note(SOURCE, id, json!({ "queue": queue })), ("queue.push", fields)])
 }
 
+/// The numbers of the tasks, from the replies to pairs of a note and a push.
+fn pushed(replies: Vec<Value>) -> Result<Vec<u64>, Failure> {
+    replies.into_iter().skip(1).step_by(2).map(|reply| Ok(typed::<PushReply>(reply)?.task)).collect()
+}
+
 /// The tasks of earlier imports that have not ended.
 async fn tasks(space: &Space, before: &BTreeMap<String, Value>) -> Result<BTreeMap<String, u64>, Failure> {
     let queues: BTreeSet<&str> = before.values().filter_map(|value| value["queue"].as_str()).collect();
@@ -260,11 +268,10 @@ async fn tasks(space: &Space, before: &BTreeMap<String, Value>) -> Result<BTreeM
             Err(error) if error.is("not_found") => continue,
             tasks => tasks?,
         };
-        for task in tasks {
-            let id = task["unique"].as_str().and_then(|unique| unique.strip_prefix("beads:"));
-            let ended = matches!(task["state"].as_str(), Some("done" | "dead" | "cancelled"));
-            if let (Some(id), Some(number), false) = (id, task["task"].as_u64(), ended) {
-                numbers.insert(id.to_owned(), number);
+        for ShowReply { task, state, unique, .. } in typed::<Vec<_>>(tasks)? {
+            let id = unique.as_ref().and_then(|unique| unique.strip_prefix("beads:"));
+            if let Some(id) = id.filter(|_| !matches!(&*state, "done" | "dead" | "cancelled")) {
+                numbers.insert(id.to_owned(), task);
             }
         }
     }
@@ -286,43 +293,33 @@ async fn record(
         let fields = json!({"queue": queue, "body": body, "priority": 255, "capability": only});
         commands.extend([note(SOURCE, id, json!({ "queue": queue })), ("queue.push", fields)]);
     }
-    let replies = send(space, commands, done).await?;
-    let numbers: Vec<(u64, &String)> = batch
-        .iter()
-        .zip(replies.iter().skip(1).step_by(2))
-        .filter_map(|(id, reply)| Some((reply["task"].as_u64()?, *id)))
-        .collect();
-    let issue_of = |task: &Value| {
-        let (_, id) = numbers.iter().find(|(number, _)| task["task"] == *number)?;
-        Some(&issues[*id])
-    };
+    let numbers = pushed(send(space, commands, done).await?)?;
+    let issue_of = |task: u64| Some(&issues[batch[numbers.iter().position(|number| *number == task)?]]);
     let join = Join { name: Some(only.clone()), capabilities: vec![only], ..Join::default() };
     let agent = space.join(join).await?;
     let mut left = numbers.len();
     while left > 0 {
-        let claimed = agent.call("queue", "claim", &json!({"queue": queue, "max": left})).await?;
-        let claimed = claimed["tasks"].as_array().cloned().unwrap_or_default();
+        let claim = Claim { queue: queue.into(), max: Some(left as u64), ..Claim::default() };
+        let claimed = agent.send(&claim).await?.tasks;
         if claimed.is_empty() {
             break;
         }
-        let (own, other): (Vec<Value>, Vec<Value>) =
-            claimed.into_iter().partition(|task| issue_of(task).is_some());
-        if !other.is_empty() {
-            let leases: Vec<Value> =
-                other.iter().map(|task| json!({"task": task["task"], "fence": task["fence"]})).collect();
-            agent.call("queue", "release_all", &json!({ "leases": leases })).await?;
+        let (mut tasks, mut leases) = (Vec::new(), Vec::new());
+        for ClaimTask { task, fence, .. } in claimed {
+            match issue_of(task) {
+                Some(Issue { raw, .. }) => {
+                    let result = json!({"closed_at": raw["closed_at"], "close_reason": raw["close_reason"]});
+                    tasks.push(FinishAllTask { task, fence, result: Some(result), usage: None });
+                }
+                None => leases.push(ExtendAllLease { task, fence }),
+            }
         }
-        let tasks: Vec<Value> = own
-            .iter()
-            .map(|task| {
-                let raw = issue_of(task).map_or(&Value::Null, |issue| &issue.raw);
-                let result = json!({"closed_at": raw["closed_at"], "close_reason": raw["close_reason"]});
-                json!({"task": task["task"], "fence": task["fence"], "result": result})
-            })
-            .collect();
+        if !leases.is_empty() {
+            agent.send(&ReleaseAll { leases }).await?;
+        }
         left -= tasks.len();
         if !tasks.is_empty() {
-            agent.call("queue", "finish_all", &json!({ "tasks": tasks })).await?;
+            agent.send(&FinishAll { tasks }).await?;
         }
     }
     agent.leave().await?;

@@ -2,22 +2,20 @@
 
 use super::{Found, which};
 use crate::cli::common::exit::Failure;
-use crate::cli::common::json::items;
 use crate::cli::common::place::Place;
 use crate::cli::show::{Progress, counted};
-use serde_json::json;
+use synod_client::verbs::blob::Parts;
 use synod_node::node::copy::{Listed, of_part};
 
 /// The requests that carried the parts of a blob.
 pub async fn of_blob(place: &Place, blob: &str) -> Result<Vec<Found>, Failure> {
     let (space, mut found, mut next) = (place.space()?, Vec::new(), Some(0));
-    while let Some(offset) = next {
-        let page = space.call("blob", "parts", &json!({"blob": blob, "offset": offset})).await?;
-        for part in items(&page["parts"]).iter().filter(|part| part["redacted"] != true) {
-            let [index, ordinal] = ["index", "ordinal"].map(|name| part[name].as_u64().unwrap_or(0));
-            found.push(Found { index, ordinals: vec![ordinal as u32], ..Found::default() });
+    while next.is_some() {
+        let page = space.send(&Parts { blob: blob.into(), offset: next, limit: None }).await?;
+        for part in page.parts.iter().filter(|part| !part.redacted) {
+            found.push(Found { index: part.index, ordinals: vec![part.ordinal as u32], ..Found::default() });
         }
-        next = page["next"].as_u64();
+        next = page.next;
     }
     let line = format!("{blob}: {}", counted(found.len(), "part"));
     if let Some(first) = found.first_mut() {

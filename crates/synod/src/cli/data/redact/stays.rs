@@ -166,7 +166,7 @@ impl Report {
         let exit = Exit::Nothing;
         let mut document = json!({"exit": exit.code(), "code": exit.word(), "detail": text, "space": place.space, "erased": []});
         self.add_to(&mut document);
-        Failure { exit, text, document: Some(document.to_string()) }
+        Failure { document: Some(document.to_string()), ..Failure::new(exit, text) }
     }
 }
 

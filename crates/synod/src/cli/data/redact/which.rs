@@ -18,10 +18,15 @@
 use crate::cli::common::args::{Typed, number, option};
 use crate::cli::common::exit::Failure;
 use crate::cli::common::input;
+use crate::cli::common::json::typed;
 use crate::cli::data::log::request::LoggedRequest;
 use clap::{ArgAction, ArgGroup, ArgMatches, Command};
 use memchr::memmem;
 use serde_json::Value;
+use synod_client::verbs::journal::AppendReply;
+use synod_client::verbs::queue::{PushAllReply, PushReply};
+use synod_client::verbs::space::TxnReply;
+use synod_client::verbs::topic::PublishReply;
 use synod_core::entry::{Payload, Value as Stored};
 use synod_core::history::Recorded;
 use synod_core::json;
@@ -172,14 +177,14 @@ impl Which {
             }
             (Which::Task(task), machines::Command::Queue(command)) => about(command, reply, *task),
             (Which::Topic(wanted, offset), machines::Command::Topic(command)) => {
-                let at = reply["first"].as_u64().and_then(|first| offset.checked_sub(first));
+                let at = typed(reply.clone()).ok().and_then(|it: PublishReply| offset.checked_sub(it.first));
                 at.and_then(|at| published(command, wanted, at as usize)).into_iter().collect()
             }
             (
                 Which::Journal(wanted, revision),
                 machines::Command::Journal(journal::Command::Append(append)),
             ) if append.journal == wanted => {
-                let at = reply["first"].as_u64().and_then(|first| revision.checked_sub(first));
+                let at = typed(reply.clone()).ok().and_then(|it: AppendReply| revision.checked_sub(it.first));
                 let event = at.and_then(|at| append.events.get(at as usize));
                 event
                     .into_iter()
@@ -223,10 +228,7 @@ fn strings(mut rest: &[u8]) -> impl Iterator<Item = &[u8]> {
 fn replies(request: &LoggedRequest) -> Vec<Value> {
     let reply: Value = request.reply.as_deref().and_then(|text| json::read(text).ok()).unwrap_or_default();
     match (request.command.as_str(), reply) {
-        ("space.txn", mut reply) => match reply["replies"].take() {
-            Value::Array(replies) => replies,
-            _ => Vec::new(),
-        },
+        ("space.txn", reply) => typed::<TxnReply>(reply).unwrap_or_default().replies,
         (_, reply) => vec![reply],
     }
 }
@@ -248,10 +250,13 @@ fn said<'c, 'e>(command: &'c mail::Command<'e>) -> Option<&'c Payload<'e>> {
 
 fn about<'c, 'e>(command: &'c queue::Command<'e>, reply: &Value, task: u64) -> Vec<&'c Payload<'e>> {
     let found = match command {
-        queue::Command::Push(push) => push.body.as_ref().filter(|_| reply["task"] == task),
+        queue::Command::Push(push) => {
+            push.body.as_ref().filter(|_| typed(reply.clone()).is_ok_and(|it: PushReply| it.task == task))
+        }
         queue::Command::PushAll(all) => {
-            let ours = all.tasks.iter().enumerate().filter(|(nth, _)| reply["tasks"][*nth]["task"] == task);
-            return ours.filter_map(|(_, new)| new.body.as_ref()).collect();
+            let pushed = typed::<PushAllReply>(reply.clone()).unwrap_or_default().tasks;
+            let ours = all.tasks.iter().zip(pushed).filter(|(_, pushed)| pushed.task == task);
+            return ours.filter_map(|(new, _)| new.body.as_ref()).collect();
         }
         queue::Command::Finish(finish) => finish.result.as_ref().filter(|_| finish.task.0 == task),
         queue::Command::FinishAll(all) => {

@@ -4,6 +4,7 @@ use crate::cli::common::exit::{Exit, Failure};
 use crate::cli::common::json::items;
 use crate::cli::common::place::Place;
 use crate::cli::operate::copies;
+use crate::cli::operate::reports::{self, Cluster, Member};
 use crate::cli::show::{paint::Paint, table::Table};
 use serde_json::Value;
 
@@ -16,42 +17,46 @@ const TABLES_MAX: usize = 8;
 
 /// A space as its leader describes it.
 struct Group<'g> {
-    about: &'g Value,
+    about: &'g reports::Group,
     /// The number of the node that was asked.
-    own: &'g Value,
+    own: Option<u64>,
     has_nats: bool,
 }
 
 impl Group<'_> {
-    fn members(&self) -> &[Value] {
-        items(&self.about["members"])
+    fn members(&self) -> &[Member] {
+        &self.about.members
+    }
+
+    fn is_leader(&self, member: &Member) -> bool {
+        self.about.leader == Some(member.id)
     }
 
     /// Only the leader knows how far the others are. If it does not answer, the asked node says what it knows.
     fn is_told(&self) -> bool {
-        !self.about["leader"].is_null() && self.members().iter().any(|member| !member["entries"].is_null())
+        self.about.leader.is_some() && self.members().iter().any(|member| member.entries.is_some())
     }
 
-    fn is_current(&self, member: &Value) -> bool {
-        let is_recent = |name: &str| member[name].as_u64().map(|ms| ms < CURRENT_MS);
-        let has = member["entries"].as_u64().unwrap_or(0);
-        let keeps_up = is_recent("lag_ms").unwrap_or(Some(has + NEAR) >= self.about["entries"].as_u64());
-        let follows = is_recent("heard_ms") == Some(true) && has > 0 && keeps_up;
-        member["votes"] == true && (follows || member["id"] == self.about["leader"])
+    fn is_current(&self, member: &Member) -> bool {
+        let is_recent = |ms: Option<u64>| ms.map(|ms| ms < CURRENT_MS);
+        let has = member.entries.unwrap_or(0);
+        let keeps_up = is_recent(member.lag_ms).unwrap_or(Some(has + NEAR) >= self.about.entries);
+        let follows = is_recent(member.heard_ms) == Some(true) && has > 0 && keeps_up;
+        member.votes && (follows || self.is_leader(member))
     }
 
     fn is_well(&self) -> bool {
-        let is_well = |member: &Value| member["keeper"] == true || self.is_current(member);
+        let is_well = |member: &Member| member.keeper || self.is_current(member);
         self.is_told() && self.waits().is_none() && self.members().iter().all(is_well)
     }
 
     /// For how many seconds nothing was committed, if that is long.
     fn waits(&self) -> Option<u64> {
-        self.about["undecided_ms"].as_u64().filter(|ms| *ms >= CURRENT_MS).map(|ms| ms / 1_000)
+        self.about.undecided_ms.filter(|ms| *ms >= CURRENT_MS).map(|ms| ms / 1_000)
     }
 
     fn spare(&self) -> usize {
-        let voters = self.members().iter().filter(|member| member["votes"] == true).count();
+        let voters = self.members().iter().filter(|member| member.votes).count();
         let current = self.members().iter().filter(|member| self.is_current(member)).count();
         // The servers of NATS form the majority, so one node is enough.
         current.saturating_sub(if self.has_nats { 1 } else { voters / 2 + 1 })
@@ -59,8 +64,8 @@ impl Group<'_> {
 
     fn verdict(&self) -> String {
         match self.waits() {
-            _ if self.about["leader"].is_null() => {
-                format!("no leader; {}", self.about["why"].as_str().unwrap_or("no majority"))
+            _ if self.about.leader.is_none() => {
+                format!("no leader; {}", self.about.why.as_deref().unwrap_or("no majority"))
             }
             _ if !self.is_told() => "its leader does not answer; try again in a second".to_owned(),
             Some(seconds) => format!("no write was committed for {seconds}s; an entry is still on its way"),
@@ -71,20 +76,20 @@ impl Group<'_> {
     fn table(&self) -> String {
         let mut table = Table::new(["member", "address", "role", "entries", "last heard"]);
         for member in self.members() {
-            let role = match (member["id"] == self.about["leader"], member["votes"] == true) {
+            let role = match (self.is_leader(member), member.votes) {
                 (true, _) => "leader",
                 (false, true) if self.is_told() && !self.is_current(member) => "behind",
                 (false, true) => "follower",
-                (false, false) if member["keeper"] == true => "keeper",
+                (false, false) if member.keeper => "keeper",
                 (false, false) => "catching up",
             };
-            let heard = member["heard_ms"].as_u64().map_or(String::new(), |ms| format!("{ms} ms ago"));
-            let text = |value: &Value| value.as_u64().map_or(String::new(), |number| number.to_string());
-            let address = member["address"].as_str().unwrap_or_default().to_owned();
+            let heard = member.heard_ms.map_or(String::new(), |ms| format!("{ms} ms ago"));
+            let text = |number: Option<u64>| number.map_or(String::new(), |number| number.to_string());
+            let address = member.address.clone();
             // Without a leader, a member knows only its own entries.
-            let is_own = !self.is_told() && member["id"] == *self.own;
-            let entries = text(if is_own { &self.about["entries"] } else { &member["entries"] });
-            table.row([text(&member["id"]), address, role.to_owned(), entries, heard]);
+            let is_own = !self.is_told() && self.own == Some(member.id);
+            let entries = text(if is_own { self.about.entries } else { member.entries });
+            table.row([member.id.to_string(), address, role.to_owned(), entries, heard]);
         }
         table.text(Paint::stdout())
     }
@@ -94,15 +99,15 @@ fn can_lose(spare: usize) -> String {
     format!("you can lose {spare} {}", if spare == 1 { "machine" } else { "machines" })
 }
 
-fn groups(cluster: &Value) -> Vec<(&String, Group<'_>)> {
-    let (spaces, has_nats) =
-        (cluster["spaces"].as_object().into_iter().flatten(), cluster["order"] == "nats");
-    spaces.map(|(name, about)| (name, Group { about, own: &cluster["id"], has_nats })).collect()
+fn groups(cluster: &Cluster) -> Vec<(&String, Group<'_>)> {
+    let (own, has_nats) = (cluster.id, cluster.order.as_deref() == Some("nats"));
+    cluster.spaces.iter().map(|(name, about)| (name, Group { about, own, has_nats })).collect()
 }
 
 /// One line about the weakest space, and whether all spaces are well. `None` if the node runs alone.
 pub fn summary(cluster: &Value) -> Option<(String, bool)> {
-    let groups = groups(cluster);
+    let cluster = reports::read(cluster).ok()?;
+    let groups = groups(&cluster);
     let (name, worst) =
         groups.iter().min_by_key(|(_, it)| (it.is_told(), it.waits().is_none(), it.spare(), it.is_well()))?;
     Some(match groups.iter().all(|(_, group)| group.is_well()) {
@@ -116,9 +121,9 @@ fn leaders(well: &[(&String, Group<'_>)]) -> Option<[String; 2]> {
     let (_, weakest) = well.iter().min_by_key(|(_, group)| group.spare())?;
     let mut table = Table::new(["member", "address", "leads"]);
     for member in weakest.members() {
-        let leads = well.iter().filter(|(_, group)| group.about["leader"] == member["id"]).count();
-        let address = member["address"].as_str().unwrap_or_default().to_owned();
-        table.row([member["id"].to_string(), address, leads.to_string()]);
+        let leads = well.iter().filter(|(_, group)| group.is_leader(member)).count();
+        let address = member.address.clone();
+        table.row([member.id.to_string(), address, leads.to_string()]);
     }
     Some([format!("{} spaces: {}", well.len(), can_lose(weakest.spare())), table.text(Paint::stdout())])
 }
@@ -129,7 +134,8 @@ pub async fn run(place: &Place) -> Result<Exit, Failure> {
     if about.is_null() {
         return place.say(about, "this node runs alone; begin a cluster with: synod cluster init");
     }
-    let groups = groups(&about);
+    let cluster = reports::read(&about)?;
+    let groups = groups(&cluster);
     let (has_leaders, are_many) =
         (groups.iter().all(|(_, group)| group.is_told()), groups.len() > TABLES_MAX);
     let (well, shown): (Vec<_>, Vec<_>) =

@@ -3,12 +3,14 @@
 use super::{motions, status};
 use crate::cli::common::args::Typed;
 use crate::cli::common::exit::{Exit, Failure};
+use crate::cli::common::json::typed;
 use crate::cli::common::place::{Place, is_in};
 use crate::cli::common::runtime::quick;
 use crate::cli::show::{note, say};
 use clap::ArgMatches;
 use serde_json::{Value, json};
 use std::sync::Arc;
+use synod_client::verbs::agent::ShowReply;
 use synod_core::entry::{Envelope, Request};
 use synod_core::vote::hex;
 use synod_council::call::{Replied, Said};
@@ -142,9 +144,10 @@ async fn has_key(client: &Client, name: &str) -> Result<bool, Failure> {
     let query = request::query("agent.show", &json!({"agent": name}).to_string())
         .map_err(|why| Failure::usage(why.text))?;
     let said = client.ask(&query, 0, None).await.map_err(|no| Failure::fault(no.text))?.said;
-    let principal =
-        |reply: &str| serde_json::from_str::<Value>(reply).unwrap_or_default()["principal"].take();
-    Ok(matches!(said, Said::Replied(it) if principal(it.reply.get()) == name))
+    let shown = |reply: &str| typed::<ShowReply>(serde_json::from_str::<Value>(reply).ok()?).ok();
+    Ok(
+        matches!(said, Said::Replied(it) if shown(it.reply.get()).is_some_and(|agent| agent.principal == name)),
+    )
 }
 
 pub(super) fn invite(place: &Place, what: &str, roll: &Roll) -> Result<Exit, Failure> {

@@ -8,6 +8,7 @@ use crate::cli::show::time;
 use serde_json::{Value, json};
 use std::sync::Arc;
 use std::time::Duration;
+use synod_client::verbs::agent::Show;
 use synod_client::{Agent, AuctionCall, Error, Fault, Offer};
 
 /// The exit status of a program that does not understand the task (`EX_DATAERR`).
@@ -62,8 +63,8 @@ pub async fn answer(bidder: Arc<Bidder>, session: Agent, ask: AuctionCall) -> An
 
 /// The cost at the load of the agent's last heartbeat.
 async fn loaded(bidder: &Bidder, base: u64) -> Result<u64, Error> {
-    let shown = bidder.agent.call("agent", "show", &json!({"agent": bidder.plan.name})).await?;
-    Ok(under(base, shown["load"].as_u64().unwrap_or(0)))
+    let shown = bidder.agent.send(&Show { agent: bidder.plan.name.clone() }).await?;
+    Ok(under(base, shown.load.unwrap_or(0)))
 }
 
 /// `base × (1 + load / 100)`, in whole numbers and rounded up, so that a loaded agent never bids its base cost.

@@ -4,11 +4,13 @@
 //! A node that does not answer is no loss: without a node no other agent can acquire it, and a restart extends the deadlines.
 
 use crate::cli::common::exit::{Exit, Failure};
+use crate::cli::common::json::typed;
 use crate::cli::show;
 use crate::cli::show::behind;
 use crate::cli::show::paint::Paint;
-use serde_json::{Value, json};
+use serde_json::Value;
 use std::time::{Duration, Instant};
+use synod_client::verbs::{Field, Verb, election, lock};
 use synod_client::{Agent, Error, Events};
 use synod_node::task::spawn;
 use tokio::sync::watch;
@@ -21,63 +23,69 @@ const WAIT_MS: u64 = 3_600_000;
 
 /// What a program needs: a lock, or to lead an election.
 pub struct Want {
-    /// Its name in messages.
+    /// Its name in messages, and the field with its number in events.
     pub called: &'static str,
     machine: &'static str,
-    verb: &'static str,
-    release: &'static str,
-    /// The field with its number, in replies and events.
-    number: &'static str,
     /// The events that end it.
     ends: &'static str,
-    /// The fields of the request.
-    ask: Value,
+    ask: Ask,
+}
+
+#[derive(Clone)]
+enum Ask {
+    Lock(lock::Acquire),
+    Lead(election::Campaign),
 }
 
 impl Want {
     /// A lock on these names, all or none.
     pub fn lock(names: &[String], shared: bool, note: &str) -> Want {
+        let (names, note) = (names.to_vec(), Some(note.into()));
         Want {
             called: "lock",
             machine: "lock",
-            verb: "acquire",
-            release: "release",
-            number: "lock",
             ends: "lock.broken,lock.expired,lock.released",
-            ask: json!({"names": names, "shared": shared, "session": true, "note": note}),
+            ask: Ask::Lock(lock::Acquire { names, shared, session: true, note, ..Default::default() }),
         }
     }
 
     /// The leadership of this election; `value` is published to observers.
     pub fn lead(election: &str, value: &str) -> Want {
+        let (election, value) = (election.into(), Some(value.into()));
         Want {
             called: "term",
             machine: "election",
-            verb: "campaign",
-            release: "resign",
-            number: "term",
             ends: "election.deposed,election.expired,election.resigned,election.transferred",
-            ask: json!({"election": election, "session": true, "value": value}),
+            ask: Ask::Lead(election::Campaign { election, session: true, value, ..Default::default() }),
         }
+    }
+
+    /// Sends the request. The reply stays JSON, because only that has the index in the log.
+    async fn request(&self, agent: &Agent, wait_ms: u64) -> Result<Value, Error> {
+        let (verb, fields) = match self.ask.clone() {
+            Ask::Lock(ask) => (lock::Acquire::VERB, lock::Acquire { wait_ms, ..ask }.json()),
+            Ask::Lead(ask) => (election::Campaign::VERB, election::Campaign { wait_ms, ..ask }.json()),
+        };
+        agent.call(self.machine, verb, &fields).await
     }
 
     /// What this agent waits for, for people.
     async fn behind(&self, agent: &Agent) -> Option<String> {
         let name = agent.handle().split('@').next().unwrap_or_default();
-        if self.machine == "lock" {
-            let waits = agent.call("lock", "waits", &json!({"agent": name})).await.ok()?;
-            return waits["waits"]
-                .as_array()?
-                .iter()
-                .find(|wait| wait["note"] == self.ask["note"])
-                .map(behind);
-        }
-        let election = json!({"election": self.ask["election"]});
-        let observed = agent.call("election", "observe", &election).await.ok()?;
-        let line = agent.call("election", "candidates", &election).await.ok()?;
-        let before = line["candidates"].as_array()?.iter().take_while(|one| one["agent"] != name);
-        let leader = show::brief(&observed["leader"]["agent"], 60);
-        Some(match before.count() {
+        let election = match &self.ask {
+            Ask::Lock(ask) => {
+                let own = lock::Waits { agent: Some(name.into()), ..Default::default() };
+                let waits = agent.send(&own).await.ok()?.waits;
+                return Some(behind(&waits.iter().find(|wait| wait.note == ask.note)?.write()?));
+            }
+            Ask::Lead(ask) => &ask.election,
+        };
+        let observe = election::Observe { election: election.clone(), ..Default::default() };
+        let leader = agent.send(&observe).await.ok()?.leader.map(|leader| leader.agent);
+        let leader = show::brief(&leader.into(), 60);
+        let line = election::Candidates { election: election.clone(), ..Default::default() };
+        let line = agent.send(&line).await.ok()?.candidates;
+        Some(match line.iter().take_while(|one| one.agent != name).count() {
             0 => format!("`{leader}` (leader)"),
             n => format!("`{leader}` (leader) and {n} more"),
         })
@@ -101,15 +109,14 @@ pub struct Tenure {
 
 impl Tenure {
     /// Acquires it, waiting at most `wait`; `None` waits without a limit.
-    pub async fn take(agent: &Agent, mut want: Want, wait: Option<Duration>) -> Result<Tenure, Failure> {
-        let since = Instant::now();
+    pub async fn take(agent: &Agent, want: Want, wait: Option<Duration>) -> Result<Tenure, Failure> {
+        let (since, mut waits) = (Instant::now(), None);
         // The first request does not wait: its refusal names the holder.
         let held = loop {
             let asked = Instant::now();
-            let waits = want.ask["wait_ms"].as_u64();
             let outcome = match waits {
-                None => agent.call(want.machine, want.verb, &want.ask).await,
-                Some(_) => wait_for(agent, &want).await,
+                None => want.request(agent, 0).await,
+                Some(ms) => wait_for(agent, &want, ms).await,
             };
             let refusal = match outcome {
                 Ok(held) => break held,
@@ -130,24 +137,28 @@ impl Tenure {
                 // The rest of the refusal explains how to wait, which happens next.
                 say(&format!("{}; waiting", refusal.detail.split("; ").next().unwrap_or_default()));
             }
-            let ms = left.map_or(WAIT_MS, |left| (left.as_millis() as u64).clamp(1, WAIT_MS));
-            want.ask["wait_ms"] = ms.into();
+            waits = Some(left.map_or(WAIT_MS, |left| (left.as_millis() as u64).clamp(1, WAIT_MS)));
         };
-        Tenure::keep(agent, want, &held)
+        Tenure::keep(agent, want, held)
     }
 
-    fn keep(agent: &Agent, want: Want, held: &Value) -> Result<Tenure, Failure> {
-        let number = held[want.number].as_u64();
-        // A term is its own fence, and the request names the election.
-        let fence = held["fence"].as_u64().or(number);
-        let name = held["names"][0].as_str().or(want.ask["election"].as_str()).map(str::to_owned);
-        let (Some(number), Some(fence), Some(name)) = (number, fence, name) else {
-            return Err(Failure::fault(format!("the node's reply has no {} number", want.called)));
+    fn keep(agent: &Agent, want: Want, held: Value) -> Result<Tenure, Failure> {
+        let index = held["index"].to_string();
+        let (number, fence, name) = match &want.ask {
+            Ask::Lock(_) => {
+                let lock::AcquireReply { lock, fence, names, .. } = typed(held)?;
+                (lock, fence, names.into_iter().next().unwrap_or_default())
+            }
+            // A term is its own fence.
+            Ask::Lead(ask) => {
+                let election::CampaignReply { term, .. } = typed(held)?;
+                (term, term, ask.election.clone())
+            }
         };
         let (tell, lost) = watch::channel(None);
-        let events = agent.events(Some(&held["index"].to_string()), &[("event", want.ends)]);
+        let events = agent.events(Some(&index), &[("event", want.ends)]);
         let keepers =
-            vec![spawn(heart(agent.clone(), tell.clone())), spawn(listen(events, want.number, number, tell))];
+            vec![spawn(heart(agent.clone(), tell.clone())), spawn(listen(events, want.called, number, tell))];
         Ok(Tenure { agent: agent.clone(), want, number, fence, name, lost, keepers })
     }
 
@@ -166,12 +177,19 @@ impl Tenure {
 
     /// Releases it. The reply does not matter, because the session ends next.
     pub async fn release(self) {
-        let body = match self.want.machine {
-            "lock" => json!({"lock": self.number, "fence": self.fence}),
-            _ => json!({"election": self.name, "term": self.number}),
-        };
         self.keepers.iter().for_each(JoinHandle::abort);
-        let released = self.agent.call(self.want.machine, self.want.release, &body);
+        let released = async {
+            match self.want.ask {
+                Ask::Lock(_) => {
+                    drop(self.agent.send(&lock::Release { lock: self.number, fence: self.fence }).await)
+                }
+                Ask::Lead(_) => drop(
+                    self.agent
+                        .send(&election::Resign { election: self.name.clone(), term: self.number })
+                        .await,
+                ),
+            }
+        };
         let _ = tokio::time::timeout(Duration::from_secs(5), released).await;
     }
 }
@@ -183,8 +201,8 @@ impl Drop for Tenure {
 }
 
 /// Waits for the grant, and prints the holder whenever it changes.
-async fn wait_for(agent: &Agent, want: &Want) -> Result<Value, Error> {
-    let mut had = Box::pin(agent.call(want.machine, want.verb, &want.ask));
+async fn wait_for(agent: &Agent, want: &Want, wait_ms: u64) -> Result<Value, Error> {
+    let mut had = Box::pin(want.request(agent, wait_ms));
     let mut events = agent.events(None, &[("machine", want.machine)]);
     let mut said = String::new();
     loop {

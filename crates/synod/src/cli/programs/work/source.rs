@@ -11,6 +11,8 @@ use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use serde_json::{Value, json};
 use std::time::Duration;
+use synod_client::verbs::pipeline::{Stages, StagesStage};
+use synod_client::verbs::queue::{Show, Stats};
 use synod_client::{Agent, Error, Job, Kept, Lease, Space, Task, Work, exact, text_of};
 use synod_core::json::write;
 use tokio::sync::watch;
@@ -138,7 +140,7 @@ impl Source {
     /// A note if the queue does not exist yet: the name may be a typo, or its first task may still come.
     pub async fn missing(&self, space: &Space) -> Option<String> {
         let Source::Queue(queue) = self else { return None };
-        match space.call("queue", "stats", &json!({"queue": queue})).await {
+        match space.send(&Stats { queue: queue.clone() }).await {
             Err(error) if error.is("not_found") => Some(format!("no queue `{queue}` yet")),
             _ => None,
         }
@@ -149,21 +151,19 @@ impl Source {
         let rests = |what: String, resume: String| format!("{what} is paused; resume it with: {resume}");
         match self {
             Source::Queue(queue) => {
-                let stats = agent.call("queue", "stats", &json!({"queue": queue})).await.ok()?;
+                let stats = agent.send(&Stats { queue: queue.clone() }).await.ok()?;
                 let resume = format!("synod queue resume {}", shell(queue));
-                (stats["paused"] == true).then(|| rests(format!("queue `{queue}`"), resume))
+                stats.paused.then(|| rests(format!("queue `{queue}`"), resume))
             }
             Source::Stage { pipeline, stage } => {
-                let all = agent.call("pipeline", "stages", &json!({"pipeline": pipeline})).await.ok()?;
+                let all = agent.send(&Stages { pipeline: pipeline.clone() }).await.ok()?;
                 let resume = format!("synod pipeline resume {}", shell(pipeline));
-                if all["paused"] == true {
+                if all.paused {
                     return Some(rests(format!("pipeline `{pipeline}`"), resume));
                 }
-                let is_meant = |shown: &&Value| {
-                    let has = shown["counts"]["ready"].as_u64().unwrap_or(0) > 0;
-                    shown["paused"] == true && (shown["stage"] == **stage || stage.is_empty() && has)
-                };
-                let paused = all["stages"].as_array()?.iter().find(is_meant)?["stage"].as_str()?;
+                let is_meant =
+                    |it: &&StagesStage| it.stage == *stage || stage.is_empty() && it.counts.ready > 0;
+                let paused = &all.stages.iter().filter(is_meant).find(|it| it.paused)?.stage;
                 Some(rests(
                     format!("stage `{paused}` of `{pipeline}`"),
                     format!("{resume} {}", shell(paused)),
@@ -272,16 +272,13 @@ impl Renewed {
 
     /// Resolves when another fence than its own holds the task. With a long lease, the next extension would show that too late.
     async fn taken_back(&self) -> String {
-        let task = json!({"task": self.piece.number("task")});
+        let show = Show { task: self.piece.number("task") };
         loop {
             tokio::time::sleep(LOOK).await;
-            if let Ok(shown) = self.agent.call("queue", "show", &task).await
-                && shown["fence"] != self.piece.number("fence")
+            if let Ok(shown) = self.agent.send(&show).await
+                && shown.fence != Some(self.piece.number("fence"))
             {
-                return format!(
-                    "its lease has ended, and the task is {}",
-                    shown["state"].as_str().unwrap_or_default()
-                );
+                return format!("its lease has ended, and the task is {}", shown.state);
             }
         }
     }

@@ -3,8 +3,8 @@
 //! JSON is handed in as it was printed, other text as a JSON string, and empty output as null.
 //! Output that is too long for a payload, or not text, is stored as a blob, and its name is handed in: `"blob:blake3:…"`.
 
-use crate::cli::common::json::items;
-use serde_json::{Value, json};
+use serde_json::Value;
+use synod_client::verbs::space::Settings;
 use synod_client::{About, Agent, Error};
 use synod_core::json::typed;
 
@@ -71,10 +71,8 @@ async fn body_max(agent: &Agent, printed: usize) -> usize {
     if printed * 2 < ALWAYS_MAX {
         return ALWAYS_MAX;
     }
-    let shown = agent.call("space", "settings", &json!({})).await.unwrap_or_default();
-    let settings = items(&shown["settings"]).iter();
-    let max = settings.filter(|row| row["name"] == "body_max_bytes").find_map(|row| row["value"].as_u64());
-    max.map_or(BODY_MAX, |max| max as usize)
+    let settings = agent.send(&Settings {}).await.unwrap_or_default().settings;
+    settings.iter().find(|row| row.name == "body_max_bytes").map_or(BODY_MAX, |row| row.value as usize)
 }
 
 #[cfg(test)]
