@@ -1,15 +1,9 @@
 //! Times for people: "3 s ago", "in 29 s", and RFC 3339 for distant dates.
 
-use std::time::{SystemTime, UNIX_EPOCH};
 use synod_node::stamp;
 
 pub use synod_core::span::{about as span, bytes, exact};
-pub use synod_node::stamp::stamp as rfc3339;
-
-/// Milliseconds since 1970 by this machine's clock.
-pub fn now() -> u64 {
-    SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |since| since.as_millis() as u64)
-}
+pub use synod_node::stamp::{now_ms as now, stamp as rfc3339};
 
 /// Whether a number is a timestamp: names of durations end with their unit, and serial numbers stay below the year 2001 in milliseconds.
 pub fn is_time(name: &str, number: u64) -> bool {
