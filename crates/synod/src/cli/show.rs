@@ -17,6 +17,7 @@ use self::table::Table;
 use serde_json::{Map, Value};
 use std::fmt::Display;
 use std::io::Write;
+use synod_client::verbs::{Payload, lock};
 use synod_core::json;
 use synod_core::record::{Field, Kind};
 
@@ -283,16 +284,29 @@ fn records(items: &[Value]) -> String {
 /// A value as short text on one line, with control characters escaped.
 pub fn brief(value: &Value, max: usize) -> String {
     match value {
-        Value::String(text) => cut(&harmless(text), max),
-        value => cut(&harmless(&value.to_string()), max),
+        Value::String(text) => brief_text(text, max),
+        value => brief_text(&value.to_string(), max),
     }
 }
 
+/// A text on one line in at most `max` characters, with control characters escaped.
+pub fn brief_text(text: &str, max: usize) -> String {
+    cut(&harmless(text), max)
+}
+
 /// A payload as short text on one line, exactly as it was sent.
+pub fn brief_payload(payload: &Payload, max: usize) -> String {
+    match &payload.value {
+        Value::String(text) => brief_text(text, max),
+        _ => brief_text(&one_line(&payload.text()), max),
+    }
+}
+
+/// The same for the payload `name` of a record without a type.
 pub fn payload(of: &Value, name: &str, max: usize) -> String {
     match &of[name] {
-        Value::String(text) => cut(&harmless(text), max),
-        _ => cut(&harmless(&one_line(&json::text_of(of, name).unwrap_or_default())), max),
+        Value::String(text) => brief_text(text, max),
+        _ => brief_text(&one_line(&json::text_of(of, name).unwrap_or_default()), max),
     }
 }
 
@@ -411,6 +425,17 @@ pub fn cut(text: &str, max: usize) -> String {
 }
 
 /// `heron: src/auth/**`: the agent in the way, and its lock.
+pub fn in_the_way(line: &lock::ShowWait) -> String {
+    let first = line.behind.first();
+    let name = first.and_then(|first| first.names.first()).or(line.names.first());
+    let name = name.map_or(String::new(), |name| brief_text(name, 40));
+    match first {
+        Some(first) => format!("{}: {name}", harmless(&first.agent)),
+        None => name,
+    }
+}
+
+/// The same for a wait as JSON.
 pub fn behind(line: &Value) -> String {
     let first = &line["behind"][0];
     let names = match &first["names"][0] {

@@ -1,11 +1,12 @@
 //! The rights of programs that a command starts: whether limits bind them, and when their token ends.
 
 use super::exit::Failure;
+use super::pages::ask;
 use super::place::Place;
-use crate::cli::common::json::items;
 use crate::cli::show;
-use serde_json::{Value, json};
+use serde_json::Value;
 use std::time::Duration;
+use synod_client::verbs::{fleet, space};
 use synod_client::{Error, Space};
 
 /// How often a running command checks its token.
@@ -15,18 +16,19 @@ const ADVICE: &str = "give agents their own with `synod agent token NAME`";
 
 /// The reply of `fleet.show`, if the space has budgets or protections.
 pub async fn limits(space: &Space) -> Result<Option<Value>, Error> {
-    let is_limited = |shown: &Value| ["budgets", "protected"].iter().any(|of| !items(&shown[of]).is_empty());
-    match space.call("fleet", "show", &json!({})).await {
+    match ask(space, &fleet::Show {}, None).await {
         // The space is new, or the node is older than limits.
         Err(error) if error.is("not_found") => Ok(None),
-        shown => Ok(Some(shown?).filter(is_limited)),
+        Err(error) => Err(error),
+        Ok(shown) if shown.budgets.is_empty() && shown.protected.is_empty() => Ok(None),
+        Ok(shown) => Ok(Some(shown.json)),
     }
 }
 
 /// Warns if programs would get the token of an admin in a space with limits. `who` names them.
 pub async fn warn_of_admin(place: &Place, who: &str) {
     let Ok(space) = place.space() else { return };
-    let is_admin = async || space.call("space", "me", &json!({})).await.is_ok_and(|me| me["role"] == "admin");
+    let is_admin = async || space.send(&space::Me {}).await.is_ok_and(|me| me.role == "admin");
     if matches!(limits(&space).await, Ok(Some(_))) && is_admin().await {
         show::note(format!(
             "{who} will use an admin's token, which can remove the budgets and protections of this space; {ADVICE}"
@@ -37,8 +39,8 @@ pub async fn warn_of_admin(place: &Place, who: &str) {
 /// After a limit was set: warns if all tokens of the space can remove it.
 pub async fn warn_without_agents(space: &Space) {
     let Ok(Some(_)) = limits(space).await else { return };
-    let Ok(rights) = space.call("space", "rights", &json!({})).await else { return };
-    if items(&rights["principals"]).iter().all(|row| row["role"] != "agent" || row["answers"] == true) {
+    let Ok(rights) = space.send(&space::Rights {}).await else { return };
+    if rights.principals.iter().all(|row| row.role != "agent" || row.answers) {
         show::note(format!(
             "agents with an admin's token can remove this limit; {ADVICE}, or run them with `synod keep`"
         ));
@@ -49,7 +51,7 @@ pub async fn warn_without_agents(space: &Space) {
 pub async fn token_ended(space: &Space) -> Failure {
     loop {
         tokio::time::sleep(LOOK).await;
-        if let Err(error) = space.call("space", "me", &json!({})).await
+        if let Err(error) = space.send(&space::Me {}).await
             && error.is("unauthenticated")
         {
             return error.into();

@@ -7,16 +7,17 @@
 use super::{verb, words};
 use crate::cli::common::args::{Typed, flag, option, word};
 use crate::cli::common::exit::{Exit, Failure};
-use crate::cli::common::json::items;
+use crate::cli::common::pages::parse;
 use crate::cli::common::place::Place;
 use crate::cli::common::process::unless_interrupted;
 use crate::cli::grammar;
 use clap::{Arg, ArgMatches, Command};
-use serde_json::{Value, json};
+use serde_json::json;
 use std::fs::File;
 use std::io::{IsTerminal, Write};
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
+use synod_client::verbs::blob::{Parts, SealReply};
 use synod_client::{About, Space, Stored};
 
 /// The shortest time between two updates of the progress line.
@@ -81,9 +82,8 @@ pub async fn put(place: &Place, matches: &ArgMatches) -> Result<Exit, Failure> {
 
 /// Prints the reply to a put. A blob that existed keeps its bytes, so the put has failed if those were redacted.
 async fn answer(place: &Place, space: &Space, reply: &str) -> Result<Exit, Failure> {
-    let stored: Value = serde_json::from_str(reply).unwrap_or_default();
-    let blob = stored["blob"].as_str().unwrap_or_default();
-    if stored["fresh"] == false && is_redacted(space, blob).await? {
+    let SealReply { blob, fresh, .. } = parse(reply)?;
+    if !fresh && is_redacted(space, &blob).await? {
         return Err(Failure::nothing(format!(
             "gone: {blob} was redacted and cannot be read; to store it again, first run: synod blob delete {blob}"
         )));
@@ -94,15 +94,15 @@ async fn answer(place: &Place, space: &Space, reply: &str) -> Result<Exit, Failu
 /// Whether any part of a blob was redacted; false if the caller may not read it.
 async fn is_redacted(space: &Space, blob: &str) -> Result<bool, Failure> {
     let mut next = Some(0);
-    while let Some(offset) = next {
-        let page = match space.call("blob", "parts", &json!({"blob": blob, "offset": offset})).await {
+    while next.is_some() {
+        let page = match space.send(&Parts { blob: blob.into(), offset: next, limit: None }).await {
             Err(error) if error.is("denied") => break,
             page => page?,
         };
-        if items(&page["parts"]).iter().any(|part| part["redacted"] == true) {
+        if page.parts.iter().any(|part| part.redacted) {
             return Ok(true);
         }
-        next = page["next"].as_u64();
+        next = page.next;
     }
     Ok(false)
 }

@@ -17,6 +17,7 @@ use clap::{Arg, ArgMatches, Command};
 use serde_json::{Value, json};
 use std::path::Path;
 use std::time::Duration;
+use synod_client::verbs::doc::Show;
 use synod_client::{DocCopy, DocFile, DocTurn};
 
 /// Longest value on a line, in characters.
@@ -72,7 +73,7 @@ pub async fn copy(place: &Place, matches: &ArgMatches) -> Result<Exit, Failure> 
     let name = matches.word("place").map_or_else(new_name, str::to_owned);
     let mut copy = DocCopy::new(doc, &format!("{agent}@{name}"))?;
     // A mistyped name must not create a doc.
-    space.call("doc", "show", &json!({"doc": doc, "limit": 1})).await?;
+    space.send(&Show { doc: doc.into(), limit: Some(1), ..Show::default() }).await?;
     let synced = space.doc().sync(&mut copy).await?;
     DocFile::create(file, &copy)?;
     print_members(

@@ -15,6 +15,7 @@ use super::{verb, words};
 use crate::cli::common::args::{Typed, word};
 use crate::cli::common::exit::{Exit, Failure};
 use crate::cli::common::json::items;
+use crate::cli::common::pages::{Whole, parse};
 use crate::cli::common::place::Place;
 use crate::cli::common::{input, place};
 use crate::cli::programs::work;
@@ -25,6 +26,7 @@ use crate::cli::show::time;
 use crate::cli::{grammar, show};
 use clap::{Arg, ArgMatches, Command};
 use serde_json::{Map, Value, json};
+use synod_client::verbs::pipeline::{ShowJob, ShowReply};
 use toml_edit::{Array, DocumentMut, Item, TableLike, Value as Toml};
 
 /// An example of a definition file.
@@ -177,58 +179,52 @@ async fn show(place: &Place, matches: &ArgMatches) -> Result<Exit, Failure> {
     let body = words::object(grammar::spec("pipeline", "show"), matches)?;
     let (space, at) = (place.space()?, matches.word(grammar::AT).map(place::at).transpose()?);
     let text = space.request("pipeline", "show").body(body).at(at.as_deref()).send().await?;
-    let shown = synod_core::json::read(&text).unwrap_or_default();
-    place.say(&text, drawn(&shown, time::now(), Paint::stdout()))
+    place.say(&text, drawn(&Whole::read(parse(&text)?)?, time::now(), Paint::stdout()))
 }
 
 /// An item with a line for each job, in the order in which they became ready.
-fn drawn(shown: &Value, now: u64, paint: Paint) -> String {
-    let number = |of: &Value, name: &str| of[name].as_u64().unwrap_or(0);
-    let word = |of: &Value, name: &str| show::harmless(of[name].as_str().unwrap_or_default());
-    let state = word(shown, "state");
-    let end = Some(number(shown, "ended")).filter(|ended| *ended > 0).unwrap_or(now);
+fn drawn(shown: &Whole<ShowReply>, now: u64, paint: Paint) -> String {
+    let (word, end) = if shown.ended > 0 { ("after", shown.ended) } else { ("since", now) };
     let mut out = format!(
-        "item {} of {}, version {}: {} {} {}\n",
-        shown["item"],
-        paint.bold(&word(shown, "pipeline")),
-        shown["version"],
-        paint.state(&state),
-        if number(shown, "ended") > 0 { "after" } else { "since" },
-        time::span(end.saturating_sub(number(shown, "started"))),
+        "item {} of {}, version {}: {} {word} {}\n",
+        shown.item,
+        paint.bold(&show::harmless(&shown.pipeline)),
+        shown.version,
+        paint.state(&show::harmless(&shown.state)),
+        time::span(end.saturating_sub(shown.started)),
     );
-    let mut jobs: Vec<&Value> = items(&shown["jobs"]).iter().collect();
-    let begun = |job: &Value| Some(number(job, "ready")).filter(|ready| *ready > 0).unwrap_or(u64::MAX);
-    jobs.sort_by_key(|job| (begun(job), number(job, "job")));
+    let mut jobs: Vec<(usize, &ShowJob)> = shown.jobs.iter().enumerate().collect();
+    jobs.sort_by_key(|(_, job)| (job.ready == 0, job.ready, job.job));
     let mut table = Table::new(["stage", "job", "state", "waited", "took", "by", "what"]);
-    for job in jobs {
-        let (ready, taken, at) = (number(job, "ready"), number(job, "taken"), number(job, "at"));
+    for (n, job) in jobs {
+        let ShowJob { ready, taken, at, .. } = *job;
         let span =
             |from: u64, to: u64| if from == 0 { String::new() } else { time::span(to.saturating_sub(from)) };
-        let over = matches!(job["state"].as_str(), Some("done" | "dead" | "cancelled"));
-        let place: Vec<String> = items(&job["place"]).iter().map(Value::to_string).collect();
+        let over = matches!(job.state.as_str(), "done" | "dead" | "cancelled");
+        let place: Vec<String> = job.place.iter().map(u64::to_string).collect();
         let place = if place.is_empty() { String::new() } else { format!(" [{}]", place.join(".")) };
         table.row([
-            format!("{}{place}", word(job, "stage")),
-            job["job"].to_string(),
-            paint.state(&word(job, "state")),
+            format!("{}{place}", show::harmless(&job.stage)),
+            job.job.to_string(),
+            paint.state(&show::harmless(&job.state)),
             if taken > 0 { span(ready, taken) } else { span(ready, now) },
             if taken > 0 { span(taken, if over { at } else { now }) } else { String::new() },
-            word(job, "agent"),
-            what(job),
+            job.agent.as_deref().map(show::harmless).unwrap_or_default(),
+            // Only the JSON tells a result without a body from `null`.
+            what(job, items(&shown.json["jobs"][n]["results"])),
         ]);
     }
     out.push_str(&table.text(paint));
-    if let Some(next) = shown["next"].as_u64() {
+    if let Some(next) = shown.next {
         out.push_str(&paint.dim(&format!("more: --after {next}\n")));
     }
     out
 }
 
 /// Details of a job: its inputs, attempts, results and last error.
-fn what(job: &Value) -> String {
-    let number = |name: &str| job[name].as_u64().unwrap_or(0);
+fn what(job: &ShowJob, results: &[Value]) -> String {
     let mut said = Vec::new();
-    let (inputs, missing, awaited) = (number("inputs"), number("missing"), number("awaited"));
+    let ShowJob { inputs, missing, awaited, .. } = *job;
     if awaited > 0 {
         said.push(format!("{inputs} of {} inputs arrived", inputs + missing + awaited));
     } else if missing > 0 {
@@ -236,23 +232,22 @@ fn what(job: &Value) -> String {
     } else if inputs > 1 {
         said.push(format!("{inputs} inputs"));
     }
-    if number("attempts") > 1 {
-        said.push(format!("attempt {} of {}", number("attempts"), number("attempts_max")));
+    if job.attempts > 1 {
+        said.push(format!("attempt {} of {}", job.attempts, job.attempts_max));
     }
-    if job["passed"] == true {
+    if job.passed {
         said.push("continued without it".to_owned());
     }
-    let results: Vec<String> =
-        items(&job["results"]).iter().map(|result| show::payload(result, "body", 60)).collect();
+    let results: Vec<String> = results.iter().map(|result| show::payload(result, "body", 60)).collect();
     if !results.is_empty() {
         said.push(format!("result {}", results.join(", ")));
-    } else if number("outputs") > 1 {
-        said.push(format!("{} outputs", number("outputs")));
+    } else if job.outputs > 1 {
+        said.push(format!("{} outputs", job.outputs));
     }
-    if job["state"] != "done"
-        && let Some(last) = job["history"].as_array().and_then(|history| history.last())
+    if job.state != "done"
+        && let Some(last) = job.history.last()
     {
-        said.push(show::brief(&last["reason"], 80));
+        said.push(show::brief_text(&last.reason, 80));
     }
     said.join("; ")
 }
@@ -260,6 +255,7 @@ fn what(job: &Value) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use synod_client::verbs::pipeline::ShowJobHistory;
 
     #[test]
     fn a_file_has_the_fields_of_the_spec() {
@@ -302,20 +298,28 @@ mod tests {
 
     #[test]
     fn an_item_shows_its_jobs_in_order() {
-        let job = |job: u64, stage: &str, place: Value, more: Value| {
-            let mut all = json!({
-                "job": job, "stage": stage, "place": place, "state": "done", "ready": 1_000, "taken": 2_000, "at": 5_500,
-                "agent": "wren", "attempts": 1, "inputs": 1, "history": [], "results": [],
-            });
-            all.as_object_mut().unwrap().extend(more.as_object().unwrap().clone());
-            all
+        let job = |job: u64, stage: &str, state: &str| ShowJob {
+            job,
+            stage: stage.into(),
+            state: state.into(),
+            ready: 1_000,
+            taken: 2_000,
+            at: 5_500,
+            agent: Some("wren".into()),
+            attempts: 1,
+            inputs: 1,
+            ..ShowJob::default()
         };
-        let shown = json!({"item": 6, "pipeline": "review", "version": 1, "state": "running", "started": 1_000, "jobs": [
-            job(9, "vote", json!([]), json!({"state": "gathering", "ready": 0, "taken": 0, "awaited": 1})),
-            job(7, "split", json!([]), json!({"outputs": 2})),
-            job(8, "read", json!([1]), json!({"ready": 6_000, "state": "dead", "passed": true, "history": [{"reason": "torn"}]})),
-        ]});
-        let drawn = drawn(&shown, 61_000, Paint::off());
+        let history = vec![ShowJobHistory { reason: "torn".into(), ..Default::default() }];
+        let jobs = vec![
+            ShowJob { ready: 0, taken: 0, awaited: 1, ..job(9, "vote", "gathering") },
+            ShowJob { outputs: 2, ..job(7, "split", "done") },
+            ShowJob { place: vec![1], ready: 6_000, passed: true, history, ..job(8, "read", "dead") },
+        ];
+        let (pipeline, state) = ("review".into(), "running".into());
+        let shown =
+            ShowReply { item: 6, pipeline, version: 1, state, started: 1_000, jobs, ..Default::default() };
+        let drawn = drawn(&shown.into(), 61_000, Paint::off());
         let lines: Vec<&str> = drawn.lines().map(str::trim_end).collect();
         assert_eq!(lines[0], "item 6 of review, version 1: running since 1 min 0 s");
         assert!(lines[2].starts_with("split ") && lines[2].ends_with("2 outputs"), "{drawn}");

@@ -12,14 +12,14 @@
 use super::{verb, words};
 use crate::cli::common::args::{Typed, flag, option, word};
 use crate::cli::common::exit::{Exit, Failure};
-use crate::cli::common::json::items;
 use crate::cli::common::place;
 use crate::cli::common::place::Place;
 use crate::cli::show::paint::Paint;
 use crate::cli::{grammar, show};
 use clap::builder::PossibleValuesParser;
 use clap::{Arg, ArgMatches, Command};
-use serde_json::{Map, Value, json};
+use serde_json::{Map, Value};
+use synod_client::verbs::schedule::{Show, ShowLast};
 use synod_core::machines::schedule::Missed;
 
 /// How many of the next runs are printed.
@@ -88,9 +88,8 @@ pub async fn run(place: &Place, matches: &ArgMatches) -> Result<Exit, Failure> {
 async fn refused(place: &Place, name: &str) {
     let Ok(space) = place.space() else { return };
     // Without the right to read the schedule, nothing is reported.
-    let asked = space.call("schedule", "show", &json!({"schedule": name, "count": 0})).await;
-    let last = asked.map(|shown| shown["last"].clone()).unwrap_or_default();
-    if let (Some(code), true) = (last["refused"].as_str(), last["tick"].is_null()) {
+    let shown = space.send(&Show { schedule: name.into(), count: Some(0) }).await;
+    if let Ok(Some(ShowLast { refused: Some(code), tick: None, .. })) = shown.map(|shown| shown.last) {
         let name = show::harmless(name);
         eprintln!("the commands were refused: {code}; for details: synod schedule why {name}");
     }
@@ -125,18 +124,13 @@ async fn set(place: &Place, kind: &str, matches: &ArgMatches) -> Result<Exit, Fa
     if place.json {
         return place.say(text, "");
     }
-    let shown = space.call("schedule", "show", &json!({"schedule": name, "count": SHOWN})).await?;
-    let ticks = items(&shown["next"]).iter().filter_map(|tick| tick["local"].as_str());
-    let ticks: String = ticks.map(|tick| format!("\n  {}", show::harmless(tick))).collect();
+    let shown = space.send(&Show { schedule: name.into(), count: Some(SHOWN) }).await?;
+    let ticks: String =
+        shown.next.iter().map(|tick| format!("\n  {}", show::harmless(&tick.local))).collect();
     let bold = Paint::stdout().bold(&show::harmless(name));
-    let text = match (ticks.is_empty(), shown["state"].as_str()) {
-        (false, _) => {
-            format!(
-                "next runs of {bold} ({}):{ticks}",
-                show::harmless(shown["zone"].as_str().unwrap_or("UTC"))
-            )
-        }
-        (_, Some("paused")) => {
+    let text = match (ticks.is_empty(), shown.state.as_str()) {
+        (false, _) => format!("next runs of {bold} ({}):{ticks}", show::harmless(&shown.zone)),
+        (_, "paused") => {
             format!("{bold} is saved and paused; resume it with: synod schedule resume {name}")
         }
         _ => format!("{bold} has ended; its time has passed"),

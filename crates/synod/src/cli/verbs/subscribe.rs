@@ -11,12 +11,14 @@
 
 use crate::cli::common::args::{Typed, number, option, word};
 use crate::cli::common::exit::{Exit, Failure};
+use crate::cli::common::pages::{Whole, ask};
 use crate::cli::common::place::Place;
 use crate::cli::common::process::unless_interrupted;
 use crate::cli::show;
 use clap::{Arg, ArgGroup, ArgMatches, Command};
-use serde_json::{Value, json};
+use serde_json::Value;
 use std::time::Duration;
+use synod_client::verbs::space;
 use synod_client::{Error, Found, Recorded, Space, Subscription, Which};
 use synod_core::json::write;
 
@@ -153,9 +155,9 @@ async fn follow(place: &Place, matches: &ArgMatches, wanted: &Wanted<'_>) -> Res
 }
 
 /// Waits until the space exists, and returns its description. No event announces a new space, so the node is polled.
-pub async fn space_there(space: &Space) -> Result<Value, Failure> {
+pub async fn space_there(space: &Space) -> Result<Whole<space::ShowReply>, Failure> {
     loop {
-        match space.call("space", "show", &json!({})).await {
+        match ask(space, &space::Show::default(), None).await {
             Err(Error::Refused(no)) if no.code == "not_found" => tokio::time::sleep(LOOK).await,
             shown => return Ok(shown?),
         }
@@ -171,7 +173,7 @@ async fn begin(space: &Space, from: &str, wanted: &Wanted<'_>) -> Result<Records
         _ => return Ok(wanted.open(space, from).await?),
     };
     eprintln!("{} yet; waiting for it", show::harmless(missing.split(';').next().unwrap_or_default()));
-    let here = space_there(space).await?["index"].to_string();
+    let here = space_there(space).await?.index().to_string();
     let mut events = space.events(Some(&here), &[("event", MADE)]);
     while let Err(error) = wanted.open(space, "end").await {
         if !error.is("not_found") {
@@ -208,6 +210,7 @@ fn line(record: &Value, payload: &str, place: &str, from: &str, label: &str) -> 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use serde_json::json;
 
     #[test]
     fn a_record_is_one_line() {

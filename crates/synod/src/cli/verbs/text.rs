@@ -13,7 +13,7 @@ use super::{verb, words};
 use crate::cli::common::args::{Typed, word};
 use crate::cli::common::exit::{Exit, Failure};
 use crate::cli::common::place::Place;
-use crate::cli::common::{input, place};
+use crate::cli::common::{input, pages, place};
 use crate::cli::{grammar, show};
 use clap::{Arg, ArgMatches, Command};
 use serde_json::{Value, json};
@@ -22,6 +22,7 @@ use std::io::{IsTerminal, Write};
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 use synod_client::repository::Paths;
+use synod_client::verbs::text::Read;
 use synod_client::{Error, Space, TextCopy};
 use synod_core::edit::{Change, Edit, Passages, changes, diff, edit as edit_of, transform};
 
@@ -61,27 +62,26 @@ pub async fn write(place: &Place, matches: &ArgMatches) -> Result<Exit, Failure>
     let Some(file) = matches.word("file") else {
         return Err(Failure::usage("give a FILE with the new text, `-` for standard input, or --content"));
     };
-    let mut fields = fields("write", matches)?;
+    let mut fields: Value = serde_json::from_str(&fields("write", matches)?)
+        .map_err(|error| Failure::usage(error.to_string()))?;
     fields["content"] = input::text(file)?.into();
     verb::send_body(place, grammar::spec("text", "write"), matches, fields.to_string()).await
 }
 
 /// The fields of a command or query from the command line.
-fn fields(verb: &str, matches: &ArgMatches) -> Result<Value, Failure> {
+fn fields(verb: &str, matches: &ArgMatches) -> Result<String, Failure> {
     let spec = grammar::spec("text", verb);
-    let fields = verb::named(spec, words::object(spec, matches)?);
-    serde_json::from_str(&fields).map_err(|error| Failure::usage(error.to_string()))
+    Ok(verb::named(spec, words::object(spec, matches)?))
 }
 
 /// `text read` without `--json`: the text alone, all of it.
 pub async fn read(place: &Place, matches: &ArgMatches) -> Result<Exit, Failure> {
     let (space, is_terminal) = (place.space()?, std::io::stdout().is_terminal());
     let at = matches.word(grammar::AT).map(place::at).transpose()?;
-    let mut asked = fields("read", matches)?;
+    let mut asked: Read = pages::parse(&fields("read", matches)?)?;
     loop {
-        let page = space.request("text", "read").at(at.as_deref()).body(asked.to_string()).send().await?;
-        let page: Value = serde_json::from_str(&page).unwrap_or_default();
-        let content = page["content"].as_str().unwrap_or_default();
+        let page = pages::ask(&space, &asked, at.as_deref()).await?.fields;
+        let content = &page.content;
         let mut out = std::io::stdout().lock();
         match is_terminal {
             // A text of others must not control the terminal.
@@ -91,14 +91,13 @@ pub async fn read(place: &Place, matches: &ArgMatches) -> Result<Exit, Failure> 
             })?,
             false => out.write_all(content.as_bytes())?,
         }
-        if page["next_line"].is_null() || !asked["limit"].is_null() {
+        if page.next_line.is_none() || asked.limit.is_some() {
             if is_terminal {
-                show::note(format!("version {}", page["version"]));
+                show::note(format!("version {}", page.version));
             }
             return Ok(Exit::Done);
         }
-        (asked["version"], asked["from_line"]) = (page["version"].clone(), page["next_line"].clone());
-        asked["from"] = Value::Null;
+        asked = Read { version: Some(page.version), from_line: page.next_line, from: None, ..asked };
     }
 }
 

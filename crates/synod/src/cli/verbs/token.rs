@@ -12,6 +12,8 @@ use clap::{ArgMatches, Command};
 use serde_json::json;
 use std::io::{Read, Write};
 use std::os::unix::fs::OpenOptionsExt;
+use synod_client::verbs::agent;
+use synod_client::verbs::space::{Enroll, EnrollTerms};
 
 /// Defines `agent token`.
 pub fn command() -> Command {
@@ -42,19 +44,13 @@ pub async fn run(place: &Place, matches: &ArgMatches) -> Result<Exit, Failure> {
     let token = random_token()?;
     let hash = blake3::hash(token.as_bytes()).to_hex().to_string();
     // An agent with a credential of its own is its own principal.
-    let known = space.call("agent", "show", &json!({ "agent": name })).await;
-    let former = known.is_ok_and(|agent| agent["principal"] == name);
-    let mut terms = serde_json::Map::new();
-    for (term, option) in [("ttl_ms", "ttl"), ("overlap_ms", "overlap")] {
-        terms.extend(matches.span(option)?.map(|ms| (term.to_owned(), json!(ms))));
-    }
-    terms.extend(matches.word("owner").map(|owner| ("owner".to_owned(), json!(owner))));
-    let mut fields = json!({"agent": name, "token": hash});
-    if !terms.is_empty() {
-        fields["terms"] = json!(terms);
-    }
-    let overlaps = matches.span("overlap")?.filter(|ms| *ms > 0);
-    let enrolled = space.call("space", "enroll", &fields).await;
+    let known = space.send(&agent::Show { agent: name.into() }).await;
+    let former = known.is_ok_and(|agent| agent.principal == name);
+    let owner = matches.word("owner").map(str::to_owned);
+    let terms = EnrollTerms { owner, ttl_ms: matches.span("ttl")?, overlap_ms: matches.span("overlap")? };
+    let overlaps = terms.overlap_ms.filter(|ms| *ms > 0);
+    let terms = Some(terms).filter(|terms| *terms != EnrollTerms::default());
+    let enrolled = space.send(&Enroll { agent: name.into(), token: hash, terms }).await;
     if let (Err(_), Some(path)) = (&enrolled, out) {
         let _ = std::fs::remove_file(path);
     }
@@ -65,13 +61,13 @@ pub async fn run(place: &Place, matches: &ArgMatches) -> Result<Exit, Failure> {
             Failure::fault(format!("cannot write the token: {error}; create another one"))
         })?;
     }
-    let asked = space.call("agent", "show", &json!({ "agent": name })).await;
+    let asked = space.send(&agent::Show { agent: name.into() }).await;
     let own = asked.is_err_and(|error| error.is("unauthenticated"));
     let target = synod.target();
     let url = &target.base;
     if place.json {
         let token = if out.is_some() { json!(null) } else { json!(token) };
-        let answer = json!({"agent": name, "principal": enrolled["principal"], "prefixes": enrolled["prefixes"], "token": token, "file": out, "former_ended": former, "own_ended": own, "url": url, "space": place.space});
+        let answer = json!({"agent": name, "principal": enrolled.principal, "prefixes": enrolled.prefixes, "token": token, "file": out, "former_ended": former, "own_ended": own, "url": url, "space": place.space});
         return place.say(answer, "");
     }
     let shown = show::harmless(name);

@@ -5,14 +5,15 @@
 use crate::cli::common::args::{Typed, option, word};
 use crate::cli::common::exit::{Exit, Failure};
 use crate::cli::common::input;
-use crate::cli::common::json::items;
+use crate::cli::common::pages::parse;
 use crate::cli::common::place::Place;
 use crate::cli::show::paint::Paint;
 use crate::cli::{grammar, show};
 use clap::{ArgMatches, Command};
 use serde_json::value::RawValue;
 use std::collections::BTreeMap;
-use synod_core::{catalogue, json};
+use synod_client::verbs::space::TxnReply;
+use synod_core::catalogue;
 
 /// Defines the command.
 pub fn command() -> Command {
@@ -30,9 +31,9 @@ pub fn command() -> Command {
 pub async fn run(place: &Place, matches: &ArgMatches) -> Result<Exit, Failure> {
     let (names, body) = commands(&input::text(matches.text("file"))?)?;
     let answer = place.space()?.send_txn(&body, matches.word(grammar::KEY)).await?;
-    let reply = json::read(&answer).unwrap_or_default();
+    let reply: TxnReply = parse(&answer).unwrap_or_default();
     let (paint, mut out) = (Paint::stdout(), String::new());
-    for (name, one) in names.iter().zip(items(&reply["replies"]).iter()) {
+    for (name, one) in names.iter().zip(&reply.replies) {
         out.push_str(&format!("{}\n", paint.bold(name)));
         let spec = name.split_once('.').and_then(|(machine, verb)| catalogue::find(machine, verb));
         let shown = show::reply(spec.map_or(&[], |spec| spec.reply), one, paint);

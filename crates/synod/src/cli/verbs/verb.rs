@@ -4,7 +4,7 @@ use super::{list, words};
 use crate::cli::common::args::Typed;
 use crate::cli::common::exit::{Exit, Failure};
 use crate::cli::common::place::Place;
-use crate::cli::common::{place, rights};
+use crate::cli::common::{pages, place, rights};
 use crate::cli::programs::work::source::Source;
 use crate::cli::show::paint::Paint;
 use crate::cli::{grammar, show};
@@ -12,6 +12,7 @@ use clap::ArgMatches;
 use serde_json::Value;
 use std::io::Write;
 use synod_client::repository::Paths;
+use synod_client::verbs::queue::Claim;
 use synod_client::{Call, Space};
 use synod_core::catalogue::Spec;
 use synod_core::json;
@@ -46,16 +47,20 @@ pub async fn send_body(
         return list::run(&space, spec, fields, states, at.as_deref()).await;
     }
     let call = guarded(&space, spec, matches)?;
-    if spec.name() == "queue.claim" {
-        note_missing_queue(&space, &body).await;
+    let claim: Option<Claim> = if spec.name() == "queue.claim" { pages::parse(&body).ok() } else { None };
+    if let Some(claim) = &claim {
+        note_missing_queue(&space, claim).await;
     }
-    let text = call.at(at.as_deref()).body(body.clone()).send().await?;
+    let text = call.at(at.as_deref()).body(body).send().await?;
     let exit = answer(place, spec, &text)?;
     if matches!((spec.machine, spec.verb), ("fleet", "budget" | "protect")) && !place.json {
         rights::warn_without_agents(&space).await;
     }
-    if spec.name() == "queue.claim" && exit == Exit::Nothing && !place.json {
-        note_other_spaces(&space, &body).await;
+    if let Some(claim) = claim
+        && exit == Exit::Nothing
+        && !place.json
+    {
+        note_other_spaces(&space, &claim.queue).await;
     }
     Ok(exit)
 }
@@ -104,9 +109,7 @@ pub fn named(spec: &Spec, body: String) -> String {
 }
 
 /// Prints other spaces in which the queue has ready tasks: agents may have been started in another folder.
-async fn note_other_spaces(space: &Space, body: &str) {
-    let claim: Value = serde_json::from_str(body).unwrap_or_default();
-    let queue = claim["queue"].as_str().unwrap_or_default();
+async fn note_other_spaces(space: &Space, queue: &str) {
     for (other, ready) in space.ready_elsewhere(queue).await {
         let line = format!("space `{other}` has {ready} ready in queue `{queue}`; add --space {other}");
         show::note(show::harmless(&line));
@@ -114,11 +117,9 @@ async fn note_other_spaces(space: &Space, body: &str) {
 }
 
 /// Notes that a claim is for a queue that does not exist yet: its name may be mistyped.
-async fn note_missing_queue(space: &Space, body: &str) {
-    let Ok(claim) = serde_json::from_str::<Value>(body) else { return };
-    let queue = claim["queue"].as_str().unwrap_or_default().to_owned();
-    if let Some(missing) = Source::Queue(queue).missing(space).await {
-        let then = match claim["wait_ms"].as_u64().unwrap_or(0) {
+async fn note_missing_queue(space: &Space, claim: &Claim) {
+    if let Some(missing) = Source::Queue(claim.queue.clone()).missing(space).await {
+        let then = match claim.wait_ms.unwrap_or(0) {
             0 => "list the queues with: synod queue queues",
             _ => "waiting for its first task",
         };

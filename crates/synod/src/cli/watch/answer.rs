@@ -9,12 +9,13 @@
 use super::inbox::questions::{self, Question};
 use crate::cli::common::args::{Typed, word};
 use crate::cli::common::exit::{Exit, Failure};
-use crate::cli::common::json::items;
+use crate::cli::common::pages::{ask, parse};
 use crate::cli::common::place::Place;
 use crate::cli::show;
 use crate::cli::verbs::words;
 use clap::{ArgMatches, Command};
 use serde_json::{Value, json};
+use synod_client::verbs::{Verb, mail, queue};
 use synod_client::{Error, Space};
 
 /// Lease on the box while answered messages are removed.
@@ -35,38 +36,35 @@ pub fn command() -> Command {
 pub async fn run(place: &Place, matches: &ArgMatches) -> Result<Exit, Failure> {
     let (id, typed) = (matches.number("id").unwrap_or(0), matches.text("text"));
     let space = place.space()?;
-    let (is_task, reply) = match found(space.call("queue", "show", &json!({"task": id})).await)? {
-        Some(task) if task["state"] == "parked" => {
-            let answer = said(id, member("answer", typed, Question::of_task(&task).as_ref())?)?;
-            let call = space.request("queue", "answer").body(format!("{{\"task\":{id},{answer}}}"));
-            (true, call.send().await?)
-        }
+    let Some(task) = found(ask(&space, &queue::Show { task: id }, None).await)? else {
+        let reply = answer(&space, &place.person(&space).await?, id, typed).await?;
+        let sent: mail::SendReply = parse(&reply)?;
+        return place.say(reply, format!("answered message {id} with message {}", sent.message));
+    };
+    let reply = if task.state == "parked" {
+        let answer = said(id, member("answer", typed, Question::of_task(&task.into()).as_ref())?)?;
+        space.request("queue", "answer").body(format!("{{\"task\":{id},{answer}}}")).send().await?
+    } else {
         // The node's refusal says what state the task is in.
-        Some(_) => {
-            (true, space.call("queue", "answer", &json!({"task": id, "answer": typed})).await?.to_string())
-        }
-        None => (false, answer(&space, &place.person(&space).await?, id, typed).await?),
+        let answer = queue::Answer { task: id, answer: typed.into(), choice: None };
+        space.call("queue", "answer", &answer.json()).await?.to_string()
     };
-    let came: Value = serde_json::from_str(&reply).unwrap_or_default();
-    let text = match is_task {
-        true => format!("answered task {id}; it is now {}", show::brief(&came["state"], 20)),
-        false => format!("answered message {id} with message {}", came["message"]),
-    };
-    place.say(reply, text)
+    let answered: queue::ReleaseReply = parse(&reply)?;
+    place.say(reply, format!("answered task {id}; it is now {}", show::brief_text(&answered.state, 20)))
 }
 
 /// Replies to a message in the caller's own box, then removes answered messages from the box.
 async fn answer(space: &Space, me: &str, id: u64, typed: &str) -> Result<String, Failure> {
-    let message = found(space.call("mail", "show", &json!({"message": id})).await)?.ok_or_else(|| {
+    let message = found(ask(space, &mail::Show { message: id }, None).await)?.ok_or_else(|| {
         Failure::nothing(format!("no task or message {id}; list open questions with: synod inbox"))
     })?;
-    if message["to"] != me {
-        let (to, me) = (show::brief(&message["to"], 60), show::harmless(me));
+    if message.to != me {
+        let (to, me) = (show::brief_text(&message.to, 60), show::harmless(me));
         return Err(Failure::refused(format!(
             "message {id} is addressed to `{to}`, not to `{me}`; to answer as `{to}`, add --as {to}"
         )));
     }
-    let body = said(id, member("body", typed, Question::of_message(&message).as_ref())?)?;
+    let body = said(id, member("body", typed, Some(&Question::of_message(&message)))?)?;
     // Without --as, the caller is the principal; the box needs the agent's name.
     let owner = space.agent(me);
     let text = owner.request("mail", "reply").body(format!("{{\"message\":{id},{body}}}")).send().await?;
@@ -111,9 +109,8 @@ async fn sweep(space: &Space, me: &str) -> Result<(), Failure> {
 
 /// The numbers of the oldest messages in a box.
 async fn unread(space: &Space, me: &str) -> Result<Vec<u64>, Failure> {
-    let unread = space.call("mail", "inbox", &json!({"agent": me, "limit": 100})).await?;
-    let unread = items(&unread["messages"]).iter();
-    Ok(unread.filter_map(|message| message["message"].as_u64()).collect())
+    let unread = space.send(&mail::Inbox { agent: me.into(), limit: Some(100), after: None }).await?;
+    Ok(unread.messages.iter().map(|message| message.message).collect())
 }
 
 /// Removes these messages, the oldest in the box, and returns how many were removed.
@@ -122,24 +119,22 @@ async fn take(space: &Space, me: &str, head: &[u64]) -> Result<usize, Failure> {
         return Ok(0);
     }
     let owner = space.agent(me);
-    let received = owner.call("mail", "receive", &json!({"max": head.len(), "lease_ms": SWEEP_MS})).await?;
-    let mut keys = Vec::new();
-    for message in items(&received["messages"]) {
-        let mut key = json!({"message": message["message"], "fence": message["fence"]});
-        if message["message"].as_u64().is_some_and(|number| head.contains(&number)) {
-            keys.push(key);
+    let receive =
+        mail::Receive { max: Some(head.len() as u64), lease_ms: Some(SWEEP_MS), ..Default::default() };
+    let mut messages = Vec::new();
+    for mail::ReceiveMessage { message, fence, .. } in owner.send(&receive).await?.messages {
+        if head.contains(&message) {
+            messages.push(mail::AckAllMessage { message, fence });
             continue;
         }
         // The box changed in the meantime; return the message.
-        key["reason"] = "not meant to be read yet".into();
-        key["retry_ms"] = 0.into();
-        owner.call("mail", "nack", &key).await?;
+        let reason = Some("not meant to be read yet".into());
+        owner.send(&mail::Nack { message, fence, reason, retry_ms: Some(0) }).await?;
     }
-    if keys.is_empty() {
+    if messages.is_empty() {
         return Ok(0);
     }
-    let kept = owner.call("mail", "ack_all", &json!({ "messages": keys })).await?;
-    Ok(kept["messages"].as_array().map_or(0, Vec::len))
+    Ok(owner.send(&mail::AckAll { messages }).await?.messages.len())
 }
 
 /// `inbox --read`: removes messages that need no answer.
@@ -169,7 +164,7 @@ pub async fn read(place: &Place, matches: &ArgMatches) -> Result<Exit, Failure> 
 }
 
 /// Turns `not_found` into `None`.
-fn found(answer: Result<Value, Error>) -> Result<Option<Value>, Failure> {
+fn found<T>(answer: Result<T, Error>) -> Result<Option<T>, Failure> {
     match answer {
         Ok(value) => Ok(Some(value)),
         Err(error) if error.is("not_found") => Ok(None),
@@ -183,7 +178,7 @@ mod tests {
 
     #[test]
     fn a_number_picks_an_option() {
-        let task = json!({"task": 1, "queue": "q", "question": "?", "options": ["yes", "no", "7"]});
+        let task = questions::example(1, "?", &["yes", "no", "7"], 0);
         let question = Question::of_task(&task);
         let answer = |typed: &str| member("answer", typed, question.as_ref());
         assert_eq!(answer("2").unwrap(), r#""answer":"no""#);

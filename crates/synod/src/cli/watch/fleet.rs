@@ -14,44 +14,43 @@ mod money;
 mod rows;
 
 pub use board::board;
+pub use rows::Row;
 
-pub use crate::cli::common::pages::list;
-pub use crate::cli::show::counted;
-
-use super::inbox::questions::add_commands;
-use super::kinds::{DECISIONS, Lists};
+use super::inbox::questions::{self, Parked};
+use super::kinds::Lists;
 use crate::cli::common::exit::Failure;
-use crate::cli::show::time;
-use serde_json::{Value, json};
+use crate::cli::common::pages::{Whole, ask, rows};
+use crate::cli::show::{counted, time};
 use synod_client::Space;
+use synod_client::verbs::{agent, fleet, lock, mail, queue, space, topic};
 
 /// The lists as the node returned them.
-#[derive(Clone, Debug, Default)]
+#[derive(Debug, Default)]
 pub struct Fleet {
     /// Agents by name.
-    pub agents: Vec<Value>,
+    pub agents: Vec<Whole<agent::ShowReply>>,
     /// Queues with their counts.
-    pub queues: Vec<Value>,
+    pub queues: Vec<Whole<queue::QueuesQueue>>,
     /// Leased tasks.
-    pub leased: Vec<Value>,
+    pub leased: Vec<Whole<queue::ShowReply>>,
     /// Tasks that wait for a person.
-    pub parked: Vec<Value>,
+    pub parked: Vec<Parked>,
     /// Locks that are held.
-    pub locks: Vec<Value>,
+    pub locks: Vec<Whole<lock::ShowHeld>>,
     /// Agents that wait for locks, and for whom.
-    pub lines: Vec<Value>,
+    pub lines: Vec<Whole<lock::ShowWait>>,
     /// Waiting requests of any machine.
-    pub waits: Vec<Value>,
+    pub waits: Vec<Whole<space::WaitsWait>>,
     /// Inboxes with their counts.
-    pub boxes: Vec<Value>,
+    pub boxes: Vec<Whole<mail::BoxesBox>>,
     /// Consumer groups of topics, with their lag.
-    pub groups: Vec<Value>,
+    pub groups: Vec<Whole<topic::GroupsGroup>>,
     /// Elections, ballots, auctions, pipelines and schedules.
     pub decisions: Lists,
     /// Pauses, budgets and protected commands.
-    pub limits: Value,
+    pub limits: Whole<fleet::ShowReply>,
     /// What was spent, by account.
-    pub accounts: Vec<Value>,
+    pub accounts: Vec<Whole<fleet::SpentAccount>>,
     /// The time of the overview, in milliseconds.
     pub now: u64,
 }
@@ -59,67 +58,59 @@ pub struct Fleet {
 impl Fleet {
     /// Queries all lists, now or at a past index or time.
     pub async fn look(space: &Space, at: Option<&str>) -> Result<Fleet, Failure> {
-        let whole = async |machine, verb, of| list(space, machine, verb, of, json!({}), at).await;
-        let tasks = async |state| list(space, "queue", "list", "tasks", json!({ "state": state }), at).await;
         let now = match at {
             None => time::now(),
             Some(moment) => {
-                let shown = space.request("space", "show").at(at).send().await?;
-                let shown: Value = serde_json::from_str(&shown).unwrap_or_default();
-                let noted = shown["time"].as_u64().unwrap_or_else(time::now);
+                let noted = ask(space, &space::Show::default(), at).await?.time;
                 // Time also passed between the last entry and the requested time.
                 noted.max(time::read(moment).unwrap_or(0))
             }
         };
-        let mut parked = tasks("parked").await?;
-        add_commands(space, &mut parked).await;
+        let leased = queue::List { state: Some("leased".into()), ..Default::default() };
         Ok(Fleet {
-            agents: whole("agent", "list", "agents").await?,
-            queues: whole("queue", "queues", "queues").await?,
-            leased: tasks("leased").await?,
-            parked,
-            locks: whole("lock", "list", "locks").await?,
-            lines: whole("lock", "waits", "waits").await?,
-            waits: whole("space", "waits", "waits").await?,
-            boxes: whole("mail", "boxes", "boxes").await?,
-            groups: whole("topic", "groups", "groups").await?,
-            decisions: Lists::look(DECISIONS, space, at).await?,
+            parked: questions::parked(space, at).await?,
+            agents: rows(space, agent::List::default(), at).await?,
+            queues: rows(space, queue::Queues::default(), at).await?,
+            leased: rows(space, leased, at).await?,
+            locks: rows(space, lock::List::default(), at).await?,
+            lines: rows(space, lock::Waits::default(), at).await?,
+            waits: rows(space, space::Waits::default(), at).await?,
+            boxes: rows(space, mail::Boxes::default(), at).await?,
+            groups: rows(space, topic::Groups::default(), at).await?,
+            decisions: Lists::decisions(space, at).await?,
             // An older node has neither.
-            limits: space
-                .request("fleet", "show")
-                .at(at)
-                .send()
-                .await
-                .map_or(Value::Null, |text| serde_json::from_str(&text).unwrap_or_default()),
-            accounts: whole("fleet", "spent", "accounts").await.unwrap_or_default(),
+            limits: ask(space, &fleet::Show {}, at).await.unwrap_or_default(),
+            accounts: rows(space, fleet::Spent::default(), at).await.unwrap_or_default(),
             now,
         })
     }
 
     /// One row for each agent; agents that hold something come first.
-    pub fn rows(&self) -> Vec<Value> {
+    pub fn rows(&self) -> Vec<Row<'_>> {
         rows::rows(self)
     }
 
     /// `3 queues: 5 ready, 2 leased, …`.
     pub fn queues_line(&self) -> String {
-        let sum =
-            |name: &str| self.queues.iter().filter_map(|queue| queue["counts"][name].as_u64()).sum::<u64>();
-        let mut parts: Vec<String> = ["ready", "leased", "waiting", "parked", "dead"]
-            .iter()
-            .map(|name| (name, sum(name)))
-            .filter(|(name, n)| *n > 0 || matches!(**name, "ready" | "leased"))
-            .map(|(name, n)| format!("{n} {name}"))
-            .collect();
-        if sum("claimers") > 0 {
-            parts.push(format!("{} waiting for work", sum("claimers")));
-        }
+        let sum = |count: fn(&queue::StatsReply) -> u64| {
+            self.queues.iter().map(|queue| count(&queue.counts)).sum::<u64>()
+        };
+        let sums = [
+            ("ready", sum(|counts| counts.ready)),
+            ("leased", sum(|counts| counts.leased)),
+            ("waiting", sum(|counts| counts.waiting)),
+            ("parked", sum(|counts| counts.parked)),
+            ("dead", sum(|counts| counts.dead)),
+            ("waiting for work", sum(|counts| counts.claimers)),
+        ];
+        let shown = sums.into_iter().filter(|(name, n)| *n > 0 || matches!(*name, "ready" | "leased"));
+        let parts: Vec<String> = shown.map(|(name, n)| format!("{n} {name}")).collect();
         let locks = match (self.locks.len(), self.lines.len()) {
             (0, _) => String::new(),
             (held, 0) => format!(" · {}", counted(held, "lock")),
             (held, waiting) => format!(" · {}, {waiting} waiting", counted(held, "lock")),
         };
-        let unread: u64 = self.boxes.iter().filter_map(|shown| shown["unread"].as_u64()).sum();
+        let unread: u64 = self.boxes.iter().map(|shown| shown.unread).sum();
         let mail = if unread > 0 { format!(" · {unread} unread") } else { String::new() };
         let today = self.today("space", "");
         let today = if today.is_empty() { today } else { format!(" · {today} today") };
@@ -133,11 +124,12 @@ impl Fleet {
 
     /// ` · 2 groups: 12 behind, 3 dead`; empty without groups.
     fn groups_part(&self) -> String {
-        let sum = |name: &str| self.groups.iter().filter_map(|group| group[name].as_u64()).sum::<u64>();
         if self.groups.is_empty() {
             return String::new();
         }
-        let dead = if sum("dead") > 0 { format!(", {} dead", sum("dead")) } else { String::new() };
-        format!(" · {}: {} behind{dead}", counted(self.groups.len(), "group"), sum("lag"))
+        let lag: u64 = self.groups.iter().map(|group| group.lag).sum();
+        let dead: u64 = self.groups.iter().map(|group| group.dead).sum();
+        let dead = if dead > 0 { format!(", {dead} dead") } else { String::new() };
+        format!(" · {}: {lag} behind{dead}", counted(self.groups.len(), "group"))
     }
 }

@@ -17,9 +17,10 @@ pub mod notify;
 pub mod questions;
 
 use self::notify::Notify;
-use self::questions::Question;
+use self::questions::{Announced, Announcement, Parked, Question};
 use crate::cli::common::args::{Typed, flag, option};
 use crate::cli::common::exit::{Exit, Failure};
+use crate::cli::common::pages::ask;
 use crate::cli::common::place::Place;
 use crate::cli::common::process::unless_interrupted;
 use crate::cli::show;
@@ -28,7 +29,8 @@ use clap::{ArgMatches, Command};
 use serde_json::{Value, json};
 use std::collections::HashSet;
 use std::time::Duration;
-use synod_client::{Event, Space};
+use synod_client::verbs::{mail, queue, space};
+use synod_client::{Error, Event, Space};
 
 /// How long to wait for a node that is away.
 const PATIENCE: Duration = Duration::from_secs(3_600);
@@ -49,7 +51,7 @@ pub async fn run(place: &Place, matches: &ArgMatches) -> Result<Exit, Failure> {
     let me = place.person(&space).await?;
     let notify = matches.word("notify").map(Notify::new).transpose()?;
     let watch = matches.is("watch");
-    let here = space.call("space", "show", &json!({})).await?;
+    let here = ask(&space, &space::Show::default(), None).await?;
     let questions = questions::all(&space, &me).await?;
     if place.json && !watch {
         let all: Vec<Value> = questions.iter().map(Question::json).collect();
@@ -74,7 +76,7 @@ pub async fn run(place: &Place, matches: &ArgMatches) -> Result<Exit, Failure> {
         return Ok(Exit::Done);
     }
     let patient = place.patient(PATIENCE)?;
-    let mut events = patient.events(Some(&here["index"].to_string()), questions::EVENTS);
+    let mut events = patient.events(Some(&here.index().to_string()), questions::EVENTS);
     let mut told: HashSet<(u64, String)> = questions.iter().map(Question::identity).collect();
     while let Some(event) = unless_interrupted(events.next()).await {
         if let Some(question) = come(&patient, &me, &event?).await?
@@ -88,24 +90,27 @@ pub async fn run(place: &Place, matches: &ArgMatches) -> Result<Exit, Failure> {
 
 /// The question that an event announces, if it is still open and for this person.
 async fn come(space: &Space, me: &str, event: &Event) -> Result<Option<Question>, Failure> {
-    let event = event.json();
-    let data = &event["data"];
-    let (machine, of) = match event["type"].as_str() {
-        Some("synod.queue.parked") => ("queue", "task"),
-        Some("synod.mail.sent") if data["to"] == me => ("mail", "message"),
-        _ => return Ok(None),
-    };
-    let mut shown = match space.call(machine, "show", &json!({ of: data[of] })).await {
-        Err(error) if error.is("not_found") || error.is("denied") => return Ok(None),
-        shown => shown?,
-    };
-    Ok(match machine {
-        "queue" if shown["state"] == "parked" => {
-            shown["asker"] = event["agent"].clone();
-            questions::add_commands(space, std::slice::from_mut(&mut shown)).await;
-            Question::of_task(&shown)
+    let Some(event) = Announcement::read(event) else { return Ok(None) };
+    Ok(match event.data {
+        Announced::Parked { task, .. } => {
+            let shown = visible(ask(space, &queue::Show { task }, None).await)?;
+            let Some(task) = shown.filter(|task| task.state == "parked") else { return Ok(None) };
+            let mut parked = Parked { asker: event.agent, ..task.into() };
+            questions::add_commands(space, std::slice::from_mut(&mut parked)).await;
+            Question::of_task(&parked)
         }
-        "mail" => Question::of_message(&shown).filter(|_| shown["state"] == "waiting"),
-        _ => None,
+        Announced::Sent { message, to } if to == me => {
+            let shown = visible(ask(space, &mail::Show { message }, None).await)?;
+            shown.filter(|message| message.state == "waiting").as_ref().map(Question::of_message)
+        }
+        Announced::Sent { .. } => None,
     })
+}
+
+/// Turns `not_found` and `denied` into `None`.
+fn visible<T>(shown: Result<T, Error>) -> Result<Option<T>, Error> {
+    match shown {
+        Err(error) if error.is("not_found") || error.is("denied") => Ok(None),
+        shown => shown.map(Some),
+    }
 }

@@ -2,19 +2,26 @@
 
 use crate::cli::common::args::{Typed, flag, option};
 use crate::cli::common::exit::{Exit, Failure};
-use crate::cli::common::json::items;
 use crate::cli::common::place::Place;
 use crate::cli::common::start;
 use crate::cli::show;
 use crate::cli::show::time;
 use crate::cli::verbs::token;
 use clap::{ArgMatches, Command};
-use serde_json::{Value, json};
+use serde::Deserialize;
+use serde_json::json;
 use std::os::unix::process::CommandExt;
 use std::process::{self, Stdio};
 use synod_api::http::LINK_MS;
+use synod_client::verbs::{agent, space};
 
 const DAY_MS: u64 = 86_400_000;
+
+/// The reply of `/console/link`.
+#[derive(Default, Deserialize)]
+struct Link {
+    path: String,
+}
 
 /// Defines the command.
 pub fn command() -> Command {
@@ -48,12 +55,8 @@ pub async fn run(place: &Place, matches: &ArgMatches) -> Result<Exit, Failure> {
     let link = synod
         .post("/console/link", &json!({"space": exists.then_some(&place.space), "ttl_ms": ttl_ms}))
         .await?;
-    let (link, target): (Value, _) = (serde_json::from_str(&link).unwrap_or_default(), synod.target());
-    let url = format!(
-        "{}{}",
-        address.unwrap_or(&target.base).trim_end_matches('/'),
-        link["path"].as_str().unwrap_or_default()
-    );
+    let (link, target): (Link, _) = (serde_json::from_str(&link).unwrap_or_default(), synod.target());
+    let url = format!("{}{}", address.unwrap_or(&target.base).trim_end_matches('/'), link.path);
     place.say(json!({"url": url, "ttl_ms": ttl_ms}), &url)?;
     if place.json {
         return Ok(Exit::Done);
@@ -78,23 +81,30 @@ pub async fn run(place: &Place, matches: &ArgMatches) -> Result<Exit, Failure> {
 /// Creates a principal for a person, and returns its token.
 async fn invite(place: &Place, name: &str, role: &str, ttl_ms: u64) -> Result<String, Failure> {
     let (space, token) = (place.space()?, token::random_token()?);
-    let rights = space.call("space", "rights", &json!({})).await?;
+    let rights = space.send(&space::Rights {}).await?;
     // The grant replaces a token, which must not be that of a program.
     let owner = format!("{name} (console)");
-    let known = items(&rights["principals"]).iter().find(|known| known["principal"] == name);
-    if known.is_some_and(|known| known["owner"] != owner) {
+    let known = rights.principals.iter().find(|known| known.principal == name);
+    if known.is_some_and(|known| known.owner.as_ref() != Some(&owner)) {
         return Err(Failure::refused(format!(
             "`{name}` has a token already; choose another name, or run `synod open` with that token"
         )));
     }
-    if known.is_none() && space.call("agent", "show", &json!({"agent": name})).await.is_ok() {
+    if known.is_none() && space.send(&agent::Show { agent: name.into() }).await.is_ok() {
         show::note(show::harmless(&format!(
             "`{name}` is also the name of an agent, whose mail this person will see as their own"
         )));
     }
-    let hash = blake3::hash(token.as_bytes()).to_string();
-    let grant = json!({"principal": name, "role": role, "token": hash, "answers": role == "agent", "owner": owner, "ttl_ms": ttl_ms});
-    space.call("space", "grant", &grant).await?;
+    let grant = space::Grant {
+        principal: name.into(),
+        role: role.into(),
+        token: Some(blake3::hash(token.as_bytes()).to_string()),
+        answers: role == "agent",
+        owner: Some(owner),
+        ttl_ms: Some(ttl_ms),
+        ..Default::default()
+    };
+    space.send(&grant).await?;
     Ok(token)
 }
 

@@ -1,11 +1,12 @@
 //! `synod status`: an overview of the node, its queues, topics and agents, now or at a past index or time.
 
-use super::fleet::{self, Fleet};
+use super::fleet::{self, Fleet, Row};
 use super::inbox::questions::{self, Question};
-use super::kinds::{Lists, STREAMS};
+use super::kinds::Lists;
 use crate::cli::common::args::{Typed, option};
 use crate::cli::common::exit::{Exit, Failure};
 use crate::cli::common::json::items;
+use crate::cli::common::pages::{Whole, ask, json_of};
 use crate::cli::common::place;
 use crate::cli::common::place::Place;
 use crate::cli::operate::copies;
@@ -15,8 +16,18 @@ use crate::cli::show::paint::Paint;
 use crate::cli::show::table::Table;
 use crate::cli::show::{table, time};
 use clap::{Arg, ArgMatches, Command};
+use serde::Deserialize;
 use serde_json::{Map, Value, json};
 use synod_client::Synod;
+use synod_client::verbs::{blob, queue, space};
+
+/// The reply of `/readyz`.
+#[derive(Default, Deserialize)]
+#[serde(default)]
+struct Health {
+    ready: bool,
+    degraded: Vec<String>,
+}
 
 /// Defines the command.
 pub fn command() -> Command {
@@ -37,16 +48,14 @@ pub async fn run(place: &Place, matches: &ArgMatches) -> Result<Exit, Failure> {
     let at = matches.word("at").map(place::at).transpose()?;
     let at = at.as_deref();
     let (synod, space) = (place.synod()?, place.space()?);
-    let about = space.request("space", "show").at(at).send().await?;
-    let about: Value = serde_json::from_str(&about).unwrap_or_default();
+    let about = ask(&space, &space::Show::default(), at).await?;
     // Metrics exist only for the present.
     let numbers = if at.is_none() { numbers(&synod, &place.space).await } else { Map::new() };
     let mut fleet = Fleet::look(&space, at).await?;
     questions::find_askers(&space, &mut fleet.parked).await;
-    let streams = Lists::look(STREAMS, &space, at).await?;
+    let streams = Lists::streams(&space, at).await?;
     // Without the right to read it, the usage is left out.
-    let usage = space.request("blob", "usage").at(at).send().await.unwrap_or_default();
-    let usage: Value = serde_json::from_str(&usage).unwrap_or_default();
+    let usage = ask(&space, &blob::Usage {}, at).await.unwrap_or_default();
     let (rows, questions) = (fleet.rows(), questions::asked(&fleet.parked));
     let ready = ready(&synod).await;
     let restored = last_restore(&synod, &place.space).await;
@@ -56,16 +65,18 @@ pub async fn run(place: &Place, matches: &ArgMatches) -> Result<Exit, Failure> {
         let node = json!({"http": target.base, "pid": target.pid, "ready": ready, "numbers": numbers, "restored": restored});
         let questions: Vec<Value> = questions.iter().map(Question::json).collect();
         let mut streams = streams.json();
-        streams.insert("blobs".to_owned(), usage);
-        let all = json!({"node": node, "space": about, "queues": fleet.queues, "agents": fleet.agents, "fleet": rows, "questions": questions, "streams": streams, "decisions": fleet.decisions.json(), "limits": fleet.limits, "accounts": fleet.accounts, "artefacts": cluster["artefacts"]});
+        streams.insert("blobs".to_owned(), usage.json);
+        let rows: Vec<Value> = rows.iter().map(Row::json).collect();
+        let all = json!({"node": node, "space": about.json, "queues": json_of(&fleet.queues), "agents": json_of(&fleet.agents), "fleet": rows, "questions": questions, "streams": streams, "decisions": fleet.decisions.json(), "limits": fleet.limits.json, "accounts": json_of(&fleet.accounts), "artefacts": cluster["artefacts"]});
         return place.say(all, "");
     }
     let paint = Paint::stdout();
     let pid = target.pid.map_or(String::new(), |pid| format!(", process {pid}"));
-    let word = if ready["ready"] == true { paint.green("ready") } else { paint.red("not ready") };
+    let health = Health::deserialize(&ready).unwrap_or_default();
+    let word = if health.ready { paint.green("ready") } else { paint.red("not ready") };
     let mut out = format!("{} at {}{pid}: {word}\n", paint.bold("node"), target.base);
-    for reason in items(&ready["degraded"]) {
-        out.push_str(&format!("  {} {}\n", paint.yellow("degraded:"), show::brief(reason, 200)));
+    for reason in &health.degraded {
+        out.push_str(&format!("  {} {}\n", paint.yellow("degraded:"), show::brief_text(reason, 200)));
     }
     out.extend(
         crate::cli::operate::cluster::status::summary(&cluster)
@@ -120,12 +131,12 @@ fn read_metrics(text: &str, space: &str) -> Map<String, Value> {
     numbers
 }
 
-fn of_space(about: &Value, numbers: &Map<String, Value>) -> String {
+fn of_space(about: &Whole<space::ShowReply>, numbers: &Map<String, Value>) -> String {
     let number = |name: &str| numbers.get(name).and_then(Value::as_u64);
     let mut parts = vec![
-        format!("index {}", about["index"].as_u64().or(number("index")).unwrap_or(0)),
-        format!("epoch {}", about["epoch"]),
-        format!("{} waiting", about["parked"]),
+        format!("index {}", about.index().as_u64().or(number("index")).unwrap_or(0)),
+        format!("epoch {}", about.epoch),
+        format!("{} waiting", about.parked),
     ];
     // In a council the answer comes from a proxy, which has no log and reports zeros.
     if let Some(bytes @ 1..) = number("log_bytes") {
@@ -141,28 +152,29 @@ fn of_space(about: &Value, numbers: &Map<String, Value>) -> String {
 }
 
 /// The storage that blobs take; `None` if there are none.
-fn of_blobs(usage: &Value, paint: Paint) -> Option<String> {
-    let [blobs, uploads, bytes, most] =
-        ["blobs", "uploads", "bytes", "bytes_max"].map(|name| usage[name].as_u64().unwrap_or(0));
-    let (name, bytes, most) = (paint.bold("blobs"), time::bytes(bytes), time::bytes(most));
+fn of_blobs(usage: &blob::UsageReply, paint: Paint) -> Option<String> {
+    let blob::UsageReply { blobs, uploads, bytes, bytes_max } = *usage;
+    let (name, bytes, most) = (paint.bold("blobs"), time::bytes(bytes), time::bytes(bytes_max));
     (blobs + uploads > 0).then(|| format!("\n{name} {blobs} in {bytes} of {most}\n"))
 }
 
-/// The states of tasks, in the order of a task's life.
-const STATES: [&str; 7] = ["waiting", "ready", "leased", "parked", "done", "dead", "cancelled"];
+/// The columns of a queue: the states of tasks in the order of a task's life, then the waiting workers.
+const COUNTS: [&str; 8] = ["waiting", "ready", "leased", "parked", "done", "dead", "cancelled", "claimers"];
 
-fn of_queues(queues: &[Value], paint: Paint) -> String {
-    let mut table = Table::new(["queue"].into_iter().chain(STATES).chain(["claimers", ""]));
+fn of_queues(queues: &[Whole<queue::QueuesQueue>], paint: Paint) -> String {
+    let mut table = Table::new(["queue"].into_iter().chain(COUNTS).chain([""]));
     for queue in queues {
-        let counts = &queue["counts"];
-        let numbers = STATES.iter().chain(&["claimers"]).map(|name| match counts[*name].as_u64() {
-            Some(0) | None => paint.dim("·"),
-            Some(n) if *name == "dead" => paint.red(&n.to_string()),
-            Some(n) if *name == "parked" => paint.yellow(&n.to_string()),
-            Some(n) => n.to_string(),
+        let queue::StatsReply { waiting, ready, leased, parked, done, dead, cancelled, claimers, .. } =
+            queue.counts;
+        let counts = [waiting, ready, leased, parked, done, dead, cancelled, claimers];
+        let numbers = COUNTS.into_iter().zip(counts).map(|count| match count {
+            (_, 0) => paint.dim("·"),
+            ("dead", n) => paint.red(&n.to_string()),
+            ("parked", n) => paint.yellow(&n.to_string()),
+            (_, n) => n.to_string(),
         });
-        let paused = if counts["paused"] == true { paint.yellow("paused") } else { String::new() };
-        let name = show::brief(&queue["queue"], 40);
+        let paused = if queue.counts.paused { paint.yellow("paused") } else { String::new() };
+        let name = show::brief_text(&queue.queue, 40);
         table.row(std::iter::once(name).chain(numbers).chain([paused]));
     }
     table.text(paint)
@@ -181,14 +193,15 @@ mod tests {
 
     #[test]
     fn blobs_take_a_line() {
-        let usage = json!({"blobs": 1, "uploads": 1, "bytes": 10, "bytes_max": 2048});
+        let usage = blob::UsageReply { blobs: 1, uploads: 1, bytes: 10, bytes_max: 2048 };
         assert_eq!(of_blobs(&usage, Paint::off()).unwrap(), "\nblobs 1 in 10 B of 2 KiB\n");
-        assert_eq!(of_blobs(&json!(null), Paint::off()), None);
+        assert_eq!(of_blobs(&Default::default(), Paint::off()), None);
     }
 
     #[test]
     fn a_queue_shows_what_needs_a_look() {
-        let queues = [json!({"queue": "q", "counts": {"ready": 2, "leased": 0, "dead": 1, "paused": true}})];
+        let counts = queue::StatsReply { ready: 2, leased: 0, dead: 1, paused: true, ..Default::default() };
+        let queues = [queue::QueuesQueue { queue: "q".into(), counts }.into()];
         let text = of_queues(&queues, Paint::off());
         assert!(text.lines().nth(1).unwrap().starts_with("q      ·        2      ·"), "{text}");
         assert!(text.contains("paused"));

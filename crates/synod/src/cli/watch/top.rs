@@ -16,11 +16,12 @@ mod view;
 
 use self::screen::{Key, Screen};
 use self::view::{After, View};
-use super::fleet::{self, Fleet};
-use super::inbox::questions::{self, Question};
+use super::fleet::{self, Fleet, Row};
+use super::inbox::questions::{self, Parked, Question};
 use super::why;
 use crate::cli::common::args::{Typed, flag, option};
 use crate::cli::common::exit::{Exit, Failure};
+use crate::cli::common::pages::json_of;
 use crate::cli::common::place::Place;
 use crate::cli::common::start;
 use crate::cli::show::paint::Paint;
@@ -32,6 +33,7 @@ use std::collections::HashMap;
 use std::io::IsTerminal;
 use std::time::{Duration, Instant};
 use synod_client::Space;
+use synod_client::verbs::space;
 
 /// Shortest time between two queries after events.
 const CALM: Duration = Duration::from_millis(250);
@@ -39,6 +41,9 @@ const CALM: Duration = Duration::from_millis(250);
 const EVERY_MS: u64 = 5_000;
 /// How long to wait for a node that is away.
 const PATIENCE: Duration = Duration::from_secs(86_400);
+
+/// The agent that asked, by task and question.
+type Askers = HashMap<(u64, Option<String>), String>;
 
 /// Defines the command.
 pub fn command() -> Command {
@@ -69,7 +74,7 @@ pub async fn run(place: &Place, matches: &ArgMatches) -> Result<Exit, Failure> {
 async fn prepare(place: &Place) -> Result<(), Failure> {
     start::for_person(place).await?;
     let space = place.synod()?.space(&place.space);
-    if space.call("space", "show", &json!({})).await.is_err_and(|error| error.is("not_found")) {
+    if space.send(&space::Show::default()).await.is_err_and(|error| error.is("not_found")) {
         eprintln!("no space `{}` yet; waiting for its first agent or command", place.space);
         space_there(&space).await?;
     }
@@ -80,7 +85,8 @@ async fn once(place: &Place, space: &Space) -> Result<Exit, Failure> {
     let fleet = look(space, &mut HashMap::new()).await?;
     let (rows, questions, paint) = (fleet.rows(), questions::asked(&fleet.parked), Paint::stdout());
     let asked: Vec<Value> = questions.iter().map(Question::json).collect();
-    let all = json!({"agents": rows, "questions": asked, "queues": fleet.queues, "groups": fleet.groups, "decisions": fleet.decisions.json()});
+    let agents: Vec<Value> = rows.iter().map(Row::json).collect();
+    let all = json!({"agents": agents, "questions": asked, "queues": json_of(&fleet.queues), "groups": json_of(&fleet.groups), "decisions": fleet.decisions.json()});
     let mut lines = Vec::new();
     if !questions.is_empty() {
         lines.push(questions::head(&questions, usize::MAX, paint));
@@ -93,16 +99,14 @@ async fn once(place: &Place, space: &Space) -> Result<Exit, Failure> {
 }
 
 /// Queries the fleet, with the agent that asked each question; these are looked up once.
-async fn look(space: &Space, askers: &mut HashMap<(u64, String), Value>) -> Result<Fleet, Failure> {
+async fn look(space: &Space, askers: &mut Askers) -> Result<Fleet, Failure> {
     let mut fleet = Fleet::look(space, None).await?;
-    let name = |task: &Value| (task["task"].as_u64().unwrap_or(0), task["question"].to_string());
-    for task in &mut fleet.parked {
-        if let Some(asker) = askers.get(&name(task)) {
-            task["asker"] = asker.clone();
-        }
+    let name = |parked: &Parked| (parked.task.task, parked.task.question.clone());
+    for parked in &mut fleet.parked {
+        parked.asker = askers.get(&name(parked)).cloned();
     }
     questions::find_askers(space, &mut fleet.parked).await;
-    *askers = fleet.parked.iter().map(|task| (name(task), task["asker"].clone())).collect();
+    *askers = fleet.parked.iter().filter_map(|parked| Some((name(parked), parked.asker.clone()?))).collect();
     Ok(fleet)
 }
 

@@ -6,6 +6,7 @@
 use super::status;
 use crate::cli::common::exit::{Exit, Failure};
 use crate::cli::common::json::object_of;
+use crate::cli::common::pages::{Whole, ask};
 use crate::cli::common::place;
 use crate::cli::common::place::Place;
 use crate::cli::programs::run;
@@ -13,9 +14,10 @@ use crate::cli::show;
 use crate::cli::show::paint::Paint;
 use crate::cli::show::time;
 use clap::{Arg, ArgMatches, Command};
-use serde_json::{Map, Value, json};
+use serde_json::{Map, Value};
 use std::io::Write;
 use synod_client::Space;
+use synod_client::verbs::space::{Why, WhyFound, WhyReply};
 
 /// Defines the command.
 pub fn command() -> Command {
@@ -35,15 +37,15 @@ pub async fn run(place: &Place, matches: &ArgMatches) -> Result<Exit, Failure> {
         Some(path) => run::lock_name(path).map(|name| format!("lock:{name}")),
         None => run::lock_name(id),
     };
-    let found = found(&place.space()?, about.as_deref().unwrap_or(id), at.as_deref()).await?;
+    let reply = why(&place.space()?, about.as_deref().unwrap_or(id), at.as_deref()).await?;
     let mut out = std::io::stdout().lock();
     if place.json {
-        let records = found.into_iter().map(|thing| (word(&thing, "kind").to_owned(), record(thing)));
+        let records = reply.found.iter().map(|thing| (thing.kind.clone(), record(thing, &reply.json)));
         writeln!(out, "{}", Value::Object(object_of(records)))?;
         return Ok(Exit::Done);
     }
     let paint = Paint::stdout();
-    for thing in &found {
+    for thing in &reply.found {
         writeln!(out, "{}", paint.bold(&show::harmless(&head(thing))))?;
         lines(thing).try_for_each(|line| writeln!(out, "  {}", show::harmless(line)))?;
     }
@@ -52,48 +54,33 @@ pub async fn run(place: &Place, matches: &ArgMatches) -> Result<Exit, Failure> {
 
 /// The explanation of one thing, such as `agent:heron`, for `top`.
 pub async fn explain(space: &Space, about: &str) -> Result<Vec<String>, Failure> {
-    let found = found(space, about, None).await?;
-    let lines = found.iter().flat_map(|thing| {
-        let state = thing["state"].is_string().then(|| head(thing));
-        state.into_iter().chain(lines(thing).map(str::to_owned))
+    let reply = why(space, about, None).await?;
+    let lines = reply.found.iter().flat_map(|thing| {
+        let state = thing.state.is_some().then(|| head(thing));
+        state.into_iter().chain(lines(thing).cloned())
     });
     Ok(lines.collect())
 }
 
-async fn found(space: &Space, about: &str, at: Option<&str>) -> Result<Vec<Value>, Failure> {
+async fn why(space: &Space, about: &str, at: Option<&str>) -> Result<Whole<WhyReply>, Failure> {
     // For past state the node uses the time of that state.
-    let asked = json!({"about": about, "now": at.is_none().then(time::now)});
-    let answer = space.request("space", "why").body(asked.to_string()).at(at).send().await?;
-    let mut answer = synod_core::json::read(&answer).unwrap_or_default();
-    let (index, time) = (answer["index"].take(), answer["time"].take());
-    let Value::Array(mut found) = answer["found"].take() else { return Ok(Vec::new()) };
-    for thing in &mut found {
-        (thing["index"], thing["time"]) = (index.clone(), time.clone());
-    }
-    Ok(found)
-}
-
-fn word<'v>(thing: &'v Value, field: &str) -> &'v str {
-    thing[field].as_str().unwrap_or_default()
+    let why = Why { about: about.into(), now: at.is_none().then(time::now), session: None };
+    Ok(ask(space, &why, at).await?)
 }
 
 /// What it is, and its state if it has one.
-fn head(thing: &Value) -> String {
-    let state = thing["state"].as_str().map(|state| format!(" is {state}")).unwrap_or_default();
-    format!("{} {}{state}", word(thing, "kind"), word(thing, "name"))
+fn head(thing: &WhyFound) -> String {
+    let state = thing.state.as_ref().map(|state| format!(" is {state}")).unwrap_or_default();
+    format!("{} {}{state}", thing.kind, thing.name)
 }
 
 /// The reasons, then the next steps.
-fn lines(thing: &Value) -> impl Iterator<Item = &str> {
-    ["because", "next"]
-        .into_iter()
-        .flat_map(|part| thing[part].as_array())
-        .flatten()
-        .filter_map(Value::as_str)
+fn lines(thing: &WhyFound) -> impl Iterator<Item = &String> {
+    thing.because.iter().chain(&thing.next)
 }
 
-/// For programs: the record of the machine that owns the thing, with what other machines know of it.
-fn record(mut thing: Value) -> Value {
+/// For programs: the record of the machine that owns the thing, with what other machines know of it, and the index and time of the reply.
+fn record(thing: &WhyFound, reply: &Value) -> Value {
     /// The lists in the replies after the first, and their names in the record.
     const OF_AGENT: [(&str, &str); 6] = [
         ("tasks", "tasks"),
@@ -103,35 +90,36 @@ fn record(mut thing: Value) -> Value {
         ("boxes", "mail"),
         ("jobs", "jobs"),
     ];
-    let lists = match thing["kind"].as_str() {
-        Some("agent") => &OF_AGENT[..],
-        Some("group") => &[("because", "because")],
+    let lists = match thing.kind.as_str() {
+        "agent" => &OF_AGENT[..],
+        "group" => &[("because", "because")],
         _ => &[],
     };
-    let mut facts = match thing["facts"].take() {
-        Value::Array(facts) => facts.into_iter(),
-        _ => Vec::new().into_iter(),
-    };
+    let mut facts = thing.facts.iter().cloned();
     let mut record = facts.next().unwrap_or_else(|| Map::new().into());
     for (mut fact, (list, name)) in facts.zip(lists) {
         record[name] = fact[list].take();
     }
-    if thing["kind"] == "agent" {
+    if thing.kind == "agent" {
         record["mail"] = record["mail"][0].take();
     }
-    (record["index"], record["time"]) = (thing["index"].take(), thing["time"].take());
+    for name in ["index", "time"] {
+        record[name] = reply[name].clone();
+    }
     record
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use serde_json::json;
 
     #[test]
     fn what_several_machines_know_of_an_agent_is_one_record() {
         let facts = json!([{"agent": "heron"}, {"tasks": [1]}, {"locks": []}, {"waits": [2]}, {"waits": [3]}, {"boxes": [{"unread": 4}]}]);
-        let thing = json!({"kind": "agent", "facts": facts, "index": 5, "time": 6});
+        let thing =
+            WhyFound { kind: "agent".into(), facts: facts.as_array().unwrap().clone(), ..Default::default() };
         let expected = json!({"agent": "heron", "tasks": [1], "locks": [], "lines": [2], "waits": [3], "mail": {"unread": 4}, "index": 5, "time": 6});
-        assert_eq!(record(thing), expected);
+        assert_eq!(record(&thing, &json!({"index": 5, "time": 6})), expected);
     }
 }

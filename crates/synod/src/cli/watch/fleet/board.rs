@@ -1,12 +1,10 @@
 //! The rows as a table, with the most important columns on the left, because a narrow terminal cuts the right ones.
 
-use super::counted;
-use crate::cli::common::json::items;
+use super::rows::{Row, subject};
 use crate::cli::show;
 use crate::cli::show::paint::Paint;
 use crate::cli::show::table::Table;
-use crate::cli::show::time;
-use serde_json::Value;
+use crate::cli::show::{counted, time};
 
 /// Agents that left longer ago and hold nothing are only counted.
 const GONE_SHOWN_MS: u64 = 3_600_000;
@@ -42,79 +40,71 @@ impl Board {
 }
 
 /// Draws the rows for a screen of this width.
-pub fn board(rows: &[Value], now: u64, width: usize, paint: Paint) -> Board {
-    let (wanted, gone): (Vec<&Value>, Vec<&Value>) = rows.iter().partition(|row| {
-        let last = row["last"].as_u64().unwrap_or(now);
-        !matches!(row["state"].as_str(), Some("gone" | "left"))
-            || row["holds"] != 0
-            || last + GONE_SHOWN_MS > now
+pub fn board(rows: &[Row<'_>], now: u64, width: usize, paint: Paint) -> Board {
+    let (wanted, gone): (Vec<&Row<'_>>, Vec<&Row<'_>>) = rows.iter().partition(|row| {
+        !matches!(row.state, "gone" | "left")
+            || row.holds() > 0
+            || row.last().unwrap_or(now) + GONE_SHOWN_MS > now
     });
     // The width that the short columns leave is shared among the long ones.
-    let spends = wanted.iter().any(|row| row["today"].is_string());
+    let spends = wanted.iter().any(|row| !row.today.is_empty());
     let free = width.clamp(60, 200) - if spends { 52 } else { 40 };
     let (name, say, doing, locks) = (free / 4 + 2, free * 2 / 3, free * 2 / 3, free / 2);
     let names_shown = short_names(&wanted, name);
     let heads = ["agent", "state", "doing", "locks", "lease", "last call"];
     let mut table = Table::new(heads.into_iter().chain(spends.then_some("spent today")));
     for (row, calling) in wanted.iter().zip(names_shown) {
-        let left = row["lease_left_ms"].as_u64();
-        let lease = match left {
+        let lease = match row.lease_left_ms {
             Some(ms) if ms < 5_000 => paint.yellow(&time::short(ms)),
             Some(ms) => time::short(ms),
-            None if row["with_session"] == true => "session".to_owned(),
+            None if row.with_session() => "session".to_owned(),
             None => String::new(),
         };
-        let last = row["last"]
-            .as_u64()
-            .map_or(String::new(), |last| format!("{} ago", time::short(now.saturating_sub(last))));
+        let last =
+            row.last().map_or(String::new(), |last| format!("{} ago", time::short(now.saturating_sub(last))));
         let cells = [
             calling,
-            paint.state_of(row["state"].as_str().unwrap_or_default(), &show::brief(&row["say"], say)),
+            paint.state_of(row.state, &show::brief_text(&row.say, say)),
             show::cut(&tasks(row), doing),
             show::cut(&names(row), locks),
             lease,
             paint.dim(&last),
         ];
-        let today = row["today"].as_str().unwrap_or_default().to_owned();
-        table.row(cells.into_iter().chain(spends.then_some(today)));
+        table.row(cells.into_iter().chain(spends.then(|| row.today.clone())));
     }
     let text = table.text(paint);
     let mut lines = text.lines().map(str::to_owned);
     let head = lines.next().unwrap_or_default();
-    let agents = wanted.iter().map(|row| row["agent"].as_str().unwrap_or_default().to_owned()).collect();
+    let agents = wanted.iter().map(|row| row.name.to_owned()).collect();
     Board { agents, head, lines: lines.collect(), gone: gone.len() }
 }
 
 /// The names in at most `max` characters; uncut where two cut names would be equal.
-fn short_names(rows: &[&Value], max: usize) -> Vec<String> {
-    let whole: Vec<String> =
-        rows.iter().map(|row| show::harmless(row["agent"].as_str().unwrap_or_default())).collect();
+fn short_names(rows: &[&Row<'_>], max: usize) -> Vec<String> {
+    let whole: Vec<String> = rows.iter().map(|row| show::harmless(row.name)).collect();
     let cut: Vec<String> = whole.iter().map(|name| show::cut_middle(name, max)).collect();
     let is_one = |name: &String| cut.iter().filter(|other| *other == name).count() == 1;
     cut.iter().zip(&whole).map(|(cut, whole)| if is_one(cut) { cut } else { whole }.clone()).collect()
 }
 
 /// `#7 mend the login +2`; without a task, why the agent sleeps or was started.
-fn tasks(row: &Value) -> String {
-    let doing = row["doing"].as_array().map_or(&[][..], Vec::as_slice);
-    let Some(first) = doing.first() else {
-        return show::harmless(row["kept"]["why"].as_str().unwrap_or_default());
+fn tasks(row: &Row<'_>) -> String {
+    let Some((first, rest)) = row.tasks.split_first() else {
+        return row.kept().map_or(String::new(), |kept| show::harmless(&kept.why));
     };
-    let subject = first["subject"].as_str().unwrap_or_default();
-    let what = if subject.is_empty() { first["queue"].as_str().unwrap_or_default() } else { subject };
-    let more = if doing.len() > 1 { format!(" +{}", doing.len() - 1) } else { String::new() };
-    show::harmless(&format!("#{}{more} {what}", first["task"]))
+    let subject = subject(&first.body);
+    let what = if subject.is_empty() { &first.queue } else { &subject };
+    let more = if rest.is_empty() { String::new() } else { format!(" +{}", rest.len()) };
+    show::harmless(&format!("#{}{more} {what}", first.task))
 }
 
 /// `src/auth/** docs/** +1`.
-fn names(row: &Value) -> String {
-    let locks = items(&row["locks"]).iter();
-    let names: Vec<String> = locks
-        .flat_map(|lock| {
-            let shared = if lock["shared"] == true { " (shared)" } else { "" };
-            items(&lock["names"]).iter().map(move |name| format!("{}{shared}", show::brief(name, 60)))
-        })
-        .collect();
+fn names(row: &Row<'_>) -> String {
+    let names = row.locks.iter().flat_map(|lock| {
+        let shared = if lock.shared { " (shared)" } else { "" };
+        lock.names.iter().map(move |name| format!("{}{shared}", show::brief_text(name, 60)))
+    });
+    let names: Vec<String> = names.collect();
     match names.as_slice() {
         [] => String::new(),
         [one] => one.clone(),
@@ -125,17 +115,29 @@ fn names(row: &Value) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use serde_json::json;
+    use synod_client::verbs::{Field, Payload, agent, lock, queue};
 
     #[test]
     fn a_board_fits_eighty_columns_and_counts_who_went_long_ago() {
         let long = "x".repeat(90);
-        let row = |name: &str, state: &str, last: u64| {
-            json!({"agent": name, "state": state, "say": format!("waiting for {long}"), "holds": 0, "last": last,
-                "doing": [{"task": 7, "subject": long}], "locks": [{"names": [long, "b"]}], "lease_left_ms": 2_000})
-        };
         let now = 10_000_000;
-        let rows = [row(&long, "waiting", now - 3_000), row("owl", "gone", now - 2 * GONE_SHOWN_MS)];
+        let body = Payload::read(long.as_str().into()).unwrap();
+        let task = queue::ShowReply { task: 7, body, ..Default::default() };
+        let lock = lock::ShowHeld { names: vec![long.clone(), "b".into()], ..Default::default() };
+        let [active, old] = [now - 3_000, now - 2 * GONE_SHOWN_MS]
+            .map(|last| agent::ShowReply { last, ..Default::default() });
+        let row = |name, state| Row {
+            name,
+            state,
+            agent: Some(&active),
+            say: format!("waiting for {long}"),
+            tasks: vec![&task],
+            locks: vec![&lock],
+            lease_left_ms: Some(2_000),
+            ..Row::default()
+        };
+        let rows =
+            [row(&long, "waiting"), Row { name: "owl", state: "gone", agent: Some(&old), ..Row::default() }];
         let drawn = board(&rows, now, 80, Paint::off());
         assert_eq!((drawn.lines.len(), drawn.gone), (1, 1));
         assert!(drawn.lines[0].contains("#7"), "{}", drawn.lines[0]);
@@ -145,7 +147,7 @@ mod tests {
             "a-worker-1-of-the-east",
             "a-worker-2-of-the-east",
         ];
-        let drawn = board(&twins.map(|name| row(name, "idle", now)), now, 80, Paint::off());
+        let drawn = board(&twins.map(|name| row(name, "idle")), now, 80, Paint::off());
         let mut shown: Vec<&str> = drawn.lines.iter().filter_map(|line| line.split(' ').next()).collect();
         assert_eq!(shown[2..], twins[2..], "these differ where the others are cut");
         shown.dedup();

@@ -5,14 +5,16 @@
 
 use crate::cli::common::exit::Failure;
 use crate::cli::common::json::items;
-use crate::cli::common::pages::list;
+use crate::cli::common::pages::{Whole, ask, rows};
 use crate::cli::show;
 use crate::cli::show::paint::Paint;
 use crate::cli::show::time;
+use serde::Deserialize;
 use serde_json::{Value, json};
 use std::collections::HashSet;
 use std::time::Duration;
-use synod_client::{Space, text_of};
+use synod_client::verbs::{fleet, mail, queue, space};
+use synod_client::{Event, Space, text_of};
 
 /// How long the search for the asking agents may take; without a result the agent is shown as unknown.
 const SEARCH: Duration = Duration::from_secs(2);
@@ -20,6 +22,51 @@ const SEARCH: Duration = Duration::from_secs(2);
 const LINE_MAX: usize = 300;
 /// How many of a person's latest messages are searched for replies.
 const REPLIES: u64 = 1_000;
+
+/// A task that waits for a person.
+#[derive(Clone, Debug, Default)]
+pub struct Parked {
+    /// The task.
+    pub task: queue::ShowReply,
+    /// The agent that parked it, once its event was found.
+    pub asker: Option<String>,
+    /// The command or the body that a question of the node is about, as JSON text.
+    pub content: Option<String>,
+}
+
+impl From<Whole<queue::ShowReply>> for Parked {
+    fn from(task: Whole<queue::ShowReply>) -> Parked {
+        // Only the JSON tells a missing body from `null`.
+        let content = text_of(&task.json, "body").filter(|_| task.matter.is_some()).map(String::from);
+        Parked { task: task.fields, asker: None, content }
+    }
+}
+
+/// One of the [`EVENTS`].
+#[derive(Debug, Deserialize)]
+pub struct Announcement {
+    /// The agent that caused it.
+    pub agent: Option<String>,
+    /// What it announces.
+    pub data: Announced,
+}
+
+/// The data of one of the [`EVENTS`].
+#[derive(Debug, Deserialize)]
+#[serde(untagged)]
+pub enum Announced {
+    /// `queue.parked`.
+    Parked { task: u64, question: String },
+    /// `mail.sent`.
+    Sent { message: u64, to: String },
+}
+
+impl Announcement {
+    /// Reads an event; `None` if it announces no question.
+    pub fn read(event: &Event) -> Option<Announcement> {
+        serde_json::from_str(&event.text).ok()
+    }
+}
 
 /// An open question.
 #[derive(Clone, Debug, PartialEq)]
@@ -41,44 +88,39 @@ pub struct Question {
 }
 
 impl Question {
-    /// From a task as `queue.show` returns it; `None` if it has no question.
-    pub fn of_task(task: &Value) -> Option<Question> {
-        let word = |name: &str| task[name].as_str().map(str::to_owned);
-        let options = items(&task["options"]).iter();
-        // The node asks about the content of a command or a task.
-        let content = text_of(task, "body").filter(|_| task["matter"].is_string());
-        let content = content.map_or(String::new(), |content| format!("\n{content}"));
+    /// From a task; `None` if it has no question.
+    pub fn of_task(Parked { task, asker, content }: &Parked) -> Option<Question> {
+        let content = content.as_ref().map_or(String::new(), |content| format!("\n{content}"));
         Some(Question {
             mail: false,
-            id: task["task"].as_u64()?,
-            from: word("asker").or(word("asked_by")),
-            about: word("queue").unwrap_or_default(),
-            text: word("question")? + &content,
-            options: options.filter_map(Value::as_str).map(str::to_owned).collect(),
-            since: task["at"].as_u64().unwrap_or(0),
+            id: task.task,
+            from: asker.clone().or(task.asked_by.clone()),
+            about: task.queue.clone(),
+            text: task.question.clone()? + &content,
+            options: task.options.clone(),
+            since: task.at,
         })
     }
 
-    /// From a message as `mail.show` returns it.
-    pub fn of_message(message: &Value) -> Option<Question> {
-        let word = |name: &str| message[name].as_str().map(str::to_owned);
-        let body = &message["body"];
+    /// From a message.
+    pub fn of_message(message: &Whole<mail::ShowReply>) -> Question {
+        let body = &message.body.value;
         let named = ["text", "question", "message"].iter().find_map(|name| body[*name].as_str());
-        let text = match (body.as_str().or(named), message["body_base64"].as_str()) {
+        let text = match (body.as_str().or(named), &message.body.base64) {
             (Some(text), _) => text.to_owned(),
             (None, Some(bytes)) => format!("{} bytes of binary data", bytes.len() * 3 / 4),
-            (None, None) => text_of(message, "body").unwrap_or_default().into_owned(),
+            (None, None) => text_of(&message.json, "body").unwrap_or_default().into_owned(),
         };
         let options = items(&body["options"]).iter();
-        Some(Question {
+        Question {
             mail: true,
-            id: message["message"].as_u64()?,
-            from: word("from"),
-            about: word("subject").unwrap_or_default(),
+            id: message.message,
+            from: Some(message.from.clone()),
+            about: message.subject.clone().unwrap_or_default(),
             text,
             options: options.filter_map(Value::as_str).map(str::to_owned).collect(),
-            since: message["sent"].as_u64().unwrap_or(0),
-        })
+            since: message.sent,
+        }
     }
 
     /// Identifies the question: a task can be parked again with another one.
@@ -147,13 +189,20 @@ pub const EVENTS: &[(&str, &str)] = &[("event", "queue.parked,mail.sent")];
 
 /// All open questions for this person, oldest first.
 pub async fn all(space: &Space, me: &str) -> Result<Vec<Question>, Failure> {
-    let mut parked = list(space, "queue", "list", "tasks", json!({"state": "parked"}), None).await?;
+    let mut parked = parked(space, None).await?;
     find_askers(space, &mut parked).await;
-    add_commands(space, &mut parked).await;
     let mut all = asked(&parked);
-    all.extend(mail(space, me).await?.iter().filter_map(Question::of_message));
+    all.extend(mail(space, me).await?.iter().map(Question::of_message));
     oldest_first(&mut all);
     Ok(all)
+}
+
+/// The parked tasks of all queues, now or at a past index or time.
+pub async fn parked(space: &Space, at: Option<&str>) -> Result<Vec<Parked>, Failure> {
+    let tasks = rows(space, queue::List { state: Some("parked".into()), ..Default::default() }, at).await?;
+    let mut parked: Vec<Parked> = tasks.into_iter().map(Parked::from).collect();
+    add_commands(space, &mut parked).await;
+    Ok(parked)
 }
 
 fn oldest_first(questions: &mut [Question]) {
@@ -161,7 +210,7 @@ fn oldest_first(questions: &mut [Question]) {
 }
 
 /// The questions of parked tasks, oldest first.
-pub fn asked(parked: &[Value]) -> Vec<Question> {
+pub fn asked(parked: &[Parked]) -> Vec<Question> {
     let mut questions: Vec<Question> = parked.iter().filter_map(Question::of_task).collect();
     oldest_first(&mut questions);
     questions
@@ -191,67 +240,74 @@ pub fn line(question: &Question, paint: Paint) -> String {
 }
 
 /// The unread messages of a box without a reply.
-async fn mail(space: &Space, me: &str) -> Result<Vec<Value>, Failure> {
-    let mut unread = list(space, "mail", "inbox", "messages", json!({ "agent": me }), None).await?;
+async fn mail(space: &Space, me: &str) -> Result<Vec<Whole<mail::ShowReply>>, Failure> {
+    let mut unread = rows(space, mail::Inbox { agent: me.into(), ..Default::default() }, None).await?;
     if !unread.is_empty() {
         let answered = answered(space, me).await?;
-        unread.retain(|message| message["message"].as_u64().is_none_or(|number| !answered.contains(&number)));
+        unread.retain(|message| !answered.contains(&message.message));
     }
     Ok(unread)
 }
 
 /// The messages that this agent has recently replied to.
 pub async fn answered(space: &Space, me: &str) -> Result<HashSet<u64>, Failure> {
-    let history = space.call("mail", "history", &json!({"agent": me, "limit": REPLIES})).await?;
-    let messages = items(&history["messages"]).iter();
-    Ok(messages.filter(|sent| sent["from"] == me).filter_map(|sent| sent["reply_to"].as_u64()).collect())
+    let history = mail::History { agent: me.into(), limit: Some(REPLIES), ..Default::default() };
+    let messages = space.send(&history).await?.messages;
+    Ok(messages.iter().filter(|sent| sent.from == me).filter_map(|sent| sent.reply_to).collect())
 }
 
 /// Adds the commands to questions that ask whether a command may be carried out.
-pub async fn add_commands(space: &Space, parked: &mut [Value]) {
-    if !parked.iter().any(|task| task["matter"] == "command") {
+pub async fn add_commands(space: &Space, parked: &mut [Parked]) {
+    let is_command = |parked: &Parked| parked.task.matter.as_deref() == Some("command");
+    if !parked.iter().any(is_command) {
         return;
     }
-    let Ok(shown) = space.call("fleet", "show", &json!({})).await else { return };
-    for task in parked.iter_mut().filter(|task| task["matter"] == "command") {
-        let key: Option<u64> = task["subject"].as_str().and_then(|key| key.parse().ok());
-        let held = items(&shown["held"]).iter().find(|held| held["held"].as_u64() == key);
-        task["body"] = held.map_or(Value::Null, |held| {
-            let command = held["command"].as_str().unwrap_or_default();
-            serde_json::from_str(command).unwrap_or_else(|_| command.into())
+    let Ok(shown) = space.send(&fleet::Show {}).await else { return };
+    for parked in parked.iter_mut().filter(|parked| is_command(parked)) {
+        let key: Option<u64> = parked.task.subject.as_ref().and_then(|key| key.parse().ok());
+        let command = shown.held.iter().find(|held| Some(held.held) == key).map_or(Value::Null, |held| {
+            serde_json::from_str(&held.command).unwrap_or_else(|_| held.command.as_str().into())
         });
+        parked.content = Some(command.to_string());
     }
 }
 
 /// Adds to each task the agent that asked its question, if it can be found.
-pub async fn find_askers(space: &Space, parked: &mut [Value]) {
-    let oldest =
-        parked.iter().filter(|task| task["asker"].is_null()).filter_map(|task| task["at"].as_u64()).min();
+pub async fn find_askers(space: &Space, parked: &mut [Parked]) {
+    let oldest = parked.iter().filter(|parked| parked.asker.is_none()).map(|parked| parked.task.at).min();
     if let Some(oldest) = oldest {
         let _ = tokio::time::timeout(SEARCH, search(space, parked, oldest)).await;
     }
 }
 
-async fn search(space: &Space, parked: &mut [Value], oldest: u64) -> Result<(), Failure> {
+async fn search(space: &Space, parked: &mut [Parked], oldest: u64) -> Result<(), Failure> {
     // The index just before the oldest question, or the beginning.
     let at = format!("@{}", oldest.saturating_sub(1));
-    let before = match space.request("space", "show").at(Some(&at)).send().await {
-        Ok(text) => serde_json::from_str::<Value>(&text).unwrap_or_default()["index"].to_string(),
-        Err(_) => "start".to_owned(),
-    };
+    let before = ask(space, &space::Show::default(), Some(&at)).await;
+    let before = before.map_or("start".to_owned(), |shown| shown.index().to_string());
     let mut events = space.events(Some(&before), &[("event", "queue.parked")]);
-    let mut missing = parked.iter().filter(|task| task["asker"].is_null()).count();
+    let mut missing = parked.iter().filter(|parked| parked.asker.is_none()).count();
     while missing > 0 {
-        let event = events.next().await?.json();
-        let same = |task: &&mut Value| {
-            task["task"] == event["data"]["task"] && task["question"] == event["data"]["question"]
+        let Some(event) = Announcement::read(&events.next().await?) else { continue };
+        let Announced::Parked { task, question } = event.data else { continue };
+        let same = |parked: &&mut Parked| {
+            parked.task.task == task && parked.task.question.as_ref() == Some(&question)
         };
-        if let Some(task) = parked.iter_mut().find(same) {
-            missing -= usize::from(task["asker"].is_null());
-            task["asker"] = event["agent"].clone();
+        if let Some(parked) = parked.iter_mut().find(same) {
+            missing -= usize::from(parked.asker.is_none());
+            parked.asker = event.agent;
         }
     }
     Ok(())
+}
+
+/// A parked task of the queue `q`, for tests.
+#[cfg(test)]
+pub fn example(task: u64, question: &str, options: &[&str], at: u64) -> Parked {
+    let (question, options) =
+        (Some(question.into()), options.iter().map(|option| option.to_string()).collect());
+    let task = queue::ShowReply { task, queue: "q".into(), question, options, at, ..Default::default() };
+    Parked { task, ..Parked::default() }
 }
 
 #[cfg(test)]
@@ -260,21 +316,23 @@ mod tests {
 
     #[test]
     fn a_question_cannot_drive_the_terminal_and_its_options_have_numbers() {
-        let task = json!({"task": 42, "queue": "q", "question": "go\u{1b}[2J on?\nreally?", "options": ["yes", "no\u{7}"], "at": 1});
+        let task = example(42, "go\u{1b}[2J on?\nreally?", &["yes", "no\u{7}"], 1);
         let question = Question::of_task(&task).unwrap();
         let text = question.text(Paint::off());
         assert!(text.contains("go\\u{1b}[2J on?\n  really?") && !text.contains('\u{1b}'), "{text}");
         assert!(text.contains("  2 no\\u{7}\n") && text.contains("synod answer 42 1"), "{text}");
         assert_eq!(question.choices(), "1 yes · 2 no\\u{7}");
-        assert_eq!(Question::of_task(&json!({"task": 1})), None);
+        assert_eq!(Question::of_task(&Parked::default()), None);
     }
 
     #[test]
     fn mail_shows_its_text() {
-        let message = json!({"message": 7, "from": "heron", "body": {"text": "which port?"}, "sent": 5});
-        let question = Question::of_message(&message).unwrap();
+        let message = |body: Value| {
+            let json = json!({"message": 7, "from": "heron", "to": "ada", "state": "waiting", "body": body, "sent": 5, "at": 5, "expires": 9, "depth": 0, "attempts": 0});
+            Whole::read(json).unwrap()
+        };
+        let question = Question::of_message(&message(json!({"text": "which port?"})));
         assert_eq!((question.text.as_str(), question.asker().as_str()), ("which port?", "heron"));
-        let message = json!({"message": 7, "from": "heron", "body": {"n": 1}, "sent": 5});
-        assert_eq!(Question::of_message(&message).unwrap().text, r#"{"n":1}"#);
+        assert_eq!(Question::of_message(&message(json!({"n": 1}))).text, r#"{"n":1}"#);
     }
 }

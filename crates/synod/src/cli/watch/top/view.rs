@@ -181,8 +181,7 @@ impl View {
 
     fn board(&mut self, lines: &mut Vec<String>, width: usize, room: usize, paint: Paint) {
         let questions = asked(&self.fleet.parked);
-        let rows = self.fleet.rows();
-        let board = fleet::board(&rows, self.fleet.now, width.saturating_sub(2), paint);
+        let board = fleet::board(&self.fleet.rows(), self.fleet.now, width.saturating_sub(2), paint);
         let shown = questions.iter().take(QUESTIONS).map(|question| Line::Question(question.id));
         self.lines = shown.chain(board.agents.iter().cloned().map(Line::Agent)).collect();
         let place = self.place();
@@ -258,14 +257,19 @@ fn wrap(text: &str, width: usize) -> Vec<String> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use serde_json::json;
+    use synod_client::verbs::agent;
 
     fn view(agents: usize, questions: usize) -> View {
+        let agent = |n| agent::ShowReply {
+            agent: format!("agent-{n:02}"),
+            state: "here".into(),
+            last: 1,
+            ..Default::default()
+        };
+        let question = |n| questions::example(900 + n as u64, &"really? ".repeat(40), &["yes"], 5);
         let fleet = Fleet {
-            agents: (0..agents).map(|n| json!({"agent": format!("agent-{n:02}"), "state": "here", "last": 1})).collect(),
-            parked: (0..questions)
-                .map(|n| json!({"task": 900 + n, "queue": "q", "question": "really? ".repeat(40), "at": 5, "options": ["yes"]}))
-                .collect(),
+            agents: (0..agents).map(|n| agent(n).into()).collect(),
+            parked: (0..questions).map(question).collect(),
             now: 10_000,
             ..Fleet::default()
         };
