@@ -8,6 +8,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
 use synod_core::codec::{Malformed, Reader, Wire};
 use synod_core::entry::Request;
+use synod_core::refusal::Reason;
 use synod_core::refusal::{Code, Refusal};
 use synod_node::node::{At, Cursor};
 
@@ -145,11 +146,14 @@ pub struct Refused {
     pub revision: Option<u64>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub current: Option<String>,
+    /// Members of two releases may differ in it, as in the wording; f + 1 of any 2f + 1 still agree.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub reason: Option<String>,
 }
 
 impl Refused {
     pub(crate) fn of(refusal: Refusal, current: Option<String>, index: u64, time: u64) -> Refused {
-        let Refusal { code, text, holder, retry_after_ms, revision, number, .. } = refusal;
+        let Refusal { code, text, holder, retry_after_ms, revision, number, reason, .. } = refusal;
         let current = current.or(number.map(|number| number.to_string()));
         Refused {
             index,
@@ -160,6 +164,7 @@ impl Refused {
             retry_after_ms,
             revision,
             current,
+            reason: reason.map(|reason| reason.word().to_owned()),
         }
     }
 
@@ -169,6 +174,7 @@ impl Refused {
         let mut refusal = Refusal::new(*code.unwrap_or(&Code::Invalid), self.detail.clone());
         (refusal.holder, refusal.retry_after_ms, refusal.revision) =
             (self.holder.clone(), self.retry_after_ms, self.revision);
+        refusal.reason = Reason::ALL.iter().copied().find(|it| Some(it.word()) == self.reason.as_deref());
         refusal
     }
 }
@@ -208,4 +214,16 @@ pub fn is_signed(space: &SpaceId, key: &Key, call: &[u8], text: &str, signature:
 fn statement(space: &SpaceId, call: &[u8], text: &str) -> Vec<u8> {
     [b"synod answer 1", &space[..], blake3::hash(call).as_bytes(), blake3::hash(text.as_bytes()).as_bytes()]
         .concat()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_refusal_keeps_its_reason() {
+        let refusal = Refusal::new(Code::Conflict, "used").because(Reason::KeyReused);
+        let text = serde_json::to_string(&Refused::of(refusal.clone(), None, 7, 9)).unwrap();
+        assert_eq!(serde_json::from_str::<Refused>(&text).unwrap().refusal(), refusal);
+    }
 }

@@ -275,7 +275,7 @@ function sent(rule: Rule, value: string): number {
   } else if (rules.includes(rule) && /^-?\d+$/.test(value) && (rule !== "count" || Number(value) >= 0)) {
     return Number(value);
   }
-  throw new InvalidError(`a key with the rule \`${rule}\` does not take ${value.slice(0, 40)}; see docs/guide/18-merge.md`, { code: "invalid" });
+  throw new InvalidError(`a key with the rule \`${rule}\` does not take ${value.slice(0, 40)}; see docs/guide/17-merge.md`, { code: "invalid" });
 }
 
 function twoEdits({ actor, n }: Dot): ConflictError {

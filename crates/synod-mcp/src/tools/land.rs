@@ -113,6 +113,7 @@ pub(super) async fn outcome(cx: &Cx, task: u64, wait_s: u64) -> Result<Reply, To
             let shown = cx.query(queue::Show { task }).await.unwrap_or_default();
             let waits = match ended.state.as_str() {
                 "parked" => "; it waits for a person's yes".to_owned(),
+                "waiting" if ended.reason.is_none() => "; it is postponed".to_owned(),
                 "waiting" => format!("; it is postponed: {}", told(&ended.reason.into())),
                 _ if !has_lander(cx).await => "; it waits until a person starts a lander".to_owned(),
                 _ if shown.progress.is_string() => format!("; {}", told(&shown.progress)),

@@ -22,10 +22,10 @@ const ABOUT: &[(&str, &str)] = &[
     ("election", "Leader election with fenced terms"),
     ("auction", "Auctions for tasks: the best bid wins, the next best if it fails"),
     ("ballot", "Votes by a fixed electorate; the result can run commands"),
-    ("ledger", "Balances that only their owners can spend: issue, transfer, history"),
     ("doc", "Documents that merge concurrent edits, by a rule for each key"),
     ("fleet", "Limits for a fleet: pauses, budgets, approvals, alerts"),
     ("space", "Administration of the space: settings, rights, hash chains"),
+    ("ledger", "Balances that only their owners can spend: issue, transfer, history"),
 ];
 
 /// The line of one machine.

@@ -435,19 +435,6 @@ pub fn in_the_way(line: &lock::ShowWait) -> String {
     }
 }
 
-/// The same for a wait as JSON.
-pub fn behind(line: &Value) -> String {
-    let first = &line["behind"][0];
-    let names = match &first["names"][0] {
-        Value::Null => &line["names"][0],
-        name => name,
-    };
-    match first["agent"].as_str() {
-        Some(agent) => format!("{}: {}", harmless(agent), brief(names, 40)),
-        None => brief(names, 40),
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;

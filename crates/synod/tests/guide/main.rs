@@ -51,7 +51,7 @@ fn two_agents_and_a_queue() {
 
 #[test]
 fn pay() {
-    check("17-pay.md");
+    check("19-pay.md");
 }
 
 #[test]
@@ -121,7 +121,7 @@ fn edit() {
 
 #[test]
 fn merge() {
-    check("18-merge.md");
+    check("17-merge.md");
 }
 
 #[test]

@@ -1,6 +1,6 @@
 //! Helpers for JSON that has no type: files of other programs, and replies that are shown whole.
 
-use serde_json::{Map, Value};
+use serde_json::Value;
 use synod_client::verbs::Field;
 use synod_client::{Error, Fault};
 
@@ -12,11 +12,4 @@ pub(crate) fn typed<T: Field>(reply: impl Into<Value>) -> Result<T, Error> {
 /// The items of a JSON list; empty for any other value.
 pub(crate) fn items(list: &Value) -> &[Value] {
     list.as_array().map_or(&[], Vec::as_slice)
-}
-
-/// A JSON object of these members. `collect` would compile a sort for each kind of iterator.
-pub(crate) fn object_of(members: impl IntoIterator<Item = (String, Value)>) -> Map<String, Value> {
-    let mut object = Map::new();
-    object.extend(members);
-    object
 }

@@ -1,6 +1,7 @@
 //! Reads replies of the node into their types, and lists page by page.
 
 use super::exit::Failure;
+use super::json::typed;
 use crate::cli::grammar;
 use serde_json::Value;
 use std::ops::Deref;
@@ -58,10 +59,6 @@ pub fn json_of<T>(rows: &[Whole<T>]) -> Value {
 /// Reads the text of a reply into its type.
 pub fn parse<T: Field>(text: &str) -> Result<T, Error> {
     typed(json::read(text).map_err(|_| Fault::Answer("the reply is not JSON".into()))?)
-}
-
-fn typed<T: Field>(reply: Value) -> Result<T, Error> {
-    T::read(reply).map_err(|name| Fault::Answer(format!("the reply has no `{name}`")).into())
 }
 
 /// Sends a query, for the present or for a past index or time.

@@ -18,11 +18,12 @@ mod when;
 use crate::cli::common::args::{Typed, flag, option, word};
 use crate::cli::common::exit::{Exit, Failure};
 use crate::cli::common::input;
-use crate::cli::common::json::{object_of, typed};
+use crate::cli::common::json::typed;
 use crate::cli::common::pages::Pages;
 use crate::cli::common::place::Place;
 use crate::cli::show;
 use clap::{ArgMatches, Command};
+use serde_json::Map;
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
 use std::io::{IsTerminal, Write};
@@ -152,7 +153,7 @@ impl Summary {
 
     fn tell(&self, place: &Place, options: &ImportOptions) -> Result<Exit, Failure> {
         let Summary(counts, notes) = self;
-        let all = object_of(counts.iter().map(|(what, n)| (what.replace(' ', "_"), json!(n))));
+        let all = Map::from_iter(counts.iter().map(|(what, n)| (what.replace(' ', "_"), json!(n))));
         let mut lines = Vec::new();
         if options.dry {
             lines.push("nothing was imported (--dry-run); it would be:".to_owned());

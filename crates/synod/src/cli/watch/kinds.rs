@@ -8,7 +8,7 @@
 //! Empty lists are not shown.
 
 use crate::cli::common::exit::Failure;
-use crate::cli::common::json::object_of;
+
 use crate::cli::common::pages::{Listing, Whole, json_of, rows};
 use crate::cli::show::paint::Paint;
 use crate::cli::show::table::Table;
@@ -322,7 +322,7 @@ impl Lists {
 
     /// For programs.
     pub fn json(&self) -> Map<String, Value> {
-        object_of(self.0.iter().map(|list| (list.name.to_owned(), list.json.clone())))
+        Map::from_iter(self.0.iter().map(|list| (list.name.to_owned(), list.json.clone())))
     }
 
     /// For people: a table for each kind that has rows, with an empty line before each.

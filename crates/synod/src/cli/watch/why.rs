@@ -5,7 +5,7 @@
 
 use super::status;
 use crate::cli::common::exit::{Exit, Failure};
-use crate::cli::common::json::object_of;
+
 use crate::cli::common::pages::{Whole, ask};
 use crate::cli::common::place;
 use crate::cli::common::place::Place;
@@ -41,7 +41,7 @@ pub async fn run(place: &Place, matches: &ArgMatches) -> Result<Exit, Failure> {
     let mut out = std::io::stdout().lock();
     if place.json {
         let records = reply.found.iter().map(|thing| (thing.kind.clone(), record(thing, &reply.json)));
-        writeln!(out, "{}", Value::Object(object_of(records)))?;
+        writeln!(out, "{}", Value::Object(Map::from_iter(records)))?;
         return Ok(Exit::Done);
     }
     let paint = Paint::stdout();

@@ -5,7 +5,7 @@
 
 use super::context::Context;
 use crate::cli::agents::pending::Item;
-use crate::cli::common::json::{items, object_of};
+use crate::cli::common::json::items;
 use serde_json::{Map, Value, json};
 use std::fs::{self, DirBuilder};
 use std::os::unix::fs::{DirBuilderExt, MetadataExt};
@@ -79,7 +79,7 @@ impl Memory {
             Ok(meta) => json!([meta.mtime(), meta.mtime_nsec(), meta.size(), meta.ino()]),
             Err(_) => json!("gone"),
         };
-        let now = object_of(changed.iter().take(FILES_MAX).map(|name| (name.clone(), state(name))));
+        let now = Map::from_iter(changed.iter().take(FILES_MAX).map(|name| (name.clone(), state(name))));
         let news = changed.into_iter().filter(|name| now.get(name) != self.files.get(name)).collect();
         self.files = now;
         news

@@ -2,9 +2,10 @@
 //!
 //! Existing entries count as correct: an entry that starts this server, or a hook that calls this program, stays as it is.
 
-use crate::cli::common::json::{items, object_of};
+use crate::cli::common::json::items;
 use jsonc_parser::ParseOptions;
 use jsonc_parser::cst::{CstInputValue as V, CstNode, CstObject, CstRootNode};
+use serde_json::Map;
 use serde_json::Value;
 
 /// What clients accept: JSON, for some of them with comments and trailing commas.
@@ -277,7 +278,7 @@ fn plain(value: &V) -> Value {
         V::String(text) => Value::from(text.as_str()),
         V::Array(items) => Value::Array(items.iter().map(plain).collect()),
         V::Object(fields) => {
-            Value::Object(object_of(fields.iter().map(|(name, value)| (name.clone(), plain(value)))))
+            Value::Object(Map::from_iter(fields.iter().map(|(name, value)| (name.clone(), plain(value)))))
         }
     }
 }

@@ -6,11 +6,10 @@
 use crate::cli::common::exit::{Exit, Failure};
 use crate::cli::common::json::typed;
 use crate::cli::show;
-use crate::cli::show::behind;
 use crate::cli::show::paint::Paint;
 use serde_json::Value;
 use std::time::{Duration, Instant};
-use synod_client::verbs::{Field, Verb, election, lock};
+use synod_client::verbs::{Verb, election, lock};
 use synod_client::{Agent, Error, Events};
 use synod_node::task::spawn;
 use tokio::sync::watch;
@@ -76,12 +75,12 @@ impl Want {
             Ask::Lock(ask) => {
                 let own = lock::Waits { agent: Some(name.into()), ..Default::default() };
                 let waits = agent.send(&own).await.ok()?.waits;
-                return Some(behind(&waits.iter().find(|wait| wait.note == ask.note)?.write()?));
+                return Some(show::in_the_way(waits.iter().find(|wait| wait.note == ask.note)?));
             }
             Ask::Lead(ask) => &ask.election,
         };
         let observe = election::Observe { election: election.clone(), ..Default::default() };
-        let leader = agent.send(&observe).await.ok()?.leader.map(|leader| leader.agent);
+        let leader = agent.send(&observe).await.ok()?.leader?.agent;
         let leader = show::brief(&leader.into(), 60);
         let line = election::Candidates { election: election.clone(), ..Default::default() };
         let line = agent.send(&line).await.ok()?.candidates;

@@ -4,7 +4,8 @@
 //! Custom statuses of a project count as closed if they mean that the work is done, otherwise as open; both are reported.
 
 use super::super::when::when;
-use crate::cli::common::json::{items, object_of};
+use crate::cli::common::json::items;
+use serde_json::Map;
 use serde_json::Value;
 use serde_json::value::RawValue;
 use std::collections::BTreeMap;
@@ -168,7 +169,7 @@ fn fields(json: &str) -> Option<Value> {
     let fields: BTreeMap<String, &RawValue> = serde_json::from_str(json).ok()?;
     let fields =
         fields.into_iter().filter_map(|(name, raw)| Some((name, serde_json::from_str(raw.get()).ok()?)));
-    Some(Value::Object(object_of(fields)))
+    Some(Value::Object(Map::from_iter(fields)))
 }
 
 /// A word in normal form: `In Progress` is `in_progress`.
