@@ -128,6 +128,17 @@ fn topic() {
 }
 
 /// Runs the scripts of a machine, and compares one call of each verb with `sdk/calls`, which the tests of every SDK replay.
+#[test]
+fn every_machine_has_scripts() {
+    for (_, machine) in synod_core::registry::NAMES.iter().filter(|(_, name)| *name != "redis") {
+        let call = format!("check({machine:?});");
+        assert!(
+            include_str!("golden.rs").contains(&call),
+            "add scripts for `{machine}`, and a test with {call}"
+        );
+    }
+}
+
 fn check(machine: &str) {
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/golden").join(machine);
     let mut scripts: Vec<_> = std::fs::read_dir(&folder)

@@ -6,10 +6,8 @@ const PROGRAM = "@PROGRAM@"
 const INSIST = ["@INSIST@"]
 const SPACE = ["@SPACE@"]
 
-/**
- * Without the program, locks are not checked and nothing is blocked.
- * @type {(name: string, words: string[], event: object) => Promise<{ code: number | null, out: string, err: string }>}
- */
+// Without the program, locks are not checked and nothing is blocked.
+/** @type {(name: string, words: string[], event: object) => Promise<{ code: number | null, out: string, err: string }>} */
 const hook = (name, words, event) =>
   new Promise((done) => {
     const child = spawn(PROGRAM, ["hook", name, "--client", "opencode", ...words, ...SPACE])
@@ -22,9 +20,9 @@ const hook = (name, words, event) =>
     child.on("close", (code) => done({ code, out: out.trim(), err: err.trim() }))
     child.stdin.end(JSON.stringify(event))
     // This hook waits for a long time, and must not keep OpenCode from exiting.
-    if (name === "wake") {
-      for (const handle of /** @type {{ unref?: () => void }[]} */ ([child, child.stdout, child.stderr])) handle.unref?.()
-    }
+    /** @type {{ on: unknown, unref?: () => void }[]} */
+    const handles = [child, child.stdout, child.stderr]
+    if (name === "wake") for (const handle of handles) handle.unref?.()
   })
 
 /** @type {(tool: string, args: unknown, cwd: string) => Promise<void>} */
@@ -37,10 +35,8 @@ const before = async (tool, args, cwd) => {
 const after = async (tool, cwd) =>
   ["bash", "shell"].includes(tool) ? (await hook("post-shell", INSIST, { tool_name: tool, cwd })).out : ""
 
-/**
- * Sends what waits now, or else what comes while the session is idle.
- * @type {(cwd: string, send: (text: string) => unknown) => Promise<unknown>}
- */
+// Sends what waits now, or else what comes while the session is idle.
+/** @type {(cwd: string, send: (text: string) => unknown) => Promise<unknown>} */
 const idle = async (cwd, send) => {
   const { out } = await hook("idle", [], { cwd })
   if (out) return send(out)

@@ -366,7 +366,10 @@ fn plugin(script: &str, options: &SetupOptions) -> String {
     let insist: Vec<&str> = options.require_lock.then_some("--require-lock").into_iter().collect();
     let space: Vec<&str> = options.space.iter().flat_map(|space| ["--space", space]).collect();
     let json = |words: Vec<&str>| serde_json::Value::from(words).to_string();
-    script
+    // The types refer to declarations that only this project has.
+    let lines = script.split_inclusive('\n').filter(|line| !line.trim_start().starts_with("/** @"));
+    lines
+        .collect::<String>()
         .replace("\"@PROGRAM@\"", &serde_json::Value::from(&*options.program).to_string())
         .replace("\"@INSIST@\"", json(insist).trim_matches(['[', ']']))
         .replace("\"@SPACE@\"", json(space).trim_matches(['[', ']']))
