@@ -1,6 +1,6 @@
 //! Folds 26,496 commands with request keys, for counting instructions: push, claim and finish in turn, 64 in each entry.
 //!
-//! `docs/measured.md` has the command.
+//! `docs/measured.md` has the method.
 
 use serde_json::{Value, json};
 use synod_core::catalogue;
