@@ -285,11 +285,9 @@ macro_rules! replayed {
     };
 }
 
-/// Declares the module and the handle of each machine. Methods that do more than send a command are in the file of the machine.
+/// Declares the handle of each machine. Methods that do more than send a command are in the file of the machine.
 macro_rules! machines {
     ($($machine:ident $method:ident $handle:ident;)*) => {
-        $(pub mod $machine;)*
-
         pub(crate) mod handles {
             $(#[doc = concat!("The commands and queries of [`", stringify!($machine), "`](crate::verbs::", stringify!($machine), "), as methods.")]
             #[derive(Clone, Copy, Debug)]
@@ -306,11 +304,13 @@ macro_rules! machines {
         }
 
         #[cfg(test)]
-        const MACHINES: &[(&str, &[(&str, tests::Replay)])] = &[$((stringify!($machine), $machine::REPLAYED),)*];
+        pub(super) const MACHINES: &[(&str, &[(&str, tests::Replay)])] = &[$((stringify!($machine), $machine::REPLAYED),)*];
     };
 }
 
-include!("verbs/machines.rs");
+mod machines;
+
+pub use machines::*;
 
 fn member<T: Field>(whole: &Value, name: &'static str) -> Result<T, &'static str> {
     T::read(whole[name].clone()).map_err(|_| name)

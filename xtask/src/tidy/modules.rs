@@ -6,9 +6,8 @@ use std::collections::{BTreeMap, BTreeSet};
 /// Files longer than this should be split.
 const LINES_MAX: usize = 600;
 
-/// All Rust files but the generated verbs of the SDK, which a macro declares and a test compares with the catalogue.
 fn rust(files: &[File]) -> impl Iterator<Item = &File> {
-    files.iter().filter(|file| file.is(".rs") && !file.path.starts_with("crates/synod-client/src/verbs/"))
+    files.iter().filter(|file| file.is(".rs"))
 }
 
 /// Every file opens with module docs.

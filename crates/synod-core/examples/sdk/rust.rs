@@ -145,8 +145,10 @@ fn list(machines: &[Machine]) -> String {
         format!("    {} {method} {handle};\n", machine.name)
     };
     let lines: String = machines.iter().map(line).collect();
+    let module = |machine: &Machine| format!("#[path = \"{0}.rs\"]\npub mod {0};\n\n", machine.name);
+    let modules: String = machines.iter().map(module).collect();
     format!(
-        "// The state machines, each with the method and the type of its handle. {MADE}\n\nmachines! {{\n{lines}}}\n"
+        "//! The state machines, each with the method and the type of its handle. {MADE}\n\nuse super::*;\n\n{modules}machines! {{\n{lines}}}\n"
     )
 }
 
