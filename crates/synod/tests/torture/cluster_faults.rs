@@ -32,6 +32,8 @@ const AGENTS: [&str; 4] = ["heron", "ibis", "magpie", "wren"];
 struct Known {
     service: Service,
     over: AtomicBool,
+    /// Whether a space is being created.
+    is_founding: AtomicBool,
     answers: AtomicU64,
     ledger: Ledger,
     registers: Mutex<Vec<Operation>>,
@@ -118,7 +120,9 @@ fn churn(dirs: &[PathBuf], with_nats: bool, known: &Known) -> usize {
     let (mut client, name) = (Anywhere::new(dirs, "founder").patient(), |n: usize| format!("space-{n}"));
     let mut oldest = 0;
     for n in 0.. {
+        known.is_founding.store(true, SeqCst);
         client.put(&name(n), n);
+        known.is_founding.store(false, SeqCst);
         assert!(n == 0 || client.get(&name(n - 1)) == Some(n as u64 - 1), "{} has lost its key", name(n - 1));
         // With NATS, a deletion needs all members and all servers.
         while oldest + 3 < n && !with_nats {
@@ -267,6 +271,10 @@ fn run(with_nats: bool) {
             let goal = known.answers.load(SeqCst) + 100;
             let works = |goal: u64| (known.answers.load(SeqCst) >= goal).then_some(());
             until("work before a fault", || works(goal));
+            // A new stream needs all servers of NATS, so it could not be created between two of their faults.
+            if SERVER_FAULTS.contains(&fault) {
+                until("a new space", || (!known.is_founding.load(SeqCst)).then_some(()));
+            }
             service.pause.store(0, SeqCst);
             cluster.suffer(fault, round, || {
                 let is_slow = matches!(fault, Fault::Distant | Fault::SlowDisks);

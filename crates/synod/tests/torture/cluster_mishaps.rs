@@ -233,6 +233,7 @@ impl Cluster {
                 nats.run(leader);
             }
         }
+        println!("waiting for whole streams after {fault:?}");
         nats.leader();
     }
 }

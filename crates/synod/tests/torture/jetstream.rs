@@ -1,6 +1,6 @@
 //! Real servers of NATS: `$NATS_SERVER`, or the one that `cargo xtask test` installs.
 
-use crate::common::child::Running;
+use crate::common::child::{Running, Tested};
 use crate::common::until;
 use crate::hosts::Hosts;
 use crate::members::free_address;
@@ -137,6 +137,12 @@ impl Servers {
 
 impl Drop for Servers {
     fn drop(&mut self) {
+        if std::thread::panicking() {
+            for stream in ["KV_synod", STREAM] {
+                let info = self.ask(&format!("$JS.API.STREAM.INFO.{stream}"), "").unwrap_or_default();
+                eprintln!("NATS says of {stream}: {} {} {}", info["cluster"], info["state"], info["error"]);
+            }
+        }
         for nth in 0..self.0.len() {
             self.kill(nth);
             if std::thread::panicking() {
