@@ -43,7 +43,7 @@ mod stored;
 pub(crate) mod succession;
 mod task_keys;
 mod txn;
-mod why;
+pub mod why;
 
 use crate::causes::Causes;
 use crate::effects::Effects;

@@ -9,6 +9,7 @@ pub mod blob;
 mod common;
 pub mod doc;
 pub mod election;
+mod fence;
 pub mod fleet;
 pub mod journal;
 pub mod kv;
@@ -34,6 +35,7 @@ pub(crate) use crate::span::clock;
 pub use crate::usage::{COUNTERS, Of, Spent, Usage, amount};
 pub(crate) use crate::usage::{LostLease, Sums};
 pub(crate) use common::{EVERY, Named, capability, forget_at, hold, let_go, passed, same};
+pub(crate) use fence::{Mismatch, mismatch};
 pub(crate) use page::{Pager, behind, named};
 
 pub use crate::registry::{COMMANDS, Command, EVENTS, GUARDS, Machines, NAMES, QUERIES, Query};

@@ -132,7 +132,6 @@ macro_rules! verbs {
 
         impl<$lt> $name<$lt> {
             /// Appends machine tag, verb tag and record.
-            // Inline, so that it is compiled only where it is used: the APIs encode from JSON.
             #[inline]
             pub fn put(&self, out: &mut Vec<u8>) {
                 match self { $($name::$variant(record) => {
@@ -221,7 +220,7 @@ macro_rules! verbs {
     (@is_named $on:tt) => { true };
     (@record [$($about:tt)*] $record:ident $(<$life:lifetime>)?) => {};
     (@record [$($about:tt)*] $record:ident $(<$life:lifetime>)? { $($fields:tt)* }) => {
-        // `Debug` is for the check whether a refusal may repeat a name. Every further derive costs build time.
+        // `Debug` is for the check whether a refusal may repeat a name.
         $crate::record!(@struct [$($about)*] [Clone, Debug] pub $record $(<$life>)? { $($fields)* });
     };
     (@reach Command $machine:ty { $($variant:ident $reply:ty, $($method:ident)+;)* }) => {

@@ -26,7 +26,6 @@
 mod bodies;
 mod cell;
 mod directory;
-mod iter;
 mod key;
 mod map;
 mod mentions;

@@ -367,7 +367,6 @@ macro_rules! record {
         }
 
         impl<$lt> $crate::codec::Wire<$lt> for $name $($generic)* {
-            // Inline, so that it is compiled only where it is used: only tests decode replies.
             #[inline]
             #[allow(unused_mut, unused_variables, unused_assignments, clippy::let_unit_value)]
             fn put(&self, out: &mut Vec<u8>) {
@@ -384,14 +383,10 @@ macro_rules! record {
             }
 
             #[inline]
-            #[allow(unused_mut, unused_variables, clippy::question_mark)]
+            #[allow(unused_mut, unused_variables)]
             fn get(from: &mut $crate::codec::Reader<$lt>) -> Result<Self, $crate::codec::Malformed> {
                 let mut mask = $crate::record::Mask::get(from, 0 $(+ <$ty as $crate::codec::Wire<$lt>>::OPTIONAL as u32)*)?;
-                // `?` would be more code to compile, for each of thousands of fields.
-                Ok($name { $($field: match mask.field(from) {
-                    Ok(value) => value,
-                    Err(malformed) => return Err(malformed),
-                }),* })
+                Ok($name { $($field: mask.field(from)?),* })
             }
         }
 

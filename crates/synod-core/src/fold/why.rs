@@ -23,6 +23,11 @@ use crate::span;
 use crate::spec::Spec;
 use std::cell::RefCell;
 
+/// The beginning of the sentence with the result of a task. A client may replace it with more of the result.
+pub const RESULT: &str = "its result is ";
+/// The beginning of a sentence about a waiting request of an agent. A client may leave out its own.
+pub const WAITS: &str = "it waits for ";
+
 /// Explains the thing that a [`Subject`] names; `None` when it does not exist.
 type Explain = fn(&mut Subject<'_>) -> Option<()>;
 

@@ -53,21 +53,12 @@ impl<'v> Pager<'v> {
 
     /// The same, where `show` also returns the bytes of a row.
     pub fn weigh<R: Copy, T>(
-        self,
-        mut rows: impl Iterator<Item = R>,
+        mut self,
+        rows: impl Iterator<Item = R>,
         mut show: impl FnMut(R) -> Option<(u64, T)>,
     ) -> Page<T, R> {
-        self.fill(&mut || rows.next(), &mut show)
-    }
-
-    // Not generic over the iterator, so that all lists of the same rows share one piece of machine code: speed does not matter here.
-    fn fill<R: Copy, T>(
-        mut self,
-        next: &mut dyn FnMut() -> Option<R>,
-        show: &mut dyn FnMut(R) -> Option<(u64, T)>,
-    ) -> Page<T, R> {
         let mut page = Page { rows: Vec::new(), last: None, rest: None };
-        while let Some(row) = next() {
+        for row in rows {
             let full = page.rows.len() == self.limit;
             let shown = match self.scan {
                 Some(scan) if full || !scan.looks(1) => {

@@ -1,7 +1,7 @@
 //! Encodes the keys of ordered tables as plain numbers.
 //!
 //! There are about forty types of keys, such as (task, session) or (queue, time, task).
-//! As numbers they share four types of trees, which is less code to compile, and two keys are compared in one step instead of field by field.
+//! As numbers two keys are compared in one step instead of field by field.
 
 use crate::entry::Digest;
 use crate::ids::{Fence, Index, Millis, Serial};

@@ -1,9 +1,8 @@
 //! A table of rows by an ordered key, such as a name or a pair.
 //!
-//! The tree holds slots of a [`Slab`] instead of rows, so that all maps with the same key type share one type of tree, which is less code to compile.
+//! The tree holds slots of a [`Slab`] instead of rows, so that its nodes are small, and no row is moved when they split.
 
 use super::Journalled;
-use super::iter::Rows;
 use super::slab::Slab;
 use crate::codec::{Malformed, Reader, Wire};
 use std::borrow::Borrow;
@@ -84,23 +83,18 @@ impl<K: Ord + Clone, V: Clone> Map<K, V> {
     where
         K: Borrow<Q>,
     {
-        Rows(self.slots.range::<Q, _>((range.start_bound(), range.end_bound())), &self.rows)
+        self.slots.range(range).filter_map(|(key, slot)| Some((key, self.rows.get(*slot)?)))
     }
 
     /// Every row, in key order.
     pub fn iter(&self) -> impl DoubleEndedIterator<Item = (&K, &V)> {
-        Rows(self.slots.iter(), &self.rows)
+        self.slots.iter().filter_map(|(key, slot)| Some((key, self.rows.get(*slot)?)))
     }
 
     fn set(&mut self, key: K, row: V) -> Option<V> {
-        let slot = get_or_set(&mut self.slots, key, self.rows.vacant());
+        let slot = *self.slots.entry(key).or_insert(self.rows.vacant());
         self.rows.put(slot, row)
     }
-}
-
-/// The slot of `key`; a new key gets the slot `vacant`. Compiled once for each type of key.
-fn get_or_set<K: Ord>(slots: &mut BTreeMap<K, u32>, key: K, vacant: u32) -> u32 {
-    *slots.entry(key).or_insert(vacant)
 }
 
 impl<K: Ord + Clone + for<'a> Wire<'a>, V: Clone + for<'a> Wire<'a>> Journalled for Map<K, V> {
@@ -140,7 +134,6 @@ impl<K: Ord + Clone + for<'a> Wire<'a>, V: Clone + for<'a> Wire<'a>> Journalled 
         (self.slots.len() * (size_of::<(K, u32)>() * 4 / 3 + size_of::<Option<V>>())) as u64
     }
     fn load(&mut self, state: &mut Reader<'_>, _: &mut Reader<'_>) -> Result<(), Malformed> {
-        // Not collected: that would compile a sort for each type of map, and the rows are already in order.
         for _ in 0..state.count()? {
             self.set(K::get(state)?, V::get(state)?);
         }

@@ -1,10 +1,8 @@
 //! A table of ordered keys without rows: ready sets, queues of waiters, indexes.
 
-use super::iter::Keys;
 use super::{Journalled, Key};
 use crate::codec::{Malformed, Reader, Wire};
 use std::collections::BTreeSet;
-use std::marker::PhantomData;
 use std::ops::{Bound, RangeBounds};
 
 /// An ordered set.
@@ -60,7 +58,7 @@ impl<K: Key> Ordered<K> {
     #[inline]
     pub fn range(&self, range: impl RangeBounds<K>) -> impl DoubleEndedIterator<Item = K> + '_ {
         let bound = |bound: Bound<&K>| bound.map(|key| key.pack());
-        Keys(self.keys.range((bound(range.start_bound()), bound(range.end_bound()))), PhantomData::<K>)
+        self.keys.range((bound(range.start_bound()), bound(range.end_bound()))).copied().map(K::unpack)
     }
 
     /// The first key at or after `from`, if it is not after `to`. Faster than a range: one search instead of two.
@@ -71,7 +69,7 @@ impl<K: Key> Ordered<K> {
 
     /// Every key, in order.
     pub fn iter(&self) -> impl DoubleEndedIterator<Item = K> + '_ {
-        Keys(self.keys.iter(), PhantomData::<K>)
+        self.keys.iter().copied().map(K::unpack)
     }
 }
 
@@ -104,10 +102,7 @@ impl<K: Key + for<'a> Wire<'a>> Journalled for Ordered<K> {
         (self.keys.len() * size_of::<K::Packed>() * 4 / 3) as u64
     }
     fn load(&mut self, state: &mut Reader<'_>, _: &mut Reader<'_>) -> Result<(), Malformed> {
-        // Not collected: that would compile a sort for each type of key, and the keys are already in order.
-        for _ in 0..state.count()? {
-            self.keys.insert(K::get(state)?.pack());
-        }
+        self.keys = (0..state.count()?).map(|_| K::get(state).map(K::pack)).collect::<Result<_, _>>()?;
         Ok(())
     }
 }

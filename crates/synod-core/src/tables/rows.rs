@@ -2,7 +2,6 @@
 
 use super::Journalled;
 use super::directory::Directory;
-use super::iter::Rows;
 use super::slab::Slab;
 use crate::codec::{Malformed, Reader, Wire};
 use crate::ids::Serial;
@@ -14,7 +13,7 @@ pub struct Table<V> {
     rows: Slab<V>,
     /// The keys that changed, oldest first.
     pub(super) undo: Vec<Serial>,
-    /// Their previous rows. A list of its own has the type of the slab's chunks, which is less code to compile.
+    /// Their previous rows.
     pub(super) previous: Vec<Option<V>>,
 }
 
@@ -68,7 +67,7 @@ impl<V> Table<V> {
 
     /// Every row from `from` on, in key order.
     pub fn iter_from(&self, from: Serial) -> impl Iterator<Item = (Serial, &V)> + '_ {
-        Rows(self.directory.iter(from), &self.rows)
+        self.directory.iter(from).filter_map(|(key, slot)| Some((key, self.rows.get(*slot)?)))
     }
 
     /// Every row, in key order.

@@ -13,7 +13,7 @@ pub(super) struct Slab<V> {
     slots: Slots,
 }
 
-/// Which slots are in use. Not generic, so that it is compiled once.
+/// Which slots are in use.
 #[derive(Debug, Default)]
 struct Slots {
     /// The number of slots that were ever used.

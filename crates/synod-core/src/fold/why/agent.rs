@@ -148,7 +148,11 @@ fn waits(subject: &mut Subject<'_>, name: &str) {
             "mail" => "mail",
             _ => "an answer",
         };
-        subject.say(format!("it waits for {what}; the wait ends at the latest {}", subject.seen(wait.until)));
+        subject.say(format!(
+            "{}{what}; the wait ends at the latest {}",
+            super::WAITS,
+            subject.seen(wait.until)
+        ));
     }
 }
 

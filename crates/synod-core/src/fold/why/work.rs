@@ -21,7 +21,7 @@ pub(super) fn task(subject: &mut Subject<'_>) -> Option<()> {
     if let Some(result) =
         shown.result.take().and_then(|result| body_of(subject, queue::Queues::TAG, result.0))
     {
-        subject.say(format!("its result is {result}"));
+        subject.say(format!("{}{result}", super::RESULT));
     }
     let (body, progress, answer) = (None, None, None);
     queue::Task { body, progress, answer, ..shown }.put(&mut record);

@@ -4,6 +4,7 @@ use super::names;
 use super::*;
 use crate::ids::Fence;
 use crate::machines::clock;
+use crate::machines::{Mismatch, mismatch};
 use crate::refusal::{not_found, stale};
 
 impl Locks {
@@ -113,25 +114,23 @@ impl Locks {
                 ),
             });
         };
-        if hold.owner.agent != cx.caller.agent {
-            return stale(format!(
+        match mismatch(cx, (hold.owner.agent, hold.fence), lock.0, fence) {
+            Some(Mismatch::Agent | Mismatch::Taken) => stale(format!(
                 "lock {lock} is held by `{}`, not by you (`{}`); send the command as its holder, or let an admin end the lock with `synod lock break {lock}`",
                 hold.agent, cx.caller.name
             ))
-            .held_by(&hold.agent);
-        }
-        if fence.0 == lock.0 {
-            return stale(format!(
+            .held_by(&hold.agent),
+            Some(Mismatch::Number) => stale(format!(
                 "{fence} is the number of the lock, not its fence; send the `fence` that `acquire` returned"
-            ));
-        }
-        if hold.fence != fence {
-            return stale(format!(
+            )),
+            Some(Mismatch::Fence) => stale(format!(
                 "you hold lock {lock} under another fence than {fence}; send the `fence` that `acquire` returned"
-            ));
+            )),
+            None => {
+                let at = self.tables.timers.get(lock).unwrap_or_default();
+                stale(format!("lock {lock} expired at {}; stop writing and acquire it again", clock(at)))
+            }
         }
-        let at = self.tables.timers.get(lock).unwrap_or_default();
-        stale(format!("lock {lock} expired at {}; stop writing and acquire it again", clock(at)))
     }
 
     fn by_fence(&self, agent: Serial, fence: u64) -> Option<Serial> {

@@ -2,6 +2,7 @@
 
 use super::*;
 use crate::machines::clock;
+use crate::machines::{Mismatch, mismatch};
 use crate::refusal;
 
 impl Mail {
@@ -89,29 +90,22 @@ impl Mail {
             ))
             .held_by(holder));
         }
-        if lease.agent != cx.caller.agent {
-            return Err(refusal::stale(format!(
+        let text = match mismatch(cx, (lease.agent, lease.fence), message.0, fence) {
+            None => return Ok(()),
+            Some(Mismatch::Agent | Mismatch::Taken) => format!(
                 "you cannot {verb} message {message}: it is in the mailbox of `{holder}` and you are `{}`; only `{holder}` can do that",
                 cx.caller.name
-            ))
-            .held_by(holder));
-        }
-        if lease.fence == fence {
-            return Ok(());
-        }
-        let text = if fence.0 == message.0 {
-            format!(
+            ),
+            Some(Mismatch::Number) => format!(
                 "{fence} is the number of the message, not its fence; send the `fence` that `receive` returned"
-            )
-        } else if row.attempts <= 1 {
-            format!(
+            ),
+            Some(Mismatch::Fence) if row.attempts <= 1 => format!(
                 "fence {fence} is not the current fence of message {message}; send the one that `receive` returned"
-            )
-        } else {
-            format!(
+            ),
+            Some(Mismatch::Fence) => format!(
                 "you cannot {verb} message {message} under fence {fence}: it was delivered again at {}; stop processing it",
                 clock(lease.since)
-            )
+            ),
         };
         Err(refusal::stale(text).held_by(holder))
     }

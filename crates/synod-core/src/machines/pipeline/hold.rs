@@ -4,6 +4,7 @@ use super::take::Taker;
 use super::*;
 use crate::entry::Payload;
 use crate::ids::NUMBER_MAX;
+use crate::machines::{Mismatch, mismatch};
 use crate::machines::{clock, hold};
 use crate::refusal::{exhausted, invalid, stale};
 
@@ -156,26 +157,23 @@ impl Pipelines {
                 if row.state.open() { "take another" } else { "stop" }
             )));
         };
-        if lease.fence == fence && lease.agent == cx.caller.agent {
-            return Ok(*lease);
-        }
+        let Some(wrong) = mismatch(cx, (lease.agent, lease.fence), job.0, fence) else { return Ok(*lease) };
         let holder = self.tables.holders.get(job).map_or("", |name| name);
-        let text = if lease.fence == fence {
-            format!(
+        let text = match wrong {
+            Mismatch::Agent => format!(
                 "cannot {verb} job {job}: it is leased to `{holder}` and you are `{}`; send the command as `{holder}`",
                 cx.caller.name
-            )
-        } else if fence.0 == job.0 {
-            format!(
+            ),
+            Mismatch::Number => format!(
                 "{fence} is the number of the job, not its fence; send the `fence` that came with the job"
-            )
-        } else if lease.agent == cx.caller.agent {
-            format!("fence {fence} is not the current fence of job {job}; send the one you got last")
-        } else {
-            format!(
+            ),
+            Mismatch::Fence => {
+                format!("fence {fence} is not the current fence of job {job}; send the one you got last")
+            }
+            Mismatch::Taken => format!(
                 "cannot {verb} job {job}: it has been leased to `{holder}` since {}; take another",
                 clock(row.taken)
-            )
+            ),
         };
         Err(stale(text).held_by(holder))
     }

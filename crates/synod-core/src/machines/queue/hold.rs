@@ -7,6 +7,7 @@ use crate::codec::Late;
 use crate::entry::Payload;
 use crate::ids::{Fence, NUMBER_MAX};
 use crate::machines::{Matter, clock, hold, let_go};
+use crate::machines::{Mismatch, mismatch};
 use crate::refusal;
 
 /// Why the caller gets no more work, for its reply.
@@ -190,31 +191,25 @@ impl Queues {
                 if row.state.ended() { "stop" } else { "claim it again" }
             )));
         };
-        if lease.fence != fence {
-            let holder = self.worker_name(lease.agent);
-            let text = if lease.agent == cx.caller.agent && fence.0 != task.0 {
-                format!(
-                    "fence {fence} is not the current fence of task {task}; send the one from your last claim"
-                )
-            } else if fence.0 == task.0 {
-                format!("{fence} is the number of the task, not its fence; send the `fence` from the claim")
-            } else {
-                format!(
-                    "cannot {verb} task {task}: it has been leased to `{holder}` since {}; claim another",
-                    clock(lease.since)
-                )
-            };
-            return Err(refusal::stale(text).held_by(holder));
-        }
-        if lease.agent != cx.caller.agent {
-            let holder = self.worker_name(lease.agent);
-            return Err(refusal::stale(format!(
+        let Some(wrong) = mismatch(cx, (lease.agent, lease.fence), task.0, fence) else { return Ok(*lease) };
+        let holder = self.worker_name(lease.agent);
+        let text = match wrong {
+            Mismatch::Agent => format!(
                 "cannot {verb} task {task}: it is leased to `{holder}` and you are `{}`; send the command as `{holder}`",
                 cx.caller.name
-            ))
-            .held_by(holder));
-        }
-        Ok(*lease)
+            ),
+            Mismatch::Number => {
+                format!("{fence} is the number of the task, not its fence; send the `fence` from the claim")
+            }
+            Mismatch::Fence => format!(
+                "fence {fence} is not the current fence of task {task}; send the one from your last claim"
+            ),
+            Mismatch::Taken => format!(
+                "cannot {verb} task {task}: it has been leased to `{holder}` since {}; claim another",
+                clock(lease.since)
+            ),
+        };
+        Err(refusal::stale(text).held_by(holder))
     }
 
     /// Whether an agent holds a task under this fence.

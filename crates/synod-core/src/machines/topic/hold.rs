@@ -4,6 +4,7 @@ use super::fetch::Taker;
 use super::group::MemberId;
 use super::*;
 use crate::machines::clock;
+use crate::machines::{Mismatch, mismatch};
 
 /// Messages that their holder fetched or extended more recently than this are never taken over.
 const CLAIM_IDLE_MS: u64 = 5_000;
@@ -166,25 +167,22 @@ impl Topics {
                 clock(held.since)
             )));
         }
+        let Some(wrong) = mismatch(cx, (held.agent, held.fence), offset, fence) else { return Ok(row) };
         let holder = self.agent_name(held.agent);
-        if held.agent == cx.caller.agent && held.fence == fence {
-            return Ok(row);
-        }
-        let text = if held.agent != cx.caller.agent {
-            format!(
+        let text = match wrong {
+            // An offset can equal an old fence by chance.
+            Mismatch::Number if held.agent == cx.caller.agent => format!(
+                "{fence} is the offset of the message, not its fence; send the `fence` that came with the message"
+            ),
+            Mismatch::Fence => format!(
+                "cannot {verb} {what} with fence {fence}: it was delivered again at {}; skip it and fetch again",
+                clock(held.since)
+            ),
+            Mismatch::Agent | Mismatch::Number | Mismatch::Taken => format!(
                 "cannot {verb} {what}: it has been leased to `{holder}` since {} and you are `{}`; skip it and fetch again",
                 clock(held.since),
                 cx.caller.name
-            )
-        } else if fence.0 == offset {
-            format!(
-                "{fence} is the offset of the message, not its fence; send the `fence` that came with the message"
-            )
-        } else {
-            format!(
-                "cannot {verb} {what} with fence {fence}: it was delivered again at {}; skip it and fetch again",
-                clock(held.since)
-            )
+            ),
         };
         Err(refusal::stale(text).held_by(holder))
     }
