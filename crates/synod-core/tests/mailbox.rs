@@ -15,7 +15,7 @@ mod model;
 mod push;
 mod webhooks;
 
-use crate::common::play::{array, games, number, pick, pick_recent};
+use crate::common::play::{array, games, number, pick, pick_recent, steps};
 use crate::common::{OWNER, World};
 use model::{ATTEMPTS_MAX, Answer, Ask, Mail, Model, Waiter};
 use proptest::prelude::*;
@@ -132,21 +132,7 @@ impl Pair {
         format!("{}@{}", AGENTS[reader / 2], self.sessions[reader])
     }
 
-    fn step(&mut self, span: u64, action: &Action) {
-        let was = self.model.now;
-        self.world.time += span;
-        self.model.now = self.world.time;
-        if matches!(action, Action::Restart) {
-            self.world.restart();
-            self.model.restart(was);
-        } else {
-            self.model.wake();
-            self.action(action);
-            self.model.serve();
-        }
-        self.model.check();
-        self.agree();
-    }
+    steps!();
 
     fn action(&mut self, action: &Action) {
         match *action {
@@ -289,10 +275,6 @@ impl Pair {
             let mail = self.model.mail(id);
             (mail.state, mail.lease) = ("read", None);
         }
-    }
-
-    fn pulse(&mut self) {
-        self.world.pulse();
     }
 
     /// Adds a sent message to the model.
@@ -468,12 +450,7 @@ proptest! {
 
     #[test]
     fn mail_and_its_model_agree(actions in actions()) {
-        let mut pair = Pair::new();
-        for (span, action) in &actions {
-            pair.step(*span, action);
-        }
-        pair.world.save_load();
-        pair.world.check_replay();
+        Pair::play(&actions);
     }
 }
 

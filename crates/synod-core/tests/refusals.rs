@@ -14,6 +14,7 @@ mod locks;
 mod mail;
 mod pipelines;
 mod queues;
+mod reasons;
 mod schedules;
 mod texts;
 mod topics;

@@ -9,7 +9,7 @@ mod agree;
 mod model;
 mod stuck;
 
-use crate::common::play::{array, games, pick, pick_recent};
+use crate::common::play::{array, games, pick, pick_recent, steps};
 use crate::common::{OWNER, World};
 use actions::{Action, Spot, actions};
 use model::{ATTEMPTS_MAX, Given, HANDS_MAX, Model, PENDING_MAX, Waiter};
@@ -95,22 +95,7 @@ impl Pair {
         }
     }
 
-    fn step(&mut self, span: u64, action: &Action) {
-        let was = self.model.now;
-        self.world.time += span;
-        self.model.now = self.world.time;
-        self.model.index = self.world.fold.index().0 + 1;
-        if matches!(action, Action::Restart) {
-            self.world.restart();
-            self.model.restart(was);
-        } else {
-            self.model.wake();
-            self.action(action);
-            self.model.serve();
-        }
-        self.model.check();
-        self.agree();
-    }
+    steps!();
 
     fn action(&mut self, action: &Action) {
         match action.clone() {
@@ -476,10 +461,6 @@ impl Pair {
         );
     }
 
-    fn pulse(&mut self) {
-        self.world.pulse();
-    }
-
     /// Sends a command about a message that an agent got.
     fn send_about(&mut self, grant: &Grant, verb: &str, mut body: Value) -> Result<Value, Code> {
         body["group"] = GROUPS[grant.group].0.into();
@@ -561,11 +542,6 @@ proptest! {
 
     #[test]
     fn topics_and_their_model_agree(actions in actions()) {
-        let mut pair = Pair::new();
-        for (span, action) in &actions {
-            pair.step(*span, action);
-        }
-        pair.world.save_load();
-        pair.world.check_replay();
+        Pair::play(&actions);
     }
 }

@@ -118,3 +118,37 @@ impl Handles {
         if self.know(who) { who.to_owned() } else { agent(who).to_owned() }
     }
 }
+
+/// Declares how a `Pair` of a `world` and a `model` that delivers messages goes through an `Action`. The test adds `action` and `agree`.
+macro_rules! steps {
+    () => {
+        fn step(&mut self, span: u64, action: &Action) {
+            self.world.time += span;
+            let was = self.model.advance(self.world.time, self.world.fold.index().0 + 1);
+            if matches!(action, Action::Restart) {
+                self.world.restart();
+                self.model.restart(was);
+            } else {
+                self.model.wake();
+                self.action(action);
+                self.model.serve();
+            }
+            self.model.check();
+            self.agree();
+        }
+
+        /// An entry that only carries time, for an action that has nothing to act on.
+        fn pulse(&mut self) {
+            self.world.pulse();
+        }
+
+        /// Plays a whole game, and checks that checkpoint and replay give the same state.
+        fn play(actions: &[(u64, Action)]) {
+            let mut pair = Pair::new();
+            actions.iter().for_each(|(span, action)| pair.step(*span, action));
+            pair.world.save_load();
+            pair.world.check_replay();
+        }
+    };
+}
+pub(crate) use steps;

@@ -87,6 +87,11 @@ pub struct Model {
 }
 
 impl Model {
+    /// Begins the entry with this time, and returns the time of the one before.
+    pub fn advance(&mut self, now: u64, _index: u64) -> u64 {
+        std::mem::replace(&mut self.now, now)
+    }
+
     pub fn mail(&mut self, id: u64) -> &mut Mail {
         self.mails.iter_mut().find(|mail| mail.id == id).expect("the model has this message")
     }

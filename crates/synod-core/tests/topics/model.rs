@@ -193,6 +193,12 @@ pub fn fits(pattern: &str, name: &str) -> bool {
 }
 
 impl Model {
+    /// Begins the entry with this time and index, and returns the time of the one before.
+    pub fn advance(&mut self, now: u64, index: u64) -> u64 {
+        self.index = index;
+        std::mem::replace(&mut self.now, now)
+    }
+
     fn number(&mut self) -> u64 {
         self.born += 1;
         self.born
