@@ -84,6 +84,7 @@ const RULES: &[Rule] = &[
     walls::crates_know_only_what_they_may,
     walls::machines_do_not_know_each_other,
     walls::engine_and_protocols_stay_apart,
+    walls::only_members_know_the_cluster,
     walls::the_node_knows_no_verb_by_name,
     walls::only_a_replica_folds,
     circles::modules_form_layers,

@@ -19,28 +19,21 @@ mod session;
 mod support;
 mod verbs;
 
+use crate::http::members::tunnel::Tunnel;
 use crate::http::{RedisPort, Server};
 use futures_util::future::BoxFuture;
 pub use support::{Support, support};
 
 use crate::http::connection::pace::{Pace, Paced, Phase};
-use crate::http::members::forward::replaced;
 use session::Session;
 use std::net::SocketAddr;
 use std::pin::Pin;
 use std::sync::Arc;
 use std::sync::atomic::AtomicU64;
-use std::time::{Duration, Instant};
-use synod_node::cluster::{Cluster, Leader};
 use synod_node::node::Handle;
 use synod_node::support::line::Stream;
-use synod_raft::Member;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
-
-/// How long a new connection waits for a leader, and how often it looks.
-const PATIENCE: Duration = Duration::from_secs(5);
-const LOOK: Duration = Duration::from_millis(100);
 
 /// A connection with or without TLS.
 type Io = Pin<Box<dyn Stream>>;
@@ -97,16 +90,13 @@ impl Shared {
                 None => return,
             },
         };
-        let why = match (server.node.handle(space), server.node.cluster()) {
-            (Err(fault), _) => format!("ERR {fault}"),
-            (Ok(handle), None) => return Session::new((server, self), handle, io, peer, pace).run().await,
-            (Ok(handle), Some(cluster)) => match leader(cluster, space).await {
-                Leader::Here => return self.while_leading(server, cluster, handle, io, peer, pace).await,
-                Leader::There(leader) => match pass_on(cluster, &leader, space, &mut io, pace).await {
-                    Ok(()) => return,
-                    Err(_) => "TRYAGAIN the leader of the space does not answer".to_owned(),
-                },
-                Leader::Unknown => format!("CLUSTERDOWN {}", cluster.leaderless(space)),
+        let why = match server.node.handle(space) {
+            Err(fault) => format!("ERR {fault}"),
+            Ok(handle) => match server.tunnel(space, &mut io, pace).await {
+                Tunnel::NotNeeded => return self.while_leading(server, handle, io, peer, pace).await,
+                Tunnel::Closed => return,
+                Tunnel::Failed => "TRYAGAIN the leader of the space does not answer".to_owned(),
+                Tunnel::NoLeader(why) => format!("CLUSTERDOWN {why}"),
             },
         };
         let _ = io.write_all(format!("-{why}\r\n").as_bytes()).await;
@@ -124,54 +114,25 @@ impl Shared {
         let mut space = vec![0; io.read_u8().await.ok()?.into()];
         io.read_exact(&mut space).await.ok()?;
         let handle = server.node.handle(str::from_utf8(&space).ok()?).ok()?;
-        self.while_leading(server, server.node.cluster()?, handle, io, peer, pace).await;
+        self.while_leading(server, handle, io, peer, pace).await;
         Some(())
     }
 
     async fn while_leading(
         &self,
         server: &Server,
-        cluster: &Cluster,
         handle: Handle,
         io: Io,
         peer: SocketAddr,
         pace: &Arc<Pace>,
     ) {
-        let Some(group) = cluster.group(handle.space()) else { return };
-        let deposed = async {
-            while group.leads().is_some() {
-                tokio::time::sleep(LOOK).await;
-            }
-        };
+        if !server.node.is_member() {
+            return Session::new((server, self), handle, io, peer, pace).run().await;
+        }
+        let deposed = server.deposed(handle.space().to_owned());
         tokio::select! {
             () = Session::new((server, self), handle, io, peer, pace).run() => {}
             () = deposed => {}
         }
     }
-}
-
-async fn leader(cluster: &Cluster, space: &str) -> Leader {
-    let begun = Instant::now();
-    while matches!(cluster.leader(space), Leader::Unknown) && begun.elapsed() < PATIENCE {
-        tokio::time::sleep(LOOK).await;
-    }
-    cluster.leader(space)
-}
-
-/// Copies bytes in both directions while this member leads. The leader enforces the time limits.
-async fn pass_on(
-    cluster: &Cluster,
-    leader: &Member,
-    space: &str,
-    io: &mut Io,
-    pace: &Pace,
-) -> std::io::Result<()> {
-    let mut other = cluster.peers.open(leader, synod_node::cluster::net::peers::TUNNEL).await?;
-    other.write_all(&[&[space.len() as u8], space.as_bytes()].concat()).await?;
-    pace.enter(Phase::Open);
-    tokio::select! {
-        _ = tokio::io::copy_bidirectional(io, &mut other) => {}
-        () = replaced(cluster, space, leader) => {}
-    }
-    Ok(())
 }

@@ -2,7 +2,7 @@
 
 use crate::http::admin::audit;
 use crate::http::admin::metrics::Counts;
-use crate::http::connection::accept::Port;
+use crate::http::connection::accept::{Port, listen};
 use crate::http::connection::guard::Names;
 use crate::http::connection::pace::Paces;
 use crate::http::connection::tls;
@@ -12,16 +12,10 @@ use std::io;
 use std::net::SocketAddr;
 use std::pin::Pin;
 use std::sync::Arc;
-use synod_node::cluster::{Upkeep, parts};
 use synod_node::node::Node;
-use synod_node::support::task::{blocking, spawn};
-use tokio::net::TcpListener;
-use tokio::net::TcpSocket;
+use synod_node::support::task::spawn;
 use tokio::sync::Semaphore;
 use tokio::sync::watch;
-
-/// The accept backlog: a thousand agents may connect at once.
-const BACKLOG: u32 = 4096;
 
 /// Queries of past state that run at once: each folds the log from a checkpoint on.
 const PAST_MAX: usize = 2;
@@ -68,7 +62,7 @@ async fn run(
         .transpose()?;
     let redis_addr = redis.as_ref().map(|(listener, _)| listener.local_addr()).transpose()?;
     // A member of a cluster must not begin a space that the others may have.
-    if let Some((_, space)) = redis.as_ref().filter(|_| node.cluster().is_none()) {
+    if let Some((_, space)) = redis.as_ref().filter(|_| !node.is_member()) {
         node.create(space).map_err(|error| io::Error::new(io::ErrorKind::InvalidInput, error))?;
     }
     let addr = listener.local_addr()?;
@@ -99,34 +93,14 @@ async fn run(
         stopping,
         node,
     });
-    if let Some(cluster) = server.node.cluster().cloned() {
-        let addresses = cluster.identity.addresses();
-        let addr = blocking(move || addresses.listener()).await.ok_or(io::ErrorKind::Other)??;
-        let listener = listen(addr, "this is the port for members: give it another --address or --listen")?;
-        let room = Arc::new(Semaphore::new(MEMBERS_MAX));
-        let port = Port::Members(cluster.peers.acceptor()?, room, tokio::runtime::Handle::current());
-        let (server, mut stopping) = (server.clone(), server.stopping());
-        let listener = listener.into_std()?;
-        // On the threads of the engines, so that messages change threads less often.
-        cluster.spawn(async move {
-            let Ok(listener) = TcpListener::from_std(listener) else { return };
-            let stopped = Box::pin(async move { drop(stopping.wait_for(|stopping| *stopping).await) });
-            server.accept(&listener, &port, stopped).await;
-        });
-        cluster.serve();
-    }
+    let mut tasks = server.serve_members().await?;
     let sweep = spawn(server.paces.clone().sweep());
-    let renew = spawn(server.clone().renew(base));
-    let compare = spawn(server.clone().compare());
-    let repair = spawn(parts::repair(server.node.clone()));
-    let upkeep = Upkeep::of(&server.node).map(|upkeep| spawn(upkeep.run()));
+    tasks.push(spawn(server.clone().renew(base)));
     bound(addr);
     // While the ports are open, so that the other members can go on at once.
     let shutdown = Box::pin(async {
         shutdown.await;
-        if let Some(cluster) = server.node.cluster() {
-            cluster.hand_over().await;
-        }
+        server.hand_over().await;
     });
     let others = async {
         match redis {
@@ -142,7 +116,6 @@ async fn run(
     }
     drop(listener);
     let _ = stop.send(true);
-    let tasks: Vec<_> = [renew, compare, repair].into_iter().chain(upkeep).collect();
     tasks.iter().for_each(|task| task.abort());
     server.mcp.stop();
     server.drain(connections_max).await;
@@ -152,25 +125,9 @@ async fn run(
     Ok(())
 }
 
-/// The most connections of other members.
-const MEMBERS_MAX: usize = 4_096;
-
 /// What to do if the port of this option cannot be opened.
 fn any_port(option: &str) -> String {
     format!("choose another address with {option}, or `{option} 127.0.0.1:0` for any free port")
-}
-
-fn listen(addr: SocketAddr, advice: &str) -> io::Result<TcpListener> {
-    let socket = if addr.is_ipv4() { TcpSocket::new_v4() } else { TcpSocket::new_v6() }?;
-    // A restarted node can bind its port while old connections are closing.
-    socket.set_reuseaddr(true)?;
-    // Connections inherit it: those without a time limit end when their client's machine is gone.
-    socket.set_keepalive(true)?;
-    let said = |error: io::Error| {
-        io::Error::new(error.kind(), format!("cannot listen on {addr}: {error}; {advice}"))
-    };
-    socket.bind(addr).map_err(said)?;
-    socket.listen(BACKLOG).map_err(said)
 }
 
 /// The possible number of connections, next to the files of so many spaces.

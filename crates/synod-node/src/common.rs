@@ -4,5 +4,6 @@ pub mod clock;
 pub(crate) mod event;
 pub(crate) mod fault;
 pub(crate) mod memory;
+pub(crate) mod query;
 pub(crate) mod request;
 pub(crate) mod status;

@@ -24,7 +24,8 @@ pub use crate::common::clock;
 pub use crate::common::event::{Cursor, Event, Silence};
 pub use crate::common::fault::{AskError, Fault, StartError, panic_text};
 pub use crate::common::memory::allowed as memory_allowed;
-pub use crate::common::request::{Answer, Asked, At, Submission, encode_query, query_fields};
+pub use crate::common::query::{Place, Query};
+pub use crate::common::request::{Answer, Asked, At, Submission, encode_query};
 pub use crate::common::status::{NodeStatus, Notices, Say, SpaceStatus};
 pub use crate::handle::Handle;
 pub use crate::handle::access::Login;
@@ -37,11 +38,12 @@ pub use crate::space::proxy::{Later, Page, Remote};
 pub use crate::space::queues::pending::{Outcome, Pending, Settled};
 pub use crate::space::queues::replies::Rendered;
 pub use crate::space::sequencer::{OpenSequencer, Sequencer};
+pub use crate::store::damage::salvage;
+pub use crate::store::damage::skips::{agree_to_skip, agreed};
 pub use crate::store::home::{check_name, renew_token};
 pub use crate::store::replay::step;
 pub(crate) use crate::store::seal::Seal;
-pub use crate::store::skips::{agree_to_skip, agreed};
-pub use crate::store::{copy, event_log, logs, salvage};
+pub use crate::store::{copy, event_log, logs};
 pub use crate::support::files::write_durably;
 pub use crate::support::random::dice;
 pub use config::Config;
@@ -194,6 +196,11 @@ impl Node {
             Some(handle) => self.runtimes.get(handle.channel.space as usize % self.runtimes.len()),
             None => self.runtimes.first().filter(|_| self.runtimes.len() == 1),
         }
+    }
+
+    /// Whether this node is a member of a cluster.
+    pub fn is_member(&self) -> bool {
+        self.cluster.is_some()
     }
 
     /// The cluster of this node; `None` if it runs alone.

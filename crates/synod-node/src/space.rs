@@ -13,35 +13,32 @@
 //!
 //! A full disk is not fatal: new work is answered with `Full`, requests of reserved priority use the log's reserve, and the next turn tries the log again.
 //!
-//! Modules: `loops` the threads · `queues` what waits for them · `shared` what any thread may read · `lead` and `write` build entries · `sequencer` and `quorum` order them · `replica` folds them · `settle` sends the results · `answers` queries · `upkeep` checkpoints and rewriting · `proxy` a space that other nodes keep.
+//! Modules: `loops` the threads · `queues` what waits for them · `shared` what any thread may read · `turn` builds entries and sends their results · `sequencer` orders them · `replica` folds them · `answers` queries · `upkeep` checkpoints and rewriting · `proxy` a space that other nodes keep.
 
 pub(crate) mod answers;
-pub(crate) mod lead;
 pub(crate) mod loops;
 pub(crate) mod proxy;
 pub(crate) mod queues;
-pub(crate) mod quorum;
 pub(crate) mod replica;
 pub(crate) mod sequencer;
-mod settle;
 pub(crate) mod shared;
 #[cfg(test)]
 pub(crate) mod simulation;
+mod turn;
 pub(crate) mod upkeep;
-mod write;
 
 pub(crate) use crate::common::request::own;
 
 use crate::common::clock::{Clock, SharedClock, Step};
 use crate::common::fault::{AskError, Fault};
 use crate::space::answers::payload_reader::To;
-use crate::space::lead::{Lead, WaitingQuery};
 use crate::space::queues::channel::{Inquiry, LoopChannel, Message};
 use crate::space::queues::intake::{Batch, Item};
 use crate::space::queues::replies::Ready;
 use crate::space::replica::{Folded, Replica};
 use crate::space::sequencer::Sequencer;
 use crate::space::shared::Shared;
+use crate::space::turn::lead::{Lead, WaitingQuery};
 use crate::space::upkeep::checkpointer::{Job, Made, Order};
 use crate::space::upkeep::redactor::Erasure;
 use std::collections::VecDeque;

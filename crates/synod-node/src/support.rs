@@ -5,6 +5,7 @@ pub mod files;
 pub mod hex;
 pub mod line;
 pub mod mutex;
+pub mod pinned;
 pub mod random;
 pub mod stamp;
 pub mod task;

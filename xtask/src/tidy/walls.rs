@@ -171,6 +171,21 @@ pub fn engine_and_protocols_stay_apart(files: &[File]) -> Vec<Finding> {
     found
 }
 
+/// Protocols for clients use handles; only the module for members knows the cluster.
+pub fn only_members_know_the_cluster(files: &[File]) -> Vec<Finding> {
+    let is_for_clients =
+        |file: &&File| file.path.starts_with("crates/synod-api/src/") && !file.path.contains("/http/members");
+    let knows =
+        |line: &str| [".cluster()", "synod_node::cluster", "synod_raft"].iter().any(|it| line.contains(it));
+    let mut found = Vec::new();
+    for file in files.iter().filter(is_for_clients) {
+        for (n, _) in file.code().filter(|(_, line)| knows(line)) {
+            found.push(finding(file, n, "uses the cluster: use a `Handle`, or move this to `http/members`"));
+        }
+    }
+    found
+}
+
 /// The node does for a command what its spec declares, whatever its name.
 pub fn the_node_knows_no_verb_by_name(files: &[File]) -> Vec<Finding> {
     const COMPARES: [&str; 4] = ["spec.verb ==", "spec.verb !=", "spec.verb)", "spec.machine == \""];
@@ -303,6 +318,14 @@ mod tests {
         let (node, api) = ("crates/synod-node/Cargo.toml", "crates/synod-api/Cargo.toml");
         let mcp = "[dependencies]\nsynod-mcp.workspace = true\n";
         bites(engine_and_protocols_stay_apart, &[(node, mcp)], (node, 2), &[(api, mcp)]);
+    }
+
+    #[test]
+    fn a_route_that_knows_the_cluster_is_found() {
+        let (route, member) =
+            ("crates/synod-api/src/http/blob.rs", "crates/synod-api/src/http/members/peer.rs");
+        let asks = "let cluster = self.node.cluster();";
+        bites(only_members_know_the_cluster, &[(route, asks)], (route, 1), &[(member, asks)]);
     }
 
     #[test]

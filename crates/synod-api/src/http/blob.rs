@@ -26,16 +26,21 @@ use super::Server;
 use super::caller::Admitted;
 use super::connection::pace::Pace;
 use super::wire::body::Body;
-use super::wire::problem::No;
+use super::wire::problem::{No, Problem};
 use super::wire::to_wire;
 use hyper::body::Incoming;
 use hyper::header::{HeaderName, HeaderValue};
 use hyper::http::request::Parts;
 use hyper::{Method, Response};
-use serde_json::Value;
+use serde::Deserialize;
+use serde::de::DeserializeOwned;
 use std::sync::Arc;
 use synod_core::catalogue::{self, Spec};
-use synod_node::node::{Pending, page};
+use synod_core::entry::Request;
+use synod_core::ids::Serial;
+use synod_core::machine::Verbs;
+use synod_core::machines::blob::{Command, Query, ShowUpload};
+use synod_node::node::{Pending, Submission};
 
 /// The offset: how many bytes were received before this body.
 pub const OFFSET: HeaderName = HeaderName::from_static("upload-offset");
@@ -79,7 +84,7 @@ impl Server {
     /// The caller of a read. A member answers from its own state, which has everything that was acknowledged.
     async fn reader<'r>(&self, parts: &'r Parts, space: &str) -> Result<Admitted<'r>, No> {
         let caller = self.caller(parts, space, false).await?;
-        let is_member = self.node.cluster().is_some();
+        let is_member = self.node.is_member();
         Ok(if is_member { Admitted { handle: caller.handle.stale(), ..caller } } else { caller })
     }
 
@@ -96,8 +101,7 @@ impl Server {
         if parts.method == Method::PATCH {
             return self.take_more(&caller, upload, &parts.headers, incoming, pace).await;
         }
-        let shown = ask(&caller, "upload", &format!("{{\"upload\":{upload}}}")).await?;
-        Ok(offset_response(204, shown["offset"].as_u64().unwrap_or(0)))
+        Ok(offset_response(204, progress(&caller, upload).await?.offset))
     }
 }
 
@@ -113,27 +117,41 @@ fn spec(verb: &str) -> &'static Spec {
     catalogue::find("blob", verb).expect("a verb of this machine")
 }
 
-/// Submits a blob command for the caller.
-async fn submit(caller: &Admitted<'_>, verb: &str, fields: &str) -> Result<Pending, No> {
-    Ok(caller.handle.submit(caller.command(None, None, spec(verb), fields).await?))
+/// A command of this machine as a request of the caller.
+fn submission(caller: &Admitted<'_>, command: &Command<'_>) -> Submission {
+    let mut request = Request::new(&caller.envelope(None, None));
+    command.put(&mut request.bytes);
+    let (spec, agent) = (command.spec(), caller.agent().to_owned());
+    Submission { request, class: spec.class, agent, key: None, deadline: caller.options.deadline, spec }
 }
 
 /// The reply of a command.
-async fn settled(pending: Pending) -> Result<Value, No> {
+async fn settled<T: DeserializeOwned>(pending: Pending) -> Result<T, No> {
     let (json, _, mut settled) = to_wire::opened(pending.await?)?;
     settled.written();
-    Ok(serde_json::from_str(&json).unwrap_or_default())
+    serde_json::from_str(&json).map_err(|_| undecodable())
 }
 
-async fn call(caller: &Admitted<'_>, verb: &str, fields: &str) -> Result<Value, No> {
-    settled(submit(caller, verb, fields).await?).await
+fn undecodable() -> No {
+    Problem::of("unknown", "could not decode the upload; report this bug")
 }
 
-/// Runs a blob query for the caller.
-async fn ask(caller: &Admitted<'_>, verb: &str, fields: &str) -> Result<Value, No> {
-    let Admitted { handle, principal, options, .. } = caller;
-    let answer = page::asked(handle, principal, spec(verb), fields, options.min_index).await?;
-    Ok(serde_json::from_str(&answer.json).unwrap_or_default())
+/// Runs a query of this machine for the caller.
+async fn ask<T: DeserializeOwned>(caller: &Admitted<'_>, query: Query<'_>) -> Result<T, No> {
+    let Admitted { handle, principal, options } = caller;
+    Ok(handle.look_from(principal, options.min_index, |bytes| query.put(bytes)).await?)
+}
+
+/// How far an upload is.
+#[derive(Deserialize)]
+struct Progress {
+    offset: u64,
+    size: Option<u64>,
+    part_bytes: u64,
+}
+
+async fn progress(caller: &Admitted<'_>, upload: u64) -> Result<Progress, No> {
+    ask(caller, Query::Upload(ShowUpload { upload: Serial(upload) })).await
 }
 
 /// A blob's name as an `ETag`.

@@ -1,7 +1,13 @@
-//! Requests between the members of a cluster.
+//! Requests between the members of a cluster, and about them.
+//!
+//! Only this module knows the cluster. All others find a space in the node, and use its handle.
 
+mod admin;
 pub(crate) mod agreement;
 pub(crate) mod forward;
 pub(crate) mod link;
+mod metrics;
 pub(crate) mod peer;
+mod port;
 pub(crate) mod relay;
+pub(crate) mod tunnel;

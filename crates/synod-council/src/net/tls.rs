@@ -3,15 +3,14 @@
 use crate::Key;
 use crate::home::Identity;
 use rustls::client::AlwaysResolvesClientRawPublicKeys;
-use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
 use rustls::crypto::ring::{default_provider, sign::any_eddsa_type};
-use rustls::pki_types::{CertificateDer, PrivatePkcs8KeyDer, ServerName, UnixTime};
+use rustls::pki_types::{CertificateDer, PrivatePkcs8KeyDer};
 use rustls::server::AlwaysResolvesServerRawPublicKeys;
-use rustls::server::danger::{ClientCertVerified, ClientCertVerifier};
 use rustls::sign::CertifiedKey;
 use rustls::version::TLS13;
-use rustls::{ClientConfig, DigitallySignedStruct, DistinguishedName, Error, ServerConfig, SignatureScheme};
+use rustls::{ClientConfig, ServerConfig};
 use std::sync::Arc;
+use synod_node::support::pinned::{Pinned, Shown};
 use tokio_rustls::{TlsAcceptor, TlsConnector};
 
 /// The DER before the 32 bytes of a public and of a secret Ed25519 key (RFC 8410).
@@ -39,7 +38,7 @@ pub(crate) fn acceptor(space: &[u8; 32], identity: &Identity) -> TlsAcceptor {
     let mut config = ServerConfig::builder_with_provider(default_provider().into())
         .with_protocol_versions(&[&TLS13])
         .expect("ring supports TLS 1.3")
-        .with_client_cert_verifier(Arc::new(Expected(None)))
+        .with_client_cert_verifier(Pinned::new(Shown::Key, None))
         .with_cert_resolver(Arc::new(AlwaysResolvesServerRawPublicKeys::new(certified(identity))));
     (config.alpn_protocols, config.send_tls13_tickets) = (protocols(space), 0);
     Arc::new(config).into()
@@ -51,85 +50,11 @@ pub(super) fn connector(space: &[u8; 32], identity: &Identity, server: Key) -> T
         .with_protocol_versions(&[&TLS13])
         .expect("ring supports TLS 1.3")
         .dangerous()
-        .with_custom_certificate_verifier(Arc::new(Expected(Some(server))))
+        .with_custom_certificate_verifier(Pinned::new(
+            Shown::Key,
+            Some(blake3::hash(&[PUBLIC, &server].concat()).into()),
+        ))
         .with_client_cert_resolver(Arc::new(AlwaysResolvesClientRawPublicKeys::new(certified(identity))));
     (config.alpn_protocols, config.enable_sni) = (protocols(space), false);
     Arc::new(config).into()
-}
-
-/// The key that the peer must have, if it is known.
-#[derive(Debug)]
-struct Expected(Option<Key>);
-
-impl Expected {
-    fn key(&self, shown: &CertificateDer<'_>) -> Result<Key, Error> {
-        let key = key_of(shown).filter(|key| self.0.is_none_or(|expected| expected == *key));
-        key.ok_or_else(|| Error::General("the node at this address has another key".to_owned()))
-    }
-}
-
-/// The methods that both sides have in common.
-macro_rules! verifies_signatures {
-    () => {
-        fn verify_tls12_signature(
-            &self,
-            _: &[u8],
-            _: &CertificateDer<'_>,
-            _: &DigitallySignedStruct,
-        ) -> Result<HandshakeSignatureValid, Error> {
-            Err(rustls::PeerIncompatible::Tls12NotOffered.into())
-        }
-
-        fn verify_tls13_signature(
-            &self,
-            message: &[u8],
-            shown: &CertificateDer<'_>,
-            signed: &DigitallySignedStruct,
-        ) -> Result<HandshakeSignatureValid, Error> {
-            match synod_bft::verify(&self.key(shown)?, message, signed.signature()) {
-                true => Ok(HandshakeSignatureValid::assertion()),
-                false => Err(rustls::CertificateError::BadSignature.into()),
-            }
-        }
-
-        fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {
-            vec![SignatureScheme::ED25519]
-        }
-
-        fn requires_raw_public_keys(&self) -> bool {
-            true
-        }
-    };
-}
-
-impl ServerCertVerifier for Expected {
-    fn verify_server_cert(
-        &self,
-        shown: &CertificateDer<'_>,
-        _: &[CertificateDer<'_>],
-        _: &ServerName<'_>,
-        _: &[u8],
-        _: UnixTime,
-    ) -> Result<ServerCertVerified, Error> {
-        self.key(shown).map(|_| ServerCertVerified::assertion())
-    }
-
-    verifies_signatures!();
-}
-
-impl ClientCertVerifier for Expected {
-    fn root_hint_subjects(&self) -> &[DistinguishedName] {
-        &[]
-    }
-
-    fn verify_client_cert(
-        &self,
-        shown: &CertificateDer<'_>,
-        _: &[CertificateDer<'_>],
-        _: UnixTime,
-    ) -> Result<ClientCertVerified, Error> {
-        self.key(shown).map(|_| ClientCertVerified::assertion())
-    }
-
-    verifies_signatures!();
 }

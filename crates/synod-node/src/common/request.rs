@@ -1,7 +1,6 @@
 //! A request as it is submitted, and a query with its answer.
 
 use crate::common::fault::{AskError, Fault};
-use serde_json::Value;
 use std::future::Future;
 use std::pin::Pin;
 use std::task::Context;
@@ -9,13 +8,10 @@ use std::task::Poll;
 use std::time::Instant;
 use synod_core::catalogue::Class;
 use synod_core::catalogue::Spec;
-use synod_core::codec::Reader;
 use synod_core::entry::Envelope;
 use synod_core::entry::Request;
 use synod_core::ids::Index;
 use synod_core::ids::Millis;
-use synod_core::json::NoBodies;
-use synod_core::json::Render;
 use synod_core::json::encode;
 use synod_core::machines::space as verbs;
 use synod_core::refusal::Refusal;
@@ -100,14 +96,6 @@ pub fn encode_query(spec: &Spec, fields: &str) -> Result<Vec<u8>, Refusal> {
     let mut request = Request::default();
     encode(spec, fields, &mut request, &mut |_| [0; 16])?;
     Ok(request.bytes)
-}
-
-/// Decodes the fields of a query; `null` if it is malformed.
-pub fn query_fields(spec: &Spec, query: &[u8]) -> Value {
-    let mut json = String::new();
-    let record = Reader::new(query.get(2..).unwrap_or_default());
-    let shown = Render::new(&NoBodies).object_from(spec.fields, record, &mut json);
-    shown.ok().and_then(|()| serde_json::from_str(&json).ok()).unwrap_or_default()
 }
 
 /// A request from the node itself.

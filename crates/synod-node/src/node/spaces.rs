@@ -13,7 +13,7 @@ use crate::space::proxy;
 use crate::space::proxy::Remote;
 use crate::space::queues::channel::{LoopChannel, Message};
 use crate::space::queues::intake;
-use crate::space::quorum::Quorum;
+use crate::space::sequencer::quorum::Quorum;
 use crate::space::sequencer::{Alone, Sequencer};
 use crate::space::shared::Shared;
 use crate::space::upkeep::checkpointer::Order;

@@ -11,8 +11,8 @@
 //! Everything else is derived from it, so a format that is no longer known only costs the time to make the data again.
 
 use crate::store::checkpoints::SavedCheckpoint;
+use crate::store::damage::skips::agreed;
 use crate::store::replay::step;
-use crate::store::skips::agreed;
 use crate::store::{checkpoints, event_log};
 use crate::support::files::with_extension;
 use std::collections::BTreeMap;

@@ -9,7 +9,8 @@
 
 use super::page;
 use crate::common::fault::AskError;
-use crate::common::request::{Answer, encode_query, query_fields};
+use crate::common::query::{Place, Query};
+use crate::common::request::Answer;
 use crate::handle::Handle;
 use std::time::Duration;
 use synod_core::catalogue::Spec;
@@ -28,29 +29,29 @@ const EACH: Duration = Duration::from_micros(100);
 pub(super) async fn ask(
     handle: &Handle,
     principal: &str,
-    mut query: Vec<u8>,
+    query: Vec<u8>,
     spec: &'static Spec,
     min_index: Option<u64>,
 ) -> Result<Answer, AskError> {
-    let fields = if spec.waits() { query_fields(spec, &query) } else { serde_json::Value::Null };
-    let wait = Duration::from_millis(fields["wait_ms"].as_u64().unwrap_or(0));
-    if wait.is_zero() {
+    let waits = |query: Query| Some((query.number("wait_ms").filter(|ms| *ms > 0)?, query));
+    let Some((wait_ms, mut query)) = Query::read(spec, &query).and_then(waits) else {
         return page::ask(handle, principal, query, spec, min_index).await;
-    }
-    let until = Instant::now() + wait;
+    };
+    let until = Instant::now() + Duration::from_millis(wait_ms);
     let mut news = handle.news();
     let mut again = false;
     loop {
         news.mark_unchanged();
-        let answer = page::ask(handle, principal, query.clone(), spec, min_index).await?;
+        let answer = page::ask(handle, principal, query.bytes(), spec, min_index).await?;
         if !answer.waiting || Instant::now() >= until {
             return Ok(answer);
         }
         // `end` means the end at the time of the first query: continue after its answer.
-        if fields["from"] == "end"
-            && let Some(settled) = from_next(spec, &fields, &answer)
+        if spec.fields.iter().any(|field| field.name == "from")
+            && matches!(query.place(), Some(Place::Text(from)) if from == "end")
+            && let Ok(Continued { next }) = serde_json::from_str(&answer.json)
         {
-            query = settled;
+            query.continue_at(&next);
         }
         match timeout_at(until, wait_for_event(handle, &mut news, spec, answer.index)).await {
             Ok(true) => {}
@@ -85,10 +86,8 @@ pub async fn wait_for_event(
     }
 }
 
-/// The same query, starting at the `next` cursor of an answer.
-fn from_next(spec: &'static Spec, fields: &serde_json::Value, answer: &Answer) -> Option<Vec<u8>> {
-    let said: serde_json::Value = serde_json::from_str(&answer.json).ok()?;
-    let mut fields = fields.clone();
-    *fields.get_mut("from")? = said.get("next")?.clone();
-    encode_query(spec, &fields.to_string()).ok()
+/// Where the list of an answer continues.
+#[derive(serde::Deserialize)]
+struct Continued {
+    next: Place,
 }

@@ -45,15 +45,37 @@ impl Handle {
         principal: &str,
         put: impl FnOnce(&mut Vec<u8>),
     ) -> Result<T, AskError> {
+        self.look_from(principal, None, put).await
+    }
+
+    /// The same from a state that has at least this index.
+    pub async fn look_from<T: DeserializeOwned>(
+        &self,
+        principal: &str,
+        min_index: Option<u64>,
+        put: impl FnOnce(&mut Vec<u8>),
+    ) -> Result<T, AskError> {
         let mut query = Vec::new();
         put(&mut query);
         let bug = |what: &str| {
             Fault::Unavailable(format!("cannot read a query of the node: {what}; report this bug"))
         };
         let spec = query.first_chunk().and_then(|[machine, verb]| catalogue::verb(*machine, *verb));
-        let answer = self.ask(principal, query, spec.ok_or_else(|| bug("no spec"))?, None).await;
+        let answer = self.ask_once(principal, query, spec.ok_or_else(|| bug("no spec"))?, min_index).await?;
+        Ok(serde_json::from_str(&answer.json).map_err(|error| bug(&error.to_string()))?)
+    }
+
+    /// Like [`Handle::ask`], but fails if the caller's token has ended by the time of the answer.
+    pub async fn ask_once(
+        &self,
+        principal: &str,
+        query: Vec<u8>,
+        spec: &'static Spec,
+        min_index: Option<u64>,
+    ) -> Result<Answer, AskError> {
+        let answer = self.ask(principal, query, spec, min_index).await;
         self.valid_until()?;
-        Ok(serde_json::from_str(&answer?.json).map_err(|error| bug(&error.to_string()))?)
+        answer
     }
 
     /// Runs a query once: `query` is machine tag, verb tag and record, as `json::encode` writes them.

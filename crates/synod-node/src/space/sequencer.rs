@@ -15,6 +15,8 @@
 //! - Every proposal is delivered, or the term ends.
 //! - An entry may be delivered twice.
 
+pub(crate) mod quorum;
+
 use crate::common::clock::SharedClock;
 use crate::common::fault::StartError;
 use std::path::Path;

@@ -23,7 +23,7 @@ use super::answers::payload_reader::PayloadReaders;
 use super::queues::channel::{LoopChannel, Message};
 use super::queues::pending::Pending;
 use super::queues::verifier::Verifier;
-use super::quorum::Quorum;
+use super::sequencer::quorum::Quorum;
 use super::sequencer::{Alone, Sequencer};
 use super::upkeep::checkpointer::{Checkpointer, Order as CheckpointOrder};
 use super::{Fatal, Space};

@@ -12,8 +12,8 @@
 //!
 //! Directories have mode 0700 and files 0600; a start corrects them.
 
+use super::damage::repairs;
 use crate::common::fault::StartError;
-use crate::store::repairs;
 use crate::support::files::{create_private_dir, found, sync_dir, wipe_all, write_durably};
 use crate::support::hex::hex;
 use crate::support::mutex::locked;

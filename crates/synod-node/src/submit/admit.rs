@@ -70,7 +70,7 @@ impl Handle {
     /// Gives the owner of the space the token with this hash.
     pub(crate) fn set_owner(&self, token: [u8; 32]) -> Pending {
         let spec = synod_core::catalogue::find("space", "repair").expect("the space has this command");
-        let request = crate::store::repairs::new_owner(token);
+        let request = crate::store::damage::repairs::new_owner(token);
         self.submit(Submission {
             request,
             class: spec.class,

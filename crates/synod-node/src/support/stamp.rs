@@ -1,6 +1,8 @@
 //! Timestamps as RFC 3339 in UTC, with milliseconds.
 
 use jiff::Timestamp;
+use jiff::fmt::temporal::Pieces;
+use jiff::tz::Offset;
 use std::time::{SystemTime, UNIX_EPOCH};
 
 /// The system clock, in milliseconds since 1970.
@@ -31,6 +33,14 @@ pub fn read(text: &str) -> Option<u64> {
         jiff::civil::DateTime::new(year.try_into().ok()?, month?, day?, hour?, minute?, 0, 0).ok()?;
     let since = minute.duration_since(jiff::civil::date(1970, 1, 1).into());
     Some(u64::try_from(since.as_millis()).ok()? + second * 1_000 + ms)
+}
+
+/// Parses a time as ISO 8601 and its relatives write it: with any offset, or without one (then UTC), also a date alone.
+pub fn read_any(text: &str) -> Option<u64> {
+    let pieces = Pieces::parse(text).ok()?;
+    let local = pieces.date().to_datetime(pieces.time().unwrap_or_default());
+    let at = pieces.to_numeric_offset().unwrap_or(Offset::UTC).to_timestamp(local).ok()?;
+    at.as_millisecond().try_into().ok()
 }
 
 fn digits(text: &str) -> Option<u64> {

@@ -12,16 +12,12 @@ use crate::http::wire::body::Body;
 use crate::http::wire::from_wire::RequestOptions;
 use crate::http::wire::problem::{No, Problem, invalid};
 use crate::http::wire::to_wire;
-use futures_util::{StreamExt as _, stream};
 use hyper::Response;
 use hyper::header::{CONTENT_TYPE, HeaderValue};
 use hyper::http::request::Parts;
 use std::time::Duration;
 use synod_node::node::copy;
 use synod_node::support::task::blocking;
-
-/// How many spaces ask their leaders at the same time.
-const PARALLEL: usize = 32;
 
 impl Server {
     /// Answers with the list of files, or with the requested piece.
@@ -39,24 +35,6 @@ impl Server {
             ));
         }
         self.copy_of(&options, true).await
-    }
-
-    /// Waits until this member of a cluster has everything that was acknowledged. Returns the spaces for which it cannot tell.
-    async fn unconfirmed(&self, only: Option<&str>) -> Vec<String> {
-        let Some(cluster) = self.node.cluster() else { return Vec::new() };
-        let spaces = self.node.spaces().into_iter().filter(|space| only.is_none_or(|only| only == space));
-        let check = async |space: String| self.keep_up(cluster, &space).await.err().map(|_| space);
-        let checks: Vec<_> = spaces.map(check).collect();
-        let mut checked = stream::iter(checks).buffered(PARALLEL);
-        let mut late = Vec::new();
-        while let Some(space) = checked.next().await {
-            late.extend(space);
-            // Without a majority, every other space would wait just as long.
-            if late.len() == PARALLEL {
-                return self.node.spaces();
-            }
-        }
-        late
     }
 
     /// The same for a caller that may make a copy. Members fetch the parts of artefacts later, and only their own.

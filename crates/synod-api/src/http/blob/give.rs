@@ -20,8 +20,8 @@ use synod_core::content;
 use synod_core::ids::Index;
 use synod_core::machines::blob;
 use synod_core::parts::{Part, PartId};
-use synod_node::cluster::parts::Missing;
 use synod_node::node::Handle;
+use synod_node::parts::Missing;
 use synod_node::support::task::spawn;
 use tokio::sync::mpsc;
 
@@ -44,9 +44,8 @@ pub async fn give(
         return Err(Problem::unknown_parameter(word, "a blob; leave it out"));
     }
     let name = name(blob)?;
-    let fields = format!("{{\"blob\":\"{name}\",\"limit\":1}}");
-    let about = ask(caller, "parts", &fields).await?;
-    let size = about["size"].as_u64().unwrap_or(0);
+    let first = blob::Parts { blob: &name, offset: None, limit: Some(1) };
+    let Page { size, media_type, .. } = ask(caller, blob::Query::Parts(first)).await?;
     let wanted = wanted(headers, size, &name);
     let range = match &wanted {
         Wanted::Part(range) => range.clone(),
@@ -84,7 +83,7 @@ pub async fn give(
     }
     if !matches!(wanted, Wanted::Nowhere | Wanted::Nothing) {
         headers.insert(CONTENT_LENGTH, HeaderValue::from(range.end - range.start));
-        let kind = about["media_type"].as_str().and_then(|kind| HeaderValue::from_str(kind).ok());
+        let kind = media_type.and_then(|kind| HeaderValue::from_str(&kind).ok());
         headers.insert(CONTENT_TYPE, kind.unwrap_or(HeaderValue::from_static("application/octet-stream")));
     }
     Ok(response)
@@ -100,6 +99,8 @@ pub fn name(blob: &str) -> Result<Box<str>, No> {
 /// An answer of `blob.parts`.
 #[derive(Deserialize)]
 pub struct Page {
+    size: u64,
+    media_type: Option<String>,
     parts: Vec<Row>,
     pub next: Option<u64>,
 }

@@ -1,6 +1,9 @@
 //! Uploads: splits a body into parts. While one part is written, the next is read.
 
-use super::{Admitted, COMPLETE, OFFSET, UNKNOWN, call, offset_response, settled, spec, submit, tag};
+use super::{
+    Admitted, COMPLETE, OFFSET, UNKNOWN, offset_response, progress, settled, spec, submission, tag,
+    undecodable,
+};
 use crate::http::Server;
 use crate::http::connection::pace::{Pace, Phase};
 use crate::http::wire::body::Body;
@@ -10,14 +13,15 @@ use bytes::{Buf, BytesMut};
 use hyper::body::{Body as _, Incoming};
 use hyper::header::{CONTENT_TYPE, ETAG, HeaderMap, HeaderValue, LOCATION};
 use hyper::{Response, StatusCode};
-use serde_json::Value;
+use serde::{Deserialize, Serialize};
+use serde_json::{Map, Value};
 use std::pin::Pin;
 use std::sync::Arc;
 use synod_core::catalogue::Class;
 use synod_core::content;
 use synod_core::entry::Request;
 use synod_core::ids::Serial;
-use synod_core::machines::blob::write_part;
+use synod_core::machines::blob::{Abort, Begin, Command, Seal, write_part};
 use synod_node::node::{Handle, Pending, Submission};
 use synod_node::support::task::{blocking, spawn};
 
@@ -49,14 +53,17 @@ impl Server {
         };
         let name = hash.as_ref().map(content::name);
         let _room = self.upload_room(PART)?;
-        let begun = call(caller, "begin", &beginning(caller, headers, name.as_deref(), size)?).await?;
-        if begun["stored"] == true {
-            return stored(caller, &existing(&begun, name.as_deref().unwrap_or_default()));
+        let fields = beginning(caller, headers, name.as_deref(), size)?;
+        let begin = caller.command(None, None, spec("begin"), &fields).await?;
+        let begun: Begun = settled(caller.handle.submit(begin)).await?;
+        if begun.stored {
+            return stored(caller, &begun.existing(name.as_deref().unwrap_or_default()));
         }
-        let mut upload = Upload::new(caller, &begun, 0)?;
+        let number = begun.upload.ok_or_else(undecodable)?;
+        let mut upload = Upload::new(caller, number, begun.part_bytes, 0, begun.offset);
         // An upload without a name could not be found again.
         if name.is_none() {
-            upload.orphan = Some(Orphan::of(caller, upload.number).await);
+            upload.orphan = Some(Orphan { handle: caller.handle.clone(), abort: Some(upload.abort()) });
         }
         let _more = self.upload_room((upload.part_bytes as u64).saturating_sub(PART))?;
         let taken = match upload.take(incoming, pace).await {
@@ -88,8 +95,8 @@ impl Server {
         let offset = offset_of(headers)?;
         let ends = headers.get(COMPLETE).is_some_and(|value| value == "?1");
         let _room = self.upload_room(PART)?;
-        let shown = super::ask(caller, "upload", &format!("{{\"upload\":{number}}}")).await?;
-        let there = shown["offset"].as_u64().unwrap_or(0);
+        let shown = progress(caller, number).await?;
+        let there = shown.offset;
         if offset != there {
             return Err(Problem::of(
                 "conflict",
@@ -97,7 +104,7 @@ impl Server {
             )
             .current(there.to_string()));
         }
-        let mut upload = Upload::new(caller, &shown, offset)?;
+        let mut upload = Upload::new(caller, number, shown.part_bytes, offset, there);
         upload.ends = ends;
         let _more = self.upload_room((upload.part_bytes as u64).saturating_sub(PART))?;
         upload.take(incoming, pace).await?;
@@ -113,7 +120,7 @@ impl Server {
     }
 }
 
-/// The fields of blob.begin, from headers and URL.
+/// The fields of blob.begin that the caller gave in headers and URL, as JSON, so that they are checked like a body.
 fn beginning(
     caller: &Admitted<'_>,
     headers: &HeaderMap,
@@ -155,10 +162,9 @@ fn offset_of(headers: &HeaderMap) -> Result<u64, No> {
 }
 
 /// The response for a stored blob, with its name and location.
-fn stored(caller: &Admitted<'_>, reply: &Value) -> Result<Response<Body>, No> {
-    let name = reply["blob"].as_str().unwrap_or_default();
-    let fresh = reply["fresh"] == true;
-    let mut response = to_wire::json(Body::full(reply.to_string()));
+fn stored(caller: &Admitted<'_>, reply: &Stored) -> Result<Response<Body>, No> {
+    let (name, fresh) = (&reply.blob, reply.fresh);
+    let mut response = to_wire::json(Body::full(serde_json::to_string(reply).map_err(|_| undecodable())?));
     *response.status_mut() = if fresh { StatusCode::CREATED } else { StatusCode::OK };
     let headers = response.headers_mut();
     headers.insert(ETAG, tag(name));
@@ -170,18 +176,47 @@ fn stored(caller: &Admitted<'_>, reply: &Value) -> Result<Response<Body>, No> {
 }
 
 /// The reply for a blob that another caller has just stored.
-async fn stored_by_another(caller: &Admitted<'_>, name: &str) -> Option<Value> {
-    let begun = call(caller, "begin", &format!("{{\"blob\":\"{name}\"}}")).await.ok()?;
-    (begun["stored"] == true).then(|| existing(&begun, name))
+async fn stored_by_another(caller: &Admitted<'_>, name: &str) -> Option<Stored> {
+    let begin =
+        Begin { blob: Some(name), size: None, media_type: None, name: None, keep_ms: None, part_bytes: None };
+    let begun: Begun =
+        settled(caller.handle.submit(submission(caller, &Command::Begin(begin)))).await.ok()?;
+    begun.stored.then(|| begun.existing(name))
 }
 
-/// The reply for a blob that already existed, in the same form as for a new one.
-fn existing(begun: &Value, name: &str) -> Value {
-    let mut reply = serde_json::json!({"blob": name, "size": begun["offset"], "fresh": false});
-    for word in ["until", "index"].iter().filter(|word| !begun[**word].is_null()) {
-        reply[*word] = begun[*word].clone();
+/// The reply of blob.begin.
+#[derive(Deserialize)]
+struct Begun {
+    upload: Option<u64>,
+    offset: u64,
+    part_bytes: u64,
+    stored: bool,
+    until: Option<u64>,
+    index: Option<u64>,
+}
+
+impl Begun {
+    /// The reply for a blob that already existed, in the same form as for a new one.
+    fn existing(&self, name: &str) -> Stored {
+        let given = [("size", Some(self.offset)), ("until", self.until), ("index", self.index)];
+        let rest = given.into_iter().filter_map(|(name, value)| Some((name.to_owned(), value?.into())));
+        Stored { blob: name.to_owned(), fresh: false, rest: rest.collect() }
     }
-    reply
+}
+
+/// The reply of blob.part.
+#[derive(Deserialize)]
+struct Taken {
+    offset: u64,
+}
+
+/// The reply of blob.seal, which the caller gets whole.
+#[derive(Deserialize, Serialize)]
+struct Stored {
+    blob: String,
+    fresh: bool,
+    #[serde(flatten)]
+    rest: Map<String, Value>,
 }
 
 /// A body that is being written to the log.
@@ -203,25 +238,15 @@ struct Upload<'c> {
 }
 
 impl<'c> Upload<'c> {
-    /// Continues an upload as `begin` or `upload` describes it; the body starts at `offset`.
-    fn new(caller: &'c Admitted<'c>, shown: &Value, offset: u64) -> Result<Self, No> {
-        let number = |name: &str| shown[name].as_u64();
-        let (Some(upload), Some(next), Some(part_bytes)) =
-            (number("upload"), number("offset"), number("part_bytes"))
-        else {
-            return Err(Problem::of("unknown", "could not decode the upload; report this bug"));
-        };
-        Ok(Upload {
-            caller,
-            number: upload,
-            part_bytes: part_bytes as usize,
-            read: offset,
-            next,
-            gathered: BytesMut::new(),
-            in_flight: None,
-            ends: true,
-            orphan: None,
-        })
+    /// Continues an upload that has `next` bytes, with a body that starts at `read`.
+    fn new(caller: &'c Admitted<'c>, number: u64, part_bytes: u64, read: u64, next: u64) -> Self {
+        let (part_bytes, gathered) = (part_bytes as usize, BytesMut::new());
+        Upload { caller, number, part_bytes, read, next, gathered, in_flight: None, ends: true, orphan: None }
+    }
+
+    /// The command that aborts it.
+    fn abort(&self) -> Submission {
+        submission(self.caller, &Command::Abort(Abort { upload: Serial(self.number) }))
     }
 
     /// Reads the whole body and writes it.
@@ -311,7 +336,7 @@ impl<'c> Upload<'c> {
     /// Waits until the submitted part is written and returns the new offset. Skips bytes that are already stored.
     async fn wait_for_part(&mut self) -> Result<u64, No> {
         let Some(in_flight) = self.in_flight.take() else { return Ok(0) };
-        let told = settled(in_flight).await?["offset"].as_u64().unwrap_or(0);
+        let Taken { offset: told } = settled(in_flight).await?;
         if told > self.next {
             let ahead = (told - self.next).min(self.gathered.len() as u64);
             self.gathered.advance(ahead as usize);
@@ -321,17 +346,14 @@ impl<'c> Upload<'c> {
     }
 
     /// Completes the blob. If the hash does not match, the upload is aborted at once, because it can never match.
-    async fn seal(&mut self, name: Option<&str>) -> Result<Value, No> {
-        let blob = name.map(|name| format!(",\"blob\":\"{name}\"")).unwrap_or_default();
-        let sealed = call(self.caller, "seal", &format!("{{\"upload\":{}{blob}}}", self.number)).await;
+    async fn seal(&mut self, blob: Option<&str>) -> Result<Stored, No> {
+        let seal = Command::Seal(Seal { upload: Serial(self.number), blob });
+        let sealed = settled(self.caller.handle.submit(submission(self.caller, &seal))).await;
         match &sealed {
             // The upload has become a blob, and must not be aborted.
             Ok(_) => self.orphan.take().into_iter().for_each(|mut orphan| orphan.abort = None),
             Err(no) if no.code() == "conflict" && self.orphan.is_none() && self.complete().await => {
-                let abort = submit(self.caller, "abort", &format!("{{\"upload\":{}}}", self.number)).await;
-                if let Ok(pending) = abort {
-                    let _ = pending.await;
-                }
+                let _ = self.caller.handle.submit(self.abort()).await;
             }
             Err(_) => {}
         }
@@ -340,8 +362,9 @@ impl<'c> Upload<'c> {
 
     /// Whether all expected bytes were received.
     async fn complete(&self) -> bool {
-        let shown = super::ask(self.caller, "upload", &format!("{{\"upload\":{}}}", self.number)).await;
-        shown.is_ok_and(|shown| shown["size"].is_null() || shown["size"] == shown["offset"])
+        progress(self.caller, self.number)
+            .await
+            .is_ok_and(|shown| shown.size.is_none_or(|size| size == shown.offset))
     }
 }
 
@@ -349,14 +372,6 @@ impl<'c> Upload<'c> {
 struct Orphan {
     handle: Handle,
     abort: Option<Submission>,
-}
-
-impl Orphan {
-    async fn of(caller: &Admitted<'_>, upload: u64) -> Orphan {
-        let fields = format!("{{\"upload\":{upload}}}");
-        let abort = caller.command(None, None, spec("abort"), &fields).await.ok();
-        Orphan { handle: caller.handle.clone(), abort }
-    }
 }
 
 impl Drop for Orphan {

@@ -16,14 +16,15 @@ use crate::http::{Server, answer};
 use bytes::BytesMut;
 use hyper::server::conn::http1;
 use hyper::service::service_fn;
+use std::io;
 use std::net::SocketAddr;
 use std::sync::Arc;
 use std::sync::atomic::Ordering::Relaxed;
 use std::time::Duration;
-use synod_node::cluster::net::peers::{GREETING, LINK, TUNNEL, fingerprint};
 use synod_node::support::line::{Line, line};
 use synod_node::support::task::{Work, spawn};
 use tokio::io::AsyncWriteExt;
+use tokio::net::TcpSocket;
 use tokio::net::{TcpListener, TcpStream};
 use tokio::runtime::Handle;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
@@ -31,6 +32,9 @@ use tokio_rustls::TlsAcceptor;
 
 /// How many excess connections get an error at the same time; further ones are closed at once.
 const TURNED_AWAY_MAX: usize = 64;
+
+/// The accept backlog: a thousand agents may connect at once.
+const BACKLOG: u32 = 4096;
 
 /// What a listener is for.
 pub(crate) enum Port {
@@ -85,7 +89,7 @@ impl Server {
 
     fn open(self: &Arc<Self>, port: &Port, accepted: Accepted) {
         let (here, peer) = (Handle::current(), accepted.peer);
-        let takes_plain = self.uses_loops && self.tls.is_none() && self.node.cluster().is_none();
+        let takes_plain = self.uses_loops && self.tls.is_none() && !self.node.is_member();
         match (port, self.node.runtime(None).filter(|_| takes_plain)) {
             (Port::Members(acceptor, _, requests), _) => {
                 let (acceptor, requests) = (acceptor.clone(), requests.clone());
@@ -173,42 +177,7 @@ impl Server {
         });
     }
 
-    async fn member(
-        self: Arc<Self>,
-        acceptor: TlsAcceptor,
-        requests: Handle,
-        socket: TcpStream,
-        peer: SocketAddr,
-        pace: Arc<Pace>,
-    ) {
-        pace.enter(Phase::Head);
-        let Ok(stream) = acceptor.accept(Paced::new(socket, pace.clone())).await else { return };
-        let protocol = stream.get_ref().1.alpn_protocol().map(<[u8]>::to_vec);
-        let (shown, Some(cluster)) = (fingerprint(stream.get_ref().1), self.node.cluster().cloned()) else {
-            return;
-        };
-        let served: Work = match (protocol.as_deref(), shown) {
-            (Some(LINK), Some(shown)) => {
-                pace.enter(Phase::Open);
-                return self.link(Box::pin(stream), shown).await;
-            }
-            (Some(GREETING), Some(shown)) => return drop(cluster.welcome(Box::pin(stream), shown).await),
-            (Some(TUNNEL), Some(shown)) if cluster.knows(&shown) => {
-                Box::pin(async move { _ = self.redis.member(&self, Box::pin(stream), peer, &pace).await })
-            }
-            (Some(_), _) => return,
-            (None, _) => {
-                pace.enter(Phase::Idle);
-                Box::pin(self.hyper(line(stream), peer, Via::Members(shown), pace))
-            }
-        };
-        // It ends with this task.
-        let mut task = tokio::task::JoinSet::new();
-        task.spawn_on(served, &requests);
-        task.join_next().await;
-    }
-
-    async fn hyper(self: Arc<Self>, line: Line, peer: SocketAddr, via: Via, pace: Arc<Pace>) {
+    pub(crate) async fn hyper(self: Arc<Self>, line: Line, peer: SocketAddr, via: Via, pace: Arc<Pace>) {
         let http = http1::Builder::new().max_buf_size(self.limits.head_max_bytes).clone();
         let service =
             service_fn(move |request| answer::exchange(self.clone(), pace.clone(), peer, via, request));
@@ -225,4 +194,18 @@ async fn turn_away(mut socket: TcpStream, is_redis: bool, _permit: OwnedSemaphor
     let problem =
         problem::Problem::of("overloaded", "too many open connections; retry later, and reuse connections");
     problem::last_word(socket, problem.retry_after(1_000)).await;
+}
+
+/// Opens a port. `advice` says what to do if that fails.
+pub(crate) fn listen(addr: SocketAddr, advice: &str) -> io::Result<TcpListener> {
+    let socket = if addr.is_ipv4() { TcpSocket::new_v4() } else { TcpSocket::new_v6() }?;
+    // A restarted node can bind its port while old connections are closing.
+    socket.set_reuseaddr(true)?;
+    // Connections inherit it: those without a time limit end when their client's machine is gone.
+    socket.set_keepalive(true)?;
+    let said = |error: io::Error| {
+        io::Error::new(error.kind(), format!("cannot listen on {addr}: {error}; {advice}"))
+    };
+    socket.bind(addr).map_err(said)?;
+    socket.listen(BACKLOG).map_err(said)
 }

@@ -1,4 +1,4 @@
-//! For operators: `/cluster` lists and changes the members, and `/spaces/delete` deletes a space.
+//! For operators: `/cluster` lists and changes the members.
 
 use crate::http::Server;
 use crate::http::members::peer::unavailable;
@@ -6,8 +6,8 @@ use crate::http::wire::problem::{No, Problem, invalid};
 use futures_util::future::join_all;
 use serde_json::{Map, Value, json};
 use std::collections::BTreeMap;
+use std::io;
 use synod_node::cluster::{Change, Cluster, Identity, Upkeep, parts};
-use synod_node::node::{Fault, check_name};
 use synod_node::support::task::blocking;
 use synod_raft::{MemberStatus, Status};
 
@@ -116,31 +116,14 @@ impl Server {
         cluster.change(&change).await.map_err(unavailable)
     }
 
-    /// Answers `POST /spaces/delete`.
-    pub(crate) async fn delete_space(&self, token: &[u8; 32], body: &[u8]) -> Result<String, No> {
-        if *token != self.node.owner() {
-            return Err(Problem::of(
-                "denied",
-                "only the owner may delete a space; use the token in the data directory",
-            ));
+    /// Deletes a space, on all members if there are any.
+    pub(crate) async fn remove_space(&self, space: &str) -> io::Result<()> {
+        let (node, name) = (self.node.clone(), space.to_owned());
+        match Upkeep::of(&node) {
+            Some(upkeep) => upkeep.delete(space).await,
+            None => blocking(move || node.remove_space(&name))
+                .await
+                .ok_or_else(|| io::Error::other("the node failed"))?,
         }
-        let asked: Value = serde_json::from_slice(body).unwrap_or_default();
-        let space = asked["space"].as_str().ok_or_else(|| invalid(r#"send {"space": NAME}"#))?.to_owned();
-        check_name(&space).map_err(|error| invalid(error.to_string()))?;
-        if let Err(Fault::NoSpace(_)) = self.node.handle(&space) {
-            return Err(Problem::of("not_found", format!("no space named `{space}`; nothing was deleted")));
-        }
-        let refused = |why: &dyn std::fmt::Display| {
-            Problem::of("conflict", format!("cannot delete space `{space}`: {why}"))
-        };
-        self.node.check_deletion(&space).map_err(|why| refused(&why))?;
-        let (node, name) = (self.node.clone(), space.clone());
-        let deleted = match Upkeep::of(&node) {
-            Some(upkeep) => upkeep.delete(&space).await,
-            None => {
-                blocking(move || node.remove_space(&name)).await.ok_or_else(|| refused(&"the node failed"))?
-            }
-        };
-        deleted.map(|()| json!({"deleted": space}).to_string()).map_err(|why| refused(&why))
     }
 }

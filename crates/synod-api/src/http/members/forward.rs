@@ -13,6 +13,7 @@ use crate::http::connection::pace::Pace;
 use crate::http::routes::Route;
 use crate::http::wire::body::Body;
 use crate::http::wire::problem::No;
+use futures_util::{StreamExt as _, stream};
 use http_body_util::BodyExt;
 use hyper::body::Incoming;
 use hyper::header::{CONNECTION, HOST, HeaderValue, TRANSFER_ENCODING};
@@ -21,6 +22,7 @@ use hyper::{Request, Response};
 use std::borrow::Cow;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
+pub(crate) use synod_node::cluster::Lease;
 use synod_node::cluster::{Cluster, Leader};
 use synod_node::node::{Fault, Handle, Login, dice};
 use synod_node::support::task::{blocking, spawn};
@@ -34,6 +36,9 @@ const LOOK: Duration = Duration::from_millis(10);
 
 /// How often a forwarded request looks whether the leader was replaced.
 const SLOW_LOOK: Duration = Duration::from_millis(100);
+
+/// How many spaces ask their leaders at the same time.
+const PARALLEL: usize = 32;
 
 /// The space whose leader has to answer.
 fn space<'r>(route: &'r Route<'_>) -> Option<&'r Cow<'r, str>> {
@@ -166,6 +171,24 @@ impl Server {
             tokio::time::sleep(LOOK).await;
         }
         Err(unavailable("this node could not reach the leader of the space"))
+    }
+
+    /// Waits until this member of a cluster has everything that was acknowledged. Returns the spaces for which it cannot tell.
+    pub(crate) async fn unconfirmed(&self, only: Option<&str>) -> Vec<String> {
+        let Some(cluster) = self.node.cluster() else { return Vec::new() };
+        let spaces = self.node.spaces().into_iter().filter(|space| only.is_none_or(|only| only == space));
+        let check = async |space: String| self.keep_up(cluster, &space).await.err().map(|_| space);
+        let checks: Vec<_> = spaces.map(check).collect();
+        let mut checked = stream::iter(checks).buffered(PARALLEL);
+        let mut late = Vec::new();
+        while let Some(space) = checked.next().await {
+            late.extend(space);
+            // Without a majority, every other space would wait just as long.
+            if late.len() == PARALLEL {
+                return self.node.spaces();
+            }
+        }
+        late
     }
 
     /// Runs a stream that this node answers from its own state. It ends when there was no leader for a while, because the caller's rights may have been revoked.

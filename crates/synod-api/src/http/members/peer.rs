@@ -26,9 +26,9 @@
 //!
 //! Members are known by their certificates. This port also answers the requests of the public API, which need a token as everywhere.
 
+use super::admin;
 use super::link;
 use crate::http::Server;
-use crate::http::admin::cluster;
 use crate::http::wire::body::Body;
 use crate::http::wire::from_wire::RequestOptions;
 use crate::http::wire::problem::{No, Problem, invalid};
@@ -118,7 +118,7 @@ impl Server {
             }
             ["status", space] => {
                 members_only()?;
-                let mut status = cluster::shown(cluster, &group(space)?.status());
+                let mut status = admin::shown(cluster, &group(space)?.status());
                 status["keeper"] = cluster.is_keeper().into();
                 status.to_string().into()
             }
@@ -132,7 +132,7 @@ impl Server {
             }
             ["led"] => {
                 members_only()?;
-                serde_json::to_vec(&cluster::led(cluster)).map_err(unavailable)?
+                serde_json::to_vec(&admin::led(cluster)).map_err(unavailable)?
             }
             ["keep"] => members_only().map(|()| cluster.keep_leading()).map(|()| Vec::new())?,
             ["member", shown] => {

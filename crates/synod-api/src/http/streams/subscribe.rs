@@ -23,7 +23,6 @@ use crate::http::wire::from_wire::RequestOptions;
 use crate::http::wire::problem::{No, invalid};
 use bytes::Bytes;
 use serde_json::value::RawValue;
-use serde_json::{Map, Value};
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::fmt::Write;
@@ -32,7 +31,7 @@ use std::time::Duration;
 use synod_core::catalogue::{self, Spec};
 use synod_core::json;
 use synod_core::record::Field;
-use synod_node::node::{Answer, AskError, Handle, page, waiting};
+use synod_node::node::{Answer, AskError, Handle, Query, encode_query, page, waiting};
 use synod_node::support::mutex::locked;
 use tokio::sync::{mpsc, watch};
 
@@ -159,14 +158,16 @@ pub async fn open(
         return Err(invalid(detail));
     }
     let (begin, words) = begin(reading, &options.words, last)?;
-    let words = json::words(spec, &words)?;
-    let mut fields: Map<String, Value> = serde_json::from_str(&words).unwrap_or_default();
-    fields.entry(reading.max()).or_insert(PAGE_MAX.into());
-    fields.entry("max_bytes").or_insert(PAGE_BYTES.into());
+    let query = encode_query(spec, &json::words(spec, &words)?)?;
+    let mut query =
+        Query::read(spec, &query).ok_or_else(|| invalid("cannot read the query; report this bug"))?;
+    for (name, default) in [(reading.max(), PAGE_MAX), ("max_bytes", PAGE_BYTES)] {
+        query.set_number(name, query.number(name).unwrap_or(default));
+    }
     // This node has everything that was acknowledged, and continues if another one leads.
     let (space, handle) =
-        (handle.space().to_owned(), if server.node.cluster().is_some() { handle.stale() } else { handle });
-    let mut follower = Follower { handle, principal, reading, spec, fields };
+        (handle.space().to_owned(), if server.node.is_member() { handle.stale() } else { handle });
+    let mut follower = Follower { handle, principal, reading, spec, query };
     if begin == Begin::End {
         follower.skip_to_end().await?;
     }
@@ -227,32 +228,33 @@ struct Follower {
     principal: Arc<str>,
     reading: &'static Reading,
     spec: &'static Spec,
-    fields: Map<String, Value>,
+    query: Query,
 }
 
 impl Follower {
     /// Reads one page from the cursor; refused if the cursor is invalid.
     async fn ask(&self) -> Result<Answer, AskError> {
-        let fields = Value::Object(self.fields.clone()).to_string();
-        page::asked(&self.handle, &self.principal, self.spec, &fields, None).await
+        self.handle.ask_once(&self.principal, self.query.bytes(), self.spec, None).await
     }
 
     /// Moves the cursor after the newest record.
     async fn skip_to_end(&mut self) -> Result<(), No> {
-        let before = self.fields.clone();
-        self.fields.insert(self.reading.max().into(), 1.into());
-        let end: Value = match self.reading.mark {
+        let mut newest = self.query.clone();
+        newest.set_number(self.reading.max(), 1);
+        if self.reading.mark == Mark::Revision {
+            newest.set_flag("backwards");
+        }
+        let answer = self.handle.ask_once(&self.principal, newest.bytes(), self.spec, None).await?;
+        let end = match self.reading.mark {
             Mark::Revision => {
-                self.fields.insert("backwards".into(), true.into());
-                let answer = self.ask().await?;
-                let page: Value = serde_json::from_str(&answer.json).unwrap_or_default();
-                page["revision"].as_u64().map_or(0, |revision| revision + 1).into()
+                let last =
+                    serde_json::from_str::<Placed<'_>>(&answer.json).ok().and_then(|last| last.revision);
+                last.map_or(0, |revision| revision + 1)
             }
             // Every new record has a later index than this answer.
-            _ => self.ask().await?.index.to_string().into(),
+            _ => answer.index.0,
         };
-        self.fields = before;
-        self.fields.insert(self.reading.cursor().into(), end);
+        self.query.set_number(self.reading.cursor(), end);
         Ok(())
     }
 
@@ -277,8 +279,7 @@ impl Follower {
             let _ = write!(out, "id: {cursor}\ndata: {text}\n\n");
         }
         if let Some(next) = page.get("next").and_then(|next| serde_json::from_str(next.get()).ok()) {
-            self.fields.remove("since");
-            self.fields.insert(self.reading.cursor().into(), next);
+            self.query.continue_at(&next);
         }
     }
 
@@ -293,11 +294,7 @@ impl Follower {
     }
 
     fn cursor(&self) -> String {
-        match self.fields.get(self.reading.cursor()) {
-            Some(Value::String(cursor)) => cursor.clone(),
-            Some(cursor) => cursor.to_string(),
-            None => String::new(),
-        }
+        self.query.place().map(|place| place.to_string()).unwrap_or_default()
     }
 }
 

@@ -1,6 +1,7 @@
 //! Response bodies: complete bytes, a stream, or an MCP response.
 
 use crate::http::connection::pace::{Leaving, Pace, Phase};
+use crate::http::members::forward::Lease;
 use crate::http::members::relay::Passed;
 use bytes::Bytes;
 use http_body_util::combinators::BoxBody;
@@ -9,7 +10,6 @@ use std::convert::Infallible;
 use std::pin::Pin;
 use std::sync::{Arc, Mutex};
 use std::task::{Context, Poll};
-use synod_node::cluster::Lease;
 use synod_node::support::mutex::locked;
 use synod_node::support::task::Work;
 use tokio::sync::mpsc;

@@ -4,7 +4,7 @@ use super::Writing;
 use crate::cluster::Cluster;
 use crate::cluster::groups::Opening;
 use crate::common::fault::StartError;
-use crate::store::salvage;
+use crate::store::damage::salvage;
 use crate::support::mutex::locked;
 use crate::support::task::Work;
 use std::io;

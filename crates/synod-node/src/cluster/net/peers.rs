@@ -4,15 +4,14 @@ use crate::cluster::facts::Facts;
 use crate::cluster::identity::Identity;
 use crate::support::line::{Line, line};
 use crate::support::mutex::locked;
+use crate::support::pinned::{Pinned, Shown};
 use http_body_util::{BodyExt, Full, combinators::BoxBody};
 use hyper::body::{Bytes, Incoming};
 use hyper::client::conn::http1::{self, SendRequest};
 use hyper::{Request, Response, StatusCode};
-use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
-use rustls::crypto::{CryptoProvider, ring, verify_tls12_signature, verify_tls13_signature};
-use rustls::pki_types::{CertificateDer, PrivatePkcs8KeyDer, ServerName, UnixTime};
-use rustls::server::danger::{ClientCertVerified, ClientCertVerifier};
-use rustls::{ClientConfig, DigitallySignedStruct, DistinguishedName, Error, ServerConfig, SignatureScheme};
+use rustls::crypto::{CryptoProvider, ring};
+use rustls::pki_types::{CertificateDer, PrivatePkcs8KeyDer, ServerName};
+use rustls::{ClientConfig, Error, ServerConfig};
 use std::collections::HashMap;
 use std::io;
 use std::sync::{Arc, Mutex};
@@ -47,83 +46,6 @@ pub struct Peers {
     facts: Mutex<Arc<Facts>>,
 }
 
-/// Checks a certificate by its hash; `None` accepts every one whose owner has the key.
-#[derive(Debug)]
-struct Pinned(Option<[u8; 32]>, Arc<CryptoProvider>);
-
-impl Pinned {
-    fn check(&self, shown: &CertificateDer<'_>) -> Result<(), Error> {
-        match self.0 {
-            Some(known) if known != *blake3::hash(shown).as_bytes() => {
-                Err(Error::General("another certificate than that of the member".to_owned()))
-            }
-            _ => Ok(()),
-        }
-    }
-}
-
-macro_rules! signatures {
-    () => {
-        fn verify_tls12_signature(
-            &self,
-            message: &[u8],
-            shown: &CertificateDer<'_>,
-            signed: &DigitallySignedStruct,
-        ) -> Result<HandshakeSignatureValid, Error> {
-            verify_tls12_signature(message, shown, signed, &self.1.signature_verification_algorithms)
-        }
-
-        fn verify_tls13_signature(
-            &self,
-            message: &[u8],
-            shown: &CertificateDer<'_>,
-            signed: &DigitallySignedStruct,
-        ) -> Result<HandshakeSignatureValid, Error> {
-            verify_tls13_signature(message, shown, signed, &self.1.signature_verification_algorithms)
-        }
-
-        fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {
-            self.1.signature_verification_algorithms.supported_schemes()
-        }
-    };
-}
-
-impl ServerCertVerifier for Pinned {
-    fn verify_server_cert(
-        &self,
-        shown: &CertificateDer<'_>,
-        _: &[CertificateDer<'_>],
-        _: &ServerName<'_>,
-        _: &[u8],
-        _: UnixTime,
-    ) -> Result<ServerCertVerified, Error> {
-        self.check(shown).map(|()| ServerCertVerified::assertion())
-    }
-
-    signatures!();
-}
-
-impl ClientCertVerifier for Pinned {
-    fn root_hint_subjects(&self) -> &[DistinguishedName] {
-        &[]
-    }
-
-    fn client_auth_mandatory(&self) -> bool {
-        false
-    }
-
-    fn verify_client_cert(
-        &self,
-        shown: &CertificateDer<'_>,
-        _: &[CertificateDer<'_>],
-        _: UnixTime,
-    ) -> Result<ClientCertVerified, Error> {
-        self.check(shown).map(|()| ClientCertVerified::assertion())
-    }
-
-    signatures!();
-}
-
 impl Peers {
     /// Uses the certificate of this node.
     pub fn new(identity: &Identity) -> io::Result<Peers> {
@@ -153,7 +75,7 @@ impl Peers {
         let mut config = ServerConfig::builder_with_provider(self.provider.clone())
             .with_safe_default_protocol_versions()
             .map_err(io::Error::other)?
-            .with_client_cert_verifier(Arc::new(Pinned(None, self.provider.clone())))
+            .with_client_cert_verifier(Pinned::new(Shown::Certificate, None))
             .with_single_cert(vec![self.certificate.clone()], self.key.clone_key().into())
             .map_err(io::Error::other)?;
         config.alpn_protocols = [TUNNEL, LINK, GREETING].map(<[u8]>::to_vec).into();
@@ -177,7 +99,7 @@ impl Peers {
             .with_safe_default_protocol_versions()
             .map_err(io::Error::other)?
             .dangerous()
-            .with_custom_certificate_verifier(Arc::new(Pinned(certificate, self.provider.clone())))
+            .with_custom_certificate_verifier(Pinned::new(Shown::Certificate, certificate))
             .with_client_auth_cert(vec![self.certificate.clone()], self.key.clone_key().into())
             .map_err(io::Error::other)?;
         config.alpn_protocols.extend((!protocol.is_empty()).then(|| protocol.to_vec()));

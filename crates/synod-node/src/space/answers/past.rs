@@ -5,15 +5,16 @@
 
 use crate::common::fault::{AskError, Fault};
 use crate::common::request::At;
-use crate::space::lead::stamp;
 use crate::space::shared::Shared;
+use crate::space::turn::lead::stamp;
+use crate::store::checkpoints;
 use crate::store::checkpoints::SavedCheckpoint;
 use crate::store::copy::SPACE;
+use crate::store::damage::consistency;
+use crate::store::damage::skips::agreed;
 use crate::store::history::points::Points;
 use crate::store::logs::View;
 use crate::store::replay::step;
-use crate::store::skips::agreed;
-use crate::store::{checkpoints, consistency};
 use crate::support::mutex::locked;
 use std::sync::{Arc, Weak};
 use std::time::{Duration, Instant};

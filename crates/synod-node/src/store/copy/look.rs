@@ -44,7 +44,7 @@ pub(crate) fn look(name: &str, dir: &Path) -> Result<Look, StartError> {
     let base =
         usable.filter_map(|saved| Some((saved.position, checkpoints::load(&folder, saved).ok()?))).next();
     let (mut position, fold) = base.unwrap_or_else(|| (0, Fold::new()));
-    let mut fold = crate::store::skips::agreed(fold, dir).map_err(StartError::io("read", dir))?;
+    let mut fold = crate::store::damage::skips::agreed(fold, dir).map_err(StartError::io("read", dir))?;
     let mut redacts = false;
     while position < tail {
         let Read::Entries(entries) = log.read(Position(position + 1), CHUNK).map_err(fault)? else {

@@ -140,7 +140,7 @@ fn note(dir: &Path, manifest: &Manifest, data: &Path) -> io::Result<()> {
     for space in &manifest.spaces {
         let folder = data.join("spaces").join(&space.space);
         add(&folder, Restored { index: space.index, taken: manifest.taken, at: now(), from: from.clone() })?;
-        crate::store::repairs::add(
+        crate::store::damage::repairs::add(
             &folder,
             &format!("restored a backup that ends at index {}", space.index),
             None,

@@ -2,7 +2,7 @@
 //!
 //! Topics, journals and events check their own cursors; this module covers every query with a numeric `after`.
 
-use crate::common::request::query_fields;
+use crate::common::query::Query;
 use std::collections::BTreeMap;
 use std::sync::LazyLock;
 use synod_core::catalogue::{self, Spec};
@@ -28,7 +28,7 @@ pub fn check_place(fold: &Fold, query: &[u8]) -> Result<(), Refusal> {
     let Some(spec) = PAGED.get(&(*machine, *verb)) else { return Ok(()) };
     let newest = fold.serial().max(fold.index().0);
     // Malformed queries are refused when they are answered.
-    match query_fields(spec, query)[AFTER].as_u64() {
+    match Query::read(spec, query).and_then(|query| query.number(AFTER)) {
         Some(after) if after > newest => Err(ahead(
             format!("`after` is {after}, but the highest number in this space is {newest}"),
             newest,

@@ -1,10 +1,12 @@
 //! The results of an entry: folded at once, sent when the entry is released.
 
-use super::queues::replies::{Ready, Waiter};
-use super::shared::news::Published;
-use super::upkeep::rewriting::Rewriting;
-use super::{Erasure, Fatal, GROWTH_MIN, Job, Made, Order, REST_MAX, REST_MIN, RESTS, Space, Unreleased};
+use crate::space::queues::replies::{Ready, Waiter};
+use crate::space::shared::news::Published;
 use crate::space::shared::rights::Rights;
+use crate::space::upkeep::rewriting::Rewriting;
+use crate::space::{
+    Erasure, Fatal, GROWTH_MIN, Job, Made, Order, REST_MAX, REST_MIN, RESTS, Space, Unreleased,
+};
 use crate::store::checkpoints::SavedCheckpoint;
 use crate::support::hex::hex;
 use crate::support::mutex::locked;
@@ -16,7 +18,7 @@ const MARKS: usize = 16;
 
 impl Space {
     /// Folds decided entries, makes them durable and releases their results.
-    pub(super) fn drive(&mut self) -> Result<(), Fatal> {
+    pub(crate) fn drive(&mut self) -> Result<(), Fatal> {
         let mut begun = None;
         while let Some(delivered) = self.sequencer_next()? {
             self.fold_in(&delivered)?;
@@ -130,7 +132,7 @@ impl Space {
     }
 
     /// Hides redacted payloads and starts their removal from the files.
-    pub(super) fn erase(&mut self, what: Erasure) {
+    pub(crate) fn erase(&mut self, what: Erasure) {
         self.shared.files.history.hide(what.index, &what.ordinals);
         self.shared.answers.projections.forget();
         self.shared.numbers.erasures.add(1);
@@ -162,7 +164,7 @@ impl Space {
     }
 
     /// Writes released events to the event log's file and notifies listeners. The event log never gets ahead of the durable log.
-    pub(super) fn publish(&mut self) -> Result<(), Fatal> {
+    pub(crate) fn publish(&mut self) -> Result<(), Fatal> {
         self.flush = self.shared.numbers.listeners.get() > 0;
         if !self.held.is_empty() {
             return Ok(());
@@ -186,7 +188,7 @@ impl Space {
     }
 
     /// After opening: publishes rights, numbers and the event log.
-    pub(super) fn publish_all(&mut self) -> Result<(), Fatal> {
+    pub(crate) fn publish_all(&mut self) -> Result<(), Fatal> {
         self.shared.publish_rights(Rights::of(&self.parts.replica.fold));
         self.note(self.parts.replica.fold.index().0, self.parts.log.durable().0);
         let (index, bytes) = self.parts.checkpoint;
@@ -196,7 +198,7 @@ impl Space {
     }
 
     /// The checkpointer has finished or given up, after this much work.
-    pub(super) fn made(&mut self, made: Made, worked: Duration) -> Result<(), Fatal> {
+    pub(crate) fn made(&mut self, made: Made, worked: Duration) -> Result<(), Fatal> {
         self.making = false;
         let now = self.shared.source.elapsed();
         // Only processor time counts as work: on a busy machine, the checkpointer mostly waits.

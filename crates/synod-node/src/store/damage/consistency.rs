@@ -11,10 +11,11 @@
 //!
 //! Only [`missing`] requires that the log reaches as far as the event log.
 
-use super::checkpoints::{self, SavedCheckpoint};
-use super::event_log;
-use super::files::Files;
-use super::logs::View;
+use crate::store::checkpoints;
+use crate::store::checkpoints::SavedCheckpoint;
+use crate::store::event_log;
+use crate::store::files::Files;
+use crate::store::logs::View;
 use std::io;
 use std::path::Path;
 use std::time::{Duration, SystemTime};

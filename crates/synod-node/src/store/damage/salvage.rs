@@ -9,9 +9,11 @@
 //!
 //! Nothing is deleted, and data that was given up is not served again.
 
-use super::checkpoints::{self, SavedCheckpoint};
-use super::logs::View;
-use super::{consistency, event_log, repairs};
+use super::{consistency, repairs};
+use crate::store::checkpoints;
+use crate::store::checkpoints::SavedCheckpoint;
+use crate::store::event_log;
+use crate::store::logs::View;
 use crate::support::files::{found, write_durably};
 use std::fs;
 use std::io;
@@ -241,7 +243,7 @@ impl Plan {
             }
         }
         // These files contain indexes, which have a new meaning from now on.
-        for name in [crate::store::skips::SKIPS, "erasures"] {
+        for name in [super::skips::SKIPS, "erasures"] {
             self.shorten(name)?;
         }
         Os.sync_dir(&self.space)?;

@@ -1,11 +1,11 @@
 //! Builds entries from waiting requests.
 
 use super::lead::Lead;
-use super::queues::replies::Waiter;
-use super::shared::Shared;
-use super::{Fatal, Fault, GROWTH_MIN, Item, Space};
 use crate::common::clock::SharedClock;
 use crate::common::request::own;
+use crate::space::queues::replies::Waiter;
+use crate::space::shared::Shared;
+use crate::space::{Fatal, Fault, GROWTH_MIN, Item, Space};
 use std::time::Instant;
 use synod_core::catalogue::Class;
 use synod_core::entry::Request;
@@ -26,7 +26,7 @@ struct Draft {
 
 impl Lead {
     /// Takes the waiting requests that fit into one entry.
-    fn draft(&mut self, mut room: super::Batch, shared: &Shared) -> Draft {
+    fn draft(&mut self, mut room: crate::space::Batch, shared: &Shared) -> Draft {
         self.replies.expire(|| shared.source.wall_ms());
         let withdrawn = self.replies.take_absent(WITHDRAW_MAX);
         let (now, mut chosen) = (Instant::now(), Vec::new());
@@ -56,7 +56,7 @@ fn admitted(mut chosen: Vec<Item>, now: Instant, shared: &Shared) -> Vec<Item> {
 
 impl Space {
     /// Writes at most one entry with waiting requests; false if there was nothing to write or no room on disk.
-    pub(super) fn write(&mut self) -> Result<bool, Fatal> {
+    pub(crate) fn write(&mut self) -> Result<bool, Fatal> {
         let (may_write, batch) = (self.may_write(), self.parts.batch);
         let Some(lead) = self.lead.as_mut().filter(|_| may_write) else { return Ok(false) };
         let mut draft = lead.draft(batch, &self.shared);
@@ -88,17 +88,17 @@ impl Space {
     }
 
     /// Whether the checkpointer is free and has rested.
-    pub(super) fn may_mark(&self) -> bool {
+    pub(crate) fn may_mark(&self) -> bool {
         !self.making && self.shared.source.elapsed() >= self.rests_until
     }
 
     /// By how many bytes the log must have grown, or be able to shrink, before another checkpoint is made.
-    pub(super) fn worth_it(&self) -> u64 {
+    pub(crate) fn worth_it(&self) -> u64 {
         self.parts.checkpoint.1.max(GROWTH_MIN)
     }
 
     /// Bytes of payloads released by state since it referred to the most, at or after the last mark.
-    pub(super) fn freed(&self) -> u64 {
+    pub(crate) fn freed(&self) -> u64 {
         self.parts.referred.saturating_sub(self.parts.replica.fold.machines.referred())
     }
 
@@ -132,9 +132,9 @@ impl Space {
             Class::Normal => synod_log::Class::Normal,
             _ => synod_log::Class::Reserved,
         };
-        let Some(lead) = &mut self.lead else { return Ok(Some(super::elsewhere())) };
+        let Some(lead) = &mut self.lead else { return Ok(Some(crate::space::elsewhere())) };
         let bytes = lead.compose(&self.parts.replica, self.parts.sequencer.is_alone(), requests);
-        self.shared.degrade("clock", lead.clock.disagrees().map(super::disagreement));
+        self.shared.degrade("clock", lead.clock.disagrees().map(crate::space::disagreement));
         match self.parts.sequencer.propose(&mut *self.parts.log, bytes, class) {
             Ok(()) => {
                 if class == synod_log::Class::Normal {
@@ -176,7 +176,7 @@ impl Space {
     }
 
     /// Writes the current time, and a mark if one is due. If the disk has no room even for that, time does not advance.
-    pub(super) fn pulse(&mut self) -> Result<(), Fatal> {
+    pub(crate) fn pulse(&mut self) -> Result<(), Fatal> {
         let mark = self.wants_mark().then(|| own(&verbs::Command::Mark(verbs::Mark {})));
         let pulse = own(&verbs::Command::Pulse(verbs::Pulse {}));
         let requests: Vec<Request> = [pulse].into_iter().chain(mark).collect();
@@ -189,7 +189,7 @@ impl Space {
     }
 
     /// Starts an epoch once this replica leads and has folded all entries of earlier leaders. The first epoch of a space also writes its genesis.
-    pub(super) fn open_epoch(&mut self) -> Result<(), Fatal> {
+    pub(crate) fn open_epoch(&mut self) -> Result<(), Fatal> {
         let (passed, is_free) = (self.parts.sequencer.passed(), self.parts.sequencer.is_free());
         let fold = &self.parts.replica.fold;
         let waits = |lead: &&mut Lead| !lead.is_open && lead.is_free() && is_free && lead.barrier <= passed;

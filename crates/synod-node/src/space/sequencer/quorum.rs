@@ -10,7 +10,7 @@
 //! The entry with index `i` of the cluster has the position `base + i + 1` in the log of every member; `base` is where the log ended when the cluster began.
 //! Entries that are only about the cluster stand in the log as entries of epoch 0, which every fold ignores.
 
-use super::sequencer::Sequencer;
+use super::Sequencer;
 use crate::common::clock::SharedClock;
 use std::collections::VecDeque;
 use std::sync::Arc;

@@ -9,13 +9,13 @@
 //! The fold does not compare writers, so two leaders that open the same epoch would each take the other's entries for their own.
 //! Therefore an epoch is opened only after the barrier, and is valid only once it was folded with our own writer number.
 
-use super::queues::channel::{Inquiry, LoopChannel};
-use super::queues::intake::{Batch, FairQueue, Item};
-use super::queues::replies::{PendingReplies, Waiter};
-use super::replica::Replica;
-use super::shared::Shared;
 use crate::common::clock::Clock;
 use crate::common::fault::{AskError, Fault};
+use crate::space::queues::channel::{Inquiry, LoopChannel};
+use crate::space::queues::intake::{Batch, FairQueue, Item};
+use crate::space::queues::replies::{PendingReplies, Waiter};
+use crate::space::replica::Replica;
+use crate::space::shared::Shared;
 use std::collections::VecDeque;
 use std::time::Duration;
 use synod_core::catalogue::Class;

@@ -1,0 +1,30 @@
+//! `POST /spaces/delete`: the owner deletes a space.
+
+use crate::http::Server;
+use crate::http::wire::problem::{No, Problem, invalid};
+use serde_json::{Value, json};
+use synod_node::node::{Fault, check_name};
+
+impl Server {
+    /// Answers `POST /spaces/delete`.
+    pub(crate) async fn delete_space(&self, token: &[u8; 32], body: &[u8]) -> Result<String, No> {
+        if *token != self.node.owner() {
+            return Err(Problem::of(
+                "denied",
+                "only the owner may delete a space; use the token in the data directory",
+            ));
+        }
+        let asked: Value = serde_json::from_slice(body).unwrap_or_default();
+        let space = asked["space"].as_str().ok_or_else(|| invalid(r#"send {"space": NAME}"#))?.to_owned();
+        check_name(&space).map_err(|error| invalid(error.to_string()))?;
+        if let Err(Fault::NoSpace(_)) = self.node.handle(&space) {
+            return Err(Problem::of("not_found", format!("no space named `{space}`; nothing was deleted")));
+        }
+        let refused = |why: &dyn std::fmt::Display| {
+            Problem::of("conflict", format!("cannot delete space `{space}`: {why}"))
+        };
+        self.node.check_deletion(&space).map_err(|why| refused(&why))?;
+        let deleted = self.remove_space(&space).await;
+        deleted.map(|()| json!({"deleted": space}).to_string()).map_err(|why| refused(&why))
+    }
+}

@@ -1,0 +1,5 @@
+//! One turn of the loop: `write` builds an entry, `settle` sends its results, and `lead` is what only the leader keeps between them.
+
+pub(crate) mod lead;
+pub(crate) mod settle;
+pub(crate) mod write;
