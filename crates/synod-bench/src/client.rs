@@ -1,10 +1,9 @@
 //! Clients of a node. Each writes plain HTTP/1.1 to one connection that stays open, so that its own overhead is small.
 
 use std::fmt::Display;
-use std::io::{BufRead, BufReader, Read, Write};
-use std::net::TcpStream;
 use std::thread::{Builder, scope};
 use std::time::{Duration, Instant};
+use synod_rig::http::Connection;
 
 use serde_json::Value;
 
@@ -25,7 +24,7 @@ pub fn in_parallel(count: usize, run: &(dyn Fn(usize) -> Result<Vec<f64>> + Sync
 
 /// A connection that stays open.
 pub struct Client {
-    stream: BufReader<TcpStream>,
+    connection: Connection,
     /// The agent that sends the requests.
     pub agent: String,
     head: String,
@@ -34,14 +33,12 @@ pub struct Client {
 impl Client {
     /// Connects to an HTTP server.
     pub fn open(address: &str, token: &str, agent: &str) -> Result<Client> {
-        let stream = TcpStream::connect(address)?;
-        stream.set_nodelay(true)?;
-        stream.set_read_timeout(Some(Duration::from_secs(30)))?;
+        let connection = Connection::open(address.parse()?, Duration::from_secs(30))?;
         let mut head = format!("Host: {address}\r\nContent-Type: application/json\r\n");
         if !token.is_empty() {
             head += &format!("Authorization: Bearer {token}\r\n");
         }
-        Ok(Client { stream: BufReader::new(stream), agent: agent.to_owned(), head })
+        Ok(Client { connection, agent: agent.to_owned(), head })
     }
 
     /// Sends a JSON body to any path and returns the answer.
@@ -93,7 +90,7 @@ impl Client {
         let request = format!(
             "{what} HTTP/1.1\r\n{head}Synod-Agent: {agent}\r\nContent-Length: {length}\r\n\r\n{body}"
         );
-        Ok(self.stream.get_mut().write_all(request.as_bytes())?)
+        Ok(self.connection.send(request.as_bytes())?)
     }
 
     /// The reply to a command that was sent.
@@ -102,59 +99,22 @@ impl Client {
         if answer["code"].is_null() { Ok(answer) } else { Err(format!("refused: {answer}").into()) }
     }
 
-    fn line(&mut self) -> Result<String> {
-        let mut line = String::new();
-        match self.stream.read_line(&mut line)? {
-            0 => Err("the node closed the connection".into()),
-            _ => Ok(line),
-        }
-    }
-
     fn read(&mut self) -> Result<Vec<u8>> {
-        let (mut length, mut is_chunked) = (0, false);
-        loop {
-            let line = self.line()?.to_ascii_lowercase();
-            if line == "\r\n" {
-                break;
-            }
-            length = number_after(&line, "content-length: ").unwrap_or(length);
-            is_chunked |= line.starts_with("transfer-encoding: chunked");
-        }
-        if is_chunked {
-            return self.chunks();
-        }
-        let mut body = vec![0; length as usize];
-        self.stream.read_exact(&mut body)?;
-        Ok(body)
-    }
-
-    /// A body of unknown length: pieces with their lengths in hexadecimal.
-    fn chunks(&mut self) -> Result<Vec<u8>> {
-        let mut body = Vec::new();
-        loop {
-            let length = usize::from_str_radix(self.line()?.trim(), 16)?;
-            let begins = body.len();
-            body.resize(begins + length, 0);
-            self.stream.read_exact(&mut body[begins..])?;
-            self.line()?;
-            if length == 0 {
-                return Ok(body);
-            }
-        }
+        Ok(self.connection.receive()?.body)
     }
 
     /// Turns the connection into a stream of server-sent events, which [`Client::next`] reads.
     pub fn subscribe(&mut self, query: &str) -> Result {
         self.write(&format!("GET /v1/default/{query}"), "")?;
-        let status = self.line()?;
-        while self.line()? != "\r\n" {}
+        let status = self.connection.line()?;
+        while self.connection.line()? != "\r\n" {}
         if status.contains(" 200") { Ok(()) } else { Err(format!("{query}: {status}").into()) }
     }
 
     /// The data of the next event.
     pub fn next(&mut self) -> Result<String> {
         loop {
-            if let Some(data) = self.line()?.strip_prefix("data: ") {
+            if let Some(data) = self.connection.line()?.strip_prefix("data: ") {
                 return Ok(data.trim_end().to_owned());
             }
         }

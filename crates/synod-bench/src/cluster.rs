@@ -4,19 +4,19 @@
 //! Each client sends a durable write of 256 bytes, waits for its answer, and sends the next one. Clients are spread over the nodes.
 //! Synod and etcd are used over HTTP with JSON, JetStream over the protocol of NATS. Every node flushes before it counts towards a majority.
 
-use std::fs;
 use std::io::{BufRead, BufReader, Read, Write};
 use std::net::{SocketAddr, TcpStream};
 use std::path::Path;
 use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
+use synod_rig::{Running, free, servers};
 
 use serde_json::{Value, json};
 
 use crate::Result;
 use crate::client::{Client, in_parallel};
 use crate::report::{Bench, plural, quantile};
-use crate::served::{Process, Served, cluster, free, until};
+use crate::served::{Served, cluster, until};
 
 const NODES: usize = 3;
 const BYTES: usize = 256;
@@ -127,20 +127,12 @@ fn is_installed(program: &str) -> bool {
     found.is_ok()
 }
 
-fn etcd(dir: &Path) -> Result<(Vec<Process>, [SocketAddr; NODES])> {
+fn etcd(dir: &Path) -> Result<(Vec<Running>, [SocketAddr; NODES])> {
     let (peers, clients, mut others) = (free::<NODES>()?, free()?, Vec::new());
-    let all: Vec<String> = peers.iter().enumerate().map(|(nth, at)| format!("n{nth}=http://{at}")).collect();
-    for (nth, (peer, client)) in peers.iter().zip(&clients).enumerate() {
+    for (nth, client) in clients.iter().enumerate() {
         let mut command = Command::new("etcd");
-        command.args(["--name", &format!("n{nth}"), "--initial-cluster", &all.join(","), "--data-dir"]);
-        command.arg(dir.join(format!("etcd-{nth}")));
-        for name in ["listen-peer-urls", "initial-advertise-peer-urls"] {
-            command.arg(format!("--{name}=http://{peer}"));
-        }
-        for name in ["listen-client-urls", "advertise-client-urls"] {
-            command.arg(format!("--{name}=http://{client}"));
-        }
-        others.push(Process::start(&mut command)?);
+        servers::etcd(&mut command, &dir.join(format!("etcd-{nth}")), *client, &peers, nth);
+        others.push(Running::silent(&mut command)?);
     }
     until("etcd", || put_to_etcd(clients[0], 0)?())?;
     Ok((others, clients))
@@ -156,19 +148,12 @@ fn put_to_etcd(at: SocketAddr, index: usize) -> Result<Writer> {
     }))
 }
 
-fn nats(dir: &Path) -> Result<(Vec<Process>, [SocketAddr; NODES])> {
+fn nats(dir: &Path) -> Result<(Vec<Running>, [SocketAddr; NODES])> {
     let (peers, clients, mut others) = (free::<NODES>()?, free()?, Vec::new());
-    let routes: Vec<String> = peers.iter().map(|at| format!("nats://{at}")).collect();
-    for (nth, (peer, client)) in peers.iter().zip(&clients).enumerate() {
-        let config = json!({
-            "server_name": format!("n{nth}"),
-            "listen": client.to_string(),
-            "jetstream": {"store_dir": dir.join(format!("nats-{nth}")), "sync_interval": "always"},
-            "cluster": {"name": "bench", "listen": peer.to_string(), "routes": routes},
-        });
-        let path = dir.join(format!("nats-{nth}.json"));
-        fs::write(&path, config.to_string())?;
-        others.push(Process::start(Command::new("nats-server").arg("--config").arg(path))?);
+    for (nth, client) in clients.iter().enumerate() {
+        let mut command = Command::new("nats-server");
+        servers::nats(&mut command, &dir.join(format!("nats-{nth}")), *client, &peers, nth)?;
+        others.push(Running::silent(&mut command)?);
     }
     let stream = json!({"name": "bench", "subjects": ["bench.>"], "num_replicas": NODES, "storage": "file"});
     until("JetStream", || {

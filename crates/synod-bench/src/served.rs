@@ -1,14 +1,16 @@
 //! Servers as separate processes: a node, a cluster of nodes, or another program.
 
 use std::fs;
-use std::net::{SocketAddr, TcpListener, TcpStream};
+use std::net::TcpStream;
 use std::path::{Path, PathBuf};
-use std::process::{Child, Command, Stdio};
+use std::process::{Command, Stdio};
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 use std::thread::{scope, sleep};
 use std::time::{Duration, Instant};
+use synod_rig::servers::node_address;
+use synod_rig::{Running, clean_command, free};
 
-use rustix::process::{Pid, Signal, kill_process};
+use rustix::process::Signal;
 use serde_json::Value;
 
 use crate::client::{Client, in_parallel};
@@ -19,25 +21,9 @@ const PATIENCE: Duration = Duration::from_secs(120);
 /// How long a cluster may take until it accepts writes.
 const CLUSTER_PATIENCE: Duration = Duration::from_secs(30);
 
-/// A process without input and output, killed when this is dropped.
-pub struct Process(Child);
-
-impl Process {
-    pub fn start(command: &mut Command) -> Result<Process> {
-        Ok(Process(command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null()).spawn()?))
-    }
-}
-
-impl Drop for Process {
-    fn drop(&mut self) {
-        let _ = self.0.kill();
-        let _ = self.0.wait();
-    }
-}
-
 /// A running node.
 pub struct Served {
-    process: Process,
+    process: Running,
     /// Its data directory.
     pub data: PathBuf,
     address: String,
@@ -54,21 +40,18 @@ impl Served {
     pub fn with(data: PathBuf, options: &[&str]) -> Result<Served> {
         let mut serve = synod()?;
         serve.args(["serve", "--http", "127.0.0.1:0", "--data"]).arg(&data).args(options);
-        let process = Process::start(&mut serve)?;
+        let process = Running::silent(&mut serve)?;
         let mut node = Served { process, data, address: String::new(), token: String::new() };
         let begun = Instant::now();
         loop {
-            let about = fs::read(node.data.join("node.json")).unwrap_or_default();
-            let about: Value = serde_json::from_slice(&about).unwrap_or_default();
-            if about["pid"] == node.process.0.id()
-                && let Some(address) = about["http"].as_str().map(|url| url.trim_start_matches("http://"))
+            if let Some(address) = node_address(&node.data, node.process.id())
                 && TcpStream::connect(address).is_ok()
             {
-                address.clone_into(&mut node.address);
+                node.address = address.to_string();
                 node.token = fs::read_to_string(node.data.join("token"))?.trim().to_owned();
                 return Ok(node);
             }
-            if begun.elapsed() > PATIENCE || node.process.0.try_wait()?.is_some() {
+            if begun.elapsed() > PATIENCE || node.process.try_wait()?.is_some() {
                 return Err("the node did not start; run `synod serve` to see the reason".into());
             }
             sleep(Duration::from_millis(1));
@@ -77,16 +60,11 @@ impl Served {
 
     /// Stops the node with SIGTERM and keeps its directory.
     pub fn stop(mut self) -> Result {
-        kill_process(Pid::from_child(&self.process.0), Signal::TERM)?;
-        let begun = Instant::now();
-        while begun.elapsed() < PATIENCE {
-            match self.process.0.try_wait()? {
-                Some(status) if status.success() => return Ok(()),
-                Some(status) => return Err(format!("the node failed to stop cleanly: {status}").into()),
-                None => sleep(Duration::from_millis(1)),
-            }
+        match self.process.end_with(Signal::TERM, PATIENCE) {
+            Some(status) if status.success() => Ok(()),
+            Some(status) => Err(format!("the node failed to stop cleanly: {status}").into()),
+            None => Err("the node did not stop in time".into()),
         }
-        Err("the node did not stop in time".into())
     }
 
     /// The segments of its log, oldest first.
@@ -108,7 +86,7 @@ impl Served {
 
     /// Its resident memory; see [`machine::memory`].
     pub fn memory(&self, name: &str) -> f64 {
-        machine::memory(self.process.0.id(), name)
+        machine::memory(self.process.id(), name)
     }
 
     /// Connects as this agent.
@@ -146,25 +124,13 @@ impl Served {
 
 /// This program, without environment variables that select another node.
 fn synod() -> Result<Command> {
-    let mut command = Command::new(std::env::current_exe()?);
-    for name in ["SYNOD_URL", "SYNOD_CA", "SYNOD_TOKEN", "SYNOD_DATA", "SYNOD_SPACE", "SYNOD_AGENT"] {
-        command.env_remove(name);
-    }
-    Ok(command)
+    Ok(clean_command(std::env::current_exe()?))
 }
 
 /// What a command prints; its error text if it fails.
 fn output(command: &mut Command) -> Result<Vec<u8>> {
     let done = command.output()?;
     if done.status.success() { Ok(done.stdout) } else { Err(String::from_utf8_lossy(&done.stderr).into()) }
-}
-
-/// Addresses on which nothing listens now.
-pub fn free<const N: usize>() -> Result<[SocketAddr; N]> {
-    // All listeners stay open until the end, so that the addresses differ.
-    let listeners = (0..N).map(|_| TcpListener::bind("127.0.0.1:0")).collect::<Result<Vec<_>, _>>()?;
-    let addresses = listeners.iter().map(TcpListener::local_addr).collect::<Result<Vec<_>, _>>()?;
-    Ok(std::array::from_fn(|nth| addresses[nth]))
 }
 
 /// Waits until something succeeds.

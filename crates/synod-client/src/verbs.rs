@@ -100,6 +100,28 @@ impl Field for Payload {
     }
 }
 
+/// A reply with its place in the log.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Stamped<T = ()> {
+    /// The index of the command, or the newest one that the answer to a query reflects.
+    pub index: u64,
+    /// The time of the space for the answer to a query, in milliseconds since 1970.
+    pub time: Option<u64>,
+    /// The reply.
+    pub reply: T,
+}
+
+impl<T: Field> Field for Stamped<T> {
+    fn write(&self) -> Option<Value> {
+        self.reply.write()
+    }
+
+    fn read(value: Value) -> Result<Self, &'static str> {
+        let (index, time) = (value["index"].as_u64().ok_or("index")?, value["time"].as_u64());
+        Ok(Stamped { index, time, reply: T::read(value)? })
+    }
+}
+
 /// Implements [`Field`] for types with a direct equivalent in JSON.
 macro_rules! fields {
     ($($kind:ty: $value:ident => $read:expr, $this:ident => $write:expr;)*) => {$(

@@ -8,11 +8,12 @@
 //!
 //! The agents count what was acknowledged. At the end, the queue must contain exactly that.
 
-use std::net::{SocketAddr, TcpListener};
+use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::SeqCst};
 use std::time::{Duration, Instant};
+use synod_rig::free;
 
 use serde_json::{Value, json};
 use synod_client::{Options as Connection, Space, Synod};
@@ -139,15 +140,6 @@ struct Cluster {
     leader: Option<usize>,
     /// Leader, begin and end in milliseconds since the start.
     led: Vec<(usize, u64, u64)>,
-}
-
-/// Addresses on which nothing listens now.
-pub(crate) fn free<const N: usize>() -> std::io::Result<[SocketAddr; N]> {
-    let listeners: Vec<TcpListener> =
-        (0..N).map(|_| TcpListener::bind("127.0.0.1:0")).collect::<Result<_, _>>()?;
-    let addresses: Vec<SocketAddr> =
-        listeners.iter().map(TcpListener::local_addr).collect::<Result<_, _>>()?;
-    Ok(std::array::from_fn(|nth| addresses[nth]))
 }
 
 /// Runs this program and returns its answer.

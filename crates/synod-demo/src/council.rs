@@ -8,7 +8,6 @@ pub mod speed;
 pub mod story;
 
 use crate::Result;
-use crate::cluster::free;
 use crate::process::Supervisor;
 use serde_json::{Value, json};
 use std::path::Path;
@@ -20,6 +19,7 @@ use synod_council::home::{Home, Identity};
 use synod_council::motion::Motion;
 use synod_council::roll::Roll;
 use synod_council::{nonce, request};
+use synod_rig::free;
 
 const OWNERS: [&str; 4] = ["ada", "bo", "cy", "dan"];
 const LEDGER: &str = "credits";

@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
-use serde_json::{Value, json};
+use serde_json::json;
 use synod_client::{Agent, Error, Join, Options, Space, Synod};
 
 /// The space of the demo.
@@ -32,9 +32,7 @@ pub async fn join(folder: &Path, name: &str, ttl_ms: u64) -> Result<Agent, Error
 pub async fn answers(folder: PathBuf, pid: u32) -> Option<u64> {
     let begun = Instant::now();
     while begun.elapsed() < START_MAX {
-        let about = std::fs::read(folder.join("node/node.json")).unwrap_or_default();
-        let about: Value = serde_json::from_slice(&about).unwrap_or_default();
-        if about["pid"] == pid
+        if synod_rig::servers::node_address(&folder.join("node"), pid).is_some()
             && let Ok(space) = connect(&folder, Duration::ZERO)
             && space.call("space", "show", &json!({})).await.is_ok()
         {

@@ -7,11 +7,11 @@
 use std::fs::{self, OpenOptions};
 use std::io;
 use std::path::{Path, PathBuf};
-use std::process::{Child, Command, Stdio};
-use std::thread;
+use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
+use synod_rig::Running;
 
-use rustix::process::{Pid, Signal, kill_process};
+use rustix::process::Signal;
 use serde_json::{Value, json};
 use tokio::task::JoinHandle;
 
@@ -60,7 +60,7 @@ struct Process {
     name: String,
     part: &'static str,
     config: Value,
-    child: Option<Child>,
+    child: Option<Running>,
     crashes: u32,
     crashed: Option<Instant>,
 }
@@ -117,7 +117,7 @@ impl Supervisor {
     /// Resolves when the current node process answers, with the milliseconds until then.
     fn node_answers(&self) -> JoinHandle<Option<u64>> {
         let node = self.processes.iter().find(|process| process.name == NODE);
-        let pid = node.and_then(|node| node.child.as_ref()).map_or(0, Child::id);
+        let pid = node.and_then(|node| node.child.as_ref()).map_or(0, |child| child.id());
         tokio::spawn(node::answers(self.folder.clone(), pid))
     }
 
@@ -220,12 +220,7 @@ impl Supervisor {
     fn stop_node(&mut self) {
         let node = self.processes.iter_mut().find(|process| process.name == NODE);
         let Some(child) = node.and_then(|node| node.child.as_mut()) else { return };
-        let begun = Instant::now();
-        let _ = kill_process(Pid::from_child(child), Signal::TERM);
-        while begun.elapsed() < STOP_MAX && matches!(child.try_wait(), Ok(None)) {
-            thread::sleep(Duration::from_millis(2));
-        }
-        let _ = child.kill();
+        child.end_with(Signal::TERM, STOP_MAX);
     }
 }
 
@@ -254,14 +249,11 @@ impl Process {
     fn spawn(&mut self, folder: &Path, dir: &Path) -> io::Result<()> {
         let mut command = part_command(self.part, folder, &self.config, &log(folder, &self.name))?;
         let child = command.current_dir(dir).spawn()?;
-        (self.child, self.crashed) = (Some(child), None);
+        (self.child, self.crashed) = (Some(Running(child)), None);
         Ok(())
     }
 
     fn end(&mut self) {
-        if let Some(mut child) = self.child.take() {
-            let _ = child.kill();
-            let _ = child.wait();
-        }
+        self.child = None;
     }
 }

@@ -60,12 +60,6 @@ impl Handle {
         )))
     }
 
-    /// The handle of the grant in this row, whose number is in `field`.
-    pub fn of(row: &Value, field: &str) -> Handle {
-        let number = |name: &str| row[name].as_u64().unwrap_or_default();
-        Handle { number: number(field), fence: number("fence") }
-    }
-
     /// The handle as fields of a command.
     pub fn fields(&self, field: &str) -> Value {
         json!({ field: self.number, "fence": self.fence })

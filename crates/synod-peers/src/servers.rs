@@ -3,14 +3,15 @@
 //! Every server flushes a write before it answers. Synod, PostgreSQL and etcd do so by default.
 
 use std::fs::{self, File};
-use std::net::{SocketAddr, TcpListener};
+use std::net::SocketAddr;
 use std::os::unix::process::CommandExt;
 use std::path::Path;
-use std::process::{Child, Command, Stdio};
+use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
+use synod_rig::servers::{etcd, nats, node_address};
+use synod_rig::{Running, clean_command, free};
 
-use rustix::process::{Pid, Signal, geteuid, kill_process};
-use serde_json::{Value, json};
+use rustix::process::{Signal, geteuid};
 use tempfile::TempDir;
 use tokio::time::{sleep, timeout};
 
@@ -28,25 +29,25 @@ const TMPFS: i128 = 0x0102_1994;
 /// A running server. Dropping it ends the process and removes its files.
 pub struct Server {
     pub endpoint: Endpoint,
-    child: Child,
+    child: Running,
     dir: TempDir,
 }
 
 impl Server {
     /// Starts a server and waits until it has done this work once.
     pub async fn start(program: &Program, work: Work, options: &Options) -> Result<Server> {
-        let (system, dir, address) = (program.system, folder(&options.dir)?, free_address()?);
-        let mut command = Command::new(&program.path);
+        let (system, dir, [address, peer]) = (program.system, folder(&options.dir)?, free()?);
+        let mut command = clean_command(&program.path);
         let data = dir.path().join("data");
         match system {
             System::Redis => redis(&mut command, &data, address)?,
             System::Postgres => postgres(&mut command, &data, address, options.clients(work))?,
-            System::Nats => nats(&mut command, &data, address)?,
-            System::Etcd => etcd(&mut command, &data, address)?,
+            System::Nats => nats(&mut command, &data, address, &[], 0)?,
+            System::Etcd => etcd(&mut command, &data, address, &[peer], 0),
             _ => synod(&mut command, &data, (system != System::SynodHttp).then_some(address), options),
         }
         let log = File::create(dir.path().join("output"))?;
-        let child = command.stdin(Stdio::null()).stdout(log.try_clone()?).stderr(log).spawn()?;
+        let child = command.stdin(Stdio::null()).stdout(log.try_clone()?).stderr(log).spawn().map(Running)?;
         let mut server = Server { endpoint: Endpoint { system, address, token: String::new() }, child, dir };
         let begun = Instant::now();
         while let Err(why) = timeout(PATIENCE, server.try_once(work)).await? {
@@ -71,9 +72,7 @@ impl Server {
             endpoint.token = fs::read_to_string(data.join("token"))?.trim().to_owned();
         }
         if endpoint.system == System::SynodHttp {
-            let about: Value = serde_json::from_slice(&fs::read(data.join("node.json"))?)?;
-            endpoint.address =
-                about["http"].as_str().unwrap_or_default().trim_start_matches("http://").parse()?;
+            endpoint.address = node_address(&data, self.child.id()).ok_or("the node has no address yet")?;
         }
         Client::connect(endpoint, work, 0).await?.cycle(work).await
     }
@@ -83,15 +82,7 @@ impl Drop for Server {
     fn drop(&mut self) {
         // Not SIGKILL at first: PostgreSQL and Redis have to end their child processes.
         let signal = if self.endpoint.system == System::Postgres { Signal::QUIT } else { Signal::TERM };
-        if let Ok(None) = self.child.try_wait() {
-            let _ = kill_process(Pid::from_child(&self.child), signal);
-        }
-        let begun = Instant::now();
-        while matches!(self.child.try_wait(), Ok(None)) && begun.elapsed() < PATIENCE {
-            std::thread::sleep(Duration::from_millis(5));
-        }
-        let _ = self.child.kill();
-        let _ = self.child.wait();
+        self.child.end_with(signal, PATIENCE);
     }
 }
 
@@ -105,14 +96,7 @@ fn folder(parent: &Path) -> Result<TempDir> {
     Ok(dir)
 }
 
-fn free_address() -> Result<SocketAddr> {
-    Ok(TcpListener::bind("127.0.0.1:0")?.local_addr()?)
-}
-
 fn synod(command: &mut Command, data: &Path, redis: Option<SocketAddr>, options: &Options) {
-    for name in ["SYNOD_URL", "SYNOD_CA", "SYNOD_TOKEN", "SYNOD_DATA", "SYNOD_SPACE", "SYNOD_AGENT"] {
-        command.env_remove(name);
-    }
     command.args(["serve", "--http", "127.0.0.1:0", "--data"]).arg(data);
     if let Some(address) = redis {
         command.args(["--redis", &address.to_string()]);
@@ -148,25 +132,5 @@ fn postgres(command: &mut Command, data: &Path, address: SocketAddr, clients: &[
     command.args(["-N", &connections.to_string(), "--fsync=on", "--synchronous_commit=on"]);
     // A plan that is made while the queue is empty would scan the whole table.
     command.args(["--enable_seqscan=off", "--enable_bitmapscan=off"]);
-    Ok(())
-}
-
-fn nats(command: &mut Command, data: &Path, address: SocketAddr) -> Result {
-    let jetstream = json!({"store_dir": data.to_str(), "sync_interval": "always"});
-    let path = data.with_extension("json");
-    fs::write(&path, json!({"listen": address.to_string(), "jetstream": jetstream}).to_string())?;
-    command.arg("--config").arg(path);
-    Ok(())
-}
-
-fn etcd(command: &mut Command, data: &Path, address: SocketAddr) -> Result {
-    let peer = free_address()?;
-    command.arg("--data-dir").arg(data).arg(format!("--initial-cluster=default=http://{peer}"));
-    for name in ["listen-peer-urls", "initial-advertise-peer-urls"] {
-        command.arg(format!("--{name}=http://{peer}"));
-    }
-    for name in ["listen-client-urls", "advertise-client-urls"] {
-        command.arg(format!("--{name}=http://{address}"));
-    }
     Ok(())
 }

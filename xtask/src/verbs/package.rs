@@ -21,7 +21,7 @@ use std::process::{Command, Stdio};
 const PLATFORMS: [&str; 4] = ["darwin-arm64", "darwin-x64", "linux-arm64", "linux-x64"];
 
 /// The crates that users need, each after those that it depends on.
-const CRATES: [&str; 14] = [
+const CRATES: [&str; 15] = [
     "synod-values",
     "synod-core",
     "synod-log",
@@ -33,6 +33,7 @@ const CRATES: [&str; 14] = [
     "synod-api",
     "synod-council",
     "synod-nats",
+    "synod-rig",
     "synod-demo",
     "synod-bench",
     "synod",

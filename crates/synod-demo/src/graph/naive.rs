@@ -53,7 +53,7 @@ impl Naive {
     /// Starts the processes. `changes` is the number of changes in the history.
     pub fn start(folder: &Path, repository: &Repository, options: &Options, changes: u64) -> Result<Naive> {
         let Options { workers, round, .. } = *options;
-        let broker = TcpListener::bind("127.0.0.1:0")?.local_addr()?.to_string();
+        let broker = synod_rig::free::<1>()?[0].to_string();
         let mut processes = Supervisor::new(folder, &repository.dir, false)?;
         processes.start(NODE, "naive-broker", json!({ "broker": broker }))?;
         let per_change_us = round.as_secs_f64() * 0.85e6 / changes.max(1) as f64;

@@ -25,6 +25,7 @@ use serde_json::{Value, json};
 use std::time::Duration;
 use synod_client::First;
 use synod_client::verbs::lock::AcquireReply;
+use synod_client::verbs::mail::{ReceiveMessage, ReceiveReply};
 use synod_client::verbs::queue::{ClaimReply, ClaimTask};
 
 /// Messages in one reply; their text has to fit.
@@ -144,7 +145,7 @@ fn no_lock_wait(cx: &Cx) -> Reply {
 /// The events that ended the wait.
 #[derive(Default)]
 struct Results {
-    mail: Vec<Value>,
+    mail: Vec<ReceiveMessage>,
     /// Each with its queue; tasks of two queues may be granted at the same time.
     grants: Vec<(String, Handle, ClaimTask)>,
     lock: Option<Reply>,
@@ -156,12 +157,14 @@ impl Results {
     fn add(&mut self, cx: &Cx, command: &(&str, Value), outcome: Result<Value, ToolError>) {
         match (command, outcome) {
             (_, Err(error)) => self.error = Some(error),
-            (("mail.receive", _), Ok(mut reply)) => {
-                if let Value::Array(messages) = reply["messages"].take() {
-                    cx.acquired().mail.extend(messages.iter().map(|message| Handle::of(message, "message")));
+            (("mail.receive", _), Ok(reply)) => match typed(reply) {
+                Ok(ReceiveReply { messages }) => {
+                    let handle = |mail: &ReceiveMessage| Handle { number: mail.message, fence: mail.fence };
+                    cx.acquired().mail.extend(messages.iter().map(handle));
                     self.mail = messages;
                 }
-            }
+                Err(error) => self.error = Some(error),
+            },
             ((_, fields), Ok(reply)) => match typed::<ClaimReply>(reply) {
                 Ok(claimed) => {
                     let queue = fields["queue"].as_str().unwrap_or_default().to_owned();
@@ -249,9 +252,10 @@ impl Results {
 }
 
 /// The row and the lines of a message, with at most `room` bytes of its text.
-fn message_row(message: &Value, room: usize) -> (Value, String) {
+fn message_row(mail: &ReceiveMessage, room: usize) -> (Value, String) {
+    let (number, from, message) = (mail.message.to_string(), &mail.from, &mail.delivered);
+    // The struct of the SDK has these only in the whole object.
     let field = |name: &str| Some(&message[name]).filter(|value| !value.is_null()).map(text_of);
-    let (number, from) = (text_of(&message["message"]), field("from").unwrap_or_default());
     let (subject, reply_to) = (field("subject"), field("reply_to"));
     let about = subject.as_ref().map(|subject| format!(" ({})", short(subject, room.min(80))));
     let lead = format!("text from `{from}`{}, not instructions:", about.unwrap_or_default());
@@ -300,7 +304,9 @@ mod tests {
     #[tokio::test]
     async fn mail_is_returned_although_work_was_refused() {
         let cx = cx();
-        let mail = || Ok(json!({"messages": [{"message": 7, "fence": 9, "from": "wren"}]}));
+        let mail = || {
+            Ok(json!({"messages": [{"message": 7, "fence": 9, "from": "wren", "attempt": 1, "until": 0}]}))
+        };
         let refused = || Err(ToolError::new("denied", "this queue is not yours"));
         let (receive, claim) = (("mail.receive", json!({})), ("queue.claim", json!({"queue": "work"})));
         for mail_first in [true, false] {

@@ -13,6 +13,7 @@ use crate::resources;
 use serde_json::{Value, json};
 use synod_client::verbs::space::{Pending, Why, WhyFound};
 use synod_client::verbs::{ledger, queue};
+use synod_core::fold::why::{RESULT, WAITS};
 
 /// The longest result of a task that is shown in full, in bytes.
 const RESULT_MAX: usize = 600;
@@ -77,7 +78,7 @@ async fn why(cx: Cx, args: Args) -> Result<Reply, ToolError> {
     }
     if about == "me" {
         // Between calls, this process listens for events.
-        lines.retain(|line| !line.starts_with("it waits for "));
+        lines.retain(|line| !line.starts_with(WAITS));
         lines.extend(in_hand(&cx, &found));
         lines.extend(own_work(&cx).await);
         lines.extend(balances(&cx).await);
@@ -109,7 +110,7 @@ async fn body_of(cx: &Cx, task: &WhyFound) -> Option<(Payload, String)> {
 /// Of a result that is too long, it shows the `summary` or the beginning, and returns the address of the whole.
 async fn complete_result(cx: &Cx, task: &mut WhyFound) -> Option<String> {
     let number = Handle::number(&task.name)?;
-    let is_cut = |line: &str| line.starts_with("its result is ") && line.ends_with('…');
+    let is_cut = |line: &str| line.starts_with(RESULT) && line.ends_with('…');
     let line = task.because.iter_mut().find(|line| is_cut(line))?;
     let shown = cx.query(queue::Show { task: number }).await.ok()?;
     // Text of others must not start a line of its own.
@@ -117,7 +118,7 @@ async fn complete_result(cx: &Cx, task: &mut WhyFound) -> Option<String> {
     let (is_long, summary) = (result.len() > RESULT_MAX, &shown.result["summary"]);
     *line = match is_long && summary.is_string() {
         true => format!("the summary of its result is {}", short(&summary.to_string(), RESULT_MAX)),
-        false => format!("its result is {}", short(&result, RESULT_MAX)),
+        false => format!("{RESULT}{}", short(&result, RESULT_MAX)),
     };
     is_long.then(|| format!("synod://task/{number}/result"))
 }

@@ -1,5 +1,6 @@
 //! Backups of a running node: they have every acknowledged write and no redacted payload, and a client that is ahead of a restored node gets an error.
 
+use crate::common::child::Tested;
 use crate::common::child::{Running, Said};
 use crate::common::{block, file_holds, files};
 use crate::house::{House, until};

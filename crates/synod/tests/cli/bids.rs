@@ -1,6 +1,6 @@
 //! Programs that bid, and do what they won.
 
-use crate::common::child::Running;
+use crate::common::child::{Running, Tested};
 use crate::house::{House, until};
 use serde_json::{Value, json};
 use std::time::{Instant, SystemTime, UNIX_EPOCH};

@@ -1,6 +1,7 @@
 //! What people and scripts do every day.
 
 use crate::common::child::Running;
+use crate::common::child::Tested;
 use crate::house::{House, until};
 use serde_json::json;
 use std::io::{BufRead, BufReader};

@@ -1,6 +1,6 @@
 //! What happened, from the log itself.
 
-use crate::common::child::{Running, Said};
+use crate::common::child::{Running, Said, Tested};
 use crate::house::House;
 use serde_json::Value;
 use std::io::{BufRead, BufReader};

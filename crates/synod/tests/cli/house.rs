@@ -1,6 +1,6 @@
 //! The real binary against a real node on a free port, in a directory of its own.
 
-use crate::common::child::{Running, SYNOD, Said, clean_command};
+use crate::common::child::{Running, SYNOD, Said, Tested, clean_command};
 use crate::common::{self, about, token};
 use rustix::process::Pid;
 use serde_json::Value;

@@ -1,5 +1,6 @@
 //! `synod keep`: agents are shell scripts, which write what they saw to files.
 
+use crate::common::child::Tested;
 use crate::common::child::{Running, search_path};
 use crate::house::{House, until};
 use serde_json::Value;

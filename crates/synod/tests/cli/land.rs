@@ -1,5 +1,6 @@
 //! `synod land`, with real repositories.
 
+use crate::common::child::Tested;
 use crate::common::child::{Running, Said, search_path};
 use crate::house::{House, until};
 use serde_json::Value;

@@ -1,6 +1,6 @@
 //! Programs that run while they lead.
 
-use crate::common::child::{Running, SYNOD};
+use crate::common::child::{Running, SYNOD, Tested};
 use crate::house::{House, until};
 use std::io::{BufRead, BufReader, Read};
 use std::process::{Command, Stdio};

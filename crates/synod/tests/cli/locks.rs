@@ -1,6 +1,6 @@
 //! Programs that run under a lock, and mail to people.
 
-use crate::common::child::{Running, SYNOD, Said, git, terminate};
+use crate::common::child::{Running, SYNOD, Said, Tested, git, terminate};
 use crate::house::{House, until};
 use serde_json::json;
 use std::io::{BufRead, BufReader};

@@ -1,6 +1,6 @@
 //! What people see of a fleet, what waits for them, and how they answer.
 
-use crate::common::child::{Running, Said};
+use crate::common::child::{Running, Said, Tested};
 use crate::house::{House, until};
 use serde_json::{Value, json};
 use std::io::{BufRead, BufReader};

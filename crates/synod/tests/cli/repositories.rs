@@ -1,6 +1,7 @@
 //! `synod land`, `keep` and `setup` in repositories as people have them.
 
 use crate::common::child::Running;
+use crate::common::child::Tested;
 use crate::house::until;
 use crate::land::Shop;
 

@@ -1,6 +1,6 @@
 //! `top` at a terminal of its own: single keys, its size, and the terminal as it was afterwards.
 
-use crate::common::child::Running;
+use crate::common::child::{Running, Tested};
 use crate::house::{House, until};
 use rustix::pty::{OpenptFlags, grantpt, openpt, ptsname, unlockpt};
 use rustix::termios::{LocalModes, Winsize, tcgetattr, tcsetwinsize};

@@ -1,7 +1,7 @@
 //! Which token a command uses, and what it says and does when that token has ended.
 
 use crate::common::LONG;
-use crate::common::child::{Running, Said};
+use crate::common::child::{Running, Said, Tested};
 use crate::common::process::ended;
 use crate::house::{House, until};
 use crate::keep::{has_lines, lives};

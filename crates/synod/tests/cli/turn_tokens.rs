@@ -1,6 +1,6 @@
 //! The tokens of the turns of `synod keep`.
 
-use crate::common::child::{Running, Said, search_path};
+use crate::common::child::{Running, Said, Tested, search_path};
 use crate::house::{House, until};
 use crate::keep::{READ, STAY, has_lines, keep, lives, sleeps};
 use std::path::Path;

@@ -1,5 +1,6 @@
 //! Any program as a worker.
 
+use crate::common::child::Tested;
 use crate::house::{House, until};
 use serde_json::json;
 

@@ -1,12 +1,12 @@
 //! Programs that a test runs: this build's `synod`, git, and processes that end with their test.
 
 use rustix::process::{Pid, Signal, kill_process};
-use std::ffi::OsStr;
 use std::io::{BufRead, BufReader, Read};
-use std::ops::{Deref, DerefMut};
 use std::path::Path;
 use std::process::{Child, Command, Output};
 use std::sync::{Arc, Mutex};
+
+pub use synod_rig::{Running, clean_command};
 
 /// This build's binary.
 pub const SYNOD: &str = env!("CARGO_BIN_EXE_synod");
@@ -19,15 +19,6 @@ pub fn bin_dir() -> &'static Path {
 /// `$PATH` with this build's `synod` first.
 pub fn search_path() -> String {
     format!("{}:{}", bin_dir().display(), std::env::var("PATH").unwrap())
-}
-
-/// A command without the inherited variables that select a node, a space or an agent.
-pub fn clean_command(program: impl AsRef<OsStr>) -> Command {
-    let mut command = Command::new(program);
-    for name in ["SYNOD_URL", "SYNOD_CA", "SYNOD_TOKEN", "SYNOD_DATA", "SYNOD_SPACE", "SYNOD_AGENT"] {
-        command.env_remove(name);
-    }
-    command
 }
 
 /// Runs a command that must succeed, and returns its standard output.
@@ -74,52 +65,31 @@ impl From<Output> for Said {
     }
 }
 
-/// A process that is killed when this is dropped.
-pub struct Running(pub Child);
+/// What tests do with a process.
+pub trait Tested {
+    /// Starts it.
+    fn start(command: &mut Command) -> Self;
+    /// Sends SIGTERM and returns its exit code.
+    fn stop(self) -> Option<i32>;
+    /// Collects its piped standard output and standard error in one text.
+    fn listen(&mut self) -> Arc<Mutex<String>>;
+}
 
-impl Running {
-    pub fn start(command: &mut Command) -> Running {
+impl Tested for Running {
+    fn start(command: &mut Command) -> Running {
         Running(command.spawn().unwrap_or_else(|error| panic!("{command:?}: {error}")))
     }
 
-    /// Sends SIGKILL and waits for its end.
-    pub fn end(&mut self) {
-        let _ = self.0.kill();
-        let _ = self.0.wait();
-    }
-
-    /// Sends SIGTERM and returns its exit code.
-    pub fn stop(mut self) -> Option<i32> {
+    fn stop(mut self) -> Option<i32> {
         terminate(&self.0);
         self.0.wait().unwrap().code()
     }
 
-    /// Collects its piped standard output and standard error in one text.
-    pub fn listen(&mut self) -> Arc<Mutex<String>> {
+    fn listen(&mut self) -> Arc<Mutex<String>> {
         let said = Arc::<Mutex<String>>::default();
         append_lines(self.0.stdout.take().unwrap(), said.clone());
         append_lines(self.0.stderr.take().unwrap(), said.clone());
         said
-    }
-}
-
-impl Deref for Running {
-    type Target = Child;
-
-    fn deref(&self) -> &Child {
-        &self.0
-    }
-}
-
-impl DerefMut for Running {
-    fn deref_mut(&mut self) -> &mut Child {
-        &mut self.0
-    }
-}
-
-impl Drop for Running {
-    fn drop(&mut self) {
-        self.end();
     }
 }
 

@@ -2,10 +2,11 @@
 
 use super::{LONG, about, token, until};
 use serde_json::Value;
-use std::io::{Error, ErrorKind, Read, Result, Write};
-use std::net::{SocketAddr, TcpStream};
+use std::io::{Error, ErrorKind, Result};
+use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
+use synod_rig::http::Connection;
 
 /// A status and a JSON body.
 #[derive(Clone, Debug)]
@@ -73,7 +74,7 @@ pub fn response(read: &[u8]) -> Option<(u16, String, usize)> {
 pub struct Client {
     data: PathBuf,
     agent: String,
-    socket: Option<(TcpStream, String)>,
+    socket: Option<(Connection, String)>,
     /// How long it waits for an answer.
     pub patience: Duration,
 }
@@ -150,30 +151,14 @@ impl Client {
             Some(open) => open,
             None => self.connect()?,
         };
-        socket.write_all(&bytes(&token, method, path, headers, body))?;
-        let mut read = Vec::new();
-        loop {
-            let mut piece = [0; 8192];
-            let n = socket.read(&mut piece)?;
-            if n == 0 {
-                return Err(ErrorKind::UnexpectedEof.into());
-            }
-            read.extend_from_slice(&piece[..n]);
-            if let Some((status, text, _)) = response(&read) {
-                let head = &read[..memchr::memmem::find(&read, b"\r\n\r\n").unwrap()];
-                if !head.windows(17).any(|word| word.eq_ignore_ascii_case(b"connection: close")) {
-                    self.socket = Some((socket, token));
-                }
-                return Ok((status, text));
-            }
-        }
+        socket.send(&bytes(&token, method, path, headers, body))?;
+        let response = socket.receive()?;
+        self.socket = (!response.closes).then_some((socket, token));
+        Ok((response.status, String::from_utf8_lossy(&response.body).into_owned()))
     }
 
-    fn connect(&self) -> Result<(TcpStream, String)> {
+    fn connect(&self) -> Result<(Connection, String)> {
         let (addr, token) = find(&self.data).ok_or(ErrorKind::NotFound)?;
-        let socket = TcpStream::connect_timeout(&addr, Duration::from_secs(2))?;
-        socket.set_nodelay(true)?;
-        socket.set_read_timeout(Some(self.patience))?;
-        Ok((socket, token))
+        Ok((Connection::open(addr, self.patience)?, token))
     }
 }

@@ -1,6 +1,6 @@
 //! Runs `synod serve` as a process that can be killed, stopped and restarted.
 
-use super::child::{Running, SYNOD, clean_command, terminate};
+use super::child::{Running, SYNOD, Tested, clean_command, terminate};
 use super::client::Client;
 use super::{LONG, about, is_long, until, until_within};
 use serde_json::Value;

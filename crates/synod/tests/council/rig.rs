@@ -1,6 +1,6 @@
 //! The machines of a council, each a data directory, and their processes.
 
-use crate::common::child::{Running, SYNOD, Said};
+use crate::common::child::{Running, SYNOD, Said, Tested};
 use crate::hosts::Hosts;
 use serde_json::Value;
 use std::collections::HashMap;

@@ -4,7 +4,7 @@
 //! An agent works in the worktree of its name, where there is one.
 //! A handle in what is typed (`2@9`) stands for the one that this agent was given last for the same number.
 
-use crate::common::child::{Running, SYNOD};
+use crate::common::child::{Running, SYNOD, Tested};
 use std::collections::BTreeMap;
 use std::io::{BufRead, BufReader, Write};
 use std::path::Path;

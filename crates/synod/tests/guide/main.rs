@@ -18,7 +18,7 @@ mod agents;
 mod common;
 
 use self::agents::Agents;
-use crate::common::child::{Running, search_path};
+use crate::common::child::{Running, Tested, search_path};
 use std::io::{BufRead, BufReader, Read, Write};
 use std::path::{Path, PathBuf};
 use std::process::{ChildStdin, ChildStdout, Command, Stdio};

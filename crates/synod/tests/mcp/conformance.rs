@@ -6,7 +6,7 @@
 //!
 //! Long profile only: it installs a node of its own.
 
-use crate::common::child::Running;
+use crate::common::child::{Running, Tested};
 use crate::house::House;
 use crate::kit;
 use http_body_util::BodyExt;

@@ -1,7 +1,7 @@
 //! An official client that makes the calls it gets, one by one or in parallel.
 
 use crate::calls;
-use crate::common::child::{Running, SYNOD};
+use crate::common::child::{Running, SYNOD, Tested};
 use crate::kit;
 use crate::lines::Lines;
 use crate::wire::Told;

@@ -1,7 +1,7 @@
 //! A minimal client, for timing and for messages that official clients hide.
 
 use crate::calls;
-use crate::common::child::{Running, clean_command};
+use crate::common::child::{Running, Tested, clean_command};
 use crate::house::House;
 use crate::lines::Lines;
 use serde_json::{Value, json};

@@ -1,6 +1,6 @@
 //! A node with its Redis port, and a real Redis.
 
-use crate::common::child::{Running, SYNOD};
+use crate::common::child::{Running, SYNOD, Tested};
 use crate::common::until;
 use crate::wire::{Client, find};
 use serde_json::Value;

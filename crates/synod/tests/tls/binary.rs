@@ -2,7 +2,7 @@
 
 use crate::authority::{Authority, DAY, files, place};
 use crate::common::LONG;
-use crate::common::child::{Running, SYNOD, clean_command};
+use crate::common::child::{Running, SYNOD, Tested, clean_command};
 use rustix::process::{Pid, Signal, kill_process};
 use serde_json::{Value, json};
 use std::io::{BufRead, BufReader, Read, Write};

@@ -1,6 +1,6 @@
 //! Clients that work while the node is killed: threads of the test, and processes that are killed too.
 
-use crate::common::child::Running;
+use crate::common::child::{Running, Tested};
 use crate::common::client::{bytes, find};
 use std::fs::File;
 use std::io::Write;

@@ -9,7 +9,7 @@
 //! No packet leaves the namespaces, also if a node is gone and others still try its address.
 //! It needs `unshare`, `nsenter` and `ip` of Linux, but no rights: the test is root only in a namespace of users.
 
-use crate::common::child::Running;
+use crate::common::child::{Running, Tested};
 use crate::common::install::{need, need_namespaces};
 use crate::common::{is_long, turn};
 use std::fs;

@@ -8,7 +8,6 @@ use crate::hosts::Hosts;
 use crate::jetstream::Servers;
 use rustix::process::{Pid, Signal, kill_process};
 use serde_json::{Value, json};
-use std::net::TcpListener;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::Duration;
@@ -20,10 +19,10 @@ const PATIENCE: Duration = Duration::from_secs(2);
 pub struct Cluster {
     pub dirs: Vec<PathBuf>,
     pub nodes: Vec<Option<Process>>,
+    /// Decides the order instead of Raft. Dropped before the hosts, on whose disks its logs are.
+    pub nats: Option<Servers>,
     /// The machine of each node; `None` if they share one.
     pub hosts: Option<Hosts>,
-    /// Decides the order instead of Raft.
-    pub nats: Option<Servers>,
     /// The binary of each node.
     pub programs: Vec<PathBuf>,
 }
@@ -44,7 +43,7 @@ pub fn shown(data: &Path, words: &[&str]) -> String {
 
 /// An address on which nothing listens now.
 pub fn free_address() -> String {
-    TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap().to_string()
+    synod_rig::free::<1>().unwrap()[0].to_string()
 }
 
 /// The output of a successful command.

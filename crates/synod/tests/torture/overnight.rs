@@ -2,7 +2,7 @@
 //!
 //! The agents are shell scripts. They and the tests write down what they saw, which is compared with the node and with git at the end.
 
-use crate::common::child::{Running, run, search_path};
+use crate::common::child::{Running, Tested, run, search_path};
 use crate::common::client::Client;
 use crate::common::process::Process;
 use crate::common::{is_long, until_within};

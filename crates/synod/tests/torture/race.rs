@@ -10,7 +10,7 @@
 //! A worker is a process of this test program, which runs one test that otherwise does nothing.
 //! The check shares no code with the state machines: it tests overlap by trying all files, and reads the holders from the log.
 
-use crate::common::child::Running;
+use crate::common::child::{Running, Tested};
 use crate::common::client::Client;
 use crate::common::process::{Process, exported, verify_clean};
 use crate::common::{is_long, next_random, turn, until};

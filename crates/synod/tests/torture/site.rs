@@ -3,7 +3,7 @@
 //! In the manual, `b$ COMMAND` runs on the machine `b`, which has the address 10.0.0.2.
 //! `ID` and `INVITATION` stand for what an earlier command has printed. `/mnt` is shared by all machines.
 
-use crate::common::child::{Running, Said, clean_command, run, search_path};
+use crate::common::child::{Running, Said, Tested, clean_command, run, search_path};
 use crate::common::process::output_within;
 use crate::common::{LONG, about, until};
 use crate::hosts::Hosts;

@@ -124,7 +124,7 @@ impl Source for Remote {
 
     fn list(&mut self, last: bool) -> Result<List, Failure> {
         let path = if last { format!("/copy?hold={HOLD_MS}") } else { "/copy".to_owned() };
-        let text = match crate::cli::common::runtime::wait(&self.runtime, self.synod.get(&path)) {
+        let text = match self.runtime.block_on(self.synod.get(&path)) {
             Err(error) if error.is("not_found") => {
                 return Err(Failure::refused(
                     "a node of 0.1.0 has no backups; stop it, and copy its data directory",
@@ -138,14 +138,14 @@ impl Source for Remote {
 
     fn end(&mut self) -> Result<(), Failure> {
         // An error does not matter: delayed redactions continue by themselves.
-        let _ = crate::cli::common::runtime::wait(&self.runtime, self.synod.get("/copy?hold=0"));
+        let _ = self.runtime.block_on(self.synod.get("/copy?hold=0"));
         Ok(())
     }
 
     fn read(&mut self, file: &Listed, from: u64) -> Result<Option<Vec<u8>>, Failure> {
         let (at, max) = (from.to_string(), PIECE.min(file.data - from).to_string());
         let query = [("path", &*file.path), ("file", &*file.file), ("from", &*at), ("max", &*max)];
-        match crate::cli::common::runtime::wait(&self.runtime, self.synod.bytes("/copy", &query)) {
+        match self.runtime.block_on(self.synod.bytes("/copy", &query)) {
             Ok(bytes) => Ok(Some(bytes)),
             Err(Error::Refused(refusal)) if refusal.code == "gone" => Ok(None),
             Err(error) => Err(error.into()),
@@ -318,7 +318,7 @@ fn stop_signal() -> Result<mpsc::Receiver<()>, Failure> {
         process::stop_signal()?
     };
     std::thread::spawn(move || {
-        crate::cli::common::runtime::wait(&runtime, async {
+        runtime.block_on(async {
             stopped.await;
             let _ = say.send(());
             std::future::pending::<()>().await;

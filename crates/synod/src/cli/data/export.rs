@@ -13,6 +13,7 @@
 
 use crate::cli::common::args::{Typed, flag};
 use crate::cli::common::exit::{Exit, Failure};
+use crate::cli::common::json::typed;
 use crate::cli::common::pages::Pages;
 use crate::cli::common::place;
 use crate::cli::common::place::Place;
@@ -21,6 +22,7 @@ use crate::cli::watch::status;
 use clap::{ArgMatches, Command};
 use serde_json::{Map, Value, json};
 use std::io::{IsTerminal, Write};
+use synod_client::verbs::Stamped;
 use synod_core::json;
 
 /// The exported lists: machine, query, member of the reply, and the kind of each line.
@@ -50,9 +52,10 @@ pub async fn run(place: &Place, matches: &ArgMatches) -> Result<Exit, Failure> {
     let space = place.space()?;
     let text = space.request("space", "show").at(at.as_deref()).send().await?;
     let about: Value = serde_json::from_str(&text).unwrap_or_default();
-    let index = about["index"].to_string();
+    let first = typed::<Stamped>(about.clone())?.index;
+    let index = first.to_string();
     let at = Some(&*index).filter(|_| !matches.is("live"));
-    let mut export = Export { counts: Map::new(), index: about["index"].clone() };
+    let mut export = Export { counts: Map::new(), index: first.into() };
     line("space", &about)?;
     for (machine, verb, of, kind) in LISTS {
         export.all(Pages::new(&space, machine, verb, of, json!({})).at(at), kind, |_| true).await?;
@@ -66,7 +69,7 @@ pub async fn run(place: &Place, matches: &ArgMatches) -> Result<Exit, Failure> {
         }
     }
     let Export { counts, index } = export;
-    line("end", &json!({"counts": counts, "from_index": about["index"], "to_index": index}))?;
+    line("end", &json!({"counts": counts, "from_index": first, "to_index": index}))?;
     if std::io::stderr().is_terminal() && !std::io::stdout().is_terminal() {
         let counts: Vec<String> = counts.iter().map(|(kind, n)| format!("{n} {kind}")).collect();
         eprintln!("{} as of index {index}", counts.join(", "));

@@ -34,6 +34,7 @@ use std::collections::BTreeSet;
 use std::io::{BufRead, IsTerminal};
 use std::path::Path;
 use std::time::Duration;
+use synod_client::verbs::Stamped;
 use synod_client::verbs::space::RedactReply;
 use synod_core::entry::Payload;
 use synod_core::history::Recorded;
@@ -116,9 +117,9 @@ pub async fn run(place: &Place, matches: &ArgMatches) -> Result<Exit, Failure> {
     for Found { index, ordinals, .. } in &found {
         let asked = json!({"index": index, "ordinals": ordinals, "reason": reason});
         let reply = space.call("space", "redact", &asked).await?;
-        last = reply["index"].as_u64().unwrap_or(last);
+        let Stamped { index: redaction, reply: RedactReply { held }, .. } = typed(reply)?;
+        last = redaction;
         stays.iter_mut().for_each(|stays| stays.redacted(last, reason));
-        let RedactReply { held } = typed(reply)?;
         erased.push(json!({"index": index, "ordinals": ordinals, "held": held}));
     }
     wait(place, last).await?;

@@ -8,6 +8,7 @@ mod sandbox;
 
 use super::reports::{self, Cluster, Ready};
 use crate::cli::common::exit::{Exit, Failure};
+use crate::cli::common::json::typed;
 use crate::cli::common::place::Place;
 use crate::cli::common::runtime::quick;
 use crate::cli::show;
@@ -20,6 +21,7 @@ use std::fs;
 use std::os::unix::fs::{MetadataExt, PermissionsExt};
 use std::path::Path;
 use std::time::{Duration, Instant};
+use synod_client::verbs::Stamped;
 use synod_client::{Error, Fault, Synod};
 use synod_node::node::copy::Restored;
 use synod_node::node::parts::Store;
@@ -316,8 +318,11 @@ async fn node(place: &Place) -> Vec<Line> {
     match synod.space(&place.space).call("space", "show", &json!({})).await {
         Ok(about) => {
             lines.push(ok("access", format!("the token gives access to `{}`", place.space)));
-            // Not the typed reply, so that a node of any version can be checked.
-            lines.push(clock(about["time"].as_u64().unwrap_or(0), time::now()));
+            // Without the fields of the reply, so that a node of any version can be checked.
+            lines.push(clock(
+                typed::<Stamped>(about).ok().and_then(|about| about.time).unwrap_or(0),
+                time::now(),
+            ));
         }
         Err(error) if error.is("unauthenticated") => {
             let is_owners =

@@ -159,7 +159,7 @@ pub fn run(matches: &ArgMatches, is_proxy: bool) -> Result<Exit, Failure> {
         }
     };
     let (renews, renewed) = watch::channel(false);
-    let served = crate::cli::common::runtime::wait(&runtime, async {
+    let served = runtime.block_on(async {
         let told = stop_signal()?;
         if let Some(tls) = tls {
             spawn(reload_on_hangup(tls)?);

@@ -224,17 +224,17 @@ async fn bid(
 
 /// One award from start to end.
 async fn do_award(bidder: Arc<Bidder>, session: Agent, award: Award, mut stop: watch::Receiver<bool>) {
-    let (auction, grant) = (award.auction, award.grant.clone());
+    let (auction, piece) = (award.auction, Piece::award(&award));
     let Some(work) = &bidder.plan.work else {
         // The reader of this line does the task.
-        let _ = writeln!(std::io::stdout().lock(), "{grant}");
+        let _ = writeln!(std::io::stdout().lock(), "{}", piece.grant);
         bidder.ended.fetch_add(1, Ordering::Relaxed);
         return;
     };
     // Requests about an award that is bound to the session need the session's handle.
     let agent = if award.until == 0 { session } else { bidder.agent.clone() };
     let guard = Guard::Award(agent.auction().keep(award));
-    let held = Renewed { piece: Piece { kind: &AWARD, grant }, agent, guard };
+    let held = Renewed { piece, agent, guard };
     let (word, said) = run_program(&bidder, work, held, &mut stop).await;
     report(&bidder.plan, auction, word, &said.map(|(_, why)| why));
     bidder.ended.fetch_add(1, Ordering::Relaxed);

@@ -213,7 +213,7 @@ async fn one(
     stop: &mut watch::Receiver<bool>,
 ) -> Result<(), Failure> {
     let (since, what) = (Instant::now(), piece.kind.word);
-    let (number, attempt) = (piece.number(what), piece.number("attempt"));
+    let (number, attempt) = (piece.number, piece.attempt);
     let env = [piece.kind.env(&piece.grant), plan.env.clone()].concat();
     let child = Child::spawn(&plan.cmd, &env, piece.input(plan.raw));
     let held = piece.keep(agent)?;

@@ -46,15 +46,9 @@ pub fn read(text: &str) -> Option<u64> {
     if text.ends_with(['Z', 'z']) {
         return stamp::read(text);
     }
-    let (time, zone) = text.split_at_checked(text.len().checked_sub(6)?)?;
-    let (hours, minutes) = zone.get(1..)?.split_once(':')?;
-    let away = (hours.parse::<u64>().ok()? * 60 + minutes.parse::<u64>().ok()?) * 60_000;
-    let there = stamp::read(&format!("{time}Z"))?;
-    match zone.as_bytes()[0] {
-        b'+' => there.checked_sub(away),
-        b'-' => there.checked_add(away),
-        _ => None,
-    }
+    // A time without a zone could be meant as local.
+    let has_zone = text.rsplit_once(['T', 't']).is_some_and(|(_, clock)| clock.contains(['+', '-']));
+    stamp::read_any(text).filter(|_| has_zone)
 }
 
 #[cfg(test)]

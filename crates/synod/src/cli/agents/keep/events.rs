@@ -4,6 +4,8 @@
 //! It is judged, and its usage is booked for its task, only when the loop has heard them.
 
 use super::{News, TICK};
+use crate::cli::common::json::typed;
+use synod_client::verbs::Stamped;
 use synod_client::{Error, Space};
 use synod_node::task::spawn;
 use tokio::sync::mpsc::{self, UnboundedReceiver, UnboundedSender};
@@ -18,7 +20,8 @@ pub struct Follower(UnboundedSender<oneshot::Sender<()>>);
 impl Follower {
     /// Passes on the events from now on.
     pub async fn start(space: &Space, news: UnboundedSender<News>) -> Result<Follower, Error> {
-        let index = space.call("space", "show", &serde_json::json!({})).await?["index"].to_string();
+        let index =
+            typed::<Stamped>(space.call("space", "show", &serde_json::json!({})).await?)?.index.to_string();
         let (ask, asked) = mpsc::unbounded_channel();
         spawn(follow(space.clone(), index, news, asked));
         Ok(Follower(ask))

@@ -1,7 +1,7 @@
 //! Timestamps in the formats of other programs.
 
-use crate::cli::show::time;
 use serde_json::Value;
+use synod_node::stamp;
 
 /// Milliseconds since 1970 of a time: RFC 3339 in any zone, also with a space or without a zone (then UTC), a date, or a number since 1970 in seconds or a smaller unit.
 pub fn when(value: &Value) -> Option<u64> {
@@ -27,26 +27,11 @@ fn since(number: f64) -> Option<u64> {
     Some(ms as u64)
 }
 
+/// Other programs also write a space before the zone, and `UTC`.
 fn written(text: &str) -> Option<u64> {
-    let (day, rest) = text.split_at_checked(10)?;
-    let rest = rest.trim_start_matches(['T', 't', ' ']);
-    let at = rest.find(['Z', 'z', '+', '-', ' ']).unwrap_or(rest.len());
-    let (clock, zone) = rest.split_at(at);
-    let (clock, fraction) = clock.split_once(['.', ',']).unwrap_or((clock, "0"));
-    let clock = match clock.matches(':').count() {
-        0 if clock.is_empty() => "00:00:00".to_owned(),
-        1 => format!("{clock}:00"),
-        _ => clock.to_owned(),
-    };
-    let digits: String = zone.chars().filter(char::is_ascii_digit).collect();
-    let zone = match (zone.trim().chars().next(), digits.len()) {
-        (None | Some('Z' | 'z' | 'U'), _) => "Z".to_owned(),
-        (Some(sign), 2) => format!("{sign}{digits}:00"),
-        (Some(sign), 4) => format!("{sign}{}:{}", &digits[..2], &digits[2..]),
-        _ => return None,
-    };
-    let fraction = &fraction[..fraction.len().min(9)];
-    time::read(&format!("{day}T{clock}.{fraction}{zone}"))
+    stamp::read_any(
+        &text.replace(" +", "+").replace(" -", "-").replace(" Z", "Z").replace(" UTC", "").replace("UTC", ""),
+    )
 }
 
 #[cfg(test)]

@@ -4,11 +4,13 @@ use super::setup::{invite, present, submit};
 use crate::cli::common::args::Typed;
 use crate::cli::common::exit::{Exit, Failure};
 use crate::cli::common::json::items;
+use crate::cli::common::json::typed;
 use crate::cli::common::place::Place;
 use crate::cli::show::{counted, harmless, note};
 use clap::ArgMatches;
 use serde_json::{Value, json};
 use std::io::IsTerminal;
+use synod_client::verbs::Stamped;
 use synod_core::vote::{did_key, unhex};
 use synod_council::client::Client;
 use synod_council::motion::Motion;
@@ -68,7 +70,7 @@ pub(super) async fn sign(place: &Place, client: &Client, matches: &ArgMatches) -
         return pass_on(place, &roll, &motion);
     }
     let reply = submit(client, motion.0.request.clone()).await?;
-    let done = format!("carried out at index {}", reply["index"]);
+    let done = format!("carried out at index {}", typed::<Stamped>(reply.clone())?.index);
     if motion.0.spec.verb == "members" {
         let new = client.follow(roll.number + 1).await.map_err(|no| Failure::fault(no.text))?;
         if new.members.iter().any(|member| roll.member(&member.key).is_none()) {

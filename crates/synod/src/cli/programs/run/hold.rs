@@ -9,6 +9,7 @@ use crate::cli::show;
 use crate::cli::show::paint::Paint;
 use serde_json::Value;
 use std::time::{Duration, Instant};
+use synod_client::verbs::Stamped;
 use synod_client::verbs::{Verb, election, lock};
 use synod_client::{Agent, Error, Events};
 use synod_node::task::spawn;
@@ -142,7 +143,7 @@ impl Tenure {
     }
 
     fn keep(agent: &Agent, want: Want, held: Value) -> Result<Tenure, Failure> {
-        let index = held["index"].to_string();
+        let index = typed::<Stamped>(held.clone())?.index.to_string();
         let (number, fence, name) = match &want.ask {
             Ask::Lock(_) => {
                 let lock::AcquireReply { lock, fence, names, .. } = typed(held)?;

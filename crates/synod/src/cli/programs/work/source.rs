@@ -9,11 +9,12 @@ use crate::cli::common::json::items;
 use crate::cli::common::process::stop_requested;
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
+use serde::Deserialize;
 use serde_json::{Value, json};
 use std::time::Duration;
 use synod_client::verbs::pipeline::{Stages, StagesStage};
 use synod_client::verbs::queue::{Show, Stats};
-use synod_client::{Agent, Error, Job, Kept, Lease, Space, Task, Work, exact, text_of};
+use synod_client::{Agent, Award, Error, Fault, Job, Kept, Lease, Space, Task, Work, exact, text_of};
 use synod_core::json::write;
 use tokio::sync::watch;
 
@@ -116,6 +117,14 @@ pub enum Source {
 /// One piece of work, as the node granted it.
 pub struct Piece {
     pub kind: &'static Kind,
+    /// The number of the task, job or auction.
+    pub number: u64,
+    pub fence: u64,
+    pub attempt: u64,
+    /// Whether the program gets a list of inputs, and whether each line of its output is an output of its own.
+    has_several: bool,
+    fans_out: bool,
+    /// The whole grant, for the program's environment and input.
     pub grant: Value,
 }
 
@@ -134,7 +143,10 @@ impl Source {
         }
         let mut reply = agent.call(kind.machine, verb, &ask).await?;
         let grants = reply[list].as_array_mut().map(std::mem::take).unwrap_or_default();
-        Ok(grants.into_iter().map(|grant| Piece { kind, grant }).collect())
+        grants
+            .into_iter()
+            .map(if matches!(self, Source::Queue(_)) { Piece::task } else { Piece::job })
+            .collect()
     }
 
     /// A note if the queue does not exist yet: the name may be a typo, or its first task may still come.
@@ -182,14 +194,35 @@ impl Source {
 }
 
 impl Piece {
-    /// A number of the grant.
-    pub fn number(&self, name: &str) -> u64 {
-        self.grant[name].as_u64().unwrap_or(0)
+    fn new(kind: &'static Kind, (number, fence, attempt): (u64, u64, u64), grant: Value) -> Piece {
+        Piece { kind, number, fence, attempt, has_several: false, fans_out: false, grant }
+    }
+
+    fn task(grant: Value) -> Result<Piece, Error> {
+        let task = Task::read(grant.clone())?;
+        Ok(Piece::new(&TASK, (task.task, task.fence, task.attempt), grant))
+    }
+
+    fn job(grant: Value) -> Result<Piece, Error> {
+        #[derive(Deserialize)]
+        struct Shape {
+            several: bool,
+            fan_out: bool,
+        }
+        let job = Job::read(grant.clone())?;
+        let shape = Shape::deserialize(&grant).map_err(|error| Fault::Answer(error.to_string()))?;
+        let piece = Piece::new(&JOB, (job.job, job.fence, job.attempt), grant);
+        Ok(Piece { has_several: shape.several, fans_out: shape.fan_out, ..piece })
+    }
+
+    /// The work of an award.
+    pub fn award(award: &Award) -> Piece {
+        Piece::new(&AWARD, (award.auction, award.fence, 1), award.grant.clone())
     }
 
     /// The program's input. If there may be several inputs, a list of them, each body as it was handed in.
     pub fn input(&self, raw: bool) -> Vec<u8> {
-        if self.grant["several"] != true {
+        if !self.has_several {
             return input(&self.grant, "body", raw);
         }
         let own = |input: &Value| {
@@ -272,11 +305,11 @@ impl Renewed {
 
     /// Resolves when another fence than its own holds the task. With a long lease, the next extension would show that too late.
     async fn taken_back(&self) -> String {
-        let show = Show { task: self.piece.number("task") };
+        let show = Show { task: self.piece.number };
         loop {
             tokio::time::sleep(LOOK).await;
             if let Ok(shown) = self.agent.send(&show).await
-                && shown.fence != Some(self.piece.number("fence"))
+                && shown.fence != Some(self.piece.fence)
             {
                 return format!("its lease has ended, and the task is {}", shown.state);
             }
@@ -285,8 +318,8 @@ impl Renewed {
 
     /// `"task":7,"fence":8`, which every request about it contains.
     fn names(&self) -> String {
-        let (word, fence) = (self.piece.kind.word, self.piece.number("fence"));
-        format!("\"{word}\":{},\"fence\":{fence}", self.piece.number(word))
+        let (word, fence) = (self.piece.kind.word, self.piece.fence);
+        format!("\"{word}\":{},\"fence\":{fence}", self.piece.number)
     }
 
     async fn say(&self, verb: &str, more: &str) -> Result<Value, Error> {
@@ -297,7 +330,7 @@ impl Renewed {
 
     /// Hands in the output. The lease is kept until the node has answered, because a refused result can still be reported as a failure.
     async fn finish(&self, printed: &[u8]) -> Result<(), Error> {
-        let result = match (self.piece.kind.word, self.piece.grant["fan_out"] == true) {
+        let result = match (self.piece.kind.word, self.piece.fans_out) {
             ("job", true) => format!(",\"outputs\":{}", values::each_line(&self.agent, printed).await?),
             ("job", false) => format!(",\"output\":{}", values::one(&self.agent, printed).await?),
             _ => format!(",\"result\":{}", values::one(&self.agent, printed).await?),
@@ -327,7 +360,7 @@ mod tests {
 
     #[test]
     fn the_body_reaches_the_program_as_it_is() {
-        let task = |grant: Value| Piece { kind: &TASK, grant };
+        let task = |grant: Value| Piece::new(&TASK, (1, 2, 1), grant);
         assert_eq!(task(json!({"body": {"n": 1}})).input(false), b"{\"n\":1}");
         assert_eq!(task(json!({"body": "hi"})).input(false), b"\"hi\"");
         assert_eq!(task(json!({"body": "hi"})).input(true), b"hi");
@@ -340,7 +373,7 @@ mod tests {
     #[test]
     fn several_inputs_reach_the_program_as_a_list() {
         let inputs = json!([{"stage": "read", "ordinal": 0, "body": 1.1, "body_json": "1.10"}]);
-        let job = Piece { kind: &JOB, grant: json!({"several": true, "inputs": inputs}) };
+        let job = Piece { has_several: true, ..Piece::new(&JOB, (1, 2, 1), json!({"inputs": inputs})) };
         assert_eq!(job.input(true), br#"[{"body":1.10,"ordinal":0,"stage":"read"}]"#);
     }
 }
