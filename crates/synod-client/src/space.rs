@@ -140,15 +140,24 @@ impl Space {
 
     /// Returns other spaces in which this queue has ready tasks, with their number. At most 5; spaces that cannot be read are left out.
     pub async fn ready_elsewhere(&self, queue: &str) -> Vec<(String, u64)> {
+        self.elsewhere(queue, |stats| stats.ready).await
+    }
+
+    /// The same for spaces in which workers wait for this queue or hold its tasks.
+    pub async fn workers_elsewhere(&self, queue: &str) -> Vec<(String, u64)> {
+        self.elsewhere(queue, |stats| stats.claimers + stats.leased).await
+    }
+
+    async fn elsewhere(&self, queue: &str, count: fn(queue::StatsReply) -> u64) -> Vec<(String, u64)> {
         let mut found = Vec::new();
         for name in self.synod.spaces().await.unwrap_or_default() {
             if *name == *self.name || found.len() == ELSEWHERE_MAX {
                 continue;
             }
             let stats = self.synod.space(&name).send(&queue::Stats { queue: queue.into() }).await;
-            let ready = stats.map_or(0, |stats| stats.ready);
-            if ready > 0 {
-                found.push((name, ready));
+            let counted = stats.map_or(0, count);
+            if counted > 0 {
+                found.push((name, counted));
             }
         }
         found

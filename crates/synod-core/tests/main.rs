@@ -21,6 +21,7 @@ mod merging;
 mod model;
 mod pipelines;
 mod properties;
+mod rates;
 mod reference;
 mod refusals;
 mod rights;

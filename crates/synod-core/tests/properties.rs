@@ -250,6 +250,7 @@ fn extremes(life: &Life, n: &dyn Fn(usize) -> u64) -> Vec<Vec<u8>> {
         concurrency_max: Some(n(2) as u32),
         capability: None,
         parent: None,
+        rate_key: Some("r"),
     }));
     queue(queue::Command::Push(queue::Push {
         queue: "a",
@@ -265,7 +266,11 @@ fn extremes(life: &Life, n: &dyn Fn(usize) -> u64) -> Vec<Vec<u8>> {
         concurrency_max: None,
         capability: None,
         parent: Some(task),
+        rate_key: None,
     }));
+    let (claims, per_ms, hold_ms) = (Some(n(0) as u32), Some(n(1)), Some(n(2)));
+    queue(queue::Command::Limit(queue::Limit { name: "r", claims, per_ms, key: true, hold_ms }));
+    queue(queue::Command::Throttle(queue::Throttle { task, fence, for_ms: n(3), reason: None }));
     queue(queue::Command::Claim(queue::Claim {
         queue: "a",
         max: Some(n(0) as u32),

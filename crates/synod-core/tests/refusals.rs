@@ -100,8 +100,8 @@ const ROWS: &[Row] = &[
     ("red/hand", "agent.heartbeat", "{}", Code::Denied, "`hand` is the name of another principal"),
     ("red/fox", "space.accept_clock", "{}", Code::Denied, "does not allow space.accept_clock"),
     ("owner/x", "space.redact", r#"{"index":999999,"reason":"r"}"#, Code::NotFound, "no request has the index 999999"),
-    ("owner/x", "space.upgrade", r#"{"to":1}"#, Code::Conflict, "the space already uses fold version 8"),
-    ("owner/x", "space.upgrade", r#"{"to":9}"#, Code::Unsupported, "supports fold versions up to 8, not 9"),
+    ("owner/x", "space.upgrade", r#"{"to":1}"#, Code::Conflict, "the space already uses fold version 9"),
+    ("owner/x", "space.upgrade", r#"{"to":10}"#, Code::Unsupported, "supports fold versions up to 9, not 10"),
     ("red/fox", "space.upgrade", r#"{"to":2}"#, Code::Denied, "does not allow space.upgrade"),
     ("owner/x", "space.redact", r#"{"index":0,"reason":"r"}"#, Code::NotFound, "no request has the index 0"),
     ("red/fox", "space.redact", r#"{"index":1,"reason":"r"}"#, Code::Denied, "does not allow space.redact"),
@@ -110,6 +110,7 @@ const ROWS: &[Row] = &[
 #[rustfmt::skip]
 const QUERIES: &[Row] = &[
     ("hand/", "space.pending", r#"{"agent":"heron"}"#, Code::Denied, "no access to the agent `heron`"),
+    ("hand/", "space.lost", r#"{"agent":"heron"}"#, Code::Denied, "no access to the agent `heron`"),
     ("nobody/", "kv.get", r#"{"key":"n"}"#, Code::Unauthenticated, "unknown principal `nobody`"),
     ("hand/", "kv.get", r#"{"key":"n"}"#, Code::Denied, "`hand` has no access to `n`"),
     ("hand/", "kv.history", r#"{"key":"n"}"#, Code::Denied, "`hand` has no access to `n`"),

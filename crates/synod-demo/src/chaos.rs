@@ -60,6 +60,8 @@ pub struct Options {
     pub settle: Duration,
     /// Agents end by themselves; one that does not is stuck.
     pub to_end: bool,
+    /// The program is a test: it is not killed or paused, and it is wrong if it fails.
+    pub is_test: bool,
     /// How long runs with fewer faults may take.
     pub shrink: Duration,
     /// A command for the shell before each run.
@@ -107,7 +109,13 @@ pub async fn run(options: &Options) -> Result<Verdict> {
     let mut trials = Vec::new();
     let reduced = loop {
         let seed = options.seed.wrapping_add(trials.len() as u64);
-        let plan = Plan { seed, profile: options.profile, node: options.node.is_none(), only: only.clone() };
+        let plan = Plan {
+            seed,
+            profile: options.profile,
+            node: options.node.is_none(),
+            agents: !options.is_test,
+            only: only.clone(),
+        };
         let left = options.time.saturating_sub(begun.elapsed());
         let one = Options { time: left, ..options.clone() };
         let trial = trial::run(&one, plan.clone(), &folder, options.node.as_ref()).await?;

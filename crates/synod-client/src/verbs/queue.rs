@@ -23,6 +23,7 @@ PushAllTask {
     concurrency_max: Option<u64> = "Maximum number of tasks with this concurrency key that run at a time. Default 1.",
     capability: Option<String> = "Only agents that joined with this capability can claim the task.",
     parent: Option<u64> = "The task that led to this one. Default: the one that you hold, if it is exactly one.",
+    rate_key: Option<String> = "The key whose rate limit applies to the task, such as a model. Queues share their keys.",
 } }
 
 record! { "The reply to `queue.push_all`."
@@ -126,6 +127,11 @@ PurgeReply {
     tasks: u64 = "Number of tasks cancelled or deleted.",
 } }
 
+record! { "The reply to `queue.limit`."
+LimitReply {
+    until: Option<u64> = "When it allows the next claim; left out if it does now.",
+} }
+
 record! { "Attempts that did not finish, oldest first; at most the newest 20."
 ShowHistory {
     attempt: u64 = "Number of the attempt, from 1.",
@@ -170,6 +176,7 @@ ShowReply {
     trace: Option<String> = "The W3C traceparent that it was pushed with.",
     continuation: Option<u64> = "The task in which its work goes on, or that has replaced it.",
     session: Option<u64> = "The session that its lease is bound to.",
+    rate_key: Option<String> = "The key whose rate limit applies to it.",
 } }
 
 record! { "The reply to `queue.list`."
@@ -220,6 +227,22 @@ AwaitReply {
     waiting: bool = "Whether it has not ended yet: wait, or ask again.",
 } }
 
+record! { "The limits."
+LimitsLimit {
+    name: String = "The name of the queue, or the rate key.",
+    key: bool = "Whether it is a rate key.",
+    claims: u64 = "Maximum number of claims in any span of `per_ms`; 0 if it is only held back.",
+    per_ms: u64 = "That span, in milliseconds.",
+    until: Option<u64> = "When it allows the next claim; left out if it does now.",
+    reason: Option<String> = "Why a worker has held it back.",
+} }
+
+record! { "The reply to `queue.limits`."
+LimitsReply {
+    limits: Vec<LimitsLimit> = "The limits.",
+    next: Option<u64> = "Send this as `after` to get the next page; left out on the last page.",
+} }
+
 verb! { "Add a task to a queue. Use it to hand work to another agent; set `unique` so that a repeated push adds no second task."
 "queue" "push" Push -> PushReply {
     queue: String = "The queue's name.",
@@ -235,6 +258,7 @@ verb! { "Add a task to a queue. Use it to hand work to another agent; set `uniqu
     concurrency_max: Option<u64> = "Maximum number of tasks with this concurrency key that run at a time. Default 1. The newest push sets it for the key.",
     capability: Option<String> = "Only agents that joined with this capability can claim the task.",
     parent: Option<u64> = "The task that led to this one. Default: the one that you hold, if it is exactly one.",
+    rate_key: Option<String> = "The key whose rate limit applies to the task, such as a model. Queues share their keys.",
 } }
 
 verb! { "Add several tasks to a queue, all or none. Use it instead of many single pushes."
@@ -360,6 +384,23 @@ verb! { "Continue a task that you hold in another task: when you finish it, the 
     continuation: u64 = "The task in which the work goes on.",
 } }
 
+verb! { "Limit the rate of claims from a queue, or of tasks with a rate key, across all workers. Use it to keep all workers together below the rate limit of a provider."
+"queue" "limit" Limit -> LimitReply {
+    name: String = "The name of the queue, or the rate key.",
+    claims: Option<u64> = "Maximum number of claims in any span of `per_ms`; 0 removes the limit. Default: as before.",
+    per_ms: Option<u64> = "That span, in milliseconds. Default: a minute.",
+    key: bool = "The name is a `rate_key` of tasks, not a queue.",
+    hold_ms: Option<u64> = "Allow no claim at all for this time; 0 ends such a hold.",
+} }
+
+verb! { "Release a task that a provider has refused for its rate, and hold back its rate key, or without one its queue. The attempt does not count. Use it after status 429, with the time of `Retry-After`."
+"queue" "throttle" Throttle -> LimitReply {
+    task: u64 = "The task's number.",
+    fence: u64 = "The fence that came with the claim.",
+    for_ms: u64 = "How long no such task can be claimed, in milliseconds.",
+    reason: Option<String> = "Why, in one sentence.",
+} }
+
 verb! { "Show a task with its attempts, content and result. Use it to see one task with its failed attempts and who holds it."
 "queue" "show" Show -> ShowReply {
     task: u64 = "The task's number.",
@@ -397,6 +438,13 @@ verb! { "Show the result of a task, or wait for it. Get the result of a task; se
     wait_ms: Option<u64> = "How long to wait for the end. Default: do not wait.",
 } }
 
+verb! { "List the rate limits of queues and keys. Use it to see which limits hold tasks back, and until when."
+"queue" "limits" Limits -> LimitsReply {
+    prefix: Option<String> = "Only names with this prefix.",
+    after: Option<u64> = "Only numbers above this one: the `next` of the previous page.",
+    limit: Option<u64> = "Maximum number of results. Default 100.",
+} }
+
 methods! { Queues
 "Add a task to a queue."
 push(queue: &str, body: &Value) -> PushReply = send Push { queue: queue.into(), body: Some(body.clone()), ..Default::default() };
@@ -432,6 +480,10 @@ resume(queue: &str) -> PauseReply = send Resume { queue: queue.into() };
 purge(queue: &str) -> PurgeReply = send Purge { queue: queue.into(), ..Default::default() };
 "Continue a task that you hold in another task: when you finish it, the tasks that wait for it wait for that one."
 continue_(task: u64, fence: u64, continuation: u64) -> ReleaseReply = send Continue { task, fence, continuation };
+"Limit the rate of claims from a queue, or of tasks with a rate key, across all workers."
+limit(name: &str) -> LimitReply = send Limit { name: name.into(), ..Default::default() };
+"Release a task that a provider has refused for its rate, and hold back its rate key, or without one its queue. The attempt does not count."
+throttle(task: u64, fence: u64, for_ms: u64) -> LimitReply = send Throttle { task, fence, for_ms, ..Default::default() };
 "Show a task with its attempts, content and result."
 show(task: u64) -> Value = ask Show { task };
 "List tasks by queue, state and holder."
@@ -444,6 +496,8 @@ queues() -> QueuesReply = send Queues { ..Default::default() };
 why(task: u64) -> Value = ask Why { task };
 "Show the result of a task, or wait for it."
 await_(task: u64) -> AwaitReply = send Await { task, ..Default::default() };
+"List the rate limits of queues and keys."
+limits() -> LimitsReply = send Limits { ..Default::default() };
 }
 
 replayed! {
@@ -466,10 +520,13 @@ replayed! {
     "resume" Resume,
     "purge" Purge,
     "continue" Continue,
+    "limit" Limit,
+    "throttle" Throttle,
     "show" Show,
     "list" List,
     "stats" Stats,
     "queues" Queues,
     "why" Why,
     "await" Await,
+    "limits" Limits,
 }

@@ -138,6 +138,12 @@ PendingReply {
     left: Option<PendingLeft> = "The least that is left of the budgets that apply to a new task of the agent; left out without any.",
 } }
 
+record! { "The reply to `space.lost`."
+LostReply {
+    lost: Vec<u64> = "Those of the fences under which it holds nothing.",
+    stop: Option<String> = "The pause or budget because of which the agent should not begin anything.",
+} }
+
 verb! { "Carry out several commands as one transaction, all or nothing. Use it when changes must take effect together, such as finishing a task and pushing the next."
 "space" "txn" Txn -> TxnReply {
     commands: Vec<Value> = "The commands, in order; the first refusal undoes all of them.",
@@ -226,6 +232,12 @@ verb! { "Show what waits for an agent, without delivering it: mail, tasks, answe
     queues: Vec<String> = "The queues that it takes tasks from, besides its own queue `for/AGENT`.",
 } }
 
+verb! { "Show which of its leases an agent has lost, without writing to the log. Use it during long work, to notice a cancel before the next renewal."
+"space" "lost" Lost -> LostReply {
+    agent: String = "Name of the agent.",
+    fences: Vec<u64> = "Its fences of tasks, jobs, messages and awards, and its terms as a leader.",
+} }
+
 methods! { Admin
 "Change a setting of the space."
 set(name: &str, value: u64) -> () = send Set { name: name.into(), value };
@@ -255,6 +267,8 @@ me() -> MeReply = send Me {  };
 why(about: &str) -> WhyReply = send Why { about: about.into(), ..Default::default() };
 "Show what waits for an agent, without delivering it: mail, tasks, answers, awards, ballots and auctions."
 pending(agent: &str) -> PendingReply = send Pending { agent: agent.into(), ..Default::default() };
+"Show which of its leases an agent has lost, without writing to the log."
+lost(agent: &str) -> LostReply = send Lost { agent: agent.into(), ..Default::default() };
 }
 
 replayed! {
@@ -273,4 +287,5 @@ replayed! {
     "me" Me,
     "why" Why,
     "pending" Pending,
+    "lost" Lost,
 }

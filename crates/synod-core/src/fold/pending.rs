@@ -5,7 +5,9 @@
 use super::Fold;
 use crate::ids::Serial;
 use crate::machines::fleet::At;
-use crate::machines::space::{OWN_QUEUE, PENDING_MAX, Pending, PendingItem, PendingKind, PendingShown};
+use crate::machines::space::{
+    Lost, LostShown, OWN_QUEUE, PENDING_MAX, Pending, PendingItem, PendingKind, PendingShown,
+};
 use crate::machines::{Of, Usage};
 use crate::refusal::{self, Refusal};
 use crate::rights::Principal;
@@ -20,12 +22,7 @@ impl Fold {
         let (machines, now) = (&self.machines, self.time);
         let agent = machines.agent.peek(principal, asked.agent);
         let name = &*agent.name;
-        if !self.may_see_agent(principal, rights, name) {
-            let prefixes = rights.prefixes.join(", ");
-            return Err(refusal::denied(format!(
-                "`{principal}` has no access to the agent `{name}`: its rights are limited to {prefixes}"
-            )));
-        }
+        self.check_sees(principal, rights, name)?;
         let mut pending = Vec::new();
         let mut add = |kind, queue: Option<&str>, numbers: Vec<Serial>| {
             let (queue, count) = (queue.map(Into::into), numbers.len().min(PENDING_MAX) as u64);
@@ -55,6 +52,33 @@ impl Fold {
         let queues = asked.queues.iter().copied().filter(|queue| rights.reaches("queue", queue));
         let left = self.left_for(name, credential, queues, rights.prefixes.is_empty());
         Ok(PendingShown { pending, stop: stop.map(Into::into), recalled, left })
+    }
+
+    /// Answers `space.lost`.
+    pub(super) fn lost(
+        &self,
+        principal: &str,
+        rights: &Principal,
+        asked: &Lost<'_>,
+    ) -> Result<LostShown, Refusal> {
+        let agent = self.machines.agent.peek(principal, asked.agent);
+        self.check_sees(principal, rights, &agent.name)?;
+        let held = self.machines.fences_of(agent.agent);
+        let credential = self.machines.agent.principal_of(&agent.name).unwrap_or(principal);
+        Ok(LostShown {
+            lost: asked.fences.iter().copied().filter(|fence| !held.contains(fence)).collect(),
+            stop: self.stop_for(&agent.name, credential).0.map(Into::into),
+        })
+    }
+
+    fn check_sees(&self, principal: &str, rights: &Principal, name: &str) -> Result<(), Refusal> {
+        if !self.may_see_agent(principal, rights, name) {
+            let prefixes = rights.prefixes.join(", ");
+            return Err(refusal::denied(format!(
+                "`{principal}` has no access to the agent `{name}`: its rights are limited to {prefixes}"
+            )));
+        }
+        Ok(())
     }
 
     /// What an agent may still spend. A queue whose budget is used up hands out nothing, so it does not count.

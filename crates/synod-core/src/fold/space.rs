@@ -363,6 +363,7 @@ impl Fold {
             verbs::Query::Rights(_) => self.show_rights(principal, rights).put(answer),
             verbs::Query::Waits(list) => self.show_waits(list, principal, rights).put(answer),
             verbs::Query::Why(why) => return self.why(principal, rights, why, answer),
+            verbs::Query::Lost(asked) => self.lost(principal, rights, asked)?.put(answer),
             verbs::Query::Pending(asked) => self.pending(principal, rights, asked)?.put(answer),
             verbs::Query::Me(_) => {
                 let verbs::RightShown { principal, role, prefixes, by, answers, until, .. } =

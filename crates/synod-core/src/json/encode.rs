@@ -102,7 +102,7 @@ impl Encoder<'_> {
                 parse::<bool>(field, raw, "true or false")?;
             }
             Kind::Number => {
-                let n: u64 = parse(field, raw, "a whole number from 0")?;
+                let n: u64 = parse(field, raw, "a whole number from 0").map_err(|no| scale(no, raw))?;
                 within(field, n, n, "")?;
                 if n > NUMBER_MAX {
                     return Err(wrong(field, "a number below 2^53"));
@@ -322,6 +322,16 @@ pub(super) fn parse<'j, T: serde::de::Deserialize<'j>>(
     takes: &str,
 ) -> Result<T, Refusal> {
     serde_json::from_str(raw).map_err(|_| wrong(field, takes))
+}
+
+/// Adds what to do if the value is a fraction.
+fn scale(mut refusal: Refusal, raw: &str) -> Refusal {
+    if raw.starts_with(|first: char| first.is_ascii_digit()) && raw.contains('.') {
+        refusal.text =
+            format!("{}; round it, or count in smaller units, such as 0.93 as 93 hundredths", refusal.text)
+                .into();
+    }
+    refusal
 }
 
 pub(super) fn wrong(field: &Field, takes: &str) -> Refusal {

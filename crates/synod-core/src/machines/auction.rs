@@ -199,6 +199,14 @@ impl Hooks for Auctions {
 }
 
 impl Auctions {
+    /// The fences of the awards that an agent works on.
+    pub(crate) fn fences_of(&self, agent: Serial) -> impl Iterator<Item = Fence> {
+        let is_at_work =
+            |bid: &Serial| self.tables.bids.get(*bid).is_some_and(|row| row.state == BidState::Accepted);
+        let bids = self.tables.binding.under(agent).map(|(.., bid)| bid).filter(is_at_work);
+        bids.filter_map(|bid| Some(self.tables.awards.get(bid)?.fence))
+    }
+
     /// Winning bids of an auction, oldest first.
     fn won_in(&self, auction: Serial) -> impl DoubleEndedIterator<Item = Serial> + '_ {
         self.tables.awards_of.under(auction).map(|(.., bid)| bid)

@@ -39,7 +39,7 @@ mod why;
 pub use vocabulary::*;
 
 use crate::entry::Guard;
-use crate::ids::{Index, Millis, Serial, Timestamp};
+use crate::ids::{Fence, Index, Millis, Serial, Timestamp};
 use crate::machine::{Context, Hooks, Out, Unpark, Verdict, View};
 use crate::machines::passed;
 use crate::pauses::Gap;
@@ -185,6 +185,14 @@ impl Hooks for Elections {
 }
 
 impl Elections {
+    /// The terms in which an agent leads.
+    pub(crate) fn terms_of(&self, agent: Serial) -> impl Iterator<Item = Fence> {
+        self.tables
+            .led_by
+            .under(agent)
+            .filter_map(|(_, election)| Some(self.tables.leads.get(election)?.term))
+    }
+
     fn election_id(&self, name: &str) -> Option<Serial> {
         self.tables.names.get(name).copied()
     }

@@ -276,6 +276,11 @@ impl Hooks for Mail {
 }
 
 impl Mail {
+    /// The fences of the messages that an agent holds.
+    pub(crate) fn fences_of(&self, agent: Serial) -> impl Iterator<Item = Fence> {
+        self.held_by(agent).into_iter().filter_map(|message| Some(self.tables.leases.get(message)?.fence))
+    }
+
     /// The agent that a mailbox belongs to. Mailbox 0 is the node's own, for notices.
     fn name(&self, of: u32) -> &str {
         if of == 0 { SYSTEM } else { self.tables.boxes.get(Serial(of as u64)).map_or("", |name| name) }

@@ -15,13 +15,13 @@
 //!
 //! Invariants:
 //! - The states of a queue's tasks add up to the number of tasks pushed into it.
-//! - A task is in the ready set exactly while it is ready, and has a lease row exactly while it is leased.
+//! - A task is in the ready set, or in the lane of its rate key, exactly while it is ready, and has a lease row exactly while it is leased.
 //! - A task occupies a slot of its concurrency key exactly while it is ready or leased.
-//! - A queue that is not paused never has both a ready task and a waiting claim that could take it.
+//! - A queue that is not paused or limited never has both a task in the ready set and a waiting claim that could take it.
 //!
 //! Handled elsewhere: the meaning of a body (opaque here), the liveness of workers (`agent` reports ended sessions), retried pushes (request keys make every command idempotent).
 //!
-//! Modules, in the order of a task's life: `vocabulary`, `rows`, `push`, `origin` (limits for what tasks and credentials cause), `claim`, `hold` (commands of the holder), `life` (state transitions), `continuation` (work that goes on in another task), `wake`, `manage` (commands for operators), `decide` (questions of guards), `ask`, `why`, `check`.
+//! Modules, in the order of a task's life: `vocabulary`, `rows`, `push`, `origin` (limits for what tasks and credentials cause), `claim`, `hold` (commands of the holder), `life` (state transitions), `limit` (rate limits), `continuation` (work that goes on in another task), `wake`, `manage` (commands for operators), `decide` (questions of guards), `ask`, `why`, `check`.
 
 mod ask;
 mod check;
@@ -30,6 +30,7 @@ mod continuation;
 mod decide;
 mod hold;
 mod life;
+mod limit;
 mod manage;
 mod origin;
 mod push;
@@ -52,8 +53,8 @@ use crate::settings::Settings;
 use crate::tables::{Bodies, Body, Cell, Map, Ordered, Table, Timers};
 use crate::{machine, tables};
 use rows::{
-    Extra, Family, LeaseRow, PastAttempt, Place, Pusher, QueueRow, Slots, StuckLimits, Tally, TaskRow,
-    Waiter, Worker,
+    Extra, Family, LeaseRow, LimitRow, PastAttempt, Place, Pusher, QueueRow, Slots, StuckLimits, Tally,
+    TaskRow, Waiter, Worker,
 };
 
 tables! {
@@ -137,6 +138,19 @@ tables! {
         decisions: Map<(u32, Box<str>), Serial>,
         /// Leases that were taken away, whose holders may still report once what they have used.
         lost: Ordered<LostLease>,
+    } later {
+        /// Rate limits.
+        limits: Table<LimitRow>,
+        /// Their numbers, by name and whether it is that of a key.
+        limit_ids: Map<(Box<str>, u32), Serial>,
+        /// The newest of these numbers.
+        limit_count: Cell<u64>,
+        /// (limit, time, fence): the newest claims of each limit.
+        claims: Ordered<(Serial, Millis, Serial)>,
+        /// When closed limits open.
+        reopen: Timers,
+        /// (rate key, place): the ready tasks that have a key.
+        lanes: Map<(Box<str>, Place), ()>,
     }
 }
 
@@ -160,13 +174,20 @@ impl Hooks for Queues {
             *budget -= 1;
             self.fall_due_one(task, moment.time, settings, out);
         }
+        while let Some(limit) = passed(&self.tables.reopen, moment.time, *budget) {
+            *budget -= 1;
+            self.review(limit, moment.time);
+        }
         while let Some(queue) = passed(&self.tables.keep, moment.time, *budget) {
             self.forget_due(queue.0 as u32, moment.time, settings, budget, out);
         }
     }
 
     fn due(&self) -> Option<Millis> {
-        [self.tables.timers.due(), self.tables.keep.due()].into_iter().flatten().min()
+        [self.tables.timers.due(), self.tables.keep.due(), self.tables.reopen.due()]
+            .into_iter()
+            .flatten()
+            .min()
     }
 
     fn unpark(&mut self, ticket: Index, why: Unpark, out: &mut Out) {
@@ -246,6 +267,7 @@ impl Hooks for Queues {
         self.check_tasks();
         self.check_lines();
         self.check_origins();
+        self.check_limits();
     }
 }
 

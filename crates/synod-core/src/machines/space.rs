@@ -418,6 +418,9 @@ verbs! {
         /// Show what waits for an agent, without delivering it: mail, tasks, answers, awards, ballots and auctions.
         70 "pending" Pending(Pending<'a>) -> PendingShown: Query Read args ["agent"] refuses [Denied]
             model "Use it to find out whether an agent has something to do." example r#"{"agent":"heron","queues":["work"]}"#,
+        /// Show which of its leases an agent has lost, without writing to the log.
+        71 "lost" Lost(Lost<'a>) -> LostShown: Query Read args ["agent", "fences"] refuses [Denied]
+            model "Use it during long work, to notice a cancel before the next renewal." example r#"{"agent":"heron","fences":[880]}"#,
     }
 }
 events! {

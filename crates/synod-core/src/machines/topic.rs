@@ -276,6 +276,11 @@ impl Hooks for Topics {
 }
 
 impl Topics {
+    /// The fences of the messages that an agent holds.
+    pub(crate) fn fences_of(&self, agent: Serial) -> impl Iterator<Item = Fence> {
+        self.tables.leased.under(agent).filter_map(|(.., row)| Some(self.tables.held.get(row)?.fence))
+    }
+
     /// The name of a topic.
     fn topic_name(&self, topic: Serial) -> &str {
         self.tables.topics.get(topic).map_or("", |row| &row.name)

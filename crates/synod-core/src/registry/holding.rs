@@ -4,6 +4,7 @@ use super::{Command, Machines};
 use crate::ids::{Fence, Millis, Serial};
 use crate::machine::{Caller, Machine};
 use crate::machines::lock;
+use std::collections::BTreeSet;
 
 impl Machines {
     /// The fence under which an agent holds a task or a job.
@@ -16,6 +17,17 @@ impl Machines {
     pub(crate) fn lease_named(&self, command: &Command<'_>, agent: Serial) -> Option<Fence> {
         let Command::Lock(lock::Command::Acquire(acquire)) = command else { return None };
         self.lease_of(acquire.task?, agent)
+    }
+
+    /// The fences of all work that an agent holds, and its terms.
+    pub(crate) fn fences_of(&self, agent: Serial) -> BTreeSet<Fence> {
+        let work = [self.queue.held_by(agent), self.pipeline.held_by(agent)].concat();
+        let work = work.into_iter().filter_map(|work| self.lease_of(work, agent));
+        let messages = self.mail.fences_of(agent).chain(self.topic.fences_of(agent));
+        work.chain(messages)
+            .chain(self.auction.fences_of(agent))
+            .chain(self.election.terms_of(agent))
+            .collect()
     }
 
     /// Whether a task or a job exists and has not ended.

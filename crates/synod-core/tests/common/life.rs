@@ -297,6 +297,14 @@ impl Life {
                     fleet::usage(how)
                 ),
             ),
+            16 if (how / 7).is_multiple_of(2) => {
+                ("queue.throttle", format!(r#"{{{lease},"for_ms":{}}}"#, 1 + how % 3_000))
+            }
+            23 if (how / 9).is_multiple_of(2) => {
+                let (name, is_key) = [(queue, false), ("r0", true), ("r1", true)][how as usize / 18 % 3];
+                let terms = format!(r#""claims":{},"per_ms":{}"#, how / 54 % 3, 500 + how % 4_000);
+                ("queue.limit", format!(r#"{{"name":"{name}","key":{is_key},{terms}}}"#))
+            }
             16 => ("queue.release", format!("{{{lease}}}")),
             17 | 18 if (how / 7).is_multiple_of(2) => {
                 let newest = self.tasks.last().copied().unwrap_or(1);
@@ -389,6 +397,9 @@ impl Life {
             format!(r#","concurrency":"d","concurrency_max":{}"#, 1 + how % 2),
             r#","capability":"fly""#.to_string(),
         ];
+        if (how / 13).is_multiple_of(3) {
+            out += &format!(r#","rate_key":"r{}""#, how / 39 % 2);
+        }
         for n in [how / 5 % 16, how / 80 % 24] {
             if let Some(option) = all.get(n as usize).filter(|option| !out.contains(&option[..12])) {
                 out += option;

@@ -121,6 +121,8 @@ pub struct Plan {
     pub profile: Profile,
     /// Whether the node may be killed.
     pub node: bool,
+    /// Whether agents may be killed, paused and restarted.
+    pub agents: bool,
     /// Only these faults; `None`: all.
     pub only: Option<BTreeSet<Point>>,
 }
@@ -165,6 +167,7 @@ impl Plan {
             2 => Fault::Cut,
             3 => Fault::Lose,
             4 => Fault::Repeat,
+            5..=7 if !self.agents => Fault::Lose,
             5 => Fault::Restart { after_ms },
             6 => Fault::Pause { after_ms, ms: 200 + random.below(4_000) },
             8 if self.node => Fault::KillNode { after_ms, down_ms: random.below(1_000) },
@@ -178,7 +181,7 @@ mod tests {
     use super::*;
 
     fn plan(seed: u64, profile: Profile) -> Plan {
-        Plan { seed, profile, node: true, only: None }
+        Plan { seed, profile, node: true, agents: true, only: None }
     }
 
     fn point(nth: u32) -> Point {

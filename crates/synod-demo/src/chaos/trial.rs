@@ -208,7 +208,7 @@ impl Run<'_> {
                 is_wrong = findings.iter().any(|finding| self.counts(finding));
                 took = judged.elapsed();
             }
-            if is_wrong {
+            if is_wrong || self.failed().is_some() {
                 // What is not finished yet could still be.
                 return Ok(0);
             }
@@ -242,6 +242,11 @@ impl Run<'_> {
                 return Ok(since_ms);
             }
         }
+    }
+
+    /// The test, if the program is one and has failed.
+    fn failed(&self) -> Option<&Running> {
+        self.agents.iter().find(|agent| self.options.is_test && agent.life.borrow().errors > 0)
     }
 
     /// Whether no agent has done anything for a while.
@@ -350,6 +355,7 @@ impl Run<'_> {
             |agent: &&Running| self.options.to_end && calm_ms > 0 && !agent.life.borrow().is_finished;
         let running = self.agents.iter().filter(is_running);
         stuck.extend(running.map(|agent| format!("{} did not end: {}", agent.name, agent.last_line())));
+        let failed = self.failed().map(|test| format!("the test failed: {}", test.last_line()));
         let stops: Vec<_> = self.agents.drain(..).map(|agent| tokio::spawn(agent.stop())).collect();
         for stop in stops {
             stop.await?;
@@ -369,6 +375,7 @@ impl Run<'_> {
         }
         findings.extend(waiting.into_iter().map(|(_, finding)| finding));
         findings.extend(stuck.into_iter().map(|text| Finding::new("stuck", text)));
+        findings.extend(failed.map(|text| Finding::new("check", text)));
         // A run that was cut short has no result to check.
         if let Some(command) = self.options.check.as_ref().filter(|_| calm_ms > 0)
             && let Err(why) = shell(command, &self.direct).await?

@@ -38,6 +38,8 @@ export interface PushAllTask {
   capability?: string | undefined;
   /** The task that led to this one. Default: the one that you hold, if it is exactly one. */
   parent?: number | undefined;
+  /** The key whose rate limit applies to the task, such as a model. Queues share their keys. */
+  rateKey?: string | undefined;
 }
 
 /** The reply to `queue.push_all`. */
@@ -190,6 +192,12 @@ export interface PurgeReply extends Reply {
   tasks: number;
 }
 
+/** The reply to `queue.limit`. */
+export interface LimitReply extends Reply {
+  /** When it allows the next claim; left out if it does now. */
+  until?: number;
+}
+
 /** Attempts that did not finish, oldest first; at most the newest 20. */
 export interface ShowHistory {
   /** Number of the attempt, from 1. */
@@ -272,6 +280,8 @@ export interface ShowReply extends Reply {
   continuation?: number;
   /** The session that its lease is bound to. */
   session?: number;
+  /** The key whose rate limit applies to it. */
+  rateKey?: string;
 }
 
 /** The reply to `queue.list`. */
@@ -346,6 +356,30 @@ export interface AwaitReply extends Reply {
   waiting: boolean;
 }
 
+/** The limits. */
+export interface LimitsLimit {
+  /** The name of the queue, or the rate key. */
+  name: string;
+  /** Whether it is a rate key. */
+  key: boolean;
+  /** Maximum number of claims in any span of `per_ms`; 0 if it is only held back. */
+  claims: number;
+  /** That span, in milliseconds. */
+  perMs: number;
+  /** When it allows the next claim; left out if it does now. */
+  until?: number;
+  /** Why a worker has held it back. */
+  reason?: string;
+}
+
+/** The reply to `queue.limits`. */
+export interface LimitsReply extends Reply {
+  /** The limits. */
+  limits: LimitsLimit[];
+  /** Send this as `after` to get the next page; left out on the last page. */
+  next?: number;
+}
+
 /** The named arguments of `queue.push`. */
 export interface PushOptions {
   /** Priority: 255 is claimed first, 0 last; equal priorities in the order of their pushes. Default 100. */
@@ -370,6 +404,8 @@ export interface PushOptions {
   capability?: string | undefined;
   /** The task that led to this one. Default: the one that you hold, if it is exactly one. */
   parent?: number | undefined;
+  /** The key whose rate limit applies to the task, such as a model. Queues share their keys. */
+  rateKey?: string | undefined;
 }
 
 /** The named arguments of `queue.claim`. */
@@ -472,6 +508,22 @@ export interface PurgeOptions {
   ended?: boolean | undefined;
 }
 
+/** The named arguments of `queue.limit`. */
+export interface LimitOptions {
+  /** That span, in milliseconds. Default: a minute. */
+  perMs?: number | undefined;
+  /** The name is a `rate_key` of tasks, not a queue. */
+  key?: boolean | undefined;
+  /** Allow no claim at all for this time; 0 ends such a hold. */
+  holdMs?: number | undefined;
+}
+
+/** The named arguments of `queue.throttle`. */
+export interface ThrottleOptions {
+  /** Why, in one sentence. */
+  reason?: string | undefined;
+}
+
 /** The named arguments of `queue.list`. */
 export interface ListOptions {
   /** Only tasks in this state. */
@@ -498,6 +550,16 @@ export interface QueuesOptions {
 export interface AwaitOptions {
   /** How long to wait for the end. Default: do not wait. */
   waitMs?: number | undefined;
+}
+
+/** The named arguments of `queue.limits`. */
+export interface LimitsOptions {
+  /** Only names with this prefix. */
+  prefix?: string | undefined;
+  /** Only numbers above this one: the `next` of the previous page. */
+  after?: number | undefined;
+  /** Maximum number of results. Default 100. Iterating over the reply reads all pages. */
+  limit?: number | undefined;
 }
 
 /** The commands and queries of `queue`. */
@@ -599,6 +661,16 @@ export class Queue<C extends Caller = Caller> extends Handle<C> {
     return this.call("continue", { task, fence, continuation });
   }
 
+  /** Limit the rate of claims from a queue, or of tasks with a rate key, across all workers. Use it to keep all workers together below the rate limit of a provider. */
+  limit(name: string, claims?: number, options: LimitOptions = {}): Promise<LimitReply> {
+    return this.call("limit", { name, claims, ...options });
+  }
+
+  /** Release a task that a provider has refused for its rate, and hold back its rate key, or without one its queue. The attempt does not count. Use it after status 429, with the time of `Retry-After`. */
+  throttle(task: number, fence: number, forMs: number, options: ThrottleOptions = {}): Promise<LimitReply> {
+    return this.call("throttle", { task, fence, forMs, ...options });
+  }
+
   /** Show a task with its attempts, content and result. Use it to see one task with its failed attempts and who holds it. */
   show(task: number): Promise<ShowReply> {
     return this.call("show", { task });
@@ -627,5 +699,10 @@ export class Queue<C extends Caller = Caller> extends Handle<C> {
   /** Show the result of a task, or wait for it. Get the result of a task; send `wait_ms` to wait for it. */
   await(task: number, options: AwaitOptions = {}): Promise<AwaitReply> {
     return this.call("await", { task, ...options });
+  }
+
+  /** List the rate limits of queues and keys. Use it to see which limits hold tasks back, and until when. */
+  limits(options: LimitsOptions = {}): Pages<LimitsReply, LimitsLimit> {
+    return this.pages("limits", "limits", "after", { ...options });
   }
 }

@@ -206,6 +206,14 @@ export interface PendingReply extends Reply {
   left?: PendingLeft;
 }
 
+/** The reply to `space.lost`. */
+export interface LostReply extends Reply {
+  /** Those of the fences under which it holds nothing. */
+  lost: number[];
+  /** The pause or budget because of which the agent should not begin anything. */
+  stop?: string;
+}
+
 /** The named arguments of `space.txn`. */
 export interface TxnOptions {
   /** The commands, in order; the first refusal undoes all of them. */
@@ -345,5 +353,10 @@ export class Space<C extends Caller = Caller> extends Handle<C> {
   /** Show what waits for an agent, without delivering it: mail, tasks, answers, awards, ballots and auctions. Use it to find out whether an agent has something to do. */
   pending(agent: string, options: PendingOptions = {}): Promise<PendingReply> {
     return this.call("pending", { agent, ...options });
+  }
+
+  /** Show which of its leases an agent has lost, without writing to the log. Use it during long work, to notice a cancel before the next renewal. */
+  lost(agent: string, fences?: number | number[]): Promise<LostReply> {
+    return this.call("lost", { agent, fences: many(fences) });
   }
 }

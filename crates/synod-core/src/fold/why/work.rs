@@ -115,6 +115,8 @@ pub(super) fn queue(subject: &mut Subject<'_>) -> Option<()> {
     if spent.accounts.iter().any(|account| account.used_up) {
         subject.say("its budget is used up: nothing is handed out until a person allows more");
     }
+    let limited = subject.asker.fold.machines.queue.closed_limits(subject.name, 5);
+    limited.into_iter().for_each(|sentence| subject.say(sentence));
     if counts.claimers > 0 {
         subject.say(format!("{} for a task from it", waiting(counts.claimers)));
     } else if counts.ready > 0 && counts.leased == 0 {

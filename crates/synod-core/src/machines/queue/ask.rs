@@ -67,6 +67,7 @@ impl Queues {
             trace: extra.trace,
             continuation: extra.continuations.last().copied(),
             session: lease.and_then(|lease| lease.session),
+            rate_key: extra.rate_key,
         })
     }
 

@@ -8,7 +8,16 @@ impl Queues {
         let mut counts = std::collections::BTreeMap::<u32, [u64; 7]>::new();
         for (id, row) in tables.tasks.iter() {
             counts.entry(row.queue).or_default()[row.state as usize] += 1;
-            let ready = tables.ready.has(Place::new(row.queue, row.capability, row.rank(id)));
+            let place = Place::new(row.queue, row.capability, row.rank(id));
+            let mut ready = tables.ready.has(place);
+            if let Some(key) = self.rate_key(id) {
+                assert_eq!(
+                    ready,
+                    self.head(key, place) == Some(place),
+                    "only the head of an open lane can be claimed"
+                );
+                ready = tables.lanes.get(&(key.into(), place)).is_some();
+            }
             assert_eq!(ready, row.state == State::Ready, "task {id} is in the ready set while it is ready");
             assert_eq!(
                 tables.leases.has(id),
@@ -48,6 +57,27 @@ impl Queues {
             .flat_map(|bodies| bodies.iter().map(|(_, body)| body.size()))
             .sum();
         assert_eq!(bytes, *tables.bytes.get(), "bytes of bodies are counted");
+    }
+
+    pub(super) fn check_limits(&self) {
+        let tables = &self.tables;
+        assert_eq!(tables.limits.len(), tables.limit_ids.len(), "each limit has a name");
+        for (id, row) in tables.limits.iter() {
+            assert_eq!(
+                tables.claims.under(id).count(),
+                row.counted as usize,
+                "the claims of limit {id} are counted"
+            );
+            assert!(row.counted <= row.claims, "limit {id} keeps only the claims that it needs");
+            let queue = tables.names.get(&row.name).filter(|_| !row.is_key);
+            if let Some(queue) = queue.and_then(|queue| tables.queues.get(Serial((*queue).into()))) {
+                assert_eq!(
+                    queue.is_limited,
+                    tables.reopen.get(id).is_some(),
+                    "a queue is closed with its limit"
+                );
+            }
+        }
     }
 
     pub(super) fn check_lines(&self) {

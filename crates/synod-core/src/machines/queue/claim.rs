@@ -146,7 +146,15 @@ impl Queues {
             if max > 1 && !room.takes(self.weight(task)) {
                 break;
             }
-            tasks.push(self.grant(task, taker, out));
+            let granted = self.grant(task, taker, out);
+            let fence = granted.fence;
+            tasks.push(granted);
+            if !self.tables.limit_ids.is_empty() {
+                self.count_claim(task, fence, taker.now);
+                if self.tables.queues.get(Serial(queue as u64)).is_none_or(QueueRow::is_stopped) {
+                    break;
+                }
+            }
         }
         tasks
     }

@@ -75,7 +75,7 @@ impl Queues {
         row.at = now;
         let (queue, capability, rank) = (before.queue, before.capability, before.rank(task));
         match from {
-            State::Ready => drop(self.tables.ready.del(Place::new(queue, capability, rank))),
+            State::Ready => self.drop_out(Place::new(queue, capability, rank)),
             State::Waiting => {
                 self.tables.waiting.del((queue, task));
                 self.tables.timers.del(task);
@@ -86,10 +86,7 @@ impl Queues {
             _ => {}
         }
         match to {
-            State::Ready => {
-                self.tables.ready.put(Place::new(queue, capability, rank));
-                self.touch(queue, capability);
-            }
+            State::Ready => self.line_up(Place::new(queue, capability, rank)),
             State::Waiting => drop(self.tables.waiting.put((queue, task))),
             state if state.ended() => drop(self.tables.ended.put((queue, now, task))),
             _ => {}

@@ -298,6 +298,9 @@ impl Queues {
             .ready
             .range(Place::first(queue, 0)..=Place::last(queue, u32::MAX))
             .map(|place| rows::of_rank(place.number()));
+        let keyed = self.tables.lanes.iter().map(|((_, place), ())| *place);
+        let keyed = keyed.filter(|place| place.queue() == queue && !self.tables.ready.has(*place));
+        let ready = ready.chain(keyed.map(|place| rows::of_rank(place.number())));
         let waiting = self.tables.waiting.under(queue).map(|(_, task)| task);
         // Waiting tasks first: cancelling a ready task may make a waiting one ready.
         let tasks: Vec<Serial> = waiting.chain(ready).take(PURGE_MAX).collect();

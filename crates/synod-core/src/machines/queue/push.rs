@@ -25,6 +25,7 @@ impl Queues {
             concurrency_max: push.concurrency_max,
             capability: push.capability,
             parent: push.parent,
+            rate_key: push.rate_key,
         };
         let pushed = self.add(cx, queue, push.queue, &task, out)?;
         out.reply(&pushed)
@@ -59,7 +60,7 @@ impl Queues {
     pub(super) fn create_queue(&mut self, name: &str) -> u32 {
         let queue = self.tables.names.len() as u32 + 1;
         self.tables.names.put(name.into(), queue);
-        let row = QueueRow { name: name.into(), paused: false, halt: None, closed: false };
+        let row = QueueRow { name: name.into(), paused: false, halt: None, closed: false, is_limited: false };
         self.tables.queues.put(Serial(queue as u64), row);
         self.tables.tallies.put(Serial(queue as u64), Tally::default());
         queue
@@ -193,6 +194,7 @@ impl Queues {
             capability: own(task.capability),
             timeout_ms: task.timeout_ms,
             backoff_ms: task.backoff_ms,
+            rate_key: own(task.rate_key),
             after,
             trace: cx.trace.filter(|_| cx.settings.rules().limits_fleets()).map(Into::into),
             ..Extra::default()
@@ -203,6 +205,14 @@ impl Queues {
         if let Some(unique) = &extra.unique {
             check_name("unique", unique)?;
             self.tables.unique.put((queue, unique.clone()), id);
+        }
+        if let Some(key) = &extra.rate_key {
+            check_name("rate", key)?;
+            if !cx.reaches("queue", key) {
+                return Err(refusal::denied(format!(
+                    "no access to the rate key `{key}`; rights apply to it as to the name of a queue"
+                )));
+            }
         }
         if let Some(key) = &extra.concurrency {
             check_name("concurrency", key)?;

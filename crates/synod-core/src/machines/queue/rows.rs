@@ -21,6 +21,26 @@ record! {
         halt: Option<Halt>,
         /// Whether its budget is used up.
         closed: bool,
+        /// Whether its rate limit is closed.
+        is_limited: bool,
+    }
+    /// A rate limit.
+    #[derive(Default)]
+    pub(crate) struct LimitRow {
+        /// The queue or key.
+        name: Box<str>,
+        /// Whether it is a key.
+        is_key: bool,
+        /// How many claims it allows in its span; 0: any number.
+        claims: u32,
+        /// That span.
+        per_ms: u64,
+        /// How many times of claims it keeps.
+        counted: u32,
+        /// Until when it allows no claim at all.
+        held_until: Millis,
+        /// Why.
+        reason: Option<Box<str>>,
     }
     /// Task counts of a queue.
     #[derive(Copy, Default)]
@@ -157,6 +177,8 @@ record! {
         continuations: Vec<Serial>,
         /// Whether other machines wait for its end.
         is_watched: bool,
+        /// The key whose rate limit applies to it.
+        rate_key: Option<Box<str>>,
     }
     /// A task and everything that it led to.
     #[derive(Default)]
@@ -294,7 +316,7 @@ record! {
 impl QueueRow {
     /// Whether no task can be claimed.
     pub fn is_stopped(&self) -> bool {
-        self.paused || self.closed
+        self.paused || self.closed || self.is_limited
     }
 }
 

@@ -14,7 +14,10 @@ impl Queues {
         let mut next = Millis(0);
         match row.state {
             State::Waiting => next = self.why_waiting(task, row, &mut say),
-            State::Ready => self.why_ready(row, &mut say),
+            State::Ready => match self.why_limited(task, row, &mut say) {
+                Some(until) => next = until,
+                None => self.why_ready(row, &mut say),
+            },
             State::Leased => next = self.why_leased(task, view, &mut say),
             State::Parked => {
                 let question =

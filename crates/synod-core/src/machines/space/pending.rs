@@ -1,6 +1,6 @@
-//! `space.pending`: what waits for an agent.
+//! `space.pending`: what waits for an agent; `space.lost`: what it no longer holds.
 
-use crate::ids::Serial;
+use crate::ids::{Fence, Serial};
 use crate::{choice, record};
 
 /// The queue with this prefix and an agent's name has the tasks that are meant for that agent.
@@ -56,5 +56,23 @@ record! {
         recalled: bool,
         /// The least that is left of the budgets that apply to a new task of the agent; left out without any.
         left: Option<crate::machines::Usage>,
+    }
+}
+record! {
+    /// Show which of its leases an agent has lost.
+    pub struct Lost<'a> {
+        /// Name of the agent.
+        agent: &'a str [1..=200],
+        /// Its fences of tasks, jobs, messages and awards, and its terms as a leader.
+        fences: Vec<Fence> [0..=65_536],
+    }
+}
+record! {
+    /// The leases that an agent has lost.
+    pub struct LostShown {
+        /// Those of the fences under which it holds nothing.
+        lost: Vec<Fence>,
+        /// The pause or budget because of which the agent should not begin anything.
+        stop: Option<Box<str>>,
     }
 }

@@ -20,6 +20,7 @@ pub fn command() -> Command {
         .arg(option("only", "REQUEST", "Only the fault of this request, as a report names it; can be given several times").action(ArgAction::Append))
         .arg(flag("node", "Use a new node, which can be killed too, instead of yours"))
         .arg(flag("to-end", "CMD ends by itself: wait for it after the faults, and report it if it does not"))
+        .arg(flag("test", "CMD is a test: like --node --to-end, but CMD is not killed or paused, and it is wrong if CMD fails"))
         .arg(option("copies", "N", "How many agents to run CMD as, 1 to 64; default: 1").value_parser(value_parser!(u32).range(1..=64)))
         .arg(option("also", "CMD", "Command for the shell that runs as one more agent; can be given several times").action(ArgAction::Append))
         .arg(option("before", "CMD", "Command for the shell that prepares the space before each run"))
@@ -34,7 +35,7 @@ pub fn command() -> Command {
 
 /// Runs a rehearsal.
 pub async fn run(place: &Place, matches: &ArgMatches) -> Result<Exit, Failure> {
-    let is_own = matches.is("node");
+    let is_own = matches.is("node") || matches.is("test");
     let span =
         |name, default| Ok::<_, Failure>(Duration::from_millis(matches.span(name)?.unwrap_or(default)));
     let reach = &place.options;
@@ -64,7 +65,8 @@ pub async fn run(place: &Place, matches: &ArgMatches) -> Result<Exit, Failure> {
         shrink: span("shrink", 120_000)?,
         before: matches.word("before").map(str::to_owned),
         check: matches.word("check").map(str::to_owned),
-        to_end: matches.is("to-end"),
+        to_end: matches.is("to-end") || matches.is("test"),
+        is_test: matches.is("test"),
         only: matches.words("only"),
         ignore: matches.words("ignore"),
         out: matches.get_one("out").cloned(),

@@ -174,7 +174,7 @@ async fn heart(mut session: Agent, space: Space, join: Join) {
 
 /// Runs one piece of work after the other.
 async fn slot(plan: Arc<Plan>, agent: Agent, mut stop: watch::Receiver<bool>) -> Result<(), Failure> {
-    let wait_ms = if plan.drain { 0 } else { WAIT_MS };
+    let mut wait_ms = if plan.drain { 0 } else { WAIT_MS };
     loop {
         let claimed = tokio::select! {
             // The node revokes a grant if the connection closes before the reply was read.
@@ -193,8 +193,11 @@ async fn slot(plan: Arc<Plan>, agent: Agent, mut stop: watch::Receiver<bool>) ->
             }
             Err(error) => return Err(error.into()),
         };
-        if pieces.is_empty() && plan.drain {
-            return Ok(());
+        if plan.drain {
+            if pieces.is_empty() && !plan.source.is_limited(&agent).await {
+                return Ok(());
+            }
+            wait_ms = if pieces.is_empty() { 1_000 } else { 0 };
         }
         for piece in pieces {
             one(&plan, &agent, piece, &mut stop).await?;

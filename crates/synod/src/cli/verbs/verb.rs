@@ -13,6 +13,7 @@ use serde_json::Value;
 use std::io::Write;
 use synod_client::repository::Paths;
 use synod_client::verbs::queue::Claim;
+use synod_client::verbs::queue::{Push, Stats};
 use synod_client::{Call, Space};
 use synod_core::catalogue::Spec;
 use synod_core::json;
@@ -51,8 +52,14 @@ pub async fn send_body(
     if let Some(claim) = &claim {
         note_missing_queue(&space, claim).await;
     }
+    let is_for_person = place.guessed && !place.json;
+    let push: Option<Push> =
+        if spec.name() == "queue.push" && is_for_person { pages::parse(&body).ok() } else { None };
     let text = call.at(at.as_deref()).body(body).send().await?;
     let exit = answer(place, spec, &text)?;
+    if let Some(push) = push {
+        note_workers_elsewhere(&space, &push.queue).await;
+    }
     if matches!((spec.machine, spec.verb), ("fleet", "budget" | "protect")) && !place.json {
         rights::warn_without_agents(&space).await;
     }
@@ -113,6 +120,20 @@ async fn note_other_spaces(space: &Space, queue: &str) {
     for (other, ready) in space.ready_elsewhere(queue).await {
         let line = format!("space `{other}` has {ready} ready in queue `{queue}`; add --space {other}");
         show::note(show::harmless(&line));
+    }
+}
+
+/// Prints other spaces with workers for a queue that has none here: programs use `default`, also in a repository.
+async fn note_workers_elsewhere(space: &Space, queue: &str) {
+    let stats = space.send(&Stats { queue: queue.into() }).await;
+    if stats.is_ok_and(|stats| stats.ready == stats.pushed && stats.claimers == 0) {
+        for (other, _) in space.workers_elsewhere(queue).await {
+            let here = space.name();
+            let line = format!(
+                "no worker takes from `{queue}` in space `{here}`, but one does in `{other}`; push with --space {other}, or start the worker with SYNOD_SPACE={here}"
+            );
+            show::note(show::harmless(&line));
+        }
     }
 }
 

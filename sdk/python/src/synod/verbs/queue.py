@@ -63,6 +63,9 @@ class PushAllTask(TypedDict):
     parent: NotRequired[int]
     """The task that led to this one. Default: the one that you hold, if it is exactly one."""
 
+    rate_key: NotRequired[str]
+    """The key whose rate limit applies to the task, such as a model. Queues share their keys."""
+
 
 class PushAllReply(Reply):
     """The reply to `queue.push_all`."""
@@ -263,6 +266,13 @@ class PurgeReply(Reply):
     """Number of tasks cancelled or deleted."""
 
 
+class LimitReply(Reply):
+    """The reply to `queue.limit`."""
+
+    until: int | None = None
+    """When it allows the next claim; left out if it does now."""
+
+
 class ShowHistory(Record):
     """Attempts that did not finish, oldest first; at most the newest 20."""
 
@@ -386,6 +396,9 @@ class ShowReply(Reply):
     session: int | None = None
     """The session that its lease is bound to."""
 
+    rate_key: str | None = None
+    """The key whose rate limit applies to it."""
+
 
 class ListReply(Page["ShowReply"]):
     """The reply to `queue.list`."""
@@ -491,6 +504,41 @@ class AwaitReply(Reply):
     """Whether it has not ended yet: wait, or ask again."""
 
 
+class LimitsLimit(Record):
+    """The limits."""
+
+    name: str
+    """The name of the queue, or the rate key."""
+
+    key: bool = False
+    """Whether it is a rate key."""
+
+    claims: int
+    """Maximum number of claims in any span of `per_ms`; 0 if it is only held back."""
+
+    per_ms: int
+    """That span, in milliseconds."""
+
+    until: int | None = None
+    """When it allows the next claim; left out if it does now."""
+
+    reason: str | None = None
+    """Why a worker has held it back."""
+
+
+class LimitsReply(Page["LimitsLimit"]):
+    """The reply to `queue.limits`."""
+
+    _records = {"limits": LimitsLimit}
+    _rows = "limits"
+
+    limits: Sequence[LimitsLimit] = ()
+    """The limits."""
+
+    next: int | None = None
+    """Send this as `after` to get the next page; left out on the last page."""
+
+
 class Queue(Handle):
     """The commands and queries of `queue`."""
 
@@ -512,6 +560,7 @@ class Queue(Handle):
         concurrency_max: int | None = None,
         capability: str | None = None,
         parent: int | None = None,
+        rate_key: str | None = None,
     ) -> PushReply:
         """Add a task to a queue.
 
@@ -531,8 +580,9 @@ class Queue(Handle):
             concurrency_max: Maximum number of tasks with this concurrency key that run at a time. Default 1. The newest push sets it for the key.
             capability: Only agents that joined with this capability can claim the task.
             parent: The task that led to this one. Default: the one that you hold, if it is exactly one.
+            rate_key: The key whose rate limit applies to the task, such as a model. Queues share their keys.
         """
-        return self._call("push", PushReply, {"queue": queue}, body=body, priority=priority, delay_ms=delay_ms, unique=unique, after=after, attempts_max=attempts_max, backoff_ms=backoff_ms, timeout_ms=timeout_ms, concurrency=concurrency, concurrency_max=concurrency_max, capability=capability, parent=parent)
+        return self._call("push", PushReply, {"queue": queue}, body=body, priority=priority, delay_ms=delay_ms, unique=unique, after=after, attempts_max=attempts_max, backoff_ms=backoff_ms, timeout_ms=timeout_ms, concurrency=concurrency, concurrency_max=concurrency_max, capability=capability, parent=parent, rate_key=rate_key)
 
     def push_all(
         self,
@@ -847,6 +897,48 @@ class Queue(Handle):
         """
         return self._call("continue", ReleaseReply, {"task": task, "fence": fence, "continuation": continuation})
 
+    def limit(
+        self,
+        name: str,
+        claims: int | None = None,
+        *,
+        per_ms: int | None = None,
+        key: bool = False,
+        hold_ms: int | None = None,
+    ) -> LimitReply:
+        """Limit the rate of claims from a queue, or of tasks with a rate key, across all workers.
+
+        Use it to keep all workers together below the rate limit of a provider.
+
+        Args:
+            name: The name of the queue, or the rate key.
+            claims: Maximum number of claims in any span of `per_ms`; 0 removes the limit. Default: as before.
+            per_ms: That span, in milliseconds. Default: a minute.
+            key: The name is a `rate_key` of tasks, not a queue.
+            hold_ms: Allow no claim at all for this time; 0 ends such a hold.
+        """
+        return self._call("limit", LimitReply, {"name": name}, claims=claims, per_ms=per_ms, key=key or None, hold_ms=hold_ms)
+
+    def throttle(
+        self,
+        task: int,
+        fence: int,
+        for_ms: int,
+        *,
+        reason: str | None = None,
+    ) -> LimitReply:
+        """Release a task that a provider has refused for its rate, and hold back its rate key, or without one its queue. The attempt does not count.
+
+        Use it after status 429, with the time of `Retry-After`.
+
+        Args:
+            task: The task's number.
+            fence: The fence that came with the claim.
+            for_ms: How long no such task can be claimed, in milliseconds.
+            reason: Why, in one sentence.
+        """
+        return self._call("throttle", LimitReply, {"task": task, "fence": fence, "for_ms": for_ms}, reason=reason)
+
     def show(
         self,
         task: int,
@@ -942,6 +1034,24 @@ class Queue(Handle):
         """
         return self._call("await", AwaitReply, {"task": task}, wait_ms=wait_ms)
 
+    def limits(
+        self,
+        *,
+        prefix: str | None = None,
+        after: int | None = None,
+        limit: int | None = None,
+    ) -> LimitsReply:
+        """List the rate limits of queues and keys.
+
+        Use it to see which limits hold tasks back, and until when.
+
+        Args:
+            prefix: Only names with this prefix.
+            after: Only numbers above this one: the `next` of the previous page.
+            limit: Maximum number of results. Default 100. Iterating over the reply reads all pages.
+        """
+        return self._page("after", "limits", LimitsReply, {}, prefix=prefix, after=after, limit=limit)
+
 
 class AsyncQueue(AsyncHandle):
     """The same methods for asyncio of `queue`."""
@@ -964,9 +1074,10 @@ class AsyncQueue(AsyncHandle):
         concurrency_max: int | None = None,
         capability: str | None = None,
         parent: int | None = None,
+        rate_key: str | None = None,
     ) -> PushReply:
         """Add a task to a queue. See `Queue.push`."""
-        return await self._call("push", PushReply, {"queue": queue}, body=body, priority=priority, delay_ms=delay_ms, unique=unique, after=after, attempts_max=attempts_max, backoff_ms=backoff_ms, timeout_ms=timeout_ms, concurrency=concurrency, concurrency_max=concurrency_max, capability=capability, parent=parent)
+        return await self._call("push", PushReply, {"queue": queue}, body=body, priority=priority, delay_ms=delay_ms, unique=unique, after=after, attempts_max=attempts_max, backoff_ms=backoff_ms, timeout_ms=timeout_ms, concurrency=concurrency, concurrency_max=concurrency_max, capability=capability, parent=parent, rate_key=rate_key)
 
     async def push_all(
         self,
@@ -1140,6 +1251,29 @@ class AsyncQueue(AsyncHandle):
         """Continue a task that you hold in another task: when you finish it, the tasks that wait for it wait for that one. See `Queue.continue_`."""
         return await self._call("continue", ReleaseReply, {"task": task, "fence": fence, "continuation": continuation})
 
+    async def limit(
+        self,
+        name: str,
+        claims: int | None = None,
+        *,
+        per_ms: int | None = None,
+        key: bool = False,
+        hold_ms: int | None = None,
+    ) -> LimitReply:
+        """Limit the rate of claims from a queue, or of tasks with a rate key, across all workers. See `Queue.limit`."""
+        return await self._call("limit", LimitReply, {"name": name}, claims=claims, per_ms=per_ms, key=key or None, hold_ms=hold_ms)
+
+    async def throttle(
+        self,
+        task: int,
+        fence: int,
+        for_ms: int,
+        *,
+        reason: str | None = None,
+    ) -> LimitReply:
+        """Release a task that a provider has refused for its rate, and hold back its rate key, or without one its queue. The attempt does not count. See `Queue.throttle`."""
+        return await self._call("throttle", LimitReply, {"task": task, "fence": fence, "for_ms": for_ms}, reason=reason)
+
     async def show(
         self,
         task: int,
@@ -1191,3 +1325,13 @@ class AsyncQueue(AsyncHandle):
     ) -> AwaitReply:
         """Show the result of a task, or wait for it. See `Queue.await_`."""
         return await self._call("await", AwaitReply, {"task": task}, wait_ms=wait_ms)
+
+    async def limits(
+        self,
+        *,
+        prefix: str | None = None,
+        after: int | None = None,
+        limit: int | None = None,
+    ) -> LimitsReply:
+        """List the rate limits of queues and keys. See `Queue.limits`."""
+        return await self._page("after", "limits", LimitsReply, {}, prefix=prefix, after=after, limit=limit)

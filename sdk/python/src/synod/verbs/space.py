@@ -294,6 +294,16 @@ class PendingReply(Reply):
     """The least that is left of the budgets that apply to a new task of the agent; left out without any."""
 
 
+class LostReply(Reply):
+    """The reply to `space.lost`."""
+
+    lost: Sequence[int] = ()
+    """Those of the fences under which it holds nothing."""
+
+    stop: str | None = None
+    """The pause or budget because of which the agent should not begin anything."""
+
+
 class Space(Handle):
     """The commands and queries of `space`."""
 
@@ -520,6 +530,21 @@ class Space(Handle):
         """
         return self._call("pending", PendingReply, {"agent": agent}, queues=queues)
 
+    def lost(
+        self,
+        agent: str,
+        fences: int | Sequence[int] | None = None,
+    ) -> LostReply:
+        """Show which of its leases an agent has lost, without writing to the log.
+
+        Use it during long work, to notice a cancel before the next renewal.
+
+        Args:
+            agent: Name of the agent.
+            fences: Its fences of tasks, jobs, messages and awards, and its terms as a leader.
+        """
+        return self._call("lost", LostReply, {"agent": agent}, fences=fences)
+
 
 class AsyncSpace(AsyncHandle):
     """The same methods for asyncio of `space`."""
@@ -651,3 +676,11 @@ class AsyncSpace(AsyncHandle):
     ) -> PendingReply:
         """Show what waits for an agent, without delivering it: mail, tasks, answers, awards, ballots and auctions. See `Space.pending`."""
         return await self._call("pending", PendingReply, {"agent": agent}, queues=queues)
+
+    async def lost(
+        self,
+        agent: str,
+        fences: int | Sequence[int] | None = None,
+    ) -> LostReply:
+        """Show which of its leases an agent has lost, without writing to the log. See `Space.lost`."""
+        return await self._call("lost", LostReply, {"agent": agent}, fences=fences)

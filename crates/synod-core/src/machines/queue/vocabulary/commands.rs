@@ -61,6 +61,8 @@ record! {
         capability: Option<&'a str> [1..=200],
         /// The task that led to this one. Default: the one that you hold, if it is exactly one.
         parent: Option<Serial>,
+        /// The key whose rate limit applies to the task, such as a model. Queues share their keys.
+        rate_key: Option<&'a str> [1..=200],
     }
     /// A task was added, or one with the same unique key exists.
     pub struct Pushed {
@@ -182,6 +184,11 @@ record! {
         /// Whether it is paused.
         paused: bool,
     }
+    /// The state of a rate limit.
+    pub struct Limited {
+        /// When it allows the next claim; left out if it does now.
+        until: Option<Millis>,
+    }
     /// Result of a purge. One purge handles at most 1000 tasks: repeat it until this is 0.
     pub struct Purged {
         /// Number of tasks cancelled or deleted.
@@ -221,6 +228,8 @@ verbs! {
             capability: Option<&'a str> [1..=200],
             /// The task that led to this one. Default: the one that you hold, if it is exactly one.
             parent: Option<Serial>,
+            /// The key whose rate limit applies to the task, such as a model. Queues share their keys.
+            rate_key: Option<&'a str> [1..=200],
         } -> Pushed: Normal Write does [Writes] on [queue] args ["queue", "body"] refuses [Invalid, NotFound, Exhausted]
             model "Use it to hand work to another agent; set `unique` so that a repeated push adds no second task."
             example r#"{"queue":"q","body":{"n":1}}"#,
@@ -407,5 +416,33 @@ verbs! {
         } -> Moved: Reserved Write does [EndsWork] on [queue_of(task)] by continue_in args ["task", "fence", "continuation"] refuses [NotFound, Stale, Invalid]
             model "Use it when your result counts only after another task, such as a review or a merge."
             example r#"{"task":871,"fence":880,"continuation":890}"#,
+        /// Limit the rate of claims from a queue, or of tasks with a rate key, across all workers.
+        20 limit Limit(Limit<'a>) {
+            /// The name of the queue, or the rate key.
+            name: &'a str [1..=200],
+            /// Maximum number of claims in any span of `per_ms`; 0 removes the limit. Default: as before.
+            claims: Option<u32> [0..=100_000],
+            /// That span, in milliseconds. Default: a minute.
+            per_ms: Option<u64> [1..=86_400_000],
+            /// The name is a `rate_key` of tasks, not a queue.
+            key: bool,
+            /// Allow no claim at all for this time; 0 ends such a hold.
+            hold_ms: Option<u64> [0..=86_400_000],
+        } -> Limited: Normal Write does [Writes] on [name] args ["name", "claims"] refuses [Invalid, Exhausted]
+            model "Use it to keep all workers together below the rate limit of a provider."
+            example r#"{"name":"q","claims":60,"per_ms":60000}"#,
+        /// Release a task that a provider has refused for its rate, and hold back its rate key, or without one its queue. The attempt does not count.
+        21 throttle Throttle(Throttle<'a>) {
+            /// The task's number.
+            task: Serial,
+            /// The fence that came with the claim.
+            fence: Fence,
+            /// How long no such task can be claimed, in milliseconds.
+            for_ms: u64 [1..=86_400_000],
+            /// Why, in one sentence.
+            reason: Option<&'a str> [0..=1000],
+        } -> Limited: Reserved Write does [EndsWork] like release on [queue_of(task)] args ["task", "fence", "for_ms"] refuses [NotFound, Stale]
+            model "Use it after status 429, with the time of `Retry-After`."
+            example r#"{"task":871,"fence":880,"for_ms":1000}"#,
     }
 }

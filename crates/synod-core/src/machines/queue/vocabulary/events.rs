@@ -101,5 +101,28 @@ events! {
             /// The other task.
             continuation: Serial,
         },
+        /// A rate limit was set or removed.
+        18 "limited" LimitSet<'a> {
+            /// The name of the queue, or the rate key.
+            name: &'a str,
+            /// Whether it is a rate key.
+            key: bool,
+            /// Maximum number of claims in any span of `per_ms`; 0 for any number.
+            claims: u32,
+            /// That span, in milliseconds.
+            per_ms: u64,
+            /// When it allows the next claim; left out if it does now.
+            until: Option<Millis>,
+        },
+        /// The holder of a task has held back its rate key or queue.
+        19 "throttled" TaskThrottled<'a> {
+            task: Serial,
+            /// The name of the queue, or the rate key.
+            name: &'a str,
+            /// Whether it is a rate key.
+            key: bool,
+            /// When it allows the next claim.
+            until: Option<Millis>,
+        },
     }
 }

@@ -99,6 +99,8 @@ record! {
         continuation: Option<Serial>,
         /// The session that its lease is bound to.
         session: Option<Serial>,
+        /// The key whose rate limit applies to it.
+        rate_key: Option<Box<str>>,
     }
     /// A page of tasks, by number.
     pub struct Listed {
@@ -141,6 +143,26 @@ record! {
     pub struct QueuesShown {
         queues: Vec<QueueShown>,
         next: Option<Box<str>>,
+    }
+    /// A rate limit.
+    pub struct LimitShown {
+        /// The name of the queue, or the rate key.
+        name: Box<str>,
+        /// Whether it is a rate key.
+        key: bool,
+        /// Maximum number of claims in any span of `per_ms`; 0 if it is only held back.
+        claims: u32,
+        /// That span, in milliseconds.
+        per_ms: u64,
+        /// When it allows the next claim; left out if it does now.
+        until: Option<Millis>,
+        /// Why a worker has held it back.
+        reason: Option<Box<str>>,
+    }
+    /// A page of rate limits, oldest first.
+    pub struct LimitsShown {
+        limits: Vec<LimitShown>,
+        next: Option<Serial>,
     }
     /// The state of a task and its reasons.
     pub struct Because {
@@ -201,5 +223,12 @@ verbs! {
             wait_ms: Option<u64> [0..=3_600_000],
         } -> Awaited: Query Read on [queue_of(task)] by awaited args ["task"] refuses [NotFound]
             model "Get the result of a task; send `wait_ms` to wait for it." example r#"{"task":871,"wait_ms":50000}"#,
+        /// List the rate limits of queues and keys.
+        70 limits Limits(ListLimits<'a>) {
+            prefix: Option<&'a str>,
+            after: Option<Serial>,
+            limit: Option<u64> [1..=1000],
+        } -> LimitsShown: Query Read on [own prefix] args [] refuses []
+            model "Use it to see which limits hold tasks back, and until when." example "{}",
     }
 }

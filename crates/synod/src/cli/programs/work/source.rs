@@ -13,7 +13,7 @@ use serde::Deserialize;
 use serde_json::{Value, json};
 use std::time::Duration;
 use synod_client::verbs::pipeline::{Stages, StagesStage};
-use synod_client::verbs::queue::{Show, Stats};
+use synod_client::verbs::queue::{Limits, LimitsLimit, Show, Stats};
 use synod_client::{Agent, Award, Error, Fault, Job, Kept, Lease, Space, Task, Work, exact, text_of};
 use synod_core::json::write;
 use tokio::sync::watch;
@@ -182,6 +182,16 @@ impl Source {
                 ))
             }
         }
+    }
+
+    /// Whether a rate limit holds back ready tasks.
+    pub async fn is_limited(&self, space: &Space) -> bool {
+        let Source::Queue(queue) = self else { return false };
+        let limits =
+            space.send(&Limits { limit: Some(1_000), ..Limits::default() }).await.unwrap_or_default().limits;
+        let stats = space.send(&Stats { queue: queue.clone() }).await.unwrap_or_default();
+        let holds = |limit: &LimitsLimit| limit.until.is_some() && (limit.key || limit.name == *queue);
+        stats.ready > 0 && !stats.paused && limits.iter().any(holds)
     }
 
     /// The environment variable that names the source.
