@@ -96,7 +96,7 @@ impl<'b> Render<'b> {
         self.holes.into_inner()
     }
 
-    /// Whether a record granted a lease: then it has a fence.
+    /// Whether a record granted a lease: then it has a fence or a term.
     pub fn grants(&self) -> bool {
         self.grants.get()
     }
@@ -204,7 +204,7 @@ impl<'b> Render<'b> {
                 text(&reasons::shown(from.text()?), out);
             }
             (kind, true) => {
-                self.grants.set(self.grants.get() || field.name == "fence");
+                self.grants.set(self.grants.get() || matches!(field.name, "fence" | "term"));
                 key(field.name, out);
                 self.value(kind, from, out)?;
             }

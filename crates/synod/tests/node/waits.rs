@@ -57,6 +57,29 @@ fn an_undelivered_grant_is_taken_back_and_does_not_count() {
 }
 
 #[test]
+fn an_undelivered_grant_of_any_kind_goes_to_the_next_caller() {
+    let bed = Bed::new();
+    bed.say("heron", "agent.heartbeat", "{}");
+    bed.say("wren", "mail.send", r#"{"to":"heron","body":7}"#);
+    bed.say("wren", "topic.publish", r#"{"topic":"t","body":7}"#);
+    bed.say("wren", "topic.join", r#"{"group":"g","topic":"t"}"#);
+    bed.say("wren", "pipeline.define", r#"{"pipeline":"p","stages":[{"name":"s"}]}"#);
+    bed.say("wren", "pipeline.start", r#"{"pipeline":"p","body":7}"#);
+    for (command, fields, next, granted) in [
+        ("lock.acquire", r#""names":["l"],"ttl_ms":600000"#, "wren", "fence"),
+        ("election.campaign", r#""election":"e","ttl_ms":600000"#, "wren", "term"),
+        ("mail.receive", r#""lease_ms":600000"#, "heron", "fence"),
+        ("topic.fetch", r#""group":"g","lease_ms":600000"#, "wren", "fence"),
+        ("pipeline.take", r#""pipeline":"p","lease_ms":600000"#, "wren", "fence"),
+    ] {
+        let json = format!(r#"{{{fields},"wait_ms":20000}}"#);
+        drop(send(&bed.space(), "heron", None, command, &json).wait().unwrap());
+        let reply = bed.say(next, command, &json);
+        assert!(reply.contains(&format!("\"{granted}\":")), "{command}: {reply}");
+    }
+}
+
+#[test]
 fn a_retried_claim_shares_the_wait_and_one_caller_may_disconnect() {
     let bed = Bed::new();
     let space = bed.space();
