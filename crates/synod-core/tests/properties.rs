@@ -353,7 +353,13 @@ fn extremes(life: &Life, n: &dyn Fn(usize) -> u64) -> Vec<Vec<u8>> {
         session: false,
     }));
     mail(mail::Command::Extend(mail::Extend { message, fence, lease_ms: Some(n(3)) }));
-    mail(mail::Command::Nack(mail::Nack { message, fence, reason: None, retry_ms: Some(n(0)) }));
+    mail(mail::Command::Nack(mail::Nack {
+        message,
+        fence,
+        reason: None,
+        fatal: false,
+        retry_ms: Some(n(0)),
+    }));
     mail(mail::Command::Retry(mail::Retry { messages: vec![Serial(n(1)), message] }));
     let mut joined = Vec::new();
     agent::Command::Join(agent::Join {

@@ -173,6 +173,7 @@ verb! { "Return a message to your mailbox; it is delivered again before all late
     fence: u64 = "The message's fence, as returned by `receive`.",
     reason: Option<String> = "The reason, in a sentence.",
     retry_ms: Option<u64> = "Delay before the next delivery; later messages wait, too. Default: the setting `backoff_ms`, doubled with each attempt.",
+    fatal: bool = "Do not deliver it again: it is a dead letter at once.",
 } }
 
 verb! { "Extend the lease on a message. Call this before the lease ends if you need more time for a message."
@@ -256,7 +257,7 @@ ack(message: u64, fence: u64) -> () = tell Ack { message, fence };
 "Acknowledge several messages."
 ack_all(messages: &[AckAllMessage]) -> AckAllReply = send AckAll { messages: messages.to_vec() };
 "Return a message to your mailbox; it is delivered again before all later ones."
-nack(message: u64, fence: u64, reason: &str, retry_ms: Option<u64>) -> NackReply = send Nack { message, fence, reason: Some(reason.into()), retry_ms };
+nack(message: u64, fence: u64, reason: &str, retry_ms: Option<u64>) -> NackReply = send Nack { message, fence, reason: Some(reason.into()), retry_ms, ..Default::default() };
 "Extend the lease on a message."
 extend(message: u64, fence: u64, lease_ms: u64) -> u64 = send Extend { message, fence, lease_ms: some(lease_ms) } .until;
 "Cancel a message that has not been received yet."

@@ -158,6 +158,17 @@ fn a_seed_repeats_the_faults() {
 }
 
 #[test]
+fn a_test_is_wrong_if_it_fails() {
+    let house = House::empty();
+    let words = ["--test", "--profile", "gentle", "--for", "1s", "--shrink", "0"];
+    let passed = chaos(&house, &words, "synod kv put a 1");
+    assert_eq!(rules(&passed), (0, Vec::new()), "{passed:?}");
+    let failed = chaos(&house, &words, "synod kv put a 1; exit 1");
+    assert_eq!(failed.exit, 5, "{failed:?}");
+    let _ = std::fs::remove_dir_all(report(&failed)["folder"].as_str().unwrap());
+}
+
+#[test]
 fn mistakes_are_explained() {
     let house = House::empty();
     for (words, script, text) in [

@@ -1,8 +1,9 @@
 //! Any program as a worker.
 
-use crate::common::child::Tested;
+use crate::common::child::{Said, Tested};
 use crate::house::{House, until};
 use serde_json::json;
+use std::process::Command;
 
 #[test]
 fn exit_statuses_finish_and_fail() {
@@ -22,6 +23,26 @@ fn exit_statuses_finish_and_fail() {
     assert_eq!(tasks[1]["state"], "dead");
     let reason = tasks[1]["history"][0]["reason"].as_str().unwrap();
     assert!(reason.contains('3') && reason.contains("broken"), "{reason}");
+}
+
+#[test]
+fn a_drain_waits_for_a_rate_limit() {
+    let house = House::open();
+    (0..3).for_each(|n| drop(house.json(&["queue", "push", "q", &n.to_string()])));
+    house.ask("queue limit q 1 --per-ms 500");
+    let said = house.run(&["work", "q", "--drain", "--json", "--", "cat"]);
+    assert_eq!((said.exit, said.out.lines().count()), (0, 3), "{said:?}");
+}
+
+#[test]
+fn a_push_in_a_repository_names_the_space_of_the_workers() {
+    let house = House::open();
+    let _worker = house.spawn(&["work", "q", "--space", "default", "--", "cat"]);
+    until("it waits", || house.run(&["queue", "stats", "q", "--json"]).out.contains(r#""claimers":1"#));
+    let shop = house.path().join("shop");
+    assert!(Command::new("git").args(["init", "-q"]).arg(&shop).status().unwrap().success());
+    let said = Said::from(house.command(&["queue", "push", "q", "1"]).current_dir(shop).output().unwrap());
+    assert!(said.exit == 0 && said.err.contains("but one does in `default`"), "{said:?}");
 }
 
 #[test]

@@ -42,7 +42,10 @@ impl Mail {
         let attempts = self.tables.mails.get(nack.message).map_or(1, |row| row.attempts);
         let doubled = cx.settings.backoff_ms.saturating_mul(1 << (attempts.max(1) - 1).min(40));
         let pause = nack.retry_ms.unwrap_or(doubled.min(cx.settings.backoff_max_ms));
-        let outcome = self.decide_return(nack.message, pause, cx.now(), cx.settings);
+        let outcome = match nack.fatal {
+            true => super::life::Return::Exhausted,
+            false => self.decide_return(nack.message, pause, cx.now(), cx.settings),
+        };
         out.event(&MailNacked { message: nack.message, state: outcome.state(), reason });
         let state = self.return_message(nack.message, outcome, cx.now(), cx.settings, out);
         let at = match self.tables.mails.get(nack.message) {

@@ -251,7 +251,7 @@ impl LimitRow {
         let of = format!("the {} `{}`", if self.is_key { "key" } else { "queue" }, self.name);
         match &self.reason {
             _ if self.held_until < until => format!(
-                "the rate limit of {of} is reached: {} claims in {}; the next is at {}",
+                "the rate limit of {of} is reached: {} in {}; the next claim is at {}",
                 self.claims,
                 span::exact(self.per_ms),
                 clock(until)

@@ -51,14 +51,14 @@ impl Topics {
         let reason = nack.reason.unwrap_or("put back without a reason");
         let doubled = cx.settings.backoff_ms.saturating_mul(1 << (held.attempts.max(1) - 1).min(40));
         let pause = nack.retry_ms.unwrap_or(doubled.min(cx.settings.backoff_max_ms));
-        let state = match (self.is_last(&held), pause) {
+        let state = match (nack.fatal || self.is_last(&held), pause) {
             (true, _) => State::Dead,
             (false, 0) => State::Ready,
             (false, _) => State::Delayed,
         };
         let (topic, group) = self.named(&held);
         out.event(&MessageNacked { topic, group, offset: held.offset, state, reason });
-        self.end_attempt(row, reason, pause, cx.now(), cx.settings, out);
+        self.end_attempt(row, reason, (!nack.fatal).then_some(pause), cx.now(), cx.settings, out);
         let at = if state == State::Delayed { cx.now().plus(pause) } else { Millis(0) };
         out.reply(&Nacked { state, at })
     }

@@ -146,7 +146,7 @@ impl Topics {
         let state = if self.is_last(&held) { State::Dead } else { State::Ready };
         let (topic, group) = self.named(&held);
         out.event(&MessageExpired { topic, group, offset: held.offset, state, why });
-        self.end_attempt(row, reason, 0, now, settings, out);
+        self.end_attempt(row, reason, Some(0), now, settings, out);
     }
 
     /// Whether the message has had its last attempt.
@@ -154,16 +154,17 @@ impl Topics {
         self.group_row(held.group).is_some_and(|group| held.attempts >= group.attempts_max)
     }
 
-    /// Ends an unsuccessful attempt: the message is delivered again, or becomes a dead letter.
+    /// Ends an unsuccessful attempt: the message is delivered again after a pause, or becomes a dead letter: without a pause, or after its last attempt.
     pub(super) fn end_attempt(
         &mut self,
         row: Serial,
         reason: &str,
-        pause: u64,
+        pause: Option<u64>,
         now: Millis,
         settings: &Settings,
         out: &mut Out,
     ) {
+        let (is_fatal, pause) = (pause.is_none(), pause.unwrap_or(0));
         self.record_attempt(row, reason, now);
         self.end_lease(row);
         let Some(held) = self.tables.held.edit(row) else { return };
@@ -174,7 +175,7 @@ impl Topics {
             (held.state, held.until) = (State::Delayed, now.plus(pause));
         }
         let held = *held;
-        if self.is_last(&held) {
+        if is_fatal || self.is_last(&held) {
             self.die(row, held, reason, now, settings, out);
         } else if pause == 0 {
             self.make_ready(row);

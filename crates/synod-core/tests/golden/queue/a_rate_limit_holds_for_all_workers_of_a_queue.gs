@@ -33,8 +33,8 @@
 {"tasks":[{"task":3,"fence":9,"attempt":1,"until":31400,"priority":100}]}
   agent.met {"agent":"owl","id":10}
 parked as #7
-{"state":"ready","because":["the rate limit of the queue `q` is reached: 2 claims in 1 s; the next is at 00:00:02 UTC"],"next":2000}
-{"found":[{"kind":"queue","name":"q","because":["it has 2 ready, 2 leased","the rate limit of the queue `q` is reached: 2 claims in 1 s; the next is at 00:00:02 UTC","1 agent waits for a task from it"],"next":[],"facts":[{"ready":2,"leased":2,"waiting":0,"parked":0,"done":0,"dead":0,"cancelled":0,"pushed":4,"claimers":1,"paused":false,"oldest":1000},{"paused":[],"budgets":[],"protected":[],"held":[],"alerted":[]},{"accounts":[]}]}]}
+{"state":"ready","because":["the rate limit of the queue `q` is reached: 2 in 1 s; the next claim is at 00:00:02 UTC"],"next":2000}
+{"found":[{"kind":"queue","name":"q","because":["it has 2 ready, 2 leased","the rate limit of the queue `q` is reached: 2 in 1 s; the next claim is at 00:00:02 UTC","1 agent waits for a task from it"],"next":[],"facts":[{"ready":2,"leased":2,"waiting":0,"parked":0,"done":0,"dead":0,"cancelled":0,"pushed":4,"claimers":1,"paused":false,"oldest":1000},{"paused":[],"budgets":[],"protected":[],"held":[],"alerted":[]},{"accounts":[]}]}]}
 {"limits":[{"name":"q","key":false,"claims":2,"per_ms":1000,"until":2000}]}
   queue.claimed {"task":4,"fence":11,"agent":"owl","attempt":1}
 answer to #7: {"tasks":[{"task":4,"fence":11,"attempt":1,"until":32000,"priority":100}]}

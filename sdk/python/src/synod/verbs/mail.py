@@ -386,6 +386,7 @@ class Mail(Handle):
         *,
         reason: str | None = None,
         retry_ms: int | None = None,
+        fatal: bool = False,
     ) -> NackReply:
         """Return a message to your mailbox; it is delivered again before all later ones.
 
@@ -396,8 +397,9 @@ class Mail(Handle):
             fence: The message's fence, as returned by `receive`.
             reason: The reason, in a sentence.
             retry_ms: Delay before the next delivery; later messages wait, too. Default: the setting `backoff_ms`, doubled with each attempt.
+            fatal: Do not deliver it again: it is a dead letter at once.
         """
-        return self._call("nack", NackReply, {"message": message, "fence": fence}, reason=reason, retry_ms=retry_ms)
+        return self._call("nack", NackReply, {"message": message, "fence": fence}, reason=reason, retry_ms=retry_ms, fatal=fatal or None)
 
     def extend(
         self,
@@ -638,9 +640,10 @@ class AsyncMail(AsyncHandle):
         *,
         reason: str | None = None,
         retry_ms: int | None = None,
+        fatal: bool = False,
     ) -> NackReply:
         """Return a message to your mailbox; it is delivered again before all later ones. See `Mail.nack`."""
-        return await self._call("nack", NackReply, {"message": message, "fence": fence}, reason=reason, retry_ms=retry_ms)
+        return await self._call("nack", NackReply, {"message": message, "fence": fence}, reason=reason, retry_ms=retry_ms, fatal=fatal or None)
 
     async def extend(
         self,

@@ -796,6 +796,7 @@ class Topic(Handle):
         topic: str | None = None,
         reason: str | None = None,
         retry_ms: int | None = None,
+        fatal: bool = False,
     ) -> NackReply:
         """Return a message that you did not handle, for redelivery.
 
@@ -808,8 +809,9 @@ class Topic(Handle):
             topic: Its topic; can be left out if the group reads a single topic.
             reason: Why, in one sentence.
             retry_ms: Delay before the redelivery, in milliseconds; later messages of its key wait for it. Default: the setting `backoff_ms`, doubled with each attempt.
+            fatal: Do not deliver it again: it is a dead letter at once.
         """
-        return self._call("nack", NackReply, {"group": group, "offset": offset, "fence": fence}, topic=topic, reason=reason, retry_ms=retry_ms)
+        return self._call("nack", NackReply, {"group": group, "offset": offset, "fence": fence}, topic=topic, reason=reason, retry_ms=retry_ms, fatal=fatal or None)
 
     def extend(
         self,
@@ -1166,9 +1168,10 @@ class AsyncTopic(AsyncHandle):
         topic: str | None = None,
         reason: str | None = None,
         retry_ms: int | None = None,
+        fatal: bool = False,
     ) -> NackReply:
         """Return a message that you did not handle, for redelivery. See `Topic.nack`."""
-        return await self._call("nack", NackReply, {"group": group, "offset": offset, "fence": fence}, topic=topic, reason=reason, retry_ms=retry_ms)
+        return await self._call("nack", NackReply, {"group": group, "offset": offset, "fence": fence}, topic=topic, reason=reason, retry_ms=retry_ms, fatal=fatal or None)
 
     async def extend(
         self,

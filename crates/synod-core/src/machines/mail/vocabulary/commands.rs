@@ -241,6 +241,8 @@ verbs! {
             reason: Option<&'a str> [0..=1000],
             /// Delay before the next delivery; later messages wait, too. Default: the setting `backoff_ms`, doubled with each attempt.
             retry_ms: Option<u64> [0..=31_536_000_000],
+            /// Do not deliver it again: it is a dead letter at once.
+            fatal: bool,
         } -> Nacked: Reserved Write does [EndsWork] on [] args ["message", "fence"] refuses [NotFound, Stale]
             model "Call this if you cannot process a message now. After `mail_attempts_max` attempts it becomes a dead letter."
             example r#"{"message":871,"fence":880,"reason":"the database is away"}"#,

@@ -185,6 +185,8 @@ verbs! {
             reason: Option<&'a str> [0..=1000],
             /// Delay before the redelivery, in milliseconds; later messages of its key wait for it. Default: the setting `backoff_ms`, doubled with each attempt.
             retry_ms: Option<u64> [0..=31_536_000_000],
+            /// Do not deliver it again: it is a dead letter at once.
+            fatal: bool,
         } -> Nacked: Reserved Write does [EndsWork] on [read_by(group)] args ["group", "offset", "fence"] refuses [Invalid, NotFound, Stale]
             model "Use it when you cannot handle a message now; after the group's last attempt it becomes a dead letter."
             example r#"{"group":"billing","offset":17,"fence":880,"reason":"the database is away"}"#,
