@@ -19,7 +19,7 @@ export default ts.config(
   },
   {
     // The compiler knows the globals, and the test runner awaits its tests.
-    files: ["bin/**", "test/**", "examples/**", "benches/**"],
+    files: ["bin/**", "test/**", "examples/**"],
     rules: { "no-undef": "off", "@typescript-eslint/no-floating-promises": "off" },
   },
   { files: ["*.js", "bin/*.js"], extends: [ts.configs.disableTypeChecked] },

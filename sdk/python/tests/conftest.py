@@ -1,5 +1,7 @@
 """A node for tests, and a server that answers with recorded replies."""
 
+import datetime
+import ipaddress
 import itertools
 import os
 import socket
@@ -9,10 +11,13 @@ from pathlib import Path
 from threading import Timer
 
 import pytest
+from cryptography import x509
+from cryptography.hazmat.primitives import hashes, serialization
+from cryptography.hazmat.primitives.asymmetric import ec
 
 from synod import Client
 
-SYNOD = os.environ.get("SYNOD", str(Path(__file__).parents[3] / "target/debug/synod"))
+SYNOD = os.environ.setdefault("SYNOD", str(Path(__file__).parents[3] / "target/debug/synod"))
 
 _spaces = itertools.count()
 
@@ -29,6 +34,21 @@ def closed_port() -> socket.socket:
     port.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
     port.bind(("127.0.0.1", 0))
     return port
+
+
+def certificate(folder: Path, host: str) -> tuple[Path, Path]:
+    """Write a certificate for a name or an address that signs itself, and its key."""
+    key = ec.generate_private_key(ec.SECP256R1())
+    name = x509.Name([x509.NameAttribute(x509.NameOID.COMMON_NAME, "synod")])
+    now = datetime.datetime.now(datetime.timezone.utc)
+    made = x509.CertificateBuilder().subject_name(name).issuer_name(name).public_key(key.public_key())
+    made = made.serial_number(7).not_valid_before(now).not_valid_after(now + datetime.timedelta(days=1))
+    named = x509.IPAddress(ipaddress.ip_address(host)) if host[0].isdigit() else x509.DNSName(host)
+    made = made.add_extension(x509.SubjectAlternativeName([named]), critical=False)
+    public, private, pem = folder / "certificate.pem", folder / "key.pem", serialization.Encoding.PEM
+    public.write_bytes(made.sign(key, hashes.SHA256()).public_bytes(pem))
+    private.write_bytes(key.private_bytes(pem, serialization.PrivateFormat.PKCS8, serialization.NoEncryption()))
+    return public, private
 
 
 class Node:

@@ -68,3 +68,22 @@ def calls(task: Task, later: AsyncTask, job: Job) -> tuple[str, Awaitable[str], 
     synod.run(review, review_later, read)
     review(task).uper()  # type: ignore[attr-defined]
     return review(task), review_later(later), read(job)
+
+
+@synod.worker("count")
+async def count(task: AsyncTask[list[str]]) -> int:
+    task.body.uper()  # type: ignore[attr-defined]
+    return len(task.body)
+
+
+async def typed_handles() -> None:
+    await count.call("a.rs")  # type: ignore[arg-type]
+    (await count.call(["a.rs"])).upper()  # type: ignore[attr-defined]
+    synod.Queue("count", str, int).call_sync(7)  # type: ignore[arg-type]
+
+
+@synod.mail_worker("wren")  # type: ignore[arg-type]
+def takes_no_mail(task: Task) -> None: ...
+
+
+synod.leader("nightly", concurrency=2)  # type: ignore[call-arg]

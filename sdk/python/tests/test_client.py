@@ -1,13 +1,14 @@
 """The client on a real node: retries, addresses, certificates, cancellation, forks, streams and signatures."""
 
 import asyncio
-import datetime
 import io
 import multiprocessing
 import signal
 import subprocess
 import sys
 import time
+from collections.abc import Callable
+from functools import partial
 from pathlib import Path
 from queue import Queue
 from threading import Thread
@@ -15,13 +16,15 @@ from types import SimpleNamespace
 from typing import Any
 
 import pytest
-from conftest import Node, closed_port
+from conftest import Node, certificate, closed_port
+from workers import transports
 
 import synod
 from synod import AsyncClient, Client, Key
 
 
-def test_every_call_takes_effect_once_while_the_node_restarts(node: Node, client: Client) -> None:
+@transports
+def test_every_call_takes_effect_once_while_the_node_restarts(node: Node, client: Client, over: Any) -> None:
     def restart() -> None:
         for _ in range(3):
             node.kill()
@@ -31,27 +34,28 @@ def test_every_call_takes_effect_once_while_the_node_restarts(node: Node, client
     restarts.start()
     calls = 0
     while restarts.is_alive() or calls < 100:
-        client.kv.increment("calls")
+        over(client).kv.increment("calls")
         calls += 1
     assert client.kv.get("calls").value == calls
 
 
-def test_the_next_address_is_tried(node: Node, client: Client) -> None:
+@transports
+def test_the_next_address_is_tried(node: Node, client: Client, over: Any) -> None:
     with closed_port() as port:
         nowhere = f"http://127.0.0.1:{port.getsockname()[1]}"
         several = Client(f"{nowhere},{client.url}", "token", space=client.space_name)
         with pytest.raises(synod.UnauthenticatedError):
-            several.kv.put("a", 1)
+            over(several).kv.put("a", 1)
         assert several.url == client.url
         # The next call uses the next address, even if a call is sent only once, like the renewal of a lock.
         once = Client(f"{nowhere},{client.url}", "token", space=client.space_name, patience=0)
         with pytest.raises(synod.UnavailableError, match="cannot connect"):
-            once.kv.get("a")
+            over(once).kv.get("a")
         with pytest.raises(synod.UnauthenticatedError):
-            once.kv.get("a")
+            over(once).kv.get("a")
         alone = Client(nowhere, "token", patience=0.1)
         with pytest.raises(synod.UnavailableError, match="cannot connect"):
-            alone.kv.get("a")
+            over(alone).kv.get("a")
 
 
 def test_the_token_of_a_directory_is_sent_only_to_its_node(node: Node) -> None:
@@ -59,27 +63,15 @@ def test_the_token_of_a_directory_is_sent_only_to_its_node(node: Node) -> None:
         Client("http://127.0.0.2:7171")
 
 
-def test_a_certificate_is_checked(tmp_path: Path) -> None:
-    from cryptography import x509
-    from cryptography.hazmat.primitives import hashes, serialization
-    from cryptography.hazmat.primitives.asymmetric import ec
-
-    key = ec.generate_private_key(ec.SECP256R1())
-    name = x509.Name([x509.NameAttribute(x509.NameOID.COMMON_NAME, "synod")])
-    now = datetime.datetime.now(datetime.timezone.utc)
-    made = x509.CertificateBuilder().subject_name(name).issuer_name(name).public_key(key.public_key())
-    made = made.serial_number(7).not_valid_before(now).not_valid_after(now + datetime.timedelta(days=1))
-    made = made.add_extension(x509.SubjectAlternativeName([x509.DNSName("synod.example")]), critical=False)
-    certificate, private = tmp_path / "certificate.pem", tmp_path / "key.pem"
-    pem = serialization.Encoding.PEM
-    certificate.write_bytes(made.sign(key, hashes.SHA256()).public_bytes(pem))
-    private.write_bytes(key.private_bytes(pem, serialization.PrivateFormat.PKCS8, serialization.NoEncryption()))
-    node = Node(tmp_path / "node", "--tls-cert", str(certificate), "--tls-key", str(private))
+@transports
+def test_a_certificate_is_checked(tmp_path: Path, over: Any) -> None:
+    public, private = certificate(tmp_path, "synod.example")
+    node = Node(tmp_path / "node", "--tls-cert", str(public), "--tls-key", str(private))
     try:
         # The directory names the certificate, so its host name does not matter.
         own = Client(data=node.data)
         assert own.url.startswith("https://")
-        own.kv.put("a", 1)
+        over(own).kv.put("a", 1)
         module = Path(__file__).parents[2] / "typescript/dist/index.js"
         script = f"import {{ Synod }} from '{module}';" + "const synod = new Synod({ data: process.argv[1] });"
         script += "console.log((await synod.kv.get('a')).value);"
@@ -87,7 +79,7 @@ def test_a_certificate_is_checked(tmp_path: Path) -> None:
         assert subprocess.run(command, capture_output=True, text=True, check=True, timeout=30).stdout == "1\n"
         stranger = Client(own.url, (node.data / "token").read_text(), patience=0)
         with pytest.raises(synod.SetupError, match="SYNOD_CA"):
-            stranger.kv.get("a")
+            over(stranger).kv.get("a")
     finally:
         node.kill()
 
@@ -149,29 +141,29 @@ def test_a_cancelled_block_holds_nothing(client: Client, is_entered: bool) -> No
     later = AsyncClient(space=client.space_name, agent="heron")
     wren = later.sync.as_agent("wren")
 
-    async def use(holding: Any, begun: asyncio.Event) -> None:
-        begun.set()
+    async def use(holding: Any) -> None:
         async with holding:
             assert is_entered
             step.cancel()  # It reaches the end of the block.
 
-    async def play(holding: Any) -> None:
+    async def play(holding: Any, waiters: Callable[[], object], hand_over: Callable[[], object]) -> None:
         nonlocal step
-        begun = asyncio.Event()
-        step = asyncio.create_task(use(holding, begun))
-        await begun.wait()
-        while not is_entered and holding._held.interrupt._thread is None:
-            pass  # The event loop is busy while the lock is granted.
+        step = asyncio.create_task(use(holding))
+        while not waiters():
+            await asyncio.sleep(0)
+        hand_over()  # The event loop is busy while it is granted.
         if not is_entered:
             step.cancel()
         await asyncio.wait([step])
         assert step.cancelled()
 
     step: asyncio.Task[None]
-    name = f"deploy-{is_entered}"
-    asyncio.run(play(later.lock.hold(name, ttl_ms=600_000)))
+    name, terms = f"deploy-{is_entered}", {"ttl_ms": 600_000, "wait_ms": 20_000}
+    lock, led = wren.lock.acquire(name), wren.election.campaign(name)
+    release, resign = partial(wren.lock.release, lock.lock, lock.fence), partial(wren.election.resign, name, led.term)
+    asyncio.run(play(later.lock.hold(name, **terms), lambda: wren.lock.waits().waits, release))
     wren.lock.acquire(name, wait_ms=5_000)
-    asyncio.run(play(later.election.lead(name, ttl_ms=600_000)))
+    asyncio.run(play(later.election.lead(name, **terms), lambda: wren.election.observe(name).candidates, resign))
     wren.election.campaign(name, wait_ms=5_000)
 
 
@@ -246,7 +238,6 @@ def test_a_stream_goes_on_after_a_cancelled_step(client: Client) -> None:
         await later.kv.list()
         step.cancel()
         await asyncio.wait([step])
-        later._threads.shutdown()  # Waits for all threads.
 
     asyncio.run(asyncio.wait_for(play(), 30))
 

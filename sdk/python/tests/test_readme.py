@@ -16,7 +16,7 @@ from typing import Any
 import pytest
 from graphs import PASSWORD, Database
 
-import synod
+import synod.testing
 from synod import Client
 
 README = Path(__file__).parents[1] / "README.md"
@@ -66,6 +66,12 @@ def test_the_programs_of_the_readme(client: Client, monkeypatch: pytest.MonkeyPa
             names["client"] = client  # One program has another one with this name.
             run(block, names)
         assert names["ended"].result == "looks good: src/main.rs"
+        with synod.testing.Node() as private:
+            names["test_count"](private)
+            with private.running(*(names[name] for name in ("double", "bill", "translate", "report"))):
+                assert private.client.mail.call("wren", 21) == 42
+                assert private.client.auction.call("texts", "guten Tag", bids_max=1) == "GUTEN TAG"
+                assert next(private.client.events(after="0", event="kv.put")).subject == "report"
     finally:
         ended.set()
         database.kill()

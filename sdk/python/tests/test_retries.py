@@ -12,6 +12,7 @@ from typing import Any
 
 import pytest
 from conftest import Node
+from workers import transports
 
 import synod
 from synod import Client
@@ -57,9 +58,14 @@ def breaking(*holds: float, beginning: bytes = b"") -> Iterator[tuple[str, list[
         server.socket.close()
 
 
-def test_a_wait_survives_several_changes_of_the_leader() -> None:
+def idle(client: Client) -> list[Any]:
+    return [*client._node._idle, *client._node.idle_wires]
+
+
+@transports
+def test_a_wait_survives_several_changes_of_the_leader(over: Any) -> None:
     with breaking(ACCEPTED, ACCEPTED) as (url, keys):
-        assert not Client(url, "token", patience=1).queue.claim("work", wait_ms=5_000).tasks
+        assert not over(Client(url, "token", patience=1)).queue.claim("work", wait_ms=5_000).tasks
         assert len(keys) == 3
         assert len(set(keys)) == 1, "it is the same command"
 
@@ -67,9 +73,10 @@ def test_a_wait_survives_several_changes_of_the_leader() -> None:
 @pytest.mark.parametrize(
     "beginning", [b"HTTP/1.1 20", b"HTTP/1.1 200 OK\r\ncontent-le", b"HTTP/1.1 200 OK\r\ncontent-length: 9\r\n"]
 )
-def test_an_answer_that_breaks_off_is_asked_for_again(beginning: bytes) -> None:
+@transports
+def test_an_answer_that_breaks_off_is_asked_for_again(beginning: bytes, over: Any) -> None:
     with breaking(0, beginning=beginning) as (url, keys):
-        assert not Client(url, "token", patience=5).queue.claim("work").tasks
+        assert not over(Client(url, "token", patience=5)).queue.claim("work").tasks
         assert len(keys) == 2
 
 
@@ -81,14 +88,16 @@ def test_an_answer_that_breaks_off_is_asked_for_again(beginning: bytes) -> None:
         ([0, FOREVER, FOREVER], 1_500, 0.1),  # No answer within the time limit is no sign of life.
     ],
 )
-def test_retries_end(holds: list[float], wait_ms: int | None, timeout: float) -> None:
+@transports
+def test_retries_end(holds: list[float], wait_ms: int | None, timeout: float, over: Any) -> None:
     with breaking(*holds) as (url, keys):
         with pytest.raises(synod.UnknownError):
-            Client(url, "token", patience=1, timeout=timeout).queue.claim("work", wait_ms=wait_ms)
+            over(Client(url, "token", patience=1, timeout=timeout)).queue.claim("work", wait_ms=wait_ms)
         assert len(keys) == 2
 
 
-def test_an_address_that_does_not_answer_is_left_soon(node: Node, client: Client) -> None:
+@transports
+def test_an_address_that_does_not_answer_is_left_soon(node: Node, client: Client, over: Any) -> None:
     with ExitStack() as open_sockets:
         full = open_sockets.enter_context(socket.create_server(("127.0.0.1", 0), backlog=0))
         for _ in range(3):  # The system ignores connections that do not fit into the backlog.
@@ -99,16 +108,17 @@ def test_an_address_that_does_not_answer_is_left_soon(node: Node, client: Client
         token = (node.data / "token").read_text()
         for url in (f"http://127.0.0.1:{full.getsockname()[1]}", f"https://127.0.0.1:{silent.getsockname()[1]}"):
             since = time.monotonic()
-            Client(f"{url},{client.url}", token, space=client.space_name).kv.put("a", 1)
+            over(Client(f"{url},{client.url}", token, space=client.space_name)).kv.put("a", 1)
             assert time.monotonic() - since < 4
 
 
-def test_threads_meet_an_address_that_hangs_once(node: Node, client: Client) -> None:
+@transports
+def test_threads_meet_an_address_that_hangs_once(node: Node, client: Client, over: Any) -> None:
     client.kv.put("a", 1)
     token = (node.data / "token").read_text()
     with socket.create_server(("127.0.0.1", 0)) as hung, ThreadPoolExecutor(9) as threads:
         url = f"http://127.0.0.1:{hung.getsockname()[1]},{client.url}"
-        several = Client(url, token, space=client.space_name, timeout=2)
+        several = over(Client(url, token, space=client.space_name, timeout=2))
         assert [row.value for row in threads.map(lambda _: several.kv.get("a"), range(9))] == [1] * 9
         hung.setblocking(False)
         with suppress(BlockingIOError):
@@ -135,20 +145,22 @@ def test_a_silent_stream_continues_at_the_next_address(
             hung.accept()
 
 
-def test_a_restart_costs_one_try(node: Node, client: Client) -> None:
+@transports
+def test_a_restart_costs_one_try(node: Node, client: Client, over: Any) -> None:
     client.kv.put("a", 1)
-    once = client.with_options(patience=1)
+    once = over(client.with_options(patience=1))
     with ThreadPoolExecutor(50) as threads:
         list(threads.map(lambda _: once.queue.claim("work", wait_ms=500), range(50)))
-    assert len(client._node._idle) > 25
+    assert len(idle(client)) > 25
     node.kill()
     node.start()
     assert once.kv.get("a").value == 1
 
 
-def test_a_machine_that_is_gone_is_noticed(client: Client) -> None:
-    client.kv.put("a", 1)
-    own = client._node._idle[-1].sock
+@transports
+def test_a_machine_that_is_gone_is_noticed(client: Client, over: Any) -> None:
+    over(client).kv.put("a", 1)
+    [own] = (one.sock for one in idle(client))
     for option in ("TCP_KEEPIDLE", "TCP_KEEPINTVL", "TCP_KEEPCNT"):
         if hasattr(socket, option):
             assert own.getsockopt(socket.IPPROTO_TCP, getattr(socket, option)) <= 5

@@ -19,6 +19,8 @@ import pytest
 
 import synod
 from synod import AsyncClient, AsyncTask, Client, Event, Task, Worker
+from synod._dispatch import Rest
+from synod._sources import Tasks
 
 ROOT = Path(__file__).parents[3]
 
@@ -289,9 +291,9 @@ def test_a_running_task_gets_the_reason_of_a_pause(
 
 
 def test_a_long_pause_is_reported_once(caplog: pytest.LogCaptureFixture) -> None:
-    worker = Worker("work", lambda task: None)
+    rest = Rest(Tasks("work"))
     for _ in range(3):
-        worker._rest(worker._claims[0], synod.HeldError("it is paused", {"retry_after_ms": 100}))
+        rest.pause(synod.HeldError("it is paused", {"retry_after_ms": 100}))
     assert len(caplog.records) == 1
 
 
@@ -464,14 +466,16 @@ def test_the_first_worker_of_the_readme(client: Client, tmp_path: Path) -> None:
 
 
 PYTHON = """
-import synod
-@synod.worker("work", concurrency=3, lease_ms=1_000)
-def work(task): return task.body
+import synod, time
+@synod.worker("work", concurrency=8, lease_ms=1_000)
+def work(task): return time.sleep(0.05) or task.body
 synod.run()
 """
 TYPESCRIPT = """
 import { Synod } from "synod";
-await new Synod().queue.work("work", (task) => task.body, { concurrency: 3, leaseMs: 1_000 });
+await new Synod().queue.work("work", ({ body }) => new Promise((ok) => setTimeout(ok, 50, body)), {
+  concurrency: 8, leaseMs: 1_000,
+});
 """
 
 
@@ -482,7 +486,7 @@ def test_every_task_is_done_once_while_workers_and_node_are_killed(node: Any, cl
     (tmp_path / "node_modules/synod").symlink_to(ROOT / "sdk/typescript")
     env = {**os.environ, "SYNOD_SPACE": client.space_name}
     commands = [[sys.executable, tmp_path / "worker.py"], ["node", tmp_path / "worker.mjs"]]
-    tasks = [one.task for one in client.queue.push_all("work", [{"body": n} for n in range(100)]).tasks]
+    tasks = [one.task for one in client.queue.push_all("work", [{"body": n} for n in range(1_000)]).tasks]
     logs = [tmp_path / "python.log", tmp_path / "typescript.log"]
 
     def start(nth: int) -> subprocess.Popen[bytes]:
@@ -495,12 +499,12 @@ def test_every_task_is_done_once_while_workers_and_node_are_killed(node: Any, cl
         finished.append(event.data["task"])
         if len(finished) == len(tasks):
             break
-        if len(finished) % 20 == 10:
-            victim = len(finished) // 20 % 2
+        if len(finished) % 100 == 50:
+            victim = len(finished) // 100 % 2
             workers[victim].kill()
             workers[victim].wait()
             workers[victim] = start(victim)
-        if len(finished) % 40 == 20:
+        if len(finished) % 300 == 100:
             node.kill()
             node.start()
     for worker, log in zip(workers, logs, strict=True):
@@ -510,7 +514,9 @@ def test_every_task_is_done_once_while_workers_and_node_are_killed(node: Any, cl
         worker.send_signal(signal.SIGTERM)
     assert [worker.wait(30) for worker in workers] == [0, 0]
     assert sorted(finished) == tasks
-    assert [client.queue.show(task).result for task in tasks] == list(range(100))
+    assert client.queue.stats("work").done == len(tasks)
+    assert any(client.queue.show(task).attempts > 1 for task in tasks), "a kill has hit a running task"
+    assert [client.queue.show(task).result for task in tasks] == list(range(1_000))
 
 
 FOLLOW = """

@@ -1,5 +1,6 @@
-"""Runs workers in tests, with `def` and with `async def`."""
+"""Runs workers and calls in tests, with `def` and with `async def`."""
 
+import asyncio
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from threading import Thread
@@ -7,7 +8,7 @@ from typing import Any
 
 import pytest
 
-from synod import Client, Worker
+from synod import AsyncClient, Client, Worker
 
 
 @contextmanager
@@ -52,3 +53,22 @@ def _coroutine(body: Callable[..., Any]) -> Callable[[Any], Any]:
 
 both = pytest.mark.parametrize("form", [_blocking, _coroutine], ids=["def", "async"])
 """Gives a test `form`, which makes a handler from `async def body(task, wait)`. It writes calls as `await wait(…)`."""
+
+
+class _Awaited:
+    """Calls the methods of an `AsyncClient`, each in an event loop of its own."""
+
+    def __init__(self, inner: Any) -> None:
+        self._inner = inner
+
+    def __getattr__(self, name: str) -> Any:
+        return _Awaited(getattr(self._inner, name))
+
+    def __call__(self, *args: Any, **named: Any) -> Any:
+        return asyncio.run(self._inner(*args, **named))
+
+
+transports = pytest.mark.parametrize(
+    "over", [lambda client: client, lambda client: _Awaited(AsyncClient._over(client))], ids=["blocking", "asyncio"]
+)
+"""Gives a test `over`, which makes the calls of a client use one of the two HTTP clients."""

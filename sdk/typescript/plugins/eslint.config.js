@@ -1,4 +1,4 @@
-// For JavaScript outside of this folder: the plugins that `synod setup` writes, and the client without an SDK.
+// For JavaScript outside of this folder: the plugins that `synod setup` writes, the client without an SDK, and the benchmark.
 import js from "@eslint/js";
 
 const globals = ["AbortController", "AbortSignal", "TextDecoderStream", "console", "crypto", "fetch", "process"];

@@ -7,8 +7,8 @@
 
 import type { Synod } from "./client.js";
 import { isServer } from "./find.js";
+import type { Held } from "./held.js";
 import { atMost } from "./http.js";
-import type { Held } from "./task.js";
 
 /** How many enclosing locks the node takes. */
 const INSIDE_MAX = 64;

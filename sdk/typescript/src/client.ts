@@ -7,21 +7,21 @@
 
 import { hex } from "./blake3.js";
 import { handled, locksAround } from "./blocks.js";
-import { type Event, type Open, endable, follow } from "./events.js";
+import { orMissing } from "./calls.js";
+import { type Event, type EventFilter, type Open, endable, follow } from "./events.js";
 import { SetupError } from "./errors.js";
 import { type Where, env } from "./find.js";
 import { type Caller } from "./handle.js";
-import { Ballot, Blob, Doc, Election, Journal, Lock, Pipeline, Queue, Text, Topic } from "./handles.js";
-import { type Ask, Node } from "./http.js";
+import { Auction, Ballot, Blob, Doc, Election, Journal, Kv, Lock, Mail, Pipeline, Queue, Text, Topic } from "./handles.js";
+import type { Held } from "./held.js";
+import { type Ask, Node, sleep } from "./http.js";
 import { parse, stringify } from "./json.js";
 import { LEAVING, Lease } from "./lease.js";
-import type { Held } from "./task.js";
+import { active } from "./trace.js";
 import { Agent, type JoinOptions } from "./verbs/agent.js";
-import { Auction } from "./verbs/auction.js";
+import { NotFoundError } from "./verbs/errors.js";
 import { Fleet } from "./verbs/fleet.js";
-import { Kv } from "./verbs/kv.js";
 import { Ledger } from "./verbs/ledger.js";
-import { Mail } from "./verbs/mail.js";
 import { Schedule } from "./verbs/schedule.js";
 import { Space } from "./verbs/space.js";
 
@@ -29,6 +29,10 @@ import { Space } from "./verbs/space.js";
 const STREAM_PATIENCE_MS = 3_600_000;
 /** What the client of a task can still do after its question: keep and give back what blocks hold. */
 const LEASES = new Set(["agent/heartbeat", "agent/leave", "election/renew", "election/resign", "lock/release", "lock/renew"]);
+/** How often a stream looks whether its space or journal exists. */
+const LOOK_MS = 200;
+/** The commands that end a lease. */
+const ENDS = new Set(["queue.finish", "pipeline.finish", "mail.ack", "mail.reply", "topic.ack", "auction.done"]);
 const decoder = new TextDecoder();
 
 /** Options of a client. Without any it uses the node of this machine. */
@@ -45,6 +49,10 @@ export interface Options extends Where, CallOptions {
   work?: Held | undefined;
   /** @internal Its number, while this client acts as its holder: locks and request keys belong to it. */
   workId?: number | undefined;
+  /** @internal Whether the active span replaces `traceparent`. Default: if that is not given. */
+  followsSpans?: boolean | undefined;
+  /** @internal Whether a cancelled call still returns an answer that is on its way. */
+  lingers?: boolean | undefined;
 }
 
 /** Where messages are logged. */
@@ -64,7 +72,7 @@ export interface CallOptions {
   patienceMs?: number | undefined;
   /** Cancels calls. The node then withdraws them. */
   signal?: AbortSignal | undefined;
-  /** The W3C trace context that calls belong to. Default: `$TRACEPARENT`. */
+  /** The W3C trace context that calls belong to. Default: the active span of OpenTelemetry, else `$TRACEPARENT`. */
   traceparent?: string | undefined;
   /** The task that led to the tasks that are pushed. */
   parent?: number | undefined;
@@ -125,12 +133,39 @@ export class Synod implements Caller {
 
   /** Returns a client whose calls have these options. */
   withOptions(options: CallOptions): Synod {
-    return new Synod({ ...this.options, ...options }, this.node);
+    return new Synod({ ...this.options, ...(options.traceparent && { followsSpans: false }), ...options }, this.node);
   }
 
   /** @internal Returns the client for the handler of a task or job. */
   forWork(work: Held | undefined): Synod {
-    return new Synod({ ...this.options, work, workId: work?.id }, this.node);
+    const workId = work?.kind === "task" || work?.kind === "job" ? work.id : undefined;
+    return new Synod({ ...this.options, work, workId, followsSpans: true }, this.node);
+  }
+
+  /** @internal Returns the client for the calls of a worker, which belong to no span. */
+  forWorker(patienceMs: number): Synod {
+    return new Synod({ ...this.options, patienceMs, followsSpans: false }, this.node);
+  }
+
+  /** @internal Returns a client whose claims end with this signal, and lose no grant by that. */
+  claiming(signal: AbortSignal): Synod {
+    return new Synod({ ...this.options, signal, lingers: true }, this.node);
+  }
+
+  /** @internal */
+  get where(): Where {
+    return this.options;
+  }
+
+  /** @internal */
+  get isSpaceNamed(): boolean {
+    return (this.options.space ?? env("SYNOD_SPACE")) !== undefined;
+  }
+
+  /** @internal The spaces that the token gives access to. */
+  async spaces(): Promise<string[]> {
+    const metrics = decoder.decode(await this.node.send({ ...this.ask("GET", "", {}), path: "/metrics" }));
+    return [...metrics.matchAll(/^synod_index\{space="([^"]+)"/gm)].map(([, name]) => name!);
   }
 
   /** @internal Returns a client for calls that the SDK adds, which must not use the request key of the program. */
@@ -162,6 +197,7 @@ export class Synod implements Caller {
   protected completed(command: string, fields: Record<string, unknown>): Record<string, unknown> {
     const { work, workId } = this.options;
     if (command === "queue.progress" && work && workId && fields.task === workId) return work.withAnswers(fields);
+    if (work && fields.fence === work.fence && ENDS.has(command)) work.endsItself = true;
     if (command !== "lock.acquire") return fields;
     const inside = locksAround(this);
     return { ...fields, inside: fields.inside ?? (inside.length ? inside : undefined), task: fields.task ?? workId };
@@ -178,11 +214,12 @@ export class Synod implements Caller {
     return this.post(`${machine}/${verb}`, this.completed(`${machine}.${verb}`, fields), Number(fields.wait_ms ?? 0));
   }
 
-  /** Sends JSON to a path of the space. */
-  async post(path: string, fields: object, waitMs = 0): Promise<object> {
+  /** Sends JSON, which may be encoded already, to a path of the space. */
+  async post(path: string, fields: object | string, waitMs = 0): Promise<object> {
     const { key: given, work, workId } = this.options;
-    const headers = { "idempotency-key": given ?? key(), ...(given !== undefined && workId !== undefined && { "synod-task": `${workId}` }) };
-    const send = (): Promise<Uint8Array> => this.node.send(this.ask("POST", path, { headers, body: stringify(fields), waitMs }));
+    const headers = { "idempotency-key": given === undefined ? key() : latin1(given), ...(given !== undefined && workId !== undefined && { "synod-task": `${workId}` }) };
+    const body = typeof fields === "string" ? fields : stringify(fields);
+    const send = (): Promise<Uint8Array> => this.node.send(this.ask("POST", path, { headers, body, waitMs }));
     const answer = await (work && !LEASES.has(path) ? work.unlessHalted(send) : send());
     return parse(decoder.decode(answer)) as object;
   }
@@ -193,7 +230,8 @@ export class Synod implements Caller {
   }
 
   private ask(method: Ask["method"], path: string, more: Partial<Ask>): Ask {
-    const { ifLock, ifTerm, minIndex, timeoutMs = 15_000, patienceMs = 30_000, signal, traceparent = env("TRACEPARENT") } = this.options;
+    const { ifLock, ifTerm, minIndex, timeoutMs = 15_000, patienceMs = 30_000, signal, lingers, traceparent: given, followsSpans = !given } = this.options;
+    const traceparent = (followsSpans ? active() : undefined) ?? given ?? env("TRACEPARENT");
     const headers: Record<string, string> = { "synod-timeout-ms": `${timeoutMs}` };
     if (typeof more.body === "string") headers["content-type"] = "application/json";
     if (this.agentName !== undefined) headers["synod-agent"] = latin1(this.agentName);
@@ -206,7 +244,7 @@ export class Synod implements Caller {
     for (const [name, value] of Object.entries(headers)) {
       if (/[^\t\x20-\xff]|\x7f/.test(value)) throw new SetupError(`${name} has a control character: ${JSON.stringify(value)}; remove it`);
     }
-    return { patienceMs, timeoutMs, signal, ...more, method, path: `/v1/${encodeURIComponent(this.spaceName)}/${path}`, headers };
+    return { patienceMs, timeoutMs, signal, lingers, ...more, method, path: `/v1/${encodeURIComponent(this.spaceName)}/${path}`, headers };
   }
 
   /**
@@ -230,9 +268,9 @@ export class Synod implements Caller {
   /**
    * Iterates over the events of the space, from now on or after the event with the id `after`.
    *
-   * `machine` and `event` select events by their names, separated by commas; `match` by the beginning of their subject.
+   * Like all streams, it waits for a space that does not exist yet.
    */
-  events({ after, ...only }: { after?: string } & Record<string, string | undefined> = {}): AsyncGenerator<Event> {
+  events({ after, ...only }: EventFilter = {}): AsyncGenerator<Event> {
     // `type` of an event has this prefix, the filter has not.
     const words = { ...only, event: only.event?.replace(/^synod\./, "") };
     return endable(this, (synod) => synod.stream("events", words, after, (event) => event as Event));
@@ -242,9 +280,10 @@ export class Synod implements Caller {
   async *stream<T>(path: string, words: Record<string, string | undefined>, after: string | undefined, read: (record: object) => T): AsyncGenerator<T> {
     const query = new URLSearchParams(Object.entries(words).filter((word): word is [string, string] => word[1] !== undefined));
     // With the present position, a connection that is lost before the first event loses none.
-    after ??= words.from === undefined ? `${(await this.space.show()).index}` : undefined;
+    after ??= words.from === undefined ? `${(await this.space.show().catch(orMissing))?.index ?? 0}` : undefined;
     const { signal: own, work } = this.options;
     let { patienceMs } = this.options;
+    let wasOpen = false;
     // A handler that stays at its question never leaves its loop.
     const halt = new AbortController();
     const forget = work?.atHalt(() => halt.abort());
@@ -252,9 +291,18 @@ export class Synod implements Caller {
     const open: Open = async (last, signal) => {
       const headers = { accept: "text/event-stream", ...(last === undefined ? {} : { "last-event-id": last }) };
       const ask = this.ask("GET", `${path}?${query}`, { headers, isStream: true, signal: ends, ...(patienceMs === undefined ? {} : { patienceMs }) });
-      const opened = await this.node.open(ask, AbortSignal.any([halt.signal, signal, ...(own ? [own] : [])]));
-      patienceMs = STREAM_PATIENCE_MS;
-      return opened;
+      for (let tries = 0; ; tries++) {
+        try {
+          const opened = await this.node.open(ask, AbortSignal.any([ends, signal]));
+          [patienceMs, wasOpen] = [STREAM_PATIENCE_MS, true];
+          return opened;
+        } catch (error) {
+          // One that has existed is not waited for.
+          if (wasOpen || !(error instanceof NotFoundError)) throw error;
+          if (!tries) this.logger.warn(`the stream waits, because ${error.message.split(";")[0]}`);
+          await sleep(LOOK_MS, ends);
+        }
+      }
     };
     try {
       yield* follow(work ? (last, signal) => work.unlessHalted(() => open(last, signal)) : open, after, read, own);
@@ -344,5 +392,5 @@ function key(): string {
 
 /** UTF-8 in a header, as the node reads it. */
 function latin1(text: string): string {
-  return String.fromCharCode(...new TextEncoder().encode(text));
+  return /^[\x20-\x7e]*$/.test(text) ? text : String.fromCharCode(...new TextEncoder().encode(text));
 }

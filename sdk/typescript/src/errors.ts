@@ -62,3 +62,38 @@ export class UnknownError extends Fault {}
 
 /** The lease has ended, and another agent may have the resource now. Stop working on it. */
 export class LeaseLostError extends SynodError {}
+
+/** The task, message or auction that a call has waited for ended without a result. */
+export class FailedError extends SynodError {
+  constructor(
+    what: string,
+    /** How it ended, such as `dead` or `cancelled`. */
+    readonly state: string,
+    /** Why its last attempt failed. */
+    readonly reason?: string,
+  ) {
+    super(`${what} is ${state}${reason ? `: ${reason}` : ""}`);
+  }
+}
+
+/** Throw it in a handler if trying the task again would not help. */
+export class FatalError extends Error {
+  override readonly name: string = "FatalError";
+}
+
+/**
+ * Throw it in a handler if a provider refuses requests for a time.
+ *
+ * No worker gets a task with the same rate key, or without one from the same queue, for that time.
+ * The attempt of a task does not count; a job or a message is tried again after that time, and its attempt counts.
+ */
+export class RateLimitedError extends Error {
+  override readonly name = "RateLimitedError";
+  readonly retryAfterMs: number;
+
+  constructor(retryAfterMs: number, message = "a provider has refused a request for its rate") {
+    super(message);
+    // A header `Retry-After` may be missing, or a date.
+    this.retryAfterMs = Number.isNaN(Number(retryAfterMs)) ? 1_000 : Math.min(Math.max(Math.ceil(retryAfterMs), 1), 86_400_000);
+  }
+}

@@ -23,6 +23,20 @@ export interface Event {
   data: Record<string, unknown>;
 }
 
+/** Which events a stream has. */
+export interface EventFilter {
+  /** The id of an event, or an index. Default: from now on. */
+  after?: string | undefined;
+  /** `start` begins at the oldest event. */
+  from?: string | undefined;
+  /** Names of machines, separated by commas. */
+  machine?: string | undefined;
+  /** Names of events, such as `queue.finished`, separated by commas. */
+  event?: string | undefined;
+  /** The beginning of their subject. */
+  match?: string | undefined;
+}
+
 /** Opens a connection that continues after an id. */
 export type Open = (last: string | undefined, signal: AbortSignal) => Promise<Opened>;
 

@@ -60,10 +60,10 @@ export async function find(where: Where): Promise<Target> {
     const { readFile } = await builtin<typeof import("node:fs/promises")>("fs/promises");
     const own = await readFile(`${data}/node.json`, "utf8").catch((error: Error) => {
       if (url !== undefined) throw new SetupError(`no token for ${url}; set SYNOD_TOKEN to a token of that node`);
-      throw new UnavailableError(`no node is running here (${error.message}); start one with: synod serve`);
+      throw new UnavailableError(`no node is running here (${error.message}); start one with: synod serve, or give a worker the option startNode: true`);
     });
     const about = JSON.parse(own) as { http: string; certificate?: string };
-    if (url !== undefined && origin(url) !== origin(about.http)) {
+    if (url !== undefined && normal(url) !== normal(about.http)) {
       throw new SetupError(
         `no token for ${url}: the token in ${data} belongs to ${about.http}; set SYNOD_TOKEN to a token of the node at ${url}`,
       );
@@ -76,7 +76,7 @@ export async function find(where: Where): Promise<Target> {
   }
   const urls = url.split(",").map((one) => one.trim().replace(/\/+$/, ""));
   for (const one of urls) {
-    if (!/^https?:\/\/[^/]+$/.test(one)) {
+    if (!/^https?:\/\/[^/\s][^?#\s]*$/.test(one) || !URL.canParse(one)) {
       throw new SetupError(`\`${one}\` is not a valid address; use one like http://127.0.0.1:7171`);
     }
   }
@@ -93,6 +93,6 @@ export async function hasRun(where: Where): Promise<boolean> {
   return access(`${where.data ?? dataDir()}/token`).then(() => true, () => false);
 }
 
-function origin(url: string): string {
-  return URL.canParse(url) ? new URL(url).origin.replace("//localhost", "//127.0.0.1") : url;
+function normal(url: string): string {
+  return URL.canParse(url) ? new URL(url).href.replace("//localhost", "//127.0.0.1").replace(/\/+$/, "") : url;
 }

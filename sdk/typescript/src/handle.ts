@@ -58,13 +58,13 @@ export abstract class Handle<C extends Caller = Caller> {
 
   constructor(protected readonly caller: C) {}
 
-  protected call<R>(verb: string, fields: object): Promise<R> {
+  protected perform<R>(verb: string, fields: object): Promise<R> {
     const sent = this.caller.send(this.machine, verb, toApi(this.machine, fields));
     const reply = sent.then((answer) => fromApi<R>(this.machine, answer));
     return this.caller.later?.(reply) ?? reply;
   }
 
   protected pages<Page extends Reply, Row>(verb: string, rows: string, after: string, fields: object): Pages<Page, Row> {
-    return new Pages((next) => this.call(verb, next === undefined ? fields : { ...fields, [after]: next }), rows);
+    return new Pages((next) => this.perform(verb, next === undefined ? fields : { ...fields, [after]: next }), rows);
   }
 }

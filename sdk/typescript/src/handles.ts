@@ -2,33 +2,43 @@
 
 import { type Key, vote } from "./ballot.js";
 import { entered } from "./blocks.js";
+import { TypedQueue, type Waiting, awardResult, orMissing, replyBody, taskResult } from "./calls.js";
 import type { Synod } from "./client.js";
 import type { DocCopy } from "./doc.js";
 import { Refusal, SetupError } from "./errors.js";
 import { endable } from "./events.js";
 import type { Payload } from "./handle.js";
+import type { Award, Held, Job, Mail as Received, Message, Term } from "./held.js";
 import { type Holding, hold, lead } from "./holding.js";
 import { fromApi } from "./names.js";
+import type { Shapes } from "./schema.js";
+import { type Bid, Group, Jobs, Mailbox, Market, Office, Tasks } from "./sources.js";
 import { type Synced, sync } from "./sync.js";
-import type { Job } from "./task.js";
+import type { Task } from "./task.js";
 import { TextCopy, type TextStep } from "./text.js";
+import * as auction from "./verbs/auction.js";
 import * as ballot from "./verbs/ballot.js";
 import * as blob from "./verbs/blob.js";
 import * as doc from "./verbs/doc.js";
 import * as election from "./verbs/election.js";
 import { GoneError } from "./verbs/errors.js";
 import * as journal from "./verbs/journal.js";
+import * as kv from "./verbs/kv.js";
 import * as lock from "./verbs/lock.js";
+import * as mail from "./verbs/mail.js";
 import * as pipeline from "./verbs/pipeline.js";
 import * as queue from "./verbs/queue.js";
 import * as text from "./verbs/text.js";
 import * as topic from "./verbs/topic.js";
-import { type Handler, type WorkOptions, jobs, tasks, work } from "./work.js";
+import { type Handler, type WorkOptions, work } from "./work.js";
 
 /** Bytes of a blob in one request. */
 const PIECE = 4 << 20;
 /** How long a followed copy waits for a node that is away. */
 const FOLLOW_PATIENCE_MS = 3_600_000;
+
+/** The options of a worker, with the schemas of its payloads. */
+type Working<H extends Held, Body, Returned> = WorkOptions<H> & Shapes<Body, Payload, Payload, Returned>;
 
 export class Queue extends queue.Queue<Synod> {
   // The client of a task names it as the parent of what it pushes.
@@ -46,8 +56,54 @@ export class Queue extends queue.Queue<Synod> {
    *
    * `handler` gets a task and returns its result. If it throws, the task is tried again later.
    */
-  work(name: string, handler: Handler, options: WorkOptions = {}): Promise<void> {
-    return work(this.caller, tasks(name), handler, options);
+  work<Body = Payload, Returned = unknown>(name: string, handler: Handler<Task<Body>, Returned>, options: Working<Task<Body>, Body, Returned> = {}): Promise<void> {
+    return work(this.caller, new Tasks(name), handler, options);
+  }
+
+  /** Returns a handle whose bodies and results have types: those of the schemas, or `of<Body, Result>(name)` without checks. */
+  of<Body = Payload, Result = Payload, Sent = Body, Returned = Result>(name: string, shapes: Shapes<Body, Result, Sent, Returned> = {}): TypedQueue<Body, Result, Sent, Returned> {
+    return new TypedQueue(this.caller, name, shapes);
+  }
+
+  /** Pushes a task, and returns its result. Throws a `FailedError` if it is dead or cancelled. */
+  call<Result = Payload>(name: string, body?: Payload, options: queue.PushOptions & Waiting = {}): Promise<Result> {
+    return taskResult(this.caller, name, body, options);
+  }
+}
+
+export class Mail extends mail.Mail<Synod> {
+  /** Handles the mail of an agent, like `queue.work`. What `handler` returns is the reply; there is none for `undefined`, or to a reply. */
+  work<Body = Payload, Returned = unknown>(agent: string, handler: Handler<Received<Body>, Returned>, options: Omit<Working<Received<Body>, Body, Returned>, "name"> = {}): Promise<void> {
+    return work(this.caller, new Mailbox(agent), handler, { ...options, name: agent });
+  }
+
+  /** Sends a message, and returns the content of the reply. Throws a `FailedError` if it becomes a dead letter. */
+  call<Result = Payload>(to: string, body: Payload, options: Omit<mail.RequestOptions, "waitMs"> & Waiting = {}): Promise<Result> {
+    return replyBody(this.caller, to, body, options);
+  }
+}
+
+export class Auction extends auction.Auction<Synod> {
+  /**
+   * Bids in a market, and carries out the auctions that it wins, like `queue.work`.
+   *
+   * Fractions of a bid are rounded up; for costs below 1, use `Scale`. A worker without a free slot declines.
+   */
+  async work<Body = Payload, Returned = unknown>(market: string, handler: Handler<Award<Body>, Returned>, options: Working<Award<Body>, Body, Returned> & { bid: Bid<Body> }): Promise<void> {
+    return work(this.caller, new Market(market, options?.bid), handler, options);
+  }
+
+  /** Opens an auction, and returns the result of its winner. Throws a `FailedError` if no winner delivers. */
+  call<Result = Payload>(market: string, task?: Payload, options: auction.AskOptions & Waiting = {}): Promise<Result> {
+    return awardResult(this.caller, market, task, options);
+  }
+}
+
+export class Kv extends kv.Kv<Synod> {
+  /** Returns the value of a key, or `fallback` if the key or the space does not exist. */
+  async value(key: string, fallback?: Payload): Promise<Payload> {
+    const found = await this.get(key).catch(orMissing);
+    return found ? found.value : fallback;
   }
 }
 
@@ -57,8 +113,8 @@ export class Pipeline extends pipeline.Pipeline<Synod> {
    *
    * `handler` gets a job and returns its output; if the stage fans out, a list of outputs. If it throws, the job is tried again later.
    */
-  work(name: string, stage: string, handler: Handler<Job>, options: WorkOptions<Job> = {}): Promise<void> {
-    return work(this.caller, jobs(name, stage), handler, options);
+  work<Body = Payload, Returned = unknown>(name: string, stage: string, handler: Handler<Job<Body>, Returned>, options: Working<Job<Body>, Body, Returned> = {}): Promise<void> {
+    return work(this.caller, new Jobs(name, stage), handler, options);
   }
 }
 
@@ -79,6 +135,16 @@ export class Election extends election.Election<Synod> {
     return entered(() => lead(this.caller, name, options));
   }
 
+  /**
+   * Calls `handler` in only one of several processes, like `queue.work`.
+   *
+   * With `everyMs`, the leader calls it again after each pause of this time. Without, it resigns when the handler ends.
+   * After an error it resigns too, and campaigns again.
+   */
+  async work(name: string, handler: Handler<Term>, options: Omit<WorkOptions<Term>, "concurrency"> & { everyMs?: number | undefined } = {}): Promise<void> {
+    return work(this.caller, new Office(name, options.everyMs), handler, { ...options, concurrency: 1 });
+  }
+
   /** Waits until this agent leads, calls `task`, and resigns. `task` must stop when the signal of the term fires. Throws the error of `task`, or a `LeaseLostError` if the term was lost. */
   async whileLeader<T>(name: string, task: (term: Holding<election.CampaignReply>) => Promise<T>, options: election.CampaignOptions = {}): Promise<T> {
     const term = await this.lead(name, { waitMs: 3_600_000, ...options });
@@ -97,10 +163,15 @@ export class Election extends election.Election<Synod> {
 }
 
 export class Topic extends topic.Topic<Synod> {
+  /** Handles messages as a member of a consumer group, like `queue.work`. A new group begins at the oldest message, or with `from: "end"` at the next one. */
+  work<Body = Payload>(group: string, name: string, handler: Handler<Message<Body>>, options: Omit<Working<Message<Body>, Body, unknown>, "result"> & { from?: string | undefined } = {}): Promise<void> {
+    return work(this.caller, new Group(group, name, options.from), handler, options);
+  }
+
   /** Iterates over the messages of a topic or pattern, also of a topic that does not exist yet. `from`: `start`, `end`, or the `cursor` of a message. */
   subscribe(name: string, { from = "end", ...only }: { from?: string | undefined; key?: string | undefined; type?: string | undefined } = {}): AsyncGenerator<topic.ReadMessage> {
     return endable(this.caller, async function* (synod) {
-      if (from === "end") from = (await synod.topic.read(name, "end", { max: 1, expect: true })).next;
+      if (from === "end") from = (await synod.topic.read(name, "end", { max: 1, expect: true }).catch(orMissing))?.next ?? "start";
       const words = { topic: name, from, expect: "true", ...only };
       yield* synod.stream("topic/subscribe", words, undefined, (message) => fromApi<topic.ReadMessage>("topic", message));
     });
@@ -110,15 +181,36 @@ export class Topic extends topic.Topic<Synod> {
 /** Which journals to subscribe to. */
 export type Which = { journal: string } | { category: string } | { pattern: string };
 
+/** The state that results from the events of a journal. */
+export interface Folded<State> {
+  state: State;
+  /** The revision of the newest event, if there is one. */
+  revision: number | undefined;
+  /** The options with which `append` is refused as a conflict if there are newer events. */
+  unchanged: journal.AppendOptions;
+}
+
 export class Journal extends journal.Journal<Synod> {
+  /** Computes a state from all events of a journal, which need not exist: `step` returns the next state. */
+  async fold<State>(name: string, step: (state: State, event: journal.ReadEvent) => State, state: State): Promise<Folded<State>> {
+    let revision: number | undefined;
+    const events = this.read(name)[Symbol.asyncIterator]();
+    for (let next = await events.next().catch(orMissing); next && !next.done; next = await events.next()) {
+      state = step(state, next.value);
+      ({ revision } = next.value);
+    }
+    return { state, revision, unchanged: revision === undefined ? { expected: "none" } : { expectedRevision: revision } };
+  }
+
   /** Iterates over the events of a journal, or of all journals of a category or pattern. `from`: `start`, `end`, or a revision; for several journals the `place` of an event. */
   subscribe(which: string | Which, { from = "end", types = [] }: { from?: string | number | undefined; types?: string[] | undefined } = {}): AsyncGenerator<journal.ReadEvent> {
     const what = typeof which === "string" ? { journal: which } : which;
     return endable(this.caller, async function* (synod) {
       if (from === "end") {
-        from = "journal" in what
-          ? (await synod.journal.read(what.journal, undefined, { backwards: true, limit: 1 })).revision + 1
-          : (await synod.space.show()).index;
+        from = await ("journal" in what
+          ? synod.journal.read(what.journal, undefined, { backwards: true, limit: 1 }).then(({ revision }) => revision + 1)
+          : synod.space.show().then(({ index }) => index)
+        ).catch(orMissing) ?? "start";
       }
       const words = { ...what, from: `${from}`, types: types.join(",") || undefined };
       yield* synod.stream("journal/subscribe", words, undefined, (event) => fromApi<journal.ReadEvent>("journal", event));

@@ -19,6 +19,8 @@ const CONNECT_MS = 5_000;
 const CONNECT_SEVERAL_MS = 2_000;
 /** After this silence the system asks once a second whether the machine of the node is there, and gives up after 10 s. */
 const KEEPALIVE_MS = 1_000;
+/** How long a cancelled claim waits for an answer that is on its way. */
+const LINGER_MS = 500;
 /** How long a stream may be silent. The node sends heartbeats more often. */
 export const SILENCE_MAX_MS = 40_000;
 
@@ -35,6 +37,8 @@ export interface Ask {
   signal?: AbortSignal;
   /** Whether the answer may not end. */
   isStream?: boolean;
+  /** Whether the signal closes only the sending half: the node then withdraws the request, or has answered it. */
+  lingers?: boolean | undefined;
 }
 
 /** An answer whose content is not read yet. */
@@ -257,15 +261,16 @@ async function overNode(target: () => Target | undefined): Promise<Exchange> {
     socket.on("error", (error: Error) => connected?.(error, socket));
     return null;
   };
-  return (url, { method, headers, body, path }, silenceMs, signal) =>
+  return (url, { method, headers, body, path, lingers }, silenceMs, signal) =>
     new Promise((done, failed) => {
       // Many calls may share a signal; Node.js warns at the eleventh.
       if (signal) events.setMaxListeners(0, signal);
-      const { protocol, hostname, port } = placeOf(url);
+      const { protocol, hostname, port, prefix } = placeOf(url);
       const [client, agent] = protocol === "https:" ? [https, secure] : [http, plain];
-      const ask = client.request({ hostname, port, path, method, headers, agent, signal, timeout: silenceMs }, (answer) =>
+      const ask = client.request({ hostname, port, path: prefix + path, method, headers, agent, signal: lingers ? undefined : signal, timeout: silenceMs }, (answer) =>
         done({ status: answer.statusCode ?? 0, chunks: answer, whole: () => read(answer) }),
       );
+      if (lingers && signal) linger(ask, signal);
       ask.on("socket", (socket) => socket.connecting && limit(socket, "connect"));
       ask.on("timeout", () => ask.destroy(new DOMException(`no answer for ${silenceMs} ms`, "TimeoutError")));
       ask.on("error", (error: NodeJS.ErrnoException) => {
@@ -279,14 +284,30 @@ async function overNode(target: () => Target | undefined): Promise<Exchange> {
     });
 }
 
-const places = new Map<string, { protocol: string; hostname: string; port: string }>();
+function linger(ask: import("node:http").ClientRequest, signal: AbortSignal): void {
+  let late: ReturnType<typeof setTimeout> | undefined;
+  const hangUp = (): void => {
+    if (!ask.writableFinished) return void ask.destroy();
+    ask.socket?.end();
+    late = setTimeout(() => ask.destroy(), LINGER_MS);
+  };
+  if (signal.aborted) return hangUp();
+  signal.addEventListener("abort", hangUp);
+  ask.on("close", () => {
+    clearTimeout(late);
+    signal.removeEventListener("abort", hangUp);
+  });
+}
+
+type Place = Record<"protocol" | "hostname" | "port" | "prefix", string>;
+const places = new Map<string, Place>();
 
 /** The parts of an address. There are few, so they are parsed once. */
-function placeOf(url: string): { protocol: string; hostname: string; port: string } {
+function placeOf(url: string): Place {
   let place = places.get(url);
   if (!place) {
-    const { protocol, hostname, port } = new URL(url);
-    place = { protocol, hostname: hostname.replace(/^\[|\]$/g, ""), port };
+    const { protocol, hostname, port, pathname } = new URL(url);
+    place = { protocol, hostname: hostname.replace(/^\[|\]$/g, ""), port, prefix: pathname.replace(/\/$/, "") };
     places.set(url, place);
   }
   return place;

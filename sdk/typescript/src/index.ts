@@ -14,16 +14,21 @@
 /// <reference lib="esnext.disposable" preserve="true" />
 
 export { Key } from "./ballot.js";
+export type { TypedQueue, Waiting } from "./calls.js";
 export { type CallOptions, type Logger, type Options, Session, Synod, Transaction } from "./client.js";
 export { DocCopy } from "./doc.js";
 export * from "./errors.js";
-export type { Event } from "./events.js";
+export type { Event, EventFilter } from "./events.js";
 export { type Pages, type Payload, type Reply } from "./handle.js";
-export type { Which } from "./handles.js";
+export type { Folded, Which } from "./handles.js";
+export { Award, Job, Mail, Message, Term } from "./held.js";
 export type { Holding } from "./holding.js";
 export type { Rule, State } from "./merge.js";
+export { Scale } from "./scale.js";
+export { PayloadError, type Schema, type Shapes } from "./schema.js";
+export type { Ask, Bid } from "./sources.js";
 export type { Synced } from "./sync.js";
-export { FatalError, Job, Task } from "./task.js";
+export { Task } from "./task.js";
 export { TextCopy, type TextStep } from "./text.js";
 export * from "./verbs/errors.js";
 export * as verbs from "./verbs/index.js";

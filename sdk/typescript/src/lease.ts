@@ -8,7 +8,8 @@
 
 import { LeaseLostError, Refusal } from "./errors.js";
 
-const OFTEN_MS = 25;
+/** The shortest pause between renewals. */
+export const OFTEN_MS = 25;
 /** The assumed time of a session whose time is not known. */
 const SESSION_MS = 30_000;
 /** Options of calls that give something back: it also ends by itself, so they wait only a short time for a node that is away or frozen. */

@@ -7,7 +7,7 @@ import { tmpdir } from "node:os";
 import { createInterface } from "node:readline";
 import { fileURLToPath } from "node:url";
 
-const program = process.env.SYNOD ?? fileURLToPath(new URL("../../../target/debug/synod", import.meta.url));
+export const program = (process.env.SYNOD ??= fileURLToPath(new URL("../../../target/debug/synod", import.meta.url)));
 
 for (const name of ["SYNOD_URL", "SYNOD_TOKEN", "SYNOD_SPACE", "SYNOD_AGENT"]) delete process.env[name];
 

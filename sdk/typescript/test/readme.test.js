@@ -26,13 +26,15 @@ after(() => node.end());
 function run(code) {
   const client = code.includes("const synod") ? "" : "const synod = new Synod();\n";
   const start = code.includes("import ") ? "" : `import { Synod } from "synod";\nconst token = "token";\n${client}`;
-  const env = { ...process.env, SYNOD_DATA: node.data };
+  const env = { ...process.env, SYNOD_DATA: node.data, NODE_TEST_CONTEXT: undefined };
   return promisify(execFile)("node", ["--input-type=module", "--eval", start + code], { cwd, env, timeout: 60_000 });
 }
 
 programs.forEach((code, n) => {
   test(`program ${n + 2} of the README: ${code.split("\n")[0]}`, async () => {
-    assert.equal((await run(code)).stderr, "");
+    // Each worker logs its start, and nothing else.
+    const starts = code.match(/\.work\(/g)?.length ?? 0;
+    assert.match((await run(code)).stderr, new RegExp(`^(\\S+ waits for .* in space default\\n){${starts}}$`));
   });
 });
 

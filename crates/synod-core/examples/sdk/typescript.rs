@@ -141,7 +141,7 @@ fn method(machine: &Machine, verb: &Verb) -> (String, String) {
             format!("Pages<{reply}, {row}>"),
             format!("pages(\"{}\", \"{}\", \"{after}\", {fields})", verb.spec.verb, small(rows)),
         ),
-        None => (format!("Promise<{reply}>"), format!("call(\"{}\", {fields})", verb.spec.verb)),
+        None => (format!("Promise<{reply}>"), format!("perform(\"{}\", {fields})", verb.spec.verb)),
     };
     let method = format!(
         "\n  /** {about} */\n  {name}({}): {kind} {{\n    return this.{call};\n  }}\n",

@@ -13,13 +13,17 @@
 
 from ._asyncio import AsyncClient
 from ._ballot import Key
+from ._calls import Folded
 from ._client import Client, Transaction
+from ._decorators import auction_worker, group_worker, leader, mail_worker, worker
 from ._doc import DocCopy
 from ._errors import (
     CancelledError,
+    FailedError,
     FatalError,
     Fault,
     OverloadedError,
+    RateLimitedError,
     Refusal,
     SetupError,
     SynodError,
@@ -27,12 +31,16 @@ from ._errors import (
     UnknownError,
 )
 from ._events import Event, Events
+from ._held import AsyncAward, AsyncMail, AsyncMessage, AsyncTerm, Award, Mail, Message, Term
 from ._lease import LeaseLostError
 from ._merge import Rule
 from ._record import Page, Record, Reply
+from ._scale import Scale
 from ._task import AsyncJob, AsyncTask, Job, Task
 from ._text import TextCopy
-from ._work import Worker, run, worker
+from ._typed import Queue
+from ._types import PayloadError
+from ._work import Worker, run
 from .verbs.errors import (
     ConflictError,
     DeniedError,
@@ -48,9 +56,14 @@ from .verbs.errors import (
 )
 
 __all__ = [
+    "AsyncAward",
     "AsyncClient",
     "AsyncJob",
+    "AsyncMail",
+    "AsyncMessage",
     "AsyncTask",
+    "AsyncTerm",
+    "Award",
     "CancelledError",
     "Client",
     "ConflictError",
@@ -60,25 +73,34 @@ __all__ = [
     "Events",
     "ExhaustedError",
     "ExpiredError",
+    "FailedError",
     "FatalError",
     "Fault",
+    "Folded",
     "GoneError",
     "HeldError",
     "InvalidError",
     "Job",
     "Key",
     "LeaseLostError",
+    "Mail",
+    "Message",
     "NotFoundError",
     "OverloadedError",
     "Page",
+    "PayloadError",
+    "Queue",
+    "RateLimitedError",
     "Record",
     "Refusal",
     "Reply",
     "Rule",
+    "Scale",
     "SetupError",
     "StaleError",
     "SynodError",
     "Task",
+    "Term",
     "TextCopy",
     "Transaction",
     "UnauthenticatedError",
@@ -86,6 +108,10 @@ __all__ = [
     "UnknownError",
     "UnsupportedError",
     "Worker",
+    "auction_worker",
+    "group_worker",
+    "leader",
+    "mail_worker",
     "run",
     "worker",
 ]

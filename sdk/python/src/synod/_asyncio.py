@@ -1,28 +1,30 @@
 """The client for asyncio.
 
-Each call runs on a thread, so there is one implementation of connections, retries and leases, and a slow coroutine
-delays no renewal. Cancelling a call closes its connection, which withdraws it from the node.
+Calls and streams use no thread. Cancelling one closes its connection, which withdraws it from the node.
+Leases are renewed on one thread, so a slow coroutine delays no renewal. What reads files or signs runs on threads too.
 """
 
 from __future__ import annotations
 
 import asyncio
 import contextvars
-import copy
-import functools
 import os
 from collections.abc import AsyncIterator, Callable, Coroutine
-from concurrent.futures import Future, ThreadPoolExecutor
-from threading import Thread
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import suppress
 from types import TracebackType
 from typing import Any, Generic, TypeVar
 
+from . import _calls, _wire
 from . import _handles as handles
-from ._client import Client, Transaction
+from ._client import Client, Session, Transaction
 from ._doc import DocCopy
-from ._errors import Refusal
-from ._events import PATIENCE, Event, Events
-from ._http import Cancellation
+from ._errors import Fault, Refusal, SynodError
+from ._events import PATIENCE, AsyncEvents, Event, of_events, of_journal, of_topic
+from ._holding import HeldElection, HeldLock, Holding
+from ._http import Cancellation, Tries
+from ._io import Native
+from ._lazy import Lazy, copied
 from ._lease import LeaseLostError
 from ._record import Record, takes
 from ._sync import Synced
@@ -52,156 +54,10 @@ from .verbs.errors import GoneError
 T = TypeVar("T")
 R = TypeVar("R", bound=Record)
 
-CALLS_MAX = 1_000
-"""How many calls of one client can wait at the same time."""
+THREADS_MAX = 1_000
+"""How many functions `run` calls at the same time."""
 TURN = 0.01
 """How often a sync of a text looks whether another one of the same copy has ended, in seconds."""
-
-
-class AsyncClient:
-    """A client of a node for asyncio. The arguments are those of `Client`."""
-
-    def __init__(
-        self,
-        url: str | None = None,
-        token: str | None = None,
-        *,
-        space: str | None = None,
-        agent: str | None = None,
-        data: str | os.PathLike[str] | None = None,
-        ca: str | os.PathLike[str] | None = None,
-        timeout: float = 15.0,
-        patience: float = 30.0,
-        traceparent: str | None = None,
-    ) -> None:
-        self.sync = Client(
-            url, token, space=space, agent=agent, data=data, ca=ca,
-            timeout=timeout, patience=patience, traceparent=traceparent,
-        )  # fmt: skip
-        """The same client with blocking methods."""
-        self._threads = ThreadPoolExecutor(CALLS_MAX, "synod")
-        self._set_handles()
-
-    def _set_handles(self) -> None:
-        self.agent = agent.AsyncAgent(self)
-        self.auction = auction.AsyncAuction(self)
-        self.ballot = Ballot(self)
-        self.blob = Blob(self)
-        self.doc = Doc(self)
-        self.election = Election(self)
-        self.fleet = fleet.AsyncFleet(self)
-        self.journal = Journal(self)
-        self.kv = kv.AsyncKv(self)
-        self.lock = Lock(self)
-        self.mail = mail.AsyncMail(self)
-        self.pipeline = pipeline.AsyncPipeline(self)
-        self.queue = queue.AsyncQueue(self)
-        self.ledger = ledger.AsyncLedger(self)
-        self.schedule = schedule.AsyncSchedule(self)
-        self.space = space.AsyncSpace(self)
-        self.text = Text(self)
-        self.topic = Topic(self)
-
-    async def __aenter__(self) -> AsyncClient:
-        return self
-
-    async def __aexit__(self, *_: object) -> None:
-        self._threads.shutdown(wait=False, cancel_futures=True)
-
-    @classmethod
-    def _over(cls, client: Client) -> AsyncClient:
-        """Make one that shares the connections of a blocking client."""
-        made = cls.__new__(cls)
-        made._threads = ThreadPoolExecutor(CALLS_MAX, "synod")
-        return made._derived(client)
-
-    def _derived(self, client: Client) -> AsyncClient:
-        other = copy.copy(self)
-        other.sync = client
-        other._set_handles()
-        return other
-
-    def in_space(self, name: str) -> AsyncClient:
-        """Return a client for another space of the node."""
-        return self._derived(self.sync.in_space(name))
-
-    def as_agent(self, name: str) -> AsyncClient:
-        """Return a client that acts as another agent, by its name or handle."""
-        return self._derived(self.sync.as_agent(name))
-
-    @takes(Client.with_options)
-    def with_options(self, **options: Any) -> AsyncClient:
-        """Return a client whose calls have these options: see `Client.with_options`."""
-        return self._derived(self.sync.with_options(**options))
-
-    async def run(self, function: Callable[..., T], *args: Any) -> T:
-        """Run a function that makes calls on a thread. If this coroutine is cancelled, its call is withdrawn."""
-        cancellation, context = Cancellation(), contextvars.copy_context()  # With the enclosing blocks.
-
-        def work() -> T:
-            with cancellation:
-                return function(*args)
-
-        try:
-            return await asyncio.get_running_loop().run_in_executor(self._threads, context.run, work)
-        except asyncio.CancelledError:
-            cancellation.cancel()
-            raise
-
-    async def call(self, machine: str, verb: str, fields: dict[str, Any] | None = None) -> dict[str, Any]:
-        """Carry out `machine.verb` with these fields, and return the reply as a dictionary."""
-        return await self.run(self.sync.call, machine, verb, fields)
-
-    async def _call(self, machine: str, verb: str, reply: type[R], fields: dict[str, Any]) -> R:
-        return await self.run(self.sync._call, machine, verb, reply, fields)
-
-    async def first(self, *commands: dict[str, dict[str, Any]]) -> list[dict[str, Any]]:
-        """Wait with several commands until the first one has a result: see `Client.first`."""
-        return await self.run(self.sync.first, *commands)
-
-    def txn(self) -> AsyncHolding[Transaction]:
-        """Begin a transaction: see `Client.txn`. The methods inside of its `async with` block are not awaited."""
-        return AsyncHolding(self, self.sync.txn(), is_lease=False)
-
-    @takes(Client.join)
-    def join(self, *args: Any, **options: Any) -> AsyncHolding[AsyncClient]:
-        """Join as an agent for an `async with` block: see `Client.join`. It gives a client that acts as this agent."""
-        session = self.sync.join(*args, **options)
-        return AsyncHolding(self, session, is_lease=False, give=self._derived)
-
-    @takes(Client.events)
-    def events(self, **only: Any) -> AsyncEvents[Event]:
-        """Iterate over the events of the space: see `Client.events`."""
-        return AsyncEvents(self, lambda: self.sync.events(**only))
-
-
-class AsyncEvents(Generic[T]):
-    """Iterates over a stream. Each step waits for the next record."""
-
-    def __init__(self, client: AsyncClient, begin: Callable[[], Events[T]]) -> None:
-        self._client, self._begin = client, begin
-        self._events: Events[T] | None = None
-
-    @property
-    def last(self) -> str | None:
-        """The id of the last record. Give it to a new stream to continue after it."""
-        return self._events.last if self._events else None
-
-    def __aiter__(self) -> AsyncIterator[T]:
-        return self
-
-    async def __anext__(self) -> T:
-        if self._events is None:
-            self._events = await self._client.run(self._begin)
-        events, last = self._events, self._events.last
-        try:
-            record: T | None = await self._client.run(next, events, None)
-        except asyncio.CancelledError:
-            self._events = events.again(last)  # The thread may read one more record, which would be lost.
-            raise
-        if record is None:
-            raise StopAsyncIteration
-        return record
 
 
 class AsyncHolding(Generic[T]):
@@ -211,53 +67,100 @@ class AsyncHolding(Generic[T]):
     """
 
     def __init__(
-        self, client: AsyncClient, held: Any, *, is_lease: bool = True, give: Callable[[Any], T] = lambda value: value
+        self, client: AsyncClient, held: Holding[Any] | Session, give: Callable[[Any], T] = lambda value: value
     ) -> None:
-        self._client, self._held, self._is_lease, self._give = client, held, is_lease, give
+        self._client, self._held, self._give = client.sync, held, give
 
     async def __aenter__(self) -> T:
-        if self._is_lease:
+        cancellation = Cancellation()
+        entering = asyncio.ensure_future(self._held.enter(Native(self._client, cancellation)))
+        try:
+            value = await asyncio.shield(entering)
+        except asyncio.CancelledError:
+            cancellation.cancel()
+            with suppress(SynodError):  # It may be granted already, and the block is not entered.
+                await entering
+                await self._leave(has_failed=True)
+            raise
+        if isinstance(self._held, Holding):
             task, loop = asyncio.current_task(), asyncio.get_running_loop()
             assert task is not None
             self._held.interrupt.on_lost = lambda: loop.call_soon_threadsafe(task.cancel)
-        entered: Future[None] = Future()
-
-        def enter() -> Any:
-            value = self._held.__enter__()
-            entered.set_result(None)
-            return value
-
-        try:
-            value = await self._client.run(enter)
-        except asyncio.CancelledError:
-            # It may be held already, or soon, and the block is not entered.
-            leave = Thread(target=self._held.__exit__, args=(asyncio.CancelledError, None, None))
-            entered.add_done_callback(lambda _: leave.start())
-            raise
-        if self._is_lease:
-            self._held.block.enter()  # The thread had only a copy of this context.
+            self._held.begin()
         return self._give(value)
+
+    async def _leave(self, *, has_failed: bool) -> None:
+        """Release it, also if this coroutine is cancelled."""
+        leaving = asyncio.ensure_future(self._held.exit(Native(self._client), has_failed))
+        try:
+            await asyncio.shield(leaving)
+        except asyncio.CancelledError:
+            with suppress(Fault, Refusal):
+                await leaving
+            raise
 
     async def __aexit__(
         self, kind: type[BaseException] | None, error: BaseException | None, trace: TracebackType | None
     ) -> None:
-        leave = functools.partial(self._held.__exit__, kind, error, trace)
         try:
-            if isinstance(self._held, Transaction):
-                await self._client.run(leave)
-            else:  # A release goes on if this is cancelled.
-                await asyncio.shield(asyncio.wrap_future(self._client._threads.submit(leave)))
+            await self._leave(has_failed=kind is not None)
         except LeaseLostError:
             if kind is asyncio.CancelledError and (task := asyncio.current_task()) and hasattr(task, "uncancel"):
                 task.uncancel()
             raise
 
 
+class AsyncTransaction:
+    """An `async with` block whose commands take effect together, or not at all."""
+
+    def __init__(self, txn: Transaction) -> None:
+        self._txn = txn
+
+    async def __aenter__(self) -> Transaction:
+        return self._txn
+
+    async def __aexit__(self, kind: type[BaseException] | None, *_: object) -> None:
+        if kind is None and self._txn._commands:
+            self._txn._committed(await self._txn._send_async("txn", {"commands": self._txn._commands}))
+
+
+class Queue(queue.AsyncQueue):
+    """The commands and queries of `queue`."""
+
+    async def call(self, queue_name: str, body: Any = None, *, wait_ms: int | None = None, **terms: Any) -> Any:
+        """Push a task, and return its result: see the method of `Client`."""
+        return await _calls.task(Native(self._client.sync), queue_name, body, wait_ms, terms)
+
+
+class Mail(mail.AsyncMail):
+    """The commands and queries of `mail`."""
+
+    async def call(self, to: str, body: Any, *, wait_ms: int = _calls.REPLY_MS, **terms: Any) -> Any:
+        """Send a message, and return the content of the reply: see the method of `Client`."""
+        return await _calls.reply(Native(self._client.sync), to, body, wait_ms, terms)
+
+
+class Auction(auction.AsyncAuction):
+    """The commands and queries of `auction`."""
+
+    async def call(self, market: str, task: Any, *, wait_ms: int | None = None, **terms: Any) -> Any:
+        """Open an auction, and return the result of its winner: see the method of `Client`."""
+        return await _calls.auction(Native(self._client.sync), market, task, wait_ms, terms)
+
+
+class Kv(kv.AsyncKv):
+    """The commands and queries of `kv`."""
+
+    async def value(self, key: str, default: Any = None) -> Any:
+        """Return the value of a key, or the default if the key or the space does not exist."""
+        return await _calls.value(Native(self._client.sync), key, default)
+
+
 class Lock(lock.AsyncLock):
     """The commands and queries of `lock`."""
 
     @takes(handles.Lock.hold)
-    def hold(self, *args: Any, **terms: Any) -> AsyncHolding[handles.HeldLock]:
+    def hold(self, *args: Any, **terms: Any) -> AsyncHolding[HeldLock]:
         """Lock names or paths for an `async with` block: see the method of `Client`."""
         return AsyncHolding(self._client, self._client.sync.lock.hold(*args, **terms))
 
@@ -266,7 +169,7 @@ class Election(election.AsyncElection):
     """The commands and queries of `election`."""
 
     @takes(handles.Election.lead)
-    def lead(self, *args: Any, **terms: Any) -> AsyncHolding[handles.HeldElection]:
+    def lead(self, *args: Any, **terms: Any) -> AsyncHolding[HeldElection]:
         """Lead an election for an `async with` block: see the method of `Client`."""
         return AsyncHolding(self._client, self._client.sync.election.lead(*args, **terms))
 
@@ -277,7 +180,7 @@ class Topic(topic.AsyncTopic):
     @takes(handles.Topic.subscribe)
     def subscribe(self, *args: Any, **only: Any) -> AsyncEvents[topic.ReadMessage]:
         """Iterate over the messages of a topic or pattern: see the method of `Client`."""
-        return AsyncEvents(self._client, lambda: self._client.sync.topic.subscribe(*args, **only))
+        return AsyncEvents(self._client.sync, lambda io: of_topic(io, *args, **only))
 
 
 class Journal(journal.AsyncJournal):
@@ -286,7 +189,11 @@ class Journal(journal.AsyncJournal):
     @takes(handles.Journal.subscribe)
     def subscribe(self, *args: Any, **only: Any) -> AsyncEvents[journal.ReadEvent]:
         """Iterate over the events of a journal, or of several: see the method of `Client`."""
-        return AsyncEvents(self._client, lambda: self._client.sync.journal.subscribe(*args, **only))
+        return AsyncEvents(self._client.sync, lambda io: of_journal(io, *args, **only))
+
+    async def fold(self, journal_name: str, step: Callable[[T, journal.ReadEvent], T], initial: T) -> _calls.Folded[T]:
+        """Compute a state from all events of a journal: see the method of `Client`."""
+        return await _calls.fold(Native(self._client.sync), journal_name, step, initial)
 
 
 class Blob(blob.AsyncBlob):
@@ -297,9 +204,11 @@ class Blob(blob.AsyncBlob):
         """Store bytes or a file of any length: see the method of `Client`."""
         return self._client.run(lambda: self._client.sync.blob.store(*args, **about))
 
-    def load(self, name: str) -> Coroutine[Any, Any, bytes]:
+    async def load(self, name: str) -> bytes:
         """Read a whole blob."""
-        return self._client.run(self._client.sync.blob.load, name)
+        client = self._client.sync
+        request = "GET", f"{client._path}blob/{name}", None, client._headers
+        return await _wire.send(client._node, request, Tries(client._node, client._patience, False), client._timeout)
 
 
 class Doc(doc.AsyncDoc):
@@ -313,9 +222,14 @@ class Doc(doc.AsyncDoc):
 class Text(text.AsyncText):
     """The commands and queries of `text`."""
 
-    def copy(self, name: str) -> Coroutine[Any, Any, TextCopy]:
+    async def copy(self, name: str) -> TextCopy:
         """Return a copy of a text."""
-        return self._client.run(self._client.sync.text.copy, name)
+        page = await self.read(name)
+        content, version = page.content, page.version
+        while page.next_line is not None:
+            page = await self.read(name, version=version, from_line=page.next_line)
+            content += page.content
+        return TextCopy(name, content, version)
 
     async def sync(self, copy: TextCopy) -> Changes:
         """Send the edits of a copy, and merge those of others into it: see the method of `Client`.
@@ -329,7 +243,7 @@ class Text(text.AsyncText):
             while True:
                 verb, fields, key = copy._ask()
                 try:
-                    reply = await self._client.run(self._client.sync._with_own_key(key).call, "text", verb, fields)
+                    reply = await self._client.sync._with_own_key(key)._send_async(f"text/{verb}", fields)
                 except Refusal as refusal:
                     copy._refused(verb, refusal)
                     continue
@@ -363,3 +277,118 @@ class Ballot(ballot.AsyncBallot):
         if "number" in vote:  # The earlier name.
             vote["ballot_number"] = vote.pop("number")
         return self._client.run(lambda: self._client.sync.ballot.vote(*args, **vote))
+
+
+class AsyncClient:
+    """A client of a node for asyncio. The arguments are those of `Client`."""
+
+    agent = Lazy(agent.AsyncAgent)
+    auction = Lazy(Auction)
+    ballot = Lazy(Ballot)
+    blob = Lazy(Blob)
+    doc = Lazy(Doc)
+    election = Lazy(Election)
+    fleet = Lazy(fleet.AsyncFleet)
+    journal = Lazy(Journal)
+    kv = Lazy(Kv)
+    ledger = Lazy(ledger.AsyncLedger)
+    lock = Lazy(Lock)
+    mail = Lazy(Mail)
+    pipeline = Lazy(pipeline.AsyncPipeline)
+    queue = Lazy(Queue)
+    schedule = Lazy(schedule.AsyncSchedule)
+    space = Lazy(space.AsyncSpace)
+    text = Lazy(Text)
+    topic = Lazy(Topic)
+
+    def __init__(
+        self,
+        url: str | None = None,
+        token: str | None = None,
+        *,
+        space: str | None = None,
+        agent: str | None = None,
+        data: str | os.PathLike[str] | None = None,
+        ca: str | os.PathLike[str] | None = None,
+        timeout: float = 15.0,
+        patience: float = 30.0,
+        traceparent: str | None = None,
+    ) -> None:
+        self.sync = Client(
+            url, token, space=space, agent=agent, data=data, ca=ca,
+            timeout=timeout, patience=patience, traceparent=traceparent,
+        )  # fmt: skip
+        """The same client with blocking methods."""
+        self._threads = ThreadPoolExecutor(THREADS_MAX, "synod")
+
+    async def __aenter__(self) -> AsyncClient:
+        return self
+
+    async def __aexit__(self, *_: object) -> None:
+        self._threads.shutdown(wait=False, cancel_futures=True)
+
+    @classmethod
+    def _over(cls, client: Client) -> AsyncClient:
+        """Make one that shares the connections of a blocking client."""
+        made = cls.__new__(cls)
+        made._threads = ThreadPoolExecutor(THREADS_MAX, "synod")
+        return made._derived(client)
+
+    def _derived(self, client: Client) -> AsyncClient:
+        other = copied(self, type(self))
+        other.sync = client
+        return other
+
+    def in_space(self, name: str) -> AsyncClient:
+        """Return a client for another space of the node."""
+        return self._derived(self.sync.in_space(name))
+
+    def as_agent(self, name: str) -> AsyncClient:
+        """Return a client that acts as another agent, by its name or handle."""
+        return self._derived(self.sync.as_agent(name))
+
+    @takes(Client.with_options)
+    def with_options(self, **options: Any) -> AsyncClient:
+        """Return a client whose calls have these options: see `Client.with_options`."""
+        return self._derived(self.sync.with_options(**options))
+
+    async def run(self, function: Callable[..., T], *args: Any) -> T:
+        """Run a function that makes calls on a thread. If this coroutine is cancelled, its call is withdrawn."""
+        cancellation, context = Cancellation(), contextvars.copy_context()  # With the enclosing blocks.
+
+        def work() -> T:
+            with cancellation:
+                return function(*args)
+
+        try:
+            return await asyncio.get_running_loop().run_in_executor(self._threads, context.run, work)
+        except asyncio.CancelledError:
+            cancellation.cancel()
+            raise
+
+    async def call(self, machine: str, verb: str, fields: dict[str, Any] | None = None) -> dict[str, Any]:
+        """Carry out `machine.verb` with these fields, and return the reply as a dictionary."""
+        return await self.sync._send_async(f"{machine}/{verb}", self.sync._completed(machine, verb, fields or {}))
+
+    async def _call(self, machine: str, verb: str, reply: type[R], fields: dict[str, Any]) -> R:
+        return reply(await self.call(machine, verb, fields))
+
+    async def first(self, *commands: dict[str, dict[str, Any]]) -> list[dict[str, Any]]:
+        """Wait with several commands until the first one has a result: see `Client.first`."""
+        first: list[dict[str, Any]] = (await self.sync._send_async("first", *self.sync._first(commands)))["first"]
+        return first
+
+    def txn(self) -> AsyncTransaction:
+        """Begin a transaction: see `Client.txn`. The methods inside of its `async with` block are not awaited."""
+        return AsyncTransaction(self.sync.txn())
+
+    @takes(Client.join)
+    def join(self, *args: Any, **options: Any) -> AsyncHolding[AsyncClient]:
+        """Join as an agent for an `async with` block: see `Client.join`. It gives a client that acts as this agent."""
+        session = self.sync.join(*args, **options)
+        return AsyncHolding(self, session, self._derived)
+
+    @takes(Client.events)
+    def events(self, **only: Any) -> AsyncEvents[Event]:
+        """Iterate over the events of the space: see `Client.events`."""
+        return AsyncEvents(self.sync, lambda io: of_events(io, **only))

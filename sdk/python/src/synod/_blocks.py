@@ -12,15 +12,14 @@ from contextvars import ContextVar
 from typing import TYPE_CHECKING
 from weakref import WeakValueDictionary
 
-from ._http import cancellation
-
 if TYPE_CHECKING:
     from ._client import Client
+    from ._io import Blocking
 
 INSIDE_MAX = 64
 """How many enclosing locks the node takes."""
-LOOK = 0.05
-"""How often a block that waits for its turn looks whether it is cancelled, in seconds."""
+LOOK = 0.005
+"""How often a block that waits for its turn looks whether it has come, in seconds."""
 
 _blocks: ContextVar[tuple[Block, ...]] = ContextVar("synod_blocks", default=())
 _turns: WeakValueDictionary[object, threading.Lock] = WeakValueDictionary()
@@ -54,13 +53,13 @@ def locks_around(client: Client) -> list[int]:
     return [block.holds for block in around(client) if isinstance(block.holds, int)][-INSIDE_MAX:]
 
 
-def take_turn(key: object, wait: float) -> threading.Lock | None:
+async def take_turn(io: Blocking, key: object, wait: float) -> threading.Lock | None:
     """Wait until no other block of this process has the turn with this key. Release the result to pass it on."""
     with _turns_lock:
         turn = _turns.setdefault(key, threading.Lock())
     end = time.monotonic() + wait
-    while not turn.acquire(timeout=min(max(end - time.monotonic(), 0), LOOK)):
-        cancellation().watch(None)
+    while not turn.acquire(blocking=False):
         if time.monotonic() >= end:
             return None
+        await io.sleep(LOOK)
     return turn

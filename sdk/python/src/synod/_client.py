@@ -8,25 +8,28 @@ Client ──in_space · as_agent · with_options──▶ Client       cheap co
 
 from __future__ import annotations
 
-import copy
 import json
 import os
-from collections.abc import Callable, Sequence
+import re
+from collections.abc import Sequence
 from contextlib import suppress
 from types import TracebackType
 from typing import TYPE_CHECKING, Any, TypeVar
 from urllib.parse import quote
-from uuid import uuid4
 
 from . import _handles as handles
+from . import _trace, _wire
 from ._blocks import locks_around
 from ._errors import SynodError
-from ._events import Event, Events
-from ._http import Node
+from ._events import Event, Events, of_events
+from ._http import Cancellation, Node, Tries
+from ._io import Blocking, finish
 from ._json import encode
+from ._lazy import Lazy, copied
 from ._lease import LEAVE_PATIENCE, LEAVE_TIMEOUT, Lease
 from ._record import Record, takes
-from .verbs import agent, auction, fleet, kv, ledger, mail, pipeline, queue, schedule, space
+from .verbs import agent as agents
+from .verbs import fleet, ledger, pipeline, schedule, space
 
 if TYPE_CHECKING:
     from ._task import Held
@@ -36,6 +39,8 @@ Self = TypeVar("Self", bound="Client")
 
 _LEASES = {"agent/heartbeat", "agent/leave", "election/renew", "election/resign", "lock/release", "lock/renew"}
 """What the client of a task can still do after its question: keep and give back what blocks hold."""
+_ENDS = {"queue.finish", "pipeline.finish", "mail.ack", "mail.reply", "topic.ack", "auction.done"}
+"""The commands with which a function can end its work itself."""
 
 
 class Client:
@@ -50,8 +55,28 @@ class Client:
         ca: A file with the authority that signed the certificate of the node. Default: `$SYNOD_CA`.
         timeout: How long one request may take, in seconds, in addition to the time that it asks the node to wait.
         patience: How long a request is repeated after lost connections and overload, in seconds.
-        traceparent: The W3C trace context that requests belong to. Default: `$TRACEPARENT`.
+        traceparent: The W3C trace context that requests belong to. Default: the active span of OpenTelemetry, else
+            `$TRACEPARENT`.
     """
+
+    agent = Lazy(agents.Agent)
+    auction = Lazy(handles.Auction)
+    ballot = Lazy(handles.Ballot)
+    blob = Lazy(handles.Blob)
+    doc = Lazy(handles.Doc)
+    election = Lazy(handles.Election)
+    fleet = Lazy(fleet.Fleet)
+    journal = Lazy(handles.Journal)
+    kv = Lazy(handles.Kv)
+    ledger = Lazy(ledger.Ledger)
+    lock = Lazy(handles.Lock)
+    mail = Lazy(handles.Mail)
+    pipeline = Lazy(pipeline.Pipeline)
+    queue = Lazy(handles.Queue)
+    schedule = Lazy(schedule.Schedule)
+    space = Lazy(space.Space)
+    text = Lazy(handles.Text)
+    topic = Lazy(handles.Topic)
 
     def __init__(
         self,
@@ -78,7 +103,8 @@ class Client:
         self._set_trace(traceparent or os.environ.get("TRACEPARENT"))
         self._set_space(space or os.environ.get("SYNOD_SPACE") or "default")
         self._set_agent(agent or os.environ.get("SYNOD_AGENT"))
-        self._set_handles()
+        self._follows_spans = not traceparent
+        self._is_space_named = bool(space or os.environ.get("SYNOD_SPACE"))
 
     def _set_space(self, name: str) -> None:
         self.space_name = name
@@ -96,41 +122,25 @@ class Client:
         if trace and trace.isascii() and trace.isprintable():
             self._headers = {**self._headers, "traceparent": trace}
 
-    def _set_handles(self) -> None:
-        self.agent = agent.Agent(self)
-        self.auction = auction.Auction(self)
-        self.ballot = handles.Ballot(self)
-        self.blob = handles.Blob(self)
-        self.doc = handles.Doc(self)
-        self.election = handles.Election(self)
-        self.fleet = fleet.Fleet(self)
-        self.journal = handles.Journal(self)
-        self.kv = kv.Kv(self)
-        self.lock = handles.Lock(self)
-        self.mail = mail.Mail(self)
-        self.pipeline = pipeline.Pipeline(self)
-        self.queue = queue.Queue(self)
-        self.ledger = ledger.Ledger(self)
-        self.schedule = schedule.Schedule(self)
-        self.space = space.Space(self)
-        self.text = handles.Text(self)
-        self.topic = handles.Topic(self)
-
     @property
     def url(self) -> str:
         """The address of the node."""
         return self._node.url
 
+    def _spaces(self) -> list[str]:
+        """Return the spaces that the token gives access to."""
+        metrics = self._node.send("GET", "/metrics", None, dict(self._headers), patience=self._patience)
+        return re.findall(r'^synod_index\{space="([^"]+)"', metrics.decode(), re.MULTILINE)
+
     def _derived(self: Self) -> Self:
-        other = copy.copy(self)
-        other._set_handles()
-        return other
+        return copied(self, type(self))
 
     def in_space(self: Self, name: str) -> Self:
         """Return a client for another space of the node."""
         other = self._derived()
         other._parent = other._task = None  # Numbers of this space.
         other._set_space(name)
+        other._is_space_named = True
         return other
 
     def as_agent(self: Self, name: str) -> Self:
@@ -174,6 +184,7 @@ class Client:
             options["synod-min-index"] = str(min_index).encode()
         other._headers = {**self._headers, **options}  # type: ignore[dict-item]
         other._set_trace(traceparent)
+        other._follows_spans &= not traceparent
         return other
 
     def _with_own_key(self: Self, key: str | None) -> Self:
@@ -204,25 +215,40 @@ class Client:
             return {**{name: value for name, value in known.items() if value}, **fields}
         if (machine, verb) == ("queue", "progress") and self._work and fields.get("task", 0) == self._task:
             return self._work._with_answers(fields)
+        if self._work and fields.get("fence") == self._work.fence and f"{machine}.{verb}" in _ENDS:
+            self._work._ends_itself = True
         if self._parent is None or machine != "queue":
             return fields
         if verb == "push_all":
             return {**fields, "tasks": [{"parent": self._parent, **task} for task in fields["tasks"]]}
         return {"parent": self._parent, **fields} if verb == "push" else fields
 
+    def _request(self, path: str, fields: dict[str, Any] | str) -> tuple[str, str, bytes, dict[str, Any]]:
+        """Return method, path, body and headers of a call. The fields may be encoded already."""
+        headers: dict[str, Any] = {**self._headers, "idempotency-key": (self._key or os.urandom(16).hex()).encode()}
+        if self._key and self._task is not None:
+            headers["synod-task"] = str(self._task)
+        if self._follows_spans and (span := _trace.active()):
+            headers["traceparent"] = span
+        if self._work and path not in _LEASES:
+            self._work._go_on()
+        return "POST", self._path + path, (fields if isinstance(fields, str) else encode(fields)).encode(), headers
+
     def _send(
         self, path: str, fields: dict[str, Any], patience: float | None = None, wait_ms: int = 0
     ) -> dict[str, Any]:
-        headers = {**self._headers, "idempotency-key": self._key or uuid4().hex}
-        if self._key and self._task is not None:
-            headers["synod-task"] = str(self._task)
-        if self._work and path not in _LEASES:
-            self._work._go_on()
-        wait = fields.get("wait_ms") or wait_ms
-        patience = self._patience if patience is None else patience
-        body = encode(fields).encode()
-        answer = self._node.send("POST", self._path + path, body, headers, wait / 1000, patience, self._timeout)
-        reply: dict[str, Any] = json.loads(answer)
+        wait, patience = (fields.get("wait_ms") or wait_ms) / 1000, self._patience if patience is None else patience
+        reply: dict[str, Any] = json.loads(self._node.send(*self._request(path, fields), wait, patience, self._timeout))
+        return reply
+
+    async def _send_async(
+        self, path: str, fields: dict[str, Any] | str, wait_ms: int = 0, cancellation: Cancellation | None = None
+    ) -> dict[str, Any]:
+        wait = ((0 if isinstance(fields, str) else fields.get("wait_ms")) or wait_ms) / 1000
+        request, tries = self._request(path, fields), Tries(self._node, self._patience, True, wait)
+        reply: dict[str, Any] = json.loads(
+            await _wire.send(self._node, request, tries, self._timeout + wait, cancellation)
+        )
         return reply
 
     def first(self, *commands: dict[str, dict[str, Any]]) -> list[dict[str, Any]]:
@@ -231,13 +257,19 @@ class Client:
         Each command is `{"machine.verb": {…}}`. Give all of them the same `wait_ms`.
         A result has the number `n` of its command, from 0, and a `reply` or a `refusal`.
         """
-        waits = [fields.get("wait_ms") or 0 for command in commands for fields in command.values()]
+        fields, wait_ms = self._first(commands)
+        first: list[dict[str, Any]] = self._send("first", fields, wait_ms=wait_ms)["first"]
+        return first
+
+    def _first(self, commands: Sequence[dict[str, dict[str, Any]]]) -> tuple[dict[str, Any], int]:
+        """Return the fields for `first`, and the longest wait."""
         sent = [
             {name: self._completed(*name.partition(".")[::2], fields) for name, fields in command.items()}
             for command in commands
         ]
-        first: list[dict[str, Any]] = self._send("first", {"commands": sent}, wait_ms=max(waits))["first"]
-        return first
+        return {"commands": sent}, max(
+            fields.get("wait_ms") or 0 for command in commands for fields in command.values()
+        )
 
     def txn(self) -> Transaction:
         """Begin a transaction. The commands in its `with` block take effect together, or not at all."""
@@ -253,17 +285,17 @@ class Client:
     ) -> Events[Event]:
         """Iterate over the events of the space, from now on or after the event with the id `after`.
 
+        The space need not exist yet.
+
         Args:
             after: The id of an event. The stream continues after it.
             event: Only events of these types, such as `queue.finished`; several are separated by commas.
             machine: Only events of these state machines, such as `queue`; several are separated by commas.
             match: Only events whose subject begins with this, such as the name of a queue.
         """
-        # `type` of an event has this prefix, the filter has not.
-        event = event and event.removeprefix("synod.")
-        return Events(self, "events", {"event": event, "machine": machine, "match": match}, after, Event)
+        return Events(self, finish(of_events(Blocking(self), after=after, event=event, machine=machine, match=match)))
 
-    @takes(agent.Agent.join)
+    @takes(agents.Agent.join)
     def join(self, name: str | None = None, **options: Any) -> Session:
         """Join as an agent. Other agents and people then see that it is alive.
 
@@ -278,18 +310,26 @@ class Session:
 
     def __init__(self, client: Client, name: str | None, options: dict[str, Any]) -> None:
         self._client = client.as_agent(name) if name else client
-        self._join: Callable[[], agent.JoinReply] = lambda: self._client.agent.join(name, **options)
+        self._name, self._options = name, options
 
-    def __enter__(self) -> Client:
-        joined = self._join()
+    async def enter(self, io: Blocking) -> Client:
+        """Join, and keep the session alive."""
+        joined = await io.of(self._client).agent.join(self._name, **self._options)
         self._joined = self._client.as_agent(joined.handle)
         self._lease = Lease(self._joined, 0, "agent", "heartbeat", {}, lambda why: None, joined.ttl_ms)
         return self._joined
 
-    def __exit__(self, *_: object) -> None:
+    async def exit(self, io: Blocking, has_failed: bool) -> None:
+        """Leave."""
         self._lease.end()
         with suppress(SynodError):  # It also ends by itself.
-            self._joined._leaving().agent.leave()
+            await io.of(self._joined._leaving()).agent.leave()
+
+    def __enter__(self) -> Client:
+        return finish(self.enter(Blocking(self._client)))
+
+    def __exit__(self, *_: object) -> None:
+        finish(self.exit(Blocking(self._client), False))
 
 
 class Transaction(Client):
@@ -300,8 +340,7 @@ class Transaction(Client):
     """
 
     def __init__(self, client: Client) -> None:
-        self.__dict__.update(client.__dict__)
-        self._set_handles()
+        self.__dict__ = copied(client, Client).__dict__
         self._commands: list[dict[str, dict[str, Any]]] = []
         self._replies: list[Record] = []
 
@@ -312,8 +351,10 @@ class Transaction(Client):
 
     def commit(self) -> None:
         """Send the commands. The `with` block does this at its end."""
-        replies: Sequence[dict[str, Any]] = self._send("txn", {"commands": self._commands})["replies"]
-        for record, reply in zip(self._replies, replies, strict=True):
+        self._committed(self._send("txn", {"commands": self._commands}))
+
+    def _committed(self, answer: dict[str, Any]) -> None:
+        for record, reply in zip(self._replies, answer["replies"], strict=True):
             record._read(reply)
         self._commands, self._replies = [], []
 

@@ -6,6 +6,7 @@ The class of a refusal follows from its code: `synod.HeldError`, `synod.StaleErr
 from __future__ import annotations
 
 import json
+import math
 from typing import Any, ClassVar
 
 
@@ -59,6 +60,30 @@ class UnknownError(Fault):
 
 class CancelledError(SynodError):
     """The call was cancelled by this process."""
+
+
+class FailedError(SynodError):
+    """The task, message or auction that a call has waited for ended without a result."""
+
+    def __init__(self, what: str, state: str, reason: str | None) -> None:
+        super().__init__(f"{what} is {state}" + (f": {reason}" if reason else ""))
+        self.state = state
+        """How it ended, such as `dead` or `cancelled`."""
+        self.reason = reason
+        """Why its last attempt failed."""
+
+
+class RateLimitedError(Exception):
+    """Raise it in a worker if a provider refuses requests for `retry_after` seconds.
+
+    No worker gets a task with the same rate key, or without one from the same queue, for that time. The attempt of a
+    task does not count; a job or a message is tried again after that time, and its attempt counts.
+    """
+
+    def __init__(self, retry_after: float, reason: str = "a provider has refused a request for its rate") -> None:
+        super().__init__(reason)
+        self.retry_ms = min(max(math.ceil(float(retry_after) * 1000), 1), 86_400_000)
+        """The same time in milliseconds."""
 
 
 class FatalError(Exception):

@@ -1,21 +1,28 @@
 """Streams: events of a space, messages of a topic, events of a journal.
 
 A stream continues after a lost connection where it was: each record has an id, and a new connection sends the last one.
+If its space or journal does not exist yet, it waits for it, and begins at its start.
 """
 
 from __future__ import annotations
 
+import asyncio
 import copy
 import json
-from collections.abc import Callable, Generator, Iterator, Mapping
+from collections import deque
+from collections.abc import AsyncIterator, Awaitable, Callable, Generator, Iterator, Mapping, Sequence
 from contextlib import suppress
 from http.client import HTTPException
 from typing import TYPE_CHECKING, Any, Generic, TypeVar
 from urllib.parse import urlencode
 
+from . import _wire
 from ._errors import CancelledError, Refusal, refusal
-from ._http import PAUSE_FIRST, Cancellation, Response, cancellation
+from ._http import PAUSE_FIRST, Cancellation, Tries, cancellation, log
+from ._io import Blocking, Native
 from ._record import Record
+from .verbs import journal, topic
+from .verbs.errors import NotFoundError
 
 if TYPE_CHECKING:
     from ._client import Client
@@ -26,6 +33,8 @@ SILENCE_MAX = 40.0
 """How long a stream may be silent, in seconds. The node sends heartbeats more often."""
 PATIENCE = 3600.0
 """How long a stream that was open waits for a node that is away, in seconds."""
+LOOK = 0.2
+"""How often a stream looks whether its space exists, in seconds."""
 
 
 class Event(Record):
@@ -81,62 +90,208 @@ class Stream(Generic[T]):
             self._records.close()
 
 
+class Feed(Generic[T]):
+    """What a stream reads, and how far it has come."""
+
+    def __init__(
+        self, path: str, words: Mapping[str, str | None], last: str | None, read: Callable[[dict[str, Any]], T]
+    ) -> None:
+        self._path = f"{path}?{urlencode({name: word for name, word in words.items() if word is not None})}"
+        self.last, self._read = last, read
+        self._fields: dict[str, str] = {}
+        self.was_open = self._has_waited = False
+
+    def await_source(self, refused: NotFoundError) -> None:
+        """Log once that the space or journal does not exist yet. One that has existed is not waited for."""
+        if self.was_open:
+            raise refused
+        if not self._has_waited:
+            self._has_waited = True
+            log.warning("the stream waits, because %s", refused.detail.partition(";")[0])
+
+    def request(self, client: Client) -> tuple[str, dict[str, str]]:
+        """Return path and headers for a new connection."""
+        self._fields = {}
+        resumed = {} if self.last is None else {"last-event-id": self.last}
+        return client._path + self._path, {**client._headers, "accept": "text/event-stream", **resumed}
+
+    def parse(self, line: bytes) -> T | None:
+        """Read a line of `text/event-stream`, as far as the node uses it. Return the record that it ends."""
+        name, _, value = line.decode().rstrip("\r\n").partition(": ")
+        if name:
+            self._fields[name] = value
+            return None
+        event, self._fields = self._fields, {}
+        if event.get("event") == "end":
+            document = json.loads(event["data"])
+            raise refusal(document) if "code" in document else Refusal(document.get("detail", "the stream has ended"))
+        self.last = event.get("id", self.last)
+        return self._read(json.loads(event["data"])) if "data" in event else None
+
+
+async def _index(io: Blocking) -> int | None:
+    """Return the newest index of the space; `None` if it does not exist."""
+    try:
+        return (await io.space.show()).index
+    except NotFoundError:
+        return None
+
+
+async def of_events(
+    io: Blocking,
+    *,
+    after: str | None = None,
+    event: str | None = None,
+    machine: str | None = None,
+    match: str | None = None,
+) -> Feed[Event]:
+    """Begin with the events of a space."""
+    # With the present position, a connection that is lost before the first event loses none.
+    after = str(await _index(io) or 0) if after is None else after
+    # `type` of an event has this prefix, the filter has not.
+    return Feed(
+        "events", {"event": event and event.removeprefix("synod."), "machine": machine, "match": match}, after, Event
+    )
+
+
+async def of_topic(
+    io: Blocking, topic_name: str, from_: str = "end", *, key: str | None = None, type: str | None = None
+) -> Feed[topic.ReadMessage]:
+    """Begin with the messages of a topic or pattern."""
+    if from_ == "end" and await _index(io) is None:
+        from_ = "start"
+    elif from_ == "end":
+        from_ = str((await io.topic.read(topic_name, from_="end", max=1, expect=True)).next)
+    words = {"topic": topic_name, "from": from_, "key": key, "type": type, "expect": "true"}
+    return Feed("topic/subscribe", words, None, topic.ReadMessage)
+
+
+async def of_journal(
+    io: Blocking,
+    journal_name: str | None = None,
+    from_: str | int = "end",
+    *,
+    category: str | None = None,
+    pattern: str | None = None,
+    types: Sequence[str] = (),
+) -> Feed[journal.ReadEvent]:
+    """Begin with the events of a journal, or of several."""
+    if from_ == "end" and journal_name is not None:
+        try:
+            from_ = (await io.journal.read(journal_name, backwards=True, limit=1)).revision + 1
+        except NotFoundError:
+            from_ = "start"
+    elif from_ == "end":
+        from_ = await _index(io) or "start"
+    words = {
+        "journal": journal_name, "category": category, "pattern": pattern,
+        "from": str(from_), "types": ",".join(types) or None,
+    }  # fmt: skip
+    return Feed("journal/subscribe", words, None, journal.ReadEvent)
+
+
 class Events(Stream[T]):
     """Iterates over a stream. Each `next` waits for the next record."""
 
-    def __init__(
-        self,
-        client: Client,
-        path: str,
-        words: Mapping[str, str | None],
-        after: str | None,
-        read: Callable[[dict[str, Any]], T],
-    ) -> None:
-        self._client, self._read = client, read
-        query = {name: word for name, word in words.items() if word is not None}
-        if after is None and "from" not in query:
-            # With the present position, a connection that is lost before the first event loses none.
-            after = str(client.space.show().index)
-        self._path = f"{client._path}{path}?{urlencode(query)}"
-        self.last = after
-        """The id of the last record. Give it to a new stream to continue after it."""
+    def __init__(self, client: Client, feed: Feed[T]) -> None:
+        self._client, self._feed = client, feed
         super().__init__(self._stream())
+
+    @property
+    def last(self) -> str | None:
+        """The id of the last record. Give it to a new stream to continue after it."""
+        return self._feed.last
+
+    @last.setter
+    def last(self, last: str | None) -> None:
+        self._feed.last = last
 
     def again(self, last: str | None) -> Events[T]:
         """Return the same stream, continued after the record with this id."""
-        other = copy.copy(self)
-        other.last = last
-        Stream.__init__(other, other._stream())
-        return other
+        feed = copy.copy(self._feed)
+        feed.last = last
+        return Events(self._client, feed)
 
     def _stream(self) -> Generator[T, None, None]:
-        patience = self._client._patience
+        client, patience = self._client, self._client._patience
         while True:
-            headers = {**self._client._headers, "accept": "text/event-stream"}
-            if self.last is not None:
-                headers["last-event-id"] = self.last
             try:
-                with self._client._node.open(self._path, headers, SILENCE_MAX, patience) as response:
-                    patience = PATIENCE
-                    yield from self._parse(response)
+                with client._node.open(*self._feed.request(client), SILENCE_MAX, patience) as response:
+                    patience, self._feed.was_open = PATIENCE, True
+                    yield from (record for line in response if (record := self._feed.parse(line)) is not None)
+            except NotFoundError as refused:
+                self._feed.await_source(refused)
+                cancellation().wait(LOOK)
             except (OSError, HTTPException):
                 pass  # The connection was lost, or has been silent for too long.
             cancellation().wait(PAUSE_FIRST)
 
-    def _parse(self, response: Response) -> Iterator[T]:
-        """Parse `text/event-stream`, as far as the node uses it."""
-        fields: dict[str, str] = {}
-        for line in response:
-            name, _, value = line.decode().rstrip("\r\n").partition(": ")
-            if name:
-                fields[name] = value
-                continue
-            event, fields = fields, {}
-            if event.get("event") == "end":
-                document = json.loads(event["data"])
-                raise (
-                    refusal(document) if "code" in document else Refusal(document.get("detail", "the stream has ended"))
-                )
-            self.last = event.get("id", self.last)
-            if "data" in event:
-                yield self._read(json.loads(event["data"]))
+
+class AsyncEvents(Generic[T]):
+    """Iterates over a stream. Each step waits for the next record."""
+
+    def __init__(self, client: Client, begin: Callable[[Blocking], Awaitable[Feed[T]]]) -> None:
+        self._client, self._begin, self._patience = client, begin, client._patience
+        self._feed: Feed[T] | None = None
+        self._wire: _wire.Wire | None = None
+        self._lines: deque[bytes] = deque()
+        self._rest, self._turn = b"", 0
+
+    @property
+    def last(self) -> str | None:
+        """The id of the last record. Give it to a new stream to continue after it."""
+        return self._feed.last if self._feed else None
+
+    def __aiter__(self) -> AsyncIterator[T]:
+        return self
+
+    async def __anext__(self) -> T:
+        if self._feed is None:
+            self._feed = await self._begin(Native(self._client))
+        while True:
+            while self._lines:
+                if (record := self._feed.parse(self._lines.popleft())) is not None:
+                    return record
+            self._wire = self._wire or await self._open(self._feed)
+            try:
+                piece = await self._wire.piece()
+            except TimeoutError:
+                self._client._node._look_again(self._turn)  # A frozen node would also accept the next connection.
+                piece = b""
+            except OSError:
+                piece = b""
+            except BaseException:
+                self.close()
+                raise
+            *lines, self._rest = (self._rest + piece).split(b"\n")
+            self._lines.extend(lines)
+            if not piece:
+                self.close()
+                await asyncio.sleep(PAUSE_FIRST)
+
+    async def _open(self, feed: Feed[T]) -> _wire.Wire:
+        node = self._client._node
+
+        def once() -> Awaitable[_wire.Wire]:
+            (path, headers), self._turn = feed.request(self._client), node._turn
+            return _wire.start(node, ("GET", path, None, headers), SILENCE_MAX)
+
+        while True:
+            try:
+                wire = await _wire.retry(node, once, Tries(node, self._patience, False))
+            except NotFoundError as refused:
+                feed.await_source(refused)
+                await asyncio.sleep(LOOK)
+            else:
+                self._patience, feed.was_open = PATIENCE, True
+                return wire
+
+    def close(self) -> None:
+        """Close the connection. Another step opens a new one."""
+        if self._wire:
+            self._wire.sock.close()
+        self._wire, self._rest = None, b""
+        self._lines.clear()
+
+    def __del__(self) -> None:
+        self.close()

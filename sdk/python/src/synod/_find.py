@@ -50,7 +50,7 @@ def find(url: str | None, token: str | None, data: str | os.PathLike[str] | None
             if url is None:
                 raise
             raise SetupError(f"no token for {url}; set SYNOD_TOKEN to a token of that node") from None
-        if url is not None and _origin(url) != _origin(own):
+        if url is not None and (_origin(url) != _origin(own) or urlsplit(url).path.strip("/")):
             raise SetupError(
                 f"no token for {url}: the token in {folder} belongs to {own}; "
                 f"set SYNOD_TOKEN to a token of the node at {url}"
@@ -72,7 +72,8 @@ def _node(folder: Path) -> tuple[str, str | None]:
         return about["http"], about.get("certificate")
     except FileNotFoundError:
         raise UnavailableError(
-            f"no node is running here ({folder / 'node.json'} does not exist); start one with: synod serve"
+            f"no node is running here ({folder / 'node.json'} does not exist); start one with: synod serve, "
+            "or let a worker start it: synod.run(start_node=True)"
         ) from None
     except (OSError, ValueError, KeyError) as error:
         raise SetupError(f"cannot read {folder / 'node.json'}: {error!r}") from None

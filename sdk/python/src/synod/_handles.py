@@ -4,137 +4,64 @@ from __future__ import annotations
 
 import io
 import json
-import time
 from collections.abc import Callable, Generator, Sequence
-from contextlib import ExitStack
-from types import TracebackType
-from typing import IO, TYPE_CHECKING, Any, Generic, TypeVar
+from typing import IO, Any, TypeVar
 
-from . import _ballot, _sync
-from ._blocks import Block, around, take_turn
+from . import _ballot, _calls, _sync
 from ._doc import DocCopy
-from ._errors import Fault, Refusal, SynodError
-from ._events import PATIENCE, Events, Stream
-from ._http import log
-from ._lease import Interrupt, Lease, LeaseLostError
-from ._record import Reply
+from ._errors import Refusal
+from ._events import PATIENCE, Events, Stream, of_journal, of_topic
+from ._holding import HeldElection, HeldLock, Holding, Leading, Locking
+from ._io import Blocking, finish
 from ._text import Changes, TextCopy
-from .verbs import ballot, blob, doc, election, journal, lock, text, topic
-from .verbs.errors import ConflictError, GoneError, HeldError
+from .verbs import auction, ballot, blob, doc, election, journal, kv, lock, mail, queue, text, topic
+from .verbs.errors import ConflictError, GoneError
 
-if TYPE_CHECKING:
-    from ._client import Client
-
-H = TypeVar("H", bound="Leased")
+T = TypeVar("T")
 
 PIECE = 4 << 20
 """Bytes of a blob in one request."""
 
 
-class Leased(Reply):
-    """What a `with` block holds."""
+class Queue(queue.Queue):
+    """The commands and queries of `queue`."""
 
-    lost: bool = False
-    """Whether the lease is lost, so that another agent may have the resource now."""
+    def call(self, queue_name: str, body: Any = None, *, wait_ms: int | None = None, **terms: Any) -> Any:
+        """Push a task with the arguments of `push`, and return its result.
 
-
-class HeldLock(Leased, lock.AcquireReply):
-    """A lock that a `with` block holds."""
-
-
-class HeldElection(Leased, election.CampaignReply):
-    """An election that a `with` block leads."""
+        Raises `FailedError` if it is dead or cancelled, and `TimeoutError` after `wait_ms`; by default it has no limit.
+        """
+        return finish(_calls.task(Blocking(self._client), queue_name, body, wait_ms, terms))
 
 
-class Holding(Generic[H]):
-    """Holds something in a `with` block: renews it there, and releases it at the end.
+class Mail(mail.Mail):
+    """The commands and queries of `mail`."""
 
-    If it is lost, for example because an admin broke the lock, `LeaseLostError` is raised inside of the block.
-    """
+    def call(self, to: str, body: Any, *, wait_ms: int = _calls.REPLY_MS, **terms: Any) -> Any:
+        """Send a message with the arguments of `request`, and return the content of the reply.
 
-    _machine: str
-    _release: str
-
-    def __init__(self, client: Client, ttl_ms: int | None) -> None:
-        self._client, self._ttl_ms = client, ttl_ms
-        self._is_borrowed = False
-        """Whether an enclosing block releases it."""
-        self.interrupt = Interrupt()
-
-    def _acquire(self, at_end: ExitStack) -> tuple[H, Block, dict[str, Any]]:
-        """Return what is held, its block, and the fields that renew and release it."""
-        raise NotImplementedError
-
-    def __enter__(self) -> H:
-        with ExitStack() as at_end:
-            held, self.block, self._fields = self._acquire(at_end)
-            self._at_end = at_end.pop_all()
-
-        def lost(why: str) -> None:
-            held.lost = True
-            self.interrupt.lost(why)
-
-        until: int = getattr(held, "until")  # noqa: B009, every lease has it
-        self._lease = Lease(self._client, until, self._machine, "renew", self._fields, lost, self._ttl_ms)
-        self.block.enter()
-        self.interrupt.__enter__()
-        return held
-
-    def __exit__(
-        self, kind: type[BaseException] | None, error: BaseException | None, trace: TracebackType | None
-    ) -> None:
-        with self._at_end:
-            self.block.has_ended = True
-            self.interrupt.__exit__()
-            self._lease.end()
-            if self.interrupt.why is not None:
-                raise LeaseLostError(self.interrupt.why) from None
-            try:
-                if not self._is_borrowed:
-                    self._client._leaving().call(self._machine, self._release, self._fields)
-            except Fault as fault:
-                log.warning("cannot %s the %s, which ends at its deadline: %s", self._release, self._machine, fault)
-            except SynodError:
-                if kind is None:
-                    raise
+        Raises `FailedError` if it becomes a dead letter, and `TimeoutError` after `wait_ms`.
+        """
+        return finish(_calls.reply(Blocking(self._client), to, body, wait_ms, terms))
 
 
-class _Locking(Holding[HeldLock]):
-    _machine, _release = "lock", "release"
+class Auction(auction.Auction):
+    """The commands and queries of `auction`."""
 
-    def __init__(self, client: Client, acquire: Callable[[], Reply], ttl_ms: int | None) -> None:
-        super().__init__(client, ttl_ms)
-        self._send = acquire
+    def call(self, market: str, task: Any, *, wait_ms: int | None = None, **terms: Any) -> Any:
+        """Open an auction with the arguments of `ask`, and return the result of its winner.
 
-    def _acquire(self, at_end: ExitStack) -> tuple[HeldLock, Block, dict[str, Any]]:
-        held = HeldLock(vars(self._send()))
-        return held, Block(self._client, held.lock), {"lock": held.lock, "fence": held.fence}
+        Raises `FailedError` if no winner delivers, and `TimeoutError` after `wait_ms`; by default it has no limit.
+        """
+        return finish(_calls.auction(Blocking(self._client), market, task, wait_ms, terms))
 
 
-class _Leading(Holding[HeldElection]):
-    """The node gives a session its own term again, so the blocks of one session take turns in this process."""
+class Kv(kv.Kv):
+    """The commands and queries of `kv`."""
 
-    _machine, _release = "election", "resign"
-
-    def __init__(self, client: Client, name: str, wait_ms: int | None, ttl_ms: int | None, value: str | None) -> None:
-        super().__init__(client, ttl_ms)
-        self._name, self._wait_ms, self._value = name, wait_ms, value
-
-    def _acquire(self, at_end: ExitStack) -> tuple[HeldElection, Block, dict[str, Any]]:
-        client, name, wait_ms = self._client, self._name, self._wait_ms
-        agent = client.agent_name or ""
-        outer = next((block for block in reversed(around(client)) if block.holds == (agent, name)), None)
-        if "@" in agent:
-            since = time.monotonic()
-            turn = take_turn((client._node.where, client.space_name, agent, name, outer), (wait_ms or 0) / 1000)
-            if turn is None:
-                detail = f"another block of `{agent}` leads `{name}` or waits for it; send `wait_ms` to wait longer"
-                raise HeldError(detail, {"code": "held", "holder": agent.partition("@")[0]})
-            at_end.callback(turn.release)
-            wait_ms = wait_ms and max(wait_ms - int((time.monotonic() - since) * 1000), 1)
-        led = client.election.campaign(name, wait_ms=wait_ms, ttl_ms=self._ttl_ms, value=self._value)
-        self._is_borrowed = outer is not None and outer.term == led.term
-        return HeldElection(vars(led)), Block(client, (agent, name), led.term), {"election": name, "term": led.term}
+    def value(self, key: str, default: Any = None) -> Any:
+        """Return the value of a key, or the default if the key or the space does not exist."""
+        return finish(_calls.value(Blocking(self._client), key, default))
 
 
 class Lock(lock.Lock):
@@ -153,9 +80,11 @@ class Lock(lock.Lock):
 
         Blocks exclude each other, also in threads and coroutines of one client. A nested block re-enters.
         """
-        return _Locking(
+        return Locking(
             self._client,
-            lambda: self.acquire(names, shared=shared, wait_ms=wait_ms, ttl_ms=ttl_ms, note=note, separate=True),
+            lambda own: own.lock.acquire(
+                names, shared=shared, wait_ms=wait_ms, ttl_ms=ttl_ms, note=note, separate=True
+            ),
             ttl_ms,
         )
 
@@ -170,7 +99,7 @@ class Election(election.Election):
 
         One block leads at a time, also among threads and coroutines of one client.
         """
-        return _Leading(self._client, name, wait_ms, ttl_ms, value)
+        return Leading(self._client, name, wait_ms, ttl_ms, value)
 
 
 class Topic(topic.Topic):
@@ -187,10 +116,7 @@ class Topic(topic.Topic):
             key: Only messages with this key.
             type: Only messages of this type.
         """
-        if from_ == "end":
-            from_ = str(self.read(topic_name, from_="end", max=1, expect=True).next)
-        words = {"topic": topic_name, "from": from_, "key": key, "type": type, "expect": "true"}
-        return Events(self._client, "topic/subscribe", words, None, topic.ReadMessage)
+        return Events(self._client, finish(of_topic(Blocking(self._client), topic_name, from_, key=key, type=type)))
 
 
 class Journal(journal.Journal):
@@ -214,17 +140,13 @@ class Journal(journal.Journal):
             pattern: A pattern, instead of a journal.
             types: Only events of these types.
         """
-        if from_ == "end":
-            from_ = (
-                self.read(journal_name, backwards=True, limit=1).revision + 1
-                if journal_name is not None
-                else self._client.space.show().index
-            )
-        words = {
-            "journal": journal_name, "category": category, "pattern": pattern,
-            "from": str(from_), "types": ",".join(types) or None,
-        }  # fmt: skip
-        return Events(self._client, "journal/subscribe", words, None, journal.ReadEvent)
+        own = Blocking(self._client)
+        feed = of_journal(own, journal_name, from_, category=category, pattern=pattern, types=types)
+        return Events(self._client, finish(feed))
+
+    def fold(self, journal_name: str, step: Callable[[T, journal.ReadEvent], T], initial: T) -> _calls.Folded[T]:
+        """Compute a state from all events of a journal, which need not exist: `step(state, event)` returns the next."""
+        return finish(_calls.fold(Blocking(self._client), journal_name, step, initial))
 
 
 class Blob(blob.Blob):

@@ -3,6 +3,8 @@
 send ─▶ a connection ─▶ answer
           │ lost, or 503: look up the node again, pause, and repeat with the same request key
           └ cancelled by another thread: the socket is shut down, so that the node withdraws the request
+
+Blocking calls use `http.client`. Those of asyncio use `_wire`, and share addresses, errors and retries with them.
 """
 
 from __future__ import annotations
@@ -14,11 +16,11 @@ import socket
 import ssl
 import threading
 import time
-from collections.abc import Callable
-from contextlib import suppress
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager, suppress
 from http.client import HTTPConnection, HTTPException, HTTPResponse, HTTPSConnection
-from typing import TypeVar
-from urllib.parse import urlsplit
+from typing import Any, TypeVar
+from urllib.parse import SplitResult, urlsplit
 
 from ._blake3 import blake3
 from ._errors import CancelledError, Fault, SetupError, UnavailableError, UnknownError, problem, refusal
@@ -51,6 +53,12 @@ log = logging.getLogger("synod")
 _thread = threading.local()
 
 
+def shut(own: socket.socket, how: int = socket.SHUT_RDWR) -> None:
+    """Shut a socket down below TLS, so that what has arrived can be read."""
+    with suppress(OSError, ValueError):  # It may be closed already.
+        socket.socket.shutdown(own, how)
+
+
 class Cancellation:
     """Cancels the calls that a thread makes inside of a `with` block, from another thread."""
 
@@ -58,6 +66,8 @@ class Cancellation:
         self._event = threading.Event()
         self._socket: socket.socket | None = None
         self._outer: Cancellation | None = None
+        self.hang_up: Callable[[socket.socket], None] = shut
+        """Ends the present call."""
 
     @property
     def cancelled(self) -> bool:
@@ -68,8 +78,7 @@ class Cancellation:
         """End the present call, and every later one, with `CancelledError`."""
         self._event.set()
         if own := self._socket:
-            with suppress(OSError, ValueError):  # It may be closed already.
-                own.shutdown(socket.SHUT_RDWR)
+            self.hang_up(own)
 
     def wait(self, seconds: float) -> None:
         """Sleep, but not longer than until `cancel` is called."""
@@ -104,11 +113,55 @@ class _Never(Cancellation):
 _never = _Never()
 
 
-class _Lost(Exception):
+class Lost(Exception):
     """A try without an answer, which may be repeated."""
 
     def __init__(self, fault: Fault, maybe: bool = False, retry_after: float = 0.0, *, is_silent: bool = False) -> None:
         self.fault, self.maybe, self.retry_after, self.is_silent = fault, maybe, retry_after, is_silent
+
+
+class Tries:
+    """Decides whether and when a request is sent again."""
+
+    def __init__(self, node: Node, patience: float, changes: bool, wait: float = 0.0) -> None:
+        self._node, self._patience, self._changes = node, patience, changes
+        self._attempt, self._since, self._deadline, self._maybe = 0, 0.0, 0.0, False
+        self._last = time.monotonic() + wait + patience
+        self._begun, self._turn = time.monotonic(), node._turn
+
+    def pause_after(self, error: Exception) -> float:
+        """Return the pause before the next try, in seconds. Raise the fault if there is none."""
+        node, now = self._node, time.monotonic()
+        if isinstance(error, Lost):
+            lost = error
+        else:
+            # The system gives a lost connection a number, the time limit of this client has none.
+            is_silent = isinstance(error, TimeoutError) and error.errno is None
+            lost = Lost(UnavailableError(f"{node.url}: {error or type(error).__name__}"), True, is_silent=is_silent)
+            node._idle, node.idle_wires = [], []  # A node that restarts closes all of them.
+        self._maybe |= lost.maybe and self._changes
+        if not self._deadline:
+            self._since, self._deadline = now, now + self._patience
+        elif now - self._begun > ANSWERED and not lost.is_silent:
+            # The node was there while the call waited.
+            self._attempt, self._since = 0, now
+            self._deadline = max(self._deadline, min(now + self._patience, self._last))
+        pause = random.uniform(0, min(PAUSE_MAX, PAUSE_FIRST * 2 ** min(self._attempt, 9)))
+        self._attempt += 1
+        if lost.retry_after:
+            pause = lost.retry_after + min(pause, lost.retry_after / 4)
+        if now + pause > self._deadline:
+            node._look_again(self._turn)
+            raise UnknownError(f"the call may have been carried out: {lost.fault}") if self._maybe else lost.fault
+        if now - self._since > SILENT_MAX and not node._is_missed:
+            node._is_missed = True
+            log.warning("waiting up to %.0f s for the node: %s", self._deadline - now, lost.fault)
+        return pause
+
+    def again(self) -> None:
+        """Begin the next try."""
+        self._node._look_again(self._turn)
+        self._begun, self._turn = time.monotonic(), self._node._turn
 
 
 class Node:
@@ -133,6 +186,8 @@ class Node:
         """Whether it is logged that the node is away."""
         self._turn = 0
         self._idle: list[HTTPConnection] = []
+        self.idle_wires: list[Any] = []
+        """The idle connections for asyncio."""
         self._pid = os.getpid()
 
     @property
@@ -172,42 +227,19 @@ class Node:
         return self._retry(lambda: self._start("GET", path, None, headers, silence), patience, False)
 
     def _retry(self, once: Callable[[], T], patience: float, changes: bool, wait: float = 0.0) -> T:
-        attempt, since, deadline, maybe = 0, 0.0, 0.0, False
-        last = time.monotonic() + wait + patience
+        tries = Tries(self, patience, changes, wait)
         while True:
-            begun, turn = time.monotonic(), self._turn
             try:
                 answer = once()
+            except (Lost, OSError, HTTPException) as error:
+                lost = error
+            else:
                 self._is_missed = False
                 return answer
-            except _Lost as lost:
-                fault, retry_after, is_silent = lost.fault, lost.retry_after, lost.is_silent
-                maybe |= lost.maybe and changes
-            except (OSError, HTTPException) as error:
-                fault, retry_after = UnavailableError(f"{self.url}: {error or type(error).__name__}"), 0.0
-                # The system gives a lost connection a number, the time limit of this client has none.
-                is_silent = isinstance(error, TimeoutError) and error.errno is None
-                maybe |= changes
+            if not isinstance(lost, Lost):
                 cancellation().watch(None)
-                self._idle = []  # A node that restarts closes all of them.
-            now = time.monotonic()
-            if not deadline:
-                since, deadline = now, now + patience
-            elif now - begun > ANSWERED and not is_silent:
-                # The node was there while the call waited.
-                attempt, since, deadline = 0, now, max(deadline, min(now + patience, last))
-            pause = random.uniform(0, min(PAUSE_MAX, PAUSE_FIRST * 2 ** min(attempt, 9)))
-            attempt += 1
-            if retry_after:
-                pause = retry_after + min(pause, retry_after / 4)
-            if now + pause > deadline:
-                self._look_again(turn)
-                raise UnknownError(f"the call may have been carried out: {fault}") if maybe else fault
-            if now - since > SILENT_MAX and not self._is_missed:
-                self._is_missed = True
-                log.warning("waiting up to %.0f s for the node: %s", deadline - now, fault)
-            cancellation().wait(pause)
-            self._look_again(turn)
+            cancellation().wait(tries.pause_after(lost))
+            tries.again()
 
     def _start(self, method: str, path: str, body: bytes | None, headers: dict[str, str], timeout: float) -> Response:
         turn, connection = self._turn, self._connect()
@@ -216,7 +248,7 @@ class Node:
             own.settimeout(timeout)
             cancellation().watch(own)
             headers["authorization"] = f"Bearer {self._target.token}"
-            connection.request(method, path, body, headers)
+            connection.request(method, urlsplit(self.url).path + path, body, headers)
             answer = connection.getresponse()
             if answer.length is None and not answer.chunked:
                 # http.client takes a head that broke off for a whole one.
@@ -229,57 +261,70 @@ class Node:
             return response
         with response:
             content = response.read()
+        raise self.error(response.status, content)
+
+    def error(self, status: int, content: bytes) -> Exception:
+        """Return the exception for an answer that is no success."""
         document = problem(content)
         if document is None:
-            fault = UnavailableError(f"{self.url} answered with status {response.status} and no problem document")
-            raise _Lost(fault, maybe=True) if response.status >= 500 else fault
+            fault = UnavailableError(f"{self.url} answered with status {status} and no problem document")
+            return Lost(fault, maybe=True) if status >= 500 else fault
         error = refusal(document)
         if isinstance(error, Fault):
-            raise _Lost(error, isinstance(error, UnknownError), document.get("retry_after_ms", 0) / 1000)
-        raise error
+            return Lost(error, isinstance(error, UnknownError), document.get("retry_after_ms", 0) / 1000)
+        return error
+
+    def notice_fork(self) -> None:
+        """Forget the connections that were open at a fork, because the parent process still uses them."""
+        if self._pid != os.getpid():
+            self._pid, self._idle, self.idle_wires = os.getpid(), [], []
 
     def _connect(self) -> HTTPConnection:
         """Take an idle connection, or open one."""
-        if self._pid != os.getpid():
-            # The parent process still uses the connections that were open at the fork.
-            self._pid, self._idle = os.getpid(), []
+        self.notice_fork()
         if self._idle:
             try:
                 return self._idle.pop()
             except IndexError:
                 pass  # Another thread took it.
-        try:
-            url, target = urlsplit(self.url), self._target
-        except UnavailableError as error:
-            raise _Lost(error, is_silent=True) from None
-        timeout = CONNECT_TIMEOUT_SEVERAL if len(target.urls) > 1 else CONNECT_TIMEOUT
-        try:
-            if url.scheme == "http":
+        with self.connecting() as (url, context, timeout):
+            if context is None:
                 connection = HTTPConnection(url.hostname or "", url.port, timeout=timeout)
             else:
-                context = ssl.create_default_context(cafile=self._ca)
-                if target.certificate:
-                    # The data directory names the certificate, whatever names and dates it has.
-                    context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
                 connection = HTTPSConnection(url.hostname or "", url.port, timeout=timeout, context=context)
             connection.connect()
-            # A long wait notices when the machine of the node is gone.
-            connection.sock.setsockopt(socket.SOL_SOCKET, socket.SO_KEEPALIVE, 1)
-            for option, value in KEEPALIVE.items():
-                if hasattr(socket, option):
-                    connection.sock.setsockopt(socket.IPPROTO_TCP, getattr(socket, option), value)
-            shown = connection.sock.getpeercert(True) if isinstance(connection.sock, ssl.SSLSocket) else None
-            if target.certificate and blake3(shown or b"").hex() != target.certificate:
-                connection.close()
-                raise _Lost(UnavailableError(f"{self.url} has another certificate than the node of this machine"))
+            self.adopt(connection.sock)
+            return connection
+
+    @contextmanager
+    def connecting(self) -> Iterator[tuple[SplitResult, ssl.SSLContext | None, float]]:
+        """Give the address, the settings of TLS and the time limit for a new connection, and explain its errors."""
+        try:
+            url, target, context = urlsplit(self.url), self._target, None
+        except UnavailableError as error:
+            raise Lost(error, is_silent=True) from None
+        try:
+            if url.scheme != "http":
+                context = _tls(self._ca, bool(target.certificate))
+            yield url, context, CONNECT_TIMEOUT_SEVERAL if len(target.urls) > 1 else CONNECT_TIMEOUT
         except ssl.SSLCertVerificationError as error:
             raise SetupError(
                 f"cannot verify the certificate of {self.url} ({error.verify_message}); "
                 "set SYNOD_CA to a file with its authority"
             ) from None
         except OSError as error:
-            raise _Lost(UnavailableError(f"cannot connect to {self.url}: {error}"), is_silent=True) from None
-        return connection
+            raise Lost(UnavailableError(f"cannot connect to {self.url}: {error}"), is_silent=True) from None
+
+    def adopt(self, own: socket.socket) -> None:
+        """Check the certificate of a new connection, and let a long wait notice when the machine is gone."""
+        own.setsockopt(socket.SOL_SOCKET, socket.SO_KEEPALIVE, 1)
+        for option, value in KEEPALIVE.items():
+            if hasattr(socket, option):
+                own.setsockopt(socket.IPPROTO_TCP, getattr(socket, option), value)
+        shown, known = own.getpeercert(True) if isinstance(own, ssl.SSLSocket) else None, self._target.certificate
+        if known and blake3(shown or b"").hex() != known:
+            own.close()
+            raise Lost(UnavailableError(f"{self.url} has another certificate than the node of this machine"))
 
     def _look_again(self, turn: int) -> None:
         """Look up the node after a failure: it may have restarted on another port, or another node answers."""
@@ -290,7 +335,7 @@ class Node:
         except Fault:
             return  # It may be restarting.
         if target != self._known or len(target.urls) > 1:
-            self._known, self._turn, self._idle = target, self._turn + 1, []
+            self._known, self._turn, self._idle, self.idle_wires = target, self._turn + 1, [], []
 
     def give_back(self, connection: HTTPConnection) -> None:
         """Keep a connection for the next call."""
@@ -332,6 +377,15 @@ class Response:
             self._node.give_back(self._connection)
         else:
             self._connection.close()
+
+
+def _tls(ca: str | os.PathLike[str] | None, is_pinned: bool) -> ssl.SSLContext:
+    if not is_pinned:
+        return ssl.create_default_context(cafile=ca)
+    # The data directory names the certificate, whatever names and dates it has.
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+    context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
+    return context
 
 
 def cancellation() -> Cancellation:

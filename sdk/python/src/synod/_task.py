@@ -18,18 +18,27 @@ from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
 from decimal import Decimal
 from numbers import Real
-from typing import Any, TypeVar
+from typing import TYPE_CHECKING, Any, Generic, TypeVar
 
 from ._asyncio import AsyncClient
 from ._client import Client, Transaction
 from ._errors import FatalError, SynodError, UnknownError, is_final
 from ._http import log
+from ._io import Native
+from ._lazy import Lazy
+from ._lease import Interrupt
 from ._questions import Entry, Questions
 from ._record import encoded
 from .verbs.pipeline import TakeJob
 from .verbs.queue import ClaimTask
 
 T = TypeVar("T")
+if TYPE_CHECKING:
+    import typing_extensions
+
+    Body = typing_extensions.TypeVar("Body", default=Any)
+else:
+    Body = TypeVar("Body")
 
 USAGE_MAX = 10**12
 """The largest amount of a usage that the node takes."""
@@ -51,16 +60,17 @@ class UsageError(FatalError, ValueError):
     """An amount cannot be counted. Another attempt would pay for the work again, and fail in the same way."""
 
 
-class Held:
-    """What tasks and jobs have in common."""
+class Held(Generic[Body]):
+    """What a worker holds: a task, a job, a message, an award or a term."""
 
     _kind = "task"
+    _ends_itself = False
+    """Whether the function has sent a command that ends its lease. It is not interrupted for that."""
 
-    def __init__(self, client: Client, id: int, fence: int, body: Any, attempt: int) -> None:
-        self._client = client
-        """For the calls of the worker itself."""
-        self._for_function = client._derived()
-        self._for_function._work, self._for_function._task = self, id
+    def __init__(self, client: Client | AsyncClient, id: int, fence: int, body: Any, attempt: int) -> None:
+        self._agent = client
+        """The client of the worker; for a coroutine an `AsyncClient`."""
+        self._interrupt = Interrupt()
         self._coroutine: asyncio.Task[Any] | None = None
         """The running function, if it is a coroutine."""
         self._is_halted = False
@@ -73,7 +83,7 @@ class Held:
         """The number of the task or job."""
         self.fence = fence
         """The fence of the lease. Send it to other systems that you write to."""
-        self.body = body
+        self.body: Body = body
         """The content."""
         self.attempt = attempt
         """The number of this attempt, from 1."""
@@ -81,6 +91,24 @@ class Held:
         """Whether the lease is lost."""
         self.stop: str | None = None
         """Why the worker gets nothing more: it was paused, or a budget is used up. A long function can end early."""
+
+    def _own_client(self) -> Client:
+        return self._agent.sync if isinstance(self._agent, AsyncClient) else self._agent
+
+    def _function_client(self) -> Client:
+        client = self._client._derived()
+        client._work, client._follows_spans = self, True
+        client._task = self.id if self._kind in ("task", "job") else None
+        return client
+
+    _client: Lazy[Client] = Lazy(lambda held: held._own_client())
+    """For the calls of the worker itself."""
+    _for_function: Lazy[Client] = Lazy(lambda held: held._function_client())
+    _async_client: Lazy[AsyncClient] = Lazy(lambda held: held._agent._derived(held._for_function))
+
+    def _attributes(self) -> dict[str, Any]:
+        """Return what a span says about it, besides its number."""
+        return {}
 
     def __repr__(self) -> str:
         return f"{type(self).__name__}({self.id}, {self.body!r})"
@@ -134,6 +162,11 @@ class Held:
         """Complete the fields of a `queue.progress` that the function sends itself."""
         return fields
 
+    @property
+    def _has_asked(self) -> bool:
+        """Whether the function has reached a question without an answer; `_end_at_question` can then block."""
+        return False
+
     def _end_at_question(self, *, has_returned: bool) -> None:
         """Called when the function has ended. If it asked in vain, raise `Asked`, or why the task is not parked."""
 
@@ -146,17 +179,14 @@ def _whole(name: str, amount: Any) -> int:
     return math.ceil(round(float(amount), 6))  # 0.07 * 100 is a little more than 7.
 
 
-class Task(Held):
-    """A task, as a worker gets it."""
+class Task(Held[Body]):
+    """A task, as a worker gets it. `Task[Review]` makes its body a `Review`."""
 
-    def __init__(self, client: Client, queue: str, claimed: ClaimTask) -> None:
-        client = client.with_options(traceparent=claimed.trace, parent=claimed.task)
+    def __init__(self, client: Client | AsyncClient, queue: str, claimed: ClaimTask) -> None:
         super().__init__(client, claimed.task, claimed.fence, claimed.body, claimed.attempt)
         self.queue = queue
         """The queue."""
         self._questions = Questions(claimed)
-        self._changed = threading.Condition()
-        """Guards the questions, and tells when an answer is used."""
         self._parking = threading.Lock()
         self._open: Entry | None = None
         """The first question without an answer."""
@@ -167,6 +197,12 @@ class Task(Held):
         """The newest progress note, also of earlier attempts."""
         self.trace: str | None = claimed.trace
         """The W3C traceparent that the task was pushed with."""
+
+    _changed = Lazy(lambda _: threading.Condition())
+    """Guards the questions, and tells when an answer is used."""
+
+    def _own_client(self) -> Client:
+        return super()._own_client().with_options(traceparent=self.trace, parent=self.id)
 
     @property
     def answers(self) -> dict[str, Any]:
@@ -250,6 +286,10 @@ class Task(Held):
         self._client.queue.progress(self.id, self.fence, self._stored(self.note))
         raise FatalError(f"the question changed in {len(unused)} runs in a row: {change}; {ADVICE}")
 
+    @property
+    def _has_asked(self) -> bool:
+        return self._open is not None
+
     def _end_at_question(self, *, has_returned: bool) -> None:
         if self._open is None:
             if has_returned and not self._reads_answers and (unused := self._questions.unused()):
@@ -274,22 +314,25 @@ class Task(Held):
     def _put_aside(self, asking: Entry | None = None) -> Iterator[Transaction]:
         """Begin a transaction that parks or releases the task. These commands take no usage, so a note takes it."""
         with self._report() as usage, self._client.txn() as txn:
-            stored = self._stored(self.note, asking)
-            if usage or stored is not self.note:
-                txn.queue.progress(self.id, self.fence, stored, usage=usage)
+            self._note_usage(txn, usage, asking)
             yield txn
+
+    def _note_usage(self, txn: Transaction, usage: Any, asking: Entry | None = None) -> None:
+        stored = self._stored(self.note, asking)
+        if usage or stored is not self.note:
+            txn.queue.progress(self.id, self.fence, stored, usage=usage)
 
 
 def _shown(entry: Entry) -> str:
     return f"{entry['question']!r:.100} {entry.get('options') or ''!s:.50}".rstrip()
 
 
-class Job(Held):
+class Job(Held[Body]):
     """A job of a pipeline, as a worker gets it."""
 
     _kind = "job"
 
-    def __init__(self, client: Client, pipeline: str, taken: TakeJob) -> None:
+    def __init__(self, client: Client | AsyncClient, pipeline: str, taken: TakeJob) -> None:
         body = [one.body for one in taken.inputs] if taken.several else taken.body
         super().__init__(client, taken.job, taken.fence, body, taken.attempt)
         self.pipeline = pipeline
@@ -305,14 +348,11 @@ class Job(Held):
         self._is_fan_out = taken.fan_out
 
 
-class AsyncTask(Task):
+class AsyncTask(Task[Body]):
     """A task for a coroutine: `progress`, `ask` and the methods of `client` are awaited."""
 
-    def __init__(self, client: AsyncClient, queue: str, claimed: ClaimTask) -> None:
-        super().__init__(client.sync, queue, claimed)
-        self._async_client = client._derived(self._for_function)
-        self._turn = asyncio.Lock()
-        self._is_cancelled = False
+    _turn = Lazy(lambda _: asyncio.Lock())
+    _is_cancelled = False
 
     @property
     def client(self) -> AsyncClient:  # type: ignore[override]
@@ -321,7 +361,14 @@ class AsyncTask(Task):
 
     async def progress(self, note: Any) -> None:  # type: ignore[override]
         """Store a note about the progress."""
-        await self._on_thread(super().progress, note)
+        self._go_on()
+        await asyncio.shield(self._progress(note))  # It goes on after a cancellation, so that usage is counted once.
+
+    async def _progress(self, note: Any) -> None:
+        with self._report() as usage:
+            reply = await Native(self._client).queue.progress(self.id, self.fence, self._stored(note), usage=usage)
+        self.note = note
+        self._heard(reply.stop)
 
     async def ask(self, question: str, options: Sequence[str] = ()) -> Any:
         """Ask a person, and return the answer. See `Task.ask`."""
@@ -344,12 +391,8 @@ class AsyncTask(Task):
         return asyncio.get_running_loop().run_in_executor(self._async_client._threads, function, *args)
 
 
-class AsyncJob(Job):
+class AsyncJob(Job[Body]):
     """A job for a coroutine: the methods of `client` are awaited."""
-
-    def __init__(self, client: AsyncClient, pipeline: str, taken: TakeJob) -> None:
-        super().__init__(client.sync, pipeline, taken)
-        self._async_client = client._derived(self._for_function)
 
     @property
     def client(self) -> AsyncClient:  # type: ignore[override]

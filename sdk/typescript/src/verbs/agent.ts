@@ -204,32 +204,32 @@ export class Agent<C extends Caller = Caller> extends Handle<C> {
 
   /** Join as an agent and open a session. Join once at the start, then send the returned `handle` with every call (header `Synod-Agent`, or `?as=`). Any call keeps the session alive. */
   join(name?: string, options: JoinOptions = {}): Promise<JoinReply> {
-    return this.call("join", { name, ...options });
+    return this.perform("join", { name, ...options });
   }
 
   /** End this session and release everything tied to it. Leave when you have finished all your work. */
   leave(): Promise<LeaveReply> {
-    return this.call("leave", {});
+    return this.perform("leave", {});
   }
 
   /** Keep the session alive and report the load. Keep your session alive; needed only if you make no other call for a while. */
   heartbeat(options: HeartbeatOptions = {}): Promise<HeartbeatReply> {
-    return this.call("heartbeat", { ...options });
+    return this.perform("heartbeat", { ...options });
   }
 
   /** Set the URL that receives this agent's messages by HTTP POST, signed by the node. For agents that are web servers: have your mail sent to a URL by HTTP POST, signed by Standard Webhooks. Store the returned `secret`; it is shown only once. */
   endpoint(endpoint: string, options: EndpointOptions = {}): Promise<EndpointReply> {
-    return this.call("endpoint", { endpoint, ...options });
+    return this.perform("endpoint", { endpoint, ...options });
   }
 
   /** Report whether this agent sleeps, and why. For programs that start an agent when it is needed, such as `synod keep`. Only for programs that start agents. The report is shown until this session ends. */
   report(why: string, options: ReportOptions = {}): Promise<ReportReply> {
-    return this.call("report", { why, ...options });
+    return this.perform("report", { why, ...options });
   }
 
   /** Show an agent: state, capabilities, sessions. Show one agent: whether it is present, and what it can do. */
   show(agent: string): Promise<ShowReply> {
-    return this.call("show", { agent });
+    return this.perform("show", { agent });
   }
 
   /** List agents by capability and state. Find agents that are present or that have a capability. */

@@ -468,27 +468,27 @@ export class Auction<C extends Caller = Caller> extends Handle<C> {
 
   /** Open an auction: call for bids on a task. Open an auction for a task: agents bid, and the best bid wins at `reply_by`; then wait for the result with auction.show. */
   ask(market: string, task?: Payload, options: AskOptions = {}): Promise<AskReply> {
-    return this.call("ask", { market, task, ...options });
+    return this.perform("ask", { market, task, ...options });
   }
 
   /** Bid in an auction. Bid your cost for an auctioned task. A bid is binding; auction.attend reports whether you won. */
   bid(auction: number, cost: number, options: BidOptions = {}): Promise<BidReply> {
-    return this.call("bid", { auction, cost, ...options });
+    return this.perform("bid", { auction, cost, ...options });
   }
 
   /** Decline to bid in an auction. Decline an auction that you will not bid in, so that it can close earlier. */
   decline(auction: number, reason?: string): Promise<DeclineReply> {
-    return this.call("decline", { auction, reason });
+    return this.perform("decline", { auction, reason });
   }
 
   /** Report that a task is unclear, instead of bidding on it. Report that you do not understand an auctioned task, and what is unclear. */
   notUnderstood(auction: number, reason?: string): Promise<DeclineReply> {
-    return this.call("not_understood", { auction, reason });
+    return this.perform("not_understood", { auction, reason });
   }
 
   /** Show new awards and auctions that you may bid in, and wait for them. Wait for auctions that you may bid in and for awards. Answer each ask with auction.bid or auction.decline; do the task of each award. */
   attend(market?: string, options: AttendOptions = {}): Promise<AttendReply> {
-    return this.call("attend", { market, ...options });
+    return this.perform("attend", { market, ...options });
   }
 
   /** Read bids before the award: all of them in your own auction, only yours in another's. Read sealed bids in an auction that you opened; an event records that you did. */
@@ -498,37 +498,37 @@ export class Auction<C extends Caller = Caller> extends Handle<C> {
 
   /** Award the auction now, to the best bids or to bids that you choose. End bidding and choose the winning bids; without `bids`, the best ones win. */
   award(auction: number, options: AwardOptions = {}): Promise<AwardReply> {
-    return this.call("award", { auction, ...options });
+    return this.perform("award", { auction, ...options });
   }
 
   /** Reject all bids, and open a new round. Ask for better bids, if the auction has rounds left. */
   iterate(auction: number, options: IterateOptions = {}): Promise<IterateReply> {
-    return this.call("iterate", { auction, ...options });
+    return this.perform("iterate", { auction, ...options });
   }
 
   /** Extend the lease of an award. Extend an award before its lease ends, when the work takes longer. */
   extend(auction: number, fence: number, options: ExtendOptions = {}): Promise<ExtendReply> {
-    return this.call("extend", { auction, fence, ...options });
+    return this.perform("extend", { auction, fence, ...options });
   }
 
   /** Report that the work is done. Deliver the result of an auction that you won. `stale` means that you no longer hold the award: stop. */
   done(auction: number, fence: number, result?: Payload): Promise<DeclineReply> {
-    return this.call("done", { auction, fence, result });
+    return this.perform("done", { auction, fence, result });
   }
 
   /** Give up an award. Give up a task that you won and cannot do; the next best bid wins. */
   fail(auction: number, fence: number, options: FailOptions = {}): Promise<DeclineReply> {
-    return this.call("fail", { auction, fence, ...options });
+    return this.perform("fail", { auction, fence, ...options });
   }
 
   /** Cancel an auction. Cancel an auction that you opened. */
   cancel(auction: number, options: CancelOptions = {}): Promise<DeclineReply> {
-    return this.call("cancel", { auction, ...options });
+    return this.perform("cancel", { auction, ...options });
   }
 
   /** Show an auction, or wait for its next change. Show state, winners and results of an auction. To wait for the next change, send the last `stage` as `after`, with `wait_ms`. */
   show(auction: number, options: ShowOptions = {}): Promise<ShowReply> {
-    return this.call("show", { auction, ...options });
+    return this.perform("show", { auction, ...options });
   }
 
   /** List auctions by market, state and the agent that opened them. List auctions: open tasks, agents that have not answered, and winners at work. */
@@ -543,6 +543,6 @@ export class Auction<C extends Caller = Caller> extends Handle<C> {
 
   /** Explain the state of an auction. Explain what an auction waits for, or why a bid won or lost. */
   why(auction: number): Promise<WhyReply> {
-    return this.call("why", { auction });
+    return this.perform("why", { auction });
   }
 }

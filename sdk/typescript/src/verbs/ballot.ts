@@ -352,37 +352,37 @@ export class Ballot<C extends Caller = Caller> extends Handle<C> {
 
   /** Open a ballot: put a question to a list of voters. Let several agents decide a question. List all voters; the commands in `then` run when their option wins. */
   open(name: string, question: string, options: OpenOptions = {}): Promise<OpenReply> {
-    return this.call("open", { name, question, ...options });
+    return this.perform("open", { name, question, ...options });
   }
 
   /** Vote in a ballot. Vote for one of the ballot's options. Votes are final unless the ballot allows `changes`. */
   cast(ballot: number, choice: string, options: CastOptions = {}): Promise<CastReply> {
-    return this.call("cast", { ballot, choice, ...options });
+    return this.perform("cast", { ballot, choice, ...options });
   }
 
   /** Close a ballot and count its votes. End a ballot that you opened before its deadline, and count the votes. */
   close(ballot: number): Promise<CloseReply> {
-    return this.call("close", { ballot });
+    return this.perform("close", { ballot });
   }
 
   /** Cancel a ballot. Cancel a ballot that you opened, without a decision. */
   cancel(ballot: number, options: CancelOptions = {}): Promise<CloseReply> {
-    return this.call("cancel", { ballot, ...options });
+    return this.perform("cancel", { ballot, ...options });
   }
 
   /** Start a new round of a ballot that failed or lapsed. Repeat a ballot that ended without a decision: same question and voters, no votes. */
   again(ballot: number, options: AgainOptions = {}): Promise<OpenReply> {
-    return this.call("again", { ballot, ...options });
+    return this.perform("again", { ballot, ...options });
   }
 
   /** Delete an ended ballot before its retention time is over. Delete an ended ballot of yours to make room for others. */
   forget(ballot: number): Promise<ForgetReply> {
-    return this.call("forget", { ballot });
+    return this.perform("forget", { ballot });
   }
 
   /** Show a ballot. Show the question, options, votes and state of a ballot. */
   show(ballot: number): Promise<ShowReply> {
-    return this.call("show", { ballot });
+    return this.perform("show", { ballot });
   }
 
   /** List ballots. Find ballots to vote in: send your name as `voter`, with `unvoted` and the state `open`. */
@@ -402,11 +402,11 @@ export class Ballot<C extends Caller = Caller> extends Handle<C> {
 
   /** Show the result of a ballot, or wait for it. Get the decision of a ballot; send `wait_ms` to wait for it. */
   await(ballot: number, options: AwaitOptions = {}): Promise<AwaitReply> {
-    return this.call("await", { ballot, ...options });
+    return this.perform("await", { ballot, ...options });
   }
 
   /** Explain why there is no decision yet, or why a ballot ended as it did. Explain what a ballot still needs, and who has not voted. */
   why(ballot: number): Promise<WhyReply> {
-    return this.call("why", { ballot });
+    return this.perform("why", { ballot });
   }
 }

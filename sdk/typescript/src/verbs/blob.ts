@@ -232,47 +232,47 @@ export class Blob<C extends Caller = Caller> extends Handle<C> {
 
   /** Start an upload, or resume an interrupted one. Start an upload of more than one part: send `blob` if you know the hash, then send the parts with blob.part from `offset` on. */
   begin(options: BeginOptions = {}): Promise<BeginReply> {
-    return this.call("begin", { ...options });
+    return this.perform("begin", { ...options });
   }
 
   /** Send the next part of an upload. Send the parts of an upload in order; after a conflict, continue from the returned `current`. */
   part(upload: number, offset: number, options: PartOptions): Promise<PartReply> {
-    return this.call("part", { upload, offset, ...options });
+    return this.perform("part", { upload, offset, ...options });
   }
 
   /** Finish an upload and store its parts as a blob. Finish an upload. To publish the blob together with the task or message that refers to it, use one transaction with queue.push or mail.send. */
   seal(upload: number, options: SealOptions = {}): Promise<SealReply> {
-    return this.call("seal", { upload, ...options });
+    return this.perform("seal", { upload, ...options });
   }
 
   /** Store a blob that fits into one part. Store a short file or text; then refer to it in any task, message or value as `blob:` and its name. */
   put(options: PutOptions): Promise<SealReply> {
-    return this.call("put", { ...options });
+    return this.perform("put", { ...options });
   }
 
   /** Abort an upload. Abort an upload that you will not finish; repeating this is harmless. */
   abort(upload: number): Promise<AbortReply> {
-    return this.call("abort", { upload });
+    return this.perform("abort", { upload });
   }
 
   /** Delete a blob that nothing refers to. Delete a blob that is no longer needed; refused while a task, message or value refers to it. */
   delete(blob: string): Promise<DeleteReply> {
-    return this.call("delete", { blob });
+    return this.perform("delete", { blob });
   }
 
   /** Keep a blob even if nothing refers to it. Pin a blob that is needed later but that nothing refers to yet. */
   pin(blob: string): Promise<PinReply> {
-    return this.call("pin", { blob });
+    return this.perform("pin", { blob });
   }
 
   /** Stop keeping a blob that nothing refers to. Undo blob.pin: the blob is deleted after its retention time, unless something refers to it. */
   unpin(blob: string): Promise<PinReply> {
-    return this.call("unpin", { blob });
+    return this.perform("unpin", { blob });
   }
 
   /** Show a blob. Show the size, type and retention of a blob, without its content. */
   show(blob: string): Promise<ShowReply> {
-    return this.call("show", { blob });
+    return this.perform("show", { blob });
   }
 
   /** List blobs. List stored blobs. */
@@ -282,7 +282,7 @@ export class Blob<C extends Caller = Caller> extends Handle<C> {
 
   /** Show an unfinished upload. Show how much of an upload was received; continue from `offset`. */
   upload(upload: number): Promise<UploadReply> {
-    return this.call("upload", { upload });
+    return this.perform("upload", { upload });
   }
 
   /** List unfinished uploads. List uploads that are not finished. */
@@ -297,6 +297,6 @@ export class Blob<C extends Caller = Caller> extends Handle<C> {
 
   /** Show how much storage blobs use. Show how much space is left for blobs. */
   usage(): Promise<UsageReply> {
-    return this.call("usage", {});
+    return this.perform("usage", {});
   }
 }

@@ -320,32 +320,32 @@ export class Doc<C extends Caller = Caller> extends Handle<C> {
 
   /** Create a shared document whose keys merge by rules. Create a document that many agents can write at once without overwriting each other; each key merges by a rule. */
   create(doc: string, options: CreateOptions = {}): Promise<CreateReply> {
-    return this.call("create", { doc, ...options });
+    return this.perform("create", { doc, ...options });
   }
 
   /** Set the merge rule of a key. Set the merge rule of a key before its first write: `sum` adds numbers, `set` collects elements, `max` keeps the largest number. */
   rule(doc: string, key: string, rule: "last" | "all" | "count" | "sum" | "max" | "min" | "set" | "flag" | "append"): Promise<RuleReply> {
-    return this.call("rule", { doc, key, rule });
+    return this.perform("rule", { doc, key, rule });
   }
 
   /** Write a key of a doc; its rule decides how. Write a key of a shared document. Send only your contribution: writing 40 to a `sum` adds 40. */
   write(doc: string, key: string, value: Payload): Promise<WriteReply> {
-    return this.call("write", { doc, key, value });
+    return this.perform("write", { doc, key, value });
   }
 
   /** Remove a key of a doc, or one of its values. Remove an element from a set, or clear a key. */
   remove(doc: string, key: string, value?: Payload): Promise<RemoveReply> {
-    return this.call("remove", { doc, key, value });
+    return this.perform("remove", { doc, key, value });
   }
 
   /** Merge a copy that was edited offline. Merge a copy that was edited offline; the SDK does this with `sync`. */
   merge(doc: string, options: MergeOptions = {}): Promise<MergeReply> {
-    return this.call("merge", { doc, ...options });
+    return this.perform("merge", { doc, ...options });
   }
 
   /** Delete a doc. Delete a shared document that is no longer needed; offline copies can no longer be merged then. */
   delete(doc: string, options: DeleteOptions = {}): Promise<DeleteReply> {
-    return this.call("delete", { doc, ...options });
+    return this.perform("delete", { doc, ...options });
   }
 
   /** Show a doc with its current values. Read a shared document: the merged values of all its keys. */
@@ -355,12 +355,12 @@ export class Doc<C extends Caller = Caller> extends Handle<C> {
 
   /** Show the value of one key. Read one key of a shared document. */
   get(doc: string, key: string): Promise<ShowValue> {
-    return this.call("get", { doc, key });
+    return this.perform("get", { doc, key });
   }
 
   /** Show what a copy is missing. Get the changes that an offline copy is missing; the SDK does this with `sync`. */
   delta(doc: string, options: DeltaOptions = {}): Promise<DeltaReply> {
-    return this.call("delta", { doc, ...options });
+    return this.perform("delta", { doc, ...options });
   }
 
   /** List docs. List shared documents. */
@@ -370,6 +370,6 @@ export class Doc<C extends Caller = Caller> extends Handle<C> {
 
   /** Explain the value of a key. Explain who wrote which value of a key, and which of them count. */
   why(doc: string, key: string): Promise<WhyReply> {
-    return this.call("why", { doc, key });
+    return this.perform("why", { doc, key });
   }
 }

@@ -192,42 +192,42 @@ export class Election<C extends Caller = Caller> extends Handle<C> {
 
   /** Campaign to become the leader, and wait for it. Become the only agent that does a job. Send `wait_ms` to wait for your turn; act only while your `term` is valid. */
   campaign(election: string, options: CampaignOptions = {}): Promise<CampaignReply> {
-    return this.call("campaign", { election, ...options });
+    return this.perform("campaign", { election, ...options });
   }
 
   /** Extend your term as leader. Renew your leadership before the term ends. `stale` means that you no longer lead: stop at once. */
   renew(election: string, term: number, options: RenewOptions = {}): Promise<RenewReply> {
-    return this.call("renew", { election, term, ...options });
+    return this.perform("renew", { election, term, ...options });
   }
 
   /** Resign as leader. Resign when you are done; the next candidate leads at once. */
   resign(election: string, term: number): Promise<ResignReply> {
-    return this.call("resign", { election, term });
+    return this.perform("resign", { election, term });
   }
 
   /** Resign in favour of a certain candidate. Make a certain candidate the leader; it has to be waiting in `campaign`. */
   transfer(election: string, term: number, to: string): Promise<TransferReply> {
-    return this.call("transfer", { election, term, to });
+    return this.perform("transfer", { election, term, to });
   }
 
   /** Set the note that others can read while you lead. Publish a note about the leader, such as the address where it can be reached. */
   proclaim(election: string, term: number, value: string): Promise<ProclaimReply> {
-    return this.call("proclaim", { election, term, value });
+    return this.perform("proclaim", { election, term, value });
   }
 
   /** Check that you still lead. Check that you still lead; put first in a transaction, it lets the other commands run only then. */
   check(election: string, term: number): Promise<ProclaimReply> {
-    return this.call("check", { election, term });
+    return this.perform("check", { election, term });
   }
 
   /** Remove the leader of an election. Remove a leader that does not resign; for admins. */
   depose(election: string, options: DeposeOptions = {}): Promise<DeposeReply> {
-    return this.call("depose", { election, ...options });
+    return this.perform("depose", { election, ...options });
   }
 
   /** Show the leader, or wait for another term. Find out who leads. To wait for the next leader, send the last `term` as `after`, with `wait_ms`. */
   observe(election: string, options: ObserveOptions = {}): Promise<ObserveReply> {
-    return this.call("observe", { election, ...options });
+    return this.perform("observe", { election, ...options });
   }
 
   /** List elections and their leaders. List elections and their leaders. */
@@ -242,6 +242,6 @@ export class Election<C extends Caller = Caller> extends Handle<C> {
 
   /** Explain the state of an election. Explain who leads and why you do not. */
   why(election: string): Promise<WhyReply> {
-    return this.call("why", { election });
+    return this.perform("why", { election });
   }
 }

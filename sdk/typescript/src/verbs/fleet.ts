@@ -186,42 +186,42 @@ export class Fleet<C extends Caller = Caller> extends Handle<C> {
 
   /** Pause the space, or one queue, agent or credential: it gets no new work, and what it holds comes back. For people, and for an agent that wants to stop itself. Only the one who paused, or an admin, can resume. */
   pause(options: PauseOptions = {}): Promise<PauseReply> {
-    return this.call("pause", { ...options });
+    return this.perform("pause", { ...options });
   }
 
   /** Resume what was paused. For people: let work go on. An agent must not resume what a person has paused. */
   resume(options: ResumeOptions = {}): Promise<PauseReply> {
-    return this.call("resume", { ...options });
+    return this.perform("resume", { ...options });
   }
 
   /** Limit what may be spent. At the limit nothing more is handed out there, and a person is asked whether to go on. For admins: limit what agents may spend. */
   budget(of: "space" | "queue" | "pipeline" | "agent" | "credential" | "task", name?: string, options: BudgetOptions = {}): Promise<BudgetReply> {
-    return this.call("budget", { of, name, ...options });
+    return this.perform("budget", { of, name, ...options });
   }
 
   /** Put a command behind a person's yes: from now on it is held back until a person agrees. For admins: let people decide about dangerous commands. */
   protect(command: string, prefix?: string): Promise<Reply> {
-    return this.call("protect", { command, prefix });
+    return this.perform("protect", { command, prefix });
   }
 
   /** Let a command be carried out without a person's yes again. For admins: remove a protection. */
   unprotect(command: string, prefix?: string): Promise<Reply> {
-    return this.call("unprotect", { command, prefix });
+    return this.perform("unprotect", { command, prefix });
   }
 
   /** Send an agent a message for each question that people have to answer; with an endpoint, it reaches a webhook. For admins: let people know when agents need them. */
   alert(agent: string, options: AlertOptions = {}): Promise<Reply> {
-    return this.call("alert", { agent, ...options });
+    return this.perform("alert", { agent, ...options });
   }
 
   /** Report what you have used, also after a task has ended or without one. Use it for usage that you cannot report with `finish`, `fail` or `progress`. */
   spend(usage: SpendUsage, options: SpendOptions = {}): Promise<Reply> {
-    return this.call("spend", { usage, ...options });
+    return this.perform("spend", { usage, ...options });
   }
 
   /** Show pauses, budgets, protected commands and who gets alerts. Use it to see why work is not handed out. */
   show(): Promise<ShowReply> {
-    return this.call("show", {});
+    return this.perform("show", {});
   }
 
   /** List what was spent, and by whom. Use it to see what work has cost. */

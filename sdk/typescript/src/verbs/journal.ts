@@ -472,32 +472,32 @@ export class Journal<C extends Caller = Caller> extends Handle<C> {
 
   /** Append events to a journal, optionally only at an expected revision. Record what happened. Send the revision that you read as `expected_revision`; on `conflict`, load the journal and decide again. */
   append(journal: string, events: AppendEvent[], options: AppendOptions = {}): Promise<AppendReply> {
-    return this.call("append", { journal, events, ...options });
+    return this.perform("append", { journal, events, ...options });
   }
 
   /** Store the state that results from a journal's events up to a revision. Store the state that you computed, so that the next `load` reads fewer events. */
   snapshot(journal: string, revision: number, state: Payload, options: SnapshotOptions = {}): Promise<SnapshotReply> {
-    return this.call("snapshot", { journal, revision, state, ...options });
+    return this.perform("snapshot", { journal, revision, state, ...options });
   }
 
   /** Remove a journal's events before a revision; the others keep their revisions. Remove old events after you have stored a snapshot that includes them. */
   truncate(journal: string, before: number): Promise<TruncateReply> {
-    return this.call("truncate", { journal, before });
+    return this.perform("truncate", { journal, before });
   }
 
   /** Delete a journal with all its events. Delete a journal. Deleting a missing journal succeeds; a writer that expects an old revision gets `conflict`. */
   delete(journal: string, options: DeleteOptions = {}): Promise<DeleteReply> {
-    return this.call("delete", { journal, ...options });
+    return this.perform("delete", { journal, ...options });
   }
 
   /** Define a projection: a count, sum or last value that the node computes from events. Let the node count events, sum a number or keep last values; read the result with `projection`. */
   project(name: string, fold: "count" | "sum" | "last", options: ProjectOptions = {}): Promise<ProjectReply> {
-    return this.call("project", { name, fold, ...options });
+    return this.perform("project", { name, fold, ...options });
   }
 
   /** Remove a projection; the events stay. Remove a projection. Removing a missing projection succeeds. */
   unproject(name: string): Promise<UnprojectReply> {
-    return this.call("unproject", { name });
+    return this.perform("unproject", { name });
   }
 
   /** Read a journal's events, forwards or backwards. Read what happened, in order. Send `next` as `from` to continue. */
@@ -507,17 +507,17 @@ export class Journal<C extends Caller = Caller> extends Handle<C> {
 
   /** Read the events of all journals of a category, in the order in which they were appended. Read what happened in all journals of one kind. Send `next` as `after` to continue. */
   category(category: string, options: CategoryOptions = {}): Promise<CategoryReply> {
-    return this.call("category", { category, ...options });
+    return this.perform("category", { category, ...options });
   }
 
   /** Read the events of all journals, or of those that match a pattern, in the order in which they were appended. Read what happened in all journals, or in those whose names match a pattern. */
   all(pattern?: string, options: AllOptions = {}): Promise<CategoryReply> {
-    return this.call("all", { pattern, ...options });
+    return this.perform("all", { pattern, ...options });
   }
 
   /** Show a journal's revision, oldest event and size. Find out the current revision of a journal. */
   show(journal: string): Promise<ShowReply> {
-    return this.call("show", { journal });
+    return this.perform("show", { journal });
   }
 
   /** List journals by prefix. List the journals whose names begin with a prefix. */
@@ -532,17 +532,17 @@ export class Journal<C extends Caller = Caller> extends Handle<C> {
 
   /** Read a journal's newest snapshot and the events after it. Load what you need for a decision: apply the events to the snapshot, then append with `revision` as `expected_revision`. */
   load(journal: string, options: LoadOptions = {}): Promise<LoadReply> {
-    return this.call("load", { journal, ...options });
+    return this.perform("load", { journal, ...options });
   }
 
   /** Summarize a journal: newest snapshot, newest event of each type, recent events. Get an overview of a journal, now or, with `at`, at an earlier time. */
   state(journal: string, options: StateOptions = {}): Promise<StateReply> {
-    return this.call("state", { journal, ...options });
+    return this.perform("state", { journal, ...options });
   }
 
   /** Show a projection and its values. Read the counts, sums or last values that a projection computes. */
   projection(name: string, options: ProjectionOptions = {}): Promise<ProjectionReply> {
-    return this.call("projection", { name, ...options });
+    return this.perform("projection", { name, ...options });
   }
 
   /** List projections. List the projections that exist. */

@@ -126,27 +126,27 @@ export class Kv<C extends Caller = Caller> extends Handle<C> {
 
   /** Set a key to a value. Share a value. To change a value that you read, send its `revision` as `if_revision`, so that you do not overwrite another agent's change. */
   put(key: string, value: Payload, options: PutOptions = {}): Promise<PutReply> {
-    return this.call("put", { key, value, ...options });
+    return this.perform("put", { key, value, ...options });
   }
 
   /** Delete a key and its history. Delete a shared value. Deleting a missing key succeeds. */
   delete(key: string, options: DeleteOptions = {}): Promise<DeleteReply> {
-    return this.call("delete", { key, ...options });
+    return this.perform("delete", { key, ...options });
   }
 
   /** Add to a whole number; a missing key counts as 0. Change a shared counter without reading it first. */
   increment(key: string, by?: number): Promise<IncrementReply> {
-    return this.call("increment", { key, by });
+    return this.perform("increment", { key, by });
   }
 
   /** Check that a key exists, is absent, or is at a revision. Put this first in a transaction: the other commands take effect only if the key is still as you read it. */
   check(key: string, revision?: number, options: CheckOptions = {}): Promise<CheckReply> {
-    return this.call("check", { key, revision, ...options });
+    return this.perform("check", { key, revision, ...options });
   }
 
   /** Show a key's value and revision. Read a shared value. Keep its `revision` if you want to change the value. */
   get(key: string): Promise<GetReply> {
-    return this.call("get", { key });
+    return this.perform("get", { key });
   }
 
   /** List keys by prefix. List the shared values whose keys begin with a prefix. */

@@ -128,17 +128,17 @@ export class Ledger<C extends Caller = Caller> extends Handle<C> {
 
   /** Create an amount in an account; the first one creates the ledger. For admins: give an account an amount that it can transfer. */
   issue(ledger: string, to: string, amount: number, options: IssueOptions = {}): Promise<IssueReply> {
-    return this.call("issue", { ledger, to, amount, ...options });
+    return this.perform("issue", { ledger, to, amount, ...options });
   }
 
   /** Move an amount from your own account to another. Pay another agent. A transfer cannot be undone. In a transaction, it takes effect together with the other commands. */
   transfer(ledger: string, to: string, amount: number, options: TransferOptions = {}): Promise<TransferReply> {
-    return this.call("transfer", { ledger, to, amount, ...options });
+    return this.perform("transfer", { ledger, to, amount, ...options });
   }
 
   /** Show the balance of an account. Find out what an account can spend. */
   balance(ledger: string, account: string): Promise<BalanceReply> {
-    return this.call("balance", { ledger, account });
+    return this.perform("balance", { ledger, account });
   }
 
   /** Show the movements of an account, newest first. Check whether a payment has arrived, and from which account. */

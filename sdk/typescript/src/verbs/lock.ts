@@ -218,42 +218,42 @@ export class Lock<C extends Caller = Caller> extends Handle<C> {
 
   /** Lock one or more names, all or none. Lock the files that you are about to change, all in one call. The refusal `held` names the holder; send `wait_ms` to wait for the lock. */
   acquire(names: string | string[], options: AcquireOptions = {}): Promise<AcquireReply> {
-    return this.call("acquire", { names: many(names), ...options });
+    return this.perform("acquire", { names: many(names), ...options });
   }
 
   /** Extend a lock that you hold. Call this before the lock expires if you need more time. `stale` means that you no longer hold the lock: stop writing. */
   renew(lock: number, fence: number, options: RenewOptions = {}): Promise<RenewReply> {
-    return this.call("renew", { lock, fence, ...options });
+    return this.perform("renew", { lock, fence, ...options });
   }
 
   /** Release a lock. Release a lock as soon as you are done; the next agent that waits for it gets it at once. */
   release(lock: number, fence: number): Promise<ReleaseReply> {
-    return this.call("release", { lock, fence });
+    return this.perform("release", { lock, fence });
   }
 
   /** Release several locks. Release several locks in one call. */
   releaseAll(options: ReleaseAllOptions): Promise<ReleaseAllReply> {
-    return this.call("release_all", { ...options });
+    return this.perform("release_all", { ...options });
   }
 
   /** Check that you hold a lock on a name. Put this first in a transaction: the other commands take effect only if you still hold the lock. */
   check(name: string, fence: number): Promise<CheckReply> {
-    return this.call("check", { name, fence });
+    return this.perform("check", { name, fence });
   }
 
   /** Take a lock away from its holder, which then gets `stale`. For administrators: free a lock that its holder does not release. */
   break(lock: number, options: BreakOptions = {}): Promise<BreakReply> {
-    return this.call("break", { lock, ...options });
+    return this.perform("break", { lock, ...options });
   }
 
   /** Keep a lock that you hold until a task has ended, also after your session. Use it when others must not change your files until a task, such as their merge, is over. */
   bind(lock: number, fence: number, task: number, options: BindOptions = {}): Promise<RenewReply> {
-    return this.call("bind", { lock, fence, task, ...options });
+    return this.perform("bind", { lock, fence, task, ...options });
   }
 
   /** Show a lock and the agents that wait for it. Find out who holds a lock, what for, and who waits for it. */
   show(lock: number): Promise<ShowReply> {
-    return this.call("show", { lock });
+    return this.perform("show", { lock });
   }
 
   /** List locks by holder or by name. Find out which agent works on which files. Send `touching` to see the locks on a path. */
@@ -268,6 +268,6 @@ export class Lock<C extends Caller = Caller> extends Handle<C> {
 
   /** Explain why a name is locked. Find out why you cannot lock a name and what you can do. */
   why(name: string): Promise<WhyReply> {
-    return this.call("why", { name });
+    return this.perform("why", { name });
   }
 }

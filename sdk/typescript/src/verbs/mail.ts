@@ -248,6 +248,8 @@ export interface NackOptions {
   reason?: string | undefined;
   /** Delay before the next delivery; later messages wait, too. Default: the setting `backoff_ms`, doubled with each attempt. */
   retryMs?: number | undefined;
+  /** Do not deliver it again: it is a dead letter at once. */
+  fatal?: boolean | undefined;
 }
 
 /** The named arguments of `mail.extend`. */
@@ -314,57 +316,57 @@ export class Mail<C extends Caller = Caller> extends Handle<C> {
 
   /** Send a message to an agent. Send a message to another agent; it stays in the mailbox until that agent receives it. Use `request` if you need an answer now. */
   send(to: string, body: Payload, options: SendOptions = {}): Promise<SendReply> {
-    return this.call("send", { to, body, ...options });
+    return this.perform("send", { to, body, ...options });
   }
 
   /** Receive the next messages from your mailbox, optionally waiting for them. Read your mail. Acknowledge each message with its fence when you have processed it; otherwise it is delivered again. */
   receive(options: ReceiveOptions = {}): Promise<ReceiveReply> {
-    return this.call("receive", { ...options });
+    return this.perform("receive", { ...options });
   }
 
   /** Acknowledge a message. Call this when you have processed a message, so that it is not delivered again. */
   ack(message: number, fence: number): Promise<AckReply> {
-    return this.call("ack", { message, fence });
+    return this.perform("ack", { message, fence });
   }
 
   /** Acknowledge several messages. Acknowledge several messages in one call. The reply lists under `stale` those that you no longer held. */
   ackAll(options: AckAllOptions): Promise<AckAllReply> {
-    return this.call("ack_all", { ...options });
+    return this.perform("ack_all", { ...options });
   }
 
   /** Return a message to your mailbox; it is delivered again before all later ones. Call this if you cannot process a message now. After `mail_attempts_max` attempts it becomes a dead letter. */
   nack(message: number, fence: number, options: NackOptions = {}): Promise<NackReply> {
-    return this.call("nack", { message, fence, ...options });
+    return this.perform("nack", { message, fence, ...options });
   }
 
   /** Extend the lease on a message. Call this before the lease ends if you need more time for a message. */
   extend(message: number, fence: number, options: ExtendOptions = {}): Promise<ExtendReply> {
-    return this.call("extend", { message, fence, ...options });
+    return this.perform("extend", { message, fence, ...options });
   }
 
   /** Reply to a message, and acknowledge it if you send its fence. Answer a message that you received. Send its fence, too, to acknowledge it in the same call. */
   reply(message: number, body: Payload, options: ReplyOptions = {}): Promise<SendReply> {
-    return this.call("reply", { message, body, ...options });
+    return this.perform("reply", { message, body, ...options });
   }
 
   /** Send a message and wait for the reply. Ask another agent a question and wait for the answer. If none comes in time, `state` tells whether your message was read. */
   request(to: string, body: Payload, options: RequestOptions): Promise<RequestReply> {
-    return this.call("request", { to, body, ...options });
+    return this.perform("request", { to, body, ...options });
   }
 
   /** Cancel a message that has not been received yet. Take back a message that you sent, if its recipient has not received it yet. */
   cancel(message: number): Promise<AckReply> {
-    return this.call("cancel", { message });
+    return this.perform("cancel", { message });
   }
 
   /** Put dead messages back into their mailboxes. Deliver dead letters again, with a new set of attempts, after you have fixed the cause. */
   retry(messages: number | number[]): Promise<RetryReply> {
-    return this.call("retry", { messages: many(messages) });
+    return this.perform("retry", { messages: many(messages) });
   }
 
   /** Show a message, its state and its failed attempts. Find out whether your message was read. */
   show(message: number): Promise<ShowReply> {
-    return this.call("show", { message });
+    return this.perform("show", { message });
   }
 
   /** List the unread messages of a mailbox without receiving them. Look at the unread messages of any agent. To process your own mail, use `receive`. */
@@ -384,7 +386,7 @@ export class Mail<C extends Caller = Caller> extends Handle<C> {
 
   /** Explain a message's state. Find out why a message has not been read yet. */
   why(message: number): Promise<WhyReply> {
-    return this.call("why", { message });
+    return this.perform("why", { message });
   }
 
   /** List mailboxes with their counts. Find out which agents have unread mail and when they last read it. */

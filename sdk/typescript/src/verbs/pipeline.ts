@@ -556,67 +556,67 @@ export class Pipeline<C extends Caller = Caller> extends Handle<C> {
 
   /** Define a pipeline, or a new version of it. Use it to set up multi-stage work: `fan_out` splits an item into jobs, `gather` waits for all of them. */
   define(pipeline: string, options: DefineOptions): Promise<DefineReply> {
-    return this.call("define", { pipeline, ...options });
+    return this.perform("define", { pipeline, ...options });
   }
 
   /** Start an item: send a body through the stages of a pipeline. Use it to give work to a pipeline; follow the item with `pipeline.show`. */
   start(pipeline: string, body?: Payload): Promise<StartReply> {
-    return this.call("start", { pipeline, body });
+    return this.perform("start", { pipeline, body });
   }
 
   /** Take jobs from a pipeline, and wait for one if there are none. Use it to get your next job; finish, fail or extend it with its fence before the lease ends. */
   take(pipeline: string, stage?: string, options: TakeOptions = {}): Promise<TakeReply> {
-    return this.call("take", { pipeline, stage, ...options });
+    return this.perform("take", { pipeline, stage, ...options });
   }
 
   /** Extend the lease of a job that you hold. Call it before the lease ends when the work takes longer; `stale` means that you lost the lease and must stop. */
   extend(job: number, fence: number, options: ExtendOptions = {}): Promise<ExtendReply> {
-    return this.call("extend", { job, fence, ...options });
+    return this.perform("extend", { job, fence, ...options });
   }
 
   /** Finish a job that you hold and pass its output to the next stages. Use it when the job is done; the next stages get the output in the same step. */
   finish(job: number, fence: number, output?: Payload, options: FinishOptions = {}): Promise<FinishReply> {
-    return this.call("finish", { job, fence, output, ...options });
+    return this.perform("finish", { job, fence, output, ...options });
   }
 
   /** Report that an attempt failed. Use it when you cannot do the job; set `fatal` if another attempt would fail too. */
   fail(job: number, fence: number, reason?: string, options: FailOptions = {}): Promise<FailReply> {
-    return this.call("fail", { job, fence, reason, ...options });
+    return this.perform("fail", { job, fence, reason, ...options });
   }
 
   /** Release a job that you hold; the attempt does not count. Use it when you will not work on the job; another worker can take it at once. */
   release(job: number, fence: number): Promise<ReleaseReply> {
-    return this.call("release", { job, fence });
+    return this.perform("release", { job, fence });
   }
 
   /** Pause a pipeline or a stage: no job can be taken until `resume`. Use it to stop new work; jobs that are leased can still be finished. */
   pause(pipeline: string, stage?: string): Promise<PauseReply> {
-    return this.call("pause", { pipeline, stage });
+    return this.perform("pause", { pipeline, stage });
   }
 
   /** Resume a paused pipeline or stage. Use it to let workers take jobs again. */
   resume(pipeline: string, stage?: string): Promise<PauseReply> {
-    return this.call("resume", { pipeline, stage });
+    return this.perform("resume", { pipeline, stage });
   }
 
   /** Retry the dead letters of items. Use it when the cause of the failure is fixed. */
   retry(items: number | number[]): Promise<RetryReply> {
-    return this.call("retry", { items: many(items) });
+    return this.perform("retry", { items: many(items) });
   }
 
   /** Skip a dead letter: its item continues without it. Use it when the item can do without this job; gathering jobs get the remaining inputs. */
   skip(job: number): Promise<SkipReply> {
-    return this.call("skip", { job });
+    return this.perform("skip", { job });
   }
 
   /** Cancel items with all their jobs. Use it when an item is no longer needed; holders of its jobs get `stale`. */
   cancel(items: number | number[], options: CancelOptions = {}): Promise<CancelReply> {
-    return this.call("cancel", { items: many(items), ...options });
+    return this.perform("cancel", { items: many(items), ...options });
   }
 
   /** Delete a pipeline and its ended items. Use it for a pipeline whose items have all ended; repeat it until `deleted` is true. */
   delete(pipeline: string): Promise<DeleteReply> {
-    return this.call("delete", { pipeline });
+    return this.perform("delete", { pipeline });
   }
 
   /** Show an item with its jobs and results, and wait for its end if requested. Use it to follow an item and get its results; send `wait_ms` to wait for its end. */
@@ -636,7 +636,7 @@ export class Pipeline<C extends Caller = Caller> extends Handle<C> {
 
   /** Show the stages of a pipeline and count their jobs by state. Use it to see where work piles up. */
   stages(pipeline: string): Promise<StagesReply> {
-    return this.call("stages", { pipeline });
+    return this.perform("stages", { pipeline });
   }
 
   /** List pipelines with their item counts. Use it to find out which pipelines exist. */
@@ -646,7 +646,7 @@ export class Pipeline<C extends Caller = Caller> extends Handle<C> {
 
   /** Explain the state of an item or a job. Use it when an item does not progress: the answer names what it waits for. */
   why(id: number): Promise<WhyReply> {
-    return this.call("why", { id });
+    return this.perform("why", { id });
   }
 
   /** Show the inputs of a job. Use it to see what a job works on, or which inputs of a gathering job have arrived. */

@@ -568,112 +568,112 @@ export class Queue<C extends Caller = Caller> extends Handle<C> {
 
   /** Add a task to a queue. Use it to hand work to another agent; set `unique` so that a repeated push adds no second task. */
   push(queue: string, body?: Payload, options: PushOptions = {}): Promise<PushReply> {
-    return this.call("push", { queue, body, ...options });
+    return this.perform("push", { queue, body, ...options });
   }
 
   /** Add several tasks to a queue, all or none. Use it instead of many single pushes. */
   pushAll(queue: string, tasks: PushAllTask[]): Promise<PushAllReply> {
-    return this.call("push_all", { queue, tasks });
+    return this.perform("push_all", { queue, tasks });
   }
 
   /** Claim tasks from a queue, and wait for one if there are none. Use it to get your next task; finish, fail or extend it with its fence before the lease ends. */
   claim(queue: string, options: ClaimOptions = {}): Promise<ClaimReply> {
-    return this.call("claim", { queue, ...options });
+    return this.perform("claim", { queue, ...options });
   }
 
   /** Extend the lease of a task that you hold. Call it before the lease ends when the work takes longer. */
   extend(task: number, fence: number, options: ExtendOptions = {}): Promise<ExtendReply> {
-    return this.call("extend", { task, fence, ...options });
+    return this.perform("extend", { task, fence, ...options });
   }
 
   /** Extend the leases of several tasks that you hold. Stop working on the tasks that it returns as `stale`. */
   extendAll(options: ExtendAllOptions): Promise<ExtendAllReply> {
-    return this.call("extend_all", { ...options });
+    return this.perform("extend_all", { ...options });
   }
 
   /** Finish a task that you hold. Use it when the work is done; `stale` means that you lost the lease and must stop. */
   finish(task: number, fence: number, options: FinishOptions = {}): Promise<FinishReply> {
-    return this.call("finish", { task, fence, ...options });
+    return this.perform("finish", { task, fence, ...options });
   }
 
   /** Finish several tasks that you hold. Use it to return many results in one step. */
   finishAll(options: FinishAllOptions): Promise<ExtendAllReply> {
-    return this.call("finish_all", { ...options });
+    return this.perform("finish_all", { ...options });
   }
 
   /** Report that an attempt failed. Use it when you cannot do the task; it is tried again later unless `fatal` is set or its attempts are used up. */
   fail(task: number, fence: number, options: FailOptions = {}): Promise<FailReply> {
-    return this.call("fail", { task, fence, ...options });
+    return this.perform("fail", { task, fence, ...options });
   }
 
   /** Release a task that you hold; the attempt does not count. Use it when you will not work on the task; another worker can claim it at once. */
   release(task: number, fence: number): Promise<ReleaseReply> {
-    return this.call("release", { task, fence });
+    return this.perform("release", { task, fence });
   }
 
   /** Release several tasks that you hold; the attempts do not count. Use it to return many tasks unfinished. */
   releaseAll(options: ReleaseAllOptions): Promise<ExtendAllReply> {
-    return this.call("release_all", { ...options });
+    return this.perform("release_all", { ...options });
   }
 
   /** Save a progress note for a task that you hold, and extend its lease. Use it during long work: if you fail, the next holder gets the note. */
   progress(task: number, fence: number, note: Payload, options: ProgressOptions = {}): Promise<ExtendReply> {
-    return this.call("progress", { task, fence, note, ...options });
+    return this.perform("progress", { task, fence, note, ...options });
   }
 
   /** Park a task that you hold until a person answers a question. Use it when a person must decide; the worker that claims the task after the answer gets the answer with it. */
   park(task: number, fence: number, question: string, options: ParkOptions = {}): Promise<ReleaseReply> {
-    return this.call("park", { task, fence, question, ...options });
+    return this.perform("park", { task, fence, question, ...options });
   }
 
   /** Answer the question about a parked task. Requires an admin or a principal granted `answers`; the agent that asked cannot answer. For people only: an agent must not answer a question that was put to a person. */
   answer(task: number, answer: Payload, options: AnswerOptions = {}): Promise<ReleaseReply> {
-    return this.call("answer", { task, answer, ...options });
+    return this.perform("answer", { task, answer, ...options });
   }
 
   /** Cancel tasks, also those that are leased. Use it when work is no longer needed; the holder of a cancelled task gets `stale`. */
   cancel(tasks: number | number[], options: CancelOptions = {}): Promise<CancelReply> {
-    return this.call("cancel", { tasks: many(tasks), ...options });
+    return this.perform("cancel", { tasks: many(tasks), ...options });
   }
 
   /** Retry dead or cancelled tasks. Use it when the cause of the failure is fixed: the tasks get new attempts. */
   retry(tasks: number | number[]): Promise<RetryReply> {
-    return this.call("retry", { tasks: many(tasks) });
+    return this.perform("retry", { tasks: many(tasks) });
   }
 
   /** Pause a queue: no task can be claimed until `resume`. Use it to stop new claims; tasks that are leased can still be finished. */
   pause(queue: string, options: PauseOptions = {}): Promise<PauseReply> {
-    return this.call("pause", { queue, ...options });
+    return this.perform("pause", { queue, ...options });
   }
 
   /** Resume a paused queue. Use it to let workers claim from the queue again. */
   resume(queue: string): Promise<PauseReply> {
-    return this.call("resume", { queue });
+    return this.perform("resume", { queue });
   }
 
   /** Cancel the ready and waiting tasks of a queue, or delete its ended tasks. Repeat it until it returns 0: one purge handles at most 1000 tasks. */
   purge(queue: string, options: PurgeOptions = {}): Promise<PurgeReply> {
-    return this.call("purge", { queue, ...options });
+    return this.perform("purge", { queue, ...options });
   }
 
   /** Continue a task that you hold in another task: when you finish it, the tasks that wait for it wait for that one. Use it when your result counts only after another task, such as a review or a merge. */
   continue(task: number, fence: number, continuation: number): Promise<ReleaseReply> {
-    return this.call("continue", { task, fence, continuation });
+    return this.perform("continue", { task, fence, continuation });
   }
 
   /** Limit the rate of claims from a queue, or of tasks with a rate key, across all workers. Use it to keep all workers together below the rate limit of a provider. */
   limit(name: string, claims?: number, options: LimitOptions = {}): Promise<LimitReply> {
-    return this.call("limit", { name, claims, ...options });
+    return this.perform("limit", { name, claims, ...options });
   }
 
   /** Release a task that a provider has refused for its rate, and hold back its rate key, or without one its queue. The attempt does not count. Use it after status 429, with the time of `Retry-After`. */
   throttle(task: number, fence: number, forMs: number, options: ThrottleOptions = {}): Promise<LimitReply> {
-    return this.call("throttle", { task, fence, forMs, ...options });
+    return this.perform("throttle", { task, fence, forMs, ...options });
   }
 
   /** Show a task with its attempts, content and result. Use it to see one task with its failed attempts and who holds it. */
   show(task: number): Promise<ShowReply> {
-    return this.call("show", { task });
+    return this.perform("show", { task });
   }
 
   /** List tasks by queue, state and holder. Use it to see which work is open and who holds it. */
@@ -683,7 +683,7 @@ export class Queue<C extends Caller = Caller> extends Handle<C> {
 
   /** Count the tasks of a queue by state. Use it to see how long a queue is. */
   stats(queue: string): Promise<StatsReply> {
-    return this.call("stats", { queue });
+    return this.perform("stats", { queue });
   }
 
   /** List queues with their task counts. Use it to find out which queues exist. */
@@ -693,12 +693,12 @@ export class Queue<C extends Caller = Caller> extends Handle<C> {
 
   /** Explain the state of a task. Use it when a task does not progress: the answer names what it waits for. */
   why(task: number): Promise<WhyReply> {
-    return this.call("why", { task });
+    return this.perform("why", { task });
   }
 
   /** Show the result of a task, or wait for it. Get the result of a task; send `wait_ms` to wait for it. */
   await(task: number, options: AwaitOptions = {}): Promise<AwaitReply> {
-    return this.call("await", { task, ...options });
+    return this.perform("await", { task, ...options });
   }
 
   /** List the rate limits of queues and keys. Use it to see which limits hold tasks back, and until when. */

@@ -226,32 +226,32 @@ export class Schedule<C extends Caller = Caller> extends Handle<C> {
 
   /** Create or replace a schedule: commands that are carried out at planned times. Use it to have commands carried out at certain times, exactly once for each; it is safe to set the same schedule again at every start. */
   set(schedule: string, cron: string | undefined, options: SetOptions): Promise<SetReply> {
-    return this.call("set", { schedule, cron, ...options });
+    return this.perform("set", { schedule, cron, ...options });
   }
 
   /** Pause a schedule: its runs are skipped until it is resumed. Use it to stop a schedule for a while; runs during the pause are not made up. */
   pause(schedule: string): Promise<PauseReply> {
-    return this.call("pause", { schedule });
+    return this.perform("pause", { schedule });
   }
 
   /** Resume a paused schedule. Use it to let a paused schedule run again, from its next planned time. */
   resume(schedule: string): Promise<ResumeReply> {
-    return this.call("resume", { schedule });
+    return this.perform("resume", { schedule });
   }
 
   /** Delete a schedule. Use it when a schedule is no longer needed. */
   delete(schedule: string): Promise<DeleteReply> {
-    return this.call("delete", { schedule });
+    return this.perform("delete", { schedule });
   }
 
   /** Run a schedule now: as its author if you are a person or could act as that agent, otherwise as yourself. Planned runs stay as they are. Use it to test a schedule or to repeat a run; `schedule.show` returns the outcome. */
   fire(schedule: string): Promise<FireReply> {
-    return this.call("fire", { schedule });
+    return this.perform("fire", { schedule });
   }
 
   /** Show a schedule, its next runs, and the outcome of the latest one. Use it to see when a schedule runs next and whether its latest run worked. */
   show(schedule: string, options: ShowOptions = {}): Promise<ShowReply> {
-    return this.call("show", { schedule, ...options });
+    return this.perform("show", { schedule, ...options });
   }
 
   /** List schedules. Use it to see what runs when. */
@@ -261,11 +261,11 @@ export class Schedule<C extends Caller = Caller> extends Handle<C> {
 
   /** Explain the state of a schedule. Use it when a schedule did not run, or not as expected. */
   why(schedule: string): Promise<WhyReply> {
-    return this.call("why", { schedule });
+    return this.perform("why", { schedule });
   }
 
   /** Calculate the next runs for a cron expression, an interval or a local time, without setting a schedule. Use it to check a cron expression before you set a schedule. */
   preview(cron?: string, options: PreviewOptions = {}): Promise<PreviewReply> {
-    return this.call("preview", { cron, ...options });
+    return this.perform("preview", { cron, ...options });
   }
 }

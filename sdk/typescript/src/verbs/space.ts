@@ -282,57 +282,57 @@ export class Space<C extends Caller = Caller> extends Handle<C> {
 
   /** Carry out several commands as one transaction, all or nothing. Use it when changes must take effect together, such as finishing a task and pushing the next. */
   txn(options: TxnOptions): Promise<TxnReply> {
-    return this.call("txn", { ...options });
+    return this.perform("txn", { ...options });
   }
 
   /** Change a setting of the space. For admins: change a limit or a default; `space.settings` lists them. */
   set(name: string, value: number): Promise<Reply> {
-    return this.call("set", { name, value });
+    return this.perform("set", { name, value });
   }
 
   /** Give a principal a role, a token and the names that it may access. For admins: give a person or a program access to the space. */
   grant(principal: string, role: "admin" | "agent" | "reader", options: GrantOptions = {}): Promise<Reply> {
-    return this.call("grant", { principal, role, ...options });
+    return this.perform("grant", { principal, role, ...options });
   }
 
   /** Remove a principal's rights. For admins: revoke the access of a person or a program. */
   revoke(principal: string): Promise<Reply> {
-    return this.call("revoke", { principal });
+    return this.perform("revoke", { principal });
   }
 
   /** Set the space's time to the wall clock after a jump, or when the space's time is in the future. For admins: only after `status` reported that the space's time and the clock differ, and a person has checked the clock. */
   acceptClock(): Promise<Reply> {
-    return this.call("accept_clock", {});
+    return this.perform("accept_clock", {});
   }
 
   /** Give an agent a credential of its own, with which it can act only as itself and its children. Use it to give a subagent its own token: create a random token, send its blake3 hash in hexadecimal, and pass the token to the subagent. */
   enroll(agent: string, token: string, options: EnrollOptions = {}): Promise<EnrollReply> {
-    return this.call("enroll", { agent, token, ...options });
+    return this.perform("enroll", { agent, token, ...options });
   }
 
   /** Erase payloads of a request permanently. The command line's `synod redact` shows them first, and waits until they are gone from disk. For admins: only when a person has the right to have content erased. */
   redact(index: number, ordinals: number | number[] | undefined, options: RedactOptions): Promise<RedactReply> {
-    return this.call("redact", { index, ordinals: many(ordinals), ...options });
+    return this.perform("redact", { index, ordinals: many(ordinals), ...options });
   }
 
   /** Raise the fold version, once every replica runs a synod that supports it. For admins: use it after an upgrade of all nodes. */
   upgrade(to: number): Promise<Reply> {
-    return this.call("upgrade", { to });
+    return this.perform("upgrade", { to });
   }
 
   /** Show a space: identity, versions, epoch, time and chains. Rarely needed; use it to check which space and which version you talk to. */
   show(options: ShowOptions = {}): Promise<ShowReply> {
-    return this.call("show", { ...options });
+    return this.perform("show", { ...options });
   }
 
   /** List the settings of the space. Use it to see current limits and defaults. */
   settings(): Promise<SettingsReply> {
-    return this.call("settings", {});
+    return this.perform("settings", {});
   }
 
   /** List principals and their rights. For admins: see who may do what. */
   rights(): Promise<RightsReply> {
-    return this.call("rights", {});
+    return this.perform("rights", {});
   }
 
   /** List waiting requests, oldest first. Use it to see which agents wait, since when, and for which machine. */
@@ -342,21 +342,21 @@ export class Space<C extends Caller = Caller> extends Handle<C> {
 
   /** Show the principal that your credential belongs to, and its rights. Use it to find out what you are allowed to do. */
   me(): Promise<MeReply> {
-    return this.call("me", {});
+    return this.perform("me", {});
   }
 
   /** Explain the state of a task, a lock, an agent, a group or anything else, and what happens next. Use it when something does not progress. */
   why(about: string, options: WhyOptions = {}): Promise<WhyReply> {
-    return this.call("why", { about, ...options });
+    return this.perform("why", { about, ...options });
   }
 
   /** Show what waits for an agent, without delivering it: mail, tasks, answers, awards, ballots and auctions. Use it to find out whether an agent has something to do. */
   pending(agent: string, options: PendingOptions = {}): Promise<PendingReply> {
-    return this.call("pending", { agent, ...options });
+    return this.perform("pending", { agent, ...options });
   }
 
   /** Show which of its leases an agent has lost, without writing to the log. Use it during long work, to notice a cancel before the next renewal. */
   lost(agent: string, fences?: number | number[]): Promise<LostReply> {
-    return this.call("lost", { agent, fences: many(fences) });
+    return this.perform("lost", { agent, fences: many(fences) });
   }
 }

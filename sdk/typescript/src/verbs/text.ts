@@ -260,42 +260,42 @@ export class Text<C extends Caller = Caller> extends Handle<C> {
 
   /** Write a whole new text; create it if it does not exist. Write a whole text, such as a file that other agents edit too. Send the version that you read as `base`; edits of others stay. */
   write(text: string, options: WriteOptions): Promise<WriteReply> {
-    return this.call("write", { text, ...options });
+    return this.perform("write", { text, ...options });
   }
 
   /** Replace parts of a text. Replace parts of a shared text; quote each old part exactly, with enough of its surroundings that it occurs once. */
   replace(text: string, options: ReplaceOptions): Promise<WriteReply> {
-    return this.call("replace", { text, ...options });
+    return this.perform("replace", { text, ...options });
   }
 
   /** Apply an edit that was made by positions. Apply an edit by positions to a shared text; the SDK does this for copies. Use text.replace to change a part that you can quote. */
   apply(text: string, options: ApplyOptions): Promise<WriteReply> {
-    return this.call("apply", { text, ...options });
+    return this.perform("apply", { text, ...options });
   }
 
   /** Undo one edit, and keep all later ones. Undo one edit of a shared text, yours or another agent's; later edits stay. */
   undo(text: string, version?: number): Promise<WriteReply> {
-    return this.call("undo", { text, version });
+    return this.perform("undo", { text, version });
   }
 
   /** Set a named mark that moves with the text. Mark a part of a shared text, for example the paragraph that you work on; the mark moves when others edit the text. */
   mark(text: string, mark: string, options: MarkOptions = {}): Promise<MarkReply> {
-    return this.call("mark", { text, mark, ...options });
+    return this.perform("mark", { text, mark, ...options });
   }
 
   /** Remove a mark. Remove a mark from a shared text. */
   unmark(text: string, mark: string): Promise<UnmarkReply> {
-    return this.call("unmark", { text, mark });
+    return this.perform("unmark", { text, mark });
   }
 
   /** Delete a text with its versions. Delete a shared text that is no longer needed. */
   delete(text: string): Promise<DeleteReply> {
-    return this.call("delete", { text });
+    return this.perform("delete", { text });
   }
 
   /** Show a text, or an earlier version of it. Read a shared text; send the version as `base` when you edit it. */
   read(text: string, options: ReadOptions = {}): Promise<ReadReply> {
-    return this.call("read", { text, ...options });
+    return this.perform("read", { text, ...options });
   }
 
   /** Show what changed in a text since a version. List the versions of a shared text: who changed what. */
@@ -305,7 +305,7 @@ export class Text<C extends Caller = Caller> extends Handle<C> {
 
   /** Show who changed each line last. See which agent changed each line of a shared text last. */
   blame(text: string, options: BlameOptions = {}): Promise<BlameReply> {
-    return this.call("blame", { text, ...options });
+    return this.perform("blame", { text, ...options });
   }
 
   /** List texts. List shared texts. */

@@ -508,6 +508,8 @@ export interface NackOptions {
   reason?: string | undefined;
   /** Delay before the redelivery, in milliseconds; later messages of its key wait for it. Default: the setting `backoff_ms`, doubled with each attempt. */
   retryMs?: number | undefined;
+  /** Do not deliver it again: it is a dead letter at once. */
+  fatal?: boolean | undefined;
 }
 
 /** The named arguments of `topic.extend`. */
@@ -600,87 +602,87 @@ export class Topic<C extends Caller = Caller> extends Handle<C> {
 
   /** Publish a message to a topic. Use it to inform all readers of a topic; use mail for one agent, and a queue for work that one agent should do. */
   publish(topic: string, body: Payload, options: PublishOptions = {}): Promise<PublishReply> {
-    return this.call("publish", { topic, body, ...options });
+    return this.perform("publish", { topic, body, ...options });
   }
 
   /** Publish several messages to a topic, all or none. Use it to publish many messages in one step; they get consecutive offsets. */
   publishAll(topic: string, options: PublishAllOptions): Promise<PublishReply> {
-    return this.call("publish_all", { topic, ...options });
+    return this.perform("publish_all", { topic, ...options });
   }
 
   /** Create a topic with its own retention limits. Use it only for a topic with special limits; publishing creates a topic with the defaults. */
   create(topic: string, options: CreateOptions = {}): Promise<CreateReply> {
-    return this.call("create", { topic, ...options });
+    return this.perform("create", { topic, ...options });
   }
 
   /** Change the retention limits of a topic; limits that are left out stay. Use it to keep more or fewer messages; messages beyond the new limits are deleted at once. */
   configure(topic: string, options: ConfigureOptions = {}): Promise<CreateReply> {
-    return this.call("configure", { topic, ...options });
+    return this.perform("configure", { topic, ...options });
   }
 
   /** Delete a topic with its messages and its groups. Use it to remove a topic permanently; cursors of the old topic do not work for a new one with the same name. */
   delete(topic: string): Promise<DeleteReply> {
-    return this.call("delete", { topic });
+    return this.perform("delete", { topic });
   }
 
   /** Join a consumer group; the first member creates it. Use it to share the messages of a topic with the other members of a group; then call `topic.fetch`. */
   join(group: string, topic: string, options: JoinOptions = {}): Promise<JoinReply> {
-    return this.call("join", { group, topic, ...options });
+    return this.perform("join", { group, topic, ...options });
   }
 
   /** Fetch the next messages of a group, and wait for one if there are none. Use it to get your next messages; acknowledge each with its fence before its lease ends, or another member gets it. */
   fetch(group: string, options: FetchOptions = {}): Promise<FetchReply> {
-    return this.call("fetch", { group, ...options });
+    return this.perform("fetch", { group, ...options });
   }
 
   /** Acknowledge a message: the group is done with it. Use it when a message is handled; put it into one transaction with the effect to handle the message exactly once. */
   ack(group: string, offset: number, fence: number, options: AckOptions = {}): Promise<AckReply> {
-    return this.call("ack", { group, offset, fence, ...options });
+    return this.perform("ack", { group, offset, fence, ...options });
   }
 
   /** Acknowledge several messages. Use it to acknowledge many messages in one step; messages returned as `stale` are delivered to another member. */
   ackAll(group: string, options: AckAllOptions): Promise<AckAllReply> {
-    return this.call("ack_all", { group, ...options });
+    return this.perform("ack_all", { group, ...options });
   }
 
   /** Return a message that you did not handle, for redelivery. Use it when you cannot handle a message now; after the group's last attempt it becomes a dead letter. */
   nack(group: string, offset: number, fence: number, options: NackOptions = {}): Promise<NackReply> {
-    return this.call("nack", { group, offset, fence, ...options });
+    return this.perform("nack", { group, offset, fence, ...options });
   }
 
   /** Extend the lease of a message. Call it before the lease ends when a message takes longer. */
   extend(group: string, offset: number, fence: number, options: ExtendOptions = {}): Promise<ExtendReply> {
-    return this.call("extend", { group, offset, fence, ...options });
+    return this.perform("extend", { group, offset, fence, ...options });
   }
 
   /** Take over messages from members that have become silent. Use it when a member without a session has died and its leases have not ended yet. */
   claim(group: string, options: ClaimOptions = {}): Promise<FetchReply> {
-    return this.call("claim", { group, ...options });
+    return this.perform("claim", { group, ...options });
   }
 
   /** Move a group to another position in its topics. Use it to process messages again or to skip to the end; members lose the messages they hold. */
   reset(group: string, to?: string, options: ResetOptions = {}): Promise<ResetReply> {
-    return this.call("reset", { group, to, ...options });
+    return this.perform("reset", { group, to, ...options });
   }
 
   /** Leave a group and return the messages that you hold. Call it when you stop, so that other members get your messages at once. */
   leave(group: string): Promise<LeaveReply> {
-    return this.call("leave", { group });
+    return this.perform("leave", { group });
   }
 
   /** Delete a group with its position and its dead letters. Use it to remove a group permanently; its topics stay. */
   deleteGroup(group: string): Promise<DeleteGroupReply> {
-    return this.call("delete_group", { group });
+    return this.perform("delete_group", { group });
   }
 
   /** Retry dead letters of a group. Use it when the cause of the failure is fixed: the messages get new attempts. */
   retry(group: string, options: RetryOptions): Promise<RetryReply> {
-    return this.call("retry", { group, ...options });
+    return this.perform("retry", { group, ...options });
   }
 
   /** Read messages from any position, and wait for the next one if there is none. Use it to read without a group, any number of times; send `next` as `from` to continue. */
   read(topic: string, from?: string, options: ReadOptions = {}): Promise<ReadReply> {
-    return this.call("read", { topic, from, ...options });
+    return this.perform("read", { topic, from, ...options });
   }
 
   /** List topics. Use it to find out which topics exist. */
@@ -690,7 +692,7 @@ export class Topic<C extends Caller = Caller> extends Handle<C> {
 
   /** Show a topic: offsets, size, retention limits and groups. Use it to see how much a topic contains and how far behind its groups are. */
   show(topic: string): Promise<ShowReply> {
-    return this.call("show", { topic });
+    return this.perform("show", { topic });
   }
 
   /** List consumer groups. Use it to see which groups read a topic and how far behind they are. */
@@ -700,7 +702,7 @@ export class Topic<C extends Caller = Caller> extends Handle<C> {
 
   /** Show a consumer group: members, topics and lag. Use it to see who is in a group and how far behind it is. */
   group(group: string): Promise<GroupReply> {
-    return this.call("group", { group });
+    return this.perform("group", { group });
   }
 
   /** List the messages that a group has reached but not finished. Use it to see which member holds which message, and since when. */
@@ -715,6 +717,6 @@ export class Topic<C extends Caller = Caller> extends Handle<C> {
 
   /** Explain the state of a group. Use it when a group does not receive messages or falls behind. */
   why(group: string): Promise<WhyReply> {
-    return this.call("why", { group });
+    return this.perform("why", { group });
   }
 }

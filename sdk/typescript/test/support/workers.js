@@ -1,7 +1,9 @@
 // Runs workers in tests.
 
-import { after, before } from "node:test";
+import { PassThrough } from "node:stream";
+import { after, before, test } from "node:test";
 import { Synod } from "synod";
+import { withNode } from "synod/testing";
 import { startNode } from "../node.js";
 
 /**
@@ -67,3 +69,24 @@ export function spaces() {
     return { synod: new Synod({ data: node.data, space: `space-${count++}`, logger }), warnings, data: node.data };
   };
 }
+
+/**
+ * Returns the first item of a stream, and ends the stream.
+ * @template T
+ * @param {AsyncIterable<T>} stream
+ */
+export async function first(stream) {
+  for await (const item of stream) return item;
+  throw new Error("the stream has ended");
+}
+
+/** Values that handlers `put`, and a test awaits with `take`. */
+export function channel() {
+  const stream = new PassThrough({ objectMode: true });
+  const values = stream[Symbol.asyncIterator]();
+  return { put: (/** @type {unknown} */ value) => void stream.write(value), take: async () => (await values.next()).value };
+}
+
+/** Like `test`; each test gets a private node, and a client that logs nothing. */
+export const onNode = (/** @type {string} */ name, /** @type {(synod: Synod) => unknown} */ body) =>
+  withNode(test)(name, () => body(new Synod({ logger: { warn() {}, error() {} } })), { timeout: 60_000 });

@@ -1,0 +1,221 @@
+"""Reads payloads as the types that annotations name: dataclasses, TypedDict, pydantic, and what they are made of."""
+
+from __future__ import annotations
+
+import collections.abc as abc
+import dataclasses
+import datetime
+import functools
+import inspect
+import json
+import sys
+import types
+import typing
+from collections.abc import Callable, Mapping
+from decimal import Decimal
+from enum import Enum
+from pathlib import PurePath
+from typing import Any, get_args, get_origin
+from uuid import UUID
+
+from ._errors import FatalError
+from ._json import encode
+
+Names = Mapping[Any, Any]
+"""What the type variables of a generic class stand for."""
+
+_PLAIN = {str: "text", int: "a whole number", float: "a number", bool: "true or false", bytes: "bytes"}
+_LISTS: dict[Any, Any] = {
+    list: list, abc.Sequence: list, abc.Iterable: list, abc.Iterator: list, abc.Collection: list,
+    set: set, frozenset: frozenset, abc.Set: set, tuple: tuple,
+}  # fmt: skip
+"""What JSON has as a list, and what it is read as."""
+
+
+class PayloadError(FatalError, ValueError):
+    """A body or a result does not fit its type. Another attempt would get the same one."""
+
+
+def read(kind: Any, value: Any, path: str, names: Names = types.MappingProxyType({})) -> Any:
+    """Return the value as this type. `path` names it in errors, such as `body.files[2]`."""
+    if isinstance(kind, typing.TypeVar):
+        kind, names = names.get(kind, Any), {}
+    origin, args = get_origin(kind) or kind, get_args(kind)
+    if origin in (Any, object):
+        return value
+    if origin is typing.Annotated or getattr(origin, "_name", "") in ("Required", "NotRequired", "ReadOnly", "Final"):
+        return read(args[0], value, path, names)
+    if inner := getattr(kind, "__supertype__", None) or getattr(kind, "__value__", None):  # NewType, `type X = …`
+        return read(inner, value, path, names)
+    if origin in (typing.Union, types.UnionType):
+        return _union(args, value, path, names)
+    if origin is typing.Literal:
+        _need(any(type(one) is type(value) and one == value for one in args), path, f"one of {list(args)}", value)
+        return value
+    if origin in (None, types.NoneType):
+        return _need(value is None, path, "null", value)
+    if origin in _PLAIN:
+        _need(type(value) is origin or (origin is float and type(value) is int), path, _PLAIN[origin], value)
+        return origin(value)
+    if origin in _LISTS:
+        return _items(origin, args, value, path, names)
+    if origin in (dict, abc.Mapping, abc.MutableMapping):
+        _need(isinstance(value, dict), path, "an object", value)
+        keys, values = args or (Any, Any)
+        return {_key(keys, key, path, names): read(values, own, f"{path}.{key}", names) for key, own in value.items()}
+    if not isinstance(origin, type):
+        raise PayloadError(f"{path}: cannot read a {kind!r}; use a dataclass, a TypedDict or a pydantic model")
+    if hasattr(origin, "model_validate_json") or hasattr(origin, "parse_obj"):
+        return _model(origin, value, path)
+    variables = getattr(origin, "__parameters__", ())
+    own_names = {name: names.get(arg, arg) for name, arg in zip(variables, args, strict=False)}
+    return _instance(origin, value, path, own_names)
+
+
+def _need(fits: bool, path: str, wanted: str, value: Any) -> None:
+    if not fits:
+        shown = f"{len(value)} bytes" if isinstance(value, bytes) else json.dumps(value, ensure_ascii=False)
+        raise PayloadError(f"{path}: expected {wanted}, not {shown[:60]}")
+
+
+def _union(kinds: tuple[Any, ...], value: Any, path: str, names: Names) -> Any:
+    errors = []
+    # A whole number stays one, also if `float` comes first.
+    for kind in sorted(kinds, key=lambda kind: kind is not type(value)):
+        try:
+            return read(kind, value, path, names)
+        except PayloadError as error:
+            if kind is not types.NoneType:
+                errors.append(str(error))
+    raise PayloadError("; or ".join(errors))
+
+
+def _items(origin: Any, args: tuple[Any, ...], value: Any, path: str, names: Names) -> Any:
+    _need(isinstance(value, list), path, "a list", value)
+    is_fixed = origin is tuple and bool(args) and args[-1] is not ...
+    kinds = args if is_fixed else [args[0] if args else Any] * len(value)
+    _need(len(kinds) == len(value), path, f"a list of {len(kinds)}", value)
+    items = (read(kind, own, f"{path}[{n}]", names) for n, (kind, own) in enumerate(zip(kinds, value, strict=True)))
+    return _LISTS[origin](items)
+
+
+def _key(kind: Any, key: str, path: str, names: Names) -> Any:
+    """JSON has only texts as keys."""
+    return read(kind, int(key) if kind is int and key.lstrip("-").isdecimal() else key, f"{path}.{key}", names)
+
+
+def _model(model: Any, value: Any, path: str) -> Any:
+    try:
+        return (
+            model.model_validate_json(encode(value))
+            if hasattr(model, "model_validate_json")
+            else model.parse_obj(value)
+        )
+    except (TypeError, ValueError) as error:
+        problems: Any = error.errors() if hasattr(error, "errors") else [{"loc": (), "msg": error}]
+        raise PayloadError("; ".join(f"{path}{_steps(one['loc'])}: {one['msg']}" for one in problems[:5])) from None
+
+
+def _steps(steps: tuple[Any, ...]) -> str:
+    return "".join(f"[{step}]" if isinstance(step, int) else f".{step}" for step in steps)
+
+
+@functools.cache
+def _fields(kind: type) -> dict[str, tuple[Any, bool]] | None:
+    """Return the type of each field of a class with fields, and whether it is required."""
+    if dataclasses.is_dataclass(kind):
+        hints, none = typing.get_type_hints(kind), dataclasses.MISSING
+        fields = [field for field in dataclasses.fields(kind) if field.init]
+        return {one.name: (hints[one.name], one.default is none and one.default_factory is none) for one in fields}
+    if hasattr(kind, "__required_keys__"):
+        # With postponed annotations, the class does not know which of its keys are marked.
+        hints = typing.get_type_hints(kind, include_extras=True)
+        marks = {name: getattr(get_origin(hint), "_name", "") for name, hint in hints.items()}
+        required = {name for name in kind.__required_keys__ if marks[name] != "NotRequired"}
+        return {name: (hint, name in required or marks[name] == "Required") for name, hint in hints.items()}
+    return None
+
+
+def _instance(kind: Any, value: Any, path: str, names: Names) -> Any:
+    if (fields := _fields(kind)) is not None:
+        _need(isinstance(value, dict), path, f"an object for {kind.__name__}", value)
+        for name, (_, is_required) in fields.items():
+            if is_required and name not in value:
+                raise PayloadError(f"{path}.{name}: it is missing")
+        # Unknown fields are no error, so that senders can be newer than workers.
+        value = {name: read(fields[name][0], value[name], f"{path}.{name}", names) for name in fields if name in value}
+    elif issubclass(kind, tuple) and hasattr(kind, "_fields"):
+        hints = typing.get_type_hints(kind)
+        value = _items(tuple, tuple(hints.get(name, Any) for name in kind._fields), value, path, names)
+    elif not issubclass(kind, (datetime.date, datetime.time, datetime.timedelta, Enum, Decimal, PurePath, UUID)):
+        raise PayloadError(f"{path}: cannot read a {kind.__name__}; use a dataclass, a TypedDict or a pydantic model")
+    try:
+        return kind(**value) if fields is not None else _made(kind, value)
+    except (ArithmeticError, AttributeError, TypeError, ValueError) as error:
+        raise PayloadError(f"{path}: no valid {kind.__name__}: {error}") from None
+
+
+def _made(kind: Any, value: Any) -> Any:
+    """The reverse of what `_json` does."""
+    if issubclass(kind, (datetime.date, datetime.time)):
+        return kind.fromisoformat(value.replace("Z", "+00:00"))
+    if kind is datetime.timedelta:
+        return kind(seconds=value)
+    return kind(*value) if issubclass(kind, tuple) else kind(str(value) if kind is Decimal else value)
+
+
+class Shapes:
+    """The types of the bodies and results of a queue."""
+
+    def __init__(self, body: Any = Any, result: Any = Any) -> None:
+        self.body, self.result = body, result
+        self.is_typed = body is not Any or result is not Any
+
+    @classmethod
+    def of(cls, function: Callable[..., Any], names: Mapping[str, Any] | None = None) -> Shapes:
+        """Read the annotations of a worker's function. They count if its parameter names a body, as `Task[Review]`."""
+        try:
+            signature = inspect.signature(function)
+            written = next(iter(signature.parameters.values())).annotation
+        except (StopIteration, TypeError, ValueError):
+            return cls()
+        if not (("[" in written) if isinstance(written, str) else get_args(written)):
+            return cls()
+        module = vars(sys.modules[function.__module__]) if getattr(function, "__module__", "") in sys.modules else {}
+        hints = {
+            "work": written,
+            "result": Any if signature.return_annotation is signature.empty else signature.return_annotation,
+        }
+        try:
+            found = typing.get_type_hints(
+                types.SimpleNamespace(__annotations__=hints),
+                getattr(function, "__globals__", module),
+                dict(names or {}),
+            )
+        except NameError as error:
+            if not any(f"{kind}[" in str(written) for kind in ("Task", "Job", "Mail", "Message", "Award")):
+                return cls()
+            raise TypeError(f"cannot read the annotations of {function!r}: {error}; define it in the module") from None
+        is_work = hasattr(get_origin(found["work"]), "_kind")
+        return cls(get_args(found["work"])[0], found["result"]) if is_work else cls()
+
+    def read_body(self, body: Any) -> Any:
+        """Return a body as its type."""
+        return read(self.body, body, "body")
+
+    def read_result(self, result: Any) -> Any:
+        """Return a result as its type."""
+        return read(self.result, result, "result")
+
+    def check_body(self, body: Any) -> None:
+        """Raise `PayloadError` if a worker could not read this body."""
+        self.read_body(_as_sent(body))
+
+    def check_result(self, result: Any) -> None:
+        """Raise `PayloadError` if a caller could not read this result."""
+        if self.result is not Any:
+            self.read_result(_as_sent(result))
+
+
+def _as_sent(value: Any) -> Any:
+    return value if isinstance(value, bytes) else json.loads(encode(value))
