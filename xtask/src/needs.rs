@@ -77,6 +77,13 @@ pub const CHROMIUM: Need = package(
     NONE,
 );
 pub const TMUX: Need = package("tmux", "tmux -V", "tmux", NONE);
+pub const NGINX: Need = package("nginx", "command -v nginx || test -x /usr/sbin/nginx", "nginx-light", NONE);
+pub const MICROMAMBA: Need = Need {
+    name: "micromamba",
+    probe: "micromamba --version",
+    fix: Fix::ByHand("install micromamba: see https://mamba.readthedocs.io"),
+    tests: Some(NONE),
+};
 pub const PS: Need = package(
     "ps and kill",
     "command -v ps && env kill -l",

@@ -22,7 +22,7 @@ pub fn run(_: &[String]) -> Outcome {
 
 /// The same with the programs that are built already, as a number of checks.
 ///
-/// With `long`, they compare many more random histories of docs.
+/// With `long`, they compare many more random histories of docs, and run the SDKs and programs of release 0.2.
 pub fn tests(long: bool) -> Tally {
     let mut tally = Tally::default();
     let mut check = |outcome: Outcome| match outcome {
@@ -46,12 +46,16 @@ pub fn tests(long: bool) -> Tally {
             return tally;
         }
     };
-    let others = format!("../../{} ../../crates/synod/src/cli/agents/worktree", super::test::clients::FOLDER);
+    let clients = super::test::clients::FOLDER;
+    let others = format!("../../{clients} ../../crates/synod/src/cli/agents/worktree");
     for command in [
         &format!("ruff check --quiet . ../../crates/synod/tests/redis ../../examples/any-language {others}"),
         &format!("ruff format --check --quiet . {others}"),
         "mypy",
         &format!("mypy {others}"),
+        "ruff check --quiet ../bench",
+        "ruff format --check --quiet ../bench",
+        "mypy ../bench/compare.py ../bench/systems",
     ] {
         let mut words = command.split(' ');
         check(run::run(python.command(words.next().unwrap_or_default()).args(words).current_dir(&sdk)));
@@ -70,6 +74,16 @@ pub fn tests(long: bool) -> Tally {
         }
         counted(pytest.env("SYNOD", &synod))
     };
+    if long {
+        tally += counted(
+            python
+                .command("pytest")
+                .args(["-q", "tests/release.py"])
+                .env("PYTHONPATH", "src")
+                .env("SYNOD", &synod)
+                .current_dir(&sdk),
+        );
+    }
     // Two halves side by side, because most tests wait for processes.
     std::thread::scope(|scope| {
         let graphs = scope.spawn(|| pytest("neo4j"));

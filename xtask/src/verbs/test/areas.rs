@@ -1,7 +1,8 @@
 //! The areas of the tests. Together they are everything, and nothing is in two of them.
 
 use crate::needs::{
-    CHROMIUM, CLIPPY, CURL, NAMESPACES, NETWORK_TOOLS, NODE, Need, PACKERS, PS, PYTHON, REDIS, RUSTFMT, TUN,
+    CHROMIUM, CLIPPY, CURL, NAMESPACES, NETWORK_TOOLS, NGINX, NODE, Need, PACKERS, PS, PYTHON, REDIS,
+    RUSTFMT, TUN,
 };
 
 /// A part of the tests that can be run by itself.
@@ -40,7 +41,7 @@ impl Step {
         match self {
             Step::Source | Step::IoThreads | Step::DocTests | Step::Examples => &[],
             Step::Deployment => &[&PYTHON],
-            Step::Sdks => &[&NODE, &PYTHON],
+            Step::Sdks => &[&NODE, &PYTHON, &NGINX],
             Step::Packages => &[&NODE, &PYTHON, &PACKERS],
             Step::Console => &[&NODE, &CHROMIUM],
             Step::Chain => &[&NODE, &CURL, &RUSTFMT, &CLIPPY],

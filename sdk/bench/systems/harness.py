@@ -1,0 +1,91 @@
+"""What the Python programs of all systems share. `harness.mjs` is the same for JavaScript.
+
+    PROGRAM client                     reads orders from stdin: bulk, call
+    PROGRAM work QUEUE CONCURRENCY     carries out tasks; stdin asks how fast that went
+
+A task has a `kind`: `noop`, or `wait` for one second.
+"""
+
+import asyncio
+import inspect
+import json
+import os
+import sys
+import time
+from _thread import start_new_thread  # Imported by name, so that gevent does not replace them.
+from collections.abc import Callable
+from time import monotonic, sleep
+from typing import Any
+
+Body = dict[str, str]
+_ticks: list[float] = []
+
+
+def handle(body: Body) -> str:
+    """Carry out a task on a thread."""
+    _ticks.append(monotonic())
+    if body["kind"] == "wait":
+        time.sleep(1)
+        _ticks.append(monotonic())
+    return "ok"
+
+
+async def handle_async(body: Body) -> str:
+    """Carry out a task in an event loop."""
+    _ticks.append(monotonic())
+    if body["kind"] == "wait":
+        await asyncio.sleep(1)
+        _ticks.append(monotonic())
+    return "ok"
+
+
+def _say(answer: object) -> None:
+    os.write(1, f"@{json.dumps(answer)}\n".encode())
+
+
+def _meter() -> None:
+    """Answer when there are `n` ticks, or `seconds` after the first. The first `skip` only fill the slots."""
+    for line in sys.stdin:
+        order, asked = json.loads(line), monotonic()
+        while len(_ticks) < order["n"] and monotonic() < (_ticks[0] + order["seconds"] if _ticks else asked + 60):
+            sleep(0.02)
+        ticks, skip = sorted(_ticks), order["skip"]
+        if len(ticks) <= skip:
+            _say({"n": len(ticks)})
+            continue
+        end = ticks[-1] if len(ticks) >= order["n"] else monotonic()
+        _say({"n": len(ticks), "rate": (len(ticks) - skip) / (end - ticks[skip - 1]), "wall": end - ticks[0]})
+    os._exit(0)
+
+
+async def _serve(client: Any) -> None:
+    async def done(value: Any) -> Any:
+        return await value if inspect.isawaitable(value) else value
+
+    if hasattr(client, "open"):
+        await done(client.open())
+    _say({})
+    for line in sys.stdin:
+        order = json.loads(line)
+        body, queue, size = {"kind": order["kind"], "text": "x" * 230}, order["queue"], order["size"]
+        times: list[float] = []
+        end = monotonic() + order["seconds"]
+        while len(times) * size < order["n"] and (before := monotonic()) < end:
+            if order["verb"] == "bulk":
+                await done(client.bulk(queue, [body] * size))
+            elif (result := await done(client.call(queue, body))) != "ok":
+                raise ValueError(f"wrong result: {result}")
+            times.append(monotonic() - before)
+        _say({"n": len(times) * size, "times": times})
+    os._exit(0)
+
+
+def main(client: Any, work: Callable[[str, int], object]) -> None:
+    """Run as the arguments say. `client` is a class with the methods `bulk`, `call` and perhaps `open`."""
+    if sys.argv[1] == "work":
+        start_new_thread(_meter, ())
+        work(sys.argv[2], int(sys.argv[3]))
+    elif inspect.iscoroutinefunction(client.call):
+        asyncio.run(_serve(client()))
+    else:
+        _serve(client()).send(None)  # A blocking client awaits nothing, and runs without an event loop.
