@@ -105,8 +105,6 @@ impl Topics<'_> {
     pub async fn nack(&self, group: &str, message: &Delivered, reason: &str) -> Result<(), Error> {
         let topic::Ack { group, offset, fence, topic } = message.done(group);
         let reason = Some(reason.into());
-        self.space
-            .tell(&topic::Nack { group, offset, fence, topic, reason, retry_ms: None, fatal: false })
-            .await
+        self.space.tell(&topic::Nack { group, offset, fence, topic, reason, ..Default::default() }).await
     }
 }

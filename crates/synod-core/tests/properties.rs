@@ -358,6 +358,7 @@ fn extremes(life: &Life, n: &dyn Fn(usize) -> u64) -> Vec<Vec<u8>> {
         fence,
         reason: None,
         fatal: false,
+        uncounted: false,
         retry_ms: Some(n(0)),
     }));
     mail(mail::Command::Retry(mail::Retry { messages: vec![Serial(n(1)), message] }));

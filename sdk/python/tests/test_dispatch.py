@@ -222,17 +222,39 @@ def test_every_kind_of_work_is_tried_again(synod_node: Node, kind: str, form: An
 
 @pytest.mark.parametrize("kind", ["mail", "group", "stage", "leader"])
 def test_every_kind_of_work_is_handed_back_at_a_stop(synod_node: Node, kind: str) -> None:
-    begun: Queue[int] = Queue()
+    begun: Queue[Any] = Queue()
 
     def endless(held: Any) -> None:
-        begun.put(held.fence)
+        begun.put(held)
         while True:
             time.sleep(0.01)
 
     with at_work(synod_node, kind, endless, grace=0, lease_ms=NEVER_RENEWED_MS):
         first = begun.get(timeout=30)
-    with synod_node.running(KINDS[kind][0]()(lambda held: begun.put(held.fence))):
-        assert begun.get(timeout=30) > first
+    with synod_node.running(KINDS[kind][0]()(begun.put)):
+        second = begun.get(timeout=30)
+    assert (second.fence > first.fence, second.attempt) == (True, 1)
+
+
+@pytest.mark.parametrize("kind", ["mail", "group"])
+def test_a_refusal_of_a_provider_costs_a_message_no_attempt(synod_node: Node, kind: str) -> None:
+    attempts: Queue[int] = Queue()
+
+    def refused(held: Any) -> None:
+        attempts.put(held.attempt)
+        raise synod.RateLimitedError("0.001")
+
+    with at_work(synod_node, kind, refused):
+        assert [attempts.get(timeout=30) for _ in range(8)] == [1] * 8
+    assert {synod.RateLimitedError(header).retry_ms for header in (None, "Fri, 31 Dec 2027 23:59:59 GMT")} == {1_000}
+
+
+def test_bidders_without_names_are_different_agents(synod_node: Node) -> None:
+    def bidder(cost: int | None) -> Worker:
+        return synod.auction_worker("texts", bid=lambda ask: cost)(lambda award: [cost, award.price])
+
+    with synod_node.running(bidder(100), bidder(None), bidder(1)):
+        assert synod_node.client.auction.call("texts", 1, bids_max=2) == [1, 1]
 
 
 def test_failures_reach_the_callers_of_mail_and_auctions(synod_node: Node) -> None:

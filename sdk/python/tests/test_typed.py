@@ -6,15 +6,16 @@ import asyncio
 import datetime
 import enum
 from dataclasses import dataclass, field
-from typing import Any, Generic, Literal, TypedDict, TypeVar
+from typing import Annotated, Any, Generic, Literal, TypedDict, TypeVar
 
 import pydantic
 import pytest
+from pydantic.alias_generators import to_camel
 from workers import working
 
 import synod
 from synod import AsyncTask, Client, Task
-from synod._types import read
+from synod._types import Shapes, read
 
 T = TypeVar("T")
 
@@ -48,6 +49,29 @@ class Model(pydantic.BaseModel):
 @dataclass
 class Box(Generic[T]):
     content: T
+
+
+class Rank(enum.IntEnum):
+    FIRST = 1
+
+
+@dataclass
+class Named:
+    path: str
+
+
+class Aliased(pydantic.BaseModel, alias_generator=to_camel, extra="forbid"):
+    user_id: int
+    max_tokens: int = pydantic.Field(100, validation_alias="limit")
+
+    @pydantic.computed_field
+    def twice(self) -> int:
+        return 2 * self.user_id
+
+
+@pydantic.dataclasses.dataclass
+class Checked:
+    max_tokens: int = pydantic.Field(100, alias="maxTokens")
 
 
 def by_dataclass(task: Task[Review]) -> Verdict:
@@ -147,6 +171,7 @@ def test_values_are_read_as_their_types(kind: Any, value: Any, expected: Any) ->
         (tuple[int, int], [1], "body: expected a list of 2"),
         (Verdict, {"level": "good", "lines": 1}, "body.level: expected one of"),
         (Box[Level], {"content": "high"}, "body.content: no valid Level"),
+        (Annotated[int, pydantic.Field(gt=0)], -1, "body: Input should be greater than 0"),
         (Client, {}, "body: cannot read a Client"),
     ],
 )
@@ -158,3 +183,24 @@ def test_values_that_do_not_fit_are_named(kind: Any, value: Any, error: str) -> 
 @pytest.mark.parametrize(("number", "whole"), [(0.93, 93), (1.005, 101), (-0.005, -1), (0.004, 0)])
 def test_a_scale_rounds_halves_away_from_zero(number: float, whole: int) -> None:
     assert synod.Scale(100).whole(number) == whole
+
+
+@pytest.mark.parametrize(
+    ("kind", "value"),
+    [
+        (Aliased, Aliased(userId=1, limit=7)),
+        (Checked, Checked(maxTokens=7)),
+        (Named | File, File("a.rs", [1])),
+        (Named | File, Named("a.rs")),
+        (dict[Level, dict[Rank, dict[datetime.date, int]]], {Level.LOW: {Rank.FIRST: {datetime.date.min: 1}}}),
+        (Literal[Level.LOW], Level.LOW),
+    ],
+)
+def test_a_value_arrives_as_it_was_sent(kind: Any, value: Any) -> None:
+    shapes = Shapes(kind)
+    assert shapes.read_body(shapes.write_body(value)) == value
+
+
+def test_a_field_without_a_form_in_json_is_named() -> None:
+    with pytest.raises(synod.PayloadError, match=r"body\.content: JSON has no form for a value of type bytes"):
+        Shapes(Box[bytes]).write_body(Box(b"1"))

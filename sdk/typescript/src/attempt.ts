@@ -15,7 +15,7 @@ import { stringify } from "./json.js";
 import { LEAVING } from "./lease.js";
 import { fromApi } from "./names.js";
 import { reason } from "./reason.js";
-import { type Shapes, fitted } from "./schema.js";
+import { type Shapes, checked, fitted } from "./schema.js";
 import { type Ask, type Command, type Failure, type Fields, Market, Office, type Source, Tasks } from "./sources.js";
 import { Asked, Task } from "./task.js";
 import { processing } from "./trace.js";
@@ -75,7 +75,7 @@ export class Attempts {
       let value: unknown = await this.handler.call(undefined, held);
       // An error of a generator is one of the handler.
       if (held instanceof Job && held.fanOut && Symbol.iterator in Object(value)) value = [...(value as Iterable<unknown>)];
-      if (result) await fitted(result, value, "result");
+      if (result) await checked(result, value, "result");
       return value;
     };
     return handling(held, () => processing(held, this.source.name, call));
@@ -178,7 +178,7 @@ export class Attempts {
     if (!isFree) return ["decline", { reason: "all its slots are busy" }];
     if (this.shapes.body) ask.task = await fitted(this.shapes.body, ask.task, "body");
     const cost = await (this.source as Market).bid(ask);
-    if (cost === undefined) return ["decline", {}];
+    if (cost === undefined || cost === null) return ["decline", {}];
     if (!(cost === 0 || (cost >= 1 && cost < 2 ** 53))) throw new RangeError(`a bid is a whole number, not ${cost}; count in smaller units with \`Scale\``);
     return ["bid", { cost: Math.ceil(Number(cost.toFixed(6))) }];
   }

@@ -4,7 +4,7 @@ import { handled } from "./blocks.js";
 import type { Synod } from "./client.js";
 import { FailedError } from "./errors.js";
 import type { Payload } from "./handle.js";
-import { type Shapes, fitted } from "./schema.js";
+import { type Shapes, checkShapes, checked, fitted } from "./schema.js";
 import type { Task } from "./task.js";
 import type { AskOptions } from "./verbs/auction.js";
 import { NotFoundError } from "./verbs/errors.js";
@@ -74,7 +74,9 @@ export class TypedQueue<Body = Payload, Result = Payload, Sent = Body, Returned 
     private readonly synod: Synod,
     readonly name: string,
     private readonly shapes: Shapes<Body, Result, Sent, Returned>,
-  ) {}
+  ) {
+    checkShapes(shapes);
+  }
 
   /** Carries out its tasks: see `queue.work`. */
   work(handler: Handler<Task<Body>, Returned>, options: WorkOptions<Task<Body>> = {}): Promise<void> {
@@ -93,7 +95,7 @@ export class TypedQueue<Body = Payload, Result = Payload, Sent = Body, Returned 
   }
 
   private async clientFor(body: Sent): Promise<Synod> {
-    if (this.shapes.body) await fitted(this.shapes.body, body, "body");
+    if (this.shapes.body) await checked(this.shapes.body, body, "body");
     const own = this.synod.work ? undefined : handled(this.synod)?.client;
     return own?.isInSpaceOf(this.synod) ? own : this.synod;
   }

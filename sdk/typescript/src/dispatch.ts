@@ -27,7 +27,7 @@ const BATCH_MAX = 200;
 const BATCH_BYTES = 256 << 10;
 /** How many results that need a request of their own are on their way at a time. */
 const ALONE_MAX = 64;
-/** The pause between two terms of the same worker. */
+/** The shortest pause between two terms of the same worker. */
 const TERM_PAUSE_MS = 1_000;
 
 /** Waits until the handlers that need no I/O have ended. */
@@ -205,7 +205,7 @@ export class Dispatcher {
   /** Reports the end of one piece of work, and frees its slot. */
   private async settle(end: Result | Failed): Promise<void> {
     const grants = await ("verb" in end ? this.handIn(end) : this.attempts.report(end)).finally(() => this.watch.held.delete(end.held));
-    if (this.source instanceof Office) await sleep(TERM_PAUSE_MS, this.stop).catch(() => undefined);
+    if (this.source instanceof Office) await sleep(Math.max(TERM_PAUSE_MS, this.source.everyMs ?? 0), this.stop).catch(() => undefined);
     this.start(grants ?? [], 1);
   }
 

@@ -88,6 +88,7 @@ export class Auction extends auction.Auction<Synod> {
    * Bids in a market, and carries out the auctions that it wins, like `queue.work`.
    *
    * Fractions of a bid are rounded up; for costs below 1, use `Scale`. A worker without a free slot declines.
+   * Each bidder needs a name of its own, so the default one also has the number of the process.
    */
   async work<Body = Payload, Returned = unknown>(market: string, handler: Handler<Award<Body>, Returned>, options: Working<Award<Body>, Body, Returned> & { bid: Bid<Body> }): Promise<void> {
     return work(this.caller, new Market(market, options?.bid), handler, options);
@@ -139,7 +140,7 @@ export class Election extends election.Election<Synod> {
    * Calls `handler` in only one of several processes, like `queue.work`.
    *
    * With `everyMs`, the leader calls it again after each pause of this time. Without, it resigns when the handler ends.
-   * After an error it resigns too, and campaigns again.
+   * After an error it resigns too. It campaigns again after the same pause, or one second. A new leader calls the handler at once.
    */
   async work(name: string, handler: Handler<Term>, options: Omit<WorkOptions<Term>, "concurrency"> & { everyMs?: number | undefined } = {}): Promise<void> {
     return work(this.caller, new Office(name, options.everyMs), handler, { ...options, concurrency: 1 });

@@ -3,24 +3,17 @@
 //   send ─▶ answer
 //     └─ lost, or 503: look up the node again, pause, and repeat with the same request key
 
-import { blake3, hex } from "./blake3.js";
-import { Fault, OverloadedError, type Problem, Refusal, SetupError, SynodError, UnavailableError, UnknownError } from "./errors.js";
-import { type Target, type Where, builtin, find, hasRun, isServer } from "./find.js";
+import { Fault, OverloadedError, type Problem, Refusal, SynodError, UnavailableError, UnknownError } from "./errors.js";
+import { type Target, type Where, find, hasRun, isServer } from "./find.js";
 import { parse } from "./json.js";
 import { refusals } from "./verbs/errors.js";
+import { ConnectError, overSockets } from "./wire.js";
 
 /** The longest pause before the second try; it doubles with each try. */
 const PAUSE_FIRST_MS = 20;
 const PAUSE_MAX_MS = 500;
 /** A try that breaks off after this time reached a node that worked. */
 const ANSWERED_MS = 1_000;
-/** How long connecting may take, and the same if there is another address to try. */
-const CONNECT_MS = 5_000;
-const CONNECT_SEVERAL_MS = 2_000;
-/** After this silence the system asks once a second whether the machine of the node is there, and gives up after 10 s. */
-const KEEPALIVE_MS = 1_000;
-/** How long a cancelled claim waits for an answer that is on its way. */
-const LINGER_MS = 500;
 /** How long a stream may be silent. The node sends heartbeats more often. */
 export const SILENCE_MAX_MS = 40_000;
 
@@ -57,7 +50,7 @@ export interface Opened {
 }
 
 /** Sends a request. `silenceMs`: how long the connection may be silent. */
-type Exchange = (url: string, ask: Ask, silenceMs: number, signal?: AbortSignal) => Promise<Answer>;
+export type Exchange = (url: string, ask: Ask, silenceMs: number, signal?: AbortSignal) => Promise<Answer>;
 
 /** A try without an answer, which may be repeated. */
 class Lost extends Error {
@@ -117,7 +110,8 @@ export class Node {
         ask.signal?.throwIfAborted();
         if (error instanceof SynodError) throw error;
         const isSilent = error instanceof Error && error.name === "TimeoutError";
-        lost = error instanceof Lost ? error : new Lost(new UnavailableError(`${this.url}: ${reason(error)}`), true, 0, isSilent);
+        if (error instanceof ConnectError) lost = new Lost(new UnavailableError(error.message), false, 0, true);
+        else lost = error instanceof Lost ? error : new Lost(new UnavailableError(`${this.url}: ${reason(error)}`), true, 0, isSilent);
       }
       maybe ||= lost.maybe && ask.method !== "GET";
       const now = Date.now();
@@ -155,7 +149,7 @@ export class Node {
     this.target ??= await find(this.where).catch(async (error: unknown) => {
       throw error instanceof UnavailableError && (await hasRun(this.where)) ? new Lost(error, false) : error;
     });
-    this.exchange ??= isServer ? await overNode(() => this.target) : overFetch;
+    this.exchange ??= isServer ? await overSockets(() => this.target) : overFetch;
     ask.headers.authorization = `Bearer ${this.target.token}`;
     const answer = await this.exchange(this.url, ask, ask.isStream ? SILENCE_MAX_MS : ask.timeoutMs + (ask.waitMs ?? 0), signal);
     if (answer.status < 300) return answer;
@@ -229,97 +223,4 @@ async function overFetch(url: string, ask: Ask, silenceMs: number, signal?: Abor
 
 async function* emptied(): AsyncGenerator<Uint8Array> {
   // Nothing to read.
-}
-
-/** For Node.js, Bun and Deno. `fetch` there ends long waits, and cannot be told which certificate to trust. */
-async function overNode(target: () => Target | undefined): Promise<Exchange> {
-  const http = await builtin<typeof import("node:http")>("http");
-  const https = await builtin<typeof import("node:https")>("https");
-  const tls = await builtin<typeof import("node:tls")>("tls");
-  const fs = await builtin<typeof import("node:fs")>("fs");
-  const events = await builtin<typeof import("node:events")>("events");
-  const plain = new http.Agent({ keepAlive: true, keepAliveMsecs: KEEPALIVE_MS });
-  const secure = new https.Agent({ keepAlive: true, keepAliveMsecs: KEEPALIVE_MS });
-  const limit = (socket: import("node:net").Socket, connected: string): void => {
-    const limitMs = (target()?.urls.length ?? 0) > 1 ? CONNECT_SEVERAL_MS : CONNECT_MS;
-    const late = setTimeout(() => socket.destroy(Object.assign(new Error(`no connection within ${limitMs} ms`), { syscall: "connect" })), limitMs);
-    for (const event of [connected, "close"]) socket.once(event, () => clearTimeout(late));
-  };
-  // The certificate is checked before anything is sent.
-  secure.createConnection = (options, connected): null => {
-    const { certificate, ca } = target() ?? {};
-    const trust = certificate ? { rejectUnauthorized: false } : ca ? { ca: fs.readFileSync(ca) } : {};
-    const socket = tls.connect({ ...(options as import("node:tls").ConnectionOptions), ...trust }, () => {
-      if (certificate && hex(blake3(socket.getPeerCertificate().raw)) !== certificate) {
-        socket.destroy(new Error("the node has another certificate than the node of this machine"));
-      } else {
-        connected?.(null, socket);
-      }
-    });
-    socket.setKeepAlive(true, KEEPALIVE_MS);
-    limit(socket, "secureConnect");
-    socket.on("error", (error: Error) => connected?.(error, socket));
-    return null;
-  };
-  return (url, { method, headers, body, path, lingers }, silenceMs, signal) =>
-    new Promise((done, failed) => {
-      // Many calls may share a signal; Node.js warns at the eleventh.
-      if (signal) events.setMaxListeners(0, signal);
-      const { protocol, hostname, port, prefix } = placeOf(url);
-      const [client, agent] = protocol === "https:" ? [https, secure] : [http, plain];
-      const ask = client.request({ hostname, port, path: prefix + path, method, headers, agent, signal: lingers ? undefined : signal, timeout: silenceMs }, (answer) =>
-        done({ status: answer.statusCode ?? 0, chunks: answer, whole: () => read(answer) }),
-      );
-      if (lingers && signal) linger(ask, signal);
-      ask.on("socket", (socket) => socket.connecting && limit(socket, "connect"));
-      ask.on("timeout", () => ask.destroy(new DOMException(`no answer for ${silenceMs} ms`, "TimeoutError")));
-      ask.on("error", (error: NodeJS.ErrnoException) => {
-        const isTrust = /CERT|SELF_SIGNED|UNABLE_TO_VERIFY/.test(error.code ?? "");
-        if (isTrust) failed(new SetupError(`cannot verify the certificate of ${url}: ${error.message}; set SYNOD_CA to a file with its authority`));
-        else if (error.syscall === "connect" || error.code === "ECONNREFUSED") failed(new Lost(new UnavailableError(error.message), false, 0, true));
-        else failed(error);
-      });
-      // With a text, Node.js would encode the headers like the text.
-      ask.end(typeof body === "string" ? Buffer.from(body) : body);
-    });
-}
-
-function linger(ask: import("node:http").ClientRequest, signal: AbortSignal): void {
-  let late: ReturnType<typeof setTimeout> | undefined;
-  const hangUp = (): void => {
-    if (!ask.writableFinished) return void ask.destroy();
-    ask.socket?.end();
-    late = setTimeout(() => ask.destroy(), LINGER_MS);
-  };
-  if (signal.aborted) return hangUp();
-  signal.addEventListener("abort", hangUp);
-  ask.on("close", () => {
-    clearTimeout(late);
-    signal.removeEventListener("abort", hangUp);
-  });
-}
-
-type Place = Record<"protocol" | "hostname" | "port" | "prefix", string>;
-const places = new Map<string, Place>();
-
-/** The parts of an address. There are few, so they are parsed once. */
-function placeOf(url: string): Place {
-  let place = places.get(url);
-  if (!place) {
-    const { protocol, hostname, port, pathname } = new URL(url);
-    place = { protocol, hostname: hostname.replace(/^\[|\]$/g, ""), port, prefix: pathname.replace(/\/$/, "") };
-    places.set(url, place);
-  }
-  return place;
-}
-
-/** Reads a whole answer. Events take a tenth of the time of an async iterator. */
-function read(answer: import("node:http").IncomingMessage): Promise<Uint8Array> {
-  return new Promise((done, failed) => {
-    const chunks: Buffer[] = [];
-    answer.on("data", (chunk: Buffer) => chunks.push(chunk));
-    answer.on("end", () => done(chunks.length === 1 ? chunks[0]! : Buffer.concat(chunks)));
-    answer.on("error", failed);
-    answer.on("aborted", () => failed(new Error("the answer broke off")));
-  });
 }

@@ -1,7 +1,8 @@
 // Types of payloads, by Standard Schema (https://standardschema.dev), which Zod, Valibot and ArkType implement.
 
-import { FatalError } from "./errors.js";
+import { FatalError, SetupError } from "./errors.js";
 import type { Payload } from "./handle.js";
+import { parse, stringify } from "./json.js";
 
 /** How many fields an error names. */
 const ISSUES_MAX = 3;
@@ -34,10 +35,28 @@ export class PayloadError extends FatalError {
 
 /** Returns what a schema makes of a payload. */
 export async function fitted<T>(schema: Schema<Payload, T>, value: unknown, what: "body" | "result"): Promise<T> {
-  const checked = await schema["~standard"].validate(value);
-  if (!checked.issues) return checked.value;
-  const issues = checked.issues.slice(0, ISSUES_MAX).map(({ path = [], message }) => `${what}${path.map(step).join("")}: ${message}`);
+  const outcome = await schema["~standard"].validate(value);
+  if (!outcome.issues) return outcome.value;
+  const issues = outcome.issues.slice(0, ISSUES_MAX).map(({ path = [], message }) => `${what}${path.map(step).join("")}: ${message}`);
   throw new PayloadError(issues.join("; "));
+}
+
+/** Checks a payload as its reader gets it: a date, for example, is then a string. */
+export async function checked(schema: Schema, value: unknown, what: "body" | "result"): Promise<void> {
+  let sent = value;
+  try {
+    if (value !== undefined && !(value instanceof Uint8Array)) sent = parse(stringify(value));
+  } catch (error) {
+    throw new PayloadError(`${what}: ${(error as Error).message}`);
+  }
+  await fitted(schema, sent, what);
+}
+
+/** Refuses what is no schema. */
+export function checkShapes({ body, result }: Shapes): void {
+  for (const [name, schema] of Object.entries({ body, result })) {
+    if (schema !== undefined && !schema?.["~standard"]) throw new SetupError(`${name} takes a Standard Schema, such as z.object({ … }) of Zod`);
+  }
 }
 
 function step(part: Key): string {

@@ -21,6 +21,7 @@ export type Command = [verb: string, fields: Fields];
 export interface Failure {
   reason: string;
   fatal?: boolean | undefined;
+  /** Set if nothing was wrong with the work: the worker stops, or has met a rate limit. */
   retryMs?: number | undefined;
 }
 
@@ -55,7 +56,7 @@ export abstract class Source<H extends Held = Held> {
   }
 
   fail(held: H, failure: Failure, usage?: FinishUsage): Command {
-    return this.command(this.takesUsage ? "fail" : "nack", held, { ...failure, usage });
+    return this.command(this.takesUsage ? "fail" : "nack", held, { ...failure, usage, uncounted: (!this.takesUsage && failure.retryMs !== undefined) || undefined });
   }
 
   /** Gives work back, because the worker stops. */
@@ -178,7 +179,7 @@ export class Group extends Source<Message> {
 /** A call for bids. */
 export type Ask<Body = Payload> = Omit<AttendAsk, "task"> & { task: Body };
 /** Returns a cost, or `undefined` to decline. */
-export type Bid<Body = Payload> = (ask: Ask<Body>) => number | undefined | Promise<number | undefined>;
+export type Bid<Body = Payload> = (ask: Ask<Body>) => number | null | undefined | Promise<number | null | undefined>;
 
 /** The awards of a market. They come whenever a bid wins, so the worker always listens. */
 export class Market extends Source<Award> {

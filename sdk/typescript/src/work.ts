@@ -10,8 +10,8 @@ import { builtin, isServer } from "./find.js";
 import type { Held } from "./held.js";
 import { atMost } from "./http.js";
 import { ensureNode } from "./program.js";
-import type { Shapes } from "./schema.js";
-import { Jobs, type Source } from "./sources.js";
+import { type Shapes, checkShapes } from "./schema.js";
+import { Jobs, Market, type Source } from "./sources.js";
 import type { Task } from "./task.js";
 
 /** How long a worker counts as alive without a call: long enough for a restart of the node. */
@@ -88,6 +88,8 @@ async function serve(synod: Synod, source: Source, handler: Handler<Held>, optio
   const { concurrency = 1, leaseMs = 30_000, graceMs = 10_000 } = options;
   const { signal: stop } = stopping;
   if (!(concurrency >= 1)) throw new SetupError(`concurrency takes a number from 1, not ${concurrency}`);
+  if (typeof handler !== "function") throw new SetupError("a worker needs a function; the options come after it");
+  checkShapes(options);
   if (options.startNode) await ensureNode(synod);
   // Ends the calls that still wait for the node when the worker gives up: they would keep the process alive.
   const calls = new AbortController();
@@ -124,6 +126,8 @@ async function serve(synod: Synod, source: Source, handler: Handler<Held>, optio
   }
 }
 
+let bidders = 0;
+
 /** Begins a session. */
 async function join(synod: Synod, source: Source, { name, capabilities = [] }: WorkOptions<Held>): Promise<Session> {
   const as = (agent?: string): Promise<Session> => synod.join(agent, { capabilities, ttlMs: SESSION_MS });
@@ -132,7 +136,9 @@ async function join(synod: Synod, source: Source, { name, capabilities = [] }: W
   // Capabilities belong to the agent, so workers with other ones need another name.
   const parts = [source.name, source instanceof Jobs && source.stage, ...[...capabilities].sort(), host];
   const whole = parts.filter(Boolean).join("-").replace(/[^\p{L}\p{N}_./-]+/gu, "-");
-  const own = new TextDecoder().decode(new TextEncoder().encode(whole).subarray(0, 120), { stream: true });
+  // An agent has one bid, and any of its processes gets the award.
+  const bidder = source instanceof Market ? `-${isServer ? process.pid : Date.now()}-${++bidders}` : "";
+  const own = new TextDecoder().decode(new TextEncoder().encode(whole).subarray(0, 100), { stream: true }) + bidder;
   const ifRefused = (other: () => Promise<Session>) => (error: Error) => (error instanceof Refusal ? other() : Promise.reject(error));
   // The name belongs to another token, or this one is limited to prefixes.
   const asToken = async (): Promise<Session> => {

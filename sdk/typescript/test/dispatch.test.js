@@ -88,7 +88,7 @@ onNode("a refusal of a provider holds the key back, and costs no attempt", async
   assert.equal(await states(synod, tasks), all("done", 2));
 });
 
-/** @typedef {(held: { fence: number, signal: AbortSignal }) => unknown} Handler */
+/** @typedef {(held: { fence: number, attempt: number, signal: AbortSignal }) => unknown} Handler */
 /** @type {Record<string, [(synod: Synod, handler: Handler, options: object) => Promise<void>, (synod: Synod) => Promise<unknown>]>} */
 const KINDS = {
   mail: [(synod, ...rest) => synod.mail.work("wren", ...rest), (synod) => synod.asAgent("heron").mail.send("wren", 1)],
@@ -129,8 +129,17 @@ for (const [kind, [work, submit]] of Object.entries(KINDS)) {
   onNode(`${kind}: it is handed back at a stop`, async (synod) => {
     const [fences, stop] = [await prepare(synod), new AbortController()];
     await work(synod, ({ fence, signal }) => (fences.put(fence), stop.abort(), once(signal, "abort")), { leaseMs, graceMs: 0, signal: stop.signal });
-    work(synod, ({ fence }) => fences.put(fence), {});
+    work(synod, ({ fence, attempt }) => [fence, attempt].forEach(fences.put), {});
     assert.ok((await fences.take()) < (await fences.take()));
+    assert.equal(await fences.take(), 1, "the attempt");
+  });
+
+  if (kind !== "mail" && kind !== "group") continue;
+
+  onNode(`${kind}: a refusal of a provider costs no attempt`, async (synod) => {
+    const attempts = await prepare(synod);
+    work(synod, ({ attempt }) => (attempts.put(attempt), Promise.reject(new RateLimitedError(1))), {});
+    assert.deepEqual(await Promise.all(Array.from({ length: 8 }, attempts.take)), Array(8).fill(1));
   });
 }
 
@@ -143,4 +152,9 @@ onNode("failures reach the callers of mail and auctions", async (synod) => {
   synod.auction.work("texts", refuse, { bid: () => 1 });
   await assert.rejects(heron.mail.call("wren", 1), /is dead: .*it cannot be done/s);
   await assert.rejects(heron.auction.call("texts", 1, { bidsMax: 1 }), /is failed/);
+});
+
+onNode("bidders without names are different agents", async ({ auction }) => {
+  for (const cost of [100, null, 1]) auction.work("texts", ({ price }) => [cost, price], { bid: () => cost });
+  assert.deepEqual(await auction.call("texts", 1, { bidsMax: 2 }), [1, 1]);
 });

@@ -31,6 +31,20 @@ onNode("a result that does not fit fails once", async ({ queue }) => {
   assert.deepEqual((await queue.list("review")).tasks.map(({ attempts }) => attempts), [1]);
 });
 
+onNode("a schema checks the JSON that is sent", async ({ queue }) => {
+  const dated = z.object({ due: z.date() });
+  await assert.rejects(queue.of("review", { body: dated }).push({ due: new Date() }), /body\.due/);
+  queue.of("review", { result: dated }).work(() => ({ due: new Date() }));
+  await assert.rejects(queue.call("review"), /is dead: .*result\.due/);
+});
+
+onNode("wrong arguments are refused before a claim", async ({ queue }) => {
+  // @ts-expect-error The compiler knows it too.
+  await assert.rejects(queue.work("review", { concurrency: 2 }), /needs a function/);
+  // @ts-expect-error The compiler knows it too.
+  assert.throws(() => queue.of("review", { body: { file: z.string() } }), /takes a Standard Schema/);
+});
+
 onNode("a call in a handler pushes a subtask", async ({ queue }) => {
   const factorial = queue.of("factorial", { body: z.number(), result: z.number() });
   factorial.work(async ({ body: n }) => (n ? n * (await factorial.call(n - 1)) : 1), { concurrency: 4 });

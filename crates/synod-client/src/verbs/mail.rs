@@ -174,6 +174,7 @@ verb! { "Return a message to your mailbox; it is delivered again before all late
     reason: Option<String> = "The reason, in a sentence.",
     retry_ms: Option<u64> = "Delay before the next delivery; later messages wait, too. Default: the setting `backoff_ms`, doubled with each attempt.",
     fatal: bool = "Do not deliver it again: it is a dead letter at once.",
+    uncounted: bool = "The attempt does not count: nothing was wrong with the message.",
 } }
 
 verb! { "Extend the lease on a message. Call this before the lease ends if you need more time for a message."

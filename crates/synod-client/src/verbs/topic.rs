@@ -355,6 +355,7 @@ verb! { "Return a message that you did not handle, for redelivery. Use it when y
     reason: Option<String> = "Why, in one sentence.",
     retry_ms: Option<u64> = "Delay before the redelivery, in milliseconds; later messages of its key wait for it. Default: the setting `backoff_ms`, doubled with each attempt.",
     fatal: bool = "Do not deliver it again: it is a dead letter at once.",
+    uncounted: bool = "The attempt does not count: nothing was wrong with the message.",
 } }
 
 verb! { "Extend the lease of a message. Call it before the lease ends when a message takes longer."

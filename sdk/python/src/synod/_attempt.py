@@ -184,8 +184,7 @@ class Attempts:
             return Result(held, error=error)
         source = self._source
         try:
-            if self._shapes.is_typed:
-                self._shapes.check_result(value)
+            value = self._shapes.write_result(value)
             with held._report() if held._usage and source.takes_usage else nullcontext() as usage:
                 verb, fields = source.finish(held, value, usage)
                 text = encode(fields)

@@ -134,6 +134,7 @@ def auction_worker(
 
     `bid` gets each call for bids, with its `task`, and returns a cost, or `None` to decline.
     Fractions are rounded up; for costs below 1, use `Scale`. A worker without a free slot declines.
+    Each bidder needs a name of its own, so the default one also has the number of the process.
     """
     return _decorator(Market(market, bid), **options)  # type: ignore[no-any-return]
 
@@ -142,6 +143,7 @@ def leader(election: str, *, every: float | None = None, **options: Unpack[_Name
     """Make a function run in only one of several processes. The options are those of `worker`.
 
     With `every`, the leader calls it again after each pause of so many seconds.
-    Without, it resigns when the function ends. After an exception it resigns too, and campaigns again.
+    Without, it resigns when the function ends. After an exception it resigns too.
+    It campaigns again after the same pause, or one second. A new leader calls the function at once.
     """
     return _decorator(Office(election, every), **options)  # type: ignore[no-any-return]

@@ -39,7 +39,7 @@ BATCH_BYTES = 256 << 10
 ALONE_MAX = 64
 """How many results that need a request of their own are on their way at a time."""
 TERM_PAUSE = 1.0
-"""The pause between two terms of the same worker, in seconds."""
+"""The shortest pause between two terms of the same worker, in seconds."""
 
 
 class Rest:
@@ -230,7 +230,7 @@ class Dispatcher:
             self.watch.held.pop(held, None)
         if isinstance(self._source, Office):
             with suppress(CancelledError):
-                await sleep(TERM_PAUSE, self._claims)
+                await sleep(max(TERM_PAUSE, self._source.every or 0), self._claims)
         self._start(grants, 1)
 
     async def _hand_in(self, result: Result) -> list[dict[str, Any]]:

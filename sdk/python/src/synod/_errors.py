@@ -76,13 +76,19 @@ class FailedError(SynodError):
 class RateLimitedError(Exception):
     """Raise it in a worker if a provider refuses requests for `retry_after` seconds.
 
-    No worker gets a task with the same rate key, or without one from the same queue, for that time. The attempt of a
-    task does not count; a job or a message is tried again after that time, and its attempt counts.
+    No worker gets a task with the same rate key, or without one from the same queue, for that time. A message or a job
+    is only delayed itself. The attempt does not count, except that of a job.
     """
 
-    def __init__(self, retry_after: float, reason: str = "a provider has refused a request for its rate") -> None:
+    def __init__(
+        self, retry_after: float | str | None, reason: str = "a provider has refused a request for its rate"
+    ) -> None:
         super().__init__(reason)
-        self.retry_ms = min(max(math.ceil(float(retry_after) * 1000), 1), 86_400_000)
+        try:
+            wait_ms = math.ceil(min(float(1 if retry_after is None else retry_after), 86_400) * 1000)
+        except ValueError:  # A header `Retry-After` may be missing, or a date.
+            wait_ms = 1_000
+        self.retry_ms = max(wait_ms, 1)
         """The same time in milliseconds."""
 
 

@@ -16,11 +16,11 @@ from uuid import UUID
 from ._record import Record
 
 
-def _plain(value: Any) -> Any:
+def _plain(value: Any, round_trip: bool = False) -> Any:
     """Convert one level of a value that `json` does not know."""
     kind = type(value)
     if hasattr(kind, "model_dump"):
-        return value.model_dump(mode="json")
+        return value.model_dump(mode="json", **({"round_trip": True} if round_trip else {}))
     if dataclasses.is_dataclass(kind):
         return {field.name: getattr(value, field.name) for field in dataclasses.fields(kind)}
     if hasattr(kind, "__fields__") and hasattr(kind, "dict"):  # Version 1 of pydantic.
@@ -47,3 +47,22 @@ def _plain(value: Any) -> Any:
 
 
 encode = json.JSONEncoder(ensure_ascii=False, separators=(",", ":"), allow_nan=False, default=_plain).encode
+
+
+def as_sent(value: Any, path: str) -> Any:
+    """Return plain JSON from which the type of the value can read it again. A `TypeError` names the field."""
+    if value is None or type(value) in (str, int, float, bool):
+        return value
+    if isinstance(value, (list, tuple)):
+        return [as_sent(own, f"{path}[{n}]") for n, own in enumerate(value)]
+    if isinstance(value, dict):
+        keys = (as_sent(key, path) for key in value)
+        names = [key if isinstance(key, str) else encode(key) for key in keys]
+        return {name: as_sent(own, f"{path}.{name}") for name, own in zip(names, value.values(), strict=True)}
+    if isinstance(value, (str, int, float)):
+        return json.loads(encode(value))
+    try:
+        plain = _plain(value, round_trip=True)
+    except TypeError:
+        raise TypeError(f"{path}: JSON has no form for a value of type {type(value).__name__}") from None
+    return as_sent(plain, path)

@@ -29,6 +29,8 @@ def pytest_pyfunc_call(pyfuncitem: pytest.Function) -> bool | None:
     mark = pyfuncitem.get_closest_marker("synod")
     options = dict(mark.kwargs) if mark else {}
     chaos = options.pop("chaos", False)
+    if (mark and mark.args) or chaos not in (False, True, "gentle", "rough", "brutal"):
+        raise TypeError('the mark `synod` takes chaos=True, or chaos="gentle", "rough" or "brutal"')
     if not chaos or UNDER_CHAOS in os.environ:
         return None
     plugin = [] if pyfuncitem.config.pluginmanager.has_plugin("synod") else ["-p", __name__]

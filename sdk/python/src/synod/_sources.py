@@ -31,6 +31,7 @@ class Failure:
     reason: str
     is_fatal: bool = False
     retry_ms: int | None = None
+    """Set if nothing was wrong with the work: the worker stops, or has met a rate limit."""
 
 
 def given(**fields: Any) -> Fields:
@@ -81,6 +82,8 @@ class Source:
     def fail(self, held: Held, failure: Failure, usage: Any) -> Command:
         """Report a failure."""
         terms = given(reason=failure.reason, fatal=failure.is_fatal or None, retry_ms=failure.retry_ms, usage=usage)
+        if failure.retry_ms is not None and not self.takes_usage:
+            terms["uncounted"] = True
         return "fail" if self.takes_usage else "nack", {**self.names(held), **terms}
 
     def release(self, held: Held) -> Command:

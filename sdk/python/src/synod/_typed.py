@@ -62,9 +62,7 @@ class Queue(Generic[In, Out]):
         return self._found[1]
 
     async def _push(self, io: Blocking, body: In, terms: dict[str, Any]) -> int:
-        if self._shapes.is_typed:
-            self._shapes.check_body(body)
-        return (await io.queue.push(self.name, body, **terms)).task
+        return (await io.queue.push(self.name, self._shapes.write_body(body), **terms)).task
 
     async def _call(self, io: Blocking, body: In, wait_ms: int | None, terms: dict[str, Any]) -> Out:
         result: Out = self._shapes.read_result(await _calls.task_result(io, await self._push(io, body, terms), wait_ms))

@@ -15,11 +15,11 @@ from collections.abc import Callable, Mapping
 from decimal import Decimal
 from enum import Enum
 from pathlib import PurePath
-from typing import Any, get_args, get_origin
+from typing import Any, cast, get_args, get_origin
 from uuid import UUID
 
 from ._errors import FatalError
-from ._json import encode
+from ._json import as_sent, encode
 
 Names = Mapping[Any, Any]
 """What the type variables of a generic class stand for."""
@@ -43,6 +43,8 @@ def read(kind: Any, value: Any, path: str, names: Names = types.MappingProxyType
     origin, args = get_origin(kind) or kind, get_args(kind)
     if origin in (Any, object):
         return value
+    if origin is typing.Annotated and "pydantic" in sys.modules and any(map(_is_constraint, args[1:])):
+        return _model(kind, value, path)
     if origin is typing.Annotated or getattr(origin, "_name", "") in ("Required", "NotRequired", "ReadOnly", "Final"):
         return read(args[0], value, path, names)
     if inner := getattr(kind, "__supertype__", None) or getattr(kind, "__value__", None):  # NewType, `type X = …`
@@ -50,8 +52,9 @@ def read(kind: Any, value: Any, path: str, names: Names = types.MappingProxyType
     if origin in (typing.Union, types.UnionType):
         return _union(args, value, path, names)
     if origin is typing.Literal:
-        _need(any(type(one) is type(value) and one == value for one in args), path, f"one of {list(args)}", value)
-        return value
+        options = [as_sent(one, path) for one in args]
+        _need(any(type(one) is type(value) and one == value for one in options), path, f"one of {options}", value)
+        return next(one for one, sent in zip(args, options, strict=True) if (type(sent), sent) == (type(value), value))
     if origin in (None, types.NoneType):
         return _need(value is None, path, "null", value)
     if origin in _PLAIN:
@@ -65,7 +68,7 @@ def read(kind: Any, value: Any, path: str, names: Names = types.MappingProxyType
         return {_key(keys, key, path, names): read(values, own, f"{path}.{key}", names) for key, own in value.items()}
     if not isinstance(origin, type):
         raise PayloadError(f"{path}: cannot read a {kind!r}; use a dataclass, a TypedDict or a pydantic model")
-    if hasattr(origin, "model_validate_json") or hasattr(origin, "parse_obj"):
+    if hasattr(origin, "__pydantic_validator__") or hasattr(origin, "parse_obj"):
         return _model(origin, value, path)
     variables = getattr(origin, "__parameters__", ())
     own_names = {name: names.get(arg, arg) for name, arg in zip(variables, args, strict=False)}
@@ -80,14 +83,25 @@ def _need(fits: bool, path: str, wanted: str, value: Any) -> None:
 
 def _union(kinds: tuple[Any, ...], value: Any, path: str, names: Names) -> Any:
     errors = []
-    # A whole number stays one, also if `float` comes first.
-    for kind in sorted(kinds, key=lambda kind: kind is not type(value)):
+    # A whole number stays one, also if `float` comes first; an object becomes the class that drops the fewest fields.
+    for kind in sorted(kinds, key=lambda kind: (kind is not type(value), _dropped(kind, value))):
         try:
             return read(kind, value, path, names)
         except PayloadError as error:
             if kind is not types.NoneType:
                 errors.append(str(error))
     raise PayloadError("; or ".join(errors))
+
+
+def _dropped(kind: Any, value: Any) -> int:
+    """Return how many fields of an object a class lacks."""
+    origin = get_origin(kind) or kind
+    known = isinstance(origin, type) and (getattr(origin, "model_fields", None) or _fields(origin))
+    return len(value.keys() - known.keys()) if known and isinstance(value, dict) else 0
+
+
+def _is_constraint(note: object) -> bool:
+    return type(note).__module__.partition(".")[0] in ("pydantic", "annotated_types")
 
 
 def _items(origin: Any, args: tuple[Any, ...], value: Any, path: str, names: Names) -> Any:
@@ -101,16 +115,23 @@ def _items(origin: Any, args: tuple[Any, ...], value: Any, path: str, names: Nam
 
 def _key(kind: Any, key: str, path: str, names: Names) -> Any:
     """JSON has only texts as keys."""
-    return read(kind, int(key) if kind is int and key.lstrip("-").isdecimal() else key, f"{path}.{key}", names)
+    is_number = isinstance(kind, type) and issubclass(kind, int) and key.lstrip("-").isdecimal()
+    return read(kind, int(key) if is_number else key, f"{path}.{key}", names)
 
 
-def _model(model: Any, value: Any, path: str) -> Any:
+@functools.cache
+def _validator(kind: Any) -> Callable[[str], Any]:
+    """Return what reads JSON as a type of pydantic. Models are written with the names of their fields, not aliases."""
+    if hasattr(kind, "parse_raw") and not hasattr(kind, "model_validate_json"):  # Version 1 of pydantic.
+        return cast("Callable[[str], Any]", kind.parse_raw)
+    validate = sys.modules["pydantic"].TypeAdapter(kind).validate_json
+    options = {"by_name": True} if "by_name" in inspect.signature(validate).parameters else {}
+    return functools.partial(validate, **options)
+
+
+def _model(kind: Any, value: Any, path: str) -> Any:
     try:
-        return (
-            model.model_validate_json(encode(value))
-            if hasattr(model, "model_validate_json")
-            else model.parse_obj(value)
-        )
+        return _validator(kind)(encode(value))
     except (TypeError, ValueError) as error:
         problems: Any = error.errors() if hasattr(error, "errors") else [{"loc": (), "msg": error}]
         raise PayloadError("; ".join(f"{path}{_steps(one['loc'])}: {one['msg']}" for one in problems[:5])) from None
@@ -124,7 +145,7 @@ def _steps(steps: tuple[Any, ...]) -> str:
 def _fields(kind: type) -> dict[str, tuple[Any, bool]] | None:
     """Return the type of each field of a class with fields, and whether it is required."""
     if dataclasses.is_dataclass(kind):
-        hints, none = typing.get_type_hints(kind), dataclasses.MISSING
+        hints, none = typing.get_type_hints(kind, include_extras=True), dataclasses.MISSING
         fields = [field for field in dataclasses.fields(kind) if field.init]
         return {one.name: (hints[one.name], one.default is none and one.default_factory is none) for one in fields}
     if hasattr(kind, "__required_keys__"):
@@ -191,6 +212,7 @@ class Shapes:
                 types.SimpleNamespace(__annotations__=hints),
                 getattr(function, "__globals__", module),
                 dict(names or {}),
+                include_extras=True,
             )
         except NameError as error:
             if not any(f"{kind}[" in str(written) for kind in ("Task", "Job", "Mail", "Message", "Award")):
@@ -207,15 +229,21 @@ class Shapes:
         """Return a result as its type."""
         return read(self.result, result, "result")
 
-    def check_body(self, body: Any) -> None:
-        """Raise `PayloadError` if a worker could not read this body."""
-        self.read_body(_as_sent(body))
+    def write_body(self, body: Any) -> Any:
+        """Return a body as it is sent. Raise `PayloadError` if a worker could not read it."""
+        return _written(self.body, body, "body")
 
-    def check_result(self, result: Any) -> None:
-        """Raise `PayloadError` if a caller could not read this result."""
-        if self.result is not Any:
-            self.read_result(_as_sent(result))
+    def write_result(self, result: Any) -> Any:
+        """Return a result as it is sent. Raise `PayloadError` if a caller could not read it."""
+        return _written(self.result, result, "result")
 
 
-def _as_sent(value: Any) -> Any:
-    return value if isinstance(value, bytes) else json.loads(encode(value))
+def _written(kind: Any, value: Any, path: str) -> Any:
+    if kind is Any:
+        return value
+    try:
+        sent = value if isinstance(value, bytes) else as_sent(value, path)
+    except TypeError as error:
+        raise PayloadError(str(error)) from None
+    read(kind, sent, path)
+    return sent

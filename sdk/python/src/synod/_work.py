@@ -8,7 +8,9 @@ from __future__ import annotations
 import asyncio
 import functools
 import inspect
+import itertools
 import logging
+import os
 import re
 import signal
 import socket
@@ -25,7 +27,7 @@ from ._dispatch import Dispatcher
 from ._errors import CancelledError, Fault, Refusal, SynodError
 from ._http import Cancellation, log
 from ._program import ensure_node
-from ._sources import Jobs, Source, Tasks
+from ._sources import Jobs, Market, Source, Tasks
 from ._typed import Queue
 from ._types import Shapes
 
@@ -39,6 +41,7 @@ LOOK = 0.01
 Handler = Callable[[Any], Any]
 workers: list[Worker] = []
 """Those that the decorators have made."""
+_bidders = itertools.count(1)
 
 
 class Worker:
@@ -60,6 +63,8 @@ class Worker:
     ) -> None:
         if concurrency < 1:
             raise ValueError(f"concurrency takes a number from 1, not {concurrency}")
+        if not callable(handler):
+            raise TypeError(f"a worker needs a function, not {handler!r}")
         functools.update_wrapper(self, handler)
         self._source = queue if isinstance(queue, Source) else Tasks(queue) if stage is None else Jobs(queue, stage)
         self.queue, self.handler = self._source.name, handler
@@ -140,7 +145,9 @@ class Worker:
             return join(self.name)
         # Capabilities belong to the agent, so workers with other ones need another name.
         parts = [self.queue, getattr(self._source, "stage", ""), *sorted(self.capabilities), socket.gethostname()]
-        own = re.sub(r"[^\w./-]+", "-", "-".join(filter(None, parts))).encode()[:120].decode(errors="ignore")
+        own = re.sub(r"[^\w./-]+", "-", "-".join(filter(None, parts))).encode()[:100].decode(errors="ignore")
+        if isinstance(self._source, Market):  # An agent has one bid, and any of its processes gets the award.
+            own += f"-{os.getpid()}-{next(_bidders)}"
         with suppress(Refusal):
             return join(own)
         with suppress(Refusal):  # The name belongs to another token, or this one is limited to prefixes.

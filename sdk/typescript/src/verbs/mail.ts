@@ -250,6 +250,8 @@ export interface NackOptions {
   retryMs?: number | undefined;
   /** Do not deliver it again: it is a dead letter at once. */
   fatal?: boolean | undefined;
+  /** The attempt does not count: nothing was wrong with the message. */
+  uncounted?: boolean | undefined;
 }
 
 /** The named arguments of `mail.extend`. */

@@ -39,6 +39,9 @@ impl Mail {
         // This text is stored in state: do not change it.
         let reason = nack.reason.unwrap_or("put back without a reason");
         self.note_attempt(nack.message, reason, cx.now());
+        if let Some(row) = self.tables.mails.edit(nack.message).filter(|_| nack.uncounted) {
+            row.attempts = row.attempts.saturating_sub(1);
+        }
         let attempts = self.tables.mails.get(nack.message).map_or(1, |row| row.attempts);
         let doubled = cx.settings.backoff_ms.saturating_mul(1 << (attempts.max(1) - 1).min(40));
         let pause = nack.retry_ms.unwrap_or(doubled.min(cx.settings.backoff_max_ms));

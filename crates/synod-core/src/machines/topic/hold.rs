@@ -46,9 +46,13 @@ impl Topics {
     pub(super) fn nack(&mut self, cx: &Context<'_>, nack: &Nack<'_>, out: &mut Out) -> Verdict {
         let group = self.group(nack.group)?;
         let row = self.held_lease(cx, group, nack.topic, nack.offset, nack.fence, "return")?;
+        let reason = nack.reason.unwrap_or("put back without a reason");
+        self.record_attempt(row, reason, cx.now());
+        if let Some(held) = self.tables.held.edit(row).filter(|_| nack.uncounted) {
+            held.attempts = held.attempts.saturating_sub(1);
+        }
         let held = self.held(row);
         self.note_holder(&held, cx.now());
-        let reason = nack.reason.unwrap_or("put back without a reason");
         let doubled = cx.settings.backoff_ms.saturating_mul(1 << (held.attempts.max(1) - 1).min(40));
         let pause = nack.retry_ms.unwrap_or(doubled.min(cx.settings.backoff_max_ms));
         let state = match (nack.fatal || self.is_last(&held), pause) {

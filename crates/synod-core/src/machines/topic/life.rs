@@ -146,6 +146,7 @@ impl Topics {
         let state = if self.is_last(&held) { State::Dead } else { State::Ready };
         let (topic, group) = self.named(&held);
         out.event(&MessageExpired { topic, group, offset: held.offset, state, why });
+        self.record_attempt(row, reason, now);
         self.end_attempt(row, reason, Some(0), now, settings, out);
     }
 
@@ -165,7 +166,6 @@ impl Topics {
         out: &mut Out,
     ) {
         let (is_fatal, pause) = (pause.is_none(), pause.unwrap_or(0));
-        self.record_attempt(row, reason, now);
         self.end_lease(row);
         let Some(held) = self.tables.held.edit(row) else { return };
         held.since = now;
@@ -185,7 +185,7 @@ impl Topics {
     }
 
     /// Records why an attempt was unsuccessful.
-    fn record_attempt(&mut self, row: Serial, reason: &str, now: Millis) {
+    pub(super) fn record_attempt(&mut self, row: Serial, reason: &str, now: Millis) {
         let Some(held) = self.tables.held.get(row) else { return };
         let tried = PastAttempt {
             attempt: held.attempts,

@@ -129,7 +129,7 @@ async fn take(space: &Space, me: &str, head: &[u64]) -> Result<usize, Failure> {
         }
         // The box changed in the meantime; return the message.
         let reason = Some("not meant to be read yet".into());
-        owner.send(&mail::Nack { message, fence, reason, retry_ms: Some(0), fatal: false }).await?;
+        owner.send(&mail::Nack { message, fence, reason, retry_ms: Some(0), ..Default::default() }).await?;
     }
     if messages.is_empty() {
         return Ok(0);

@@ -387,6 +387,7 @@ class Mail(Handle):
         reason: str | None = None,
         retry_ms: int | None = None,
         fatal: bool = False,
+        uncounted: bool = False,
     ) -> NackReply:
         """Return a message to your mailbox; it is delivered again before all later ones.
 
@@ -398,8 +399,9 @@ class Mail(Handle):
             reason: The reason, in a sentence.
             retry_ms: Delay before the next delivery; later messages wait, too. Default: the setting `backoff_ms`, doubled with each attempt.
             fatal: Do not deliver it again: it is a dead letter at once.
+            uncounted: The attempt does not count: nothing was wrong with the message.
         """
-        return self._call("nack", NackReply, {"message": message, "fence": fence}, reason=reason, retry_ms=retry_ms, fatal=fatal or None)
+        return self._call("nack", NackReply, {"message": message, "fence": fence}, reason=reason, retry_ms=retry_ms, fatal=fatal or None, uncounted=uncounted or None)
 
     def extend(
         self,
@@ -641,9 +643,10 @@ class AsyncMail(AsyncHandle):
         reason: str | None = None,
         retry_ms: int | None = None,
         fatal: bool = False,
+        uncounted: bool = False,
     ) -> NackReply:
         """Return a message to your mailbox; it is delivered again before all later ones. See `Mail.nack`."""
-        return await self._call("nack", NackReply, {"message": message, "fence": fence}, reason=reason, retry_ms=retry_ms, fatal=fatal or None)
+        return await self._call("nack", NackReply, {"message": message, "fence": fence}, reason=reason, retry_ms=retry_ms, fatal=fatal or None, uncounted=uncounted or None)
 
     async def extend(
         self,

@@ -797,6 +797,7 @@ class Topic(Handle):
         reason: str | None = None,
         retry_ms: int | None = None,
         fatal: bool = False,
+        uncounted: bool = False,
     ) -> NackReply:
         """Return a message that you did not handle, for redelivery.
 
@@ -810,8 +811,9 @@ class Topic(Handle):
             reason: Why, in one sentence.
             retry_ms: Delay before the redelivery, in milliseconds; later messages of its key wait for it. Default: the setting `backoff_ms`, doubled with each attempt.
             fatal: Do not deliver it again: it is a dead letter at once.
+            uncounted: The attempt does not count: nothing was wrong with the message.
         """
-        return self._call("nack", NackReply, {"group": group, "offset": offset, "fence": fence}, topic=topic, reason=reason, retry_ms=retry_ms, fatal=fatal or None)
+        return self._call("nack", NackReply, {"group": group, "offset": offset, "fence": fence}, topic=topic, reason=reason, retry_ms=retry_ms, fatal=fatal or None, uncounted=uncounted or None)
 
     def extend(
         self,
@@ -1169,9 +1171,10 @@ class AsyncTopic(AsyncHandle):
         reason: str | None = None,
         retry_ms: int | None = None,
         fatal: bool = False,
+        uncounted: bool = False,
     ) -> NackReply:
         """Return a message that you did not handle, for redelivery. See `Topic.nack`."""
-        return await self._call("nack", NackReply, {"group": group, "offset": offset, "fence": fence}, topic=topic, reason=reason, retry_ms=retry_ms, fatal=fatal or None)
+        return await self._call("nack", NackReply, {"group": group, "offset": offset, "fence": fence}, topic=topic, reason=reason, retry_ms=retry_ms, fatal=fatal or None, uncounted=uncounted or None)
 
     async def extend(
         self,

@@ -243,6 +243,8 @@ verbs! {
             retry_ms: Option<u64> [0..=31_536_000_000],
             /// Do not deliver it again: it is a dead letter at once.
             fatal: bool,
+            /// The attempt does not count: nothing was wrong with the message.
+            uncounted: bool,
         } -> Nacked: Reserved Write does [EndsWork] on [] args ["message", "fence"] refuses [NotFound, Stale]
             model "Call this if you cannot process a message now. After `mail_attempts_max` attempts it becomes a dead letter."
             example r#"{"message":871,"fence":880,"reason":"the database is away"}"#,

@@ -187,6 +187,8 @@ verbs! {
             retry_ms: Option<u64> [0..=31_536_000_000],
             /// Do not deliver it again: it is a dead letter at once.
             fatal: bool,
+            /// The attempt does not count: nothing was wrong with the message.
+            uncounted: bool,
         } -> Nacked: Reserved Write does [EndsWork] on [read_by(group)] args ["group", "offset", "fence"] refuses [Invalid, NotFound, Stale]
             model "Use it when you cannot handle a message now; after the group's last attempt it becomes a dead letter."
             example r#"{"group":"billing","offset":17,"fence":880,"reason":"the database is away"}"#,
