@@ -172,7 +172,15 @@ impl Model {
 
     fn attempt_over(&mut self, id: u64, fatal: bool, retry_ms: Option<u64>) {
         let now = self.now;
-        let Lease { agent, claim, .. } = self.task(id).lease.take().expect("an attempt was under way");
+        let Lease { agent, mut claim, until, .. } =
+            self.task(id).lease.take().expect("an attempt was under way");
+        // An expiry counts for all leases that the agent holds.
+        if until <= now {
+            let held =
+                self.tasks.iter().filter_map(|task| task.lease.as_ref()).filter(|lease| lease.agent == agent);
+            let newest = held.map(|lease| lease.claim).fold(claim, u64::max);
+            claim = if claim <= self.counted[agent] { self.counted[agent] } else { newest };
+        }
         if self.counted[agent] != claim {
             self.counted[agent] = claim;
             self.failures[agent] += 1;

@@ -64,9 +64,10 @@ impl Queues {
     }
 
     pub(super) fn fail(&mut self, cx: &Context<'_>, fail: &Fail<'_>, out: &mut Out) -> Verdict {
-        self.held_lease(cx, fail.task, fail.fence, "fail")?;
+        let lease = self.held_lease(cx, fail.task, fail.fence, "fail")?;
         let reason = fail.reason.unwrap_or("failed without a reason");
-        self.note_attempt(fail.task, reason, cx.now(), cx.settings, out);
+        self.note_attempt(fail.task, reason, cx.now());
+        self.count_failure(lease.agent, lease.ticket, cx.now(), cx.settings, out);
         self.end_lease(fail.task);
         let state = self.try_again(fail.task, fail.fatal, fail.retry_ms, cx.now(), cx.settings, out);
         out.event(&TaskFailed { task: fail.task, state, reason });

@@ -226,19 +226,12 @@ impl Queues {
         self.advance(task, now, out)
     }
 
-    /// Records why an attempt did not finish. A worker that fails too often in a row cannot claim for a while.
-    pub(super) fn note_attempt(
-        &mut self,
-        task: Serial,
-        reason: &str,
-        now: Millis,
-        settings: &Settings,
-        out: &mut Out,
-    ) {
+    /// Records why an attempt did not finish.
+    pub(super) fn note_attempt(&mut self, task: Serial, reason: &str, now: Millis) {
         let (Some(row), Some(lease)) = (self.tables.tasks.get(task), self.tables.leases.get(task)) else {
             return;
         };
-        let (attempt, agent, ticket, fence) = (row.attempts as u32, lease.agent, lease.ticket, lease.fence);
+        let (attempt, agent, fence) = (row.attempts as u32, lease.agent, lease.fence);
         self.tables
             .past_attempts
             .put((task, fence), PastAttempt { attempt, agent, at: now, reason: reason.into() });
@@ -248,6 +241,17 @@ impl Queues {
         {
             self.tables.past_attempts.del(&oldest);
         }
+    }
+
+    /// Counts a failed claim. A worker that fails too often in a row cannot claim for a while.
+    pub(super) fn count_failure(
+        &mut self,
+        agent: Serial,
+        ticket: Index,
+        now: Millis,
+        settings: &Settings,
+        out: &mut Out,
+    ) {
         let Some(worker) = self.tables.workers.edit(agent).filter(|worker| worker.counted != ticket) else {
             return;
         };

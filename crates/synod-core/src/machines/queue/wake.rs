@@ -69,11 +69,26 @@ impl Queues {
             "stuck" => crate::reasons::STUCK,
             _ => "the holder's session ended",
         };
-        self.note_attempt(task, reason, now, settings, out);
+        self.note_attempt(task, reason, now);
+        self.count_expiry(&lease, now, settings, out);
         self.lose_lease(task, settings);
         self.end_lease(task);
         let state = self.try_again(task, false, None, now, settings, out);
         out.event(&TaskExpired { task, agent: self.worker_name(lease.agent), state, why });
+    }
+
+    /// A process that dies loses all its leases. They count once, so that its successor with the same name need not rest.
+    fn count_expiry(&mut self, lease: &LeaseRow, now: Millis, settings: &Settings, out: &mut Out) {
+        let mut ticket = lease.ticket;
+        if settings.rules().counts_a_crash_once() {
+            if self.tables.workers.get(lease.agent).is_some_and(|worker| ticket <= worker.counted) {
+                return;
+            }
+            let held =
+                self.tables.held.under(lease.agent).filter_map(|(_, task)| self.tables.leases.get(task));
+            ticket = held.fold(ticket, |newest, other| newest.max(other.ticket));
+        }
+        self.count_failure(lease.agent, ticket, now, settings, out);
     }
 
     pub(super) fn forget_due(
