@@ -163,11 +163,11 @@ class Wire {
 
 /** Returns a function that sends requests, over connections that it keeps. */
 export async function overSockets(target: () => Target | undefined): Promise<Exchange> {
-  const { setMaxListeners } = await builtin<typeof import("node:events")>("events");
+  const events = await builtin<typeof import("node:events")>("events");
   const places = new Map<string, { address: URL; idle: Wire[] }>();
   return async (url, ask, silenceMs, signal) => {
     // Many calls may share a signal; Node.js warns at the eleventh.
-    if (signal) setMaxListeners(0, signal);
+    if (signal) events.setMaxListeners(0, signal);
     const place = places.get(url) ?? { address: new URL(url), idle: [] };
     places.set(url, place);
     const message = encoded(place.address, ask);
