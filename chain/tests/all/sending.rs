@@ -226,8 +226,14 @@ fn the_sender_waits_at_its_daily_limit_without_funds_and_for_a_call_that_fails()
     let _sender = world.sends("");
     world.mines_until("waits for funds");
     world.chain.call("anvil_setBalance", json!([world.contract, "0x0"]));
-    world.chain.fund(&world.sender);
+    // Funds that came sooner could pay for an attempt that has tried the call while it still worked.
     world.mines_until("does the contract have the amount?");
+    world.chain.fund(&world.sender);
+    let before = world.task()["attempts"].as_u64().unwrap();
+    until("an attempt with funds", || {
+        Some(world.task())
+            .filter(|task| task["attempts"].as_u64() > Some(before) && task["state"] != "leased")
+    });
     assert_paid(&world, 0, 0);
     world.chain.fund(&world.contract);
     world.mines_until(DONE);
