@@ -44,6 +44,9 @@ SYSTEMS = {
     "bullmq": System("bullmq.mjs", servers.redis, 1000),
 }
 PYTHON_PEERS = ["celery", "dbos", "temporal", "restate"]
+WITH_STEPS = ["synod-def", "synod-async", "dbos", "temporal", "restate"]
+STEPS = 100
+"""Steps of one workflow, as in `systems/harness.py`."""
 PEERS = {"synod-def": PYTHON_PEERS, "synod-async": PYTHON_PEERS, "synod-ts": ["bullmq"]}
 
 
@@ -98,7 +101,19 @@ def call(name: str, client: Program, options: argparse.Namespace) -> Figures:
     yield "call, ms", statistics.median(times) * 1000
 
 
-PARTS = {"drain": drain, "wait": wait, "call": call}
+def steps(name: str, client: Program, options: argparse.Namespace) -> Figures:
+    """Measure workflows whose steps do nothing. Each step is durable before the next one begins."""
+    for slots in (1, 16) if name in WITH_STEPS else ():
+        # Temporal has no limit for running workflows, so it gets only as many as should run.
+        flows = slots if name == "temporal" else max(options.tasks // STEPS // slots, 1) * slots
+        queue = f"steps-{slots}"
+        with working(name, queue, partial(order, client, "bulk", queue, flows, 120, size=slots)) as (worker, _):
+            # Restate cannot leave tasks behind.
+            done = worker.ask(n=flows * STEPS, skip=slots, seconds=60 if name == "restate" else 2 * options.seconds)
+        yield f"steps/s, workflows {slots}", done["rate"]
+
+
+PARTS = {"drain": drain, "wait": wait, "call": call, "steps": steps}
 
 
 def measure(name: str, parts: list[str], options: argparse.Namespace) -> Figures:
@@ -127,7 +142,7 @@ def cell(what: str, name: str, row: dict[str, float]) -> str:
         return ""
     text = f"{row[name]:,.0f}" if row[name] >= 100 else f"{row[name]:.3g}"
     best = max((row[peer] for peer in PEERS.get(name, ()) if peer in row), default=0)
-    if not best or not what.startswith("tasks/s"):
+    if not best or not what.startswith(("tasks/s", "steps/s")):
         return text
     return f"{text}: {row[name] / best:.1f} \N{MULTIPLICATION SIGN}" + (", lost" if row[name] < best else "")
 

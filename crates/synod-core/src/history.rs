@@ -104,7 +104,7 @@ impl<'e> Recorded<'e> {
     }
 
     fn recall(&self, ordinal: u32, record: &mut Vec<u8>) -> Option<&'static [Field]> {
-        self.all_commands().find_map(|command| Machines::recall(command, ordinal, record))
+        self.all_commands().find_map(|command| Machines::quote(command, ordinal, record))
     }
 
     /// One payload; `None` if it does not exist.

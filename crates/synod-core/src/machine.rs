@@ -473,6 +473,11 @@ pub trait Hooks: Machine {
         None
     }
 
+    /// Like [`Hooks::recall`], for replies. It also knows payloads that state both holds and refers to, which are never removed from the log.
+    fn quote(command: &Self::Command<'_>, ordinal: u32, record: &mut Vec<u8>) -> Option<&'static [Field]> {
+        Self::recall(command, ordinal, record)
+    }
+
     /// Whether state still refers to the payload with this ordinal in the command at this index. Unreferenced payloads are removed when old segments are rewritten.
     fn keeps(&self, _index: Index, _command: &Self::Command<'_>, _ordinal: u32) -> bool {
         true

@@ -159,6 +159,8 @@ pub enum Reaction {
         /// Whether tasks that are held may be finished.
         gently: bool,
     },
+    /// A task has ended before its children: they are cancelled.
+    Orphaned,
     /// The attempt that these tasks continue was given up or taken away: they are cancelled.
     Abandoned {
         /// The tasks.

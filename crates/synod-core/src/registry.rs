@@ -233,6 +233,14 @@ macro_rules! machines {
                 }
             }
 
+            /// The same for a reply.
+            pub fn quote(command: &Command<'_>, ordinal: u32, record: &mut Vec<u8>) -> Option<&'static [Field]> {
+                match command {
+                    Command::Space(_) => None,
+                    $(Command::$variant(command) => <$ty as Hooks>::quote(command, ordinal, record),)*
+                }
+            }
+
             /// Whether state still refers to the payload with this ordinal, which the command at this index carried.
             pub fn keeps(&self, index: Index, command: &Command<'_>, ordinal: u32) -> bool {
                 match command {

@@ -325,6 +325,10 @@ settings! {
     text_history_max_bytes = 16 * MIB, 0, 1 << 40;
     /// Bytes of all texts with their versions.
     texts_max_bytes = 1_024 * MIB, 4_096, 1 << 50;
+    /// Steps, waiting signals and chunks of output of one task.
+    task_steps_max = 100_000, 1, 1_000_000;
+    /// Bytes of their payloads, which stay on disk.
+    task_steps_max_bytes = 256 * MIB, 1_024, 1 << 40;
 }
 
 /// The number of settings under version 1.

@@ -27,6 +27,7 @@ mod refusals;
 mod rights;
 mod schedules;
 mod skip;
+mod steps;
 mod texts;
 mod time;
 mod topics;

@@ -251,6 +251,9 @@ fn extremes(life: &Life, n: &dyn Fn(usize) -> u64) -> Vec<Vec<u8>> {
         capability: None,
         parent: None,
         rate_key: Some("r"),
+        step: None,
+        occurrence: None,
+        fence: None,
     }));
     queue(queue::Command::Push(queue::Push {
         queue: "a",
@@ -267,7 +270,24 @@ fn extremes(life: &Life, n: &dyn Fn(usize) -> u64) -> Vec<Vec<u8>> {
         capability: None,
         parent: Some(task),
         rate_key: None,
+        step: Some("c"),
+        occurrence: Some(n(0) as u32),
+        fence: Some(fence),
     }));
+    let (occurrence, for_ms) = (Some(n(1) as u32), Some(n(2)));
+    queue(queue::Command::Step(queue::Step {
+        task,
+        fence,
+        name: "s",
+        result: None,
+        occurrence,
+        usage: None,
+        digest: None,
+        took_ms: for_ms,
+    }));
+    let wait =
+        queue::Wait { sleep: Some("z"), signal: None, occurrence, for_ms, children: Vec::new(), all: false };
+    queue(queue::Command::Suspend(queue::Suspend { task, fence, waits: vec![wait] }));
     let (claims, per_ms, hold_ms) = (Some(n(0) as u32), Some(n(1)), Some(n(2)));
     queue(queue::Command::Limit(queue::Limit { name: "r", claims, per_ms, key: true, hold_ms }));
     queue(queue::Command::Throttle(queue::Throttle { task, fence, for_ms: n(3), reason: None }));
@@ -300,7 +320,7 @@ fn extremes(life: &Life, n: &dyn Fn(usize) -> u64) -> Vec<Vec<u8>> {
         tasks: vec![Serial(n(0)), Serial(n(1)), task],
         reason: None,
     }));
-    queue(queue::Command::Retry(queue::Retry { tasks: vec![task] }));
+    queue(queue::Command::Retry(queue::Retry { tasks: vec![task], from: None, occurrence: None }));
     let mut kv = |command: kv::Command<'_>| {
         let mut bytes = Vec::new();
         command.put(&mut bytes);

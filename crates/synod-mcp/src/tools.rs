@@ -32,6 +32,7 @@ mod notes;
 mod schedules;
 mod share;
 mod steps;
+mod subtasks;
 mod talk;
 mod task;
 mod texts;

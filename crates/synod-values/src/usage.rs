@@ -47,6 +47,8 @@ pub type Places = Vec<(Of, Box<str>)>;
 pub struct Spent {
     /// What the agent worked on.
     pub places: Places,
+    /// The task, if it was one.
+    pub task: Option<Serial>,
     /// What it used.
     pub usage: Usage,
     /// The lease, if the agent has lost it. Such a report counts once.

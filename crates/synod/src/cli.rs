@@ -131,7 +131,7 @@ fn own() -> [(&'static str, Vec<Command>); 8] {
     let (demo, bench) = (synod_demo::cli::command().about(demo), Command::new("bench"));
     [
         ("Get started", vec![serve::command(), stop::command(), demo]),
-        ("Workers", vec![work::command(), run::command(), bid::command()]),
+        ("Workers", vec![work::command(), programs::step::command(), run::command(), bid::command()]),
         (
             "Coding agents",
             vec![setup::command(), keep::command(), land::command(), mcp::command(), hook::command()],
@@ -192,6 +192,7 @@ fn machines(wanted: &dyn Fn(&str) -> bool) -> Vec<Command> {
         "ballot" => ballot::command(machine),
         "blob" => blob::command(machine),
         "space" => machine.subcommand(space::delete_command()),
+        "queue" => verbs::runs::command(machine),
         "topic" => subscribe::topics(machine),
         "journal" => subscribe::journals(machine),
         "doc" => doc::command(machine),
@@ -244,6 +245,7 @@ fn dispatch(matches: &ArgMatches) -> Result<Exit, Failure> {
         ("answer", _) => Box::pin(answer::run(place, matches)),
         ("txn", _) => Box::pin(txn::run(place, matches)),
         ("work", _) => Box::pin(work::run(place, matches)),
+        ("step", _) => Box::pin(programs::step::run(place, matches)),
         ("keep", _) => Box::pin(keep::run(place, matches)),
         ("land", _) => Box::pin(land::run(place, matches)),
         ("bid", _) => Box::pin(bid::run(place, matches)),
@@ -260,6 +262,7 @@ fn dispatch(matches: &ArgMatches) -> Result<Exit, Failure> {
         ("blob", "get") => Box::pin(blob::get(place, below)),
         ("blob", "put") if below.contains_id("file") => Box::pin(blob::put(place, below)),
         ("blob", "put") => Box::pin(blob::put_content(place, below)),
+        ("queue", "follow") => Box::pin(verbs::runs::follow(place, below)),
         ("topic", "subscribe") => Box::pin(subscribe::topic(place, below)),
         ("journal", "subscribe") => Box::pin(subscribe::journal(place, below)),
         ("doc", "copy") => Box::pin(doc::copy(place, below)),

@@ -4,17 +4,27 @@ import threading
 
 import sqlalchemy
 from dbos import DBOS, DBOSClient
-from harness import Body, handle, handle_async, main
+from harness import STEPS, Body, handle, handle_async, has_steps, main
 
 URL = "postgresql+psycopg://bench@127.0.0.1:5432/postgres"
 POLL = 0.002
 
 DBOS.workflow(name="noop")(handle)
 DBOS.workflow(name="wait")(handle_async)
+step = DBOS.step(name="step")(lambda body: handle(body))
+
+
+def _workflow(body: Body) -> str:
+    for _ in range(STEPS):
+        step(body)
+    return "ok"
+
+
+DBOS.workflow(name="steps")(_workflow)
 
 
 def _options(queue: str, body: Body) -> dict[str, str]:
-    return {"queue_name": queue, "workflow_name": body["kind"], "app_version": "1"}
+    return {"queue_name": queue, "workflow_name": "steps" if has_steps(queue) else body["kind"], "app_version": "1"}
 
 
 def _launch(queue: str) -> None:

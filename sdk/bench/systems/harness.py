@@ -4,6 +4,7 @@
     PROGRAM work QUEUE CONCURRENCY     carries out tasks; stdin asks how fast that went
 
 A task has a `kind`: `noop`, or `wait` for one second.
+On a queue whose name begins with `steps`, a task is a workflow with `STEPS` such steps, one after the other.
 """
 
 import asyncio
@@ -18,6 +19,7 @@ from time import monotonic, sleep
 from typing import Any
 
 Body = dict[str, str]
+STEPS = 100
 _ticks: list[float] = []
 
 
@@ -37,6 +39,11 @@ async def handle_async(body: Body) -> str:
         await asyncio.sleep(1)
         _ticks.append(monotonic())
     return "ok"
+
+
+def has_steps(queue: str) -> bool:
+    """Whether the tasks of a queue are workflows."""
+    return queue.startswith("steps")
 
 
 def _say(answer: object) -> None:

@@ -10,7 +10,7 @@ import signal
 import sys
 
 import restate
-from harness import Body, handle_async, main
+from harness import STEPS, Body, handle_async, has_steps, main
 from hypercorn import Config
 from hypercorn.asyncio import serve
 
@@ -23,7 +23,14 @@ async def _handle(context: restate.ObjectContext, body: Body) -> str:
     return await handle_async(body)
 
 
-handler = tasks.handler("handle")(_handle)
+async def _workflow(context: restate.ObjectContext, body: Body) -> str:
+    await gate.wait()
+    for _ in range(STEPS):
+        await context.run_typed("step", handle_async, body=body)
+    return "ok"
+
+
+handler, workflow = tasks.handler("handle")(_handle), tasks.handler("workflow")(_workflow)
 
 
 class _Client:
@@ -35,7 +42,8 @@ class _Client:
         return f"{queue}-{next(self.count) % int(queue.rpartition('-')[2])}"
 
     async def bulk(self, queue: str, bodies: list[Body]) -> None:
-        await asyncio.gather(*(self.client.object_send(handler, self.key(queue), body) for body in bodies))
+        own = workflow if has_steps(queue) else handler
+        await asyncio.gather(*(self.client.object_send(own, self.key(queue), body) for body in bodies))
 
     async def call(self, queue: str, body: Body) -> object:
         return await self.client.object_call(handler, self.key(queue), body)

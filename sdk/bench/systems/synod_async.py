@@ -1,6 +1,6 @@
 """Synod with a coroutine function."""
 
-from harness import Body, handle_async, main
+from harness import STEPS, Body, handle_async, has_steps, main
 
 import synod
 
@@ -20,4 +20,14 @@ async def _handle(task: synod.AsyncTask) -> str:
     return await handle_async(task.body)
 
 
-main(_Client, lambda queue, concurrency: synod.worker(queue, concurrency=concurrency)(_handle).run())
+async def _workflow(task: synod.AsyncTask) -> str:
+    for _ in range(STEPS):
+        await task.step("step", handle_async, task.body)
+    return "ok"
+
+
+def _work(queue: str, concurrency: int) -> None:
+    synod.Worker(queue, _workflow if has_steps(queue) else _handle, concurrency=concurrency).run()
+
+
+main(_Client, _work)

@@ -1,6 +1,6 @@
 """Synod with a function that blocks."""
 
-from harness import Body, handle, main
+from harness import STEPS, Body, handle, has_steps, main
 
 import synod
 
@@ -20,4 +20,14 @@ def _handle(task: synod.Task) -> str:
     return handle(task.body)
 
 
-main(_Client, lambda queue, concurrency: synod.worker(queue, concurrency=concurrency)(_handle).run())
+def _workflow(task: synod.Task) -> str:
+    for _ in range(STEPS):
+        task.step("step", handle, task.body)
+    return "ok"
+
+
+def _work(queue: str, concurrency: int) -> None:
+    synod.Worker(queue, _workflow if has_steps(queue) else _handle, concurrency=concurrency).run()
+
+
+main(_Client, _work)

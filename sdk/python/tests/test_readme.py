@@ -68,6 +68,8 @@ def test_the_programs_of_the_readme(client: Client, monkeypatch: pytest.MonkeyPa
         assert names["ended"].result == "looks good: src/main.rs"
         with synod.testing.Node() as private:
             names["test_count"](private)
+            with private.running(names["research"], synod.Worker("review", lambda task: task.body)):
+                assert private.client.queue.call("research", "a.rs b.rs") == ["a.rs", "b.rs"]
             with private.running(*(names[name] for name in ("double", "bill", "translate", "nightly"))):
                 assert private.client.mail.call("wren", 21) == 42
                 assert private.client.auction.call("texts", "guten Tag", bids_max=1) == "GUTEN TAG"

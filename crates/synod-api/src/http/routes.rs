@@ -10,6 +10,7 @@
 //!   /v1/{space}/events             GET, server-sent events
 //!   /v1/{space}/topic/subscribe    GET, the messages of topics as server-sent events
 //!   /v1/{space}/journal/subscribe  GET, the events of journals the same way
+//!   /v1/{space}/queue/subscribe    GET, the output of a task the same way
 //!   /copy                          GET, the files of the data directory, for `synod backup`
 //!   /cluster                       GET, the members of the cluster; POST, changes them
 //!   /console/…                     GET, POST, the web console

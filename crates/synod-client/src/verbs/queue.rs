@@ -103,6 +103,7 @@ record! { "The reply to `queue.cancel`."
 CancelReply {
     tasks: Vec<u64> = "Tasks that were cancelled.",
     ended: Vec<u64> = "Tasks that had ended already.",
+    left: Vec<u64> = "Unfinished tasks that they have pushed, not spawned, and that go on; at most 100.",
 } }
 
 record! { "The reply to `queue.retry`."
@@ -132,12 +133,52 @@ LimitReply {
     until: Option<u64> = "When it allows the next claim; left out if it does now.",
 } }
 
+record! { "The reply to `queue.step`."
+StepReply {
+    until: u64 = "When the lease ends unless it is extended again.",
+    existing: bool = "Whether it was recorded before; the earlier result counts.",
+    stop: Option<String> = "Why you must not begin another step: release the task. Left out as long as work goes on.",
+} }
+
+record! { "The task is ready again when the first of them ends."
+SuspendWait {
+    sleep: Option<String> = "The name of a sleep.",
+    signal: Option<String> = "The name of a signal.",
+    occurrence: Option<u64> = "Which sleep or receipt with this name it is, from 1. Default 1.",
+    for_ms: Option<u64> = "How long to sleep, or how long at most to wait for the signal, in milliseconds. It counts from the first time that the wait is sent.",
+    children: Vec<u64> = "Children of the task: wait until all are done, or one is dead or cancelled.",
+    all: bool = "Wait for the end of all these children, also if one fails.",
+} }
+
+record! { "The reply to `queue.suspend`."
+SuspendReply {
+    state: String = "`waiting`, or `leased` if a wait has ended already: you still hold the task then.",
+    over: Vec<u64> = "The positions of the waits that have ended, from 0.",
+    after: Option<u64> = "Send it to `steps` to read their outcomes.",
+} }
+
+record! { "The pieces, in order."
+EmitChunk {
+    data: Value = "Any JSON, such as some tokens as text.",
+    step: Option<String> = "The step that emits it. The chunk is withdrawn unless that step is recorded.",
+    occurrence: Option<u64> = "Which step with this name it is, from 1. Default 1.",
+    pieces: Option<u64> = "How many pieces were joined in it, for `emitted` of a later claim. Default 1.",
+} }
+
 record! { "Attempts that did not finish, oldest first; at most the newest 20."
 ShowHistory {
     attempt: u64 = "Number of the attempt, from 1.",
     agent: String = "The agent that made it.",
     at: u64 = "When it ended.",
     reason: String = "Why it ended.",
+} }
+
+record! { "What it has used, with its children and theirs."
+ShowUsage {
+    tokens: Option<u64> = "Tokens of language models.",
+    cost: Option<u64> = "Cost in thousandths of a cent: 100000 is one dollar.",
+    seconds: Option<u64> = "Time of computers or people, in seconds.",
+    calls: Option<u64> = "Calls of tools or other services.",
 } }
 
 record! { "The reply to `queue.show`."
@@ -177,6 +218,10 @@ ShowReply {
     continuation: Option<u64> = "The task in which its work goes on, or that has replaced it.",
     session: Option<u64> = "The session that its lease is bound to.",
     rate_key: Option<String> = "The key whose rate limit applies to it.",
+    steps: Option<u64> = "Number of its steps.",
+    children: Option<u64> = "Number of its unfinished children.",
+    awaits: Option<String> = "What it waits for, if it is suspended.",
+    usage: Option<ShowUsage> = "What it has used, with its children and theirs.",
 } }
 
 record! { "The reply to `queue.list`."
@@ -243,6 +288,77 @@ LimitsReply {
     next: Option<u64> = "Send this as `after` to get the next page; left out on the last page.",
 } }
 
+record! { "The steps."
+StepsStep {
+    name: String = "Its name.",
+    occurrence: u64 = "Which step of this kind and name it is, from 1.",
+    kind: String = "What it records.",
+    state: String = "How far it has come.",
+    began: u64 = "When it began.",
+    ended: Option<u64> = "When it ended.",
+    until: Option<u64> = "When the sleep or the wait for the signal ends at the latest.",
+    child: Option<u64> = "The number of the child.",
+    usage: Option<ShowUsage> = "What it has used; for a child that has ended, with all below it.",
+    digest: Option<String> = "The digest that was sent with it.",
+    reason: Option<String> = "Why the child has failed.",
+    options: Vec<String> = "The suggested answers of the question.",
+    bytes: Option<u64> = "The size of its result in bytes; left out if it has none.",
+    from: String | default = "The agent that sent it.",
+    at: u64 | default = "When it was sent, in milliseconds since 1970.",
+    result: Payload = "What the function or the child has returned, the body of the signal, or the answer.",
+} }
+
+record! { "The reply to `queue.steps`."
+StepsReply {
+    steps: Vec<StepsStep> = "The steps.",
+    next: Option<u64> = "Send this as `after` to get the next page; left out on the last page.",
+} }
+
+record! { "The records, oldest first."
+OutputRecord {
+    cursor: String = "Send it as `from` to continue after this record.",
+    kind: String = "What it is.",
+    step: Option<String> = "The step that has emitted the chunk.",
+    state: Option<String> = "The new state.",
+    note: Payload = "The new progress note.",
+    result: Payload = "The result, if the task is done.",
+    reason: Option<String> = "The question of a parked task, or why the last attempt of a dead or cancelled one has ended.",
+    from: String | default = "The agent that sent it.",
+    at: u64 | default = "When it was sent, in milliseconds since 1970.",
+    data: Payload = "What the task has emitted.",
+} }
+
+record! { "The reply to `queue.output`."
+OutputReply {
+    records: Vec<OutputRecord> = "The records, oldest first.",
+    next: String = "Send it as `from` for the next page.",
+    waiting: bool = "There is nothing after `from` yet.",
+    ended: bool = "The task has ended, and nothing follows this page.",
+} }
+
+record! { "The tasks."
+TreeTask {
+    task: u64 = "Its number.",
+    parent: Option<u64> = "The task that led to it.",
+    depth: u64 = "How many levels it is below the first task of the tree.",
+    step: Option<String> = "The step that spawned it; left out if it was pushed, and is not cancelled with its parent.",
+    queue: String = "Its queue.",
+    state: String = "Its state.",
+    attempts: u64 = "Number of attempts so far, without released ones.",
+    steps: u64 = "Number of its steps.",
+    pushed: u64 = "When it was pushed.",
+    ended: Option<u64> = "When it ended.",
+    usage: Option<ShowUsage> = "What it has used itself.",
+    total: Option<ShowUsage> = "The same with its children, and theirs.",
+    awaits: Option<String> = "What it waits for, if it is suspended.",
+} }
+
+record! { "The reply to `queue.tree`."
+TreeReply {
+    tasks: Vec<TreeTask> = "The tasks.",
+    next: Option<u64> = "Send this as `after` to get the next page; left out on the last page.",
+} }
+
 verb! { "Add a task to a queue. Use it to hand work to another agent; set `unique` so that a repeated push adds no second task."
 "queue" "push" Push -> PushReply {
     queue: String = "The queue's name.",
@@ -259,6 +375,9 @@ verb! { "Add a task to a queue. Use it to hand work to another agent; set `uniqu
     capability: Option<String> = "Only agents that joined with this capability can claim the task.",
     parent: Option<u64> = "The task that led to this one. Default: the one that you hold, if it is exactly one.",
     rate_key: Option<String> = "The key whose rate limit applies to the task, such as a model. Queues share their keys.",
+    step: Option<String> = "Spawn the task as a child of `parent`, and record it as the step with this name. A repeat returns the same child. It is cancelled if it is unfinished when its parent ends.",
+    occurrence: Option<u64> = "Which child with this name it is, from 1. Default 1.",
+    fence: Option<u64> = "With `step`: the fence that came with the claim of the parent.",
 } }
 
 verb! { "Add several tasks to a queue, all or none. Use it instead of many single pushes."
@@ -339,6 +458,8 @@ verb! { "Park a task that you hold until a person answers a question. Use it whe
     fence: u64 = "The fence that came with the claim.",
     question: String = "The question.",
     options: Vec<String> = "Suggested answers; other answers are accepted too.",
+    step: bool = "Record the answer as a step.",
+    digest: Option<String> = "Any short text to keep with that step.",
 } }
 
 verb! { "Answer the question about a parked task. Requires an admin or a principal granted `answers`; the agent that asked cannot answer. For people only: an agent must not answer a question that was put to a person."
@@ -358,6 +479,8 @@ verb! { "Cancel tasks, also those that are leased. Use it when work is no longer
 verb! { "Retry dead or cancelled tasks. Use it when the cause of the failure is fixed: the tasks get new attempts."
 "queue" "retry" Retry -> RetryReply {
     tasks: Vec<u64> = "The tasks.",
+    from: Option<String> = "Forget the step with this name and all later ones, and the progress note. It takes one task, which may also be done.",
+    occurrence: Option<u64> = "Which step with this name it is, from 1. Default 1.",
 } }
 
 verb! { "Pause a queue: no task can be claimed until `resume`. Use it to stop new claims; tasks that are leased can still be finished."
@@ -399,6 +522,39 @@ verb! { "Release a task that a provider has refused for its rate, and hold back 
     fence: u64 = "The fence that came with the claim.",
     for_ms: u64 = "How long no such task can be claimed, in milliseconds.",
     reason: Option<String> = "Why, in one sentence.",
+} }
+
+verb! { "Record the result of a step of a task that you hold, and extend its lease. Use it after work that a later attempt should not repeat."
+"queue" "step" Step -> StepReply {
+    task: u64 = "The task's number.",
+    fence: u64 = "The fence that came with the claim.",
+    name: String = "The step's name.",
+    result: Option<Value> = "Its result: any JSON.",
+    occurrence: Option<u64> = "Which step with this name it is, from 1. Default 1.",
+    usage: Option<FinishUsage> = "What it has used. It does not count if the step is recorded already.",
+    digest: Option<String> = "A digest of its input, by which a later attempt can notice a change.",
+    took_ms: Option<u64> = "How long it took, in milliseconds.",
+} }
+
+verb! { "Give back a task that you hold until a sleep, the wait for a signal, or that for children has ended. The attempt does not count. Use it instead of holding a task while you wait; read the outcome with `steps`."
+"queue" "suspend" Suspend -> SuspendReply {
+    task: u64 = "The task's number.",
+    fence: u64 = "The fence that came with the claim.",
+    waits: Vec<SuspendWait> = "The task is ready again when the first of them ends.",
+} }
+
+verb! { "Send a signal to a task. It is kept until the task waits for it. Use it to pass something to a task that has begun."
+"queue" "signal" Signal -> ReleaseReply {
+    task: u64 = "The task's number.",
+    name: String = "The signal's name.",
+    body: Option<Value> = "Its content: any JSON.",
+} }
+
+verb! { "Append output to a task that you hold, and extend its lease. Use it for tokens or progress that others follow with `output`."
+"queue" "emit" Emit -> ExtendReply {
+    task: u64 = "The task's number.",
+    fence: u64 = "The fence that came with the claim.",
+    chunks: Vec<EmitChunk> = "The pieces, in order.",
 } }
 
 verb! { "Show a task with its attempts, content and result. Use it to see one task with its failed attempts and who holds it."
@@ -445,6 +601,31 @@ verb! { "List the rate limits of queues and keys. Use it to see which limits hol
     limit: Option<u64> = "Maximum number of results. Default 100.",
 } }
 
+verb! { "List the steps of a task with their results. Use it to see what earlier attempts have done."
+"queue" "steps" Steps -> StepsReply {
+    task: u64 = "The task's number.",
+    name: Option<String> = "Only steps with this name.",
+    occurrence: Option<u64> = "With `name`: which of them, from 1. Default: all.",
+    brief: bool = "Leave out the results.",
+    after: Option<u64> = "Only numbers above this one: the `next` of the previous page.",
+    limit: Option<u64> = "Maximum number of results. Default 100.",
+} }
+
+verb! { "Read the output of a task, with changes of its state and its progress note. Use it to follow a task; send `next` as `from` until `ended` is set."
+"queue" "output" Output -> OutputReply {
+    task: u64 = "The task's number.",
+    from: Option<String> = "The cursor to continue after. Default: the beginning.",
+    limit: Option<u64> = "Maximum number of chunks. Default 100.",
+    wait_ms: Option<u64> = "How long to wait if there is nothing new. Default: do not wait.",
+} }
+
+verb! { "Show a task and all that it led to, with states, times and costs. Use it to see the subtasks of a task, and what they cost."
+"queue" "tree" Tree -> TreeReply {
+    task: u64 = "The task's number.",
+    after: Option<u64> = "Only numbers above this one: the `next` of the previous page.",
+    limit: Option<u64> = "Maximum number of results. Default 100.",
+} }
+
 methods! { Queues
 "Add a task to a queue."
 push(queue: &str, body: &Value) -> PushReply = send Push { queue: queue.into(), body: Some(body.clone()), ..Default::default() };
@@ -471,7 +652,7 @@ park(task: u64, fence: u64, question: &str) -> ReleaseReply = send Park { task, 
 "Answer the question about a parked task. Requires an admin or a principal granted `answers`; the agent that asked cannot answer."
 answer(task: u64, answer: &Value) -> ReleaseReply = send Answer { task, answer: answer.clone(), ..Default::default() };
 "Retry dead or cancelled tasks."
-retry(tasks: &[u64]) -> RetryReply = send Retry { tasks: tasks.to_vec() };
+retry(tasks: &[u64]) -> RetryReply = send Retry { tasks: tasks.to_vec(), ..Default::default() };
 "Pause a queue: no task can be claimed until `resume`."
 pause(queue: &str) -> PauseReply = send Pause { queue: queue.into(), ..Default::default() };
 "Resume a paused queue."
@@ -484,6 +665,14 @@ continue_(task: u64, fence: u64, continuation: u64) -> ReleaseReply = send Conti
 limit(name: &str) -> LimitReply = send Limit { name: name.into(), ..Default::default() };
 "Release a task that a provider has refused for its rate, and hold back its rate key, or without one its queue. The attempt does not count."
 throttle(task: u64, fence: u64, for_ms: u64) -> LimitReply = send Throttle { task, fence, for_ms, ..Default::default() };
+"Record the result of a step of a task that you hold, and extend its lease."
+step(task: u64, fence: u64, name: &str) -> StepReply = send Step { task, fence, name: name.into(), ..Default::default() };
+"Give back a task that you hold until a sleep, the wait for a signal, or that for children has ended. The attempt does not count."
+suspend(task: u64, fence: u64, waits: &[SuspendWait]) -> SuspendReply = send Suspend { task, fence, waits: waits.to_vec() };
+"Send a signal to a task. It is kept until the task waits for it."
+signal(task: u64, name: &str) -> ReleaseReply = send Signal { task, name: name.into(), ..Default::default() };
+"Append output to a task that you hold, and extend its lease."
+emit(task: u64, fence: u64, chunks: &[EmitChunk]) -> ExtendReply = send Emit { task, fence, chunks: chunks.to_vec() };
 "Show a task with its attempts, content and result."
 show(task: u64) -> Value = ask Show { task };
 "List tasks by queue, state and holder."
@@ -498,6 +687,12 @@ why(task: u64) -> Value = ask Why { task };
 await_(task: u64) -> AwaitReply = send Await { task, ..Default::default() };
 "List the rate limits of queues and keys."
 limits() -> LimitsReply = send Limits { ..Default::default() };
+"List the steps of a task with their results."
+steps(task: u64) -> StepsReply = send Steps { task, ..Default::default() };
+"Read the output of a task, with changes of its state and its progress note."
+output(task: u64) -> OutputReply = send Output { task, ..Default::default() };
+"Show a task and all that it led to, with states, times and costs."
+tree(task: u64) -> TreeReply = send Tree { task, ..Default::default() };
 }
 
 replayed! {
@@ -522,6 +717,10 @@ replayed! {
     "continue" Continue,
     "limit" Limit,
     "throttle" Throttle,
+    "step" Step,
+    "suspend" Suspend,
+    "signal" Signal,
+    "emit" Emit,
     "show" Show,
     "list" List,
     "stats" Stats,
@@ -529,4 +728,7 @@ replayed! {
     "why" Why,
     "await" Await,
     "limits" Limits,
+    "steps" Steps,
+    "output" Output,
+    "tree" Tree,
 }

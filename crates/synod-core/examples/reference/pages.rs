@@ -45,6 +45,7 @@ fn index() -> String {
          `queue.push` is `POST /v1/SPACE/queue/push`, `synod queue push` and `{{\"queue.push\":{{…}}}}` in a transaction.\n\
          A query is a `GET` with its fields as parameters.\n\
          The results of `topic.read`, `journal.read`, `journal.category` and `journal.all` are also available as server-sent events at `GET /v1/SPACE/topic/subscribe` and `GET /v1/SPACE/journal/subscribe`: `from` takes `start`, `end` or the id of an event, and `Last-Event-ID` takes precedence over it.\n\
+         `GET /v1/SPACE/queue/subscribe?task=N` does the same for `queue.output`, from its beginning.\n\
          A running node serves an OpenAPI 3.1 description at `GET /openapi.json`.\n",
         catalogue::commands().filter(open).count(),
         catalogue::queries().count(),

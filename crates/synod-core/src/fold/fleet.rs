@@ -70,7 +70,10 @@ impl Fold {
 
     /// Adds what the caller has used to all accounts that it concerns, and asks people about budgets that are used up now.
     pub(super) fn charge(&mut self, spending: &[Spent], moment: Timestamp) {
-        for Spent { places, usage, late } in spending {
+        for Spent { places, task, usage, late } in spending {
+            if let Some(task) = task.filter(|_| self.settings().rules().follows_tasks()) {
+                self.machines.with_queue(|queues| queues.count_usage(task, usage));
+            }
             if let Some(lost) = late {
                 self.machines.forget_lost(*lost);
             }

@@ -21,7 +21,7 @@
 //!
 //! Handled elsewhere: the meaning of a body (opaque here), the liveness of workers (`agent` reports ended sessions), retried pushes (request keys make every command idempotent).
 //!
-//! Modules, in the order of a task's life: `vocabulary`, `rows`, `push`, `origin` (limits for what tasks and credentials cause), `claim`, `hold` (commands of the holder), `life` (state transitions), `limit` (rate limits), `continuation` (work that goes on in another task), `wake`, `manage` (commands for operators), `decide` (questions of guards), `ask`, `why`, `check`.
+//! Modules, in the order of a task's life: `vocabulary`, `rows`, `push`, `origin` (limits for what tasks and credentials cause), `claim`, `hold` (commands of the holder), `life` (state transitions), `limit` (rate limits), `run` (steps, waits, children, output), `continuation` (work that goes on in another task), `wake`, `manage` (commands for operators), `decide` (questions of guards), `ask`, `why`, `check`.
 
 mod ask;
 mod check;
@@ -35,6 +35,7 @@ mod manage;
 mod origin;
 mod push;
 mod rows;
+mod run;
 mod vocabulary;
 mod wake;
 mod why;
@@ -48,14 +49,16 @@ use crate::machine::{Context, Hooks, Out, Room, Unpark, Verdict, View};
 use crate::machines::{LostLease, passed};
 use crate::pauses::Gap;
 use crate::reaction::Reaction;
+use crate::record::Field;
 use crate::refusal::Refusal;
 use crate::settings::Settings;
-use crate::tables::{Bodies, Body, Cell, Map, Ordered, Table, Timers};
+use crate::tables::{Bodies, Body, Cell, Map, Mentions, Ordered, Table, Timers};
 use crate::{machine, tables};
 use rows::{
     Extra, Family, LeaseRow, LimitRow, PastAttempt, Place, Pusher, QueueRow, Slots, StuckLimits, Tally,
     TaskRow, Waiter, Worker,
 };
+use run::{Awaits, ChunkRow, Owner, Run, SignalRow, StepRow, Used};
 
 tables! {
     /// The state of all queues.
@@ -151,6 +154,41 @@ tables! {
         reopen: Timers,
         /// (rate key, place): the ready tasks that have a key.
         lanes: Map<(Box<str>, Place), ()>,
+    } later {
+        /// Tasks that have steps, signals or output.
+        runs: Table<Run>,
+        /// Steps by task and number.
+        steps: Map<(Serial, u32), StepRow>,
+        /// (task, hash of the name, occurrence, number) of each step.
+        step_names: Ordered<(Serial, u64, u32, u32)>,
+        /// Signals that have not been received, by task, hash of the name and number.
+        signals: Map<(Serial, u64, u32), SignalRow>,
+        /// Output by task and number.
+        chunks: Map<(Serial, u32), ChunkRow>,
+        /// What steps, signals and chunks count for `bodies_max_bytes`.
+        run_memory: Cell<u64>,
+        /// (index, ordinal, task, number): their payloads in the log.
+        spots: Ordered<(Index, u32, Serial, u32)>,
+        /// The blobs that those mention.
+        spot_mentions: Mentions,
+        /// Their total length in bytes.
+        spot_bytes: Cell<u64>,
+        /// What suspended tasks wait for.
+        awaits: Table<Awaits>,
+        /// (task, step, group): the unfinished children that they wait for.
+        awaited: Ordered<(Serial, u32, u32)>,
+        /// The step that spawned a task.
+        owners: Table<Owner>,
+        /// (parent, child, step): the steps that have spawned, also if the child is deleted.
+        spawned: Ordered<(Serial, Serial, u32)>,
+        /// (parent, child): unfinished children.
+        children: Ordered<(Serial, Serial)>,
+        /// Ended tasks whose children are being cancelled.
+        orphans: Ordered<Serial>,
+        /// (parent, task): the tasks that a task has pushed or spawned.
+        offspring: Ordered<(Serial, Serial)>,
+        /// What tasks have used.
+        used: Table<Used>,
     }
 }
 
@@ -170,6 +208,7 @@ impl Hooks for Queues {
     }
 
     fn wake(&mut self, moment: Timestamp, settings: &Settings, budget: &mut u64, out: &mut Out) {
+        self.sweep(moment.time, settings, budget, out);
         while let Some(task) = passed(&self.tables.timers, moment.time, *budget) {
             *budget -= 1;
             self.fall_due_one(task, moment.time, settings, out);
@@ -184,7 +223,8 @@ impl Hooks for Queues {
     }
 
     fn due(&self) -> Option<Millis> {
-        [self.tables.timers.due(), self.tables.keep.due(), self.tables.reopen.due()]
+        let orphans = (!self.tables.orphans.is_empty()).then_some(Millis(0));
+        [orphans, self.tables.timers.due(), self.tables.keep.due(), self.tables.reopen.due()]
             .into_iter()
             .flatten()
             .min()
@@ -228,6 +268,7 @@ impl Hooks for Queues {
                     }
                 }
             }
+            Reaction::Orphaned => self.sweep(moment.time, settings, &mut { settings.wake_max }, out),
             Reaction::Watched { task } => self.watch(*task, out),
             Reaction::Budget { of, name, used_up } => {
                 self.obey((*of, name), used_up.as_deref(), moment.time, settings, out)
@@ -252,6 +293,27 @@ impl Hooks for Queues {
         }
     }
 
+    fn recall(command: &Command<'_>, ordinal: u32, record: &mut Vec<u8>) -> Option<&'static [Field]> {
+        matches!(command, Command::Step(_) | Command::Signal(_) | Command::Emit(_))
+            .then(|| run::quote(command, ordinal, record))?
+    }
+
+    fn quote(command: &Command<'_>, ordinal: u32, record: &mut Vec<u8>) -> Option<&'static [Field]> {
+        run::quote(command, ordinal, record)
+    }
+
+    fn keeps(&self, index: Index, _: &Command<'_>, ordinal: u32) -> bool {
+        self.refers_to(index, ordinal)
+    }
+
+    fn oldest(&self) -> Option<Index> {
+        self.tables.spots.iter().next().map(|(index, ..)| index)
+    }
+
+    fn referred(&self) -> u64 {
+        *self.tables.spot_bytes.get()
+    }
+
     fn body(&self, key: Serial) -> Option<&Body> {
         let task = Serial(key.0 & (RESULT - 1));
         match key.0 & !(RESULT - 1) {
@@ -268,6 +330,7 @@ impl Hooks for Queues {
         self.check_lines();
         self.check_origins();
         self.check_limits();
+        self.check_runs();
     }
 }
 

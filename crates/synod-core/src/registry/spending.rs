@@ -14,6 +14,7 @@ impl Machines {
             let (late, lease) = (!self.queue.is_held(task, fence, agent), (task, Serial(fence.0), agent));
             (!late || self.queue.has_lost(lease)).then(|| Spent {
                 places: self.places_of_task(task),
+                task: Some(task),
                 usage,
                 late: late.then_some(lease),
             })
@@ -23,6 +24,7 @@ impl Machines {
             let (late, lease) = (!self.pipeline.is_held(job, fence, agent), (job, Serial(fence.0), agent));
             (!late || self.pipeline.has_lost(lease)).then(|| Spent {
                 places: vec![(Of::Pipeline, self.pipeline.pipeline_of_job(job).into())],
+                task: None,
                 usage,
                 late: late.then_some(lease),
             })
@@ -31,6 +33,9 @@ impl Machines {
             Command::Queue(queue::Command::Progress(it)) => of_task(it.task, it.fence, it.usage.0),
             Command::Queue(queue::Command::Finish(it)) => of_task(it.task, it.fence, it.usage),
             Command::Queue(queue::Command::Fail(it)) => of_task(it.task, it.fence, it.usage),
+            Command::Queue(queue::Command::Step(it)) => {
+                of_task(it.task, it.fence, it.usage.filter(|_| self.queue.is_new_step(it)))
+            }
             Command::Queue(queue::Command::FinishAll(it)) => {
                 let mut seen = std::collections::BTreeSet::new();
                 let each = it.tasks.iter().filter(|done| seen.insert(done.task.0));
@@ -42,6 +47,7 @@ impl Machines {
                 let task = it.task.filter(|task| self.queue.has_worked_on(*task, agent));
                 Some(Spent {
                     places: task.map(|task| self.places_of_task(task)).unwrap_or_default(),
+                    task,
                     usage: it.usage,
                     late: None,
                 })
@@ -66,6 +72,8 @@ impl Machines {
             Command::Queue(queue::Command::Progress(it)) => self.places_of_task(it.task),
             Command::Queue(queue::Command::Finish(it)) => self.places_of_task(it.task),
             Command::Queue(queue::Command::Fail(it)) => self.places_of_task(it.task),
+            Command::Queue(queue::Command::Step(it)) => self.places_of_task(it.task),
+            Command::Queue(queue::Command::Emit(it)) => self.places_of_task(it.task),
             Command::Pipeline(command) => vec![(Of::Pipeline, command.name(&self.pipeline).into())],
             _ => Vec::new(),
         }

@@ -20,7 +20,7 @@ const COMMANDS: &[(&str, &str)] = &[
     ("pm", "pipeline.define pipeline.start pipeline.pause pipeline.resume pipeline.retry pipeline.skip"),
     ("pm", "pipeline.cancel pipeline.delete"),
     ("pm", "queue.push queue.push_all queue.cancel queue.retry queue.pause queue.resume queue.purge"),
-    ("pm", "queue.limit"),
+    ("pm", "queue.limit queue.signal"),
     ("pm", "schedule.set schedule.pause schedule.resume schedule.delete schedule.fire"),
     ("pm", "text.write text.replace text.apply text.undo text.mark text.unmark text.delete"),
     ("pm", "topic.publish topic.publish_all topic.create topic.configure topic.delete topic.join"),
@@ -33,6 +33,7 @@ const COMMANDS: &[(&str, &str)] = &[
     ("", "pipeline.extend pipeline.finish pipeline.fail pipeline.release"),
     ("", "queue.extend queue.extend_all queue.finish queue.finish_all queue.fail queue.release"),
     ("", "queue.release_all queue.progress queue.park queue.continue queue.throttle queue.answer"),
+    ("", "queue.step queue.suspend queue.emit"),
     ("", "topic.ack topic.ack_all topic.nack topic.extend topic.leave"),
     ("", "fleet.pause fleet.resume fleet.budget fleet.protect fleet.unprotect fleet.alert fleet.spend"),
     (

@@ -35,6 +35,30 @@ pub const ROWS: &[Row] = &[
     ("owner/heron", "queue.continue", r#"{"task":$task,"fence":$fence,"continuation":$task}"#, Code::Invalid, "cannot continue itself"),
     ("owner/heron", "queue.throttle", r#"{"task":$task,"fence":1,"for_ms":1}"#, Code::Stale, "fence 1 is not the current fence of task $task"),
     ("owner/heron", "queue.throttle", r#"{"task":999,"fence":1,"for_ms":1}"#, Code::NotFound, "there is no task 999"),
+    ("owner/heron", "queue.step", r#"{"task":$task,"fence":1,"name":"s"}"#, Code::Stale, "fence 1 is not the current fence of task $task"),
+    ("owner/heron", "queue.step", r#"{"task":999,"fence":1,"name":"s"}"#, Code::NotFound, "there is no task 999"),
+    ("full/heron", "queue.step", r#"{"task":$task,"fence":$fence,"name":"s"}"#, Code::Exhausted, "has reached the limit of 1 steps"),
+    ("owner/heron", "queue.suspend", r#"{"task":$task,"fence":1,"waits":[{"signal":"s"}]}"#, Code::Stale, "fence 1 is not the current fence of task $task"),
+    ("owner/heron", "queue.suspend", r#"{"task":999,"fence":1,"waits":[{"signal":"s"}]}"#, Code::NotFound, "there is no task 999"),
+    ("full/heron", "queue.suspend", r#"{"task":$task,"fence":$fence,"waits":[{"signal":"s"}]}"#, Code::Exhausted, "has reached the limit of 1 steps"),
+    ("owner/heron", "queue.emit", r#"{"task":$task,"fence":1,"chunks":[{"data":1}]}"#, Code::Stale, "fence 1 is not the current fence of task $task"),
+    ("owner/heron", "queue.emit", r#"{"task":999,"fence":1,"chunks":[{"data":1}]}"#, Code::NotFound, "there is no task 999"),
+    ("full/heron", "queue.emit", r#"{"task":$task,"fence":$fence,"chunks":[{"data":1}]}"#, Code::Exhausted, "has reached the limit of 1 steps"),
+    ("full/heron", "queue.step", r#"{"task":$task,"fence":$fence,"name":"s","result":"$long"}"#, Code::Invalid, "the limit is 1024"),
+    ("full/heron", "queue.emit", r#"{"task":$task,"fence":$fence,"chunks":[{"data":"$long"}]}"#, Code::Invalid, "the limit is 1024"),
+    ("owner/heron", "queue.step", r#"{"task":$task,"fence":$fence,"name":"plan","digest":"other"}"#, Code::Conflict, "was recorded with another input"),
+    ("owner/heron", "queue.suspend", r#"{"task":$task,"fence":$fence,"waits":[{"sleep":"s"}]}"#, Code::Invalid, "this is no wait"),
+    ("owner/heron", "queue.suspend", r#"{"task":$task,"fence":$fence,"waits":[{"children":[$dead]}]}"#, Code::Invalid, "is no child of task $task"),
+    ("full/heron", "queue.park", r#"{"task":$task,"fence":$fence,"question":"?","step":true}"#, Code::Exhausted, "has reached the limit of 1 steps"),
+    ("owner/x", "queue.signal", r#"{"task":999,"name":"s"}"#, Code::NotFound, "there is no task 999"),
+    ("owner/x", "queue.signal", r#"{"task":$dead,"name":"s"}"#, Code::Conflict, "is dead, and receives no signal"),
+    ("full/x", "queue.signal", r#"{"task":$task,"name":"s"}"#, Code::Exhausted, "has reached the limit of 1 steps"),
+    ("full/x", "queue.signal", r#"{"task":$task,"name":"s","body":"$long"}"#, Code::Invalid, "the limit is 1024"),
+    ("owner/heron", "queue.push", r#"{"queue":"q","step":"s"}"#, Code::Invalid, "this spawns no child"),
+    ("owner/heron", "queue.push", r#"{"queue":"q","step":"s","parent":$task,"fence":1}"#, Code::Stale, "fence 1 is not the current fence of task $task"),
+    ("owner/x", "queue.retry", r#"{"tasks":[$dead,$task],"from":"plan"}"#, Code::Invalid, "retry the tasks one by one"),
+    ("owner/x", "queue.retry", r#"{"tasks":[$task],"from":"plan"}"#, Code::Conflict, "cancel it before you retry it from a step"),
+    ("owner/x", "queue.retry", r#"{"tasks":[$dead],"from":"plan"}"#, Code::NotFound, "has no step `plan`"),
     ("owner/x", "queue.limit", r#"{"name":"q"}"#, Code::Invalid, "nothing to set; give `claims`, or `hold_ms`"),
     ("full/x", "queue.limit", r#"{"name":"one-too-many","claims":1}"#, Code::Exhausted, "queues is reached"),
     ("hand/build-x", "queue.push", r#"{"queue":"build-q","rate_key":"model"}"#, Code::Denied, "no access to the rate key `model`"),
@@ -68,13 +92,23 @@ pub const QUERIES: &[Row] = &[
     ("hand/", "queue.stats", r#"{"queue":"q"}"#, Code::Denied, "`hand` has no access to `q`"),
     ("owner/", "queue.show", r#"{"task":999}"#, Code::NotFound, "there is no task 999"),
     ("owner/", "queue.why", r#"{"task":999}"#, Code::NotFound, "there is no task 999"),
+    ("owner/", "queue.steps", r#"{"task":999}"#, Code::NotFound, "there is no task 999"),
+    ("owner/", "queue.output", r#"{"task":999}"#, Code::NotFound, "there is no task 999"),
+    ("owner/", "queue.tree", r#"{"task":999}"#, Code::NotFound, "there is no task 999"),
+    ("owner/", "queue.output", r#"{"task":$task,"from":"end"}"#, Code::Invalid, "`end` is no cursor"),
+    ("owner/", "queue.tree", r#"{"task":$task,"after":$dead}"#, Code::NotFound, "is not in the tree of task $task"),
     ("owner/", "queue.await", r#"{"task":999}"#, Code::NotFound, "there is no task 999"),
     ("owner/", "queue.stats", r#"{"queue":"nothing"}"#, Code::NotFound, "there is no queue `nothing`"),
     ("owner/", "queue.list", r#"{"queue":"nothing"}"#, Code::NotFound, "there is no queue `nothing`"),
 ];
 
-/// A paused queue, and a task that may not lead to more.
+/// A step, a paused queue, and a task that may not lead to more.
 pub fn set(stage: &mut Stage) {
+    stage.say(
+        "heron",
+        "queue.step",
+        &stage.fill(r#"{"task":$task,"fence":$fence,"name":"plan","digest":"d"}"#),
+    );
     stage.say("owner", "queue.push", r#"{"queue":"build-still"}"#);
     stage.say("owner", "queue.pause", r#"{"queue":"build-still","how":{"reason":"lunch"}}"#);
     stage.say("owner", "space.set", r#"{"name":"generations_max","value":1}"#);

@@ -81,6 +81,7 @@ struct Work {
     /// The recipient of a message.
     reader: Option<String>,
     is_over: bool,
+    has_steps: bool,
     /// Why it was given up.
     dead: Option<String>,
     /// What was created during its earlier attempts, and during the present one.
@@ -109,6 +110,7 @@ struct Retried {
     /// What the last attempt created, and what the earlier ones did.
     last: Vec<Effect>,
     earlier: Vec<Effect>,
+    has_steps: bool,
     /// The lease that was lost before the last attempt.
     loss: Option<usize>,
 }
@@ -239,7 +241,7 @@ impl Judge {
                 self.taken.insert(key, event.ms);
             }
             "finished" | "failed" | "expired" | "released" | "parked" | "cancelled" | "ended" | "read"
-            | "nacked" | "died" | "stalled" | "passed" => {
+            | "nacked" | "died" | "stalled" | "passed" | "suspended" => {
                 self.holds.values_mut().for_each(|held| _ = held.remove(&key));
                 let now = take(&mut work.now);
                 if verb == "expired" && what != "message" {
@@ -251,7 +253,13 @@ impl Judge {
                     "finished" if !work.left.is_empty() => {
                         let loss = self.losses.iter().rposition(|loss| loss.key == key);
                         let (name, earlier) = (work.name.clone(), take(&mut work.left));
-                        self.retried.push(Retried { name, last: now, earlier, loss });
+                        self.retried.push(Retried {
+                            name,
+                            last: now,
+                            earlier,
+                            has_steps: work.has_steps,
+                            loss,
+                        });
                     }
                     "finished" => {}
                     _ => work.left.extend(now),
@@ -259,9 +267,12 @@ impl Judge {
                 let is_dead = matches!(state, "dead" | "failed") || verb == "died" || verb == "stalled";
                 let reason = [word("reason"), word("why")].concat();
                 work.dead = is_dead.then(|| if reason.is_empty() { verb.to_owned() } else { reason });
-                work.is_over =
-                    matches!(verb, "finished" | "parked" | "cancelled" | "ended" | "read" | "passed");
+                work.is_over = matches!(
+                    verb,
+                    "finished" | "parked" | "cancelled" | "ended" | "read" | "passed" | "suspended"
+                );
             }
+            "stepped" => work.has_steps = true,
             "answered" | "retried" | "ready" => (work.dead, work.is_over) = (None, false),
             _ => {}
         }
@@ -374,15 +385,19 @@ impl Judge {
         let content: HashMap<u64, u64> =
             notes.created.iter().map(|created| (created.index, created.content)).collect();
         let mut findings = Vec::new();
-        for Retried { name, last, earlier, loss } in &self.retried {
+        for Retried { name, last, earlier, has_steps, loss } in &self.retried {
             for (index, kind, subject) in last.iter().filter(|effect| WORK.contains(&&*effect.1)) {
                 let is_same = |other: &&Effect| {
                     (&other.1, &other.2) == (kind, subject)
                         && content.get(index).is_some_and(|own| content.get(&other.0) == Some(own))
                 };
                 let Some((first, ..)) = earlier.iter().find(is_same) else { continue };
+                let advice = match has_steps {
+                    true => "do it inside of a step, with the step's key as its request key",
+                    false => "do it in one transaction with the end of the task",
+                };
                 let text = format!(
-                    "two attempts of {name} both did `{kind}` on `{subject}` (requests {first} and {index}); do it in one transaction with the end of the task"
+                    "two attempts of {name} both did `{kind}` on `{subject}` (requests {first} and {index}); {advice}"
                 );
                 findings.push(Finding { index: *index, loss: *loss, ..Finding::new("twice", text) });
             }

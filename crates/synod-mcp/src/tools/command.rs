@@ -129,6 +129,9 @@ impl Tool {
             }
         }
         (self.prepare)(args, &mut sent)?;
+        if self.takes.contains("subtask") && args.has("subtask") {
+            super::subtasks::spawning(cx, args, &mut sent)?;
+        }
         // To wait for the next stage, the node needs the current one.
         if sent["wait_ms"].is_u64() && spec.reply.iter().any(|field| field.name == "stage") {
             let mut now = sent.clone();

@@ -3,4 +3,5 @@
 pub(crate) mod bid;
 pub(crate) mod chaos;
 pub(crate) mod run;
+pub(crate) mod step;
 pub(crate) mod work;

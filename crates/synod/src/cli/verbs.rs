@@ -5,6 +5,7 @@ pub(crate) mod blob;
 pub(crate) mod doc;
 pub(crate) mod list;
 pub(crate) mod pipeline;
+pub(crate) mod runs;
 pub(crate) mod schedule;
 pub(crate) mod subscribe;
 pub(crate) mod text;

@@ -40,6 +40,7 @@ mod schedules;
 mod sdk;
 mod setup;
 mod stays;
+mod steps;
 mod streams;
 mod terminal;
 mod text;

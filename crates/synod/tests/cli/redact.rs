@@ -156,8 +156,8 @@ fn what_a_directory_is_written_in_is_told_and_old_forms_are_made_anew() {
     }
     assert!(report["forms"].as_array().unwrap().iter().all(|form| form["writes"] == true), "{report}");
     assert!(report["verdict"].as_str().unwrap().starts_with("nothing to do"), "{report}");
-    let refused = house.run(&["space", "upgrade", "11"]);
-    assert!(refused.exit == 1 && refused.err.contains("supports fold versions up to 10"), "{refused:?}");
+    let refused = house.run(&["space", "upgrade", "12"]);
+    assert!(refused.exit == 1 && refused.err.contains("supports fold versions up to 11"), "{refused:?}");
     assert_eq!(house.stop(), Some(0));
     // A checkpoint in the form before this one.
     for path in

@@ -55,6 +55,11 @@ fn pay() {
 }
 
 #[test]
+fn steps() {
+    check("20-steps.md");
+}
+
+#[test]
 fn locks() {
     check("03-locks.md");
 }

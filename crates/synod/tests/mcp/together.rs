@@ -199,3 +199,27 @@ fn codex_starts_a_process_for_each_chat() {
     assert_eq!(discover("codex-mcp-client")["error"]["code"], -32601);
     assert!(discover("other")["result"]["supportedVersions"].is_array());
 }
+
+#[test]
+fn one_agent_carries_out_its_subtasks_and_reads_their_results() {
+    let house = House::open();
+    house.ask("queue push work review");
+    let mut heron = agent(&house, "heron");
+    assert!(heron.call("wait", json!({"for": ["subtasks"]})).error);
+    heron.data("next_work", json!({}));
+    let mut add = |body| heron.data("add_work", json!({"body": body, "subtask": true}))["task"].clone();
+    let (first, second, again) = (add("read"), add("test"), add("read"));
+    assert!(first == again && first != second);
+    assert!(heron.call("wait", json!({"for": ["subtasks"]})).text.contains("no longer leased"));
+    let task = heron.data("next_work", json!({}))["task"].clone();
+    heron.data("done", json!({"task": task, "result": "it reads well"}));
+    let task = heron.data("next_work", json!({}))["task"].clone();
+    heron.data("fail", json!({"task": task, "reason": "no tests", "retry": false}));
+    let back = heron.call("next_work", json!({}));
+    assert!(back.data["attempt"] == 1 && back.text.contains("shows its subtasks"), "{back:?}");
+    let Told { text, .. } = heron.call("wait", json!({"for": ["subtasks"]}));
+    assert!(
+        text.contains("it reads well") && text.contains("is dead") && text.contains("no tests"),
+        "{text}"
+    );
+}

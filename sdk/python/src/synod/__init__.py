@@ -36,6 +36,7 @@ from ._lease import LeaseLostError
 from ._merge import Rule
 from ._record import Page, Record, Reply
 from ._scale import Scale
+from ._steps import Child, StepError, Suspended
 from ._task import AsyncJob, AsyncTask, Job, Task
 from ._text import TextCopy
 from ._typed import Queue
@@ -65,6 +66,7 @@ __all__ = [
     "AsyncTerm",
     "Award",
     "CancelledError",
+    "Child",
     "Client",
     "ConflictError",
     "DeniedError",
@@ -98,6 +100,8 @@ __all__ = [
     "Scale",
     "SetupError",
     "StaleError",
+    "StepError",
+    "Suspended",
     "SynodError",
     "Task",
     "Term",

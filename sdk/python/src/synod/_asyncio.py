@@ -20,7 +20,7 @@ from . import _handles as handles
 from ._client import Client, Session, Transaction
 from ._doc import DocCopy
 from ._errors import Fault, Refusal, SynodError
-from ._events import PATIENCE, AsyncEvents, Event, of_events, of_journal, of_topic
+from ._events import PATIENCE, AsyncEvents, Event, of_events, of_journal, of_task, of_topic
 from ._holding import HeldElection, HeldLock, Holding
 from ._http import Cancellation, Tries
 from ._io import Native
@@ -130,6 +130,10 @@ class Queue(queue.AsyncQueue):
     async def call(self, queue_name: str, body: Any = None, *, wait_ms: int | None = None, **terms: Any) -> Any:
         """Push a task, and return its result: see the method of `Client`."""
         return await _calls.task(Native(self._client.sync), queue_name, body, wait_ms, terms)
+
+    def follow(self, task: int, *, after: str | None = None) -> AsyncEvents[queue.OutputRecord]:
+        """Iterate over the output of a task until it has ended: see the method of `Client`."""
+        return AsyncEvents(self._client.sync, lambda io: of_task(task, after))
 
 
 class Mail(mail.AsyncMail):

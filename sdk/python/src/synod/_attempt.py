@@ -3,7 +3,7 @@
 function ─┬─ returns ───────────────▶ a result, encoded at once; one that cannot be stored is a fatal failure
           ├─ raises an exception ───▶ a failure: the work is tried again later
           ├─ RateLimitedError ──────▶ the task is released, and its key held back
-          ├─ task.ask(…) ───────────▶ nothing: the task is parked already
+          ├─ Suspended ─────────────▶ nothing: the task is parked, suspended or released already
           └─ the lease is lost ─────▶ it is interrupted or cancelled; its usage is reported
 """
 
@@ -30,6 +30,7 @@ from ._json import encode
 from ._lease import LeaseLostError
 from ._reason import members, reason
 from ._sources import Command, Failure, Market, Office, Source, Tasks
+from ._steps import Suspended
 from ._task import Asked, Held, Job, Task
 from ._types import Shapes
 from .verbs.auction import AttendAsk
@@ -170,14 +171,14 @@ class Attempts:
         except BaseException as raised:
             error = raised
         held._coroutine = None
-        if held._has_asked:
+        if held._close():
             self._ended(await self._loop.run_in_executor(held._async_client._threads, self._result, held, value, error))
         else:
             self._ended(self._result(held, value, error))
 
     def _result(self, held: Held, value: Any, error: BaseException | None) -> Result:
         try:
-            held._end_at_question(has_returned=error is None)
+            held._end(has_returned=error is None)
         except BaseException as asked:
             error = asked
         if error is not None:
@@ -201,8 +202,8 @@ class Attempts:
     async def report(self, held: Held, error: BaseException | None, *, is_released: bool) -> None:
         """Report work that has ended with an exception."""
         assert error is not None
-        if isinstance(error, Asked) and held._is_halted:
-            log.info("task %s waits for a person", held.id)
+        if isinstance(error, Suspended) and held._is_halted:
+            log.info("task %s waits%s", held.id, " for a person" if isinstance(error, Asked) else "")
         elif held.lost:
             log.warning("%s %s was lost: %s", held._kind, held.id, held._interrupt.why)
             if not is_released:  # Otherwise it must not fail.
@@ -273,6 +274,7 @@ def release(source: Source, held: Held, client: Client) -> None:
     """Give work back. A task keeps its usage."""
     held._client = client
     if isinstance(held, Task):
+        held._run.keep_usage()
         try:
             with held._put_aside() as txn:
                 txn.queue.release(held.id, held.fence)

@@ -1,4 +1,4 @@
-"""Streams: events of a space, messages of a topic, events of a journal.
+"""Streams: events of a space, messages of a topic, events of a journal, output of a task.
 
 A stream continues after a lost connection where it was: each record has an id, and a new connection sends the last one.
 If its space or journal does not exist yet, it waits for it, and begins at its start.
@@ -21,7 +21,7 @@ from ._errors import CancelledError, Refusal, refusal
 from ._http import PAUSE_FIRST, Cancellation, Tries, cancellation, log
 from ._io import Blocking, Native
 from ._record import Record
-from .verbs import journal, topic
+from .verbs import journal, queue, topic
 from .verbs.errors import NotFoundError
 
 if TYPE_CHECKING:
@@ -90,6 +90,10 @@ class Stream(Generic[T]):
             self._records.close()
 
 
+class Ended(Exception):
+    """The stream has sent its last record."""
+
+
 class Feed(Generic[T]):
     """What a stream reads, and how far it has come."""
 
@@ -124,6 +128,8 @@ class Feed(Generic[T]):
         event, self._fields = self._fields, {}
         if event.get("event") == "end":
             document = json.loads(event["data"])
+            if document.get("code") == "ended":
+                raise Ended
             raise refusal(document) if "code" in document else Refusal(document.get("detail", "the stream has ended"))
         self.last = event.get("id", self.last)
         return self._read(json.loads(event["data"])) if "data" in event else None
@@ -190,6 +196,13 @@ async def of_journal(
     return Feed("journal/subscribe", words, None, journal.ReadEvent)
 
 
+async def of_task(task: int, after: str | None) -> Feed[queue.OutputRecord]:
+    """Begin with the output of a task."""
+    feed = Feed("queue/subscribe", {"task": str(task)}, after, queue.OutputRecord)
+    feed.was_open = True  # A task that does not exist is not waited for.
+    return feed
+
+
 class Events(Stream[T]):
     """Iterates over a stream. Each `next` waits for the next record."""
 
@@ -219,6 +232,8 @@ class Events(Stream[T]):
                 with client._node.open(*self._feed.request(client), SILENCE_MAX, patience) as response:
                     patience, self._feed.was_open = PATIENCE, True
                     yield from (record for line in response if (record := self._feed.parse(line)) is not None)
+            except Ended:
+                return
             except NotFoundError as refused:
                 self._feed.await_source(refused)
                 cancellation().wait(LOOK)
@@ -235,7 +250,7 @@ class AsyncEvents(Generic[T]):
         self._feed: Feed[T] | None = None
         self._wire: _wire.Wire | None = None
         self._lines: deque[bytes] = deque()
-        self._rest, self._turn = b"", 0
+        self._rest, self._turn, self._has_ended = b"", 0, False
 
     @property
     def last(self) -> str | None:
@@ -246,6 +261,14 @@ class AsyncEvents(Generic[T]):
         return self
 
     async def __anext__(self) -> T:
+        if not self._has_ended:
+            with suppress(Ended):
+                return await self._next()
+        self._has_ended = True
+        self.close()
+        raise StopAsyncIteration
+
+    async def _next(self) -> T:
         if self._feed is None:
             self._feed = await self._begin(Native(self._client))
         while True:

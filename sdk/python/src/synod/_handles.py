@@ -10,7 +10,7 @@ from typing import IO, Any, TypeVar
 from . import _ballot, _calls, _sync
 from ._doc import DocCopy
 from ._errors import Refusal
-from ._events import PATIENCE, Events, Stream, of_journal, of_topic
+from ._events import PATIENCE, Events, Stream, of_journal, of_task, of_topic
 from ._holding import HeldElection, HeldLock, Holding, Leading, Locking
 from ._io import Blocking, finish
 from ._text import Changes, TextCopy
@@ -32,6 +32,14 @@ class Queue(queue.Queue):
         Raises `FailedError` if it is dead or cancelled, and `TimeoutError` after `wait_ms`; by default it has no limit.
         """
         return finish(_calls.task(Blocking(self._client), queue_name, body, wait_ms, terms))
+
+    def follow(self, task: int, *, after: str | None = None) -> Events[queue.OutputRecord]:
+        """Iterate over the output of a task, with its notes and states, until it has ended.
+
+        A record of the kind `chunk` has `data`. At one of the kind `reset`, discard all chunks: those that still count
+        follow. It begins at the start, or after the record whose `cursor` is `after`.
+        """
+        return Events(self._client, finish(of_task(task, after)))
 
 
 class Mail(mail.Mail):

@@ -6,6 +6,7 @@ The node keeps only the newest answer, without its options, and sends it with ev
 So a park stores the list of all questions; the last one has no `answer` yet. In one run, each entry answers one `ask`.
 No question is empty, so workers of release 0.2, which know only the words, carry the list along.
 The SDK for TypeScript stores the same.
+Each answer is also a step. Steps fill in what the note lacks, for example after a retry from a step.
 """
 
 from __future__ import annotations
@@ -45,6 +46,18 @@ class Questions:
         if self.doubtful and is_answered:
             self._answered.append({**self.doubtful, "answer": self._answer, "unused": True})
         self.doubtful = None
+
+    def add_steps(self, steps: list[Entry]) -> None:
+        """Add the answers that only steps have. A note lacks the oldest ones, so they are matched from the end."""
+        unmatched = list(self._answered)
+        for step in reversed(steps):
+            for n in reversed(range(len(unmatched))):
+                entry, options = unmatched[n], step["options"]
+                if entry["question"] == step["question"] and entry.get("options", options) == options:
+                    unmatched.pop(n).update(step)
+                    break
+            else:
+                self._answered.insert(0, step)
 
     def take(self, question: str, options: list[str]) -> Entry | None:
         """Return the first answer to this question that this run has not had."""

@@ -1,10 +1,10 @@
 """The tasks and jobs that workers give to their functions.
 
     ask ─┬─ has an answer ─▶ returns it
-         └─ has none ─▶ the task is parked, or fails if that is impossible ─▶ Asked
+         └─ has none ─▶ the task is parked, or fails if that is impossible ─▶ Suspended
 
-Python lets a function catch `Asked`. So the task remembers its question: its client refuses further calls, and the
-worker ignores how the function ends.
+Python lets a function catch `Suspended`. So the task remembers that it was given back: its client refuses further
+calls, and the worker ignores how the function ends. Steps and the other waits are in `_run`.
 """
 
 from __future__ import annotations
@@ -14,7 +14,7 @@ import base64
 import math
 import threading
 from collections import Counter
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from decimal import Decimal
 from numbers import Real
@@ -22,13 +22,16 @@ from typing import TYPE_CHECKING, Any, Generic, TypeVar
 
 from ._asyncio import AsyncClient
 from ._client import Client, Transaction
+from ._durable import AsyncSteps, Steps
 from ._errors import FatalError, SynodError, UnknownError, is_final
 from ._http import log
-from ._io import Native
+from ._io import Native, finish
 from ._lazy import Lazy
 from ._lease import Interrupt
 from ._questions import Entry, Questions
 from ._record import encoded
+from ._run import AsyncRun, Run
+from ._steps import Running, Suspended, current
 from .verbs.pipeline import TakeJob
 from .verbs.queue import ClaimTask
 
@@ -48,11 +51,11 @@ OVERTAKEN = 2.0
 """How long a new question waits for another thread or coroutine to use the newest answer, in seconds."""
 ADVICE = (
     "an answer counts only for the same words and options; "
-    "store what the question quotes with `task.progress`, and read it from `task.note` in the next run"
+    "make what the question quotes in a `task.step`, or keep it with `task.progress` and `task.note`"
 )
 
 
-class Asked(BaseException):
+class Asked(Suspended):
     """Ends a function whose task waits for a person."""
 
 
@@ -74,7 +77,7 @@ class Held(Generic[Body]):
         self._coroutine: asyncio.Task[Any] | None = None
         """The running function, if it is a coroutine."""
         self._is_halted = False
-        """Whether the function has reached a question without an answer."""
+        """Whether the function has reached a question without an answer, or another wait that ends its run."""
         self._final: BaseException | None = None
         """The error of a call of the SDK that another attempt would get too."""
         self._usage: Counter[str] = Counter()
@@ -119,7 +122,7 @@ class Held(Generic[Body]):
         return self._for_function
 
     def used(self, *, tokens: float = 0, cost: float = 0, seconds: float = 0, calls: float = 0) -> None:
-        """Count what the work uses, for budgets. It is sent with the next progress note, or at the end.
+        """Count what the work uses, for budgets. It is sent with its step, the next note, or at the end.
 
         Fractions are rounded up. A cost between 0 and 1 is refused, because it is probably meant in dollars.
 
@@ -130,9 +133,26 @@ class Held(Generic[Body]):
             calls: Calls of tools or other services.
         """
         given = {"tokens": tokens, "cost": cost, "seconds": seconds, "calls": calls}
-        usage = {name: _whole(name, amount) for name, amount in given.items()}
+        self._count({name: _whole(name, amount) for name, amount in given.items()}, self._step())
+
+    def _step(self) -> Running | None:
+        """Return the step that the caller is in."""
+        step = current.get()
+        return step if step and step.task is self else None
+
+    def _count(self, usage: Mapping[str, int], step: Running | None = None) -> None:
         with self._usage_lock:
-            self._usage.update(usage)
+            (step.usage if step and step.usage is not None else self._usage).update(usage)
+
+    def _take_usage(self, step: Running) -> dict[str, int]:
+        with self._usage_lock:
+            usage, step.usage = step.usage or Counter(), None
+        return {name: min(amount, USAGE_MAX) for name, amount in usage.items() if amount}
+
+    def _adopt_usage(self, step: Running) -> None:
+        """Count what a step has used that is not recorded."""
+        if step.usage is not None:
+            self._count(self._take_usage(step))
 
     @contextmanager
     def _report(self) -> Iterator[Any]:
@@ -154,21 +174,20 @@ class Held(Generic[Body]):
         self.stop = stop
 
     def _go_on(self) -> None:
-        """Stop a function that is past a question without an answer."""
+        """Stop a function that is past a wait that has ended its run."""
         if self._is_halted:
-            raise Asked(f"task {self.id} ended at a question; its client takes no more calls")
+            raise Suspended(f"task {self.id} waits; its client takes no more calls")
 
     def _with_answers(self, fields: dict[str, Any]) -> dict[str, Any]:
         """Complete the fields of a `queue.progress` that the function sends itself."""
         return fields
 
-    @property
-    def _has_asked(self) -> bool:
-        """Whether the function has reached a question without an answer; `_end_at_question` can then block."""
+    def _close(self) -> bool:
+        """Called when a coroutine has ended. Return whether `_end` can block."""
         return False
 
-    def _end_at_question(self, *, has_returned: bool) -> None:
-        """Called when the function has ended. If it asked in vain, raise `Asked`, or why the task is not parked."""
+    def _end(self, *, has_returned: bool) -> None:
+        """Called when the function has ended. If its task waits, raise `Suspended`, or why it could not wait."""
 
 
 def _whole(name: str, amount: Any) -> int:
@@ -179,19 +198,19 @@ def _whole(name: str, amount: Any) -> int:
     return math.ceil(round(float(amount), 6))  # 0.07 * 100 is a little more than 7.
 
 
-class Task(Held[Body]):
+class Task(Steps, Held[Body]):
     """A task, as a worker gets it. `Task[Review]` makes its body a `Review`."""
 
     def __init__(self, client: Client | AsyncClient, queue: str, claimed: ClaimTask) -> None:
         super().__init__(client, claimed.task, claimed.fence, claimed.body, claimed.attempt)
         self.queue = queue
         """The queue."""
-        self._questions = Questions(claimed)
+        self._claimed, self._questions = claimed, Questions(claimed)
         self._parking = threading.Lock()
         self._open: Entry | None = None
         """The first question without an answer."""
         self._failure: BaseException | None = None
-        """Why the task could not be parked."""
+        """Why the task could not be parked, suspended or released."""
         self._reads_answers = False
         self.note: Any = self._questions.note
         """The newest progress note, also of earlier attempts."""
@@ -200,6 +219,8 @@ class Task(Held[Body]):
 
     _changed = Lazy(lambda _: threading.Condition())
     """Guards the questions, and tells when an answer is used."""
+    _run: Lazy[Run] = Lazy(Run)
+    _has_read_answers = False
 
     def _own_client(self) -> Client:
         return super()._own_client().with_options(traceparent=self.trace, parent=self.id)
@@ -222,12 +243,14 @@ class Task(Held[Body]):
         """Ask a person, and return the answer.
 
         The function ends here, and the worker takes other tasks. When a person has answered, the function is called
-        again, by any worker of the queue; this time `ask` returns the answer. So do the work before it only once, or
+        again, by any worker of the queue; this time `ask` returns the answer. So put the work before it into steps, or
         make it harmless to repeat.
 
         An answer counts for one call with the same words and options: the first answer for the first such call of a
         run, and so on. Name the object in the question, above all if a later run skips what is done.
         """
+        self._run.refuse_in_step("`ask`")
+        finish(self._run.enter())
         self._settle()
         if entry := self._take(question, options):
             return entry["answer"]
@@ -250,27 +273,51 @@ class Task(Held[Body]):
     def _take(self, question: str, options: Sequence[str]) -> Entry | None:
         options = [options] if isinstance(options, str) else list(options or ())
         with self._changed:
+            self._read_answers()
             entry = None if self._is_halted else self._questions.take(question, options)
             if entry is None and self._open is None:
                 self._open = {"question": question, "options": options}
             self._changed.notify_all()
             return entry
 
+    def _read_answers(self) -> None:
+        if self._has_read_answers:
+            return
+        records = self._run.records
+        steps = [step for key, step in records.steps.copy().items() if key[0] == "answer" and step["state"] == "done"]
+        self._questions.add_steps(
+            [
+                {"question": one["name"], "options": one.get("options", []), "answer": records.result(one)}
+                for one in steps
+            ]
+        )
+        self._has_read_answers = True
+
     def _park(self) -> None:
         """Park the task with its open question, once."""
         with self._parking:
             if self._is_halted or self._open is None:
                 return
-            try:
+            with self._changed:
+                self._changed.wait_for(lambda: not self._questions.unused(), OVERTAKEN)
+            with self._run.still(), self._giving_back():
                 with self._changed:
-                    self._changed.wait_for(lambda: not self._questions.unused(), OVERTAKEN)
+                    if self._is_halted:
+                        return
                     self._is_halted = True
-                self._check_unused(self._open)
-                with self._put_aside(self._open) as txn:
-                    txn.queue.park(self.id, self.fence, self._open["question"], options=self._open["options"])
-            except Exception as error:  # The function must not catch it and go on.
-                self._is_halted, self._failure = True, error
-                self._final = error if is_final(error) else None
+                self._check_unused(asking := self._open)
+                self._run.output.flush()
+                with self._put_aside(asking) as txn:
+                    txn.queue.park(self.id, self.fence, asking["question"], options=asking["options"], step=True)
+
+    @contextmanager
+    def _giving_back(self) -> Iterator[None]:
+        """Keep an error for the end of the run. The function must not catch it and go on."""
+        try:
+            yield
+        except Exception as error:
+            self._is_halted, self._failure = True, error
+            self._final = error if is_final(error) else None
 
     def _check_unused(self, asking: Entry) -> None:
         """Warn about a question that changes between runs, and end that after a few rounds."""
@@ -286,19 +333,20 @@ class Task(Held[Body]):
         self._client.queue.progress(self.id, self.fence, self._stored(self.note))
         raise FatalError(f"the question changed in {len(unused)} runs in a row: {change}; {ADVICE}")
 
-    @property
-    def _has_asked(self) -> bool:
-        return self._open is not None
+    def _close(self) -> bool:
+        return "_run" in self.__dict__ and (self._run.close() or self._open is not None)
 
-    def _end_at_question(self, *, has_returned: bool) -> None:
-        if self._open is None:
+    def _end(self, *, has_returned: bool) -> None:
+        if "_run" in self.__dict__:
+            self._run.end(has_returned=has_returned and self._open is None)
+        if self._open is None and not self._is_halted:
             if has_returned and not self._reads_answers and (unused := self._questions.unused()):
                 log.warning("task %s: the answer to %s was not used; %s", self.id, _shown(unused[-1]), ADVICE)
             return
         self._park()
         if has_returned:
-            log.warning("task %s: the function went on without an answer; do not catch BaseException", self.id)
-        raise self._failure or Asked from None
+            log.warning("task %s: the function went on past a question or wait; do not catch BaseException", self.id)
+        raise self._failure or (Asked if self._open else Suspended) from None
 
     def _stored(self, note: Any, asking: Entry | None = None) -> Any:
         with self._changed:
@@ -348,11 +396,11 @@ class Job(Held[Body]):
         self._is_fan_out = taken.fan_out
 
 
-class AsyncTask(Task[Body]):
-    """A task for a coroutine: `progress`, `ask` and the methods of `client` are awaited."""
+class AsyncTask(AsyncSteps, Task[Body]):
+    """A task for a coroutine: all methods but `used` and `emit` are awaited, also those of `client`."""
 
     _turn = Lazy(lambda _: asyncio.Lock())
-    _is_cancelled = False
+    _run: Lazy[Run] = Lazy(AsyncRun)
 
     @property
     def client(self) -> AsyncClient:  # type: ignore[override]
@@ -372,7 +420,9 @@ class AsyncTask(Task[Body]):
 
     async def ask(self, question: str, options: Sequence[str] = ()) -> Any:
         """Ask a person, and return the answer. See `Task.ask`."""
+        self._run.refuse_in_step("`ask`")
         async with self._turn:  # Concurrent questions keep their order.
+            await self._run.enter()
             if self._questions.doubtful:
                 await self._on_thread(self._settle)
         if entry := self._take(question, options):
@@ -380,11 +430,7 @@ class AsyncTask(Task[Body]):
         await self._on_thread(self._park)
         if self._coroutine is None or self._coroutine is asyncio.current_task():
             raise Asked
-        # `gather` can turn an exception of a branch into a result, but not the cancellation of the whole function.
-        if not self._is_cancelled:
-            self._is_cancelled = self._coroutine.cancel()
-        await asyncio.sleep(0)
-        raise asyncio.CancelledError
+        await self._run.halt()
 
     def _on_thread(self, function: Callable[..., T], *args: Any) -> asyncio.Future[T]:
         """Run a function that goes on if the coroutine is cancelled, so that usage is counted once."""

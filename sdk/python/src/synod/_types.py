@@ -30,10 +30,15 @@ _LISTS: dict[Any, Any] = {
     set: set, frozenset: frozenset, abc.Set: set, tuple: tuple,
 }  # fmt: skip
 """What JSON has as a list, and what it is read as."""
+_ADVICE = "use a dataclass, a TypedDict or a pydantic model"
 
 
 class PayloadError(FatalError, ValueError):
     """A body or a result does not fit its type. Another attempt would get the same one."""
+
+
+class UnreadableError(PayloadError):
+    """JSON cannot be read as this type, whatever its content."""
 
 
 def read(kind: Any, value: Any, path: str, names: Names = types.MappingProxyType({})) -> Any:
@@ -67,7 +72,7 @@ def read(kind: Any, value: Any, path: str, names: Names = types.MappingProxyType
         keys, values = args or (Any, Any)
         return {_key(keys, key, path, names): read(values, own, f"{path}.{key}", names) for key, own in value.items()}
     if not isinstance(origin, type):
-        raise PayloadError(f"{path}: cannot read a {kind!r}; use a dataclass, a TypedDict or a pydantic model")
+        raise UnreadableError(f"{path}: cannot read a {kind!r}; {_ADVICE}")
     if hasattr(origin, "__pydantic_validator__") or hasattr(origin, "parse_obj"):
         return _model(origin, value, path)
     variables = getattr(origin, "__parameters__", ())
@@ -82,15 +87,16 @@ def _need(fits: bool, path: str, wanted: str, value: Any) -> None:
 
 
 def _union(kinds: tuple[Any, ...], value: Any, path: str, names: Names) -> Any:
-    errors = []
+    errors: list[PayloadError] = []
     # A whole number stays one, also if `float` comes first; an object becomes the class that drops the fewest fields.
     for kind in sorted(kinds, key=lambda kind: (kind is not type(value), _dropped(kind, value))):
         try:
             return read(kind, value, path, names)
         except PayloadError as error:
             if kind is not types.NoneType:
-                errors.append(str(error))
-    raise PayloadError("; or ".join(errors))
+                errors.append(error)
+    is_unreadable = any(isinstance(error, UnreadableError) for error in errors)
+    raise (UnreadableError if is_unreadable else PayloadError)("; or ".join(map(str, errors)))
 
 
 def _dropped(kind: Any, value: Any) -> int:
@@ -169,7 +175,7 @@ def _instance(kind: Any, value: Any, path: str, names: Names) -> Any:
         hints = typing.get_type_hints(kind)
         value = _items(tuple, tuple(hints.get(name, Any) for name in kind._fields), value, path, names)
     elif not issubclass(kind, (datetime.date, datetime.time, datetime.timedelta, Enum, Decimal, PurePath, UUID)):
-        raise PayloadError(f"{path}: cannot read a {kind.__name__}; use a dataclass, a TypedDict or a pydantic model")
+        raise UnreadableError(f"{path}: cannot read a {kind.__name__}; {_ADVICE}")
     try:
         return kind(**value) if fields is not None else _made(kind, value)
     except (ArithmeticError, AttributeError, TypeError, ValueError) as error:
@@ -236,6 +242,47 @@ class Shapes:
     def write_result(self, result: Any) -> Any:
         """Return a result as it is sent. Raise `PayloadError` if a caller could not read it."""
         return _written(self.result, result, "result")
+
+
+def sendable(value: Any, path: str) -> Any:
+    """Return a copy of a value as the node will return it: bytes, or plain JSON."""
+    if value is None or type(value) in (bytes, int, bool):
+        return value
+    try:
+        sent = as_sent(value, path)
+        encode(sent).encode()  # It may have a NaN, or a lone surrogate.
+    except TypeError as error:
+        raise PayloadError(str(error)) from None
+    except ValueError as error:
+        raise PayloadError(f"{path}: {error}") from None
+    return sent
+
+
+def read_returned(function: Callable[..., Any], value: Any, path: str) -> Any:
+    """Return JSON as the type that a function is annotated to return, if that type can be read."""
+    while isinstance(function, functools.partial):
+        function = function.func
+    kind = getattr(function, "__annotations__", {}).get("return")
+    if isinstance(kind, str):
+        kind = _evaluated(kind, getattr(function, "__module__", ""))
+    if get_origin(kind) in (abc.Awaitable, abc.Coroutine) and get_args(kind):
+        kind = get_args(kind)[-1]
+    if kind in (None, types.NoneType):
+        return value
+    try:
+        return read(kind, value, path)
+    except (UnreadableError, NameError):
+        return value
+
+
+@functools.lru_cache(1024)
+def _evaluated(annotation: str, module: str) -> Any:
+    """Evaluate a postponed annotation. `None` if it names something local, or imported only for type checkers."""
+    try:
+        holder = types.SimpleNamespace(__annotations__={"kind": annotation})
+        return typing.get_type_hints(holder, vars(sys.modules[module]), include_extras=True)["kind"]
+    except Exception:
+        return None
 
 
 def _written(kind: Any, value: Any, path: str) -> Any:

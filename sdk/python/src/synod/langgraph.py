@@ -1,18 +1,51 @@
-"""Synod's tools for LangGraph and LangChain: `pip install 'synod-node[langgraph]'`.
+"""Tools, checkpoints and durable runs for LangGraph and LangChain: `pip install 'synod-node[langgraph]'`.
 
-from synod.langgraph import tools
+from synod.langgraph import durable, run, tools
 
-agent = create_agent(model, tools("heron"))
+agent = create_agent(durable(model), tools("heron"))
+state = await run(agent, {"messages": [task.body]})
 """
 
 from __future__ import annotations
 
-from typing import Any
+from typing import TYPE_CHECKING, Any, TypeVar
 
 from langchain_core.tools import BaseTool, StructuredTool
 
 from . import _tools
 from ._client import Client
+
+if TYPE_CHECKING:
+    from ._adapt_checkpoints import Checkpointer as Checkpointer
+
+T = TypeVar("T")
+
+
+def __getattr__(name: str) -> Any:
+    # The tools need only `langchain-core`, so LangGraph is imported on first use.
+    if name != "Checkpointer":
+        raise AttributeError(f"module {__name__!r} has no attribute {name!r}")
+    from ._adapt_checkpoints import Checkpointer
+
+    return Checkpointer
+
+
+async def run(graph: Any, input: Any, config: Any = None, **options: Any) -> Any:
+    """Like `graph.ainvoke`, but a later run of the task resumes the graph, and its interrupts are questions.
+
+    A graph with no checkpointer or an `InMemorySaver` gets a `Checkpointer`. The default thread belongs to the task.
+    """
+    from . import _adapt_graphs
+
+    return await _adapt_graphs.run(graph, input, config, options)
+
+
+def durable(original: T) -> T:
+    """Return a copy of a chat model or a tool whose calls are steps during `run`."""
+    from . import _adapt_graphs
+
+    copy: T = _adapt_graphs.durable(original)
+    return copy
 
 
 def tools(agent: str, client: Client | None = None, groups: str = "work") -> list[BaseTool]:

@@ -1,8 +1,9 @@
-"""Synod's tools for the OpenAI Agents SDK: `pip install 'synod-node[openai-agents]'`.
+"""Synod's tools and durable runs for the OpenAI Agents SDK: `pip install 'synod-node[openai-agents]'`.
 
-from synod.openai_agents import tools
+from synod.openai_agents import run, tools
 
 agent = Agent(name="heron", tools=tools("heron"))
+result = await run(agent, task.body)
 """
 
 from __future__ import annotations
@@ -10,11 +11,21 @@ from __future__ import annotations
 import asyncio
 from typing import Any
 
-from agents import FunctionTool
+from agents import Agent, FunctionTool, RunResult
 from agents.tool import Tool
 
 from . import _tools
 from ._client import Client
+
+
+async def run(agent: Agent[Any], input: Any, **options: Any) -> RunResult:
+    """Like `Runner.run`, but model calls and tool calls are steps of the running task, and approvals are questions.
+
+    It needs `openai-agents` 0.20 or newer.
+    """
+    from . import _adapt_openai  # The tools also work with older releases.
+
+    return await _adapt_openai.run(agent, input, **options)
 
 
 def tools(agent: str, client: Client | None = None, groups: str = "work") -> list[Tool]:

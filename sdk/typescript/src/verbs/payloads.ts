@@ -4,7 +4,7 @@
 export const payloads: Record<string, string[]> = {
   space: ["commands", "facts", "replies"],
   agent: [],
-  queue: ["answer", "body", "note", "progress", "result"],
+  queue: ["answer", "body", "data", "note", "progress", "result"],
   kv: ["value"],
   mail: ["body"],
   lock: [],

@@ -74,6 +74,12 @@ export interface ClaimTask {
   asked?: string;
   /** The W3C traceparent that the task was pushed with: send it with everything that you do for the task. */
   trace?: string;
+  /** Number of recorded steps; read them with `steps`. */
+  steps?: number;
+  /** Number of pieces of output outside of steps that were kept: do not emit these again. */
+  emitted?: number;
+  /** How often it was retried from a step. */
+  restarts?: number;
 }
 
 /** The reply to `queue.claim`. */
@@ -162,6 +168,8 @@ export interface CancelReply extends Reply {
   tasks: number[];
   /** Tasks that had ended already. */
   ended: number[];
+  /** Unfinished tasks that they have pushed, not spawned, and that go on; at most 100. */
+  left: number[];
 }
 
 /** The reply to `queue.retry`. */
@@ -198,6 +206,54 @@ export interface LimitReply extends Reply {
   until?: number;
 }
 
+/** The reply to `queue.step`. */
+export interface StepReply extends Reply {
+  /** When the lease ends unless it is extended again. */
+  until: number;
+  /** Whether it was recorded before; the earlier result counts. */
+  existing: boolean;
+  /** Why you must not begin another step: release the task. Left out as long as work goes on. */
+  stop?: string;
+}
+
+/** The task is ready again when the first of them ends. */
+export interface SuspendWait {
+  /** The name of a sleep. */
+  sleep?: string | undefined;
+  /** The name of a signal. */
+  signal?: string | undefined;
+  /** Which sleep or receipt with this name it is, from 1. Default 1. */
+  occurrence?: number | undefined;
+  /** How long to sleep, or how long at most to wait for the signal, in milliseconds. It counts from the first time that the wait is sent. */
+  forMs?: number | undefined;
+  /** Children of the task: wait until all are done, or one is dead or cancelled. */
+  children?: number[] | undefined;
+  /** Wait for the end of all these children, also if one fails. */
+  all?: boolean | undefined;
+}
+
+/** The reply to `queue.suspend`. */
+export interface SuspendReply extends Reply {
+  /** `waiting`, or `leased` if a wait has ended already: you still hold the task then. */
+  state: "waiting" | "ready" | "leased" | "parked" | "done" | "dead" | "cancelled";
+  /** The positions of the waits that have ended, from 0. */
+  over: number[];
+  /** Send it to `steps` to read their outcomes. */
+  after?: number;
+}
+
+/** The pieces, in order. */
+export interface EmitChunk {
+  /** Any JSON, such as some tokens as text. */
+  data: Payload;
+  /** The step that emits it. The chunk is withdrawn unless that step is recorded. */
+  step?: string | undefined;
+  /** Which step with this name it is, from 1. Default 1. */
+  occurrence?: number | undefined;
+  /** How many pieces were joined in it, for `emitted` of a later claim. Default 1. */
+  pieces?: number | undefined;
+}
+
 /** Attempts that did not finish, oldest first; at most the newest 20. */
 export interface ShowHistory {
   /** Number of the attempt, from 1. */
@@ -208,6 +264,18 @@ export interface ShowHistory {
   at: number;
   /** Why it ended. */
   reason: string;
+}
+
+/** What it has used, with its children and theirs. */
+export interface ShowUsage {
+  /** Tokens of language models. */
+  tokens?: number;
+  /** Cost in thousandths of a cent: 100000 is one dollar. */
+  cost?: number;
+  /** Time of computers or people, in seconds. */
+  seconds?: number;
+  /** Calls of tools or other services. */
+  calls?: number;
 }
 
 /** The reply to `queue.show`. */
@@ -282,6 +350,14 @@ export interface ShowReply extends Reply {
   session?: number;
   /** The key whose rate limit applies to it. */
   rateKey?: string;
+  /** Number of its steps. */
+  steps?: number;
+  /** Number of its unfinished children. */
+  children?: number;
+  /** What it waits for, if it is suspended. */
+  awaits?: string;
+  /** What it has used, with its children and theirs. */
+  usage?: ShowUsage;
 }
 
 /** The reply to `queue.list`. */
@@ -380,6 +456,124 @@ export interface LimitsReply extends Reply {
   next?: number;
 }
 
+/** The steps. */
+export interface StepsStep {
+  /** Its name. */
+  name: string;
+  /** Which step of this kind and name it is, from 1. */
+  occurrence: number;
+  /** What it records. */
+  kind: "step" | "child" | "sleep" | "signal" | "answer";
+  /** How far it has come. */
+  state: "open" | "done" | "timed_out" | "dead" | "cancelled";
+  /** When it began. */
+  began: number;
+  /** When it ended. */
+  ended?: number;
+  /** When the sleep or the wait for the signal ends at the latest. */
+  until?: number;
+  /** The number of the child. */
+  child?: number;
+  /** What it has used; for a child that has ended, with all below it. */
+  usage?: ShowUsage;
+  /** The digest that was sent with it. */
+  digest?: string;
+  /** Why the child has failed. */
+  reason?: string;
+  /** The suggested answers of the question. */
+  options: string[];
+  /** The size of its result in bytes; left out if it has none. */
+  bytes?: number;
+  /** The agent that sent it. */
+  from: string;
+  /** When it was sent, in milliseconds since 1970. */
+  at: number;
+  /** What the function or the child has returned, the body of the signal, or the answer. */
+  result: Payload;
+}
+
+/** The reply to `queue.steps`. */
+export interface StepsReply extends Reply {
+  /** The steps. */
+  steps: StepsStep[];
+  /** Send this as `after` to get the next page; left out on the last page. */
+  next?: number;
+}
+
+/** The records, oldest first. */
+export interface OutputRecord {
+  /** Send it as `from` to continue after this record. */
+  cursor: string;
+  /** What it is. */
+  kind: "chunk" | "reset" | "note" | "state";
+  /** The step that has emitted the chunk. */
+  step?: string;
+  /** The new state. */
+  state?: "waiting" | "ready" | "leased" | "parked" | "done" | "dead" | "cancelled";
+  /** The new progress note. */
+  note?: Payload;
+  /** The result, if the task is done. */
+  result?: Payload;
+  /** The question of a parked task, or why the last attempt of a dead or cancelled one has ended. */
+  reason?: string;
+  /** The agent that sent it. */
+  from: string;
+  /** When it was sent, in milliseconds since 1970. */
+  at: number;
+  /** What the task has emitted. */
+  data: Payload;
+}
+
+/** The reply to `queue.output`. */
+export interface OutputReply extends Reply {
+  /** The records, oldest first. */
+  records: OutputRecord[];
+  /** Send it as `from` for the next page. */
+  next: string;
+  /** There is nothing after `from` yet. */
+  waiting: boolean;
+  /** The task has ended, and nothing follows this page. */
+  ended: boolean;
+}
+
+/** The tasks. */
+export interface TreeTask {
+  /** Its number. */
+  task: number;
+  /** The task that led to it. */
+  parent?: number;
+  /** How many levels it is below the first task of the tree. */
+  depth: number;
+  /** The step that spawned it; left out if it was pushed, and is not cancelled with its parent. */
+  step?: string;
+  /** Its queue. */
+  queue: string;
+  /** Its state. */
+  state: "waiting" | "ready" | "leased" | "parked" | "done" | "dead" | "cancelled";
+  /** Number of attempts so far, without released ones. */
+  attempts: number;
+  /** Number of its steps. */
+  steps: number;
+  /** When it was pushed. */
+  pushed: number;
+  /** When it ended. */
+  ended?: number;
+  /** What it has used itself. */
+  usage?: ShowUsage;
+  /** The same with its children, and theirs. */
+  total?: ShowUsage;
+  /** What it waits for, if it is suspended. */
+  awaits?: string;
+}
+
+/** The reply to `queue.tree`. */
+export interface TreeReply extends Reply {
+  /** The tasks. */
+  tasks: TreeTask[];
+  /** Send this as `after` to get the next page; left out on the last page. */
+  next?: number;
+}
+
 /** The named arguments of `queue.push`. */
 export interface PushOptions {
   /** Priority: 255 is claimed first, 0 last; equal priorities in the order of their pushes. Default 100. */
@@ -406,6 +600,12 @@ export interface PushOptions {
   parent?: number | undefined;
   /** The key whose rate limit applies to the task, such as a model. Queues share their keys. */
   rateKey?: string | undefined;
+  /** Spawn the task as a child of `parent`, and record it as the step with this name. A repeat returns the same child. It is cancelled if it is unfinished when its parent ends. */
+  step?: string | undefined;
+  /** Which child with this name it is, from 1. Default 1. */
+  occurrence?: number | undefined;
+  /** With `step`: the fence that came with the claim of the parent. */
+  fence?: number | undefined;
 }
 
 /** The named arguments of `queue.claim`. */
@@ -480,6 +680,10 @@ export interface ProgressOptions {
 export interface ParkOptions {
   /** Suggested answers; other answers are accepted too. */
   options?: string[] | undefined;
+  /** Record the answer as a step. */
+  step?: boolean | undefined;
+  /** Any short text to keep with that step. */
+  digest?: string | undefined;
 }
 
 /** The named arguments of `queue.answer`. */
@@ -494,6 +698,14 @@ export interface CancelOptions {
   reason?: string | undefined;
   /** The task that takes their place: tasks that wait for them wait for it instead. */
   replacedBy?: number | undefined;
+}
+
+/** The named arguments of `queue.retry`. */
+export interface RetryOptions {
+  /** Forget the step with this name and all later ones, and the progress note. It takes one task, which may also be done. */
+  from?: string | undefined;
+  /** Which step with this name it is, from 1. Default 1. */
+  occurrence?: number | undefined;
 }
 
 /** The named arguments of `queue.pause`. */
@@ -522,6 +734,18 @@ export interface LimitOptions {
 export interface ThrottleOptions {
   /** Why, in one sentence. */
   reason?: string | undefined;
+}
+
+/** The named arguments of `queue.step`. */
+export interface StepOptions {
+  /** Which step with this name it is, from 1. Default 1. */
+  occurrence?: number | undefined;
+  /** What it has used. It does not count if the step is recorded already. */
+  usage?: FinishUsage | undefined;
+  /** A digest of its input, by which a later attempt can notice a change. */
+  digest?: string | undefined;
+  /** How long it took, in milliseconds. */
+  tookMs?: number | undefined;
 }
 
 /** The named arguments of `queue.list`. */
@@ -556,6 +780,38 @@ export interface AwaitOptions {
 export interface LimitsOptions {
   /** Only names with this prefix. */
   prefix?: string | undefined;
+  /** Only numbers above this one: the `next` of the previous page. */
+  after?: number | undefined;
+  /** Maximum number of results. Default 100. Iterating over the reply reads all pages. */
+  limit?: number | undefined;
+}
+
+/** The named arguments of `queue.steps`. */
+export interface StepsOptions {
+  /** Only steps with this name. */
+  name?: string | undefined;
+  /** With `name`: which of them, from 1. Default: all. */
+  occurrence?: number | undefined;
+  /** Leave out the results. */
+  brief?: boolean | undefined;
+  /** Only numbers above this one: the `next` of the previous page. */
+  after?: number | undefined;
+  /** Maximum number of results. Default 100. Iterating over the reply reads all pages. */
+  limit?: number | undefined;
+}
+
+/** The named arguments of `queue.output`. */
+export interface OutputOptions {
+  /** The cursor to continue after. Default: the beginning. */
+  from?: string | undefined;
+  /** Maximum number of chunks. Default 100. */
+  limit?: number | undefined;
+  /** How long to wait if there is nothing new. Default: do not wait. */
+  waitMs?: number | undefined;
+}
+
+/** The named arguments of `queue.tree`. */
+export interface TreeOptions {
   /** Only numbers above this one: the `next` of the previous page. */
   after?: number | undefined;
   /** Maximum number of results. Default 100. Iterating over the reply reads all pages. */
@@ -637,8 +893,8 @@ export class Queue<C extends Caller = Caller> extends Handle<C> {
   }
 
   /** Retry dead or cancelled tasks. Use it when the cause of the failure is fixed: the tasks get new attempts. */
-  retry(tasks: number | number[]): Promise<RetryReply> {
-    return this.perform("retry", { tasks: many(tasks) });
+  retry(tasks: number | number[], options: RetryOptions = {}): Promise<RetryReply> {
+    return this.perform("retry", { tasks: many(tasks), ...options });
   }
 
   /** Pause a queue: no task can be claimed until `resume`. Use it to stop new claims; tasks that are leased can still be finished. */
@@ -669,6 +925,26 @@ export class Queue<C extends Caller = Caller> extends Handle<C> {
   /** Release a task that a provider has refused for its rate, and hold back its rate key, or without one its queue. The attempt does not count. Use it after status 429, with the time of `Retry-After`. */
   throttle(task: number, fence: number, forMs: number, options: ThrottleOptions = {}): Promise<LimitReply> {
     return this.perform("throttle", { task, fence, forMs, ...options });
+  }
+
+  /** Record the result of a step of a task that you hold, and extend its lease. Use it after work that a later attempt should not repeat. */
+  step(task: number, fence: number, name: string, result?: Payload, options: StepOptions = {}): Promise<StepReply> {
+    return this.perform("step", { task, fence, name, result, ...options });
+  }
+
+  /** Give back a task that you hold until a sleep, the wait for a signal, or that for children has ended. The attempt does not count. Use it instead of holding a task while you wait; read the outcome with `steps`. */
+  suspend(task: number, fence: number, waits: SuspendWait[]): Promise<SuspendReply> {
+    return this.perform("suspend", { task, fence, waits });
+  }
+
+  /** Send a signal to a task. It is kept until the task waits for it. Use it to pass something to a task that has begun. */
+  signal(task: number, name: string, body?: Payload): Promise<ReleaseReply> {
+    return this.perform("signal", { task, name, body });
+  }
+
+  /** Append output to a task that you hold, and extend its lease. Use it for tokens or progress that others follow with `output`. */
+  emit(task: number, fence: number, chunks: EmitChunk[]): Promise<ExtendReply> {
+    return this.perform("emit", { task, fence, chunks });
   }
 
   /** Show a task with its attempts, content and result. Use it to see one task with its failed attempts and who holds it. */
@@ -704,5 +980,20 @@ export class Queue<C extends Caller = Caller> extends Handle<C> {
   /** List the rate limits of queues and keys. Use it to see which limits hold tasks back, and until when. */
   limits(options: LimitsOptions = {}): Pages<LimitsReply, LimitsLimit> {
     return this.pages("limits", "limits", "after", { ...options });
+  }
+
+  /** List the steps of a task with their results. Use it to see what earlier attempts have done. */
+  steps(task: number, options: StepsOptions = {}): Pages<StepsReply, StepsStep> {
+    return this.pages("steps", "steps", "after", { task, ...options });
+  }
+
+  /** Read the output of a task, with changes of its state and its progress note. Use it to follow a task; send `next` as `from` until `ended` is set. */
+  output(task: number, options: OutputOptions = {}): Promise<OutputReply> {
+    return this.perform("output", { task, ...options });
+  }
+
+  /** Show a task and all that it led to, with states, times and costs. Use it to see the subtasks of a task, and what they cost. */
+  tree(task: number, options: TreeOptions = {}): Pages<TreeReply, TreeTask> {
+    return this.pages("tree", "tasks", "after", { task, ...options });
   }
 }

@@ -1,4 +1,4 @@
-//! `GET /v1/{space}/topic/subscribe` and `…/journal/subscribe`: existing and new records as server-sent events.
+//! `GET /v1/{space}/topic/subscribe`, `…/journal/subscribe` and `…/queue/subscribe`: existing and new records as server-sent events.
 //!
 //! ```text
 //!   ask from the cursor ─▶ records: one event each, the cursor moves ──┐
@@ -12,7 +12,7 @@
 //! Before the first record an empty event with the cursor is sent, so that a client that loses its connection early can continue at the same place.
 //!
 //! For a slow reader, only a few pieces of the stream are buffered.
-//! The stream ends with an event `end` and the cursor if the client is too slow, the cursor is no longer kept, the caller may no longer read, or its token has ended.
+//! The stream ends with an event `end` and the cursor if the client is too slow, the cursor is no longer kept, the caller may no longer read, its token has ended, or the task that it follows.
 //!
 //! To turn another query into a stream, add a row to [`FEEDS`]. Its answer must contain a list of records, the cursor `next`, and `waiting` if there are no newer records.
 
@@ -64,6 +64,8 @@ pub struct Reading {
 enum Mark {
     /// Its `cursor`; the query itself accepts `start` and `end`.
     Cursor,
+    /// Its `cursor`; the stream begins with the first record.
+    Output,
     /// Its `place`.
     Place,
     /// Its `revision` plus one.
@@ -83,6 +85,10 @@ pub const FEEDS: &[Feed] = &[
             Reading { machine: "journal", verb: "category", mark: Mark::Place },
             Reading { machine: "journal", verb: "all", mark: Mark::Place },
         ],
+    },
+    Feed {
+        path: "queue/subscribe",
+        readings: &[Reading { machine: "queue", verb: "output", mark: Mark::Output }],
     },
 ];
 
@@ -213,7 +219,8 @@ fn begin(
     let since = words.iter().any(|(name, _)| name == "since");
     let mut at = |place: &str| words.push((reading.cursor().to_owned(), place.to_owned()));
     match (said, reading.mark) {
-        (Some(place), Mark::Cursor) => at(place),
+        (Some(place), Mark::Cursor | Mark::Output) => at(place),
+        (None, Mark::Output) => at("start"),
         (None, Mark::Cursor) if !since => at("end"),
         (None, Mark::Cursor) | (Some("start"), _) => {}
         (None | Some("end"), _) => return Ok((Begin::End, words)),
@@ -266,8 +273,8 @@ impl Follower {
         })
     }
 
-    /// Writes a page as events and moves the cursor after it.
-    fn show(&mut self, answer: &Answer, out: &mut String) {
+    /// Writes a page as events and moves the cursor after it. Returns whether it is the last one.
+    fn show(&mut self, answer: &Answer, out: &mut String) -> bool {
         let page: BTreeMap<String, &RawValue> = serde_json::from_str(&answer.json).unwrap_or_default();
         let list =
             self.spec.reply.first().and_then(|field| page.get(field.name)).map_or("[]", |list| list.get());
@@ -281,13 +288,14 @@ impl Follower {
         if let Some(next) = page.get("next").and_then(|next| serde_json::from_str(next.get()).ok()) {
             self.query.continue_at(&next);
         }
+        page.get("ended").is_some_and(|ended| ended.get() == "true")
     }
 
     /// The cursor after a record.
     fn after(&self, record: &RawValue) -> Option<String> {
         let Placed { cursor, place, revision } = serde_json::from_str(record.get()).ok()?;
         match self.reading.mark {
-            Mark::Cursor => cursor.map(Cow::into_owned),
+            Mark::Cursor | Mark::Output => cursor.map(Cow::into_owned),
             Mark::Place => place.map(Cow::into_owned),
             Mark::Revision => revision.map(|revision| (revision + 1).to_string()),
         }
@@ -327,7 +335,7 @@ impl Writer {
             // If this page cannot be sent, the client must continue from here.
             let before = self.follower.cursor();
             let said = out.len();
-            self.follower.show(&answer, &mut out);
+            let is_last = self.follower.show(&answer, &mut out);
             if std::mem::take(&mut begins) && out.len() == said {
                 let _ = write!(out, "id: {}\n\n", self.follower.cursor());
             }
@@ -341,6 +349,10 @@ impl Writer {
                         return self.end(&before, ("overloaded".into(), text.into()));
                     }
                 }
+            }
+            if is_last {
+                let cursor = self.follower.cursor();
+                return self.end(&cursor, ("ended".into(), "the task has ended".into()));
             }
             news.mark_unchanged();
             answer = match self.follower.page().await {

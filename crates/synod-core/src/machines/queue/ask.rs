@@ -2,7 +2,7 @@
 
 use super::*;
 use crate::machine::Machine as _;
-use crate::machines::{Pager, behind, named};
+use crate::machines::{Pager, Usage, behind, named};
 use crate::record::BodyOf;
 
 impl Queues {
@@ -68,6 +68,10 @@ impl Queues {
             continuation: extra.continuations.last().copied(),
             session: lease.and_then(|lease| lease.session),
             rate_key: extra.rate_key,
+            steps: Some(self.run(task).steps).filter(|steps| *steps > 0),
+            children: Some(self.run(task).children).filter(|children| *children > 0),
+            awaits: self.awaits(task),
+            usage: tables.used.get(task).map(|used| Usage::of(&used.total)),
         })
     }
 

@@ -88,7 +88,7 @@ impl Queues {
             let paused = tables.queues.get(Serial(queue as u64)).is_some_and(QueueRow::is_stopped);
             let ready = tables.ready.first(Place::first(queue, capability), Place::last(queue, capability));
             assert!(
-                paused || ready.is_none(),
+                paused || ready.is_none() || !tables.orphans.is_empty(),
                 "queue {queue} has a ready task and a waiting claim that could take it"
             );
         }

@@ -143,7 +143,7 @@ impl Queues {
                 .min_by_key(|place| place.number());
             let Some(place) = first else { break };
             let task = of_rank(place.number());
-            if max > 1 && !room.takes(self.weight(task)) {
+            if max > 1 && !room.takes(self.weight(task)) || self.doomed_by(task).is_some() {
                 break;
             }
             let granted = self.grant(task, taker, out);
@@ -197,6 +197,8 @@ impl Queues {
         self.arm_lease(task, &lease, taker.stuck_limits);
         self.introduce(taker.agent, taker.name);
         out.event(&TaskClaimed { task, fence, agent: taker.name, attempt });
+        self.settle_output(task, false);
+        let Run { steps, emitted, restarts, .. } = self.run(task);
         let body = |bodies: &Bodies, mark: u64| bodies.get(task).map(|_| BodyOf(Serial(task.0 | mark)));
         let answered = self.tables.extras.get(task).and_then(|extra| extra.answered.clone());
         Granted {
@@ -212,6 +214,9 @@ impl Queues {
             answered_as: answered.as_ref().map(|by| by.principal.clone()),
             asked: answered.and_then(|by| by.question),
             trace: self.tables.extras.get(task).and_then(|extra| extra.trace.clone()),
+            steps: Some(steps).filter(|steps| *steps > 0),
+            emitted: Some(emitted).filter(|pieces| *pieces > 0),
+            restarts: Some(restarts).filter(|times| *times > 0),
         }
     }
 

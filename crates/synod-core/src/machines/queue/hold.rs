@@ -11,7 +11,7 @@ use crate::machines::{Mismatch, mismatch};
 use crate::refusal;
 
 /// Why the caller gets no more work, for its reply.
-fn told(cx: &Context<'_>) -> Late<Box<str>> {
+pub(super) fn told(cx: &Context<'_>) -> Late<Box<str>> {
     Late(cx.stop.map(Into::into))
 }
 
@@ -109,12 +109,18 @@ impl Queues {
             progress.task,
             Body::new(cx.moment.index, &progress.note),
         );
+        if cx.settings.rules().follows_tasks() {
+            out.event(&TaskProgressed { task: progress.task });
+        }
         let until = self.keep(cx, progress.task, None, true);
         out.reply(&Extended { until, stop: told(cx) })
     }
 
     pub(super) fn park(&mut self, cx: &Context<'_>, park: &Park<'_>, out: &mut Out) -> Verdict {
         self.held_lease(cx, park.task, park.fence, "park")?;
+        if park.step {
+            self.ask_as_step(cx, park, out)?;
+        }
         self.set_aside(cx, park.task, park.question, park.options.clone(), None, out);
         out.reply(&Moved { state: State::Parked })
     }
@@ -192,6 +198,11 @@ impl Queues {
                 if row.state.ended() { "stop" } else { "claim it again" }
             )));
         };
+        if let Some(ended) = self.doomed_by(task) {
+            return Err(refusal::stale(format!(
+                "cannot {verb} task {task}: task {ended} above it has ended, so it is being cancelled; stop"
+            )));
+        }
         let Some(wrong) = mismatch(cx, (lease.agent, lease.fence), task.0, fence) else { return Ok(*lease) };
         let holder = self.worker_name(lease.agent);
         let text = match wrong {
@@ -269,7 +280,13 @@ impl Queues {
     }
 
     /// Extends a lease. With `heard`, the holder has reported progress and is not stuck.
-    fn keep(&mut self, cx: &Context<'_>, task: Serial, lease_ms: Option<u64>, heard: bool) -> Millis {
+    pub(super) fn keep(
+        &mut self,
+        cx: &Context<'_>,
+        task: Serial,
+        lease_ms: Option<u64>,
+        heard: bool,
+    ) -> Millis {
         let Some(lease) = self.tables.leases.edit(task) else { return Millis(0) };
         if lease.until.0 != NUMBER_MAX {
             lease.until = lease.until.max(cx.now().plus(lease_ms.unwrap_or(lease.lease_ms)));
@@ -292,7 +309,9 @@ impl Queues {
         if let Some(result) = result {
             let_go(&mut self.tables.results, &mut self.tables.bytes, task);
             hold(&mut self.tables.results, &mut self.tables.bytes, task, Body::new(cx.moment.index, result));
+            self.hand_up(cx, task, result);
         }
+        self.settle_output(task, true);
         let_go(&mut self.tables.notes, &mut self.tables.bytes, task);
         self.reset_failures(cx.caller.agent);
         self.end_lease(task);

@@ -34,6 +34,9 @@ impl Queues {
     /// Makes a waiting task ready if its dependencies are done, its delay is over and its concurrency key has a free slot.
     pub(super) fn advance(&mut self, task: Serial, now: Millis, out: &mut Out) -> State {
         let Some(row) = self.tables.tasks.get(task).copied() else { return State::Waiting };
+        if self.stays_suspended(task, now) {
+            return State::Waiting;
+        }
         let extra = self.tables.extras.get(task);
         if extra.is_some_and(|extra| !extra.after.is_empty()) {
             return State::Waiting;
@@ -79,6 +82,7 @@ impl Queues {
             State::Waiting => {
                 self.tables.waiting.del((queue, task));
                 self.tables.timers.del(task);
+                self.end_waits(task);
             }
             state if state.ended() => {
                 self.tables.ended.del((queue, before.at, task));
@@ -100,7 +104,8 @@ impl Queues {
         if from.ended() != to.ended() {
             self.count_open(task, if to.ended() { -1 } else { 1 });
         }
-        if to == State::Cancelled || from == State::Leased && !matches!(to, State::Done | State::Parked) {
+        let goes_on = || matches!(to, State::Done | State::Parked) || self.tables.awaits.has(task);
+        if to == State::Cancelled || from == State::Leased && !goes_on() {
             self.abandon(task, out);
         }
         let runs = |state| matches!(state, State::Ready | State::Leased);
@@ -282,6 +287,7 @@ impl Queues {
         out: &mut Out,
     ) {
         self.shift(task, state, now, out);
+        self.end_in_tree(task, state, now, out);
         let Some(row) = self.tables.tasks.get(task) else { return };
         let queue = row.queue;
         if let Some(extra) = self.tables.extras.get(task) {
@@ -344,6 +350,7 @@ impl Queues {
             });
         }
         self.forget_origin(task);
+        self.forget_run(task);
         self.tables.extras.del(task);
         self.tables.doers.del(task);
         self.tables.past_attempts.del_under(task);

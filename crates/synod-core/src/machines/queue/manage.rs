@@ -45,6 +45,7 @@ impl Queues {
                 (extra.asker, extra.answered) = (None, Some(rows::Answerer { agent, principal, question }));
             }
         });
+        self.close_asking(cx, answer.task, Some(&answer.answer));
         out.event(&TaskAnswered { task: answer.task });
         let state = match matter {
             Some(matter) => self.decide(cx, answer.task, matter, allowed, out),
@@ -54,7 +55,7 @@ impl Queues {
     }
 
     pub(super) fn cancel(&mut self, cx: &Context<'_>, cancel: &Cancel<'_>, out: &mut Out) -> Verdict {
-        let mut reply = Cancelled { tasks: Vec::new(), ended: Vec::new() };
+        let mut reply = Cancelled { tasks: Vec::new(), ended: Vec::new(), left: Vec::new() };
         for &task in &cancel.tasks {
             let row = self.tables.tasks.get(task).ok_or_else(|| self.no_task(cx.caller.agent, task))?;
             if row.state.ended() {
@@ -74,6 +75,7 @@ impl Queues {
                 }
             }
         }
+        reply.left = self.left_by(cx, &reply.tasks);
         out.reply(&reply)
     }
 
@@ -100,11 +102,14 @@ impl Queues {
         self.withdraw_question(task, out);
     }
 
-    pub(super) fn retry(&mut self, cx: &Context<'_>, retry: &Retry, out: &mut Out) -> Verdict {
+    pub(super) fn retry(&mut self, cx: &Context<'_>, retry: &Retry<'_>, out: &mut Out) -> Verdict {
+        if let Some(step) = retry.from {
+            self.rewind(cx, retry, step, out)?;
+        }
         let mut reply = Retried { tasks: Vec::new(), kept: Vec::new() };
         for &task in &retry.tasks {
             let row = self.tables.tasks.get(task).ok_or_else(|| self.no_task(cx.caller.agent, task))?;
-            if !matches!(row.state, State::Dead | State::Cancelled) {
+            if !matches!(row.state, State::Dead | State::Cancelled) && retry.from.is_none() {
                 reply.kept.push(task);
                 continue;
             }
@@ -127,19 +132,29 @@ impl Queues {
                 }
                 None => {}
             }
-            self.revive_task(task, cx.now(), out)?;
-            let open = self.open_question(cx, task);
-            match open {
-                Some(_) => self.shift(task, State::Parked, cx.now(), out),
-                None => drop(self.resume_task(task, cx.now(), out)),
-            }
-            out.event(&TaskRetried { task });
-            if let Some((question, options, asker)) = open {
-                self.question(task, &question, options, asker, None, out);
-            }
+            self.retry_one(cx, task, out)?;
             reply.tasks.push(task);
         }
         out.reply(&reply)
+    }
+
+    /// Lets an ended task begin again, or wait for the answer to its open question.
+    pub(super) fn retry_one(&mut self, cx: &Context<'_>, task: Serial, out: &mut Out) -> Result<(), Refusal> {
+        self.retry_run(task)?;
+        self.revive_task(task, cx.now(), out)?;
+        let open = self.open_question(cx, task);
+        match open {
+            Some(_) => self.shift(task, State::Parked, cx.now(), out),
+            None => {
+                self.close_asking(cx, task, None);
+                self.resume_task(task, cx.now(), out);
+            }
+        }
+        out.event(&TaskRetried { task });
+        if let Some((question, options, asker)) = open {
+            self.question(task, &question, options, asker, None, out);
+        }
+        Ok(())
     }
 
     /// Gives a dead or cancelled task new attempts, and its unique key and concurrency key back.

@@ -68,6 +68,7 @@ impl Queues {
             Command::Finish(Finish { task, .. })
             | Command::Fail(Fail { task, .. })
             | Command::Release(Release { task, .. })
+            | Command::Suspend(Suspend { task, .. })
             | Command::Park(Park { task, .. }) => vec![*task],
             Command::FinishAll(all) => all.tasks.iter().map(|done| done.task).collect(),
             Command::ReleaseAll(all) => all.leases.iter().map(|lease| lease.task).collect(),
@@ -187,6 +188,9 @@ impl Queues {
         self.tables.pushed_by.del(task);
         self.tables.lost.del_under(task);
         let root = self.root_of(task);
+        if let Some(origin) = self.tables.origins.get(task) {
+            self.tables.offspring.del((origin.parent, task));
+        }
         self.tables.origins.del(task);
         self.tables.kin.del((root, task));
         if self.tables.families.has(root)

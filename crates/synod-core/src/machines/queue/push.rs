@@ -27,7 +27,10 @@ impl Queues {
             parent: push.parent,
             rate_key: push.rate_key,
         };
-        let pushed = self.add(cx, queue, push.queue, &task, out)?;
+        let pushed = match (push.step, push.fence) {
+            (None, None) => self.add(cx, queue, push.queue, &task, out)?,
+            _ => self.spawn(cx, queue, push, &task, out)?,
+        };
         out.reply(&pushed)
     }
 
@@ -66,7 +69,7 @@ impl Queues {
         queue
     }
 
-    fn add(
+    pub(super) fn add(
         &mut self,
         cx: &Context<'_>,
         queue: u32,
@@ -109,6 +112,9 @@ impl Queues {
         }
         if let Some(origin) = origin {
             self.join_family(id, origin);
+            if cx.settings.rules().follows_tasks() {
+                self.tables.offspring.put((origin.parent, id));
+            }
         }
         let mut state = self.enter(id, row, cx.now(), out);
         if cx.needs_yes {

@@ -52,6 +52,7 @@ impl Queues {
                 say(format!("cancelled at {}; retry it with `synod queue retry {task}`", clock(row.at)))
             }
         }
+        self.why_run(task, &mut say);
         if let Some(next) = self.continuation(task) {
             say(match self.outstanding(next) {
                 Some(open) => {
@@ -82,6 +83,9 @@ impl Queues {
                 Some(state) => say(format!("it waits for task {dependency}, which is {state}")),
                 None => say(format!("it waits for task {dependency}")),
             }
+        }
+        if let Some(awaits) = self.awaits(task) {
+            say(format!("it needs no worker while it waits for {awaits}"));
         }
         if self.is_held_back(task) {
             let root = self.root_of(task);

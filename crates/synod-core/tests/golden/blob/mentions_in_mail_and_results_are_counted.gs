@@ -40,8 +40,11 @@
 {"task":9,"state":"ready","existing":false}
   queue.claimed {"task":9,"fence":10,"agent":"heron","attempt":1}
 {"tasks":[{"task":9,"fence":10,"attempt":1,"until":32001,"priority":100,"body":"blob:blake3:10e5cf3d3c8a4f9f3468c8cc58eea84892a22fdadbc1acb22410190044c1d553"}]}
+  queue.progressed {"task":9}
 {"until":32001}
+  queue.progressed {"task":9}
 {"until":32001}
 {"blob":"blake3:10e5cf3d3c8a4f9f3468c8cc58eea84892a22fdadbc1acb22410190044c1d553","size":1,"since":1000,"agent":"heron","mentions":4,"pinned":false}
+  queue.progressed {"task":9}
 {"until":32001}
 {"blob":"blake3:10e5cf3d3c8a4f9f3468c8cc58eea84892a22fdadbc1acb22410190044c1d553","size":1,"since":1000,"agent":"heron","mentions":3,"pinned":false}

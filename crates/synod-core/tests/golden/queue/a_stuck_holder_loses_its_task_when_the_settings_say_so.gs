@@ -57,6 +57,7 @@ stale: cannot finish task 4: it is not leased to you (waiting until 00:01:32 UTC
 {"tasks":[{"task":4,"fence":8,"attempt":2,"until":3751000,"priority":100,"body":"think"}]}
   queue.stuck {"task":4,"agent":"wren"}
   mail.sent {"to":"wren","message":9,"from":"synod"}
+  queue.progressed {"task":4}
 {"until":3811000}
   queue.stuck {"task":4,"agent":"wren"}
   mail.sent {"to":"wren","message":10,"from":"synod"}

@@ -10,6 +10,7 @@
   agent.met {"agent":"wren","id":3}
   queue.claimed {"task":2,"fence":4,"agent":"wren","attempt":1}
 {"tasks":[{"task":2,"fence":4,"attempt":1,"until":6000,"priority":100}]}
+  queue.progressed {"task":2}
 {"until":6000}
   queue.expired {"task":2,"agent":"wren","state":"ready","why":"lease"}
   agent.met {"agent":"robin","id":5}

@@ -14,10 +14,12 @@ use synod_core::refusal::Refusal;
 /// The field that continues from an earlier answer.
 const AFTER: &str = "after";
 
-/// The queries with that field, by machine and verb.
+/// The queries with that field, by machine and verb. One with a range counts by itself, not in numbers of the space.
 static PAGED: LazyLock<BTreeMap<(u8, u8), &'static Spec>> = LazyLock::new(|| {
     let numbered = |spec: &&Spec| {
-        spec.fields.iter().any(|field| field.name == AFTER && matches!(field.kind, Kind::Number))
+        spec.fields
+            .iter()
+            .any(|field| field.name == AFTER && matches!(field.kind, Kind::Number) && field.range.is_none())
     };
     catalogue::queries().filter(numbered).map(|spec| ((spec.machine_tag, spec.tag), spec)).collect()
 });

@@ -30,6 +30,7 @@ use crate::cli::show::paint::Paint;
 use crate::cli::show::time;
 use clap::{ArgAction, ArgMatches, Command};
 use serde_json::{Value, json};
+use std::hash::{BuildHasher, RandomState};
 use std::io::Write;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -53,7 +54,7 @@ pub fn command() -> Command {
         "The queue's name",
     ));
     options(work)
-        .after_help("CMD gets SYNOD_TASK, SYNOD_FENCE, SYNOD_ATTEMPT, SYNOD_QUEUE, SYNOD_SPACE, SYNOD_AGENT and the TRACEPARENT of the task in its environment, and the task's body as JSON on standard input.\nExit status 0 finishes the task with the output of CMD as the result; any other status fails it with the end of standard error as the reason.\nOutput that is longer than the setting body_max_bytes, or not text, is stored as a blob; the result is then its name, for `synod blob get`.\n\nExample: synod work greetings --concurrency 4 -- ./greet.sh")
+        .after_help("CMD gets SYNOD_TASK, SYNOD_FENCE, SYNOD_ATTEMPT, SYNOD_QUEUE, SYNOD_SPACE, SYNOD_AGENT and the TRACEPARENT of the task in its environment, and the task's body as JSON on standard input.\nExit status 0 finishes the task with the output of CMD as the result; any other status fails it with the end of standard error as the reason.\nOutput that is longer than the setting body_max_bytes, or not text, is stored as a blob; the result is then its name, for `synod blob get`.\nWith `synod step`, a later attempt of CMD skips what is done.\n\nExample: synod work greetings --concurrency 4 -- ./greet.sh")
 }
 
 /// The options for running a program, whatever the source of the work.
@@ -217,7 +218,11 @@ async fn one(
 ) -> Result<(), Failure> {
     let (since, what) = (Instant::now(), piece.kind.word);
     let (number, attempt) = (piece.number, piece.attempt);
-    let env = [piece.kind.env(&piece.grant), plan.env.clone()].concat();
+    // `synod step` creates this folder. Others cannot guess its name.
+    let steps =
+        std::env::temp_dir().join(format!("synod-steps-{:x}", RandomState::new().hash_one(piece.fence)));
+    let own = vec![("SYNOD_STEPS", steps.display().to_string())];
+    let env = [piece.kind.env(&piece.grant), plan.env.clone(), own].concat();
     let child = Child::spawn(&plan.cmd, &env, piece.input(plan.raw));
     let held = piece.keep(agent)?;
     let child = match child {
@@ -229,6 +234,7 @@ async fn one(
         }
     };
     let (word, said) = held.see_through(child, &plan.fatal, stop).await;
+    let _ = std::fs::remove_dir_all(steps);
     report(plan, (what, number), attempt, since.elapsed(), word, &said);
     match said {
         // A refusal ends this piece of work, not the worker.
@@ -259,7 +265,7 @@ fn report(
     let paint = Paint::stderr();
     let coloured = match word {
         "done" => paint.green(word),
-        "released" => paint.dim(word),
+        "released" | "suspended" => paint.dim(word),
         _ => paint.red(word),
     };
     let came = summary(&coloured, &time::span(took.as_millis() as u64), state, &detail);

@@ -1,6 +1,6 @@
 //! `synod MACHINE VERB`: runs the command of any spec.
 
-use super::{list, words};
+use super::{list, runs, words};
 use crate::cli::common::args::Typed;
 use crate::cli::common::exit::{Exit, Failure};
 use crate::cli::common::place::Place;
@@ -13,10 +13,13 @@ use serde_json::Value;
 use std::io::Write;
 use synod_client::repository::Paths;
 use synod_client::verbs::queue::Claim;
-use synod_client::verbs::queue::{Push, Stats};
+use synod_client::verbs::queue::{Push, ShowReply, Stats, Steps, StepsReply};
 use synod_client::{Call, Space};
 use synod_core::catalogue::Spec;
 use synod_core::json;
+
+/// How many steps `queue show` lists.
+const STEPS_SHOWN: u64 = 20;
 
 /// Runs the command.
 pub async fn run(place: &Place, machine: &str, matches: &ArgMatches) -> Result<Exit, Failure> {
@@ -57,6 +60,9 @@ pub async fn send_body(
         if spec.name() == "queue.push" && is_for_person { pages::parse(&body).ok() } else { None };
     let text = call.at(at.as_deref()).body(body).send().await?;
     let exit = answer(place, spec, &text)?;
+    if spec.name() == "queue.show" && !place.json {
+        show_steps(&space, &pages::parse(&text)?, at.as_deref()).await?;
+    }
     if let Some(push) = push {
         note_workers_elsewhere(&space, &push.queue).await;
     }
@@ -70,6 +76,19 @@ pub async fn send_body(
         note_other_spaces(&space, &claim.queue).await;
     }
     Ok(exit)
+}
+
+/// Prints the first steps of a task, among them its children.
+async fn show_steps(space: &Space, task: &ShowReply, at: Option<&str>) -> Result<(), Failure> {
+    let Some(count) = task.steps else { return Ok(()) };
+    let first = Steps { task: task.task, limit: Some(STEPS_SHOWN), ..Default::default() };
+    let page = StepsReply { next: None, ..(*pages::ask(space, &first, at).await?).clone() };
+    let more = if count > STEPS_SHOWN {
+        format!("all of them: synod queue steps {}\n", task.task)
+    } else {
+        String::new()
+    };
+    Ok(write!(std::io::stdout(), "\n{}{more}", runs::steps(&page, Paint::stdout()))?)
 }
 
 /// A call with the request key and the guards of the command line.
@@ -176,7 +195,12 @@ pub fn answer(place: &Place, spec: &Spec, text: &str) -> Result<Exit, Failure> {
         if let Some(lists) = nothing.as_ref().filter(|lists| lists.len() > 1) {
             writeln!(out, "no {}", lists.join(" and no "))?;
         }
-        write!(out, "{}", show::reply(spec.reply, &reply, Paint::stdout()))?;
+        let shown = match (spec.machine, spec.verb) {
+            ("queue", "steps") => runs::steps(&pages::parse(text)?, Paint::stdout()),
+            ("queue", "tree") => runs::tree(&pages::parse(text)?, Paint::stdout()),
+            _ => show::reply(spec.reply, &reply, Paint::stdout()),
+        };
+        write!(out, "{shown}")?;
     }
     Ok(if nothing.is_some() { Exit::Nothing } else { Exit::Done })
 }

@@ -115,6 +115,15 @@ class ClaimTask(Record):
     trace: str | None = None
     """The W3C traceparent that the task was pushed with: send it with everything that you do for the task."""
 
+    steps: int | None = None
+    """Number of recorded steps; read them with `steps`."""
+
+    emitted: int | None = None
+    """Number of pieces of output outside of steps that were kept: do not emit these again."""
+
+    restarts: int | None = None
+    """How often it was retried from a step."""
+
 
 class ClaimReply(Reply):
     """The reply to `queue.claim`."""
@@ -231,6 +240,9 @@ class CancelReply(Reply):
     ended: Sequence[int] = ()
     """Tasks that had ended already."""
 
+    left: Sequence[int] = ()
+    """Unfinished tasks that they have pushed, not spawned, and that go on; at most 100."""
+
 
 class RetryReply(Reply):
     """The reply to `queue.retry`."""
@@ -273,6 +285,70 @@ class LimitReply(Reply):
     """When it allows the next claim; left out if it does now."""
 
 
+class StepReply(Reply):
+    """The reply to `queue.step`."""
+
+    until: int
+    """When the lease ends unless it is extended again."""
+
+    existing: bool = False
+    """Whether it was recorded before; the earlier result counts."""
+
+    stop: str | None = None
+    """Why you must not begin another step: release the task. Left out as long as work goes on."""
+
+
+class SuspendWait(TypedDict):
+    """The task is ready again when the first of them ends."""
+
+    sleep: NotRequired[str]
+    """The name of a sleep."""
+
+    signal: NotRequired[str]
+    """The name of a signal."""
+
+    occurrence: NotRequired[int]
+    """Which sleep or receipt with this name it is, from 1. Default 1."""
+
+    for_ms: NotRequired[int]
+    """How long to sleep, or how long at most to wait for the signal, in milliseconds. It counts from the first time that the wait is sent."""
+
+    children: NotRequired[Sequence[int]]
+    """Children of the task: wait until all are done, or one is dead or cancelled."""
+
+    all: NotRequired[bool]
+    """Wait for the end of all these children, also if one fails."""
+
+
+class SuspendReply(Reply):
+    """The reply to `queue.suspend`."""
+
+    state: Literal["waiting", "ready", "leased", "parked", "done", "dead", "cancelled"]
+    """`waiting`, or `leased` if a wait has ended already: you still hold the task then."""
+
+    over: Sequence[int] = ()
+    """The positions of the waits that have ended, from 0."""
+
+    after: int | None = None
+    """Send it to `steps` to read their outcomes."""
+
+
+class EmitChunk(TypedDict):
+    """The pieces, in order."""
+
+    data: Any
+    """Any JSON, such as some tokens as text."""
+
+    step: NotRequired[str]
+    """The step that emits it. The chunk is withdrawn unless that step is recorded."""
+
+    occurrence: NotRequired[int]
+    """Which step with this name it is, from 1. Default 1."""
+
+    pieces: NotRequired[int]
+    """How many pieces were joined in it, for `emitted` of a later claim. Default 1."""
+
+
 class ShowHistory(Record):
     """Attempts that did not finish, oldest first; at most the newest 20."""
 
@@ -289,10 +365,26 @@ class ShowHistory(Record):
     """Why it ended."""
 
 
+class ShowUsage(Record):
+    """What it has used, with its children and theirs."""
+
+    tokens: int | None = None
+    """Tokens of language models."""
+
+    cost: int | None = None
+    """Cost in thousandths of a cent: 100000 is one dollar."""
+
+    seconds: int | None = None
+    """Time of computers or people, in seconds."""
+
+    calls: int | None = None
+    """Calls of tools or other services."""
+
+
 class ShowReply(Reply):
     """The reply to `queue.show`."""
 
-    _records = {"history": ShowHistory}
+    _records = {"history": ShowHistory, "usage": ShowUsage}
 
     task: int
     """Its number."""
@@ -398,6 +490,18 @@ class ShowReply(Reply):
 
     rate_key: str | None = None
     """The key whose rate limit applies to it."""
+
+    steps: int | None = None
+    """Number of its steps."""
+
+    children: int | None = None
+    """Number of its unfinished children."""
+
+    awaits: str | None = None
+    """What it waits for, if it is suspended."""
+
+    usage: ShowUsage | None = None
+    """What it has used, with its children and theirs."""
 
 
 class ListReply(Page["ShowReply"]):
@@ -539,6 +643,183 @@ class LimitsReply(Page["LimitsLimit"]):
     """Send this as `after` to get the next page; left out on the last page."""
 
 
+class StepsStep(Record):
+    """The steps."""
+
+    _records = {"usage": ShowUsage}
+
+    name: str
+    """Its name."""
+
+    occurrence: int
+    """Which step of this kind and name it is, from 1."""
+
+    kind: Literal["step", "child", "sleep", "signal", "answer"]
+    """What it records."""
+
+    state: Literal["open", "done", "timed_out", "dead", "cancelled"]
+    """How far it has come."""
+
+    began: int
+    """When it began."""
+
+    ended: int | None = None
+    """When it ended."""
+
+    until: int | None = None
+    """When the sleep or the wait for the signal ends at the latest."""
+
+    child: int | None = None
+    """The number of the child."""
+
+    usage: ShowUsage | None = None
+    """What it has used; for a child that has ended, with all below it."""
+
+    digest: str | None = None
+    """The digest that was sent with it."""
+
+    reason: str | None = None
+    """Why the child has failed."""
+
+    options: Sequence[str] = ()
+    """The suggested answers of the question."""
+
+    bytes: int | None = None
+    """The size of its result in bytes; left out if it has none."""
+
+    from_: str
+    """The agent that sent it."""
+
+    at: int
+    """When it was sent, in milliseconds since 1970."""
+
+    result: Any = None
+    """What the function or the child has returned, the body of the signal, or the answer."""
+
+
+class StepsReply(Page["StepsStep"]):
+    """The reply to `queue.steps`."""
+
+    _records = {"steps": StepsStep}
+    _rows = "steps"
+
+    steps: Sequence[StepsStep] = ()
+    """The steps."""
+
+    next: int | None = None
+    """Send this as `after` to get the next page; left out on the last page."""
+
+
+class OutputRecord(Record):
+    """The records, oldest first."""
+
+    cursor: str
+    """Send it as `from` to continue after this record."""
+
+    kind: Literal["chunk", "reset", "note", "state"]
+    """What it is."""
+
+    step: str | None = None
+    """The step that has emitted the chunk."""
+
+    state: Literal["waiting", "ready", "leased", "parked", "done", "dead", "cancelled"] | None = None
+    """The new state."""
+
+    note: Any = None
+    """The new progress note."""
+
+    result: Any = None
+    """The result, if the task is done."""
+
+    reason: str | None = None
+    """The question of a parked task, or why the last attempt of a dead or cancelled one has ended."""
+
+    from_: str
+    """The agent that sent it."""
+
+    at: int
+    """When it was sent, in milliseconds since 1970."""
+
+    data: Any = None
+    """What the task has emitted."""
+
+
+class OutputReply(Reply):
+    """The reply to `queue.output`."""
+
+    _records = {"records": OutputRecord}
+
+    records: Sequence[OutputRecord] = ()
+    """The records, oldest first."""
+
+    next: str
+    """Send it as `from` for the next page."""
+
+    waiting: bool = False
+    """There is nothing after `from` yet."""
+
+    ended: bool = False
+    """The task has ended, and nothing follows this page."""
+
+
+class TreeTask(Record):
+    """The tasks."""
+
+    _records = {"usage": ShowUsage, "total": ShowUsage}
+
+    task: int
+    """Its number."""
+
+    parent: int | None = None
+    """The task that led to it."""
+
+    depth: int
+    """How many levels it is below the first task of the tree."""
+
+    step: str | None = None
+    """The step that spawned it; left out if it was pushed, and is not cancelled with its parent."""
+
+    queue: str
+    """Its queue."""
+
+    state: Literal["waiting", "ready", "leased", "parked", "done", "dead", "cancelled"]
+    """Its state."""
+
+    attempts: int
+    """Number of attempts so far, without released ones."""
+
+    steps: int
+    """Number of its steps."""
+
+    pushed: int
+    """When it was pushed."""
+
+    ended: int | None = None
+    """When it ended."""
+
+    usage: ShowUsage | None = None
+    """What it has used itself."""
+
+    total: ShowUsage | None = None
+    """The same with its children, and theirs."""
+
+    awaits: str | None = None
+    """What it waits for, if it is suspended."""
+
+
+class TreeReply(Page["TreeTask"]):
+    """The reply to `queue.tree`."""
+
+    _records = {"tasks": TreeTask}
+    _rows = "tasks"
+
+    tasks: Sequence[TreeTask] = ()
+    """The tasks."""
+
+    next: int | None = None
+    """Send this as `after` to get the next page; left out on the last page."""
+
+
 class Queue(Handle):
     """The commands and queries of `queue`."""
 
@@ -561,6 +842,9 @@ class Queue(Handle):
         capability: str | None = None,
         parent: int | None = None,
         rate_key: str | None = None,
+        step: str | None = None,
+        occurrence: int | None = None,
+        fence: int | None = None,
     ) -> PushReply:
         """Add a task to a queue.
 
@@ -581,8 +865,11 @@ class Queue(Handle):
             capability: Only agents that joined with this capability can claim the task.
             parent: The task that led to this one. Default: the one that you hold, if it is exactly one.
             rate_key: The key whose rate limit applies to the task, such as a model. Queues share their keys.
+            step: Spawn the task as a child of `parent`, and record it as the step with this name. A repeat returns the same child. It is cancelled if it is unfinished when its parent ends.
+            occurrence: Which child with this name it is, from 1. Default 1.
+            fence: With `step`: the fence that came with the claim of the parent.
         """
-        return self._call("push", PushReply, {"queue": queue}, body=body, priority=priority, delay_ms=delay_ms, unique=unique, after=after, attempts_max=attempts_max, backoff_ms=backoff_ms, timeout_ms=timeout_ms, concurrency=concurrency, concurrency_max=concurrency_max, capability=capability, parent=parent, rate_key=rate_key)
+        return self._call("push", PushReply, {"queue": queue}, body=body, priority=priority, delay_ms=delay_ms, unique=unique, after=after, attempts_max=attempts_max, backoff_ms=backoff_ms, timeout_ms=timeout_ms, concurrency=concurrency, concurrency_max=concurrency_max, capability=capability, parent=parent, rate_key=rate_key, step=step, occurrence=occurrence, fence=fence)
 
     def push_all(
         self,
@@ -773,6 +1060,8 @@ class Queue(Handle):
         question: str,
         *,
         options: Sequence[str] | None = None,
+        step: bool = False,
+        digest: str | None = None,
     ) -> ReleaseReply:
         """Park a task that you hold until a person answers a question.
 
@@ -783,8 +1072,10 @@ class Queue(Handle):
             fence: The fence that came with the claim.
             question: The question.
             options: Suggested answers; other answers are accepted too.
+            step: Record the answer as a step.
+            digest: Any short text to keep with that step.
         """
-        return self._call("park", ReleaseReply, {"task": task, "fence": fence, "question": question}, options=options)
+        return self._call("park", ReleaseReply, {"task": task, "fence": fence, "question": question}, options=options, step=step or None, digest=digest)
 
     def answer(
         self,
@@ -825,6 +1116,9 @@ class Queue(Handle):
     def retry(
         self,
         tasks: int | Sequence[int],
+        *,
+        from_: str | None = None,
+        occurrence: int | None = None,
     ) -> RetryReply:
         """Retry dead or cancelled tasks.
 
@@ -832,8 +1126,10 @@ class Queue(Handle):
 
         Args:
             tasks: The tasks.
+            from_: Forget the step with this name and all later ones, and the progress note. It takes one task, which may also be done.
+            occurrence: Which step with this name it is, from 1. Default 1.
         """
-        return self._call("retry", RetryReply, {"tasks": self._many(tasks)})
+        return self._call("retry", RetryReply, {"tasks": self._many(tasks)}, from_=from_, occurrence=occurrence)
 
     def pause(
         self,
@@ -938,6 +1234,85 @@ class Queue(Handle):
             reason: Why, in one sentence.
         """
         return self._call("throttle", LimitReply, {"task": task, "fence": fence, "for_ms": for_ms}, reason=reason)
+
+    def step(
+        self,
+        task: int,
+        fence: int,
+        name: str,
+        result: Any = None,
+        *,
+        occurrence: int | None = None,
+        usage: FinishUsage | None = None,
+        digest: str | None = None,
+        took_ms: int | None = None,
+    ) -> StepReply:
+        """Record the result of a step of a task that you hold, and extend its lease.
+
+        Use it after work that a later attempt should not repeat.
+
+        Args:
+            task: The task's number.
+            fence: The fence that came with the claim.
+            name: The step's name.
+            result: Its result: any JSON.
+            occurrence: Which step with this name it is, from 1. Default 1.
+            usage: What it has used. It does not count if the step is recorded already.
+            digest: A digest of its input, by which a later attempt can notice a change.
+            took_ms: How long it took, in milliseconds.
+        """
+        return self._call("step", StepReply, {"task": task, "fence": fence, "name": name}, result=result, occurrence=occurrence, usage=usage, digest=digest, took_ms=took_ms)
+
+    def suspend(
+        self,
+        task: int,
+        fence: int,
+        waits: Sequence[SuspendWait],
+    ) -> SuspendReply:
+        """Give back a task that you hold until a sleep, the wait for a signal, or that for children has ended. The attempt does not count.
+
+        Use it instead of holding a task while you wait; read the outcome with `steps`.
+
+        Args:
+            task: The task's number.
+            fence: The fence that came with the claim.
+            waits: The task is ready again when the first of them ends.
+        """
+        return self._call("suspend", SuspendReply, {"task": task, "fence": fence, "waits": self._records(waits)})
+
+    def signal(
+        self,
+        task: int,
+        name: str,
+        body: Any = None,
+    ) -> ReleaseReply:
+        """Send a signal to a task. It is kept until the task waits for it.
+
+        Use it to pass something to a task that has begun.
+
+        Args:
+            task: The task's number.
+            name: The signal's name.
+            body: Its content: any JSON.
+        """
+        return self._call("signal", ReleaseReply, {"task": task, "name": name}, body=body)
+
+    def emit(
+        self,
+        task: int,
+        fence: int,
+        chunks: Sequence[EmitChunk],
+    ) -> ExtendReply:
+        """Append output to a task that you hold, and extend its lease.
+
+        Use it for tokens or progress that others follow with `output`.
+
+        Args:
+            task: The task's number.
+            fence: The fence that came with the claim.
+            chunks: The pieces, in order.
+        """
+        return self._call("emit", ExtendReply, {"task": task, "fence": fence, "chunks": self._records(chunks)})
 
     def show(
         self,
@@ -1052,6 +1427,68 @@ class Queue(Handle):
         """
         return self._page("after", "limits", LimitsReply, {}, prefix=prefix, after=after, limit=limit)
 
+    def steps(
+        self,
+        task: int,
+        *,
+        name: str | None = None,
+        occurrence: int | None = None,
+        brief: bool = False,
+        after: int | None = None,
+        limit: int | None = None,
+    ) -> StepsReply:
+        """List the steps of a task with their results.
+
+        Use it to see what earlier attempts have done.
+
+        Args:
+            task: The task's number.
+            name: Only steps with this name.
+            occurrence: With `name`: which of them, from 1. Default: all.
+            brief: Leave out the results.
+            after: Only numbers above this one: the `next` of the previous page.
+            limit: Maximum number of results. Default 100. Iterating over the reply reads all pages.
+        """
+        return self._page("after", "steps", StepsReply, {"task": task}, name=name, occurrence=occurrence, brief=brief or None, after=after, limit=limit)
+
+    def output(
+        self,
+        task: int,
+        *,
+        from_: str | None = None,
+        limit: int | None = None,
+        wait_ms: int | None = None,
+    ) -> OutputReply:
+        """Read the output of a task, with changes of its state and its progress note.
+
+        Use it to follow a task; send `next` as `from` until `ended` is set.
+
+        Args:
+            task: The task's number.
+            from_: The cursor to continue after. Default: the beginning.
+            limit: Maximum number of chunks. Default 100.
+            wait_ms: How long to wait if there is nothing new. Default: do not wait.
+        """
+        return self._call("output", OutputReply, {"task": task}, from_=from_, limit=limit, wait_ms=wait_ms)
+
+    def tree(
+        self,
+        task: int,
+        *,
+        after: int | None = None,
+        limit: int | None = None,
+    ) -> TreeReply:
+        """Show a task and all that it led to, with states, times and costs.
+
+        Use it to see the subtasks of a task, and what they cost.
+
+        Args:
+            task: The task's number.
+            after: Only numbers above this one: the `next` of the previous page.
+            limit: Maximum number of results. Default 100. Iterating over the reply reads all pages.
+        """
+        return self._page("after", "tree", TreeReply, {"task": task}, after=after, limit=limit)
+
 
 class AsyncQueue(AsyncHandle):
     """The same methods for asyncio of `queue`."""
@@ -1075,9 +1512,12 @@ class AsyncQueue(AsyncHandle):
         capability: str | None = None,
         parent: int | None = None,
         rate_key: str | None = None,
+        step: str | None = None,
+        occurrence: int | None = None,
+        fence: int | None = None,
     ) -> PushReply:
         """Add a task to a queue. See `Queue.push`."""
-        return await self._call("push", PushReply, {"queue": queue}, body=body, priority=priority, delay_ms=delay_ms, unique=unique, after=after, attempts_max=attempts_max, backoff_ms=backoff_ms, timeout_ms=timeout_ms, concurrency=concurrency, concurrency_max=concurrency_max, capability=capability, parent=parent, rate_key=rate_key)
+        return await self._call("push", PushReply, {"queue": queue}, body=body, priority=priority, delay_ms=delay_ms, unique=unique, after=after, attempts_max=attempts_max, backoff_ms=backoff_ms, timeout_ms=timeout_ms, concurrency=concurrency, concurrency_max=concurrency_max, capability=capability, parent=parent, rate_key=rate_key, step=step, occurrence=occurrence, fence=fence)
 
     async def push_all(
         self,
@@ -1186,9 +1626,11 @@ class AsyncQueue(AsyncHandle):
         question: str,
         *,
         options: Sequence[str] | None = None,
+        step: bool = False,
+        digest: str | None = None,
     ) -> ReleaseReply:
         """Park a task that you hold until a person answers a question. See `Queue.park`."""
-        return await self._call("park", ReleaseReply, {"task": task, "fence": fence, "question": question}, options=options)
+        return await self._call("park", ReleaseReply, {"task": task, "fence": fence, "question": question}, options=options, step=step or None, digest=digest)
 
     async def answer(
         self,
@@ -1213,9 +1655,12 @@ class AsyncQueue(AsyncHandle):
     async def retry(
         self,
         tasks: int | Sequence[int],
+        *,
+        from_: str | None = None,
+        occurrence: int | None = None,
     ) -> RetryReply:
         """Retry dead or cancelled tasks. See `Queue.retry`."""
-        return await self._call("retry", RetryReply, {"tasks": self._many(tasks)})
+        return await self._call("retry", RetryReply, {"tasks": self._many(tasks)}, from_=from_, occurrence=occurrence)
 
     async def pause(
         self,
@@ -1273,6 +1718,48 @@ class AsyncQueue(AsyncHandle):
     ) -> LimitReply:
         """Release a task that a provider has refused for its rate, and hold back its rate key, or without one its queue. The attempt does not count. See `Queue.throttle`."""
         return await self._call("throttle", LimitReply, {"task": task, "fence": fence, "for_ms": for_ms}, reason=reason)
+
+    async def step(
+        self,
+        task: int,
+        fence: int,
+        name: str,
+        result: Any = None,
+        *,
+        occurrence: int | None = None,
+        usage: FinishUsage | None = None,
+        digest: str | None = None,
+        took_ms: int | None = None,
+    ) -> StepReply:
+        """Record the result of a step of a task that you hold, and extend its lease. See `Queue.step`."""
+        return await self._call("step", StepReply, {"task": task, "fence": fence, "name": name}, result=result, occurrence=occurrence, usage=usage, digest=digest, took_ms=took_ms)
+
+    async def suspend(
+        self,
+        task: int,
+        fence: int,
+        waits: Sequence[SuspendWait],
+    ) -> SuspendReply:
+        """Give back a task that you hold until a sleep, the wait for a signal, or that for children has ended. The attempt does not count. See `Queue.suspend`."""
+        return await self._call("suspend", SuspendReply, {"task": task, "fence": fence, "waits": self._records(waits)})
+
+    async def signal(
+        self,
+        task: int,
+        name: str,
+        body: Any = None,
+    ) -> ReleaseReply:
+        """Send a signal to a task. It is kept until the task waits for it. See `Queue.signal`."""
+        return await self._call("signal", ReleaseReply, {"task": task, "name": name}, body=body)
+
+    async def emit(
+        self,
+        task: int,
+        fence: int,
+        chunks: Sequence[EmitChunk],
+    ) -> ExtendReply:
+        """Append output to a task that you hold, and extend its lease. See `Queue.emit`."""
+        return await self._call("emit", ExtendReply, {"task": task, "fence": fence, "chunks": self._records(chunks)})
 
     async def show(
         self,
@@ -1335,3 +1822,37 @@ class AsyncQueue(AsyncHandle):
     ) -> LimitsReply:
         """List the rate limits of queues and keys. See `Queue.limits`."""
         return await self._page("after", "limits", LimitsReply, {}, prefix=prefix, after=after, limit=limit)
+
+    async def steps(
+        self,
+        task: int,
+        *,
+        name: str | None = None,
+        occurrence: int | None = None,
+        brief: bool = False,
+        after: int | None = None,
+        limit: int | None = None,
+    ) -> StepsReply:
+        """List the steps of a task with their results. See `Queue.steps`."""
+        return await self._page("after", "steps", StepsReply, {"task": task}, name=name, occurrence=occurrence, brief=brief or None, after=after, limit=limit)
+
+    async def output(
+        self,
+        task: int,
+        *,
+        from_: str | None = None,
+        limit: int | None = None,
+        wait_ms: int | None = None,
+    ) -> OutputReply:
+        """Read the output of a task, with changes of its state and its progress note. See `Queue.output`."""
+        return await self._call("output", OutputReply, {"task": task}, from_=from_, limit=limit, wait_ms=wait_ms)
+
+    async def tree(
+        self,
+        task: int,
+        *,
+        after: int | None = None,
+        limit: int | None = None,
+    ) -> TreeReply:
+        """Show a task and all that it led to, with states, times and costs. See `Queue.tree`."""
+        return await self._page("after", "tree", TreeReply, {"task": task}, after=after, limit=limit)

@@ -1,5 +1,6 @@
 //! Commands of queues and their replies.
 
+use super::{NewChunk, Stepped, Suspended, Wait};
 use crate::codec::Late;
 use crate::entry::Payload;
 use crate::ids::{Fence, Millis, Serial};
@@ -10,7 +11,7 @@ use crate::{choice, record, verbs};
 choice! {
     /// State of a task.
     pub enum State {
-        /// Waiting for its delay, its dependencies, or a free slot of its concurrency key.
+        /// Waiting for its delay, its dependencies, or a free slot of its concurrency key; or suspended.
         Waiting = "waiting",
         /// Can be claimed.
         Ready = "ready",
@@ -104,6 +105,12 @@ record! {
         asked: Option<Box<str>>,
         /// The W3C traceparent that the task was pushed with: send it with everything that you do for the task.
         trace: Option<Box<str>>,
+        /// Number of recorded steps; read them with `steps`.
+        steps: Option<u32>,
+        /// Number of pieces of output outside of steps that were kept: do not emit these again.
+        emitted: Option<u64>,
+        /// How often it was retried from a step.
+        restarts: Option<u32>,
     }
     /// Tasks that are leased to you; empty when none became ready in time.
     pub struct Claimed {
@@ -171,6 +178,8 @@ record! {
         tasks: Vec<Serial>,
         /// Tasks that had ended already.
         ended: Vec<Serial>,
+        /// Unfinished tasks that they have pushed, not spawned, and that go on; at most 100.
+        left: Vec<Serial>,
     }
     /// Result of a retry.
     pub struct Retried {
@@ -230,7 +239,13 @@ verbs! {
             parent: Option<Serial>,
             /// The key whose rate limit applies to the task, such as a model. Queues share their keys.
             rate_key: Option<&'a str> [1..=200],
-        } -> Pushed: Normal Write does [Writes] on [queue] args ["queue", "body"] refuses [Invalid, NotFound, Exhausted]
+            /// Spawn the task as a child of `parent`, and record it as the step with this name. A repeat returns the same child. It is cancelled if it is unfinished when its parent ends.
+            step: Option<&'a str> [1..=200],
+            /// Which child with this name it is, from 1. Default 1.
+            occurrence: Option<u32> [1..=1_000_000_000],
+            /// With `step`: the fence that came with the claim of the parent.
+            fence: Option<Fence>,
+        } -> Pushed: Normal Write does [Writes] on [queue] args ["queue", "body"] refuses [Invalid, NotFound, Exhausted, Stale]
             model "Use it to hand work to another agent; set `unique` so that a repeated push adds no second task."
             example r#"{"queue":"q","body":{"n":1}}"#,
         /// Add several tasks to a queue, all or none.
@@ -355,7 +370,11 @@ verbs! {
             question: &'a str [1..=4000],
             /// Suggested answers; other answers are accepted too.
             options: Vec<Box<str>> [0..=32],
-        } -> Moved: Reserved Write does [EndsWork] on [queue_of(task)] args ["task", "fence", "question"] refuses [NotFound, Stale]
+            /// Record the answer as a step.
+            step: bool,
+            /// Any short text to keep with that step.
+            digest: Option<&'a str> [1..=64],
+        } -> Moved: Reserved Write does [EndsWork] on [queue_of(task)] args ["task", "fence", "question"] refuses [NotFound, Stale, Exhausted]
             model "Use it when a person must decide; the worker that claims the task after the answer gets the answer with it."
             example r#"{"task":871,"fence":880,"question":"delete the old index?","options":["yes","no"]}"#,
         /// Answer the question about a parked task. Requires an admin or a principal granted `answers`; the agent that asked cannot answer.
@@ -378,9 +397,13 @@ verbs! {
         } -> Cancelled: Reserved Write does [Destroys] on [queue_of(each tasks)] args ["tasks"] refuses [NotFound, Invalid]
             model "Use it when work is no longer needed; the holder of a cancelled task gets `stale`." example r#"{"tasks":[871]}"#,
         /// Retry dead or cancelled tasks.
-        15 retry Retry(Retry) {
+        15 retry Retry(Retry<'a>) {
             tasks: Vec<Serial> [1..=1000],
-        } -> Retried: Normal Write does [Writes] like push on [queue_of(each tasks)] args ["tasks"] refuses [NotFound, Conflict]
+            /// Forget the step with this name and all later ones, and the progress note. It takes one task, which may also be done.
+            from: Option<&'a str> [1..=4000],
+            /// Which step with this name it is, from 1. Default 1.
+            occurrence: Option<u32> [1..=1_000_000_000],
+        } -> Retried: Normal Write does [Writes] like push on [queue_of(each tasks)] args ["tasks"] refuses [NotFound, Conflict, Invalid]
             model "Use it when the cause of the failure is fixed: the tasks get new attempts." example r#"{"tasks":[871]}"#,
         /// Pause a queue: no task can be claimed until `resume`.
         16 pause Pause(Pause<'a>) {
@@ -444,5 +467,59 @@ verbs! {
         } -> Limited: Reserved Write does [EndsWork] like release on [queue_of(task)] args ["task", "fence", "for_ms"] refuses [NotFound, Stale]
             model "Use it after status 429, with the time of `Retry-After`."
             example r#"{"task":871,"fence":880,"for_ms":1000}"#,
+        /// Record the result of a step of a task that you hold, and extend its lease.
+        22 step Step(Step<'a>) {
+            /// The task's number.
+            task: Serial,
+            /// The fence that came with the claim.
+            fence: Fence,
+            /// The step's name.
+            name: &'a str [1..=200],
+            /// Its result: any JSON.
+            result: Option<Payload<'a>>,
+            /// Which step with this name it is, from 1. Default 1.
+            occurrence: Option<u32> [1..=1_000_000_000],
+            /// What it has used. It does not count if the step is recorded already.
+            usage: Option<Usage>,
+            /// A digest of its input, by which a later attempt can notice a change.
+            digest: Option<&'a str> [1..=64],
+            /// How long it took, in milliseconds.
+            took_ms: Option<u64> [0..=31_536_000_000],
+        } -> Stepped: Reserved Write does [EndsWork] on [queue_of(task)] args ["task", "fence", "name", "result"] refuses [NotFound, Stale, Invalid, Conflict, Exhausted]
+            model "Use it after work that a later attempt should not repeat."
+            example r#"{"task":871,"fence":880,"name":"plan","result":["a","b"]}"#,
+        /// Give back a task that you hold until a sleep, the wait for a signal, or that for children has ended. The attempt does not count.
+        23 suspend Suspend(Suspend<'a>) {
+            /// The task's number.
+            task: Serial,
+            /// The fence that came with the claim.
+            fence: Fence,
+            /// The task is ready again when the first of them ends.
+            waits: Vec<Wait<'a>> [1..=100],
+        } -> Suspended: Reserved Write does [EndsWork] on [queue_of(task)] args ["task", "fence", "waits"] refuses [NotFound, Stale, Invalid, Exhausted]
+            model "Use it instead of holding a task while you wait; read the outcome with `steps`."
+            example r#"{"task":871,"fence":880,"waits":[{"sleep":"cool down","for_ms":60000}]}"#,
+        /// Send a signal to a task. It is kept until the task waits for it.
+        24 signal Signal(Signal<'a>) {
+            /// The task's number.
+            task: Serial,
+            /// The signal's name.
+            name: &'a str [1..=200],
+            /// Its content: any JSON.
+            body: Option<Payload<'a>>,
+        } -> Moved: Normal Write does [Writes] on [queue_of(task)] args ["task", "name", "body"] refuses [NotFound, Conflict, Invalid, Exhausted]
+            model "Use it to pass something to a task that has begun."
+            example r#"{"task":871,"name":"hint","body":"try the index"}"#,
+        /// Append output to a task that you hold, and extend its lease.
+        25 emit Emit(Emit<'a>) {
+            /// The task's number.
+            task: Serial,
+            /// The fence that came with the claim.
+            fence: Fence,
+            /// The pieces, in order.
+            chunks: Vec<NewChunk<'a>> [1..=1000],
+        } -> Extended: Normal Write does [EndsWork] on [queue_of(task)] args ["task", "fence", "chunks"] refuses [NotFound, Stale, Invalid, Exhausted]
+            model "Use it for tokens or progress that others follow with `output`."
+            example r#"{"task":871,"fence":880,"chunks":[{"data":"Hello"}]}"#,
     }
 }

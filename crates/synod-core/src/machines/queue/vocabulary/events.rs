@@ -1,6 +1,6 @@
 //! Events of queues.
 
-use super::State;
+use super::{State, StepKind};
 use crate::events;
 use crate::ids::{Fence, Millis, Serial};
 
@@ -123,6 +123,30 @@ events! {
             key: bool,
             /// When it allows the next claim.
             until: Option<Millis>,
+        },
+        /// A step of a task was recorded.
+        20 "stepped" TaskStepped<'a> {
+            task: Serial,
+            /// What the step records.
+            kind: StepKind,
+            /// The step's name.
+            name: &'a str,
+        },
+        /// A task was given back until a wait has ended.
+        21 "suspended" TaskSuspended {
+            task: Serial,
+            /// When it is ready again at the latest.
+            until: Option<Millis>,
+        },
+        /// A signal was sent to a task.
+        22 "signalled" TaskSignalled<'a> {
+            task: Serial,
+            /// The signal's name.
+            name: &'a str,
+        },
+        /// A task has new output, or a new progress note.
+        23 "progressed" TaskProgressed {
+            task: Serial,
         },
     }
 }

@@ -1,8 +1,8 @@
 //! Queries of queues and their replies.
 
-use super::State;
+use super::{Outputs, State, StepsShown, TreeShown};
 use crate::ids::{Fence, Millis, Serial};
-use crate::machines::Matter;
+use crate::machines::{Matter, Usage};
 use crate::record::BodyOf;
 use crate::{record, verbs};
 
@@ -101,6 +101,14 @@ record! {
         session: Option<Serial>,
         /// The key whose rate limit applies to it.
         rate_key: Option<Box<str>>,
+        /// Number of its steps.
+        steps: Option<u32>,
+        /// Number of its unfinished children.
+        children: Option<u32>,
+        /// What it waits for, if it is suspended.
+        awaits: Option<Box<str>>,
+        /// What it has used, with its children and theirs.
+        usage: Option<Usage>,
     }
     /// A page of tasks, by number.
     pub struct Listed {
@@ -230,5 +238,39 @@ verbs! {
             limit: Option<u64> [1..=1000],
         } -> LimitsShown: Query Read on [own prefix] args [] refuses []
             model "Use it to see which limits hold tasks back, and until when." example "{}",
+        /// List the steps of a task with their results.
+        71 steps Steps(ListSteps<'a>) {
+            /// The task's number.
+            task: Serial,
+            /// Only steps with this name.
+            name: Option<&'a str> [1..=4000],
+            /// With `name`: which of them, from 1. Default: all.
+            occurrence: Option<u32> [1..=1_000_000_000],
+            /// Leave out the results.
+            brief: bool,
+            after: Option<u64> [0..=4_294_967_295],
+            limit: Option<u64> [1..=1000],
+        } -> StepsShown: Query Read on [queue_of(task)] args ["task"] refuses [NotFound]
+            model "Use it to see what earlier attempts have done." example r#"{"task":871}"#,
+        /// Read the output of a task, with changes of its state and its progress note.
+        72 output Output(ReadOutput<'a>) {
+            /// The task's number.
+            task: Serial,
+            /// The cursor to continue after. Default: the beginning.
+            from: Option<&'a str> [1..=100],
+            /// Maximum number of chunks. Default 100.
+            limit: Option<u64> [1..=1000],
+            /// How long to wait if there is nothing new. Default: do not wait.
+            wait_ms: Option<u64> [0..=3_600_000],
+        } -> Outputs: Query Read on [queue_of(task)] args ["task"] refuses [NotFound, Invalid]
+            model "Use it to follow a task; send `next` as `from` until `ended` is set." example r#"{"task":871}"#,
+        /// Show a task and all that it led to, with states, times and costs.
+        73 tree Tree(Tree) {
+            /// The task's number.
+            task: Serial,
+            after: Option<Serial>,
+            limit: Option<u64> [1..=1000],
+        } -> TreeShown: Query Read on [queue_of(task)] args ["task"] refuses [NotFound]
+            model "Use it to see the subtasks of a task, and what they cost." example r#"{"task":871}"#,
     }
 }

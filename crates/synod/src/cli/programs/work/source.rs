@@ -7,6 +7,7 @@ use super::values;
 use crate::cli::agents::setup::shell;
 use crate::cli::common::json::items;
 use crate::cli::common::process::stop_requested;
+use crate::cli::programs::step::SUSPENDED;
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use serde::Deserialize;
@@ -46,6 +47,7 @@ const TASK: Kind = Kind {
         ("SYNOD_TASK", "task"),
         ("SYNOD_FENCE", "fence"),
         ("SYNOD_ATTEMPT", "attempt"),
+        ("SYNOD_RESTARTS", "restarts"),
         ("TRACEPARENT", "trace"),
     ],
     returns: true,
@@ -287,7 +289,11 @@ impl Renewed {
                 },
                 Ended::Badly(code, why) => {
                     let fatal = code.is_some_and(|code| fatal.contains(&code));
-                    ("failed", self.fail(why, fatal).await)
+                    match self.fail(why, fatal).await {
+                        // `synod step` has given the task back.
+                        Err(error) if error.is("stale") && code == Some(SUSPENDED.into()) => ("suspended", Ok(Default::default())),
+                        failed => ("failed", failed),
+                    }
                 }
             },
             why = self.lost() => {

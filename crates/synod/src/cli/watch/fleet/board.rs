@@ -87,7 +87,7 @@ fn short_names(rows: &[&Row<'_>], max: usize) -> Vec<String> {
     cut.iter().zip(&whole).map(|(cut, whole)| if is_one(cut) { cut } else { whole }.clone()).collect()
 }
 
-/// `#7 mend the login +2`; without a task, why the agent sleeps or was started.
+/// `#7 +2 mend the login, steps 4`; without a task, why the agent sleeps or was started.
 fn tasks(row: &Row<'_>) -> String {
     let Some((first, rest)) = row.tasks.split_first() else {
         return row.kept().map_or(String::new(), |kept| show::harmless(&kept.why));
@@ -95,7 +95,10 @@ fn tasks(row: &Row<'_>) -> String {
     let subject = subject(&first.body);
     let what = if subject.is_empty() { &first.queue } else { &subject };
     let more = if rest.is_empty() { String::new() } else { format!(" +{}", rest.len()) };
-    show::harmless(&format!("#{}{more} {what}", first.task))
+    let run = [("steps", first.steps), ("children", first.children)];
+    let run: String =
+        run.iter().filter_map(|(name, count)| Some(format!(", {name} {}", (*count)?))).collect();
+    show::harmless(&format!("#{}{more} {what}{run}", first.task))
 }
 
 /// `src/auth/** docs/** +1`.

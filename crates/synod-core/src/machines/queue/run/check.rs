@@ -1,0 +1,74 @@
+//! Asserts the invariants of runs.
+
+use super::super::*;
+use super::store::memory;
+
+impl Queues {
+    pub(in super::super) fn check_runs(&self) {
+        let tables = &self.tables;
+        let steps = tables.steps.iter().map(|((task, _), row)| (*task, row.text_bytes(), row.result));
+        let signals = tables.signals.iter().map(|((task, ..), row)| (*task, row.name.len(), row.body));
+        let chunks = tables
+            .chunks
+            .iter()
+            .map(|((task, _), row)| (*task, row.step.as_deref().map_or(0, str::len), Some(row.data)));
+        let rows: Vec<_> = steps.chain(signals).chain(chunks).collect();
+        let spots: Vec<_> = rows.iter().filter_map(|(task, _, spot)| Some((*task, (*spot)?))).collect();
+        assert_eq!(
+            rows.iter().map(|row| memory(row.1)).sum::<u64>(),
+            *tables.run_memory.get(),
+            "memory is counted"
+        );
+        assert_eq!(spots.iter().map(|(_, spot)| u64::from(spot.len)).sum::<u64>(), *tables.spot_bytes.get());
+        assert_eq!(spots.len(), tables.spots.len(), "only places of kept payloads are listed");
+        assert!(spots.iter().all(|(task, spot)| tables.spots.has((
+            spot.index,
+            spot.ordinal,
+            *task,
+            spot.number
+        ))));
+        assert_eq!(tables.steps.len(), tables.step_names.len(), "each step is found by its name");
+        assert_eq!(
+            tables.steps.iter().filter(|(_, row)| row.child().is_some()).count(),
+            tables.spawned.len()
+        );
+        assert_eq!(tables.runs.iter().map(|(_, run)| run.rows as usize).sum::<usize>(), rows.len());
+        for (task, run) in tables.runs.iter() {
+            assert!(tables.tasks.has(task), "the run of task {task} is deleted with it");
+            assert_eq!(self.steps_after(task, 0).count(), run.steps as usize);
+            assert_eq!(tables.children.under(task).count(), run.children as usize);
+        }
+        for ((task, _), row) in tables.steps.iter() {
+            let child = row.child().filter(|_| row.is_open());
+            assert!(
+                child.is_none_or(|child| tables.children.has((*task, child))),
+                "a step ends with its child"
+            );
+        }
+        for (parent, child) in tables.children.iter() {
+            assert!(
+                self.is_unfinished(child)
+                    && tables.owners.get(child).is_some_and(|owner| owner.parent == parent)
+            );
+        }
+        for (task, awaits) in tables.awaits.iter() {
+            assert_eq!(tables.tasks.get(task).map(|row| row.state), Some(State::Waiting));
+            assert_eq!(tables.timers.get(task), awaits.until, "task {task} wakes at its deadline");
+            let children = tables.awaited.under(task).map(|(_, number, _)| number);
+            for number in awaits.steps.iter().copied().chain(children) {
+                let row = tables.steps.get(&(task, number)).filter(|row| row.is_open());
+                let row =
+                    row.unwrap_or_else(|| panic!("task {task} waits for step {number}, which has ended"));
+                let is_sent =
+                    tables.signals.iter().any(|((to, ..), signal)| *to == task && signal.name == row.name);
+                assert!(
+                    row.kind != StepKind::Signal || !is_sent,
+                    "task {task} waits for a signal that has come"
+                );
+            }
+            assert!(awaits.groups.iter().all(|group| group.left > 0));
+            let left: u32 = awaits.groups.iter().map(|group| group.left).sum();
+            assert_eq!(tables.awaited.under(task).count(), left as usize);
+        }
+    }
+}

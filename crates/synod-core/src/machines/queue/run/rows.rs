@@ -1,0 +1,175 @@
+//! Stored rows of steps, waits, signals and output.
+
+use super::super::{StepKind, StepState};
+use crate::ids::{Index, Millis, Serial};
+use crate::machines::{Sums, Usage};
+use crate::record;
+
+record! {
+    /// A task that has steps, signals or output.
+    #[derive(Copy, Default)]
+    pub(crate) struct Run {
+        /// The newest number of a step, chunk, signal or place.
+        newest: u32,
+        /// Number of its steps.
+        steps: u32,
+        /// Number of its steps, chunks and signals together.
+        rows: u32,
+        /// Number of its unfinished children.
+        children: u32,
+        /// Bytes of their payloads.
+        bytes: u64,
+        /// Pieces of output outside of steps.
+        emitted: u64,
+        /// Chunks outside of steps stay if their number is not above this.
+        committed: u32,
+        /// No chunk up to this number can be withdrawn by a new attempt.
+        checked: u32,
+        /// How often chunks were withdrawn.
+        resets: u32,
+        /// How often it was retried from a step.
+        restarts: u32,
+        /// The number of the step that the answer to its question ends.
+        asking: u32,
+    }
+    /// A payload in the log.
+    #[derive(Copy)]
+    pub(crate) struct Spot {
+        /// The request that carried it.
+        index: Index,
+        /// Its ordinal there.
+        ordinal: u32,
+        /// Its length in bytes.
+        len: u32,
+        /// Its number in the task.
+        number: u32,
+    }
+    /// A step.
+    pub(crate) struct StepRow {
+        name: Box<str>,
+        /// Which step of this kind and name it is.
+        occurrence: u32,
+        kind: StepKind,
+        state: StepState,
+        /// When it began.
+        began: Millis,
+        /// Open: its deadline, or 0. Otherwise: when it ended.
+        at: Millis,
+        result: Option<Spot>,
+        /// Fields that only some steps have.
+        details: Option<Box<Details>>,
+    }
+    /// Fields that only some steps have.
+    #[derive(Default)]
+    pub(crate) struct Details {
+        child: Option<Serial>,
+        /// Whether the next spawn retries its failed child.
+        again: bool,
+        usage: Option<Usage>,
+        digest: Option<Box<str>>,
+        /// Why its child has failed.
+        reason: Option<Box<str>>,
+        /// Suggested answers.
+        options: Vec<Box<str>>,
+    }
+    /// The step that spawned a task.
+    #[derive(Copy)]
+    pub(crate) struct Owner {
+        parent: Serial,
+        /// The step's number.
+        step: u32,
+        /// How many owners are above the task.
+        depth: u32,
+    }
+    /// What a suspended task waits for.
+    #[derive(Default)]
+    pub(crate) struct Awaits {
+        /// The earliest deadline.
+        until: Option<Millis>,
+        /// Numbers of sleeps and of receipts of signals.
+        steps: Vec<u32>,
+        /// Waits for children.
+        groups: Vec<Group>,
+    }
+    /// A wait for children.
+    #[derive(Copy)]
+    pub(crate) struct Group {
+        /// How many of them have not ended.
+        left: u32,
+        /// Whether a failure does not end the wait.
+        all: bool,
+    }
+    /// A signal that has not been received.
+    pub(crate) struct SignalRow {
+        name: Box<str>,
+        /// When it came.
+        at: Millis,
+        body: Option<Spot>,
+    }
+    /// A piece of output.
+    pub(crate) struct ChunkRow {
+        data: Spot,
+        /// The step that has emitted it.
+        step: Option<Box<str>>,
+        /// The occurrence of that step; outside of steps, the number of pieces in it.
+        count: u32,
+    }
+    /// What a task has used.
+    #[derive(Copy, Default)]
+    pub(crate) struct Used {
+        /// By itself.
+        own: Sums,
+        /// With its children, and theirs.
+        total: Sums,
+    }
+}
+
+impl StepRow {
+    /// A step that has not ended.
+    pub fn open(kind: StepKind, name: &str, occurrence: Option<u32>, began: Millis) -> StepRow {
+        let (name, occurrence) = (name.into(), occurrence.unwrap_or(1));
+        StepRow {
+            name,
+            occurrence,
+            kind,
+            state: StepState::Open,
+            began,
+            at: Millis(0),
+            result: None,
+            details: None,
+        }
+    }
+
+    /// The same with these details.
+    pub fn with(self, details: Details) -> StepRow {
+        StepRow { details: (details != Details::default()).then(|| Box::new(details)), ..self }
+    }
+
+    pub fn child(&self) -> Option<Serial> {
+        self.details.as_ref()?.child
+    }
+
+    pub fn is_open(&self) -> bool {
+        self.state == StepState::Open
+    }
+
+    /// Whether the next spawn retries its child.
+    pub fn is_again(&self) -> bool {
+        self.details.as_ref().is_some_and(|details| details.again)
+    }
+
+    pub fn has_failed(&self) -> bool {
+        matches!(self.state, StepState::Dead | StepState::Cancelled)
+    }
+
+    /// When an open step ends at the latest.
+    pub fn deadline(&self) -> Option<Millis> {
+        Some(self.at).filter(|at| self.is_open() && at.0 > 0)
+    }
+
+    /// Bytes of the texts that it has from the start.
+    pub fn text_bytes(&self) -> usize {
+        let options = self.details.iter().flat_map(|details| &details.options);
+        self.name.len() + options.map(|option| option.len()).sum::<usize>()
+    }
+}

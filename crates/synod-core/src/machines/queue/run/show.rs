@@ -1,0 +1,168 @@
+//! Queries of steps and trees, and the sentences about them in `why`.
+
+use super::super::*;
+use crate::machine::Machine as _;
+use crate::machines::{COUNTERS, Pager, Usage, amount, clock};
+use crate::record::Reference;
+use crate::refusal;
+
+/// How many children a sentence names.
+const NAMED_MAX: usize = 5;
+
+fn shown(row: &StepRow, is_brief: bool) -> StepShown {
+    let details = row.details.as_deref().cloned().unwrap_or_default();
+    StepShown {
+        name: row.name.clone(),
+        occurrence: row.occurrence,
+        kind: row.kind,
+        state: row.state,
+        began: row.began,
+        ended: Some(row.at).filter(|_| !row.is_open()),
+        until: row.deadline(),
+        child: details.child,
+        usage: details.usage,
+        digest: details.digest,
+        reason: details.reason,
+        options: details.options,
+        bytes: row.result.map(|result| result.len),
+        outcome: row.result.filter(|_| !is_brief).map(|result| Reference::new(result.index, result.ordinal)),
+    }
+}
+
+impl Queues {
+    pub(in super::super) fn steps(
+        &self,
+        view: &View<'_>,
+        list: &ListSteps<'_>,
+    ) -> Result<StepsShown, Refusal> {
+        let task = list.task;
+        self.tables.tasks.get(task).ok_or_else(|| self.no_task(Serial(0), task))?;
+        let after = u32::try_from(list.after.unwrap_or(0)).unwrap_or(u32::MAX);
+        let rows: Box<dyn Iterator<Item = (u32, &StepRow)>> = match list.name.zip(list.occurrence) {
+            Some((name, occurrence)) => Box::new(self.steps_named(task, name, Some(occurrence))),
+            None => Box::new(self.steps_after(task, after)),
+        };
+        let page = Pager::new(list.limit).scanning(view.scan).weigh(rows, |(number, row)| {
+            let bytes = row.result.filter(|_| !list.brief).map_or(0, |result| result.len.into());
+            let fits = number > after && !row.is_again() && list.name.is_none_or(|name| *row.name == *name);
+            fits.then(|| (bytes + row.text_bytes() as u64, shown(row, list.brief)))
+        });
+        Ok(StepsShown { next: page.rest.map(|(number, _)| u64::from(number) - 1), steps: page.rows })
+    }
+
+    pub(in super::super) fn tree(&self, view: &View<'_>, tree: &Tree) -> Result<TreeShown, Refusal> {
+        let top = tree.task;
+        self.tables.tasks.get(top).ok_or_else(|| self.no_task(Serial(0), top))?;
+        let first = match tree.after {
+            None => Some(top),
+            Some(after) if self.line_up_from(after).any(|above| above == top) => {
+                self.next_in_tree(top, after)
+            }
+            Some(after) => {
+                return Err(refusal::not_found(format!(
+                    "task {after} is not in the tree of task {top}; read it from the beginning"
+                )));
+            }
+        };
+        let tasks = std::iter::successors(first, |task| self.next_in_tree(top, *task));
+        let page = Pager::new(tree.limit).scanning(view.scan).show(tasks, |task| {
+            self.branch(top, task).filter(|branch| view.rights.reaches(Self::NAME, &branch.queue))
+        });
+        Ok(TreeShown { next: page.next(|task| task), tasks: page.rows })
+    }
+
+    /// A task, and those that led to it.
+    fn line_up_from(&self, task: Serial) -> impl Iterator<Item = Serial> {
+        std::iter::successors(Some(task), |task| self.tables.origins.get(*task).map(|origin| origin.parent))
+    }
+
+    /// The first task that this one led to, or else the next sibling of the nearest task that has one.
+    fn next_in_tree(&self, top: Serial, task: Serial) -> Option<Serial> {
+        let sibling = |task: Serial| {
+            let parent = self.tables.origins.get(task)?.parent;
+            self.tables.offspring.first((parent, Serial(task.0 + 1)), (parent, Serial(u64::MAX)))
+        };
+        let below = self.tables.offspring.first_under(task);
+        below
+            .or_else(|| self.line_up_from(task).take_while(|above| *above != top).find_map(sibling))
+            .map(|(_, next)| next)
+    }
+
+    fn branch(&self, top: Serial, task: Serial) -> Option<Branch> {
+        let (row, used) = (self.tables.tasks.get(task)?, self.tables.used.get(task));
+        let generation = |task| self.tables.origins.get(task).map_or(0, |origin| origin.generation);
+        let step =
+            self.tables.owners.get(task).and_then(|owner| self.tables.steps.get(&(owner.parent, owner.step)));
+        Some(Branch {
+            task,
+            parent: self.tables.origins.get(task).map(|origin| origin.parent),
+            depth: generation(task).saturating_sub(generation(top)),
+            step: step.map(|step| step.name.clone()),
+            queue: self.queue_name(row.queue).into(),
+            state: row.state,
+            attempts: row.attempts.into(),
+            steps: self.run(task).steps,
+            pushed: row.pushed,
+            ended: Some(row.at).filter(|_| row.state.ended()),
+            usage: used.map(|used| Usage::of(&used.own)).filter(|usage| *usage != Usage::default()),
+            total: used.map(|used| Usage::of(&used.total)),
+            awaits: self.awaits(task),
+        })
+    }
+
+    /// What a suspended task waits for, in words.
+    pub(in super::super) fn awaits(&self, task: Serial) -> Option<Box<str>> {
+        let steps = self
+            .tables
+            .awaits
+            .get(task)?
+            .steps
+            .iter()
+            .filter_map(|number| self.tables.steps.get(&(task, *number)));
+        let mut waits: Vec<String> = steps
+            .map(|row| {
+                let until = row.deadline().map(|at| format!(" until {}", clock(at))).unwrap_or_default();
+                format!("the {} `{}`{until}", row.kind, row.name)
+            })
+            .collect();
+        let children = self
+            .tables
+            .awaited
+            .under(task)
+            .filter_map(|(_, number, _)| self.tables.steps.get(&(task, number))?.child());
+        let mut children: Vec<String> = children.take(NAMED_MAX + 1).map(|child| child.to_string()).collect();
+        if let Some(more) = children.get_mut(NAMED_MAX) {
+            *more = "and more".into();
+        }
+        match children.len() {
+            0 => {}
+            1 => waits.push(format!("its child {}", children[0])),
+            _ => waits.push(format!("its children {}", children.join(", "))),
+        }
+        Some(waits.join(", or ").into())
+    }
+
+    /// Sentences about the steps, children and costs of a task.
+    pub(in super::super) fn why_run(&self, task: Serial, say: &mut impl FnMut(String)) {
+        if let Some(Owner { parent, .. }) = self.tables.owners.get(task) {
+            say(format!("it is a child of task {parent}, and is cancelled if that ends first"));
+        }
+        let Some((_, last)) = self.steps_after(task, 0).next_back() else { return };
+        let Run { steps, children, .. } = self.run(task);
+        let count = if steps == 1 { "1 step".to_owned() } else { format!("{steps} steps") };
+        say(format!(
+            "it has {count}, the last is `{}`; list them with `synod queue steps {task}`",
+            last.name
+        ));
+        if children > 0 {
+            say(format!("unfinished children: {children}; list them with `synod queue tree {task}`"));
+        }
+        if let Some(used) = self.tables.used.get(task) {
+            let amounts = COUNTERS.into_iter().zip(used.total).filter(|(_, sum)| *sum > 0);
+            let amounts: Vec<String> = amounts.map(|(name, sum)| amount(name, sum)).collect();
+            if !amounts.is_empty() {
+                say(format!("with its children it has used {}", amounts.join(", ")));
+            }
+        }
+    }
+}

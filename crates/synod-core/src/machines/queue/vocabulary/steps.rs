@@ -1,0 +1,209 @@
+//! Records of steps, waits, output and trees of tasks.
+
+use super::State;
+use crate::entry::Payload;
+use crate::ids::{Millis, Serial};
+use crate::machines::Usage;
+use crate::record::{BodyOf, Reference};
+use crate::{choice, record};
+
+choice! {
+    /// What a step records.
+    pub enum StepKind {
+        /// The result of a function.
+        Step = "step",
+        /// A child task, and its result.
+        Child = "child",
+        /// A sleep.
+        Sleep = "sleep",
+        /// The receipt of a signal.
+        Signal = "signal",
+        /// The answer of a person; its name is the question.
+        Answer = "answer",
+    }
+}
+
+choice! {
+    /// How far a step has come.
+    pub enum StepState {
+        /// The child, the sleep or the wait for a signal has not ended.
+        Open = "open",
+        /// It has ended, perhaps with a result.
+        Done = "done",
+        /// The signal did not come in time.
+        TimedOut = "timed_out",
+        /// The child is dead.
+        Dead = "dead",
+        /// The child was cancelled.
+        Cancelled = "cancelled",
+    }
+}
+
+choice! {
+    /// What a record of a task's output is.
+    pub enum OutputKind {
+        /// Something that the task has emitted.
+        Chunk = "chunk",
+        /// Chunks were withdrawn: discard all that you have read. Those that still count follow.
+        Reset = "reset",
+        /// The progress note has changed.
+        Note = "note",
+        /// The state of the task has changed.
+        State = "state",
+    }
+}
+
+record! {
+    /// Something that a task waits for. Set one of `sleep`, `signal` and `children`.
+    pub struct Wait<'a> {
+        /// The name of a sleep.
+        sleep: Option<&'a str> [1..=200],
+        /// The name of a signal.
+        signal: Option<&'a str> [1..=200],
+        /// Which sleep or receipt with this name it is, from 1. Default 1.
+        occurrence: Option<u32> [1..=1_000_000_000],
+        /// How long to sleep, or how long at most to wait for the signal, in milliseconds. It counts from the first time that the wait is sent.
+        for_ms: Option<u64> [0..=315_360_000_000],
+        /// Children of the task: wait until all are done, or one is dead or cancelled.
+        children: Vec<Serial> [0..=10_000],
+        /// Wait for the end of all these children, also if one fails.
+        all: bool,
+    }
+    /// A piece of output.
+    pub struct NewChunk<'a> {
+        /// Any JSON, such as some tokens as text.
+        data: Payload<'a>,
+        /// The step that emits it. The chunk is withdrawn unless that step is recorded.
+        step: Option<&'a str> [1..=200],
+        /// Which step with this name it is, from 1. Default 1.
+        occurrence: Option<u32> [1..=1_000_000_000],
+        /// How many pieces were joined in it, for `emitted` of a later claim. Default 1.
+        pieces: Option<u32> [1..=1_000_000],
+    }
+    /// A step is recorded.
+    pub struct Stepped {
+        /// When the lease ends unless it is extended again.
+        until: Millis,
+        /// Whether it was recorded before; the earlier result counts.
+        existing: bool,
+        /// Why you must not begin another step: release the task. Left out as long as work goes on.
+        stop: Option<Box<str>>,
+    }
+    /// The task waits, or need not.
+    pub struct Suspended {
+        /// `waiting`, or `leased` if a wait has ended already: you still hold the task then.
+        state: State,
+        /// The positions of the waits that have ended, from 0.
+        over: Vec<u32>,
+        /// Send it to `steps` to read their outcomes.
+        after: Option<u64>,
+    }
+    /// The result of a step.
+    pub struct StepResult<'a> {
+        /// What the function or the child has returned, the body of the signal, or the answer.
+        result: Payload<'a>,
+    }
+    /// A piece of output.
+    pub struct ChunkData<'a> {
+        /// What the task has emitted.
+        data: Payload<'a>,
+    }
+    /// A step of a task.
+    pub struct StepShown {
+        /// Its name.
+        name: Box<str>,
+        /// Which step of this kind and name it is, from 1.
+        occurrence: u32,
+        /// What it records.
+        kind: StepKind,
+        /// How far it has come.
+        state: StepState,
+        /// When it began.
+        began: Millis,
+        /// When it ended.
+        ended: Option<Millis>,
+        /// When the sleep or the wait for the signal ends at the latest.
+        until: Option<Millis>,
+        /// The number of the child.
+        child: Option<Serial>,
+        /// What it has used; for a child that has ended, with all below it.
+        usage: Option<Usage>,
+        /// The digest that was sent with it.
+        digest: Option<Box<str>>,
+        /// Why the child has failed.
+        reason: Option<Box<str>>,
+        /// The suggested answers of the question.
+        options: Vec<Box<str>>,
+        /// The size of its result in bytes; left out if it has none.
+        bytes: Option<u32>,
+        outcome: Option<Reference<StepResult<'static>>>,
+    }
+    /// A page of steps, in the order in which they were recorded.
+    pub struct StepsShown {
+        steps: Vec<StepShown>,
+        next: Option<u64>,
+    }
+    /// A record of a task's output.
+    pub struct OutputShown {
+        /// Send it as `from` to continue after this record.
+        cursor: Box<str>,
+        /// What it is.
+        kind: OutputKind,
+        /// The step that has emitted the chunk.
+        step: Option<Box<str>>,
+        /// The new state.
+        state: Option<State>,
+        /// The new progress note.
+        note: Option<BodyOf>,
+        /// The result, if the task is done.
+        result: Option<BodyOf>,
+        /// The question of a parked task, or why the last attempt of a dead or cancelled one has ended.
+        reason: Option<Box<str>>,
+        chunk: Option<Reference<ChunkData<'static>>>,
+    }
+    /// A page of a task's output.
+    pub struct Outputs {
+        /// The records, oldest first.
+        records: Vec<OutputShown>,
+        /// Send it as `from` for the next page.
+        next: Box<str>,
+        /// There is nothing after `from` yet.
+        waiting: bool,
+        /// The task has ended, and nothing follows this page.
+        ended: bool,
+    }
+    /// A task in a tree.
+    pub struct Branch {
+        /// Its number.
+        task: Serial,
+        /// The task that led to it.
+        parent: Option<Serial>,
+        /// How many levels it is below the first task of the tree.
+        depth: u32,
+        /// The step that spawned it; left out if it was pushed, and is not cancelled with its parent.
+        step: Option<Box<str>>,
+        /// Its queue.
+        queue: Box<str>,
+        /// Its state.
+        state: State,
+        /// Number of attempts so far, without released ones.
+        attempts: u32,
+        /// Number of its steps.
+        steps: u32,
+        /// When it was pushed.
+        pushed: Millis,
+        /// When it ended.
+        ended: Option<Millis>,
+        /// What it has used itself.
+        usage: Option<Usage>,
+        /// The same with its children, and theirs.
+        total: Option<Usage>,
+        /// What it waits for, if it is suspended.
+        awaits: Option<Box<str>>,
+    }
+    /// A page of a tree: each task comes before those that it led to.
+    pub struct TreeShown {
+        tasks: Vec<Branch>,
+        next: Option<Serial>,
+    }
+}

@@ -1,0 +1,250 @@
+//! Durable steps from the command line and from Rust, with killed workers and nodes.
+
+use crate::common::block;
+use crate::common::child::{Said, search_path};
+use crate::house::{House, until};
+use serde_json::{Value, json};
+use std::sync::Mutex;
+use std::time::Duration;
+use synod_client::verbs::queue::FinishUsage;
+use synod_client::{Claim, Failure, Ran, Run, Space};
+
+/// Runs a script for each task of `q` until none is ready. `model WORD` counts a call in the file `calls`.
+fn drain(house: &House, script: &str) -> Said {
+    let script = format!("set -e; body=$(cat); model='echo $0 >> calls; echo $0'\n{script}");
+    let mut command = house.command(&["work", "q", "--drain", "--raw", "--", "sh", "-c", &script]);
+    Said::from(command.env("PATH", search_path()).current_dir(house.path()).output().unwrap())
+}
+
+fn push(house: &House) -> String {
+    house.ask("queue push q top --backoff-ms 0")["task"].to_string()
+}
+
+const RESEARCH: &str = r#"
+[ "$body" = top ] || exec synod step search --usage '{"cost":1000}' -- sh -c "$model" "found-$body"
+synod step plan -- sh -c "$model" plan > /dev/null
+for n in 1 2 3 4 5; do synod step search --spawn q --body $n > /dev/null; done
+found=$(synod step search --gather)
+[ $SYNOD_ATTEMPT -gt 1 ] || kill -9 $$
+draft=$(synod step write --emit -- sh -c "$model" draft)
+answer=$(synod step "Publish $draft?" --ask --option yes --option no)
+echo $answer $found"#;
+
+#[test]
+fn a_script_with_five_subtasks_a_crash_and_an_approval_makes_seven_calls() {
+    let mut house = House::open();
+    let task = push(&house);
+    let said = drain(&house, RESEARCH);
+    assert!(said.exit == 0 && said.err.contains("suspended"), "{said:?}");
+    house.kill();
+    house.start();
+    house.ask(&format!("queue answer {task} yes"));
+    drain(&house, RESEARCH);
+    let shown = house.ask(&format!("queue show {task}"));
+    assert_eq!(shown["result"], r#"yes "found-1" "found-2" "found-3" "found-4" "found-5""#, "{shown}");
+    assert_eq!((house.lines("calls").len(), &shown["usage"]), (7, &json!({"cost": 5000})));
+    assert_eq!(house.run(&["queue", "follow", &task]).out, "draft\n");
+    let (tree, shown) = (house.run(&["queue", "tree", &task]).out, house.run(&["queue", "show", &task]).out);
+    assert!(tree.contains("$0.05") && tree.matches("· ").count() == 5, "{tree}");
+    assert!(shown.contains("search (5)") && shown.contains("Publish draft?"), "{shown}");
+    house.ask(&format!("queue retry {task} --from write"));
+    drain(&house, RESEARCH);
+    assert_eq!(house.lines("calls")[7..], ["draft"]);
+}
+
+#[test]
+fn a_loop_stops_within_one_step_of_its_budget() {
+    let house = House::open();
+    let task = push(&house);
+    house.ask(&format!("fleet budget task {task} --calls 3"));
+    let script =
+        r#"for n in 1 2 3 4 5; do synod step think --usage '{"calls":1}' -- sh -c "$model" $n; done"#;
+    drain(&house, script);
+    assert_eq!(house.lines("calls"), ["1", "2", "3"]);
+    let question = house.ask("queue list fleet --state parked")["tasks"][0]["task"].to_string();
+    assert_eq!(house.run(&["answer", &question, "1"]).exit, 0);
+    drain(&house, script);
+    assert_eq!(house.lines("calls"), ["1", "2", "3", "4", "5"]);
+}
+
+#[test]
+fn the_overview_shows_steps_and_children() {
+    let house = House::open();
+    let task = push(&house);
+    let fence = house.ask("queue claim q --as heron")["tasks"][0]["fence"].to_string();
+    house.ask(&format!("queue push q --step search --parent {task} --fence {fence} --as heron"));
+    let (status, why) = (house.run(&["status"]).out, house.run(&["why", &task]).out);
+    assert!(
+        status.contains("steps 1, children 1") && why.contains("unfinished children: 1"),
+        "{status}{why}"
+    );
+}
+
+#[test]
+fn pages_of_steps_go_beyond_the_numbers_of_the_space() {
+    let house = House::open();
+    let task = push(&house);
+    let fence = house.ask("queue claim q")["tasks"][0]["fence"].to_string();
+    (0..10).for_each(|n| drop(house.ask(&format!("queue step {task} {fence} s{n} {n}"))));
+    let next = house.ask(&format!("queue steps {task} --limit 9"))["next"].to_string();
+    assert_eq!(house.ask(&format!("queue steps {task} --after {next}"))["steps"][0]["result"], 9);
+}
+
+#[test]
+fn a_key_stays_across_attempts_and_a_failure_is_not_recorded() {
+    let house = House::open();
+    let task = push(&house);
+    let script = r#"synod step pay -- sh -c 'echo $SYNOD_STEP_KEY >> keys; printf "\377"; [ $SYNOD_ATTEMPT = 2 ]' > paid
+synod step nap --sleep 1 || [ $? = 75 ] && synod step pay --occurrence 1 -- false | cmp - paid"#;
+    until("it is done", || {
+        drain(&house, script);
+        house.ask(&format!("queue show {task}"))["state"] == "done"
+    });
+    let keys = house.lines("keys");
+    assert!(keys.len() == 2 && keys[0] == keys[1] && keys[0].len() == 32, "{keys:?}");
+    let outside = house.run(&["step", "pay", "--", "true"]);
+    assert!(outside.exit == 2 && outside.err.contains("synod work"), "{outside:?}");
+}
+
+#[test]
+fn a_redacted_step_is_in_no_file_and_a_backup_has_the_others() {
+    let house = House::open();
+    let task = house.ask("queue push q top --attempts-max 1")["task"].to_string();
+    let script =
+        "synod step a -- echo harmless; synod step b --emit -- echo sk-live-4711; synod step go --receive";
+    drain(&house, script);
+    let done = house.run(&["redact", "--containing", "sk-live-4711", "--reason", "it leaked", "--yes"]);
+    assert_eq!(done.exit, 0, "{done:?}");
+    assert!(
+        !crate::common::files(house.path())
+            .iter()
+            .any(|path| crate::common::file_holds(path, "sk-live-4711"))
+    );
+    let copy = tempfile::tempdir().unwrap();
+    let (file, mut other) = (copy.path().join("copy").display().to_string(), House::empty());
+    assert_eq!(house.run(&["backup", &file]).exit, 0);
+    let restored = other.run(&["restore", &file]);
+    assert_eq!(restored.exit, 0, "{restored:?}");
+    other.start();
+    let steps = &other.ask(&format!("queue steps {task}"))["steps"];
+    assert_eq!((&steps[0]["result"], &steps[1]["result_redacted"]), (&json!("harmless\n"), &json!(true)));
+    other.ask(&format!("queue signal {task} go"));
+    assert!(drain(&other, script).err.contains("--from 'b'"));
+}
+
+#[test]
+fn a_rehearsal_finds_an_effect_outside_of_a_step() {
+    let house = House::empty();
+    let rehearse = |effect: &str| {
+        let worker = format!("exec synod work orders -- sh -ec '{effect}; synod step nap --sleep 100'");
+        let words = [
+            "chaos",
+            "--json",
+            "--node",
+            "--profile",
+            "gentle",
+            "--for",
+            "3s",
+            "--shrink",
+            "0",
+            "--settle",
+            "30s",
+        ];
+        let words =
+            [&words[..], &["--before", "synod queue push orders 1", "--", "sh", "-c", &worker]].concat();
+        let said = Said::from(house.command(&words).env("PATH", search_path()).output().unwrap());
+        let report: Value = serde_json::from_str(&said.out).unwrap_or_else(|_| panic!("{said:?}"));
+        report["folder"].as_str().map(std::fs::remove_dir_all);
+        report["findings"].to_string()
+    };
+    let found = rehearse("synod kv increment charges");
+    assert!(found.contains("twice") && found.contains("inside of a step"), "{found}");
+    assert_eq!(rehearse("synod step charge -- synod kv increment charges"), "[]");
+}
+
+/// Carries out the ready tasks of `q` with one slot.
+async fn work<Fut: Future<Output = Result<Value, Failure>>>(
+    space: &Space,
+    function: impl Fn(Run) -> Fut,
+) -> Vec<Ran> {
+    let mut ends = Vec::new();
+    while let Some(task) = space.queue().claim("q", Claim::default()).await.unwrap().pop() {
+        ends.push(space.queue().run(task, &function).await.unwrap());
+    }
+    ends
+}
+
+#[test]
+fn one_slot_in_rust_completes_a_tree_and_repeats_only_the_failed_step() {
+    let house = House::open();
+    let (space, calls) = (house.space().agent("heron"), &Mutex::new(0));
+    let task = house.ask("queue push q 2 --backoff-ms 0")["task"].as_u64().unwrap();
+    let function = |run: Run| async move {
+        let (depth, attempt) = (run.task().body().as_u64().unwrap(), run.task().attempt);
+        run.emit("begun ").await?;
+        let own: u64 = run
+            .step("think", |step| async move {
+                *calls.lock().unwrap() += 1;
+                step.used(FinishUsage { tokens: Some(10), ..Default::default() });
+                step.emit(format!("attempt {attempt}")).await?;
+                if (depth, attempt) == (2, 1) { Err(Failure::new("the model is away")) } else { Ok(1) }
+            })
+            .await?;
+        let mut children = Vec::new();
+        for _ in 0..if depth > 0 { 2 } else { 0 } {
+            children.push(run.spawn("q", &json!(depth - 1)).await?);
+        }
+        let below: u64 = run.gather::<u64>(&children).await?.iter().sum();
+        if depth == 2 && run.ask("publish?", &["yes"]).await? != run.ask("publish?", &["yes"]).await? {
+            return Ok(json!(own + below));
+        }
+        Ok(json!(if depth == 2 { 0 } else { own + below }))
+    };
+    block(async {
+        let (mut output, mut text) = (space.queue().follow(task), String::new());
+        for answer in ["yes", "no"] {
+            assert_eq!(work(&space, function).await.last(), Some(&Ran::Suspended));
+            house.ask(&format!("queue answer {task} {answer}"));
+        }
+        assert_eq!(work(&space, function).await, [Ran::Done]);
+        loop {
+            let record = output.next().await.unwrap();
+            text.push_str(record.data.as_str().unwrap_or_default());
+            if record.state.as_deref() == Some("done") {
+                assert_eq!((&*text, &*record.result), ("begun attempt 2", &json!(7)));
+                break;
+            }
+        }
+        assert!(output.next().await.unwrap_err().is("ended"));
+    });
+    assert_eq!(*calls.lock().unwrap(), 8);
+    assert_eq!(house.ask(&format!("queue show {task}"))["usage"]["tokens"], 80);
+}
+
+#[test]
+fn a_wait_in_rust_lets_running_steps_record_and_takes_early_signals() {
+    let house = House::open();
+    let (space, task, calls) = (house.space().agent("heron"), push(&house), &Mutex::new(0));
+    house.ask(&format!("queue signal {task} early 1"));
+    let function = |run: Run| async move {
+        let slow = run.step("slow", |step| async move {
+            *calls.lock().unwrap() += 1;
+            step.key().await
+        });
+        let timed_out = run.receive::<u64>("never", Some(Duration::ZERO));
+        let (early, late, never, _) = tokio::try_join!(
+            run.receive::<u64>("early", None),
+            run.receive::<u64>("late", None),
+            timed_out,
+            slow
+        )?;
+        Ok(json!([early, late, never]))
+    };
+    block(async {
+        assert_eq!(work(&space, function).await, [Ran::Suspended]);
+        house.ask(&format!("queue signal {task} late 2"));
+        assert_eq!(work(&space, function).await, [Ran::Done]);
+    });
+    assert_eq!(house.ask(&format!("queue show {task}"))["result"], json!([1, 2, null]));
+    assert_eq!(*calls.lock().unwrap(), 1);
+}

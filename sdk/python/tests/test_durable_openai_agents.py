@@ -1,0 +1,201 @@
+"""Runs real agents of the OpenAI Agents SDK with a scripted model, and counts their calls."""
+
+import asyncio
+import json
+from collections import Counter
+from dataclasses import dataclass
+from typing import Any
+
+import pytest
+from agents import Agent, Model, ModelProvider, ModelResponse, Runner, ToolOutputImage, Usage, function_tool, handoff
+from openai.types.responses import ResponseFunctionToolCall, ResponseOutputMessage, ResponseOutputText
+from workers import stops, working
+
+from synod import AsyncTask, Client, FatalError, Task
+from synod.openai_agents import run
+
+
+def call(tool: str, id: str, **arguments: Any) -> Any:
+    return ResponseFunctionToolCall(type="function_call", name=tool, call_id=id, arguments=json.dumps(arguments))
+
+
+class Scripted(Model, ModelProvider):
+    """Makes the calls of each turn, and then answers with the outputs of all tools."""
+
+    def __init__(self, calls: Counter[str], *turns: list[Any], fails_at: int = 0) -> None:
+        self.calls, self.turns, self.fails_at = calls, turns, fails_at
+
+    def get_model(self, model_name: str | None) -> Model:
+        return self
+
+    async def get_response(self, *, input: list[Any], **_: Any) -> ModelResponse:
+        self.calls["model"] += 1
+        if self.calls["model"] == self.fails_at:
+            raise ConnectionError("the provider is down")
+        outputs = {item["call_id"]: item["output"] for item in input if item.get("type") == "function_call_output"}
+        text = ResponseOutputText(type="output_text", text=json.dumps(outputs), annotations=[])
+        answer = ResponseOutputMessage(id="m", type="message", role="assistant", status="completed", content=[text])
+        output = next((turn for turn in self.turns if turn[0].call_id not in outputs), [answer])
+        return ModelResponse(output, Usage(requests=1, input_tokens=7, output_tokens=3, total_tokens=10), None)
+
+    def stream_response(self, *_: Any, **__: Any) -> Any:
+        raise NotImplementedError
+
+
+def writer(calls: Counter[str], *, fails_at: int = 0) -> Agent[None]:
+    """An agent that looks up two words in parallel, and publishes with an approval."""
+    second = asyncio.Event()
+
+    @function_tool
+    async def look(word: str) -> str:
+        calls[word] += 1
+        await second.wait() if word == "a" else second.set()
+        return word.upper()
+
+    @function_tool(needs_approval=True)
+    def publish(text: str) -> str:
+        calls["publish"] += 1
+        return "published"
+
+    turns = [call("look", word, word=word) for word in "ab"], [call("publish", "p", text="AB")]
+    return Agent("writer", model=Scripted(calls, *turns, fails_at=fails_at), tools=[look, publish])
+
+
+def handler(agent: Agent[None], form: str = "async", *, attempts: int = 1, **options: Any) -> Any:
+    async def coroutine(task: AsyncTask) -> Any:
+        result = await run(agent, "write", **options)
+        assert task.attempt >= attempts
+        return json.loads(result.final_output)
+
+    def blocking(task: Task) -> Any:
+        return asyncio.run(coroutine(task))
+
+    return coroutine if form == "async" else blocking
+
+
+def used(client: Client, task: int) -> list[Any]:
+    steps = [step for step in client.queue.steps(task) if step.kind == "step"]
+    return sorted((step.name, step.usage.tokens if step.usage else 0) for step in steps)
+
+
+@pytest.mark.parametrize("form", ["def", "async"])
+def test_a_failed_attempt_and_an_approval_repeat_no_call(client: Client, form: str) -> None:
+    calls: Counter[str] = Counter()
+    with working(client, handler(writer(calls, fails_at=2), form)):
+        task = client.queue.push("work", backoff_ms=0).task
+        shown = stops(client, task)
+        assert next(shown).question == 'Allow the call of publish with {"text": "AB"}?'
+        assert not calls["publish"]
+        client.queue.answer(task, "yes")
+        done = next(shown)
+    assert (done.result, done.usage.tokens) == ({"a": "A", "b": "B", "p": "published"}, 30)
+    assert calls == {"model": 3 + 1, "a": 1, "b": 1, "publish": 1}
+    tools = [("writer tool look a", 0), ("writer tool look b", 0), ("writer tool publish p", 0)]
+    assert used(client, task) == [("writer model", 10)] * 3 + tools
+
+
+def test_the_model_reads_why_a_call_was_denied(client: Client) -> None:
+    calls: Counter[str] = Counter()
+    with working(client, handler(writer(calls))):
+        task = client.queue.push("work").task
+        shown = stops(client, task)
+        next(shown)
+        client.queue.answer(task, "not today")
+        assert next(shown).result["p"] == "A person has denied this call. The answer was: not today"
+    assert calls == {"model": 3, "a": 1, "b": 1}
+
+
+@pytest.mark.parametrize("form", ["def", "async"])
+def test_a_budget_stops_an_agent_at_its_next_step(client: Client, form: str) -> None:
+    calls: Counter[str] = Counter()
+    task = client.queue.push("work").task
+    client.fleet.budget("task", str(task), tokens=5)
+    with working(client, handler(writer(calls), form)):
+        next(client.events(after="0", event="queue.released"))
+    assert calls == {"model": 1}
+    assert client.queue.show(task).usage.tokens == 10
+
+
+@pytest.mark.parametrize("wrap", [handoff, lambda agent: agent], ids=["handoff", "agent"])
+def test_an_agent_behind_a_handoff_is_durable_too(client: Client, wrap: Any) -> None:
+    calls: Counter[str] = Counter()
+    second = writer(calls)
+    first = Agent("triage", model="by-name", handoffs=[wrap(second)])
+    second.handoffs.append(first)
+    provider = Scripted(calls, [call("transfer_to_writer", "h")])
+    with working(client, handler(first, run_config={"model_provider": provider})):
+        task = client.queue.push("work").task
+        shown = stops(client, task)
+        next(shown)
+        client.queue.answer(task, "yes")
+        assert next(shown).result["p"] == "published"
+    assert calls == {"model": 4, "a": 1, "b": 1, "publish": 1}
+
+
+@dataclass
+class Point:
+    x: int
+
+
+def test_the_model_reads_the_same_outputs_as_without_steps(client: Client) -> None:
+    calls: Counter[str] = Counter()
+    values = ["text", None, {"b": 1.0, "a": [2]}, {1: 2}, (1, 2), Point(1), b"\xff", ToolOutputImage(file_id="f")]
+
+    @function_tool
+    def give(n: int) -> Any:
+        calls["give"] += 1
+        return values[n]
+
+    @function_tool(output_type=Point)
+    def typed() -> Point:
+        return Point(2)
+
+    @function_tool(timeout=0.01)
+    async def slow() -> None:
+        calls["slow"] += 1
+        await asyncio.Event().wait()
+
+    turn = [*(call("give", str(n), n=n) for n in range(len(values) + 1)), call("typed", "t"), call("slow", "s")]
+    agent = Agent("giver", model=Scripted(calls, turn), tools=[give, typed, slow])
+    plain = json.loads(asyncio.run(Runner.run(agent, "write")).final_output)
+    with working(client, handler(agent, attempts=2)):
+        assert next(stops(client, client.queue.push("work", backoff_ms=0).task)).result == plain
+    assert calls == {"model": 2 * 2, "give": 2 * (len(values) + 1), "slow": 2}
+
+
+def test_a_tool_with_a_schema_may_fail(client: Client) -> None:
+    @function_tool(output_type=Point)
+    def typed() -> Point:
+        raise ValueError("no point")
+
+    agent = Agent("giver", model=Scripted(Counter(), [call("typed", "t")]), tools=[typed])
+    plain = json.loads(asyncio.run(Runner.run(agent, "write")).final_output)
+    with working(client, handler(agent, attempts=2)):
+        assert next(stops(client, client.queue.push("work", backoff_ms=0).task)).result == plain
+
+
+def delegating(calls: Counter[str], inner: Agent[None]) -> Agent[None]:
+    return Agent("outer", model=Scripted(calls, [call("help", "h", input="go")]), tools=[inner.as_tool("help", "")])
+
+
+def test_an_agent_that_is_a_tool_is_one_step_with_its_tokens(client: Client) -> None:
+    calls: Counter[str] = Counter()
+    agent = delegating(calls, Agent("inner", model="by-name"))
+    with working(client, handler(agent, attempts=2, run_config={"model_provider": Scripted(calls)})):
+        task = client.queue.push("work", backoff_ms=0).task
+        assert next(stops(client, task)).result == {"h": "{}"}
+    assert calls == {"model": 3}
+    assert used(client, task) == [("outer model", 10), ("outer model", 10), ("outer tool help h", 10)]
+
+
+def test_an_approval_inside_of_a_tool_is_refused(client: Client) -> None:
+    calls: Counter[str] = Counter()
+    with working(client, handler(delegating(calls, writer(calls)))):
+        dead = next(stops(client, client.queue.push("work", backoff_ms=0).task))
+    assert (dead.state, dead.attempts, calls["publish"]) == ("dead", 1, 0)
+    assert "use a handoff" in repr(dead)
+
+
+def test_a_run_needs_a_task() -> None:
+    with pytest.raises(FatalError, match="needs a task"):
+        asyncio.run(run(writer(Counter()), "write"))

@@ -1,0 +1,251 @@
+"""Runs real agents of Pydantic AI with a scripted model, and counts their calls."""
+
+import asyncio
+from collections import Counter
+from collections.abc import AsyncIterator, Iterator
+from queue import SimpleQueue
+from typing import Any
+
+import pytest
+from pydantic_ai import Agent, ModelHTTPError, ModelResponse, RequestUsage, TextPart, Tool, ToolCallPart
+from pydantic_ai.capabilities import ModelFallback
+from pydantic_ai.durable_exec.conformance import DurableEngineSuite, EngineRun
+from pydantic_ai.models.function import FunctionModel
+from workers import stops, working
+
+from synod import AsyncTask, Client, Task
+from synod.pydantic_ai import Durability
+
+USAGE = RequestUsage(input_tokens=7, output_tokens=3)
+
+
+def returned(messages: list[Any]) -> list[str]:
+    return [part.content for message in messages for part in message.parts if part.part_kind == "tool-return"]
+
+
+def writer(calls: Counter[str], *, fails_at: int = 0) -> Agent[None, str]:
+    """An agent that looks up two words in parallel, publishes with an approval, and repeats what its tools said."""
+    second = asyncio.Event()
+
+    async def respond(messages: list[Any], _: Any) -> ModelResponse:
+        calls["model"] += 1
+        if calls["model"] == fails_at:
+            raise ConnectionError("the provider is down")
+        turns = [
+            [ToolCallPart("look", {"word": word}, f"call-{word}") for word in "ab"],
+            [ToolCallPart("publish", {"text": "AB"}, "call-p")],
+            [TextPart(" ".join(returned(messages)))],
+        ]
+        return ModelResponse(turns[len(messages) // 2], usage=USAGE)
+
+    async def look(word: str) -> str:
+        calls[word] += 1
+        await second.wait() if word == "a" else second.set()
+        return word.upper()
+
+    def publish(text: str) -> str:
+        calls["publish"] += 1
+        return "published"
+
+    tools = [Tool(look), Tool(publish, requires_approval=True)]
+    return Agent(FunctionModel(respond), name="writer", tools=tools, capabilities=[Durability()])
+
+
+def handler(agent: Agent[None, str], form: str = "async") -> Any:
+    async def coroutine(_: AsyncTask) -> str:
+        return (await agent.run("write")).output
+
+    def blocking(_: Task) -> str:
+        return agent.run_sync("write").output
+
+    return coroutine if form == "async" else blocking
+
+
+def steps(client: Client, task: int) -> list[Any]:
+    return [step for step in client.queue.steps(task) if step.kind == "step"]
+
+
+@pytest.mark.parametrize("form", ["def", "async"])
+def test_a_failed_attempt_and_an_approval_repeat_no_call(client: Client, form: str) -> None:
+    calls: Counter[str] = Counter()
+    with working(client, handler(writer(calls, fails_at=2), form)):
+        task = client.queue.push("work", backoff_ms=0).task
+        shown = stops(client, task)
+        assert next(shown).question == 'Allow the call of publish with {"text":"AB"}?'
+        assert not calls["publish"]
+        client.queue.answer(task, "yes")
+        done = next(shown)
+    assert (done.result, done.usage.tokens) == ("A B published", 30)
+    assert calls == {"model": 3 + 1, "a": 1, "b": 1, "publish": 1}
+    assert sorted((step.name, step.usage and step.usage.tokens) for step in steps(client, task)) == [
+        *[("writer model", 10)] * 3,
+        ("writer tool look call-a", None),
+        ("writer tool look call-b", None),
+        ("writer tool publish call-p", None),
+    ]
+
+
+def test_the_model_reads_why_a_call_was_denied(client: Client) -> None:
+    calls: Counter[str] = Counter()
+    with working(client, handler(writer(calls))):
+        task = client.queue.push("work").task
+        shown = stops(client, task)
+        next(shown)
+        client.queue.answer(task, "yes, but not today")
+        assert next(shown).result.endswith("denied this call. The answer was: yes, but not today")
+    assert calls == {"model": 3, "a": 1, "b": 1}
+
+
+@pytest.mark.parametrize("form", ["def", "async"])
+def test_a_budget_stops_an_agent_at_its_next_step(client: Client, form: str) -> None:
+    calls: Counter[str] = Counter()
+    task = client.queue.push("work").task
+    client.fleet.budget("task", str(task), tokens=5)
+    with working(client, handler(writer(calls), form)):
+        next(client.events(after="0", event="queue.released"))
+    assert calls == {"model": 1}
+    assert client.queue.show(task).usage.tokens == 10
+
+
+def test_parallel_runs_of_one_agent_keep_their_responses(client: Client) -> None:
+    calls: list[str] = []
+    second = asyncio.Event()
+
+    async def respond(messages: list[Any], _: Any) -> ModelResponse:
+        calls.append(prompt := messages[0].parts[0].content)
+        if len(messages) == 1:
+            return ModelResponse([ToolCallPart("wait", {"word": prompt}, "call")])
+        second.set()
+        return ModelResponse([TextPart(prompt)])
+
+    async def wait(word: str) -> None:
+        if word == "a":
+            await second.wait()
+
+    agent = Agent(FunctionModel(respond), name="echo", tools=[wait], capabilities=[Durability()])
+
+    async def handle(task: AsyncTask) -> list[str]:
+        runs = await asyncio.gather(agent.run("a"), agent.run("b"))
+        assert task.attempt > 1
+        return [run.output for run in runs]
+
+    with working(client, handle):
+        assert next(stops(client, client.queue.push("work", backoff_ms=0).task)).result == ["a", "b"]
+    assert sorted(calls) == ["a", "a", "b", "b"]
+
+
+def test_a_replay_gets_the_response_of_a_fallback(client: Client) -> None:
+    calls: list[str] = []
+
+    def down(*_: Any) -> ModelResponse:
+        calls.append("down")
+        raise ModelHTTPError(503, "down")
+
+    def spare(*_: Any) -> ModelResponse:
+        calls.append("spare")
+        return ModelResponse([TextPart("from the spare")])
+
+    other = FunctionModel(spare)
+    capabilities = [ModelFallback(other), Durability(models={"spare": other})]
+    agent = Agent(FunctionModel(down), name="writer", capabilities=capabilities)
+
+    async def handle(task: AsyncTask) -> str:
+        run = await agent.run("write")
+        assert task.attempt > 1
+        return run.output
+
+    with working(client, handle):
+        assert next(stops(client, client.queue.push("work", backoff_ms=0).task)).result == "from the spare"
+    assert calls == ["down", "spare"]
+
+
+def test_a_stream_is_a_step_with_tokens(client: Client) -> None:
+    calls: list[str] = []
+
+    async def stream(*_: Any) -> AsyncIterator[str]:
+        calls.append("model")
+        yield "one "
+        yield "two"
+
+    agent = Agent(FunctionModel(stream_function=stream), name="writer", capabilities=[Durability()])
+
+    async def handle(task: AsyncTask) -> list[Any]:
+        async with agent.run_stream("count") as run:
+            text = await run.get_output()
+        assert task.attempt > 1
+        return [text, run.usage.total_tokens]
+
+    with working(client, handle):
+        done = next(stops(client, client.queue.push("work", backoff_ms=0).task))
+    assert (done.result, calls) == (["one two", done.usage.tokens], ["model"])
+
+
+def test_an_agent_in_a_tool_is_part_of_that_step(client: Client) -> None:
+    def respond(messages: list[Any], info: Any) -> ModelResponse:
+        is_first = info.function_tools and len(messages) == 1
+        return ModelResponse([ToolCallPart("delegate", {}, "call") if is_first else TextPart("done")], usage=USAGE)
+
+    inner = Agent(FunctionModel(respond), name="inner", capabilities=[Durability()])
+
+    async def delegate() -> str:
+        return (await inner.run("help")).output
+
+    outer = Agent(FunctionModel(respond), name="outer", tools=[delegate], capabilities=[Durability()])
+    with working(client, handler(outer)):
+        task = client.queue.push("work").task
+        assert next(stops(client, task)).result == "done"
+    used = [(step.name, step.usage.tokens) for step in steps(client, task)]
+    assert used == [("outer model", 10), ("outer tool delegate call", 10), ("outer model", 10)]
+    assert asyncio.run(outer.run("outside of a task")).output == "done"
+
+
+class Engine:
+    """Runs the agents of the conformance suite as tasks. Each attempt fails at its end, and a retry recovers it."""
+
+    name = "Synod"
+
+    def __init__(self, client: Client) -> None:
+        self.client = client
+        self.outputs: SimpleQueue[str | Exception] = SimpleQueue()
+
+    def durability(self) -> Durability:
+        return Durability()
+
+    async def handle(self, task: AsyncTask) -> None:
+        try:
+            self.outputs.put((await self.agent.run(task.body)).output)
+        except Exception as error:
+            self.outputs.put(error)
+        raise ConnectionError("the worker has crashed")
+
+    async def run(self, agent: Agent[None, str], prompt: str) -> EngineRun:
+        self.agent = agent
+        task = self.client.queue.push("work", prompt, attempts_max=1).task
+        self.ends = stops(self.client, task)
+        return self.ended(task)
+
+    async def recover(self, run: EngineRun, *, after: int | None = None) -> EngineRun:
+        task = int(run.id)
+        if after is None:
+            self.client.queue.retry(task)
+        else:
+            first = steps(self.client, task)[after]
+            self.client.queue.retry(task, from_=first.name, occurrence=first.occurrence)
+        return self.ended(task)
+
+    def ended(self, task: int) -> EngineRun:
+        next(self.ends)
+        return EngineRun(str(task), self.outputs.get(timeout=30), [step.name for step in steps(self.client, task)])
+
+
+class TestConformance(DurableEngineSuite):
+    @pytest.fixture
+    def anyio_backend(self) -> str:
+        return "asyncio"
+
+    @pytest.fixture
+    def engine(self, client: Client, monkeypatch: pytest.MonkeyPatch) -> Iterator[Engine]:
+        monkeypatch.setenv("PYDANTIC_AI_REQUIRE_CONFORMANCE_EXTRAS", "1")
+        engine = Engine(client)
+        with working(client, engine.handle):
+            yield engine
