@@ -3,13 +3,13 @@
 //   handler ─┬─ returns ───────────▶ a result, encoded at once; one that cannot be stored is a fatal failure
 //            ├─ throws ────────────▶ a failure: the work is tried again later
 //            ├─ RateLimitedError ──▶ the task is released, and its key held back
-//            ├─ await task.ask(…) ─▶ nothing: the task is parked already
+//            ├─ asks or waits ─────▶ nothing: the task is parked or suspended already
 //            └─ the lease is lost ─▶ its signal fires; its usage is reported
 
 import { handling } from "./blocks.js";
 import type { Synod } from "./client.js";
-import { FatalError, RateLimitedError, Refusal } from "./errors.js";
-import { type Held, Job, UsageError, isFinal } from "./held.js";
+import { FailedError, FatalError, RateLimitedError, Refusal } from "./errors.js";
+import { Halted, type Held, Job, UsageError, isFinal } from "./held.js";
 import { atMost, sleep } from "./http.js";
 import { stringify } from "./json.js";
 import { LEAVING } from "./lease.js";
@@ -17,7 +17,7 @@ import { fromApi } from "./names.js";
 import { reason } from "./reason.js";
 import { type Shapes, checked, fitted } from "./schema.js";
 import { type Ask, type Command, type Failure, type Fields, Market, Office, type Source, Tasks } from "./sources.js";
-import { Asked, Task } from "./task.js";
+import { Task } from "./task.js";
 import { processing } from "./trace.js";
 import { StaleError } from "./verbs/errors.js";
 import type { FinishUsage } from "./verbs/queue.js";
@@ -105,7 +105,7 @@ export class Attempts {
 
   /** Reports work that has ended without a result. */
   async report({ held, error, isUnstorable = false, handled }: Failed): Promise<void> {
-    if (error instanceof Asked) return;
+    if (error instanceof Halted) return;
     if (held instanceof Task && error instanceof RateLimitedError && !held.lost) {
       held.holder.logger.warn(`task ${held.id} is held back for ${error.retryAfterMs} ms: ${error.message}`);
       const throttled = held.putAside((txn) => void txn.queue.throttle(held.id, held.fence, error.retryAfterMs, { reason: error.message.slice(0, 200) }));
@@ -123,7 +123,9 @@ export class Attempts {
       return;
     }
     const remark = isUnstorable ? `cannot store the result, so the ${held.kind} is not tried again` : "";
-    const fatal = isUnstorable || (held.isHalted && isFinal(error)) || error instanceof FatalError || error instanceof UsageError;
+    // Another attempt would find the same failed child.
+    const isOfChild = error instanceof FailedError && error.child !== undefined;
+    const fatal = isUnstorable || isOfChild || (held.isHalted && isFinal(error)) || error instanceof FatalError || error instanceof UsageError;
     const retryMs = error instanceof RateLimitedError ? error.retryAfterMs : undefined;
     await this.fail(held, { reason: reason(error, remark), fatal: fatal || undefined, retryMs }).catch((failure: unknown) => this.onError(failure, held));
     await this.spend(held);

@@ -1,4 +1,4 @@
-// The blocks of `hold` and `lead` around the running code, and the handler that it belongs to.
+// The blocks of `hold` and `lead` around the running code, and the handler and step that it belongs to.
 //
 //   const lock = await hold(…) ─▶ the rest of this function, and all that it starts, is inside ─▶ lock.release()
 //
@@ -9,6 +9,7 @@ import type { Synod } from "./client.js";
 import { isServer } from "./find.js";
 import type { Held } from "./held.js";
 import { atMost } from "./http.js";
+import type { Step } from "./step.js";
 
 /** How many enclosing locks the node takes. */
 const INSIDE_MAX = 64;
@@ -26,6 +27,7 @@ export interface Block {
 interface Scope {
   readonly blocks: Block[];
   readonly work?: Held;
+  readonly step?: Step;
 }
 
 // Loaded without `await`, because the first `hold` of a program already needs it.
@@ -39,6 +41,16 @@ function scope(): Scope {
 /** Calls a handler, outside of all blocks. */
 export function handling<T>(work: Held, handler: () => T): T {
   return storage ? storage.run({ blocks: [], work }, handler) : handler();
+}
+
+/** Calls the function of a step. */
+export function stepping<T>(step: Step, call: () => T): T {
+  return storage ? storage.run({ ...scope(), step }, call) : call();
+}
+
+/** The step whose function has started the running code. */
+export function stepAround(): Step | undefined {
+  return storage?.getStore()?.step;
 }
 
 /** The task or job whose handler is running. */
@@ -58,8 +70,8 @@ export function locksAround(client: Synod): number[] {
 
 /** Makes it the innermost block of the running code. Only right after an `await`: before, it would reach the caller too. */
 export function enter(block: Block): void {
-  const { blocks, work } = scope();
-  if (!blocks.includes(block)) storage?.enterWith({ blocks: [...blocks.filter((outer) => !outer.hasEnded), block], work });
+  const { blocks, ...rest } = scope();
+  if (!blocks.includes(block)) storage?.enterWith({ blocks: [...blocks.filter((outer) => !outer.hasEnded), block], ...rest });
 }
 
 /** The block of the code that continues now. */

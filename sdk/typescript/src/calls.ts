@@ -73,7 +73,8 @@ export class TypedQueue<Body = Payload, Result = Payload, Sent = Body, Returned 
   constructor(
     private readonly synod: Synod,
     readonly name: string,
-    private readonly shapes: Shapes<Body, Result, Sent, Returned>,
+    /** The schemas of its bodies and results. */
+    readonly shapes: Shapes<Body, Result, Sent, Returned>,
   ) {
     checkShapes(shapes);
   }

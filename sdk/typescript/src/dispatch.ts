@@ -11,7 +11,7 @@ import type { Attempts, Failed, Result } from "./attempt.js";
 import type { Synod } from "./client.js";
 import { LeaseLostError, Refusal, UnknownError } from "./errors.js";
 import { type Held, isFinal } from "./held.js";
-import { sleep } from "./http.js";
+import { sleep, turn } from "./http.js";
 import { stringify } from "./json.js";
 import { type Fields, Market, Office, type Source, Tasks } from "./sources.js";
 import { Task } from "./task.js";
@@ -29,9 +29,6 @@ const BATCH_BYTES = 256 << 10;
 const ALONE_MAX = 64;
 /** The shortest pause between two terms of the same worker. */
 const TERM_PAUSE_MS = 1_000;
-
-/** Waits until the handlers that need no I/O have ended. */
-const turn = (): Promise<void> => new Promise((done) => void (globalThis.setImmediate ?? setTimeout)(done));
 
 /** Gets work for the slots of a worker, and reports it. */
 export class Dispatcher {

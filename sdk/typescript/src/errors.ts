@@ -71,6 +71,8 @@ export class FailedError extends SynodError {
     readonly state: string,
     /** Why its last attempt failed. */
     readonly reason?: string,
+    /** From `task.gather`: the number of the child. Unless the handler catches it, its task fails without another attempt. */
+    readonly child?: number,
   ) {
     super(`${what} is ${state}${reason ? `: ${reason}` : ""}`);
   }

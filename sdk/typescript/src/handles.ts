@@ -11,6 +11,7 @@ import type { Payload } from "./handle.js";
 import type { Award, Held, Job, Mail as Received, Message, Term } from "./held.js";
 import { type Holding, hold, lead } from "./holding.js";
 import { fromApi } from "./names.js";
+import { followTask } from "./output.js";
 import type { Shapes } from "./schema.js";
 import { type Bid, Group, Jobs, Mailbox, Market, Office, Tasks } from "./sources.js";
 import { type Synced, sync } from "./sync.js";
@@ -68,6 +69,15 @@ export class Queue extends queue.Queue<Synod> {
   /** Pushes a task, and returns its result. Throws a `FailedError` if it is dead or cancelled. */
   call<Result = Payload>(name: string, body?: Payload, options: queue.PushOptions & Waiting = {}): Promise<Result> {
     return taskResult(this.caller, name, body, options);
+  }
+
+  /**
+   * Iterates over the output of a task, with changes of its state and note, until it has ended. `from`: the `cursor` of a record.
+   *
+   * At a record of the kind `reset`, discard the chunks so far: those that still count follow.
+   */
+  follow(task: number, { from }: { from?: string | undefined } = {}): AsyncGenerator<queue.OutputRecord> {
+    return followTask(this.caller, task, from);
   }
 }
 

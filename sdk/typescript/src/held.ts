@@ -15,6 +15,9 @@ const USAGE_MAX = 1e12;
 /** An amount cannot be counted. Another attempt would pay for the work again, and fail in the same way. */
 export class UsageError extends SetupError {}
 
+/** Tells the worker that the task is parked, suspended or released already. */
+export class Halted extends Error {}
+
 /** Whether a call that failed with this error would fail in every attempt: for its content, not for its time. */
 export function isFinal(error: unknown): boolean {
   if (error instanceof Refusal) return error.code !== "stale" && error.retryAfterMs === undefined;
@@ -33,8 +36,10 @@ export abstract class Held<Body = Payload> {
   readonly attempt: number;
   /** Why the worker gets nothing more: it was paused, or a budget is used up. A long handler can end early. */
   stop?: string;
-  /** @internal Whether the handler has reached a question without an answer. */
+  /** @internal Whether the handler stays where it is: at a question, a wait, or a step that must not begin. */
   isHalted = false;
+  /** @internal Set while the node decides whether the task is suspended. */
+  gate?: Promise<unknown>;
   /** @internal Whether the handler has sent a command that ends its lease. */
   endsItself = false;
   /** @internal Whether the worker has given it back. */
@@ -50,7 +55,7 @@ export abstract class Held<Body = Payload> {
   private forHandler?: Synod;
 
   constructor(
-    private readonly agent: Synod,
+    protected readonly agent: Synod,
     /** Its number. */
     readonly id: number,
     held: { fence: number; body?: Payload; attempt: number },
@@ -99,15 +104,12 @@ export abstract class Held<Body = Payload> {
    * Fractions are rounded up. A cost between 0 and 1 is refused, because it is probably meant in dollars.
    */
   used(usage: FinishUsage): void {
-    const amounts = Object.entries(usage) as [keyof FinishUsage, number | undefined][];
-    for (const [name, amount = 0] of amounts) {
-      if (!(name in this.usage)) throw new UsageError(`usage has no \`${name}\`; it has ${Object.keys(this.usage).join(", ")}`);
-      const isValid = typeof amount === "number" && amount >= 0 && amount <= USAGE_MAX && !(name === "cost" && amount > 0 && amount < 1);
-      const unit = name === "cost" ? "; 100000 is one dollar" : "";
-      if (!isValid) throw new UsageError(`${name} takes a whole number from 0 to ${USAGE_MAX}, not ${amount}${unit}`);
-    }
-    // 0.07 * 100 is a little more than 7.
-    for (const [name, amount = 0] of amounts) this.usage[name] = Math.min(this.usage[name] + Math.ceil(Number(amount.toFixed(6))), USAGE_MAX);
+    this.count(usage);
+  }
+
+  /** @internal Counts usage outside of any step. */
+  count(usage: FinishUsage): void {
+    addUsage(this.usage, usage);
   }
 
   /** @internal Calls this at a halt, in place of a `finally` of the handler. Returns the function that withdraws it. */
@@ -120,8 +122,10 @@ export abstract class Held<Body = Payload> {
   /** @internal Makes a call. After a halt it is not made, and the handler does not get its error. */
   async unlessHalted<T = undefined>(call?: () => Promise<T>): Promise<T> {
     try {
+      while (this.gate) await this.gate;
       if (!this.isHalted) return (await call?.()) as T;
     } catch (error) {
+      await this.gate;
       if (!this.isHalted) throw error;
     }
     return never();
@@ -132,7 +136,7 @@ export abstract class Held<Body = Payload> {
     return fields;
   }
 
-  /** @internal Waits for the handler. If it asks in vain, throws `Asked`, or why the task is not parked. */
+  /** @internal Waits for the handler. After a halt it throws `Halted`, or why the task has failed. */
   outcome(handled: Promise<unknown>): Promise<unknown> {
     return handled;
   }
@@ -156,7 +160,7 @@ export abstract class Held<Body = Payload> {
       return await send(usage);
     } catch (error) {
       // After an unknown outcome it may be counted.
-      if (usage && !(error instanceof UnknownError)) this.used(usage);
+      if (usage && !(error instanceof UnknownError)) this.count(usage);
       throw error;
     }
   }
@@ -285,6 +289,20 @@ export function never(): Promise<never> {
   return new Promise(() => undefined);
 }
 
-function nothing(): Required<FinishUsage> {
+/** @internal Checks a usage, and adds it to a sum. */
+export function addUsage(sum: Required<FinishUsage>, usage: FinishUsage): void {
+  const amounts = Object.entries(usage) as [keyof FinishUsage, number | undefined][];
+  for (const [name, amount = 0] of amounts) {
+    if (!(name in sum)) throw new UsageError(`usage has no \`${name}\`; it has ${Object.keys(sum).join(", ")}`);
+    const isValid = typeof amount === "number" && amount >= 0 && amount <= USAGE_MAX && !(name === "cost" && amount > 0 && amount < 1);
+    const unit = name === "cost" ? "; 100000 is one dollar" : "";
+    if (!isValid) throw new UsageError(`${name} takes a whole number from 0 to ${USAGE_MAX}, not ${amount}${unit}`);
+  }
+  // 0.07 * 100 is a little more than 7.
+  for (const [name, amount = 0] of amounts) sum[name] = Math.min(sum[name] + Math.ceil(Number(amount.toFixed(6))), USAGE_MAX);
+}
+
+/** @internal */
+export function nothing(): Required<FinishUsage> {
   return { tokens: 0, cost: 0, seconds: 0, calls: 0 };
 }

@@ -99,7 +99,7 @@ async function holding<T extends { until: number }>(block: Block, held: T, terms
   const work = handled(client);
   const forget = work?.atHalt(async () => {
     await dispose();
-    lease.lose(`task ${work.id} waits for a person, so what its handler held is released`);
+    lease.lose(`task ${work.id} waits, so what its handler held is released`);
   });
   await work?.unlessHalted();
   const whole = Object.assign(held, { signal: lease.signal, release });

@@ -187,6 +187,9 @@ export function sleep(ms: number, signal?: AbortSignal): Promise<void> {
   });
 }
 
+/** Waits until the code that needs no I/O has run. */
+export const turn = (): Promise<void> => new Promise((done) => void (globalThis.setImmediate ?? setTimeout)(done));
+
 /** Waits for a promise, but not longer than this time. */
 export async function atMost(ms: number, promise: Promise<unknown>, signal?: AbortSignal): Promise<void> {
   const timer = new AbortController();

@@ -29,3 +29,9 @@ export function stringify(value: unknown): string {
     return marked.replace(MARKED, "$1");
   }
 }
+
+/** A copy of a payload, as its reader gets it: a date, for example, is then a string. */
+export function decoded(value: unknown): unknown {
+  if (value instanceof Uint8Array) return new Uint8Array(value);
+  return value === undefined ? value : parse(stringify(value));
+}

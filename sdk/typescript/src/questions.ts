@@ -1,14 +1,16 @@
-// The questions of a task and their answers, which are stored in its progress note.
+// The questions of a task and their answers. Each answer is a step; the progress note has them too, for workers that read no steps.
 //
-//   {"note": NOTE, "answers": {WORDS: ANSWER, …, "": {"questions": [{"question", "options", "answer", "unused"}, …]}}}
+//   {"note": NOTE, "answers": {WORDS: ANSWER, …, "": {"questions": [{"question", "options", "answer", "unused", "step"}, …]}}}
 //
 // The node keeps only the newest answer, without its options, and sends it with every later claim.
 // So a park stores the list of all questions; the last one has no `answer` yet. In one run, each entry answers one `ask`.
 // No question is empty, so workers of release 0.2, which know only the words, carry the list along.
 // The SDK for Python stores the same.
+// A retry from a step deletes the note; the steps before it then bring their answers back.
 
 import type { Payload } from "./handle.js";
 import { base64, bytes } from "./names.js";
+import type { Shown } from "./recorded.js";
 import type { ClaimTask } from "./verbs/queue.js";
 
 /** A question. What other programs have asked has no known options. */
@@ -18,6 +20,8 @@ export interface Entry {
   answer?: Payload;
   /** Whether no run has had the answer. */
   unused?: boolean;
+  /** The digest of its step. */
+  step?: string;
 }
 
 /** The questions of a task, during one run of its handler. */
@@ -30,6 +34,7 @@ export class Questions {
   private readonly answered: Entry[];
   private readonly taken = new Set<Entry>();
   private readonly answer: Payload;
+  private steps?: Map<Entry, Shown>;
 
   constructor({ progress, asked, answer = null }: ClaimTask) {
     const { note, byWords, entries } = read(progress);
@@ -52,10 +57,31 @@ export class Questions {
     this.doubtful = undefined;
   }
 
+  /** Adds the answers that are steps. One that the note has too counts once. */
+  merge(steps: Shown[]): void {
+    const known = (this.steps = new Map<Entry, Shown>());
+    const isOf = (step: Shown) => (entry: Entry) => !known.has(entry) && entry.question === step.name && (entry.step === undefined ? fits(entry, step.options) : entry.step === step.digest);
+    const open = this.doubtful;
+    if (open?.step !== undefined) this.settle(steps.some((step) => isOf(step)(open)));
+    for (const step of steps) {
+      const same = this.answered.filter(isOf(step));
+      const entry = same.find((entry) => entry.step !== undefined) ?? same[0] ?? { question: step.name, options: step.options ?? [] };
+      if (!same.length) this.answered.push(entry);
+      known.set(Object.assign(entry, { answer: step.result ?? null, step: step.digest }), step);
+      this.byWords.set(step.name, entry.answer);
+    }
+    // Assigning would lose a question `__proto__`.
+    Object.defineProperties(this.answers, Object.getOwnPropertyDescriptors(Object.fromEntries(this.byWords)));
+  }
+
+  /** The step of an answer, unless only the note has it. */
+  stepOf(entry: Entry): Shown | undefined {
+    return this.steps?.get(entry);
+  }
+
   /** Returns the first answer to this question that this run has not had. */
   take(question: string, options: string[]): Entry | undefined {
-    const fits = (entry: Entry): boolean => entry.question === question && JSON.stringify(entry.options ?? options) === JSON.stringify(options);
-    const entry = this.answered.find((entry) => !this.taken.has(entry) && fits(entry));
+    const entry = this.answered.find((entry) => !this.taken.has(entry) && entry.question === question && fits(entry, options));
     if (!entry) return undefined;
     this.taken.add(entry);
     entry.options = options;
@@ -75,6 +101,10 @@ export class Questions {
     const own = { questions, base64: note instanceof Uint8Array || undefined };
     return { note: note instanceof Uint8Array ? base64(note) : note, answers: { ...Object.fromEntries(this.byWords), "": own } };
   }
+}
+
+function fits(entry: Entry, options: string[] = []): boolean {
+  return JSON.stringify(entry.options ?? options) === JSON.stringify(options);
 }
 
 function isObject(value: unknown): value is Record<string, unknown> {

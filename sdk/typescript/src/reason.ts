@@ -55,7 +55,7 @@ function frames(error: unknown, rank: number): Line[] {
 }
 
 /** At most this many bytes of valid UTF-8. */
-function cut(text: string, bytes: number): string {
+export function cut(text: string, bytes: number): string {
   // Cut inside of a character, a text ends with a replacement character, which is longer.
   return new TextDecoder().decode(new TextEncoder().encode(text).subarray(0, bytes)).replace(/\uFFFD$/, "");
 }

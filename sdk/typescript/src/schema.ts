@@ -2,7 +2,7 @@
 
 import { FatalError, SetupError } from "./errors.js";
 import type { Payload } from "./handle.js";
-import { parse, stringify } from "./json.js";
+import { decoded } from "./json.js";
 
 /** How many fields an error names. */
 const ISSUES_MAX = 3;
@@ -43,9 +43,9 @@ export async function fitted<T>(schema: Schema<Payload, T>, value: unknown, what
 
 /** Checks a payload as its reader gets it: a date, for example, is then a string. */
 export async function checked(schema: Schema, value: unknown, what: "body" | "result"): Promise<void> {
-  let sent = value;
+  let sent;
   try {
-    if (value !== undefined && !(value instanceof Uint8Array)) sent = parse(stringify(value));
+    sent = decoded(value);
   } catch (error) {
     throw new PayloadError(`${what}: ${(error as Error).message}`);
   }

@@ -1,27 +1,30 @@
 // Tasks, as workers give them to their handlers.
 //
 //   ask ─┬─ has an answer ─▶ returns it
-//        └─ has none ─▶ halt: release what the handler holds ─▶ park the task, or fail it if that is impossible
+//        └─ has none ─▶ halt: running steps record; release what the handler holds ─▶ park the task, or fail it if that is impossible
 //
 // An error could be caught. So after a halt, `ask` and the calls of `task.client` never settle, and the worker goes on without the handler.
+// Steps and waits halt in the same way: see `run.ts`. A task that has none does not pay for them.
 
+import type { TypedQueue } from "./calls.js";
 import type { Synod, Transaction } from "./client.js";
 import { FatalError } from "./errors.js";
 import type { Payload } from "./handle.js";
-import { Held, never } from "./held.js";
+import { Halted, Held, never } from "./held.js";
 import { atMost } from "./http.js";
 import { bytes, toApi } from "./names.js";
 import { type Entry, Questions } from "./questions.js";
-import type { ClaimTask } from "./verbs/queue.js";
+import { Run } from "./run.js";
+import { checked } from "./schema.js";
+import type { Step, StepOptions } from "./step.js";
+import type { ClaimTask, ExtendReply, FinishUsage } from "./verbs/queue.js";
+import { Child, type Outcomes, type ReceiveOptions, type Results, type SpawnOptions, gather, gatherSettled, waitFor } from "./waits.js";
 
 /** After this many unused answers in a row, a task fails instead of asking again. */
 const UNUSED_MAX = 3;
 /** How long a new question waits for another branch of the handler to use the newest answer. */
 const OVERTAKEN_MS = 2_000;
-const ADVICE = "an answer counts only for the same words and options; store what the question quotes with `task.progress`, and read it from `task.note` in the next run";
-
-/** Tells the worker that the task waits for a person. */
-export class Asked extends Error {}
+const ADVICE = "an answer counts only for the same words and options; make what the question quotes in a `task.step`, or store it with `task.progress` and read it from `task.note`";
 
 /** A task, as a handler gets it. */
 export class Task<Body = Payload> extends Held<Body> {
@@ -33,16 +36,17 @@ export class Task<Body = Payload> extends Held<Body> {
   private readonly questions: Questions;
   private readsAnswers = false;
   private settled?: Promise<void>;
-  /** Rejects when the first question without an answer is dealt with. */
-  private parked?: Promise<never>;
-  private onAsked?: () => void;
+  /** Rejects when the run has ended before its handler. */
+  private ending?: Promise<never>;
+  private onEnding?: () => void;
+  private begun?: Run;
   private onUsed?: () => void;
 
   constructor(
     client: Synod,
     /** The queue. */
     readonly queue: string,
-    claimed: ClaimTask,
+    private readonly claimed: ClaimTask,
     signal?: AbortSignal,
   ) {
     super(client, claimed.task, claimed, signal);
@@ -64,9 +68,84 @@ export class Task<Body = Payload> extends Held<Body> {
 
   /** Stores a note about the progress. People see it in `synod top`, and a later attempt in `task.note`. */
   async progress(note: Payload): Promise<void> {
-    const stored = this.questions.stored(note);
-    this.heard(await this.unlessHalted(() => this.report((usage) => this.holder.queue.progress(this.id, this.fence, stored, { usage }))));
+    this.heard(await this.unlessHalted(() => this.storeNote(note)));
     this.note = note;
+  }
+
+  /** @internal Sends a note, and the usage so far. */
+  storeNote(note: Payload): Promise<ExtendReply> {
+    return this.report((usage) => this.holder.queue.progress(this.id, this.fence, this.questions.stored(note), { usage }));
+  }
+
+  /** @internal */
+  get run(): Run {
+    return (this.begun ??= new Run(this, this.agent, this.claimed));
+  }
+
+  /**
+   * Calls a function, and records its result. In later runs of the handler it returns that result without a call.
+   *
+   * The result is the decoded JSON, also in the first run. An error is not recorded.
+   * Calls with the same name are told apart by their order, so parallel branches need different names.
+   */
+  step<Returned, Result = Returned>(name: string, call: (step: Step) => Returned | PromiseLike<Returned>, options: StepOptions<Returned, Result> = {}): Promise<Result> {
+    return quiet(async () => this.run.step(name, this.run.count("step", "step", name), call, options));
+  }
+
+  /** Pushes a child, once for all runs. It is cancelled if it is unfinished when this task ends. */
+  spawn<Result, Sent>(queue: TypedQueue<Payload, Result, Sent, Payload>, body: NoInfer<Sent>, options?: SpawnOptions): Promise<Child<Result>>;
+  spawn<Result = Payload>(queue: string, body?: Payload, options?: SpawnOptions): Promise<Child<Result>>;
+  spawn(queue: string | TypedQueue, body?: Payload, options: SpawnOptions = {}): Promise<Child> {
+    return quiet(async () => {
+      const { name: to, shapes } = typeof queue === "string" ? { name: queue, shapes: undefined } : queue;
+      const { name = to, ...terms } = options;
+      const occurrence = this.run.count("child", "spawn", name);
+      if (shapes?.body) await checked(shapes.body, body, "body");
+      return new Child(await this.run.spawn(name, occurrence, to, body, terms), shapes?.result);
+    });
+  }
+
+  /** Waits for children without a slot, and returns their results. Throws a `FailedError` for the first that is dead or cancelled. */
+  gather<const Children extends readonly Child[]>(children: Children): Promise<Results<Children>> {
+    return quiet(() => gather(this.run, children)) as Promise<Results<Children>>;
+  }
+
+  /** Waits until all children have ended, and returns their outcomes like `Promise.allSettled`. */
+  gatherSettled<const Children extends readonly Child[]>(children: Children): Promise<Outcomes<Children>> {
+    return quiet(() => gatherSettled(this.run, children)) as Promise<Outcomes<Children>>;
+  }
+
+  /** Waits for this many milliseconds without a slot. Later runs keep the deadline of the first. */
+  sleep(name: string, ms: number): Promise<void> {
+    return quiet(async () => void (await waitFor(this.run, "sleep", name, ms)));
+  }
+
+  /** Waits without a slot for a signal of `queue.signal`, which may have come already. Returns its body, `null` if it has none, or `undefined` after `timeoutMs`. */
+  receive<Signal = Payload>(name: string, options?: ReceiveOptions<Signal> & { timeoutMs?: undefined }): Promise<Signal>;
+  receive<Signal = Payload>(name: string, options: ReceiveOptions<Signal>): Promise<Signal | undefined>;
+  receive(name: string, { timeoutMs, schema }: ReceiveOptions = {}): Promise<Payload> {
+    return quiet(async () => {
+      const step = await waitFor(this.run, "signal", name, timeoutMs);
+      return step.state === "done" ? this.run.resultOf({ ...step, result: step.result ?? null }, schema) : undefined;
+    });
+  }
+
+  /** Appends output for `queue.follow`, such as tokens. Inside of a step it belongs to that step; outside, every run must emit the same pieces. */
+  emit(data: Payload): void {
+    this.run.emit(data);
+  }
+
+  /** Counts what the task uses, for budgets. Inside of a step it is recorded with that step; otherwise it is sent with the next note or wait, or at the end. */
+  override used(usage: FinishUsage): void {
+    const step = this.begun?.current;
+    if (step) step.used(usage);
+    else this.count(usage);
+  }
+
+  /** @internal */
+  override lose(why: string): void {
+    this.begun?.lose();
+    super.lose(why);
   }
 
   /** @internal */
@@ -91,29 +170,55 @@ export class Task<Body = Payload> extends Held<Body> {
    *
    * Without an answer the promise never settles, so no `catch` or `finally` runs; the worker releases what the handler holds, and takes other tasks.
    * When a person has answered, the handler is called again, by any worker of the queue; this time `ask` returns the answer.
-   * So do the work before it only once, or make it harmless to repeat.
+   * So do the work before it in steps, or make it harmless to repeat.
    *
    * An answer counts for one call with the same words and options: the first answer for the first such call of a run, and so on.
    * Name the object in the question, above all if a later run skips what is done.
    */
   async ask(question: string, options: string[] = []): Promise<Payload> {
     options = Array.isArray(options) ? [...options] : options;
-    if (this.questions.doubtful) this.settled ??= this.settle();
+    this.begun?.checkOutside("ask");
+    if (this.questions.doubtful || this.claimed.steps) this.settled ??= this.settle();
     // Concurrent questions keep their order.
     if (this.settled) await this.settled;
-    const entry = this.isHalted ? undefined : this.questions.take(question, options);
+    const entry = this.isHalted || this.begun?.cause ? undefined : this.questions.take(question, options);
     if (entry) {
       if (!this.questions.unused().length) this.onUsed?.();
-      return entry.answer;
+      const step = this.questions.stepOf(entry);
+      return step?.resultRedacted ? this.run.resultOf(step) : entry.answer;
     }
-    this.parked ??= this.park({ question, options });
-    this.parked.catch(() => undefined); // The worker gets it.
-    this.onAsked?.();
+    return this.end(() => this.park({ question, options, step: `${this.fence}` }));
+  }
+
+  /** @internal Ends the run with these commands, unless it is ending already. */
+  end(last: () => Promise<void>): Promise<never> {
+    this.ending ??= last().then(() => Promise.reject(new Halted()));
+    this.ending.catch(() => undefined); // The worker gets it.
+    this.onEnding?.();
     return never();
   }
 
-  /** Finds out whether the open question was answered. If it was cancelled, the claim has an older answer. */
+  /** @internal Lets running steps record, stops the handler, and releases what it holds. Throws if the run has ended for another cause. */
+  async halt(): Promise<void> {
+    if (this.begun) await this.begun.close();
+    this.isHalted = true;
+    // The innermost first: a session that has left cannot resign.
+    for (const cleanup of [...this.cleanups].reverse()) await cleanup();
+    const cause = this.lost ?? this.begun?.cause;
+    if (cause) throw cause;
+  }
+
+  /** Reads the answers of earlier runs. */
   private async settle(): Promise<void> {
+    const { doubtful } = this.questions;
+    if (doubtful && !(doubtful.step && this.claimed.steps)) await this.checkAnswered();
+    if (!this.claimed.steps) return;
+    await this.run.loaded;
+    if (!this.run.cause) this.questions.merge(this.run.recorded.answers());
+  }
+
+  /** Finds out whether the open question was answered. If it was cancelled, the claim has an older answer. */
+  private async checkAnswered(): Promise<void> {
     try {
       this.questions.settle((await this.holder.queue.show(this.id)).question === undefined);
     } catch (error) {
@@ -122,14 +227,11 @@ export class Task<Body = Payload> extends Held<Body> {
     }
   }
 
-  private async park(asking: Entry): Promise<never> {
+  private async park(asking: Entry): Promise<void> {
     if (this.questions.unused().length) await atMost(OVERTAKEN_MS, new Promise<void>((done) => (this.onUsed = done)));
-    this.isHalted = true;
-    // The innermost first: a session that has left cannot resign.
-    for (const cleanup of [...this.cleanups].reverse()) await cleanup();
+    await this.halt();
     await this.checkUnused(asking);
-    await this.putAside((txn) => void txn.queue.park(this.id, this.fence, asking.question, { options: asking.options }), this.holder, asking);
-    throw new Asked(asking.question);
+    await this.putAside((txn) => void txn.queue.park(this.id, this.fence, asking.question, { options: asking.options, step: true, digest: asking.step }), this.holder, asking);
   }
 
   /** Warns about a question that changes between runs, and ends that after a few rounds. */
@@ -147,13 +249,20 @@ export class Task<Body = Payload> extends Held<Body> {
 
   /** @internal */
   override async outcome(handled: Promise<unknown>): Promise<unknown> {
-    const asked = new Promise<void>((done) => (this.parked ? done() : (this.onAsked = done)));
-    // A handler may end without awaiting its question.
-    const result = await Promise.race([handled, asked]).finally(() => this.settled).finally(() => this.parked);
+    const ends = new Promise<void>((done) => (this.ending ? done() : (this.onEnding = done)));
+    // A handler may end without awaiting its question or its steps.
+    const result = await Promise.race([handled, ends]).finally(() => (this.begun ? Promise.all([this.settled, this.begun.close()]) : this.settled)).finally(() => this.ending);
     const unused = this.readsAnswers ? undefined : this.questions.unused().at(-1);
     if (unused) this.holder.logger.warn(`task ${this.id}: the answer to ${shown(unused)} was not used; ${ADVICE}`);
     return result;
   }
+}
+
+/** A lost lease rejects all calls of a handler, also those that it has not awaited yet. That must not end the process. */
+function quiet<T>(call: () => Promise<T>): Promise<T> {
+  const promise = call();
+  promise.catch(() => undefined);
+  return promise;
 }
 
 function shown({ question, options }: Entry): string {

@@ -139,7 +139,8 @@ export class Watch {
   private lose(held: Held, why: string): void {
     this.renewAt(held, Infinity);
     // The signal would throw an error into a handler that has parked or ended its work.
-    if (held.onLost && !held.isHalted && !held.endsItself) held.lose(why);
+    if (held.gate) void held.gate.then(() => this.lose(held, why));
+    else if (held.onLost && !held.isHalted && !held.endsItself) held.lose(why);
   }
 
   /** Logs where tasks of the queue wait: in a git repository, the command line uses another space. */

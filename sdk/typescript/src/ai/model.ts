@@ -1,0 +1,161 @@
+// A language model whose calls are steps. The types have only what versions 6 and 7 of the AI SDK share.
+//
+//   stream ─┬─ text ─▶ to the framework and to `emit`, at once
+//           └─ from the first tool call on ─▶ to the framework after the record, so no tool runs for a reply that may be lost
+
+import { base64 } from "../names.js";
+import type { Step } from "../step.js";
+import type { Task } from "../task.js";
+
+type Tokens = number | { total?: number } | undefined;
+interface Usage {
+  inputTokens?: Tokens;
+  outputTokens?: Tokens;
+}
+
+/** A part of a reply or of a stream. */
+interface Part {
+  type: string;
+  id?: string;
+  text?: string;
+  delta?: string;
+  data?: Uint8Array | string | { data?: Uint8Array | string; url?: URL | string };
+  timestamp?: Date | string;
+  usage?: Usage;
+  error?: unknown;
+  providerMetadata?: unknown;
+}
+
+interface Reply {
+  content: Part[];
+  usage?: Usage;
+  request?: unknown;
+  response?: { id?: string; modelId?: string; timestamp?: Date | string };
+}
+
+/** A model of any provider. */
+export interface Model {
+  specificationVersion: string;
+  provider: string;
+  modelId: string;
+  supportedUrls: unknown;
+  doGenerate(call: { prompt: object }): PromiseLike<Reply>;
+  doStream(call: { prompt: object }): PromiseLike<{ stream: ReadableStream<Part> }>;
+}
+
+/** Returns a model whose calls are steps with this name. */
+export function durableModel(task: Task<unknown>, model: Model, name: string, emits: boolean): Model {
+  // The framework repeats a refused call with the same prompt. That is the same step: a replay makes one call for both.
+  const refused = new WeakMap<object, number>();
+  const inStep = async <Opened, Result>(prompt: object, open: () => PromiseLike<Opened>, read: (opened: Opened, step: Step) => Result | Promise<Result>): Promise<Result> => {
+    const occurrence = refused.get(prompt) ?? task.run.count("step", "step", name);
+    refused.delete(prompt);
+    return task.run.step(name, occurrence, async (step) => {
+      refused.set(prompt, occurrence);
+      const opened = await open();
+      refused.delete(prompt);
+      return read(opened, step);
+    }, {});
+  };
+  return {
+    specificationVersion: model.specificationVersion,
+    provider: model.provider,
+    modelId: model.modelId,
+    get supportedUrls() {
+      return model.supportedUrls;
+    },
+    async doGenerate(call) {
+      const reply = await inStep(call.prompt, () => model.doGenerate(call), (reply, step) => storedReply(reply, step, emits));
+      return { ...reply, content: reply.content.map(revived), response: reply.response && revived(reply.response) };
+    },
+    doStream: (call) => new Promise((opened, failed) => {
+      const relay = new Relay();
+      const parts = inStep(call.prompt, () => model.doStream(call), (source, step) => {
+        opened({ ...source, stream: relay.stream });
+        return relay.read(source.stream, step, emits);
+      });
+      parts.then((parts) => (relay.end(parts), opened({ stream: relay.stream })), (error: Error) => (relay.fail(error), failed(error)));
+    }),
+  };
+}
+
+function count(step: Step, { inputTokens, outputTokens }: Usage = {}): void {
+  const total = (tokens: Tokens): number => (typeof tokens === "object" ? tokens.total : tokens) || 0;
+  step.used({ tokens: total(inputTokens) + total(outputTokens) });
+}
+
+/** The reply without the request and the raw response, which would store the conversation again in every step. */
+function storedReply(reply: Reply, step: Step, emits: boolean): Reply {
+  count(step, reply.usage);
+  for (const { type, text } of reply.content) if (emits && type === "text" && text) step.emit(text);
+  const { id, modelId, timestamp } = reply.response ?? {};
+  return { ...reply, content: reply.content.map(stored), request: undefined, response: { id, modelId, timestamp } };
+}
+
+/** The framework also takes files in base64. */
+function stored(part: Part): Part {
+  const { data } = part;
+  if (data instanceof Uint8Array) return { ...part, data: base64(data) };
+  return typeof data === "object" && data?.data instanceof Uint8Array ? { ...part, data: { ...data, data: base64(data.data) } } : { ...part };
+}
+
+function revived<T extends Pick<Part, "timestamp" | "data">>(part: T): T {
+  const { timestamp, data } = part;
+  if (typeof timestamp === "string") return { ...part, timestamp: new Date(timestamp) };
+  return typeof data === "object" && data && "url" in data && data.url ? { ...part, data: { ...data, url: new URL(data.url) } } : part;
+}
+
+/** Passes the parts of a stream from its step to the framework. */
+class Relay {
+  private readonly ready: Part[] = [];
+  /** How many parts of the record the framework has had. */
+  private passed = 0;
+  private hasEnded = false;
+  private failure?: { error: unknown };
+  private wake?: () => void;
+
+  // It pulls: a push would run the framework, and so its tools, in the context of this step.
+  readonly stream = new ReadableStream<Part>({
+    pull: async (out) => {
+      while (!this.ready.length && !this.hasEnded) await new Promise<void>((done) => (this.wake = done));
+      if (this.ready.length) out.enqueue(this.ready.shift());
+      else if (this.failure) out.error(this.failure.error);
+      else out.close();
+    },
+  }, { highWaterMark: 0 });
+
+  /** Reads the stream of the provider, and returns the parts to record. */
+  async read(source: ReadableStream<Part>, step: Step, emits: boolean): Promise<Part[]> {
+    const parts: Part[] = [];
+    let isHeld = false;
+    let broken: Part | undefined;
+    for await (const part of source) {
+      if (part.type === "error") broken ??= part;
+      if (part.type === "finish") count(step, part.usage);
+      if (emits && part.type === "text-delta" && part.delta) step.emit(part.delta);
+      isHeld ||= ["tool-call", "finish", "error"].includes(part.type);
+      const last = parts.at(-1);
+      const joins = last?.delta !== undefined && last.type === part.type && last.id === part.id && !part.providerMetadata;
+      if (joins) last.delta += part.delta ?? "";
+      else if (part.type !== "raw") parts.push(stored(part));
+      if (isHeld) continue;
+      this.passed = parts.length;
+      this.ready.push(part);
+      this.wake?.();
+    }
+    // A reply that broke off must not be recorded.
+    if (broken) throw broken.error;
+    return parts;
+  }
+
+  end(recorded: Part[]): void {
+    for (const part of recorded.slice(this.passed)) this.ready.push(revived(part));
+    this.hasEnded = true;
+    this.wake?.();
+  }
+
+  fail(error: unknown): void {
+    this.failure = { error };
+    this.end([]);
+  }
+}

@@ -1,0 +1,90 @@
+// Tools whose calls are steps, and whose approvals are questions.
+//
+// The name of a step has the id of its call. That comes from the recorded reply of the model, so it is the same in every run.
+
+import { FatalError, RateLimitedError } from "../errors.js";
+import { stringify } from "../json.js";
+import { cut } from "../reason.js";
+import type { Task } from "../task.js";
+
+/** The longest name of a step, and the most of an input that a question quotes, in bytes. */
+const NAME_MAX = 200;
+const QUOTED_MAX = 3_400;
+
+interface Call {
+  toolCallId: string;
+  abortSignal?: AbortSignal;
+}
+
+/** A tool of the AI SDK. */
+export interface Tool {
+  execute?: (input: unknown, call: Call) => unknown;
+  needsApproval?: boolean | ((input: unknown, call: Call) => boolean | PromiseLike<boolean>);
+}
+
+type Status = string | { type: string; reason?: string } | undefined;
+type Rule = (input: unknown, call: Call) => Status | PromiseLike<Status>;
+type ToolCall = Call & { toolName: string; input: unknown };
+/** The setting `toolApproval` of version 7. */
+export type Approval = ((about: { toolCall: ToolCall }) => Status | PromiseLike<Status>) | Record<string, Status | Rule>;
+
+/** Returns the tools with steps. Those that the provider or the program carries out stay as they are. */
+export function durableTools(task: Task<unknown>, tools: Record<string, Tool>, prefix: string, approval?: Approval): Record<string, Tool> {
+  const wrap = (toolName: string, tool: Tool): Tool => ({
+    ...tool,
+    needsApproval: undefined,
+    async execute(input, call) {
+      // As in the framework, `toolApproval` replaces the rule of the tool.
+      const rule = typeof approval === "function" || approval?.[toolName] ? false : tool.needsApproval;
+      const asks = typeof rule === "function" ? await rule(input, call) : rule;
+      const denial = asks && (await denied(task, { ...call, toolName, input }));
+      if (denial) throw new Error(denial);
+      const outcome = await task.step(cut(`${prefix}${toolName} ${call.toolCallId}`, NAME_MAX), (step) => {
+        step.used({ calls: 1 });
+        return outcomeOf(task, tool, input, call);
+      });
+      if (outcome.error !== undefined) throw new Error(outcome.error);
+      return outcome.output;
+    },
+  });
+  return Object.fromEntries(Object.entries(tools).map(([name, tool]) => [name, tool.execute ? wrap(name, tool) : tool]));
+}
+
+/** The model reads the error of a tool and replies to it, so the error is recorded too. */
+async function outcomeOf(task: Task<unknown>, tool: Tool, input: unknown, call: Call): Promise<{ output?: unknown; error?: string }> {
+  try {
+    const returned = tool.execute!(input, call);
+    if (!(Symbol.asyncIterator in Object(returned))) return { output: await returned };
+    let output: unknown;
+    for await (output of returned as AsyncIterable<unknown>);
+    return { output };
+  } catch (error) {
+    const isForWorker = error instanceof FatalError || error instanceof RateLimitedError;
+    // The framework would catch it.
+    if (isForWorker) task.run.abort(error);
+    if (isForWorker || call.abortSignal?.aborted) throw error;
+    return { error: error instanceof Error ? error.message : typeof error === "string" ? error : (stringify(error) ?? "unknown error") };
+  }
+}
+
+/** Asks a person. Returns what the model is told if the call is not allowed. */
+async function denied(task: Task<unknown>, { toolName, toolCallId, input }: ToolCall): Promise<string | undefined> {
+  const whole = stringify(input) ?? "";
+  const quoted = cut(whole, QUOTED_MAX);
+  const rest = quoted === whole ? "" : `… (cut; \`synod queue steps ${task.id}\` shows all of it)`;
+  const answer: unknown = await task.ask(`Allow the call ${cut(toolCallId, NAME_MAX)} of the tool ${cut(toolName, NAME_MAX)} with ${quoted}${rest}?`, ["yes", "no"]);
+  return answer === "yes" ? undefined : `a person has denied this call, with the answer ${stringify(answer)}`;
+}
+
+/** Returns rules that ask a person where these would end the call with a request for approval. */
+export function durableApproval(task: Task<unknown>, approval: Approval): Approval {
+  const decide = async (status: Status, call: ToolCall): Promise<Status> => {
+    if ((typeof status === "object" ? status.type : status) !== "user-approval") return status;
+    const reason = await denied(task, call);
+    return reason ? { type: "denied", reason } : "approved";
+  };
+  if (typeof approval === "function") return async (about) => decide(await approval(about), about.toolCall);
+  const wrap = (toolName: string, rule: Status | Rule): Rule => async (input, call) =>
+    decide(typeof rule === "function" ? await rule(input, call) : rule, { ...call, toolName, input });
+  return Object.fromEntries(Object.entries(approval).map(([name, rule]) => [name, rule && wrap(name, rule)]));
+}
