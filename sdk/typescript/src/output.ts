@@ -39,8 +39,9 @@ export class Outbox {
     if (step === undefined && this.kept > 0) return void this.kept--;
     const last = this.chunks.at(-1);
     const joins = isText && typeof last?.data === "string" && last.step === step && last.occurrence === occurrence;
-    if (joins && Math.max(last.data.length + data.length, last.pieces ?? 1) <= JOINED_LENGTH) {
-      last.data += data;
+    const joined = joins ? `${last.data}${data}` : "";
+    if (joins && Math.max(joined.length, last.pieces ?? 1) <= JOINED_LENGTH) {
+      last.data = joined;
       last.pieces = (last.pieces ?? 1) + 1;
     } else {
       this.chunks.push({ data, step, occurrence });

@@ -3,7 +3,7 @@
 //   step, spawn ─┬─ recorded ─▶ its result
 //                ├─ the node said `stop` ─▶ halt, and release the task
 //                └─ carry it out ─▶ record it
-//   wait ─┬─ has ended ─▶ its result
+//   wait ─┬─ has ended ─▶ its result; the earliest end first, so that a race has the same winner in every run
 //         └─ when no step runs: one `suspend` for all waits ─┬─ `leased` ─▶ read the outcomes, and go on
 //                                                            └─ `waiting` ─▶ halt
 //
@@ -13,7 +13,7 @@ import { stepAround, stepping } from "./blocks.js";
 import type { Synod } from "./client.js";
 import { FatalError, Refusal, UnknownError } from "./errors.js";
 import type { Payload } from "./handle.js";
-import { Halted, never } from "./held.js";
+import { Halted, isFinal, never } from "./held.js";
 import { turn } from "./http.js";
 import { decoded } from "./json.js";
 import { Outbox } from "./output.js";
@@ -32,8 +32,8 @@ const DIGEST_MAX = 64;
 
 /** Something that the handler waits for. */
 export interface Wait {
-  /** Whether the recorded steps show its end. */
-  isOver(): boolean;
+  /** When it has ended, if the recorded steps show that. */
+  ended(): number | undefined;
   /** What `suspend` gets for it now. */
   terms(): SuspendWait;
 }
@@ -56,6 +56,9 @@ export class Run {
   private readonly steps = new Set<Step>();
   /** With the function that ends each. */
   private readonly waits = new Map<Wait, () => void>();
+  /** The waits that have ended but not returned, the earliest last. */
+  private readonly over: { ended: number; done: () => void }[] = [];
+  private isWaking = false;
   private isLooking = false;
   private outbox?: Outbox;
   private hasLostOutput = false;
@@ -122,7 +125,7 @@ export class Run {
       }
       // A schema may change what it reads.
       const result: unknown = schema ? await fitted(schema, decoded(json), "result") : json;
-      const isNew = await this.record(step, json, digest, tookMs).catch((error: Error) => this.abort(error));
+      const isNew = await this.record(step, json, digest, tookMs).catch((error: Error) => this.abort(explained(error, `record the step \`${step.name}\``)));
       return isNew ? { result } : undefined;
     } finally {
       this.steps.delete(step);
@@ -166,13 +169,28 @@ export class Run {
   /** Returns when a wait has ended. */
   async wait(wait: Wait): Promise<void> {
     if (this.loaded) await this.loaded;
-    if (!this.task.lost && !wait.isOver()) {
+    if (!this.task.lost) {
       await new Promise<void>((done) => {
         this.waits.set(wait, done);
+        this.wake(wait, done);
         this.look();
       });
     }
     await this.goOn();
+  }
+
+  /** Lets a wait return, if it has ended. Its branch moves on before the next one returns. */
+  private wake(wait: Wait, done: () => void): void {
+    const ended = wait.ended();
+    if (ended === undefined) return;
+    this.waits.delete(wait);
+    this.over.splice(this.over.findLastIndex((other) => other.ended > ended) + 1, 0, { ended, done });
+    if (this.isWaking) return;
+    this.isWaking = true;
+    void this.during(async () => {
+      for (await turn(); this.over.length && !this.isClosed; await turn()) this.over.pop()!.done();
+      this.isWaking = false;
+    });
   }
 
   /** The result of a recorded step. */
@@ -196,7 +214,7 @@ export class Run {
     } catch (error) {
       this.hasLostOutput = true;
       if (task.gate) await task.gate;
-      this.abort(error as Error);
+      this.abort(explained(error as Error, "emit output"));
     }
   }
 
@@ -209,7 +227,8 @@ export class Run {
   private async identify(): Promise<void> {
     const { agent } = this;
     const byName = (error: unknown): string => {
-      if (error instanceof Refusal) return agent.spaceName;
+      // A token may lack the right to read the identity.
+      if (error instanceof Refusal && isFinal(error)) return agent.spaceName;
       spaces.delete(agent);
       throw error;
     };
@@ -275,7 +294,7 @@ export class Run {
       return this.abort(new Halted());
     }
     await this.recorded.read({ after });
-    for (const [wait, done] of this.waits) if (wait.isOver() && this.waits.delete(wait)) done();
+    for (const [wait, done] of this.waits) this.wake(wait, done);
   }
 
   /** The waits that fit in one command. The others follow when one of these has ended. */
@@ -317,8 +336,14 @@ export class Run {
   lose(): void {
     for (const step of this.steps) step.abandon();
     for (const done of this.waits.values()) done();
+    for (const { done } of this.over.splice(0)) done();
     this.waits.clear();
   }
+}
+
+/** A refusal of the node does not say which call of the handler has caused it. */
+function explained(error: Error, action: string): Error {
+  return error instanceof Refusal && isFinal(error) ? new FatalError(`cannot ${action}: ${error.message}`) : error;
 }
 
 function checkText(what: string, text: string, bytesMax: number): void {

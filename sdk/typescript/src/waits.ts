@@ -44,7 +44,7 @@ export async function waitFor(run: Run, kind: "sleep" | "signal", name: string, 
   const since = performance.now();
   const step = (): Shown | undefined => run.recorded.find(kind, name, occurrence);
   await run.wait({
-    isOver: () => (step()?.state ?? "open") !== "open",
+    ended: () => step()?.ended,
     // Steps of other branches may have taken a part of the time.
     terms: () => ({ [kind]: name, occurrence, forMs: ms && Math.max(Math.ceil(ms - (performance.now() - since)), 0) }),
   });
@@ -71,7 +71,12 @@ async function ends(run: Run, children: readonly Child[], all: boolean): Promise
   const numbers = children.map(({ id }) => id);
   const steps = (): (Shown | undefined)[] => numbers.map((child) => run.recorded.endOf(child));
   await run.wait({
-    isOver: () => steps().every(Boolean) || (!all && steps().some(hasFailed)),
+    ended() {
+      const known = steps();
+      const failed = all ? [] : known.filter(hasFailed);
+      if (failed.length) return failed.reduce((first, step) => Math.min(first, step.ended!), Infinity);
+      return known.every(Boolean) ? known.reduce((last, step) => Math.max(last, step!.ended!), 0) : undefined;
+    },
     terms: () => ({ children: numbers.filter((child) => !run.recorded.endOf(child)), all }),
   });
   return steps();

@@ -15,8 +15,8 @@ export async function startNode(data = mkdtempSync(`${tmpdir()}/synod-node-`)) {
   const node = spawn(program, ["serve", "--http", "127.0.0.1:0", "--data", data], {
     stdio: ["ignore", "pipe", "ignore"],
   });
-  const stop = async () => {
-    node.kill();
+  const stop = async (/** @type {NodeJS.Signals} */ signal = "SIGTERM") => {
+    node.kill(signal);
     await once(node, "exit");
   };
   const end = async () => {

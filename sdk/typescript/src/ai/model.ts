@@ -3,6 +3,7 @@
 //   stream ─┬─ text ─▶ to the framework and to `emit`, at once
 //           └─ from the first tool call on ─▶ to the framework after the record, so no tool runs for a reply that may be lost
 
+import { stringify } from "../json.js";
 import { base64 } from "../names.js";
 import type { Step } from "../step.js";
 import type { Task } from "../task.js";
@@ -33,29 +34,35 @@ interface Reply {
   response?: { id?: string; modelId?: string; timestamp?: Date | string };
 }
 
+interface Call {
+  prompt: object;
+  abortSignal?: AbortSignal;
+}
+
 /** A model of any provider. */
 export interface Model {
   specificationVersion: string;
   provider: string;
   modelId: string;
   supportedUrls: unknown;
-  doGenerate(call: { prompt: object }): PromiseLike<Reply>;
-  doStream(call: { prompt: object }): PromiseLike<{ stream: ReadableStream<Part> }>;
+  doGenerate(call: Call): PromiseLike<Reply>;
+  doStream(call: Call): PromiseLike<{ stream: ReadableStream<Part> }>;
 }
 
 /** Returns a model whose calls are steps with this name. */
 export function durableModel(task: Task<unknown>, model: Model, name: string, emits: boolean): Model {
-  // The framework repeats a refused call with the same prompt. That is the same step: a replay makes one call for both.
-  const refused = new WeakMap<object, number>();
-  const inStep = async <Opened, Result>(prompt: object, open: () => PromiseLike<Opened>, read: (opened: Opened, step: Step) => Result | Promise<Result>): Promise<Result> => {
-    const occurrence = refused.get(prompt) ?? task.run.count("step", "step", name);
-    refused.delete(prompt);
-    return task.run.step(name, occurrence, async (step) => {
-      refused.set(prompt, occurrence);
-      const opened = await open();
-      refused.delete(prompt);
-      return read(opened, step);
-    }, {});
+  // The framework repeats a failed call with the same prompt. That is the same step: a replay makes one call for both.
+  const failed = new Map<string, number>();
+  const inStep = async <Result>(call: Call, carryOut: (call: Call, step: Step) => Promise<Result>): Promise<Result> => {
+    const prompt = failed.size ? stringify(call.prompt) : "";
+    const occurrence = failed.get(prompt) ?? task.run.count("step", "step", name);
+    failed.delete(prompt);
+    try {
+      return await task.run.step(name, occurrence, (step) => carryOut(endingWith(task, call), step), {});
+    } catch (error) {
+      failed.set(stringify(call.prompt), occurrence);
+      throw error;
+    }
   };
   return {
     specificationVersion: model.specificationVersion,
@@ -65,18 +72,24 @@ export function durableModel(task: Task<unknown>, model: Model, name: string, em
       return model.supportedUrls;
     },
     async doGenerate(call) {
-      const reply = await inStep(call.prompt, () => model.doGenerate(call), (reply, step) => storedReply(reply, step, emits));
+      const reply = await inStep(call, async (call, step) => storedReply(await model.doGenerate(call), step, emits));
       return { ...reply, content: reply.content.map(revived), response: reply.response && revived(reply.response) };
     },
-    doStream: (call) => new Promise((opened, failed) => {
+    doStream: (call) => new Promise((opened, refused) => {
       const relay = new Relay();
-      const parts = inStep(call.prompt, () => model.doStream(call), (source, step) => {
+      const parts = inStep(call, async (call, step) => {
+        const source = await model.doStream(call);
         opened({ ...source, stream: relay.stream });
         return relay.read(source.stream, step, emits);
       });
-      parts.then((parts) => (relay.end(parts), opened({ stream: relay.stream })), (error: Error) => (relay.fail(error), failed(error)));
+      parts.then((parts) => (relay.end(parts), opened({ stream: relay.stream })), (error: Error) => (relay.fail(error, call.abortSignal?.aborted), refused(error)));
     }),
   };
+}
+
+/** Returns the options of a call with a signal that also fires when the lease is lost. */
+export function endingWith<Options extends { abortSignal?: AbortSignal }>({ signal }: Task<unknown>, options: Options): Options {
+  return { ...options, abortSignal: options.abortSignal ? AbortSignal.any([options.abortSignal, signal]) : signal };
 }
 
 function count(step: Step, { inputTokens, outputTokens }: Usage = {}): void {
@@ -154,8 +167,10 @@ class Relay {
     this.wake?.();
   }
 
-  fail(error: unknown): void {
-    this.failure = { error };
+  /** The framework calls `onError` only for a part, and knows an abort only as an error of the stream. */
+  fail(error: unknown, isAborted = false): void {
+    if (isAborted) this.failure = { error };
+    else this.ready.push({ type: "error", error });
     this.end([]);
   }
 }

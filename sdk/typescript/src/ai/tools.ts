@@ -6,6 +6,7 @@ import { FatalError, RateLimitedError } from "../errors.js";
 import { stringify } from "../json.js";
 import { cut } from "../reason.js";
 import type { Task } from "../task.js";
+import { endingWith } from "./model.js";
 
 /** The longest name of a step, and the most of an input that a question quotes, in bytes. */
 const NAME_MAX = 200;
@@ -35,19 +36,25 @@ export function durableTools(task: Task<unknown>, tools: Record<string, Tool>, p
     needsApproval: undefined,
     async execute(input, call) {
       // As in the framework, `toolApproval` replaces the rule of the tool.
-      const rule = typeof approval === "function" || approval?.[toolName] ? false : tool.needsApproval;
-      const asks = typeof rule === "function" ? await rule(input, call) : rule;
+      const isReplaced = typeof approval === "function" || (approval && Object.hasOwn(approval, toolName) && approval[toolName]);
+      const rule = isReplaced ? false : tool.needsApproval;
+      const asks = typeof rule === "function" ? await ruling(task, prefix, { ...call, toolName }, () => rule(input, call)) : rule;
       const denial = asks && (await denied(task, { ...call, toolName, input }));
       if (denial) throw new Error(denial);
       const outcome = await task.step(cut(`${prefix}${toolName} ${call.toolCallId}`, NAME_MAX), (step) => {
         step.used({ calls: 1 });
-        return outcomeOf(task, tool, input, call);
+        return outcomeOf(task, tool, input, endingWith(task, call));
       });
       if (outcome.error !== undefined) throw new Error(outcome.error);
       return outcome.output;
     },
   });
   return Object.fromEntries(Object.entries(tools).map(([name, tool]) => [name, tool.execute ? wrap(name, tool) : tool]));
+}
+
+/** A rule is a step too: one that changed its mind in a later run would allow a call that a person has denied. */
+function ruling<T>(task: Task<unknown>, prefix: string, { toolName, toolCallId }: Omit<ToolCall, "input">, rule: () => T | PromiseLike<T>): Promise<T> {
+  return task.step(cut(`${prefix}rule for ${toolName} ${toolCallId}`, NAME_MAX), rule);
 }
 
 /** The model reads the error of a tool and replies to it, so the error is recorded too. */
@@ -77,14 +84,15 @@ async function denied(task: Task<unknown>, { toolName, toolCallId, input }: Tool
 }
 
 /** Returns rules that ask a person where these would end the call with a request for approval. */
-export function durableApproval(task: Task<unknown>, approval: Approval): Approval {
-  const decide = async (status: Status, call: ToolCall): Promise<Status> => {
+export function durableApproval(task: Task<unknown>, approval: Approval, prefix: string): Approval {
+  const decide = async (call: ToolCall, rule: Status | (() => ReturnType<Rule>)): Promise<Status> => {
+    const status = typeof rule === "function" ? await ruling(task, prefix, call, rule) : rule;
     if ((typeof status === "object" ? status.type : status) !== "user-approval") return status;
     const reason = await denied(task, call);
     return reason ? { type: "denied", reason } : "approved";
   };
-  if (typeof approval === "function") return async (about) => decide(await approval(about), about.toolCall);
-  const wrap = (toolName: string, rule: Status | Rule): Rule => async (input, call) =>
-    decide(typeof rule === "function" ? await rule(input, call) : rule, { ...call, toolName, input });
+  if (typeof approval === "function") return (about) => decide(about.toolCall, () => approval(about));
+  const wrap = (toolName: string, rule: Status | Rule): Rule => (input, call) =>
+    decide({ ...call, toolName, input }, typeof rule === "function" ? () => rule(input, call) : rule);
   return Object.fromEntries(Object.entries(approval).map(([name, rule]) => [name, rule && wrap(name, rule)]));
 }

@@ -1,0 +1,241 @@
+// Runs real agents of the Vercel AI SDK with a scripted model, and counts their calls.
+//
+// `ai.test.js` starts it in a namespace, with the version as its argument. Without one, as under `node --test`, it does nothing.
+
+import assert from "node:assert/strict";
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { readFileSync } from "node:fs";
+import { createInterface } from "node:readline";
+import { test } from "node:test";
+import { FatalError, RateLimitedError } from "synod";
+import { z } from "zod";
+import { call, script } from "./scripted.js";
+import { all, ended, happens, latch, outcome, text } from "./steps.js";
+import { play, spaces, stops, working } from "./workers.js";
+
+const version = process.argv[2];
+if (!version) process.exit(0);
+const { APICallError, ToolLoopAgent, generateText, stepCountIs, streamText, tool } = await import("ai");
+const { durable } = await import("synod/ai");
+const mocks = await import("ai/test");
+const MOCK = version === "6" ? "MockLanguageModelV3" : "MockLanguageModelV4";
+const Mock = mocks[/** @type {"MockLanguageModelV3"} */ (MOCK)];
+
+/** @typedef {import("synod").Task} Task */
+/** @typedef {{ model: import("ai").LanguageModel, tools?: import("ai").ToolSet }} Settings */
+
+const connect = spaces();
+const common = { prompt: "write", stopWhen: stepCountIs(9) };
+const ANSWER = JSON.stringify({ a: "A", b: "B", p: "published" });
+
+/** @type {Record<string, (task: Task, settings: Settings) => PromiseLike<string>>} */
+const forms = {
+  generateText: async (task, settings) => (await generateText(durable(task, { ...common, ...settings }))).text,
+  streamText: (task, settings) => streamText(durable(task, { ...common, ...settings })).text,
+  "agent.generate": async (task, settings) => (await new ToolLoopAgent(durable(task, settings)).generate({ prompt: "write" })).text,
+  "agent.stream": async (task, settings) => (await new ToolLoopAgent(durable(task, settings)).stream({ prompt: "write" })).text,
+};
+
+/**
+ * An agent that looks up two words in parallel, and publishes with an approval.
+ * @param {{ before?: (n: number) => unknown, during?: (n: number) => import("./scripted.js").Part | void }} hooks They get the number of the model call.
+ * @param {boolean | (() => boolean)} needsApproval
+ */
+function writer({ before, during } = {}, needsApproval = true) {
+  const [calls, second] = [{ model: 0, a: 0, b: 0, publish: 0 }, latch()];
+  const look = tool({
+    inputSchema: z.object({ word: z.enum(["a", "b"]) }),
+    async execute({ word }) {
+      calls[word]++;
+      await (word === "a" ? second.opened : second.open());
+      return word.toUpperCase();
+    },
+  });
+  const publish = tool({ inputSchema: z.object({ text: z.string() }), needsApproval, execute: () => (calls.publish++, "published") });
+  const turns = [[call("look", "a", { word: "a" }), call("look", "b", { word: "b" })], [call("publish", "p", { text: "AB" })]];
+  const model = new Mock(script(turns, { before: () => (calls.model++, before?.(calls.model)), during: () => during?.(calls.model) }));
+  return { calls, settings: { model, tools: { look, publish } } };
+}
+
+/** An agent that calls one tool once. */
+const using = (/** @type {(input: unknown, call: { abortSignal?: AbortSignal }) => unknown} */ execute) =>
+  ({ model: new Mock(script([[call("only", "c")]])), tools: { only: tool({ inputSchema: z.object({}), execute }) } });
+
+const fail = (/** @type {Error} */ error = new Error("the provider is down")) => {
+  throw error;
+};
+
+for (const [form, run] of Object.entries(forms)) {
+  test(`${form}: a failed attempt and an approval repeat no call`, async (context) => {
+    const [{ synod }, { calls, settings }] = [connect(), writer({ before: (n) => n === 2 && fail() })];
+    working(context, synod, (task) => run(task, settings));
+    const { task } = await synod.queue.push("work", null, { backoffMs: 0 });
+    const next = stops(synod, task);
+    assert.deepEqual([(await next()).question, calls.publish], ['Allow the call p of the tool publish with {"text":"AB"}?', 0]);
+    await synod.queue.answer(task, "yes");
+    const { result, usage, history } = await next();
+    assert.deepEqual([result, usage?.tokens, usage?.calls, calls], [ANSWER, 30, 3, { model: 3 + 1, a: 1, b: 1, publish: 1 }]);
+    assert.match(history[0]?.reason ?? "", /the provider is down/);
+    const steps = (await all(synod.queue.steps(task))).filter(({ kind }) => kind === "step");
+    assert.deepEqual(steps.map(({ name, usage }) => `${name} ${usage?.tokens ?? 0}`).sort(), ["look a 0", "look b 0", "model 10", "model 10", "model 10", "publish p 0"]);
+    assert.doesNotMatch(JSON.stringify(steps), /the conversation/);
+    assert.equal(text(await all(synod.queue.follow(task))), `wait;wait;${ANSWER}`);
+  });
+
+  test(`${form}: a call that the framework repeats is one step`, async (context) => {
+    const busy = new APICallError({ message: "busy", url: "", requestBodyValues: {}, statusCode: 429, responseHeaders: { "retry-after-ms": "0" } });
+    const [{ synod }, { calls, settings }] = [connect(), writer({ before: (n) => n === 1 && fail(busy) })];
+    working(context, synod, (task) => run(task, settings));
+    const { result, attempts } = await play(synod, ["yes"]);
+    assert.deepEqual([result, attempts, calls], [ANSWER, 1, { model: 3 + 1, a: 1, b: 1, publish: 1 }]);
+  });
+
+  test(`${form}: a denial stays one if the rule changes, and the model reads it`, async (context) => {
+    let rulings = 0;
+    const [{ synod }, { calls, settings }] = [connect(), writer({}, () => rulings++ === 0)];
+    working(context, synod, (task) => run(task, settings));
+    assert.match(String((await play(synod, ["not today"])).result), /a person has denied this call, with the answer \\"not today/);
+    assert.deepEqual(calls, { model: 3, a: 1, b: 1, publish: 0 });
+  });
+
+  test(`${form}: a budget stops the agent at its next step`, async (context) => {
+    const [{ synod }, { calls, settings }] = [connect(), writer()];
+    const { task } = await synod.queue.push("work");
+    await synod.fleet.budget("task", `${task}`, { tokens: 5 });
+    working(context, synod, (task) => run(task, settings));
+    await happens(synod, "released", task);
+    assert.deepEqual([calls, (await synod.queue.show(task)).usage?.tokens], [{ model: 1, a: 0, b: 0, publish: 0 }, 10]);
+  });
+
+  test(`${form}: the error of a tool is recorded, unless it is meant for the worker`, async (context) => {
+    const errors = [new RateLimitedError(1), new Error("no such file")];
+    const settings = using(() => fail(errors.shift() ?? new FatalError("called again")));
+    const shown = await outcome(context, connect().synod, async (task) => [await run(task, settings), task.attempt > 1 || fail()]);
+    assert.match(String(shown.result?.[0]), /^{"c":"(Error: )?no such file"}$/);
+    assert.equal(shown.attempts, 2);
+    const asking = await outcome(context, connect().synod, (task) => run(task, using(() => task.ask("Why?"))));
+    assert.deepEqual([asking.state, asking.attempts], ["dead", 1]);
+    assert.match(asking.history[0]?.reason ?? "", /`task.ask` was called inside of the step `only c`/);
+  });
+
+  test(`${form}: a cancel aborts a running model and a running tool`, async (context) => {
+    for (const place of ["model", "tool"]) {
+      const [{ synod }, inside, aborted] = [connect(), latch(), latch()];
+      const hang = (/** @type {{ abortSignal?: AbortSignal }} */ { abortSignal }) => {
+        inside.open();
+        return new Promise((_, failed) => abortSignal?.addEventListener("abort", () => (aborted.open(), failed(new Error("aborted")))));
+      };
+      const settings = place === "tool" ? using((_, call) => hang(call)) : { model: new Mock(script([], { before: hang })) };
+      const stop = working(context, synod, (task) => run(task, settings), { leaseMs: 1_000 });
+      const { task } = await synod.queue.push("work");
+      await inside.opened;
+      await synod.queue.cancel(task);
+      await aborted.opened;
+      await stop();
+    }
+  });
+}
+
+/** @type {Record<string, () => import("./scripted.js").Part>} */
+const breaks = { "an error part": () => ({ type: "error", error: new Error("the provider is down") }), "a lost connection": fail };
+for (const [cause, broken] of Object.entries(breaks)) {
+  test(`${cause} in a stream fails the attempt, and withdraws its text`, async (context) => {
+    const [{ synod }, { calls, settings }] = [connect(), writer({ during: (n) => (n === 2 ? broken() : undefined) }, false)];
+    let errors = 0;
+    const more = { onError: () => void errors++, streamRetries: 1 };
+    const { task, result, history } = await outcome(context, synod, (task) => streamText(durable(task, { ...common, ...settings, ...more })).text);
+    assert.deepEqual([result, errors, history.length, calls], [ANSWER, 1, 1, { model: 3 + 1, a: 1, b: 1, publish: 1 }]);
+    assert.match(history[0]?.reason ?? "", /the provider is down/);
+    assert.equal(text(await all(synod.queue.follow(task))), `wait;wait;${ANSWER}`);
+  });
+}
+
+test("readers and the handler get text while the model streams, and a replay has the same", async (context) => {
+  const [{ synod }, read, heard] = [connect(), latch(), latch()];
+  const model = new Mock(script([[call("none", "c")]], { during: () => read.opened.then(() => heard.opened) }));
+  /** @type {unknown[]} */
+  const runs = [];
+  working(context, synod, async (task) => {
+    const stream = streamText(durable(task, { model, prompt: "write" }));
+    let whole = "";
+    for await (const piece of stream.textStream) [whole] = [whole + piece, heard.open()];
+    runs.push([whole, (await stream.response).timestamp, (await stream.usage).totalTokens]);
+    await task.receive("end");
+  });
+  const { task } = await synod.queue.push("work");
+  for await (const { kind, data } of synod.queue.follow(task)) if (kind === "chunk" && (assert.equal(data, "wa"), true)) break;
+  read.open();
+  await happens(synod, "suspended", task);
+  await synod.queue.signal(task, "end");
+  await ended(synod, task);
+  assert.deepEqual([runs, model.doStreamCalls.length], [Array(2).fill(["wait;", new Date(0), 10]), 1]);
+});
+
+test("named agents run in parallel, a model of `prepareStep` is durable, and a tool may yield", async (context) => {
+  const { synod } = connect();
+  const other = new Mock(script([]));
+  const yielding = using(async function* () {
+    yield* [await Promise.resolve("half"), "whole"];
+  });
+  const { task, result } = await outcome(context, synod, async (task) => {
+    const replies = await Promise.all(["writer", "critic"].map((name) => generateText(durable(task, {
+      ...common,
+      ...yielding,
+      prepareStep: (/** @type {{ stepNumber: number, model: import("ai").LanguageModel }} */ { stepNumber, model }) => ({ model: stepNumber ? other : model }),
+    }, { name, emit: false }))));
+    return task.attempt === 1 ? fail() : replies.map((reply) => [reply.text, reply.response.timestamp.getTime()]);
+  });
+  assert.deepEqual([result, yielding.model.doGenerateCalls.length, other.doGenerateCalls.length], [Array(2).fill(['{"c":"whole"}', 0]), 2, 2]);
+  const names = new Set((await all(synod.queue.steps(task))).map(({ name }) => name));
+  assert.deepEqual([names, text(await all(synod.queue.follow(task)))], [new Set(["writer model", "writer only c", "critic model", "critic only c"]), ""]);
+});
+
+const approvals = {
+  "a status": { publish: "user-approval" },
+  "a rule": { publish: () => ({ type: "user-approval" }) },
+  "a function": (/** @type {{ toolCall: { toolName: string } }} */ { toolCall }) => (toolCall.toolName === "publish" ? "user-approval" : undefined),
+};
+for (const [kind, toolApproval] of version === "6" ? [] : Object.entries(approvals)) {
+  test(`\`toolApproval\` with ${kind} asks once`, async (context) => {
+    for (const run of Object.values(forms).slice(0, 2)) {
+      for (const answer of ["yes", "no"]) {
+        const [{ synod }, { calls, settings }] = [connect(), writer()];
+        const more = { toolApproval };
+        working(context, synod, (task) => run(task, { ...settings, ...more }));
+        assert.match(String((await play(synod, [answer])).result), answer === "yes" ? /"p":"published"/ : /"p":"a person has denied/);
+        assert.deepEqual(calls, { model: 3, a: 1, b: 1, publish: Number(answer === "yes") });
+      }
+    }
+  });
+}
+
+test("the agent of the README repeats only the running call of a killed process", async (context) => {
+  const { synod, data } = connect();
+  const [, program] = /```ts\n(.*?)```/s.exec(readFileSync("README.md", "utf8")) ?? [];
+  const start = (/** @type {number} */ hangsAt) => {
+    const provider = `import { ${MOCK} as Mock } from "ai/test";
+      import { call, script } from "./test/support/scripted.js";
+      let calls = 0;
+      const before = () => (console.log(++calls), calls === ${hangsAt} && new Promise(() => {}));
+      globalThis.AI_SDK_DEFAULT_PROVIDER = { languageModel: () => new Mock(script([[call("publish", "p", { text: "AB" })]], { before })) };`;
+    const env = { ...process.env, SYNOD_DATA: data, SYNOD_SPACE: synod.spaceName, SYNOD_AGENT: "writer" };
+    const child = spawn(process.execPath, ["--input-type=module", "--eval", `${provider}\n${program}`], { env, stdio: ["ignore", "pipe", "ignore"] });
+    const exit = once(child, "exit");
+    const kill = () => (child.kill("SIGKILL"), exit);
+    context.after(kill);
+    return { kill, calls: createInterface({ input: child.stdout })[Symbol.asyncIterator]() };
+  };
+  const { task } = await synod.queue.push("write", "herons", { backoffMs: 0 });
+  const killed = start(2);
+  await happens(synod, "parked", task);
+  await synod.queue.answer(task, "yes");
+  assert.deepEqual([await killed.calls.next(), await killed.calls.next()].map(({ value }) => value), ["1", "2"]);
+  await killed.kill();
+  // Instead of waiting for the end of its lease.
+  await synod.asAgent("writer").queue.fail(task, (await synod.queue.show(task)).fence ?? 0);
+  const next = start(0);
+  const { result, usage } = await ended(synod, task);
+  await next.kill();
+  assert.deepEqual([result, usage?.tokens, usage?.calls, await all(next.calls)], ['{"p":"published AB"}', 20, 1, ["1"]]);
+});
