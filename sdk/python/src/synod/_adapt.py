@@ -17,6 +17,7 @@ from concurrent.futures import Future
 from typing import Any, TypeVar
 
 from ._attempt import running
+from ._errors import Refusal
 from ._io import finish
 from ._run import NAME_MAX
 from ._steps import Key, StepError
@@ -138,6 +139,33 @@ async def _blocking_step(task: Task[Any], key: Key, call: Callable[[], Awaitable
     finally:
         outcome.cancel()
         recorded.cancel()
+
+
+async def recorded(task: Task[Any], name: str) -> list[Any]:
+    """Return what `record` has stored under a name in earlier runs."""
+    run = task._run
+    await (run.enter() if isinstance(task, AsyncTask) else on_thread(lambda: finish(run.enter())))
+    results: list[Any] = []
+    while found := run.records.steps.pop(("step", name, len(results) + 1), None):
+        results.append(run.records.result(found))
+    return results
+
+
+def record(task: Task[Any], name: str, occurrence: int, result: Any) -> None:
+    """Store JSON as a step, and block. It saves finished work, so it also works in a step and past the budget."""
+    run, sending = task._run, object()
+    with run._changed:
+        run._changed.wait_for(lambda: not run._gate)
+        if task._is_halted or run._has_ended:
+            return
+        run._running.add(sending)
+    fields = {"task": task.id, "fence": task.fence, "name": name, "occurrence": occurrence, "result": result}
+    try:
+        run._heard(task._client._send("queue/step", fields))
+    except Refusal as refusal:
+        raise run._explained(refusal, f"record step `{name}`") from None
+    finally:
+        run._leave(sending)
 
 
 def on_thread(function: Callable[[], T]) -> asyncio.Future[T]:

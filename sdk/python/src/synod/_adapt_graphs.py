@@ -1,58 +1,74 @@
 """Durable runs of LangGraph: checkpoints keep the nodes that have ended, and steps the calls in the others.
 
-A resumed graph skips what is done, so nothing here may be found by its position in the run. The name of a step has
-the id of its node's execution, and a question the id of its interrupt.
+A resumed graph skips what is done, so a question cannot be found by its position in the run. It has the id of its
+interrupt.
 """
 
 from __future__ import annotations
 
-import asyncio
-import base64
+import copy
 import functools
 import json
-from collections.abc import Awaitable, Callable
-from contextvars import ContextVar
 from typing import Any
 
-from langchain_core.callbacks import BaseCallbackHandler
-from langchain_core.language_models import BaseChatModel
-from langchain_core.messages import convert_to_messages
-from langchain_core.runnables.config import ensure_config, merge_configs
-from langchain_core.tools import BaseTool
+from langchain_core.runnables.config import merge_configs
 from langgraph.checkpoint.memory import InMemorySaver
+from langgraph.checkpoint.serde.types import ERROR, RESUME
 from langgraph.types import Command
 
 from . import _adapt
 from ._adapt_checkpoints import Checkpointer
+from ._adapt_graph_calls import recording
+from ._adapt_graph_state import TaskSaver
 from ._steps import StepError
-
-_graph: ContextVar[tuple[asyncio.AbstractEventLoop, Any] | None] = ContextVar("synod_graph", default=None)
-"""The event loop and the serializer of the running graph."""
 
 
 async def run(graph: Any, given: Any, config: Any, options: dict[str, Any]) -> Any:
     """Start or resume a graph, until no interrupt is left."""
     task = _adapt.required_task("synod.langgraph.run")
     _refuse_breakpoints(graph, options)
-    if not graph.checkpointer or isinstance(graph.checkpointer, InMemorySaver):
-        graph = graph.copy({"checkpointer": Checkpointer()})
-    name = _adapt.run_name(task, f"task-{task.id}")
-    own = {"metadata": {"synod_run": name}, "callbacks": [_Tokens()]}
-    config = merge_configs({"configurable": {"thread_id": name}}, config, own)
-    token = _graph.set((asyncio.get_running_loop(), graph.checkpointer.serde))
-    try:
+    name = _adapt.run_name(task, "graph")
+    mark = f"task-{task.id}{name.removeprefix('graph')}"
+    saver, serde = graph.checkpointer, getattr(graph.checkpointer, "serde", None)
+    config = merge_configs({"configurable": (graph.config or {}).get("configurable", {})}, config)
+    if config.get("configurable", {}).get("thread_id") is None:
+        config, saver = merge_configs(config, {"configurable": {"thread_id": mark}}), TaskSaver(task, name, serde)
+        await saver.restore()
+    elif not serde or isinstance(saver, InMemorySaver):
+        saver = Checkpointer(serde=serde)
+    graph = graph.copy({"checkpointer": _without_answers_of_failures(saver)})
+    config = merge_configs(config, {"metadata": {"synod_run": mark}})
+    with recording(saver.serde):
         state = await graph.aget_state(config)
         # A thread may hold earlier turns of a conversation.
-        if (state.metadata or {}).get("synod_run") == name:
+        if (state.metadata or {}).get("synod_run") == mark:
             given = await _answers(task, state)
         while True:
-            output = await graph.ainvoke(given, config, **options, durability="sync")
+            output = await graph.ainvoke(given, config, **{**options, "durability": "sync"})
             state = await graph.aget_state(config)
             if not state.interrupts:
                 return output
             given = await _answers(task, state)
-    finally:
-        _graph.reset(token)
+
+
+def _without_answers_of_failures(saver: Any) -> Any:
+    """A node that fails after an answer still shows its interrupt, and gets that answer again.
+
+    If the node had kept the answer, the second copy would answer its next interrupt.
+    """
+
+    def filtered(method: Any) -> Any:
+        @functools.wraps(method)
+        def put_writes(config: Any, writes: Any, *args: Any, **named: Any) -> Any:
+            if any(channel == ERROR for channel, _ in writes):
+                writes = [write for write in writes if write[0] != RESUME]
+            return method(config, writes, *args, **named)
+
+        return put_writes
+
+    own = copy.copy(saver)
+    own.put_writes, own.aput_writes = filtered(saver.put_writes), filtered(saver.aput_writes)
+    return own
 
 
 def _refuse_breakpoints(graph: Any, options: dict[str, Any]) -> None:
@@ -71,83 +87,3 @@ async def _answers(task: Any, state: Any) -> Any:
         text = value if isinstance(value, str) else json.dumps(value, ensure_ascii=False, default=str)
         answers[interrupt.id] = await _adapt.ask(task, f"{text} (interrupt {interrupt.id[:12]})")
     return Command(resume=answers) if answers else None
-
-
-class _Tokens(BaseCallbackHandler):
-    run_inline = True
-
-    def on_llm_end(self, response: Any, **_: Any) -> None:
-        for choices in response.generations:
-            # Each choice repeats the usage of its request.
-            usage = getattr(getattr(choices[0], "message", None), "usage_metadata", None) if choices else None
-            _adapt.count_tokens(usage["total_tokens"] if usage else 0)
-
-
-def durable(original: Any) -> Any:
-    """Return a copy of a chat model or a tool whose calls are steps."""
-    if not isinstance(original, (BaseChatModel, BaseTool)):
-        raise TypeError(f"`durable` takes a chat model or a tool, not {type(original).__name__}; call it before `bind`")
-    base: Any = type(original)
-    copy = original.model_copy()
-    object.__setattr__(copy, "__class__", _recording(base))
-    return copy
-
-
-@functools.cache
-def _recording(base: Any) -> Any:
-    """Return a subclass, so that `bind_tools`, `ToolNode` and checks of types work as before."""
-
-    async def ainvoke(self: Any, input: Any, config: Any = None, **named: Any) -> Any:
-        call = functools.partial(base.ainvoke, self, input, config, **named)
-        return await (_step(self, input, config, call) if _is_recorded() else call())
-
-    def invoke(self: Any, input: Any, config: Any = None, **named: Any) -> Any:
-        call = functools.partial(base.invoke, self, input, config, **named)
-        if not (graph := _graph.get()) or not _is_recorded():
-            return call()
-        if _is_running(graph[0]):
-            raise RuntimeError("cannot record `invoke` in a node that is `async def`; await `ainvoke`")
-        step = _step(self, input, config, lambda: _adapt.on_thread(call))
-        return asyncio.run_coroutine_threadsafe(step, graph[0]).result()
-
-    return type(base)(base.__name__, (base,), {"__module__": base.__module__, "invoke": invoke, "ainvoke": ainvoke})
-
-
-def _is_recorded() -> bool:
-    return bool(_graph.get() and _adapt.recording_task())
-
-
-def _is_running(loop: asyncio.AbstractEventLoop) -> bool:
-    try:
-        return asyncio.get_running_loop() is loop
-    except RuntimeError:
-        return False
-
-
-async def _step(called: Any, input: Any, config: Any, call: Callable[[], Awaitable[Any]]) -> Any:
-    graph = _graph.get()
-    assert graph
-    serde = graph[1]
-
-    async def stored() -> list[str]:
-        how, data = serde.dumps_typed(await call())
-        return [how, base64.b64encode(data).decode()]
-
-    how, data = await _adapt.step(_adapt.required_task("durable"), _step_name(called, input, config), stored)
-    return serde.loads_typed((how, base64.b64decode(data)))
-
-
-def _step_name(called: Any, input: Any, config: Any) -> str:
-    """Tell parallel calls of one node apart by their input."""
-    if isinstance(called, BaseTool):
-        is_call = isinstance(input, dict) and input.get("type") == "tool_call"
-        what, given = f"tool {called.name}", input["id"] if is_call else input
-    else:
-        messages = (
-            input.to_messages() if hasattr(input, "to_messages") else [input] if isinstance(input, str) else input
-        )
-        # Without the ids of the messages, which may be new in each run.
-        what, given = "model", [(message.type, message.content) for message in convert_to_messages(messages)]
-    node = {**ensure_config()["metadata"], **(config or {}).get("metadata", {})}
-    place = _adapt.digest(repr((node.get("langgraph_checkpoint_ns"), given)))
-    return f"{node.get('langgraph_node', 'graph')} {what} {place}"

@@ -1,14 +1,14 @@
 """Tools, checkpoints and durable runs for LangGraph and LangChain: `pip install 'synod-node[langgraph]'`.
 
-from synod.langgraph import durable, run, tools
+from synod.langgraph import run, tools
 
-agent = create_agent(durable(model), tools("heron"))
+agent = create_agent(model, tools("heron"))
 state = await run(agent, {"messages": [task.body]})
 """
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Any, TypeVar
+from typing import TYPE_CHECKING, Any
 
 from langchain_core.tools import BaseTool, StructuredTool
 
@@ -17,8 +17,6 @@ from ._client import Client
 
 if TYPE_CHECKING:
     from ._adapt_checkpoints import Checkpointer as Checkpointer
-
-T = TypeVar("T")
 
 
 def __getattr__(name: str) -> Any:
@@ -31,21 +29,13 @@ def __getattr__(name: str) -> Any:
 
 
 async def run(graph: Any, input: Any, config: Any = None, **options: Any) -> Any:
-    """Like `graph.ainvoke`, but a later run of the task resumes the graph, and its interrupts are questions.
+    """Like `graph.ainvoke`, but model calls and tool calls are steps of the running task, and interrupts are questions.
 
-    A graph with no checkpointer or an `InMemorySaver` gets a `Checkpointer`. The default thread belongs to the task.
+    A later run of the task resumes the graph. Without a `thread_id`, its checkpoints are steps too.
     """
     from . import _adapt_graphs
 
     return await _adapt_graphs.run(graph, input, config, options)
-
-
-def durable(original: T) -> T:
-    """Return a copy of a chat model or a tool whose calls are steps during `run`."""
-    from . import _adapt_graphs
-
-    copy: T = _adapt_graphs.durable(original)
-    return copy
 
 
 def tools(agent: str, client: Client | None = None, groups: str = "work") -> list[BaseTool]:
