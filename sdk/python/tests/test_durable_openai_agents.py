@@ -3,12 +3,21 @@
 import asyncio
 import json
 from collections import Counter
+from collections.abc import AsyncIterator
 from dataclasses import dataclass
 from typing import Any
 
 import pytest
 from agents import Agent, Model, ModelProvider, ModelResponse, Runner, ToolOutputImage, Usage, function_tool, handoff
-from openai.types.responses import ResponseFunctionToolCall, ResponseOutputMessage, ResponseOutputText
+from openai.types.responses import (
+    Response,
+    ResponseCompletedEvent,
+    ResponseFunctionToolCall,
+    ResponseOutputMessage,
+    ResponseOutputText,
+    ResponseTextDeltaEvent,
+)
+from test_steps import text
 from workers import stops, working
 
 from synod import AsyncTask, Client, FatalError, Task
@@ -38,8 +47,13 @@ class Scripted(Model, ModelProvider):
         output = next((turn for turn in self.turns if turn[0].call_id not in outputs), [answer])
         return ModelResponse(output, Usage(requests=1, input_tokens=7, output_tokens=3, total_tokens=10), None)
 
-    def stream_response(self, *_: Any, **__: Any) -> Any:
-        raise NotImplementedError
+    async def stream_response(self, **named: Any) -> AsyncIterator[Any]:
+        yield ResponseTextDeltaEvent.model_construct(type="response.output_text.delta", delta="Let me ")
+        whole = await self.get_response(**named)
+        yield ResponseTextDeltaEvent.model_construct(type="response.output_text.delta", delta="see. ")
+        usage = {"input_tokens": 7, "output_tokens": 3, "total_tokens": 10}
+        response = Response.model_construct(id="r", output=whole.output, usage=usage)
+        yield ResponseCompletedEvent.model_construct(type="response.completed", response=response)
 
 
 def writer(calls: Counter[str], *, fails_at: int = 0) -> Agent[None]:
@@ -92,6 +106,20 @@ def test_a_failed_attempt_and_an_approval_repeat_no_call(client: Client, form: s
     assert calls == {"model": 3 + 1, "a": 1, "b": 1, "publish": 1}
     tools = [("writer tool look a", 0), ("writer tool look b", 0), ("writer tool publish p", 0)]
     assert used(client, task) == [("writer model", 10)] * 3 + tools
+
+
+@pytest.mark.parametrize("form", ["def", "async"])
+def test_the_output_has_the_text_of_each_response_once(client: Client, form: str) -> None:
+    calls: Counter[str] = Counter()
+    with working(client, handler(writer(calls, fails_at=2), form, emit=True)):
+        task = client.queue.push("work", backoff_ms=0).task
+        shown = stops(client, task)
+        next(shown)
+        client.queue.answer(task, "yes")
+        done = next(shown)
+    assert (done.result, done.usage.tokens) == ({"a": "A", "b": "B", "p": "published"}, 30)
+    assert calls == {"model": 3 + 1, "a": 1, "b": 1, "publish": 1}
+    assert text(client.queue.follow(task)) == "Let me see. " * 3
 
 
 def test_the_model_reads_why_a_call_was_denied(client: Client) -> None:

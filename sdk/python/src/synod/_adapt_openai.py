@@ -12,6 +12,7 @@ from agents import (
     FunctionTool,
     Handoff,
     Model,
+    ModelBehaviorError,
     ModelProvider,
     ModelResponse,
     RunConfig,
@@ -35,13 +36,15 @@ from ._steps import StepError
 from ._task import Task
 
 _ANY = TypeAdapter(Any)
+_COUNTS = ("input_tokens", "output_tokens", "total_tokens", "input_tokens_details", "output_tokens_details")
 
 
-async def run(agent: Agent[Any], prompt: Any, **options: Any) -> RunResult:
+async def run(agent: Agent[Any], prompt: Any, emits: bool, options: dict[str, Any]) -> RunResult:
     """Run an agent until no call waits for an approval."""
     task = _adapt.required_task("synod.openai_agents.run")
     given = options.pop("run_config", None) or {}
-    copies = _Copies(task, _adapt.run_name(task, agent.name), RunConfig(**given) if isinstance(given, dict) else given)
+    name = _adapt.run_name(task, agent.name)
+    copies = _Copies(task, name, RunConfig(**given) if isinstance(given, dict) else given, emits)
     first, config, state = copies.agent(agent), copies.config(), None
     while True:
         try:
@@ -66,8 +69,8 @@ async def run(agent: Agent[Any], prompt: Any, **options: Any) -> RunResult:
 class _Copies:
     """The durable copies for one run."""
 
-    def __init__(self, task: Task[Any], name: str, config: RunConfig) -> None:
-        self.task, self.name, self._config = task, name, config
+    def __init__(self, task: Task[Any], name: str, config: RunConfig, emits: bool) -> None:
+        self.task, self.name, self._config, self.emits = task, name, config, emits
         self._agents: dict[int, tuple[Agent[Any], Agent[Any]]] = {}
         """Each original with its copy. Keeping the original keeps its id unique."""
 
@@ -160,7 +163,7 @@ class _Model(Model):
 
     async def get_response(self, *args: Any, **named: Any) -> ModelResponse:
         async def call() -> dict[str, Any]:
-            response = await self._inner.get_response(*args, **named)
+            response = await (self._streamed if self._copies.emits else self._inner.get_response)(*args, **named)
             _adapt.count_tokens(response.usage.total_tokens)
             return {
                 "output": [item.model_dump(mode="json", by_alias=True, exclude_unset=True) for item in response.output],
@@ -175,8 +178,28 @@ class _Model(Model):
         output = Response.model_construct(output=stored["output"]).output
         return ModelResponse(**{**stored, "output": output, "usage": deserialize_usage(stored["usage"])})
 
+    async def _streamed(self, *args: Any, **named: Any) -> ModelResponse:
+        """Emit the text of a response as it comes."""
+        response, items = None, []
+        async for event in self._inner.stream_response(*args, **named):
+            if event.type == "response.output_text.delta":
+                self._copies.task.emit(event.delta)
+            elif event.type == "response.output_item.done":
+                items.append(event.item)
+            elif event.type == "response.completed":
+                response = event.response
+            elif event.type in ("response.incomplete", "response.failed", "response.error", "error"):
+                raise ModelBehaviorError(f"the stream of the model ended with `{event.type}`")
+        if response is None:
+            raise ModelBehaviorError("the stream of the model ended without a response")
+        counts = {name: getattr(response.usage, name) for name in _COUNTS} if response.usage else {}
+        # Some providers send the items only as events.
+        return ModelResponse(
+            response.output or items, Usage(requests=1, **counts), response.id, getattr(response, "_request_id", None)
+        )
+
     def stream_response(self, *args: Any, **named: Any) -> Any:
-        raise StepError("a durable run does not stream; call `task.emit` in hooks or tools")
+        raise StepError("a durable run has no events; pass `emit=True` to `run`")
 
     def get_retry_advice(self, request: Any) -> Any:
         return self._inner.get_retry_advice(request)

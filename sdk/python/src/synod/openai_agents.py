@@ -18,14 +18,14 @@ from . import _tools
 from ._client import Client
 
 
-async def run(agent: Agent[Any], input: Any, **options: Any) -> RunResult:
+async def run(agent: Agent[Any], input: Any, *, emit: bool = False, **options: Any) -> RunResult:
     """Like `Runner.run`, but model calls and tool calls are steps of the running task, and approvals are questions.
 
-    It needs `openai-agents` 0.20 or newer.
+    With `emit`, the models stream their text to the output of the task. It needs `openai-agents` 0.20 or newer.
     """
     from . import _adapt_openai  # The tools also work with older releases.
 
-    return await _adapt_openai.run(agent, input, **options)
+    return await _adapt_openai.run(agent, input, emit, options)
 
 
 def tools(agent: str, client: Client | None = None, groups: str = "work") -> list[Tool]:
