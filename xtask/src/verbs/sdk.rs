@@ -9,6 +9,15 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
+/// The Python tests that run agent frameworks, and therefore get a namespace without a network.
+const FRAMEWORKS: [&str; 5] = [
+    "tests/test_durable_killed.py",
+    "tests/test_durable_langgraph.py",
+    "tests/test_durable_openai_agents.py",
+    "tests/test_durable_pydantic_ai.py",
+    "tests/test_frameworks.py",
+];
+
 /// Runs linters, type checkers and tests.
 pub fn run(_: &[String]) -> Outcome {
     needs::require(Step::Sdks.needs())?;
@@ -68,6 +77,7 @@ pub fn tests(long: bool) -> Tally {
     tally += counted(node.env("SYNOD", &synod));
     let pytest = |selection: &str| {
         let mut pytest = python.command("pytest");
+        pytest.args(FRAMEWORKS.map(|file| format!("--ignore={file}")));
         pytest.args(["-q", "-k", selection]).env("PYTHONPATH", "src").current_dir(&sdk);
         if long {
             pytest.env("SYNOD_LONG", "1");
@@ -84,10 +94,15 @@ pub fn tests(long: bool) -> Tally {
                 .current_dir(&sdk),
         );
     }
+    let frameworks = || {
+        let mut isolated = python.command("python");
+        isolated.args(["-B", "tests/isolated.py", "-q"]).args(FRAMEWORKS);
+        counted(isolated.env("SYNOD", &synod).current_dir(&sdk))
+    };
     // Two halves side by side, because most tests wait for processes.
     std::thread::scope(|scope| {
-        let graphs = scope.spawn(|| pytest("neo4j"));
-        tally + pytest("not neo4j") + graphs.join().unwrap_or(Tally::FAILED)
+        let others = scope.spawn(|| pytest("neo4j") + frameworks());
+        tally + pytest("not neo4j") + others.join().unwrap_or(Tally::FAILED)
     })
 }
 

@@ -107,7 +107,7 @@ impl Queues<'_> {
 
 impl Run {
     async fn fail(&self, failure: Failure) -> Result<Ran, Error> {
-        let reason = &failure.reason[..failure.reason.floor_char_boundary(REASON_MAX)];
+        let reason = (0..=REASON_MAX).rev().find_map(|end| failure.reason.get(..end)).unwrap_or_default();
         self.space.queue().fail(self.task.task, self.task.fence, reason, failure.is_fatal).await?;
         Ok(Ran::Failed(failure))
     }

@@ -25,10 +25,11 @@ fn main() -> std::io::Result<()> {
         ("sdk/typescript/src/verbs", typescript::files()),
     ] {
         let folder = Path::new(&root).join(folder);
-        std::fs::create_dir_all(&folder)?;
         for (name, text) in files {
-            std::fs::write(folder.join(&name), text)?;
-            println!("{}", folder.join(name).display());
+            let file = folder.join(name);
+            std::fs::create_dir_all(file.parent().unwrap_or(&folder))?;
+            std::fs::write(&file, text)?;
+            println!("{}", file.display());
         }
     }
     Ok(())

@@ -128,7 +128,8 @@ const ZEROS: &[&str] = &["lock.acquire", "election.campaign"];
 pub fn files() -> Vec<(String, String)> {
     let machines = specs::machines();
     let files = machines.iter().map(|machine| (format!("{}.rs", machine.name), file(machine)));
-    files.chain([("machines.rs".to_owned(), list(&machines))]).collect()
+    let records = machines.iter().map(|machine| (format!("records/{}.rs", machine.name), records(machine)));
+    files.chain(records).chain([("machines.rs".to_owned(), list(&machines))]).collect()
 }
 
 /// The method and the type of a machine's handle.
@@ -152,12 +153,20 @@ fn list(machines: &[Machine]) -> String {
     )
 }
 
+fn records(machine: &Machine) -> String {
+    let records: String = machine.records.iter().map(|of| record(machine.name, of)).collect();
+    format!(
+        "//! The replies of `{}` and the records in its verbs. {MADE}\n\nuse super::*;\n{records}",
+        machine.name
+    )
+}
+
 fn file(machine: &Machine) -> String {
     let mut text = format!(
-        "//! The verbs of `{}` with their fields and replies. {MADE}\n\nuse super::*;\n",
+        "//! The verbs of `{0}` with their fields and replies. {MADE}\n\n\
+         #[path = \"records/{0}.rs\"]\nmod records;\n\nuse super::*;\npub use records::*;\n",
         machine.name
     );
-    text.extend(machine.records.iter().map(|of| record(machine.name, of)));
     for Verb { spec, takes, reply } in &machine.verbs {
         let about = format!("{} {}", sentence(spec.about), sentence(spec.model));
         let (name, reply) = (camel(spec.verb), reply.as_deref().unwrap_or("()"));
