@@ -80,3 +80,21 @@ def test_the_programs_of_the_readme(client: Client, monkeypatch: pytest.MonkeyPa
         worker.send_signal(signal.SIGTERM)
     writer.join()
     assert worker.wait(20) == 0
+
+
+def test_the_agent_of_the_main_readme_makes_seven_calls() -> None:
+    blocks = re.findall(r"^```python\n(.*?)^```", (README.parents[2] / "README.md").read_text(), re.M | re.S)
+    calls: list[str] = []
+
+    def model(answer: Any) -> Any:
+        return lambda *_: calls.append("call") or answer
+
+    names = {"synod": synod, "make_plan": model(list("abcde")), "write": model("a draft")}
+    run(next(block for block in blocks if "task.step" in block), names)
+    search = synod.Worker("search", model("found"))
+    with synod.testing.Node() as node, node.running(names["research"], search):
+        task = node.client.queue.push("research", "herons").task
+        next(node.client.events(after="0", event="queue.parked"))
+        node.client.queue.answer(task, "yes")
+        assert node.client.queue.await_(task, wait_ms=20_000).result == "a draft"
+    assert len(calls) == 7

@@ -282,6 +282,7 @@ pub fn misses_too_much(mut cluster: Cluster) {
     let mut client = Client::new(&cluster.dirs[0], "heron");
     let late = (cluster.leader().unwrap() + 1) % 3;
     cluster.nodes[late].take().unwrap().kill();
+    let parent = crate::steps::begin(&mut client);
     // More than the others keep for a member that is away.
     let body = "x".repeat(1_000_000);
     for n in 0..90 {
@@ -320,6 +321,7 @@ pub fn misses_too_much(mut cluster: Cluster) {
     until("a new leader", || (cluster.leader() == Some(late)).then_some(()));
     client.surely("queue/push", "after", &json!({"queue": "q", "body": "after"})).yes();
     assert_eq!(client.ask("queue/stats?queue=q").number("pushed"), 3);
+    crate::steps::resume(&mut client, parent);
     cluster.nodes.into_iter().flatten().for_each(|node| assert!(node.stop().success()));
     cluster.dirs.iter().for_each(|dir| drop(verify_clean(dir)));
 }

@@ -42,6 +42,7 @@ mod registers;
 mod site;
 mod slow;
 mod spaces;
+mod steps;
 mod streams;
 mod streams_judge;
 mod torn;
