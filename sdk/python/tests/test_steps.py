@@ -9,6 +9,7 @@ from collections.abc import Callable, Iterable
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
 from dataclasses import dataclass
+from itertools import islice
 from pathlib import Path
 from threading import Barrier, Semaphore
 from threading import Event as Flag
@@ -449,3 +450,28 @@ def test_a_redacted_result_is_fatal(client: Client, form: Form) -> None:
         assert f"redacted; run it again with `synod queue retry {task} --from 'look up'`" in shown.history[-1].reason
         client.queue.retry(task, from_="look up")
         assert ended(client, task).result == "new"
+
+
+@both
+def test_steps_of_parallel_tasks_share_requests_but_neither_refusals_nor_budgets(client: Client, form: Form) -> None:
+    async def count(task: Any, wait: Any) -> int:
+        def think() -> int:
+            task.used(calls=1)
+            return 1
+
+        if task.body == "refused":
+            task._client.queue.step(task.id, task.fence, "a", digest="other")
+            await wait(task.checked_step("a", "input", think))
+        return sum([await wait(task.step("think", think)) for _ in range(20)])
+
+    refused, limited, *others = (client.queue.push("work", body).task for body in ["refused", *range(7)])
+    client.fleet.budget("task", str(limited), calls=3)
+    with working(client, form(count), concurrency=8):
+        for task in others:
+            shown = ended(client, task)
+            assert (shown.result, shown.usage.calls, shown.attempts) == (20, 20, 1)
+        assert "another input" in client.queue.await_(refused, wait_ms=20_000).reason
+        happens(client, "released", limited)
+    assert client.queue.show(limited).usage.calls == 3
+    stepped = [event.id.split(".")[0] for event in islice(client.events(after="0", event="queue.stepped"), 6 * 20)]
+    assert len(set(stepped)) < len(stepped)

@@ -64,7 +64,7 @@ pub fn tests(long: bool) -> Tally {
         &format!("mypy {others}"),
         "ruff check --quiet ../bench",
         "ruff format --check --quiet ../bench",
-        "mypy ../bench/compare.py ../bench/systems",
+        "mypy ../bench/compare.py ../bench/long_runs.py ../bench/systems",
     ] {
         let mut words = command.split(' ');
         check(run::run(python.command(words.next().unwrap_or_default()).args(words).current_dir(&sdk)));

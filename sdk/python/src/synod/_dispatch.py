@@ -23,6 +23,7 @@ from ._client import Client
 from ._errors import CancelledError, Fault, Refusal, SynodError, is_final
 from ._http import Cancellation, log
 from ._json import encode
+from ._recorder import Recorder
 from ._sources import Market, Office, Source, Tasks
 from ._task import Held
 from ._watch import Watch
@@ -83,6 +84,7 @@ class Dispatcher:
         """Awards that came while no slot was free."""
         self._alone = asyncio.Semaphore(ALONE_MAX)
         self._tasks: set[asyncio.Task[None]] = set()
+        self._recorder = Recorder(client, loop, self.watch.held, self._spawn)
         attempts.connect(loop, self._ended)
 
     def stop(self) -> None:
@@ -150,6 +152,8 @@ class Dispatcher:
         for grant in grants:
             self._rest.until = 0.0
             self._backlog.append(held := self._source.hold(self._for_work, grant))
+            if not grant.get("trace"):  # A request has one trace.
+                held._recorder = self._recorder
             self.watch.add(held, grant["until"])
         while self._backlog and self._free > 0:
             self._free -= 1

@@ -84,7 +84,8 @@ class Run:
         return value
 
     async def _send(self, step: Running, fields: Fields) -> Fields:
-        return self._task._client._send("queue/step", fields)
+        recorder = self._task._recorder
+        return (recorder and recorder.record(fields)) or self._task._client._send("queue/step", fields)
 
     def _io(self) -> Blocking:
         return Blocking(self._task._client)
@@ -397,8 +398,10 @@ class AsyncRun(Run):
         return await value if inspect.isawaitable(value) else value
 
     async def _send(self, step: Running, fields: Fields) -> Fields:
+        recorder = self._task._recorder
         try:
-            return await self._task._client._send_async("queue/step", fields)
+            reply = recorder and await recorder.record_async(fields)
+            return reply or await self._task._client._send_async("queue/step", fields)
         except asyncio.CancelledError:
             # The result is paid for, and the node takes it only once.
             self._running.add(again := object())

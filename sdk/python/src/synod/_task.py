@@ -30,6 +30,7 @@ from ._lazy import Lazy
 from ._lease import Interrupt
 from ._questions import Entry, Questions
 from ._record import encoded
+from ._recorder import Recorder
 from ._run import AsyncRun, Run
 from ._steps import Running, Suspended, current
 from .verbs.pipeline import TakeJob
@@ -67,6 +68,8 @@ class Held(Generic[Body]):
     """What a worker holds: a task, a job, a message, an award or a term."""
 
     _kind = "task"
+    _recorder: Recorder | None = None
+    """Sends its steps together with those of other tasks."""
     _ends_itself = False
     """Whether the function has sent a command that ends its lease. It is not interrupted for that."""
 
