@@ -441,7 +441,7 @@ def test_a_redacted_result_is_fatal(client: Client, form: Form) -> None:
 
     task, old = client.queue.push("work").task, client.as_agent("old")
     [claimed] = old.queue.claim("work").tasks
-    index = old.queue.step(task, claimed.fence, "look up", "secret").index
+    index = old.queue.step(task, claimed.fence, "look up", result="secret").index
     old.queue.release(task, claimed.fence)
     client.space.redact(index, reason="a test")
     with working(client, form(handle)):

@@ -140,7 +140,7 @@ export class Run {
     // With a record, output that the node has refused would be missing permanently.
     if (task.lost || this.hasLostOutput) return false;
     const usage = step.takeUsage();
-    const reply = await task.holder.queue.step(task.id, task.fence, name, result, { occurrence, usage, digest, tookMs }).catch((error: unknown) => {
+    const reply = await task.holder.queue.step(task.id, task.fence, name, { result, occurrence, usage, digest, tookMs }).catch((error: unknown) => {
       // After an unknown outcome it may be counted.
       if (usage && !(error instanceof UnknownError)) task.count(usage);
       throw error;

@@ -116,7 +116,7 @@ test("a redacted result is fatal until a retry from its step", async (context) =
   const { synod } = connect();
   const [{ task }, old] = [await synod.queue.push("work"), synod.asAgent("old")];
   const fence = (await old.queue.claim("work")).tasks[0]?.fence ?? 0;
-  const { index = 0 } = await old.queue.step(task, fence, "look up", "secret");
+  const { index = 0 } = await old.queue.step(task, fence, "look up", { result: "secret" });
   await old.queue.release(task, fence);
   await synod.space.redact(index, [], { reason: "a test" });
   working(context, synod, (task) => task.step("look up", () => "new"));

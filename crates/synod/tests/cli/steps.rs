@@ -85,7 +85,7 @@ fn pages_of_steps_go_beyond_the_numbers_of_the_space() {
     let house = House::open();
     let task = push(&house);
     let fence = house.ask("queue claim q")["tasks"][0]["fence"].to_string();
-    (0..10).for_each(|n| drop(house.ask(&format!("queue step {task} {fence} s{n} {n}"))));
+    (0..10).for_each(|n| drop(house.ask(&format!("queue step {task} {fence} s{n} --result {n}"))));
     let next = house.ask(&format!("queue steps {task} --limit 9"))["next"].to_string();
     assert_eq!(house.ask(&format!("queue steps {task} --after {next}"))["steps"][0]["result"], 9);
 }

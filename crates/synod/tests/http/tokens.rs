@@ -69,6 +69,7 @@ fn scene() -> (Api, Vec<(&'static str, Value)>) {
     run("pipeline.define", json!({"pipeline": "p", "stages": [{"name": "one"}, {"name": "two"}]}));
     let item = run("pipeline.start", json!({"pipeline": "p", "body": 0}))["item"].take();
     let task = run("queue.push", json!({"queue": "other"}))["task"].take();
+    let output = run("queue.output", json!({"task": task}))["next"].take();
     let term = run("election.campaign", json!({"election": "e", "ttl_ms": 600_000}))["term"].take();
     let ballot =
         run("ballot.open", json!({"name": "b", "question": "?", "voters": ["owner"]}))["ballot"].take();
@@ -95,6 +96,7 @@ fn scene() -> (Api, Vec<(&'static str, Value)>) {
         ("pipeline.take", json!({"pipeline": "p", "stage": "two"})),
         ("queue.await", json!({"task": task})),
         ("queue.claim", json!({"queue": "q"})),
+        ("queue.output", json!({"task": task, "from": output})),
         ("topic.fetch", json!({"group": "g"})),
         ("topic.read", json!({"topic": "t", "from": "end"})),
     ];
@@ -115,9 +117,13 @@ fn all_end(give: impl FnOnce(&Api) -> String, end: impl FnOnce(&Api, &str)) {
     let headers = format!("{credential}\r\nsynod-agent: {}", joined["handle"].as_str().unwrap());
     let wires: Vec<_> =
         waits.iter().map(|(verb, fields)| (verb, post(&api, &headers, verb, fields))).collect();
-    let streams = STREAMS.map(|path| (path, stream(&api, &headers, &format!("/v1/default/{path}"))));
+    let task = &waits.iter().find(|(verb, _)| *verb == "queue.output").unwrap().1["task"];
+    let output = format!("queue/subscribe?task={task}");
+    let paths = STREAMS.into_iter().chain([&*output]);
+    let streams: Vec<_> =
+        paths.map(|path| (path, stream(&api, &headers, &format!("/v1/default/{path}")))).collect();
     let space = space(&api);
-    until("all wait", || space.status().parked as usize + space.readers() == waits.len() + 2);
+    until("all wait", || space.status().parked as usize + space.readers() == waits.len() + 3);
     end(&api, &credential);
     for (verb, mut wire) in wires {
         let refusal = wire.response();

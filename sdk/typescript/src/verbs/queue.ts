@@ -738,6 +738,8 @@ export interface ThrottleOptions {
 
 /** The named arguments of `queue.step`. */
 export interface StepOptions {
+  /** Its result: any JSON. */
+  result?: Payload | undefined;
   /** Which step with this name it is, from 1. Default 1. */
   occurrence?: number | undefined;
   /** What it has used. It does not count if the step is recorded already. */
@@ -928,8 +930,8 @@ export class Queue<C extends Caller = Caller> extends Handle<C> {
   }
 
   /** Record the result of a step of a task that you hold, and extend its lease. Use it after work that a later attempt should not repeat. */
-  step(task: number, fence: number, name: string, result?: Payload, options: StepOptions = {}): Promise<StepReply> {
-    return this.perform("step", { task, fence, name, result, ...options });
+  step(task: number, fence: number, name: string, options: StepOptions = {}): Promise<StepReply> {
+    return this.perform("step", { task, fence, name, ...options });
   }
 
   /** Give back a task that you hold until a sleep, the wait for a signal, or that for children has ended. The attempt does not count. Use it instead of holding a task while you wait; read the outcome with `steps`. */

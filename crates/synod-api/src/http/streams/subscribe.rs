@@ -12,7 +12,7 @@
 //! Before the first record an empty event with the cursor is sent, so that a client that loses its connection early can continue at the same place.
 //!
 //! For a slow reader, only a few pieces of the stream are buffered.
-//! The stream ends with an event `end` and the cursor if the client is too slow, the cursor is no longer kept, the caller may no longer read, its token has ended, or the task that it follows.
+//! The stream ends with an event `end` and the cursor if the client is too slow, the cursor is no longer kept, the caller may no longer read, or its token or the task that it follows has ended.
 //!
 //! To turn another query into a stream, add a row to [`FEEDS`]. Its answer must contain a list of records, the cursor `next`, and `waiting` if there are no newer records.
 

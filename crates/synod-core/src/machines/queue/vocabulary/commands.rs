@@ -485,7 +485,7 @@ verbs! {
             digest: Option<&'a str> [1..=64],
             /// How long it took, in milliseconds.
             took_ms: Option<u64> [0..=31_536_000_000],
-        } -> Stepped: Reserved Write does [EndsWork] on [queue_of(task)] args ["task", "fence", "name", "result"] refuses [NotFound, Stale, Invalid, Conflict, Exhausted]
+        } -> Stepped: Reserved Write does [EndsWork] on [queue_of(task)] args ["task", "fence", "name"] refuses [NotFound, Stale, Invalid, Conflict, Exhausted]
             model "Use it after work that a later attempt should not repeat."
             example r#"{"task":871,"fence":880,"name":"plan","result":["a","b"]}"#,
         /// Give back a task that you hold until a sleep, the wait for a signal, or that for children has ended. The attempt does not count.
