@@ -13,6 +13,7 @@ mod specs;
 #[path = "../examples/sdk/typescript.rs"]
 mod typescript;
 
+use std::collections::BTreeSet;
 use std::path::Path;
 
 #[test]
@@ -44,8 +45,8 @@ fn is_up_to_date(folder: &str, made: &[(impl AsRef<Path>, String)]) {
         let name = name.display();
         assert!(committed == *text, "{folder}/{name} is out of date: run `cargo xtask docs` and commit it");
     }
-    let is_file =
-        |entry: &std::io::Result<std::fs::DirEntry>| entry.as_ref().is_ok_and(|it| it.path().is_file());
-    let files = std::fs::read_dir(&there).expect(folder).filter(is_file).count();
+    let folders: BTreeSet<_> = made.iter().filter_map(|(name, _)| name.as_ref().parent()).collect();
+    let entries = folders.iter().flat_map(|own| std::fs::read_dir(there.join(own)).expect(folder));
+    let files = entries.filter(|entry| entry.as_ref().is_ok_and(|it| it.path().is_file())).count();
     assert_eq!(files, made.len(), "{folder} has a file that is not generated: remove it");
 }
