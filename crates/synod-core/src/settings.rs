@@ -331,15 +331,16 @@ settings! {
     task_steps_max_bytes = 256 * MIB, 1_024, 1 << 40;
 }
 
-/// The number of settings under version 1.
-const OF_VERSION_1: usize = 96;
+/// Each version that has added settings, and how many there are under it.
+const COUNTS: [(u16, usize); 3] = [(1, 96), (2, 107), (11, 109)];
+const _: () = assert!(COUNTS[COUNTS.len() - 1].1 == ALL.len(), "a new setting needs a new fold version");
 
 /// The descriptions of version 1, a line for each setting.
 const ABOUT_VERSION_1: &str = include_str!("settings/version-1.txt");
 
 /// The settings that exist under these rules, in the order of their bytes.
 pub fn known(rules: Rules) -> &'static [Setting] {
-    if rules.0 < 2 { &ALL[..OF_VERSION_1] } else { ALL }
+    &ALL[..COUNTS.iter().rfind(|(since, _)| *since <= rules.0).unwrap_or(&COUNTS[0]).1]
 }
 
 impl Setting {
@@ -385,6 +386,13 @@ mod tests {
             ABOUT_VERSION_1.lines().filter_map(|line| Some(line.split_once(": ")?.0)).collect();
         let known: Vec<&str> = known(Rules(1)).iter().map(|setting| setting.name).collect();
         assert_eq!(names, known);
+    }
+
+    #[test]
+    fn the_past_has_no_setting_that_came_later() {
+        let last = |version| known(Rules(version)).last().map(|setting| setting.name);
+        assert_eq!([last(2), last(10)], [Some("texts_max_bytes"); 2]);
+        assert_eq!(last(11), Some("task_steps_max_bytes"));
     }
 
     #[test]
