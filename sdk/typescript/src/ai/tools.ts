@@ -74,7 +74,7 @@ async function outcomeOf(task: Task<unknown>, tool: Tool, input: unknown, call: 
   }
 }
 
-/** Asks a person. Returns what the model is told if the call is not allowed. */
+/** Asks for approval of a tool call. Returns the reason for a denial, or nothing after a yes. */
 async function denied(task: Task<unknown>, { toolName, toolCallId, input }: ToolCall): Promise<string | undefined> {
   const whole = stringify(input) ?? "";
   const quoted = cut(whole, QUOTED_MAX);
