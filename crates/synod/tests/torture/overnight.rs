@@ -212,7 +212,14 @@ fn overlapping_branches_all_land_and_each_merge_was_tested() {
         for task in night.list("queue/list?queue=land&limit=1000", "tasks") {
             let [commit, owner, subject] =
                 ["commit", "owner", "subject"].map(|name| task["body"][name].as_str().unwrap());
-            let outcome = task["result"]["outcome"].as_str().unwrap();
+            if task["state"] == "cancelled" {
+                // A commit is withdrawn if a kill ends the turn between its submission and the end of its task.
+                let work = night.client.ask(&format!("queue/show?task={}", task["parent"])).yes();
+                let was_lost = work["history"][0].is_object() || work["released"].as_u64() > Some(0);
+                assert!(was_lost && work["continuation"] != task["task"], "{task} is withdrawn for {work}");
+                continue;
+            }
+            let outcome = task["result"]["outcome"].as_str().unwrap_or_else(|| panic!("no outcome: {task}"));
             assert!(outcome == "landed" || returned.contains(&format!("{commit} {owner}")), "{task}");
             assert!(history.contains(subject), "a commit is lost: {task}");
             *outcomes.entry(outcome.to_owned()).or_default() += 1;
