@@ -100,10 +100,22 @@ impl Checkout {
         Ok(lines)
     }
 
+    /// The answer of a command that says no with the exit status 1. A git that fails in another way has not said no.
+    fn holds(&self, args: &[&str]) -> Result<bool, String> {
+        match self.output(args) {
+            Ok(Some(output)) if output.status.code() == Some(1) => Ok(false),
+            ended => self.checked(args, ended).map(|_| true),
+        }
+    }
+
     fn bytes(&self, args: &[&str]) -> Result<Vec<u8>, String> {
+        self.checked(args, self.output(args))
+    }
+
+    fn checked(&self, args: &[&str], ended: io::Result<Option<Output>>) -> Result<Vec<u8>, String> {
         let is_verb = |word: &&&str| !word.starts_with('-') && !word.contains('=');
         let (verb, dir) = (args.iter().find(is_verb).unwrap_or(&""), self.dir.display());
-        match self.output(args) {
+        match ended {
             Ok(Some(output)) if output.status.success() => Ok(output.stdout),
             Ok(Some(output)) => {
                 let said =
@@ -157,6 +169,18 @@ impl Checkout {
     /// Whether the history of `tip` contains `commit`.
     pub fn contains(&self, tip: &str, commit: &str) -> bool {
         self.git(&["merge-base", "--is-ancestor", commit, tip]).is_ok()
+    }
+
+    /// Whether it is certain that the history of `tip` does not contain `commit`.
+    pub(super) fn lacks(&self, tip: &str, commit: &str) -> bool {
+        self.holds(&["merge-base", "--is-ancestor", commit, tip]) == Ok(false)
+    }
+
+    /// Whether `commit` exists, and has an ancestor in common with `base`.
+    pub fn shares_history(&self, base: &str, commit: &str) -> Result<bool, String> {
+        let name = format!("{commit}^{{commit}}");
+        Ok(self.holds(&["rev-parse", "--verify", "--quiet", "--end-of-options", &name])?
+            && self.holds(&["merge-base", base, commit])?)
     }
 
     /// A setting of git; `None` if it is missing or empty.

@@ -119,7 +119,7 @@ impl Checkout {
                 || step.starts_with("rebase")
                 || step.starts_with("reset") && !super::is_reused(branch)
         };
-        let is_gone = |old: &&str| self.was_submitted(old) && !self.contains(commit, old);
+        let is_gone = |old: &&str| self.was_submitted(old) && self.lacks(commit, old);
         let before = steps.windows(2).take_while(|pair| continues(pair[0].1)).map(|pair| pair[1].0);
         before.filter(is_gone).map(str::to_owned).collect()
     }

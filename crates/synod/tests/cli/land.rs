@@ -289,3 +289,21 @@ fn the_submodules_of_a_kept_agent_follow_the_target_and_a_lock_of_git_is_named()
     keeper.stop();
     assert_eq!(shop.0.lines("seen")[..3], [".", ".", ". index.lock"]);
 }
+
+#[test]
+fn a_git_that_is_killed_costs_no_branch_its_place() {
+    let shop = Shop::new();
+    let task = shop.submit("wren", "touch b");
+    let unknown = format!(r#"{{"branch":"b","owner":"wren","commit":"{}"}}"#, "1".repeat(40));
+    let unknown = shop.0.ask(&format!("queue push land {unknown}"))["task"].take();
+    shop.sh(r#"mkdir ~/bin; cat > ~/bin/git <<END
+#!/bin/sh
+case "\$*" in *merge-base*) mkdir ~/killed 2> /dev/null && kill -9 \$\$; esac
+exec $(command -v git) "\$@"
+END
+chmod +x ~/bin/git"#);
+    let _lander = Running(shop.command("PATH=~/bin:$PATH exec synod land --serve").spawn().unwrap());
+    assert_eq!(shop.outcome(&task), "landed");
+    assert!(shop.0.path().join("killed").exists());
+    assert_eq!(shop.0.ask(&format!("queue await {unknown} --wait-ms 60s"))["state"], "dead");
+}

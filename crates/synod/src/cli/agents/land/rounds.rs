@@ -149,10 +149,10 @@ impl Rounds {
             let (task, fence, body) = (grant.task, grant.fence, grant.body());
             let [name, commit, owner] =
                 ["branch", "commit", "owner"].map(|name| body[name].as_str().unwrap_or_default().to_owned());
-            if is_hash(&commit)
-                && !owner.is_empty()
-                && self.tree.repository.run(&["merge-base", &settings.base, &commit]).await.is_ok()
-            {
+            let (base, tip) = (settings.base.clone(), commit.clone());
+            let shares = self.tree.repository.with(move |checkout| checkout.shares_history(&base, &tip));
+            // If git cannot tell, the round tries the branch, and postpones it after another failure.
+            if is_hash(&commit) && !owner.is_empty() && shares.await.unwrap_or(true) {
                 let (continues, replaces) = (body["continues"].as_u64(), items(&body["replaces"]).to_vec());
                 self.held.push(Branch {
                     task,
