@@ -84,7 +84,12 @@ fn act(world: &mut World, tasks: &mut BTreeMap<u64, Known>, task: u64, (what, di
     if name == "step" && world.asked("queue.show", json!({"task": task}))["fence"] != fence {
         return 0;
     }
-    let Ok(reply) = world.try_as("heron", &format!("queue.{name}"), fields) else { return 0 };
+    let Ok(reply) = world.try_as("heron", &format!("queue.{name}"), fields) else {
+        // The cancel of its parent has reached the task in this entry. Usage under a lost lease counts once.
+        return u64::from(
+            name == "step" && has_ended(world, task) && !known.results.contains_key(&occurrence),
+        );
+    };
     match name {
         "step" => {
             assert_eq!(reply["existing"], known.results.contains_key(&occurrence));
@@ -104,51 +109,65 @@ fn act(world: &mut World, tasks: &mut BTreeMap<u64, Known>, task: u64, (what, di
     0
 }
 
+fn play(moves: Vec<(u8, u64, usize)>) -> Result<(), TestCaseError> {
+    let mut world = World::new();
+    world.set("wake_max", 2);
+    world.set("failures_max", 10_000);
+    let root = number(&world.run_as("heron", "queue.push", json!({"queue": "q"}))["task"]);
+    let (mut tasks, mut tokens) = (BTreeMap::from([(root, Known::default())]), 0);
+    for (what, dice, which) in moves {
+        world.time += dice / 4;
+        let task = *pick(&tasks.keys().copied().collect::<Vec<u64>>(), which).unwrap();
+        if what < 16 {
+            tokens += act(&mut world, &mut tasks, task, (what, dice));
+        } else if let Some((task, fence)) = claim(&mut world) {
+            let known = tasks.get_mut(&task).unwrap();
+            known.fence = Some(fence);
+            known.chunks.retain(|(step, _)| known.results.contains_key(step));
+            let mut above = known.parent;
+            while let Some(parent) = above {
+                prop_assert!(!has_ended(&world, parent), "task {task} is handed out below an ended one");
+                above = tasks[&parent].parent;
+            }
+        }
+        follow(&world, task, tasks.get_mut(&task).unwrap());
+    }
+    world.save_load();
+    for _ in 0..tasks.len() {
+        world.pulse();
+    }
+    let tree = world.asked("queue.tree", json!({"task": root, "limit": 1000}));
+    prop_assert_eq!(array(&tree["tasks"]).len(), tasks.len());
+    prop_assert_eq!(tree["tasks"][0]["total"]["tokens"].as_u64().unwrap_or(0), tokens);
+    for (task, known) in &mut tasks {
+        let is_orphan = known.parent.is_some_and(|parent| has_ended(&world, parent));
+        prop_assert!(!is_orphan || has_ended(&world, *task), "task {task} has outlived its parent");
+        follow(&world, *task, known);
+        prop_assert_eq!(&known.read, &known.chunks.iter().map(|(_, data)| *data).collect::<Vec<u64>>());
+        let steps = world.asked("queue.steps", json!({"task": task, "name": "s"}));
+        let results =
+            array(&steps["steps"]).iter().map(|step| (number(&step["occurrence"]), number(&step["result"])));
+        prop_assert_eq!(&results.collect::<BTreeMap<u64, u64>>(), &known.results);
+    }
+    world.check_replay();
+    Ok(())
+}
+
 proptest! {
     #![proptest_config(games(48))]
 
     #[test]
     fn trees_do_what_the_model_says(moves in prop::collection::vec((0..20u8, 0..1000u64, 0..50usize), 1..150)) {
-        let mut world = World::new();
-        world.set("wake_max", 2);
-        world.set("failures_max", 10_000);
-        let root = number(&world.run_as("heron", "queue.push", json!({"queue": "q"}))["task"]);
-        let (mut tasks, mut tokens) = (BTreeMap::from([(root, Known::default())]), 0);
-        for (what, dice, which) in moves {
-            world.time += dice / 4;
-            let task = *pick(&tasks.keys().copied().collect::<Vec<u64>>(), which).unwrap();
-            if what < 16 {
-                tokens += act(&mut world, &mut tasks, task, (what, dice));
-            } else if let Some((task, fence)) = claim(&mut world) {
-                let known = tasks.get_mut(&task).unwrap();
-                known.fence = Some(fence);
-                known.chunks.retain(|(step, _)| known.results.contains_key(step));
-                let mut above = known.parent;
-                while let Some(parent) = above {
-                    prop_assert!(!has_ended(&world, parent), "task {task} is handed out below an ended one");
-                    above = tasks[&parent].parent;
-                }
-            }
-            follow(&world, task, tasks.get_mut(&task).unwrap());
-        }
-        world.save_load();
-        for _ in 0..tasks.len() {
-            world.pulse();
-        }
-        let tree = world.asked("queue.tree", json!({"task": root, "limit": 1000}));
-        prop_assert_eq!(array(&tree["tasks"]).len(), tasks.len());
-        prop_assert_eq!(tree["tasks"][0]["total"]["tokens"].as_u64().unwrap_or(0), tokens);
-        for (task, known) in &mut tasks {
-            let is_orphan = known.parent.is_some_and(|parent| has_ended(&world, parent));
-            prop_assert!(!is_orphan || has_ended(&world, *task), "task {task} has outlived its parent");
-            follow(&world, *task, known);
-            prop_assert_eq!(&known.read, &known.chunks.iter().map(|(_, data)| *data).collect::<Vec<u64>>());
-            let steps = world.asked("queue.steps", json!({"task": task, "name": "s"}));
-            let results = array(&steps["steps"]).iter().map(|step| (number(&step["occurrence"]), number(&step["result"])));
-            prop_assert_eq!(&results.collect::<BTreeMap<u64, u64>>(), &known.results);
-        }
-        world.check_replay();
+play(moves)?;
     }
+}
+
+#[test]
+fn a_step_that_a_descending_cancel_overtakes_is_paid_for_once() {
+    let spawns =
+        [(16, 0, 0), (3, 275, 0), (0, 0, 4), (19, 590, 29), (3, 315, 33), (16, 677, 19), (3, 292, 38)];
+    let more = [(5, 416, 37), (6, 893, 4), (19, 800, 46), (5, 487, 10), (17, 617, 9), (19, 778, 27)];
+    play([&spawns[..], &more, &[(11, 727, 18), (2, 357, 10)]].concat()).unwrap();
 }
 
 /// A space with one task that heron holds.
