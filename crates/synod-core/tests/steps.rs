@@ -158,7 +158,7 @@ proptest! {
 
     #[test]
     fn trees_do_what_the_model_says(moves in prop::collection::vec((0..20u8, 0..1000u64, 0..50usize), 1..150)) {
-play(moves)?;
+        play(moves)?;
     }
 }
 
