@@ -2,6 +2,7 @@
 //!
 //! They are chosen outside the fold and stored in the request, so that the fold stays deterministic.
 
+use std::cell::RefCell;
 use std::io::Read;
 use std::sync::OnceLock;
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
@@ -38,16 +39,19 @@ pub(crate) fn salts(
     agent: &str,
     key: Option<&str>,
 ) -> impl FnMut(u32) -> [u8; 16] + use<> {
-    let keyed = secret.zip(key).map(|(secret, key)| {
+    let mut keyed = secret.zip(key).map(|(secret, key)| {
         // A retry may come from a new session, and that of a task's key from another agent.
         let name = agent.split('@').next().filter(|_| synod_core::entry::task_of_key(key).is_none());
         let name = name.unwrap_or_default();
-        let mut hasher = blake3::Hasher::new_keyed(&secret);
-        hasher.update(name.as_bytes()).update(&[0]).update(key.as_bytes());
-        hasher
+        // Not a hasher: it has two kilobytes, and most commands need no salt.
+        (secret, [name.as_bytes(), &[0], key.as_bytes(), &[0; 4]].concat())
     });
-    move |ordinal| match &keyed {
-        Some(hasher) => first_half(hasher.clone().update(&ordinal.to_le_bytes()).finalize()),
+    move |ordinal| match &mut keyed {
+        Some((secret, input)) => {
+            input.truncate(input.len() - 4);
+            input.extend(ordinal.to_le_bytes());
+            first_half(blake3::keyed_hash(secret, input))
+        }
         None => random(),
     }
 }
@@ -56,8 +60,19 @@ pub(crate) fn salts(
 fn random() -> [u8; 16] {
     static SEED: OnceLock<[u8; 32]> = OnceLock::new();
     static NEXT: AtomicU64 = AtomicU64::new(0);
-    let seed = SEED.get_or_init(|| bytes().unwrap_or_else(|_| fallback()));
-    first_half(blake3::keyed_hash(seed, &NEXT.fetch_add(1, Relaxed).to_le_bytes()))
+    thread_local!(static STOCK: RefCell<Vec<[u8; 16]>> = const { RefCell::new(Vec::new()) });
+    STOCK.with_borrow_mut(|stock| {
+        if stock.is_empty() {
+            let mut hasher =
+                blake3::Hasher::new_keyed(SEED.get_or_init(|| bytes().unwrap_or_else(|_| fallback())));
+            stock.resize(64, [0; 16]);
+            hasher
+                .update(&NEXT.fetch_add(1, Relaxed).to_le_bytes())
+                .finalize_xof()
+                .fill(stock.as_flattened_mut());
+        }
+        stock.pop().unwrap_or_default()
+    })
 }
 
 /// Without `/dev/urandom`, use the system's seed for hash maps.
@@ -93,6 +108,17 @@ mod tests {
         ] {
             assert_ne!(first, other);
         }
-        assert_ne!(salt("heron", None, 0), salt("heron", None, 0));
+        let random: std::collections::BTreeSet<_> = (0..200).map(|_| salt("heron", None, 0)).collect();
+        assert_eq!(random.len(), 200);
+    }
+
+    #[test]
+    fn a_retry_gets_the_salts_of_earlier_releases() {
+        let mut salts = salts(Some([7; 32]), "heron@4", Some("k"));
+        for ordinal in [0u32, 1, 0] {
+            let mut hasher = blake3::Hasher::new_keyed(&[7; 32]);
+            hasher.update(b"heron\0k").update(&ordinal.to_le_bytes());
+            assert_eq!(salts(ordinal), first_half(hasher.finalize()));
+        }
     }
 }

@@ -23,6 +23,22 @@ fn digests(bed: &Bed) -> (String, String) {
 }
 
 #[test]
+fn a_checkpoint_that_was_due_in_a_rush_is_made_without_another_request() {
+    let bed = Bed::new();
+    let (space, mut sent) = (bed.space(), 0);
+    let mut burst = |count: usize, value: &str| {
+        let put = format!(r#"{{"key":"k","value":"{value}"}}"#);
+        let pending: Vec<_> = (0..count).map(|_| send(&space, "heron", None, "kv.put", &put)).collect();
+        sent += pending.into_iter().filter_map(|pending| pending.wait().ok()).count();
+    };
+    // Small requests begin the rush; with the larger ones, a checkpoint is due.
+    (0..10).for_each(|_| burst(500, ""));
+    (0..10).for_each(|_| burst(500, &"x".repeat(100)));
+    assert_eq!(sent, 10_000);
+    patiently(|| space.status().checkpoints_made > 0);
+}
+
+#[test]
 fn checkpoint_and_log_restore_the_state() {
     let mut bed = Bed::new();
     fill(&bed);

@@ -341,8 +341,7 @@ impl Connection<'_> {
         self.pace.enter(Phase::Leaving);
         self.socket.write_all(&self.output.bytes).await.ok()?;
         self.socket.flush().await.ok()?;
-        self.output.bytes.clear();
-        self.output.bytes.shrink_to(BYTES_MAX);
+        self.output.clear();
         Some(if closes { Step::Last } else { Step::Answered(length) })
     }
 

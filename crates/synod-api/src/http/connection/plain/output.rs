@@ -6,7 +6,7 @@ use crate::http::wire::problem::No;
 use crate::http::wire::to_wire::{LEADER, Reply};
 use hyper::header::CONNECTION;
 use hyper::{Request, StatusCode};
-use std::cell::RefCell;
+use std::cell::{Cell, RefCell};
 use std::net::SocketAddr;
 use std::time::SystemTime;
 use synod_node::node::Settled;
@@ -17,10 +17,23 @@ pub(super) struct Output {
     pub bytes: Vec<u8>,
 }
 
+thread_local! {
+    /// The buffer of the last response. It is still in the processor's cache, unlike that of a connection which has waited.
+    static SPARE: Cell<Vec<u8>> = const { Cell::new(Vec::new()) };
+}
+
 impl Output {
+    /// The response has been sent.
+    pub fn clear(&mut self) {
+        self.bytes.clear();
+        self.bytes.shrink_to(super::BYTES_MAX);
+        SPARE.set(std::mem::take(&mut self.bytes));
+    }
+
     /// Writes what [`Reply::response`] makes. Returns what it grants.
     pub fn reply(&mut self, server: &Server, reply: Reply, closes: bool) -> Option<Settled> {
         server.counts.response(StatusCode::OK);
+        self.bytes = SPARE.take();
         self.bytes.reserve(reply.json.len() + 256);
         self.bytes.extend_from_slice(b"HTTP/1.1 200 OK\r\ncontent-type: application/json\r\n");
         for (name, number) in reply.numbers {
@@ -53,6 +66,7 @@ impl Output {
     pub fn passed(&mut self, server: &Server, response: &[u8], leader: u64) -> Option<bool> {
         let (status, rest) = response.split_at(response.iter().position(|byte| *byte == b'\n')? + 1);
         server.counts.response(StatusCode::from_bytes(status.get("HTTP/1.1 ".len()..)?.get(..3)?).ok()?);
+        self.bytes = SPARE.take();
         self.bytes.extend_from_slice(status);
         self.number(LEADER.as_str(), leader);
         let closes = server.is_stopping();
