@@ -9,7 +9,7 @@ use synod_core::entry::{Envelope, Request};
 use synod_core::ids::Index;
 use synod_core::machines::redis::{self, Batch, Block, Command, Op, Query, Read, Watch};
 use synod_core::refusal::{Code, Refusal};
-use synod_node::node::{AskError, Fault, Outcome, Submission};
+use synod_node::node::{AskError, Fault, Outcome, Pending, Settled, Submission};
 
 /// How long a command without a time limit blocks: a year.
 const FOREVER_MS: u64 = 365 * 86_400_000;
@@ -195,15 +195,7 @@ impl Session<'_> {
         // As in Redis, a command is carried out even if its client is gone, unless it blocks.
         let settled = match spec.waits() {
             false => pending.await,
-            true => {
-                self.pace.enter(crate::http::connection::pace::Phase::Open);
-                tokio::select! {
-                    biased;
-                    settled = pending => settled,
-                    () = self.handle.ended() => Err(Fault::Unauthenticated),
-                    () = hung_up(&mut self.io, &mut self.input) => return Err(Closed),
-                }
-            }
+            true => Box::pin(self.block(pending)).await?,
         };
         self.shared.bells.ring(calls);
         match settled.map(|settled| (settled.index, settled.outcome)) {
@@ -216,6 +208,17 @@ impl Session<'_> {
             Ok((_, Outcome::Refused { refusal, .. })) => Ok(Err(refused(&refusal))),
             Ok(_) => Ok(Err("ERR the request was logged but could not be decoded; report this bug".into())),
             Err(fault) => failed(&fault),
+        }
+    }
+
+    /// Waits for a command that blocks, until the token or the connection ends.
+    async fn block(&mut self, pending: Pending) -> Result<Result<Settled, Fault>, Closed> {
+        self.pace.enter(crate::http::connection::pace::Phase::Open);
+        tokio::select! {
+            biased;
+            settled = pending => Ok(settled),
+            () = self.handle.ended() => Ok(Err(Fault::Unauthenticated)),
+            () = hung_up(&mut self.io, &mut self.input) => Err(Closed),
         }
     }
 

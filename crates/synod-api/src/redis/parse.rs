@@ -37,6 +37,19 @@ fn line(input: &mut BytesMut) -> Result<Option<BytesMut>, String> {
 
 /// Takes a line with a kind and a length.
 fn length(input: &mut BytesMut, what: &str) -> Result<Option<i64>, String> {
+    // Most lengths are short.
+    let digit = |byte: u8| i64::from(byte - b'0');
+    let short = match input[..] {
+        [_, one @ b'0'..=b'9', b'\r', b'\n', ..] => Some((4, digit(one))),
+        [_, ten @ b'0'..=b'9', one @ b'0'..=b'9', b'\r', b'\n', ..] => {
+            Some((5, 10 * digit(ten) + digit(one)))
+        }
+        _ => None,
+    };
+    if let Some((bytes, length)) = short {
+        input.advance(bytes);
+        return Ok(Some(length));
+    }
     let invalid = || format!("invalid {what} length");
     let Some(end) = input.iter().take(24).position(|byte| *byte == b'\n') else {
         return if input.len() < 24 { Ok(None) } else { Err(invalid()) };

@@ -10,6 +10,7 @@ use crate::http::Server;
 use crate::http::connection::pace::{Pace, Phase};
 use crate::http::connection::plain::read;
 use bytes::BytesMut;
+use std::borrow::Cow;
 use std::net::SocketAddr;
 use std::sync::Arc;
 use std::sync::atomic::Ordering::Relaxed;
@@ -85,6 +86,13 @@ pub struct Session<'s> {
 pub async fn hung_up(io: &mut Io, input: &mut BytesMut) {
     let most = input.len() + BEHIND_MAX;
     while input.len() <= most && read(io, input).await.is_some() {}
+}
+
+/// The same as [`lower`], without an allocation for a usual name.
+fn lower_in<'b>(word: &[u8], buffer: &'b mut [u8; 32]) -> Cow<'b, str> {
+    let Some(name) = buffer.get_mut(..word.len()) else { return lower(word).into() };
+    name.iter_mut().zip(word).for_each(|(to, byte)| *to = byte.to_ascii_lowercase());
+    str::from_utf8(name).map_or_else(|_| lower(word).into(), Cow::Borrowed)
 }
 
 /// The start of a word in lower case, as the name of a command or field.
@@ -237,11 +245,10 @@ impl<'s> Session<'s> {
 
     /// Finds out what kind of command this is, and checks it.
     fn classify(&self, mut words: Words) -> Result<Command, Error> {
-        let mut name = lower(&words[0]);
-        if let ("xgroup" | "xinfo" | "client" | "script" | "pubsub", Some(sub)) =
-            (name.as_str(), words.get(1))
-        {
-            name = format!("{name}|{}", lower(sub));
+        let mut buffer = [0; 32];
+        let mut name = lower_in(&words[0], &mut buffer);
+        if let ("xgroup" | "xinfo" | "client" | "script" | "pubsub", Some(sub)) = (&*name, words.get(1)) {
+            name = format!("{name}|{}", lower(sub)).into();
         }
         let is_verb = name.as_bytes().contains(&b'.');
         let verb = is_verb.then(|| verbs::find(&name)).flatten();
@@ -254,7 +261,7 @@ impl<'s> Session<'s> {
         };
         if words.len() < arity.unsigned_abs().into() || arity > 0 && words.len() > arity as usize {
             return Err(format!("ERR wrong number of arguments for '{name}' command"));
-        } else if self.user.is_none() && !matches!(name.as_str(), "auth" | "hello" | "quit") {
+        } else if self.user.is_none() && !matches!(&*name, "auth" | "hello" | "quit") {
             return Err("NOAUTH Authentication required.".into());
         } else if self.subscriber.is_some()
             && !self.out.resp3

@@ -77,9 +77,7 @@ impl<'b> Head<'b> {
     fn of(request: &'b httparse::Request<'b, 'b>) -> Option<Head<'b>> {
         let method =
             [Method::POST, Method::GET].into_iter().find(|one| request.method == Some(one.as_str()))?;
-        // The characters of a URL without a fragment.
-        let is_safe = |byte: u8| matches!(byte, b'!' | b'$'..=b';' | b'=' | b'?'..=b'[' | b']' | b'_' | b'a'..=b'z' | b'~');
-        let target = request.path.filter(|path| request.version == Some(1) && path.bytes().all(is_safe))?;
+        let target = request.path.filter(|path| request.version == Some(1) && is_safe(path))?;
         let (mut host, mut authorization, mut length) = (None, None, None);
         for &Header { name, value } in &*request.headers {
             let is = |known: &str| name.eq_ignore_ascii_case(known);
@@ -125,6 +123,20 @@ impl<'b> Head<'b> {
     fn pairs(&self) -> impl Iterator<Item = (&'b str, &'b [u8])> + use<'b> {
         self.headers.iter().map(|header| (header.name, header.value))
     }
+}
+
+/// Whether it has only the characters of a URL without a fragment.
+fn is_safe(target: &str) -> bool {
+    static SAFE: [bool; 256] = {
+        let (mut safe, mut byte) = ([false; 256], 0);
+        while byte < 128 {
+            safe[byte as usize] =
+                matches!(byte, b'!' | b'$'..=b';' | b'=' | b'?'..=b'[' | b']' | b'_' | b'a'..=b'z' | b'~');
+            byte += 1;
+        }
+        safe
+    };
+    target.bytes().all(|byte| SAFE[usize::from(byte)])
 }
 
 /// The value of 1 to 18 digits.
