@@ -475,3 +475,43 @@ def test_steps_of_parallel_tasks_share_requests_but_neither_refusals_nor_budgets
     assert client.queue.show(limited).usage.calls == 3
     stepped = [event.id.split(".")[0] for event in islice(client.events(after="0", event="queue.stepped"), 6 * 20)]
     assert len(set(stepped)) < len(stepped)
+
+
+async def first_of(*calls: Any) -> int:
+    branches = [asyncio.ensure_future(call) for call in calls]
+    done, _ = await asyncio.wait(branches, return_when=asyncio.FIRST_COMPLETED)
+    return min(map(branches.index, done))
+
+
+def test_a_race_of_steps_has_the_same_winner_in_a_replay(client: Client) -> None:
+    winners = []
+
+    async def handler(task: AsyncTask) -> None:
+        decided = asyncio.Event()
+        slow = asyncio.ensure_future(task.step("slow", decided.wait))
+        winners.append(await first_of(slow, task.step("fast", int)))
+        decided.set()
+        await slow
+        if task.attempt == 1:
+            raise OSError
+
+    assert (outcome(client, handler).state, winners) == ("done", [1, 1])
+
+
+@pytest.mark.parametrize("loser", ["signal", "child"])
+def test_a_race_of_waits_is_won_by_the_one_that_ended_first(client: Client, loser: str) -> None:
+    async def handler(task: AsyncTask) -> int:
+        child = await task.spawn("other")
+        return await first_of(task.receive("late") if loser == "signal" else task.gather([child]), task.receive("early"))
+
+    task = client.queue.push("work").task
+    with working(client, handler):
+        happens(client, "suspended", task)
+    client.queue.signal(task, "early")
+    # Records of the same millisecond keep the order in which the waits began.
+    client.queue.claim("empty", wait_ms=2)
+    client.queue.signal(task, "late")
+    [child] = client.queue.claim("other").tasks
+    client.queue.finish(child.task, child.fence)
+    with working(client, handler):
+        assert ended(client, task).result == 1

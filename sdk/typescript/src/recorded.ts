@@ -10,8 +10,8 @@ import type { StepsOptions, StepsStep } from "./verbs/queue.js";
 /** The most steps in one reply. */
 const PAGE_MAX = 1_000;
 
-/** A step as the node lists it. */
-export type Shown = StepsStep & { result?: Payload; resultRedacted?: boolean };
+/** A step as the node lists it, with its place in that list. */
+export type Shown = StepsStep & { result?: Payload; resultRedacted?: boolean; place: number };
 type Kind = Shown["kind"];
 
 /** What the node has recorded, and how often the handler has used each name. */
@@ -32,7 +32,8 @@ export class Recorded {
 
   /** Reads steps from the node. */
   async read(which: StepsOptions = {}): Promise<void> {
-    for await (const step of this.client.queue.steps(this.task, { ...which, limit: PAGE_MAX })) {
+    for await (const listed of this.client.queue.steps(this.task, { ...which, limit: PAGE_MAX })) {
+      const step = Object.assign(listed, { place: this.steps.size });
       this.steps.set(`${step.kind} ${step.occurrence} ${step.name}`, step);
       if (step.child !== undefined) this.children.set(step.child, step);
     }

@@ -1,6 +1,6 @@
 // One run of a handler that has steps, children, waits or output.
 //
-//   step, spawn ─┬─ recorded ─▶ its result
+//   step, spawn ─┬─ recorded ─▶ its result; for steps, the earliest end first
 //                ├─ the node said `stop` ─▶ halt, and release the task
 //                └─ carry it out ─▶ record it
 //   wait ─┬─ has ended ─▶ its result; the earliest end first, so that a race has the same winner in every run
@@ -56,8 +56,8 @@ export class Run {
   private readonly steps = new Set<Step>();
   /** With the function that ends each. */
   private readonly waits = new Map<Wait, () => void>();
-  /** The waits that have ended but not returned, the earliest last. */
-  private readonly over: { ended: number; done: () => void }[] = [];
+  /** The waits and recorded steps that have ended but not returned, the earliest last. */
+  private readonly over: { ended: number; place: number; done: () => void }[] = [];
   private isWaking = false;
   private isLooking = false;
   private outbox?: Outbox;
@@ -106,6 +106,8 @@ export class Run {
     }
     await this.goOn();
     const known = this.recorded.find("step", name, occurrence)!;
+    await new Promise<void>((done) => this.inOrder(known.ended ?? 0, known.place, done));
+    await this.goOn();
     if (digest !== undefined && (known.digest ?? digest) !== digest) return this.fail(this.recorded.unusable(known, "was recorded with another digest of its input"));
     return this.resultOf(known, schema);
   }
@@ -184,7 +186,13 @@ export class Run {
     const ended = wait.ended();
     if (ended === undefined) return;
     this.waits.delete(wait);
-    this.over.splice(this.over.findLastIndex((other) => other.ended > ended) + 1, 0, { ended, done });
+    this.inOrder(ended, 0, done);
+  }
+
+  /** Calls `done` after those for earlier ends. `place` tells ends of the same millisecond apart. */
+  private inOrder(ended: number, place: number, done: () => void): void {
+    const isLater = (other: { ended: number; place: number }): boolean => (other.ended - ended || other.place - place) > 0;
+    this.over.splice(this.over.findLastIndex(isLater) + 1, 0, { ended, place, done });
     if (this.isWaking) return;
     this.isWaking = true;
     void this.during(async () => {

@@ -197,3 +197,18 @@ test("a wait that the handler has left does not keep its task", async (context) 
   const { result } = await outcome(context, connect().synod, (task) => Promise.race([task.sleep("limit", HOUR_MS), task.step("quick", () => "done")]));
   assert.equal(result, "done");
 });
+
+test("a race of steps has the same winner in a replay", async (context) => {
+  /** @type {unknown[]} */
+  const winners = [];
+  const { state } = await outcome(context, connect().synod, async (task) => {
+    let decide = () => {};
+    const decided = new Promise((done) => (decide = () => done("slow")));
+    const slow = task.step("slow", () => decided);
+    winners.push(await Promise.race([slow, task.step("fast", () => "fast")]));
+    decide();
+    await slow;
+    if (winners.length === 1) throw new Error("once more");
+  });
+  assert.deepEqual([state, winners], ["done", ["fast", "fast"]]);
+});

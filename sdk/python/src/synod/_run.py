@@ -28,9 +28,10 @@ from typing import TYPE_CHECKING, Any, NoReturn
 from ._errors import Refusal, UnknownError, is_final
 from ._io import Blocking, Native
 from ._lease import LeaseLostError
+from ._order import Order
 from ._output import Output
 from ._record import encoded
-from ._steps import Child, Fields, Key, Records, Running, StepError, Suspended, current
+from ._steps import Child, Fields, Key, Records, Running, StepError, Suspended, current, moment
 from ._types import Shapes, read_returned, sendable
 from .verbs.errors import StaleError
 
@@ -95,6 +96,9 @@ class Run:
 
     def _let_branches_move(self) -> None:
         time.sleep(STILL_BRANCHES if self._has_branches else STILL)
+
+    async def _in_order(self, recorded: Fields | None) -> None:
+        """Wait until other branches have the outcomes that ended earlier. Threads have no such order."""
 
     async def halt(self) -> NoReturn:
         """End the function, because its task was given back."""
@@ -202,6 +206,7 @@ class Run:
                 self._task._adopt_usage(step)
                 self._leave(step)
         recorded = self.records.steps.pop(key)
+        await self._in_order(recorded)
         if digest and recorded.get("digest", digest) != digest:
             raise StepError(f"step `{key[1]}` was recorded with another input; {self.records.advice(recorded)}")
         return read_returned(function, self.records.result(recorded), f"step `{key[1]}`")
@@ -254,6 +259,7 @@ class Run:
         await self.enter()
         while awaited := self.records.awaited(children, needs_all=return_exceptions):
             await self._wait({"children": awaited[:CHILDREN_MAX], "all": return_exceptions})
+        await self._in_order(self.records.deciding(children, needs_all=return_exceptions))
         return self.records.outcomes(children, return_exceptions=return_exceptions)
 
     async def wait_for(self, key: Key, for_ms: int | None) -> Any:
@@ -262,6 +268,7 @@ class Run:
         kind, name, occurrence = key
         while not (step := self.records.ended(key)):
             await self._wait({kind: name, "occurrence": occurrence, **({} if for_ms is None else {"for_ms": for_ms})})
+        await self._in_order(step)
         if step["state"] == "timed_out":
             raise TimeoutError(f"task {self._task.id} got no signal `{name}` in time")
         return self.records.result(step)
@@ -381,7 +388,7 @@ class AsyncRun(Run):
     def __init__(self, task: Task[Any]) -> None:
         super().__init__(task)
         self._loop: asyncio.AbstractEventLoop | None = None
-        self._turn = asyncio.Lock()
+        self._turn, self._order = asyncio.Lock(), Order()
         self._is_cancelled = False
 
     async def _blocking(self, function: Callable[[], None]) -> None:
@@ -421,6 +428,14 @@ class AsyncRun(Run):
 
     def _is_branch(self) -> bool:
         return self._task._coroutine is not asyncio.current_task()
+
+    async def _in_order(self, recorded: Fields | None) -> None:
+        if recorded and self._is_branch():
+            self._running.add(turn := object())
+            try:
+                await self._order.turn(moment(recorded))
+            finally:
+                self._leave(turn)
 
     async def enter(self) -> None:
         self._loop = asyncio.get_running_loop()

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import base64
 import hashlib
+import itertools
 import json
 import shlex
 from collections import Counter
@@ -14,6 +15,7 @@ from typing import Any, Generic, TypeVar
 
 from ._client import Client
 from ._errors import FailedError, FatalError
+from ._order import Moment
 from ._types import read, sendable
 
 Out = TypeVar("Out", covariant=True)
@@ -75,6 +77,7 @@ class Records:
         self._task = task
         self.steps: dict[Key, Fields] = {}
         self._children: dict[int, Fields] = {}
+        self._places = itertools.count()
 
     def read(self, client: Client, **only: Any) -> None:
         """Read all pages."""
@@ -82,6 +85,7 @@ class Records:
         while True:
             page = client._send("queue/steps", fields)
             for step in page.get("steps", ()):
+                step["place"] = next(self._places)
                 self.steps[step["kind"], step["name"], step["occurrence"]] = step
                 if "child" in step:
                     self._children[step["child"]] = step
@@ -111,6 +115,12 @@ class Records:
         is_decided = not needs_all and not {"open", "done"}.issuperset(states.values())
         return [] if is_decided else [number for number, state in states.items() if state == "open"]
 
+    def deciding(self, children: Sequence[Child[Any]], *, needs_all: bool) -> Fields | None:
+        """Return the step of the child whose end has ended a `gather`."""
+        steps = [step for child in children if "ended" in (step := self._children.get(child.id, {}))]
+        failed = [] if needs_all else [step for step in steps if step["state"] != "done"]
+        return min(failed, key=moment) if failed else max(steps, key=moment, default=None)
+
     def outcomes(self, children: Sequence[Child[Any]], *, return_exceptions: bool) -> list[Any]:
         """Return the results of children, once none is awaited."""
         steps = [self._children.get(child.id, {"state": "open"}) for child in children]
@@ -121,6 +131,11 @@ class Records:
             read(child._result, self.result(step), "result") if step["state"] == "done" else _failure(step)
             for child, step in zip(children, steps, strict=True)
         ]
+
+
+def moment(step: Fields) -> Moment:
+    """Return when a recorded step has ended."""
+    return step.get("ended", 0), step["place"]
 
 
 def _failure(step: Fields) -> ChildFailedError:
