@@ -101,6 +101,11 @@ impl From<Error> for RpcError {
         };
         let status = match &*refusal.code {
             "not_found" | "gone" => return RpcError::no_task(),
+            // The node's advice is for its own command line.
+            "invalid" if is_too_large(&refusal.document) => {
+                let what = refusal.detail.split(';').next().unwrap_or_default();
+                return RpcError::params(format!("{what}; send large content as a URL"));
+            }
             "invalid" => return RpcError::params(refusal.detail),
             "conflict" | "unsupported" => return RpcError::unsupported(refusal.detail),
             "unauthenticated" => 401,
@@ -110,4 +115,8 @@ impl From<Error> for RpcError {
         let error = RpcError::new(-32000, None, refusal.detail).with_status(status);
         RpcError { retry_after_ms: refusal.retry_after_ms, ..error }
     }
+}
+
+fn is_too_large(problem: &str) -> bool {
+    serde_json::from_str::<Value>(problem).is_ok_and(|problem| problem["status"] == 413)
 }

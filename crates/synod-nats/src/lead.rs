@@ -313,10 +313,20 @@ impl Replica {
             let excess = (span.last_seq.saturating_sub(span.first_seq) as f64 * share) as u64;
             before = before.max(by_majority.min(span.first_seq + excess));
         }
-        // Servers before 2.12.10 take a purge up to 1 for one of everything.
-        if before > oldest.max(1) {
+        if removes_some(before, oldest) {
             stream.purge(before).await?;
         }
         Ok(before.max(oldest))
     }
+}
+
+/// Whether a purge up to a message is needed. Servers before 2.12.10 take one up to 1 for a purge of everything.
+fn removes_some(before: u64, oldest: u64) -> bool {
+    before > oldest.max(1)
+}
+
+#[test]
+fn no_purge_ends_at_the_first_message() {
+    assert!(!removes_some(0, 0) && !removes_some(1, 0) && !removes_some(7, 7));
+    assert!(removes_some(2, 0) && removes_some(8, 7));
 }

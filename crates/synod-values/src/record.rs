@@ -225,6 +225,8 @@ pub const fn about(name: &str, written: &'static str, the: &'static str, kind: K
         ([], b"prefix", _) => " Only names with this prefix.",
         ([], b"after", Kind::Text) => " Only names after this one: the `next` of the previous page.",
         ([], b"after", _) => " Only numbers above this one: the `next` of the previous page.",
+        ([], b"of", _) => " The kind of thing that it applies to.",
+        ([], b"since", _) => " When it began.",
         ([], b"limit", _) => " Maximum number of results. Default 100.",
         ([], b"next", _) => " Send this as `after` to get the next page; left out on the last page.",
         ([], mut name, _) => {

@@ -245,3 +245,21 @@ impl Checkout {
         Ok(unedited)
     }
 }
+
+#[test]
+fn a_git_that_fails_proves_nothing_about_a_history() {
+    let dir = tempfile::tempdir().unwrap();
+    let checkout = Checkout::at(dir.path());
+    let commit = |name| {
+        let author = ["-c", "user.name=a", "-c", "user.email=a@example.org", "-c", "commit.gpgsign=false"];
+        checkout
+            .git(&[&author[..], &["commit", "--allow-empty", "--no-verify", "-m", name]].concat())
+            .unwrap();
+        checkout.commit("HEAD").unwrap()
+    };
+    checkout.git(&["init"]).unwrap();
+    let (first, second) = (commit("first"), commit("second"));
+    assert!(checkout.lacks(&first, &second) && !checkout.lacks(&second, &first));
+    std::fs::remove_file(dir.path().join(".git/objects").join(&second[..2]).join(&second[2..])).unwrap();
+    assert!(!checkout.lacks(&first, &second));
+}

@@ -24,7 +24,7 @@ verb! { "Resume what was paused. For people: let work go on. An agent must not r
 
 verb! { "Limit what may be spent. At the limit nothing more is handed out there, and a person is asked whether to go on. For admins: limit what agents may spend."
 "fleet" "budget" Budget -> BudgetReply {
-    of: String = "The of.",
+    of: String = "The kind of thing that it applies to.",
     name: Option<String> = "The name; for a task its number. If left out, the budget applies to each one of this kind.",
     tokens: Option<u64> = "Tokens of language models.",
     cost: Option<u64> = "Cost in thousandths of a cent: 100000 is one dollar.",

@@ -30,13 +30,13 @@ export interface SpendUsage {
 
 /** Pauses. */
 export interface ShowPaused {
-  /** The of. */
+  /** The kind of thing that it applies to. */
   of: "space" | "queue" | "pipeline" | "agent" | "credential" | "task";
   /** The name. */
   name?: string;
   /** The agent that ordered it. */
   by: string;
-  /** The since. */
+  /** When it began. */
   since: number;
   /** Why. */
   reason?: string;
@@ -58,7 +58,7 @@ export interface ShowBudgetTotal {
 
 /** The budgets. */
 export interface ShowBudget {
-  /** The of. */
+  /** The kind of thing that it applies to. */
   of: "space" | "queue" | "pipeline" | "agent" | "credential" | "task";
   /** What it is for; left out if it applies to each one. */
   name?: string;
@@ -102,7 +102,7 @@ export interface ShowReply extends Reply {
 
 /** The accounts. */
 export interface SpentAccount {
-  /** The of. */
+  /** The kind of thing that it applies to. */
   of: "space" | "queue" | "pipeline" | "agent" | "credential" | "task";
   /** The name. */
   name?: string;

@@ -23,10 +23,10 @@ SpendUsage {
 
 record! { "Pauses."
 ShowPaused {
-    of: String = "The of.",
+    of: String = "The kind of thing that it applies to.",
     name: Option<String> = "The name.",
     by: String = "The agent that ordered it.",
-    since: u64 = "The since.",
+    since: u64 = "When it began.",
     reason: Option<String> = "Why.",
     gently: bool = "Whether work that is held may be finished.",
 } }
@@ -41,7 +41,7 @@ ShowBudgetTotal {
 
 record! { "The budgets."
 ShowBudget {
-    of: String = "The of.",
+    of: String = "The kind of thing that it applies to.",
     name: Option<String> = "What it is for; left out if it applies to each one.",
     total: Option<ShowBudgetTotal> = "The limit in total.",
     daily: Option<ShowBudgetTotal> = "The limit for each day.",
@@ -71,7 +71,7 @@ ShowReply {
 
 record! { "The accounts."
 SpentAccount {
-    of: String = "The of.",
+    of: String = "The kind of thing that it applies to.",
     name: Option<String> = "The name.",
     total: ShowBudgetTotal = "Altogether.",
     today: ShowBudgetTotal = "Today, since midnight UTC.",

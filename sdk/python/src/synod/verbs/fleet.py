@@ -48,7 +48,7 @@ class ShowPaused(Record):
     """Pauses."""
 
     of: Literal["space", "queue", "pipeline", "agent", "credential", "task"]
-    """The of."""
+    """The kind of thing that it applies to."""
 
     name: str | None = None
     """The name."""
@@ -57,7 +57,7 @@ class ShowPaused(Record):
     """The agent that ordered it."""
 
     since: int
-    """The since."""
+    """When it began."""
 
     reason: str | None = None
     """Why."""
@@ -88,7 +88,7 @@ class ShowBudget(Record):
     _records = {"total": ShowBudgetTotal, "daily": ShowBudgetTotal}
 
     of: Literal["space", "queue", "pipeline", "agent", "credential", "task"]
-    """The of."""
+    """The kind of thing that it applies to."""
 
     name: str | None = None
     """What it is for; left out if it applies to each one."""
@@ -150,7 +150,7 @@ class SpentAccount(Record):
     _records = {"total": ShowBudgetTotal, "today": ShowBudgetTotal}
 
     of: Literal["space", "queue", "pipeline", "agent", "credential", "task"]
-    """The of."""
+    """The kind of thing that it applies to."""
 
     name: str | None = None
     """The name."""
@@ -239,7 +239,7 @@ class Fleet(Handle):
         For admins: limit what agents may spend.
 
         Args:
-            of: The of.
+            of: The kind of thing that it applies to.
             name: The name; for a task its number. If left out, the budget applies to each one of this kind.
             tokens: Tokens of language models.
             cost: Cost in thousandths of a cent: 100000 is one dollar.
