@@ -32,7 +32,7 @@ jobs:
       - uses: actions/setup-python@v6
         with:
           python-version: "3.12"
-      - run: rustup toolchain install stable --profile minimal && rustup default stable
+      - run: rustup toolchain install stable --profile minimal --component llvm-tools && rustup default stable
       - name: Test what differs between platforms
         run: cargo test --locked --package synod-host
       - run: cargo xtask package

@@ -65,6 +65,10 @@ impl DerefMut for Running {
 
 impl Drop for Running {
     fn drop(&mut self) {
+        // A program that is built to count, for coverage or optimisation, writes its counts when it exits.
+        if std::env::var_os("LLVM_PROFILE_FILE").is_some() {
+            self.end_with(Signal::TERM, Duration::from_secs(20));
+        }
         self.end();
     }
 }

@@ -9,9 +9,11 @@
 //! ```
 //!
 //! Everything is written to `target/package`. `--dev` packs a debug build, which is faster to make; the tests use it.
+//! On Linux, the release build is [guided by a profile](guided).
 //! `--git` installs from a git URL instead, as users can before anything is published.
 
 mod from_git;
+mod guided;
 
 use super::example::Node;
 use super::platforms::{self, GLIBC};
@@ -54,15 +56,8 @@ pub fn run(args: &[String]) -> Outcome {
         [] if cfg!(target_os = "linux") => {
             let triple = format!("{}-unknown-linux-gnu", std::env::consts::ARCH);
             let old = format!("{triple}.2.{GLIBC}");
-            run::run(&mut platforms::with_zig(&[
-                "zigbuild",
-                "--locked",
-                "--release",
-                "--bin",
-                "synod",
-                "--target",
-                &old,
-            ])?)?;
+            let mut build = platforms::with_zig(&["zigbuild", "--locked", "--release", "--bin", "synod"])?;
+            run::run(build.args(["--target", &old]).env("CARGO_ENCODED_RUSTFLAGS", guided::flag(&triple)?))?;
             let folder = format!("{triple}/release");
             needs_no_newer_glibc(&run::target().join(&folder).join("synod"))?;
             pack(&folder)
