@@ -1,4 +1,4 @@
-"""What an exposed queue answers to requests of A2A. docs/a2a-requirements.md names these tests."""
+"""What an exposed queue answers to requests of A2A. docs/reference/interfaces/a2a.md names these tests."""
 
 import json
 import re
@@ -326,6 +326,7 @@ def test_bad_requests_get_the_errors_of_the_protocol(client: Client, ann: Caller
             error = ann.exchange(request)[1]["error"]
             assert (error["code"], len(error["message"]) < 300) == (code, True), (str(request)[:200], error)
     assert error["data"][0]["@type"] == "type.googleapis.com/google.rpc.ErrorInfo"
+    assert ann.exchange(send(text="x" * 1_100_000))[1]["error"]["message"].endswith("; send large content as a URL")
     with ann.open(b"", content_length=str(1 << 40)) as response:
         assert (response.status, json.load(response)["error"]["code"]) == (413, -32600)
     assert client.queue.list().tasks == []
@@ -348,7 +349,7 @@ def test_parts_reach_the_worker_and_urls_are_not_fetched(client: Client, ann: Ca
 
 
 def test_the_table_of_requirements_names_tests_that_exist() -> None:
-    page = MANUAL.with_name("a2a-requirements.md").read_text()
+    page = (MANUAL.parent / "reference/interfaces/a2a.md").read_text()
     sources = "".join(path.read_text() for path in Path(__file__).parent.glob("test_a2a_*.py"))
     named = set(re.findall(r"`(test_\w+)`", page))
     assert named

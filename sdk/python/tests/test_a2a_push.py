@@ -1,4 +1,4 @@
-"""Push notifications of A2A. docs/a2a-requirements.md names these tests."""
+"""Push notifications of A2A. docs/reference/interfaces/a2a.md names these tests."""
 
 import json
 import queue

@@ -1,4 +1,4 @@
-"""Runs the programs of the README, in order."""
+"""Runs the programs of the README and the reference, in order."""
 
 import ast
 import asyncio
@@ -20,7 +20,8 @@ import synod.testing
 from synod import Client
 
 README = Path(__file__).parents[1] / "README.md"
-FIRST, *BLOCKS = re.findall(r"^```python\n(.*?)^```", README.read_text(), re.MULTILINE | re.DOTALL)
+PAGES = README.read_text() + (README.parents[2] / "docs/reference/interfaces/python.md").read_text()
+FIRST, *BLOCKS = re.findall(r"^```python\n(.*?)^```", PAGES, re.MULTILINE | re.DOTALL)
 
 
 class Once(ast.NodeTransformer):

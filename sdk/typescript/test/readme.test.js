@@ -1,4 +1,4 @@
-// Runs every program of the README, in order, on one node. The first one is the worker that carries out the tasks of the others.
+// Runs every program of the README and the reference, in order, on one node. The first one is the worker that carries out the tasks of the others.
 
 import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
@@ -8,7 +8,7 @@ import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import { startNode } from "./node.js";
 
-const readme = readFileSync(new URL("../README.md", import.meta.url), "utf8");
+const readme = ["../README.md", "../../../docs/reference/interfaces/typescript.md"].map((page) => readFileSync(new URL(page, import.meta.url), "utf8")).join("");
 const [worker = "", ...programs] = [...readme.matchAll(/```js\n(.*?)```/gs)].map(([, code = ""]) => code);
 const cwd = fileURLToPath(new URL("..", import.meta.url));
 

@@ -1,4 +1,4 @@
-//! Markdown: working links, one sentence a line, and existing `cargo xtask` commands.
+//! Markdown: working links, one sentence a line, a short manual, and existing `cargo xtask` commands.
 
 use super::modules::resolve;
 use super::{File, Finding, finding};
@@ -98,6 +98,21 @@ fn two_sentences(line: &str) -> bool {
     })
 }
 
+/// All pages outside of guide, reference and ADRs have fewer than 30,000 words together.
+pub fn the_manual_is_short(files: &[File]) -> Vec<Finding> {
+    const APART: [&str; 3] = ["docs/guide/", "docs/reference/", "docs/adr/"];
+    let manual = || pages(files).filter(|file| !APART.iter().any(|folder| file.path.starts_with(folder)));
+    let words = |file: &&File| file.text.split_whitespace().count();
+    let all: usize = manual().map(|file| words(&file)).sum();
+    let what = format!("the manual has {all} words; shorten it to fewer than 30,000, for example here");
+    manual()
+        .max_by_key(words)
+        .filter(|_| all >= 30_000)
+        .map(|file| finding(file, 0, what))
+        .into_iter()
+        .collect()
+}
+
 /// Every `cargo xtask VERB` in a document exists.
 pub fn verbs_exist(files: &[File]) -> Vec<Finding> {
     let mut found = Vec::new();
@@ -163,6 +178,14 @@ mod tests {
                 "One, e.g. Two.\n- A list. May have two.\n```\nCode is. Not prose.\n```\n    nor this. Block\nVersion 1. Two `a. B`.\n",
             )],
         );
+    }
+
+    #[test]
+    fn a_long_manual_is_found() {
+        let page = "word ".repeat(29_999);
+        let (long, short) =
+            ([("a.md", &*page), ("b.md", "more")], [("a.md", &*page), ("docs/adr/b.md", "more")]);
+        bites(the_manual_is_short, &long, ("a.md", 0), &short);
     }
 
     #[test]

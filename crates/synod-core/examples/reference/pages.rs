@@ -41,7 +41,11 @@ fn index() -> String {
          | [queries](queries.md) | {} queries, which read state |\n\
          | [events](events.md) | {} events |\n\
          | [settings](settings.md) | {} settings of a space: limits, retention times and defaults |\n\
-         | [refusals](refusals.md) | {} refusal codes |\n\n\
+         | [refusals](refusals.md) | {} refusal codes |\n\
+         | [HTTP](interfaces/http.md), [webhooks](interfaces/webhooks.md), [Redis](interfaces/redis.md), [A2A](interfaces/a2a.md) | the protocols |\n\
+         | [MCP tools](interfaces/mcp.md), [their conformance](interfaces/mcp-conformance.md), [coding clients](interfaces/clients.md), [turns and landings](interfaces/fleets.md) | what coding agents get |\n\
+         | [Python](interfaces/python.md), [TypeScript](interfaces/typescript.md) | the SDKs |\n\
+         | [files](node/files.md), [disk format](node/disk-format.md), [metrics](node/metrics.md) | a node |\n\n\
          `queue.push` is `POST /v1/SPACE/queue/push`, `synod queue push` and `{{\"queue.push\":{{…}}}}` in a transaction.\n\
          A query is a `GET` with its fields as parameters.\n\
          The results of `topic.read`, `journal.read`, `journal.category` and `journal.all` are also available as server-sent events at `GET /v1/SPACE/topic/subscribe` and `GET /v1/SPACE/journal/subscribe`: `from` takes `start`, `end` or the id of an event, and `Last-Event-ID` takes precedence over it.\n\

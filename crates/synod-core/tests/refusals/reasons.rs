@@ -83,7 +83,7 @@ fn every_documented_reason_is_given() {
     stage.others();
     stage.limits();
     stage.protections();
-    let page = include_str!("../../../../docs/any-language.md");
+    let page = include_str!("../../../../docs/reference/interfaces/http.md");
     let rows = page.lines().skip_while(|line| !line.starts_with("| reason |")).skip(2);
     let mut documented = BTreeSet::new();
     for row in rows.take_while(|line| line.starts_with('|')) {

@@ -22,7 +22,7 @@
 //! There is no compression, no encryption and no direct I/O.
 //! There is no thread for writing either: on small machines flushing inline was faster, except with deep pipelining.
 //!
-//! Modules: [`files`] system calls · `frame` and `segment` the format (`docs/disk-format.md`) ·
+//! Modules: [`files`] system calls · `frame` and `segment` the format (`docs/reference/node/disk-format.md`) ·
 //! `walk` reads record by record · `recover` opening · `reader` reading back · `placement` where the next frame goes ·
 //! `spares` and `pool` files that are filled ahead · `viewer` reading next to the owner ·
 //! `rewrite` rewriting closed segments · `floor` the first segment that must exist ·

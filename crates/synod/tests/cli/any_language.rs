@@ -1,4 +1,4 @@
-//! The clients of `examples/any-language`: they survive an unreliable connection, and the docs show exactly these files.
+//! The clients of `examples/any-language`: they survive an unreliable connection.
 
 use crate::house::House;
 use serde_json::json;
@@ -25,18 +25,6 @@ fn the_python_client_does_each_step_once() {
 #[test]
 fn the_javascript_client_does_each_step_once() {
     check("node", "client.mjs");
-}
-
-#[test]
-fn the_page_shows_the_clients_as_they_are() {
-    let page = std::fs::read_to_string(repository().join("docs/any-language.md")).unwrap();
-    for (language, client) in [("python", "client.py"), ("js", "client.mjs")] {
-        let text = std::fs::read_to_string(repository().join("examples/any-language").join(client)).unwrap();
-        assert!(
-            page.contains(&format!("\n```{language}\n{text}```\n")),
-            "docs/any-language.md does not show {client} as it is; copy the file into the page"
-        );
-    }
 }
 
 /// Runs a client behind a [`Proxy`] and compares what it printed and what the node did.

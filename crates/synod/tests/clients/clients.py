@@ -28,7 +28,7 @@ class Client:
     name: str
     """Its name for `synod setup` and in a fleet file."""
     title: str
-    """Its name in docs/clients.md."""
+    """Its name in docs/reference/interfaces/clients.md."""
     interactive: str
     ready: str
     """A pattern on its screen when it takes a prompt."""

@@ -84,9 +84,9 @@ def mail(w: World) -> None:
 
 
 def command(w: World) -> None:
-    """The `command` that docs/clients.md prints lands a change, and its usage counts."""
+    """The `command` that docs/reference/interfaces/clients.md prints lands a change, and its usage counts."""
     w.shop(trust=True)
-    table = (DOCS / "clients.md").read_text().split("### A command of your own")[1]
+    table = (DOCS / "reference/interfaces/clients.md").read_text().split("## A command of your own")[1]
     printed = re.search(rf"^\| {w.client.title} \| `(.*?)` \|", table, re.MULTILINE)
     assert printed
     lander = '[agents.lander]\nrestart = true\ncommand = "synod land --serve"\n'

@@ -36,7 +36,7 @@ fn start() {
 
 #[test]
 fn any_language() {
-    check("../any-language.md");
+    check("../reference/interfaces/http.md");
 }
 
 #[test]

@@ -2,7 +2,7 @@
 //!
 //! Scenarios that call tools and resources by fixed names run against the fixture.
 //! Scenarios about features that the server does not offer do not apply, each with its reason.
-//! The table is `docs/mcp-conformance.md`, which this test writes and compares.
+//! The table is `docs/reference/interfaces/mcp-conformance.md`, which this test writes and compares.
 //!
 //! Long profile only: it installs a node of its own.
 
@@ -107,7 +107,8 @@ fn every_scenario_that_applies_passes() {
         }
     }
     assert_eq!(wrong, [""; 0], "look at them with the runner's --scenario");
-    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs/mcp-conformance.md");
+    let path =
+        Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs/reference/interfaces/mcp-conformance.md");
     if std::env::var_os("UPDATE_GOLDENFILES").is_some() {
         std::fs::write(&path, &table).unwrap();
     }
@@ -119,7 +120,7 @@ fn every_scenario_that_applies_passes() {
 }
 
 /// The text above the table.
-const HEAD: &str = "# MCP conformance\n\nResults of the protocol's own test runner, `@modelcontextprotocol/conformance` 0.2.0-alpha.12, with all its server scenarios.\n`/mcp` is the node's MCP server, behind a forwarder that adds the bearer token.\nThe fixture ([main.rs](../crates/synod-mcp/examples/fixture/main.rs)) is another server on the same transport.\nIt has the tools and resources that some scenarios call by fixed names, so these scenarios test the transport and not Synod's tools.\nScenarios without a result test features that Synod does not offer; the last column gives the reason.\n\n`cargo xtask test --long` runs the scenarios and compares this table; no check failed.\n\n| scenario | against | checks passed | remark, or why it does not apply |\n|---|---|---|---|\n";
+const HEAD: &str = "# MCP conformance\n\nResults of the protocol's own test runner, `@modelcontextprotocol/conformance` 0.2.0-alpha.12, with all its server scenarios.\n`/mcp` is the node's MCP server, behind a forwarder that adds the bearer token.\nThe fixture ([main.rs](../../../crates/synod-mcp/examples/fixture/main.rs)) is another server on the same transport.\nIt has the tools and resources that some scenarios call by fixed names, so these scenarios test the transport and not Synod's tools.\nScenarios without a result test features that Synod does not offer; the last column gives the reason.\n\n`cargo xtask test --long` runs the scenarios and compares this table; no check failed.\n\n| scenario | against | checks passed | remark, or why it does not apply |\n|---|---|---|---|\n";
 
 /// Passed and failed checks of every scenario.
 fn outcomes(url: &str) -> BTreeMap<String, (u32, u32)> {

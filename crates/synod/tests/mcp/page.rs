@@ -1,4 +1,4 @@
-//! Plays the calls in `docs/mcp.md` and compares the replies.
+//! Plays the calls in `docs/reference/interfaces/mcp.md` and compares the replies.
 
 use crate::house::House;
 use crate::wire::Proxy;
@@ -259,7 +259,7 @@ fn the_page_shows_what_is_recorded() {
     let flow = played(play_flow(), &list, &mut agents, &mut known);
     agents.get_mut("owl").unwrap().data("join", json!({}));
     let decide = played(play_decide(), &list, &mut agents, &mut known);
-    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs/mcp.md");
+    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs/reference/interfaces/mcp.md");
     let text = std::fs::read_to_string(&path).unwrap();
     let mut now = text.clone();
     for (marks, played) in [(MARKS, page), (FLOW_MARKS, flow), (DECIDE_MARKS, decide)] {

@@ -1,6 +1,6 @@
 //! A torn write at the end of the log is cut off; damage to confirmed data stops the node.
 //!
-//! The offsets in the file come from `docs/disk-format.md`, not from the code under test.
+//! The offsets in the file come from `docs/reference/node/disk-format.md`, not from the code under test.
 
 use crate::common::process::{Process, output, synod, verify, verify_clean};
 use crate::common::{copy_all, turn, until};

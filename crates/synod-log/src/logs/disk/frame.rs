@@ -7,7 +7,7 @@
 //!  └──────┴──┴─┴──┴────────────┴────────────────┴──────┴───────┴────────────┴───────────┴─ … ─┴───┘
 //! ```
 //!
-//! All numbers are little-endian. `docs/disk-format.md` specifies the format.
+//! All numbers are little-endian. `docs/reference/node/disk-format.md` specifies the format.
 //! A frame contains entries; a mark, a turn and a seal consist of a header only.
 //!
 //! The header's checksum also covers the segment's salt and the record's offset, which are not stored in it.

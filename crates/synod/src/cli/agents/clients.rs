@@ -1,6 +1,6 @@
 //! The coding agents that Synod can set up.
 //!
-//! `docs/clients.md` lists what each of them reads, writes and runs, with sources.
+//! `docs/reference/interfaces/clients.md` lists what each of them reads, writes and runs, with sources.
 
 use std::path::Path;
 use synod_client::repository::Repository;

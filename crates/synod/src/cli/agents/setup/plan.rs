@@ -1,6 +1,6 @@
 //! The parts that each client needs, and the files where it expects them.
 //!
-//! `docs/clients.md` has the facts, with sources.
+//! `docs/reference/interfaces/clients.md` has the facts, with sources.
 
 use super::json::{self, Document};
 use super::{SetupOptions, block, toml};
