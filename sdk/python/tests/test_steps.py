@@ -502,7 +502,8 @@ def test_a_race_of_steps_has_the_same_winner_in_a_replay(client: Client) -> None
 def test_a_race_of_waits_is_won_by_the_one_that_ended_first(client: Client, loser: str) -> None:
     async def handler(task: AsyncTask) -> int:
         child = await task.spawn("other")
-        return await first_of(task.receive("late") if loser == "signal" else task.gather([child]), task.receive("early"))
+        late = task.receive("late") if loser == "signal" else task.gather([child])
+        return await first_of(late, task.receive("early"))
 
     task = client.queue.push("work").task
     with working(client, handler):
