@@ -171,6 +171,10 @@ fn what_is_wrong_with_a_copy_is_named_and_nothing_is_overwritten_by_mistake() {
     assert_eq!(inside.exit, 2, "{inside:?}");
     let file =
         files(&dir.join("files")).into_iter().max_by_key(|path| path.metadata().unwrap().len()).unwrap();
+    for command in ["backup", "restore"] {
+        let said = house.run(&[command, file.to_str().unwrap()]);
+        assert!(said.err.contains(&format!("cannot use the folder {}: ", file.display())), "{said:?}");
+    }
     let mut bytes = std::fs::read(&file).unwrap();
     bytes[5_000] ^= 1;
     std::fs::write(&file, bytes).unwrap();

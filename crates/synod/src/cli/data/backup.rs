@@ -50,7 +50,7 @@ pub fn run(place: &Place, matches: &ArgMatches) -> Result<Exit, Failure> {
     if let Some(data) = &data {
         apart(data, &dir)?;
     }
-    let folder = Folder::open(&dir).map_err(|error| Failure::refused(error.to_string()))?;
+    let folder = Folder::open(&dir).map_err(|error| Failure::refused(super::in_folder(&dir, &error)))?;
     let mut backup = Backup { place, dir, folder, replaces, copied: 0, unconfirmed: Vec::new() };
     // With --follow the directory is never locked, so that the node can start again.
     let still =

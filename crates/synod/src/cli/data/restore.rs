@@ -28,7 +28,7 @@ pub fn command() -> Command {
 /// Checks the backup and restores it.
 pub fn run(place: &Place, matches: &ArgMatches) -> Result<Exit, Failure> {
     let (dir, data) = (Path::new(matches.text("dir")), place.options.data_dir());
-    let manifest = Manifest::read(dir).map_err(|error| Failure::wrong(error.to_string()))?;
+    let manifest = Manifest::read(dir).map_err(|error| Failure::wrong(super::in_folder(dir, &error)))?;
     let manifest = manifest.ok_or_else(|| {
         let dir = dir.display();
         Failure::nothing(format!("no complete backup in {dir}; name the folder that `synod backup` wrote"))
