@@ -80,8 +80,7 @@ class _Turn:
         if not (self.tree / "pages" / page).exists():
             yield from self.write(f"pages/{page}", [page])
             for name in lists:
-                while "is locked by another agent" in (yield from self.write(name, [*self.lines(name), page])):
-                    yield from self.lock([name])
+                yield from self.write_when_free(name, [*self.lines(name), page])
         return reply
 
     def lock_and_update(self, paths: list[str]) -> Steps:
@@ -102,7 +101,8 @@ class _Turn:
         merged = yield self.client.shell(advice[3])
         for name in sorted(set(re.findall(r"Merge conflict in ([\w/]+)", merged))):
             kept = dict.fromkeys(line for line in self.lines(name) if line[0] not in "<=>")
-            yield from self.write(name, list(kept))
+            # The target may have moved since the advice, so the conflict can be in a file that it does not name.
+            yield from self.write_when_free(name, list(kept))
         return reply
 
     def lock(self, paths: list[str]) -> Steps:
@@ -113,6 +113,11 @@ class _Turn:
             again = "deadlock" in reply
             reply = yield self.client.mcp(*(("lock", {"paths": paths}) if again else ("wait", {"for": ["lock"]})))
         raise AssertionError(f"no lock on {paths}: {reply}")
+
+    def write_when_free(self, name: str, lines: list[str]) -> Steps:
+        while "is locked by another agent" in (reply := (yield from self.write(name, lines))):
+            yield from self.lock([name])
+        return reply
 
     def write(self, name: str, lines: list[str]) -> Steps:
         if read := self.client.read(self.tree / name):
