@@ -16,7 +16,7 @@ mod from_git;
 mod guided;
 
 use super::example::Node;
-use super::platforms::{self, GLIBC};
+use super::platforms::GLIBC;
 use super::sdk::{Python, npm};
 use crate::run::{self, Outcome, cargo, root};
 use std::fs;
@@ -55,9 +55,7 @@ pub fn run(args: &[String]) -> Outcome {
     match args.iter().map(String::as_str).collect::<Vec<_>>()[..] {
         [] if cfg!(target_os = "linux") => {
             let triple = format!("{}-unknown-linux-gnu", std::env::consts::ARCH);
-            let old = format!("{triple}.2.{GLIBC}");
-            let mut build = platforms::with_zig(&["zigbuild", "--locked", "--release", "--bin", "synod"])?;
-            run::run(build.args(["--target", &old]).env("CARGO_ENCODED_RUSTFLAGS", guided::flag(&triple)?))?;
+            guided::build(&triple)?;
             let folder = format!("{triple}/release");
             needs_no_newer_glibc(&run::target().join(&folder).join("synod"))?;
             pack(&folder)
