@@ -2,7 +2,7 @@
 //!
 //! Appended entries are collected in a buffer.
 //! [`Log::sync`] writes them as one frame into a zero-filled file, and flushes once.
-//! The order is final as soon as `append` returns, so the fold runs while the disk writes.
+//! The order is final as soon as `append` returns, so the fold runs before the flush.
 //!
 //! ```text
 //!   append ─▶ buffer ─┬─ deliver: returned at once, never read back from disk
