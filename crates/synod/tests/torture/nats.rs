@@ -367,7 +367,8 @@ fn a_directory_that_does_not_belong_to_the_cluster_is_refused() {
             1
         );
         put(&first, "after");
-        assert_eq!(cluster.group(0).unwrap()["members"].as_array().unwrap().len(), 1);
+        // Another node has changed the list of members, which this one reads four times a second.
+        until("a single member", || (cluster.group(0)?["members"].as_array()?.len() == 1).then_some(()));
 
         // Another program publishes into the stream.
         let node = cluster.nodes[0].take().unwrap();
