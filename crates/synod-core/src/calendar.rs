@@ -185,6 +185,15 @@ impl Cron {
     }
 }
 
+/// A time in UTC, with its date if it is 12 hours or more from `now`.
+pub fn dated(at: Millis, now: Millis) -> String {
+    let far = Timestamp::from_millisecond(at.0.try_into().unwrap_or(i64::MAX));
+    match far.ok().filter(|_| at.0.abs_diff(now.0) >= 12 * 3_600_000) {
+        Some(far) => far.strftime("%Y-%m-%d %H:%M:%S UTC").to_string(),
+        None => crate::span::clock(at),
+    }
+}
+
 fn no_pattern(expression: &str, why: &CronError) -> Refusal {
     let why = match why {
         CronError::EmptyPattern => "it is empty".to_owned(),

@@ -295,6 +295,13 @@ pub struct View<'a> {
     pub pushed: &'a dyn Fn(&str) -> Option<Push>,
 }
 
+impl View<'_> {
+    /// A time for people, with its date if that is not obvious.
+    pub(crate) fn clock(&self, at: Millis) -> String {
+        crate::calendar::dated(at, self.moment.time)
+    }
+}
+
 /// Limits the rows that one answer may read. Requests wait while a query is answered, so a list whose filter matches few rows ends early, and the node continues from its cursor.
 #[derive(Debug)]
 pub struct Scan {

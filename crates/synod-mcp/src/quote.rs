@@ -5,6 +5,7 @@
 
 use serde_json::Value;
 use synod_client::verbs;
+use synod_core::ids::Millis;
 use synod_core::json;
 
 /// The first `max` bytes of a text, cut between characters; `…` marks a cut.
@@ -61,10 +62,9 @@ pub fn now_ms() -> u64 {
     std::time::UNIX_EPOCH.elapsed().unwrap_or_default().as_millis() as u64
 }
 
-/// A time in the node's format: `10:52:00 UTC`.
+/// A time in the node's format: `10:52:00 UTC`, after its date if it is far from now.
 pub fn clock(ms: u64) -> String {
-    let seconds = ms / 1_000 % 86_400;
-    format!("{:02}:{:02}:{:02} UTC", seconds / 3_600, seconds / 60 % 60, seconds % 60)
+    synod_core::calendar::dated(Millis(ms), Millis(now_ms()))
 }
 
 /// A field next to the text, shortened if it is long.

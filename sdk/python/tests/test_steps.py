@@ -234,6 +234,25 @@ def test_after_a_cancel_no_descendant_begins_a_step(client: Client, form: Form) 
 
 
 @both
+@pytest.mark.parametrize("stop", ["sleep", "ask"])
+def test_a_cancel_just_before_a_wait_is_no_failure(
+    client: Client, form: Form, stop: str, caplog: pytest.LogCaptureFixture
+) -> None:
+    cancelled = Flag()
+
+    async def handle(task: Any, wait: Any) -> None:
+        client.queue.cancel(task.id)
+        cancelled.set()
+        await wait(task.sleep("month", 3600) if stop == "sleep" else task.ask("Go on?"))
+
+    with working(client, form(handle)):
+        task = client.queue.push("work").task
+        assert cancelled.wait(20)
+    assert f"task {task} was lost" in caplog.text
+    assert "failed" not in caplog.text
+
+
+@both
 @pytest.mark.parametrize("depth", [0, 1])
 def test_a_loop_stops_at_its_budget_and_goes_on_after_a_yes(client: Client, form: Form, depth: int) -> None:
     calls = []

@@ -19,6 +19,7 @@ import { type Entry, Questions } from "./questions.js";
 import { Run } from "./run.js";
 import { checked } from "./schema.js";
 import type { Step, StepOptions } from "./step.js";
+import { StaleError } from "./verbs/errors.js";
 import type { ClaimTask, ExtendReply, FinishUsage, ParkOptions } from "./verbs/queue.js";
 import { Child, type Outcomes, type ReceiveOptions, type Results, type SpawnOptions, gather, gatherSettled, waitFor } from "./waits.js";
 
@@ -249,7 +250,11 @@ export class Task<Body = Payload> extends Held<Body> {
     if (this.questions.unused().length) await atMost(OVERTAKEN_MS, new Promise<void>((done) => (this.onUsed = done)));
     await this.halt();
     await this.checkUnused(asking);
-    await this.putAside((txn) => void txn.queue.park(this.id, this.fence, asking.question, { options: asking.options, step: true, digest: asking.step, to }), this.holder, asking);
+    const parked = this.putAside((txn) => void txn.queue.park(this.id, this.fence, asking.question, { options: asking.options, step: true, digest: asking.step, to }), this.holder, asking);
+    await parked.catch((error: unknown) => {
+      if (error instanceof StaleError) this.lose(error.message);
+      throw error;
+    });
   }
 
   /** Warns about a question that changes between runs, and ends that after a few rounds. */

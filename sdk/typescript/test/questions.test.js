@@ -52,6 +52,24 @@ test("a question that was cancelled has no answer, and answers survive a worker 
   assert.deepEqual((await next()).result, ["yes", "no"]);
 });
 
+test("a cancel just before a question is a lost lease, and no failure", async (context) => {
+  const { synod } = connect();
+  await synod.queue.push("work");
+  const errors = [];
+  const reported = new AbortController();
+  const onError = (error) => {
+    errors.push(error.name);
+    reported.abort();
+  };
+  const stop = working(context, synod, async (task) => {
+    await synod.queue.cancel(task.id);
+    await task.ask(DELETE);
+  }, { onError });
+  await once(reported.signal, "abort");
+  await stop();
+  assert.deepEqual(errors, ["LeaseLostError"]);
+});
+
 test("a task that an older worker parked goes on", async (context) => {
   const { synod } = connect();
   const { task } = await synod.queue.push("work");

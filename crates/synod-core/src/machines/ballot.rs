@@ -42,10 +42,11 @@ pub(crate) use open::check_hope;
 pub use signed::{SignedVote, mark_verified, signed};
 pub use vocabulary::*;
 
+use crate::calendar::dated;
 use crate::ids::{Millis, Serial, Timestamp};
 use crate::machine::{Context, Hooks, Machine, Out, Verdict, View};
+use crate::machines::passed;
 use crate::machines::space::Commands;
-use crate::machines::{clock, passed};
 use crate::pauses::Gap;
 use crate::refusal::{Refusal, denied, not_found};
 use crate::settings::Settings;
@@ -231,11 +232,11 @@ impl Ballots {
     }
 
     /// How a ballot ended, in words.
-    fn ending(asked: &Asked, count: &Count) -> String {
+    fn ending(asked: &Asked, count: &Count, now: Millis) -> String {
         let choice = count.choice.and_then(|choice| asked.options.get(choice as usize));
-        let at = clock(count.ended);
+        let at = dated(count.ended, now);
         match (count.state, choice, &count.why) {
-            (State::Open, ..) => format!("is open until {}", clock(count.deadline)),
+            (State::Open, ..) => format!("is open until {}", dated(count.deadline, now)),
             (State::Decided, Some(choice), _) => format!("was decided for `{choice}` at {at}"),
             (state, _, Some(why)) => format!("{} at {at} ({why})", past(state)),
             (state, ..) => format!("{} at {at}", past(state)),

@@ -33,6 +33,7 @@ from ._record import encoded
 from ._recorder import Recorder
 from ._run import AsyncRun, Run
 from ._steps import Running, Suspended, current
+from .verbs.errors import StaleError
 from .verbs.pipeline import TakeJob
 from .verbs.queue import ClaimTask
 
@@ -355,6 +356,8 @@ class Task(Steps, Held[Body]):
         try:
             yield
         except Exception as error:
+            if isinstance(error, StaleError):
+                self.lost, self._interrupt.why = True, error.detail
             self._is_halted, self._failure = True, error
             self._final = error if is_final(error) else None
 

@@ -4,11 +4,12 @@
 
 use super::state::body_of;
 use super::{Subject, many};
+use crate::calendar::dated;
 use crate::codec::Wire;
 use crate::ids::Serial;
 use crate::machine::Machine;
 use crate::machines::pipeline::{self, ItemShown, StageShown};
-use crate::machines::{Of, auction, ballot, clock, election, fleet, mail, queue, schedule};
+use crate::machines::{Of, auction, ballot, election, fleet, mail, queue, schedule};
 use crate::registry::Query;
 
 pub(super) fn task(subject: &mut Subject<'_>) -> Option<()> {
@@ -105,7 +106,7 @@ pub(super) fn queue(subject: &mut Subject<'_>) -> Option<()> {
     if counts.paused {
         let by = pause.map_or(String::new(), |pause| {
             let reason = pause.reason.as_ref().map_or(String::new(), |reason| format!(" ({reason})"));
-            format!(" by `{}` since {}{reason}", pause.by, clock(pause.since))
+            format!(" by `{}` since {}{reason}", pause.by, dated(pause.since, subject.asker.now))
         });
         subject.say(format!("it is paused{by}: no task can be claimed"));
     }
@@ -115,7 +116,7 @@ pub(super) fn queue(subject: &mut Subject<'_>) -> Option<()> {
     if spent.accounts.iter().any(|account| account.used_up) {
         subject.say("its budget is used up: nothing is handed out until a person allows more");
     }
-    let limited = subject.asker.fold.machines.queue.closed_limits(subject.name, 5);
+    let limited = subject.asker.fold.machines.queue.closed_limits(subject.name, 5, subject.asker.now);
     limited.into_iter().for_each(|sentence| subject.say(sentence));
     if counts.claimers > 0 {
         subject.say(format!("{} for a task from it", waiting(counts.claimers)));

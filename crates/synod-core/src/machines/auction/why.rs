@@ -1,7 +1,6 @@
 //! Answers the query `why`: who has bid, who has not, who won and why, and what happens next.
 
 use super::*;
-use crate::machines::clock;
 use crate::reasons;
 
 /// Maximum number of names, and of awards, that `why` lists.
@@ -15,7 +14,7 @@ impl Auctions {
         let mut say = |sentence: String| because.push(sentence.into());
         let mut next = self.tables.timers.get(auction).unwrap_or_default();
         match state {
-            AuctionState::Open => self.why_open(auction, terms, status, &mut say),
+            AuctionState::Open => self.why_open(view, auction, terms, status, &mut say),
             AuctionState::Closed if status.state == AuctionState::Open => {
                 say("bidding has just closed; the auction is about to be decided".to_owned());
             }
@@ -23,10 +22,10 @@ impl Auctions {
                 "bidding has closed with {}; `{}` has until {} to award it with `synod auction award {auction}`",
                 bids(status.standing as u64),
                 terms.by,
-                clock(status.award_by)
+                view.clock(status.award_by)
             )),
             AuctionState::Awarded => {
-                next = self.why_awarded(auction, &mut say);
+                next = self.why_awarded(view, auction, &mut say);
                 say(format!(
                     "{} of {} winners have done the work; if one fails, the next best bid wins ({})",
                     status.done,
@@ -34,15 +33,17 @@ impl Auctions {
                     bids(status.standing as u64)
                 ));
             }
-            AuctionState::Done => say(format!("the work was done at {}", clock(status.ended))),
+            AuctionState::Done => say(format!("the work was done at {}", view.clock(status.ended))),
             AuctionState::Failed => say(format!(
                 "it failed at {}: {}",
-                clock(status.ended),
+                view.clock(status.ended),
                 reasons::shown(terms.reason.as_deref().unwrap_or_default())
             )),
-            AuctionState::Cancelled => say(format!("`{}` cancelled it at {}", terms.by, clock(status.ended))),
+            AuctionState::Cancelled => {
+                say(format!("`{}` cancelled it at {}", terms.by, view.clock(status.ended)))
+            }
         }
-        self.why_won(auction, &mut say);
+        self.why_won(view, auction, &mut say);
         if ask::hidden(terms, status, status.round) && status.bids > 0 {
             say(format!(
                 "bids are sealed; only `{}` can read them, with `synod auction review {auction}`",
@@ -52,7 +53,14 @@ impl Auctions {
         Ok(Because { state, because, next })
     }
 
-    fn why_open(&self, auction: Serial, terms: &Terms, status: &Status, say: &mut impl FnMut(String)) {
+    fn why_open(
+        &self,
+        view: &View<'_>,
+        auction: Serial,
+        terms: &Terms,
+        status: &Status,
+        say: &mut impl FnMut(String),
+    ) {
         let round = if terms.rounds > 1 {
             format!(" in round {} of {}", status.round, terms.rounds)
         } else {
@@ -61,7 +69,7 @@ impl Auctions {
         say(format!(
             "`{}` opened the auction, and bidding closes at {}{round}; {}, {} declined, {} did not understand the task",
             terms.by,
-            clock(status.reply_by),
+            view.clock(status.reply_by),
             bids(status.standing as u64),
             status.declined,
             status.not_understood
@@ -86,25 +94,25 @@ impl Auctions {
         }
     }
 
-    fn why_awarded(&self, auction: Serial, say: &mut impl FnMut(String)) -> Millis {
+    fn why_awarded(&self, view: &View<'_>, auction: Serial, say: &mut impl FnMut(String)) -> Millis {
         let mut next = None;
         for bid in self.workers(auction) {
             let (Some(row), Some(award)) = (self.tables.bids.get(bid), self.tables.awards.get(bid)) else {
                 continue;
             };
             let end = match self.tables.leases.get(bid) {
-                Some(at) if at == award.deadline => format!("has to finish by {}", clock(at)),
-                Some(at) => format!("loses the award at {} unless it extends the lease", clock(at)),
+                Some(at) if at == award.deadline => format!("has to finish by {}", view.clock(at)),
+                Some(at) => format!("loses the award at {} unless it extends the lease", view.clock(at)),
                 None => "holds the award as long as its session lives".to_owned(),
             };
-            say(format!("`{}` has been at work since {} and {end}", row.name, clock(award.since)));
+            say(format!("`{}` has been at work since {} and {end}", row.name, view.clock(award.since)));
             let at = self.tables.leases.get(bid);
             next = [next, at].into_iter().flatten().min();
         }
         next.unwrap_or_default()
     }
 
-    fn why_won(&self, auction: Serial, say: &mut impl FnMut(String)) {
+    fn why_won(&self, view: &View<'_>, auction: Serial, say: &mut impl FnMut(String)) {
         let mut newest: Vec<Serial> = self.won_in(auction).rev().take(LISTED_MAX).collect();
         newest.reverse();
         for bid in newest {
@@ -119,11 +127,11 @@ impl Auctions {
                 WonBy::Hand => "the agent that opened the auction chose it",
             };
             let end = match (row.state, award.reason.as_deref()) {
-                (BidState::Done, _) => format!("; done at {}", clock(award.ended)),
+                (BidState::Done, _) => format!("; done at {}", view.clock(award.ended)),
                 (BidState::Failed, reason) => {
                     format!(
                         "; failed at {}: {}",
-                        clock(award.ended),
+                        view.clock(award.ended),
                         reasons::shown(reason.unwrap_or_default())
                     )
                 }

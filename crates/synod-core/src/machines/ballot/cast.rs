@@ -32,14 +32,14 @@ impl Ballots {
         if count.state == State::Lapsed || (count.state == State::Open && count.deadline <= cx.now()) {
             return Err(expired(format!(
                 "voting in ballot {ballot} ended at {}; ask `{}` to repeat the ballot",
-                clock(count.deadline),
+                dated(count.deadline, cx.now()),
                 asked.author
             )));
         }
         if count.state != State::Open {
             return Err(conflict(format!(
                 "ballot {ballot} {} and accepts no votes; see `synod ballot show {ballot}`",
-                Self::ending(asked, count)
+                Self::ending(asked, count, cx.now())
             )));
         }
         let weight = row.weight;
@@ -48,7 +48,7 @@ impl Ballots {
             return Err(conflict(format!(
                 "`{}` already voted `{voted}` at {}, and votes in ballot {ballot} are final; keep that vote",
                 place.1,
-                clock(before.time)
+                dated(before.time, cx.now())
             )));
         }
         self.register_caster(cx, &place, asked.shared_principals)?;

@@ -25,7 +25,7 @@ impl Ballots {
     pub(super) fn close(&mut self, cx: &Context<'_>, close: &Close, out: &mut Out) -> Verdict {
         let ballot = close.ballot;
         let (asked, count) = self.own(cx, ballot)?;
-        check_open(ballot, asked, count)?;
+        check_open(ballot, asked, count, cx.now())?;
         match count_at_end(asked, count) {
             Ok(won) => self.win(ballot, won, cx.moment, cx.settings, out),
             Err(why) => {
@@ -40,7 +40,7 @@ impl Ballots {
     pub(super) fn cancel(&mut self, cx: &Context<'_>, cancel: &Cancel<'_>, out: &mut Out) -> Verdict {
         let ballot = cancel.ballot;
         let (asked, count) = self.own(cx, ballot)?;
-        check_open(ballot, asked, count)?;
+        check_open(ballot, asked, count, cx.now())?;
         let reason = cancel.reason.unwrap_or_default();
         out.event(&BallotCancelled { ballot, name: &asked.name, by: &cx.caller.name, reason });
         let why = cancel.reason.filter(|reason| !reason.is_empty()).map(Into::into);
@@ -153,11 +153,11 @@ impl Ballots {
     }
 }
 
-fn check_open(ballot: Serial, asked: &Asked, count: &Count) -> Result<(), Refusal> {
+fn check_open(ballot: Serial, asked: &Asked, count: &Count, now: Millis) -> Result<(), Refusal> {
     if count.state == State::Open {
         return Ok(());
     }
-    Err(conflict(format!("ballot {ballot} {}; nothing to end", Ballots::ending(asked, count))))
+    Err(conflict(format!("ballot {ballot} {}; nothing to end", Ballots::ending(asked, count, now))))
 }
 
 /// The winner if no more votes come: the heaviest option with enough weight. Otherwise the reason why there is none.

@@ -70,7 +70,7 @@ impl Ballots {
         if !matches!(count.state, State::Failed | State::Lapsed) {
             return Err(conflict(format!(
                 "ballot {ballot} {}, and only one that failed or lapsed can be repeated; open a new one with `synod ballot open`",
-                Self::ending(asked, count)
+                Self::ending(asked, count, cx.now())
             )));
         }
         let deadline_ms = again.deadline_ms.unwrap_or(asked.deadline_ms);

@@ -1,7 +1,6 @@
 //! Answers the query `why`: what is missing, who has not voted, and what happens next.
 
 use super::*;
-use crate::machines::clock;
 use crate::owner::quoted;
 
 /// Maximum number of voters in `missing`.
@@ -25,7 +24,7 @@ impl Ballots {
             "`{}` asked {}; ballot {ballot} {}",
             asked.author,
             quoted(&asked.question),
-            Self::ending(asked, count)
+            Self::ending(asked, count, view.moment.time)
         )];
         because.push(self.tally(asked, count));
         if count.state == State::Open {
@@ -75,7 +74,7 @@ impl Ballots {
         if asked.changes {
             return format!(
                 "votes can be changed, and are counted at {} or when `{}` closes the ballot",
-                clock(count.deadline),
+                view.clock(count.deadline),
                 asked.author
             );
         }

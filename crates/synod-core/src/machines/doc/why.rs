@@ -2,7 +2,6 @@
 
 use super::*;
 use crate::ids::Millis;
-use crate::machines::clock;
 use crate::merge::{NODE, Rule, Stamp};
 
 /// Maximum number of entries that are listed.
@@ -11,7 +10,7 @@ const LISTED_MAX: usize = 10;
 const SHOWN: usize = 60;
 
 impl Docs {
-    pub(super) fn why(&self, _: &View<'_>, why: &Why<'_>) -> Result<Because, Refusal> {
+    pub(super) fn why(&self, view: &View<'_>, why: &Why<'_>) -> Result<Because, Refusal> {
         let (doc, row) = self.open(why.doc, None)?;
         let (name, key) = (why.key, self.key(doc, why.key));
         let rule = self.rule_of(doc, key);
@@ -33,7 +32,7 @@ impl Docs {
             ));
         }
         for (at, (_, actor, n, row)) in entries.iter().take(LISTED_MAX).enumerate() {
-            because.push(describe(rule, at, actor, *n, row));
+            because.push(describe(view, rule, at, actor, *n, row));
         }
         if entries.len() > LISTED_MAX {
             because.push(format!(
@@ -47,7 +46,7 @@ impl Docs {
 }
 
 /// Describes an entry: who wrote what, where and when, and whether it counts.
-fn describe(rule: Rule, at: usize, actor: &str, n: u64, row: &Row) -> String {
+fn describe(view: &View<'_>, rule: Rule, at: usize, actor: &str, n: u64, row: &Row) -> String {
     let mut value: String = row.value.chars().take(SHOWN).collect();
     if value.len() < row.value.len() {
         value.push('…');
@@ -57,7 +56,8 @@ fn describe(rule: Rule, at: usize, actor: &str, n: u64, row: &Row) -> String {
         _ => format!("on `{actor}`"),
     };
     let written = row.stamp.filter(|_| actor != NODE);
-    let written = written.map_or(String::new(), |stamp| format!(", written {}", clock(Millis(stamp.ms))));
+    let written =
+        written.map_or(String::new(), |stamp| format!(", written {}", view.clock(Millis(stamp.ms))));
     let (what, effect) = match rule {
         Rule::Last if at == 0 => ("wrote", "; it counts, because it is the latest"),
         Rule::Last => ("wrote", "; it does not count, because a concurrent write is later"),
@@ -72,7 +72,7 @@ fn describe(rule: Rule, at: usize, actor: &str, n: u64, row: &Row) -> String {
         (true, NODE) => format!("agents (last `{}`)", row.agent),
         _ => format!("`{}`", row.agent),
     };
-    format!("{who} {what} {value} {place} (edit {n}{written}), received {}{effect}.", clock(row.at))
+    format!("{who} {what} {value} {place} (edit {n}{written}), received {}{effect}.", view.clock(row.at))
 }
 
 /// What a rule does.

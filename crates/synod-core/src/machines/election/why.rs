@@ -1,8 +1,8 @@
 //! Answers the query `why`, and words the refusals that name the leader.
 
 use super::*;
+use crate::calendar::dated;
 use crate::machine::Cut;
-use crate::machines::clock;
 use crate::owner::{cut_short, quoted};
 use crate::refusal::held;
 use crate::span;
@@ -25,7 +25,7 @@ impl Elections {
                 let text = format!(
                     "`{}` leads `{name}` ({}); {advice}, or watch it with `synod election observe`",
                     lead.agent,
-                    self.terms(election_id, lead)
+                    self.terms(election_id, lead, now)
                 );
                 self.held_by(election_id, lead, text, now)
             }
@@ -39,7 +39,7 @@ impl Elections {
         let text = format!(
             "you (`{}`) already lead `{name}` ({}); renew or resign term {}, or send `wait_ms` to wait until it ends",
             lead.agent,
-            self.terms(election_id, lead),
+            self.terms(election_id, lead, now),
             lead.term
         );
         self.held_by(election_id, lead, text, now)
@@ -54,14 +54,14 @@ impl Elections {
     }
 
     /// When a term started and ends, and the leader's public note.
-    fn terms(&self, election_id: Serial, lead: &Lead) -> String {
+    fn terms(&self, election_id: Serial, lead: &Lead, now: Millis) -> String {
         let end = match self.tables.timers.get(election_id) {
-            Some(at) => format!("until {} unless renewed", clock(at)),
+            Some(at) => format!("until {} unless renewed", dated(at, now)),
             None => "as long as its session lives".to_owned(),
         };
         let value = lead.value.as_deref();
         let value = value.map_or(String::new(), |value| format!(", note: {}", quoted(value)));
-        format!("since {}, {end}{value}", clock(lead.since))
+        format!("since {}, {end}{value}", dated(lead.since, now))
     }
 
     /// Answers a candidate whose waiting time is over, and names the leader.
@@ -98,7 +98,7 @@ impl Elections {
                 "`{}` leads `{name}` under term {} ({})",
                 lead.agent,
                 lead.term,
-                self.terms(election_id, lead)
+                self.terms(election_id, lead, view.moment.time)
             )),
         }
         let queue = || election_id.into_iter().flat_map(|election_id| self.candidates_in(election_id));
@@ -112,8 +112,8 @@ impl Elections {
             because.push(format!(
                 "`{}` {place}; it has waited since {}, and will wait until {}",
                 row.agent,
-                clock(row.since),
-                clock(row.until)
+                view.clock(row.since),
+                view.clock(row.until)
             ));
         }
         let more = election_id

@@ -2,9 +2,9 @@
 
 use super::waiting::{Conflict, LockRequest};
 use super::*;
+use crate::calendar::dated;
 use crate::list::distinct;
 use crate::machine::{Cut, Machine as _};
-use crate::machines::clock;
 use crate::owner::{cut_short, quoted};
 use crate::refusal::held;
 use crate::span;
@@ -40,7 +40,7 @@ impl Locks {
         let text = match by {
             Blocker::Lock(lock) => format!(
                 "{what} is locked by `{name}`{same} ({}); {advice}, ask `{name}`, or do other work first",
-                self.details(*lock, true)
+                self.details(*lock, true, now)
             ),
             Blocker::Wait(_) => {
                 format!("{what} is already requested by `{name}`{same}; {advice}, or do other work first")
@@ -55,11 +55,11 @@ impl Locks {
     }
 
     /// Since when a lock is held, until when, and perhaps what for.
-    fn details(&self, lock: Serial, with_note: bool) -> String {
+    fn details(&self, lock: Serial, with_note: bool, now: Millis) -> String {
         let Some(hold) = self.tables.holds.get(lock) else { return String::new() };
         let end = match (self.bound_to(lock), self.tables.timers.get(lock)) {
             (Some(task), _) => format!("until task {task} has ended"),
-            (None, Some(at)) => format!("until {} unless renewed", clock(at)),
+            (None, Some(at)) => format!("until {} unless renewed", dated(at, now)),
             (None, None) => "until its session ends".to_owned(),
         };
         let note = hold
@@ -67,7 +67,7 @@ impl Locks {
             .as_deref()
             .filter(|_| with_note)
             .map_or(String::new(), |note| format!(", note: {}", quoted(note)));
-        format!("since {}, {end}{note}", clock(hold.since))
+        format!("since {}, {end}{note}", dated(hold.since, now))
     }
 
     /// Refuses a request whose wait has timed out.
@@ -144,7 +144,8 @@ impl Locks {
     fn describe_lock(&self, view: &View<'_>, lock: Serial) -> String {
         let Some(hold) = self.tables.holds.get(lock) else { return String::new() };
         let shares = if hold.mode == Mode::Shared { "shares" } else { "holds" };
-        let details = self.details(lock, view.rights.reaches(Self::NAME, self.covers(lock)));
+        let details =
+            self.details(lock, view.rights.reaches(Self::NAME, self.covers(lock)), view.moment.time);
         format!(
             "`{}` {shares} {} as lock {lock} ({details})",
             hold.agent,
@@ -159,8 +160,8 @@ impl Locks {
             "`{}` waits for {} behind `{behind}` (since {}, until {})",
             waiter.agent,
             self.list_visible(view, &waiter.names),
-            clock(waiter.since),
-            clock(waiter.until)
+            view.clock(waiter.since),
+            view.clock(waiter.until)
         )
     }
 

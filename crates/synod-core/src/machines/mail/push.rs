@@ -227,9 +227,14 @@ impl Mail {
     }
 
     /// Explains the state of the endpoint of a mailbox with a waiting message, and returns when the next push can start.
-    pub(super) fn why_not_pushed(&self, of: u32, add: &mut impl FnMut(String)) -> Option<Millis> {
+    pub(super) fn why_not_pushed(
+        &self,
+        view: &View<'_>,
+        of: u32,
+        add: &mut impl FnMut(String),
+    ) -> Option<Millis> {
         let row = self.tables.breakers.get(Serial(of as u64))?;
-        let (to, at) = (self.name(of), crate::machines::clock(row.since));
+        let (to, at) = (self.name(of), view.clock(row.since));
         let last = self.tables.lasts.get(Serial(of as u64)).and_then(|last| last.reason.as_deref());
         let last = last.map_or(String::new(), |reason| format!(" ({reason})"));
         let often =
@@ -241,7 +246,7 @@ impl Mail {
             Breaker::Closed => add(format!("the endpoint of `{to}` failed {often}{last}")),
             Breaker::Open => add(format!(
                 "pushes to the endpoint of `{to}` have been paused since {at}: it failed {often}{last}; the next push is tried at {}",
-                crate::machines::clock(row.until)
+                view.clock(row.until)
             )),
             Breaker::HalfOpen => add(format!("one push tests whether the endpoint of `{to}` is back")),
             Breaker::Disabled => add(format!(

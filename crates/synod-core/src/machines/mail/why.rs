@@ -1,7 +1,6 @@
 //! The query `why`: explains a message's state and what happens next.
 
 use super::*;
-use crate::machines::clock;
 use crate::reasons;
 
 /// Maximum number of earlier messages that are counted.
@@ -19,19 +18,21 @@ impl Mail {
         let mut next = Millis(0);
         match row.state {
             State::Waiting => next = self.why_waiting(message, row, view, &mut add),
-            State::Leased => next = self.why_leased(message, to, &mut add),
+            State::Leased => next = self.why_leased(view, message, to, &mut add),
             State::Read => match self.tables.extras.get(message).and_then(|extra| extra.answered) {
                 Some(ticket) => add(format!(
                     "it was returned at {} to the request at index {ticket}, which waited for it",
-                    clock(row.at)
+                    view.clock(row.at)
                 )),
-                None => add(format!("`{to}` acknowledged it at {}", clock(row.at))),
+                None => add(format!("`{to}` acknowledged it at {}", view.clock(row.at))),
             },
             State::Dead => {
-                add(format!("it was given up at {} after {} attempts", clock(row.at), row.attempts));
+                add(format!("it was given up at {} after {} attempts", view.clock(row.at), row.attempts));
                 add(format!("after fixing the cause, deliver it again with `synod mail retry {message}`"));
             }
-            State::Cancelled => add(format!("`{}` cancelled it at {}", self.name(row.from), clock(row.at))),
+            State::Cancelled => {
+                add(format!("`{}` cancelled it at {}", self.name(row.from), view.clock(row.at)))
+            }
         }
         if let Some(reply) = self.answer_to(message, row) {
             add(format!("`{to}` answered it with message {reply}"));
@@ -40,12 +41,12 @@ impl Mail {
             match tried.attempt {
                 0 => add(format!(
                     "it was never delivered; at {}: {}",
-                    clock(tried.at),
+                    view.clock(tried.at),
                     reasons::shown(&tried.reason)
                 )),
                 n => add(format!(
                     "attempt {n} ended at {}: {}",
-                    clock(tried.at),
+                    view.clock(tried.at),
                     reasons::shown(&tried.reason)
                 )),
             }
@@ -72,11 +73,11 @@ impl Mail {
             let which = if head == message { "it".to_owned() } else { format!("message {head}") };
             add(format!(
                 "{which} was returned and will be delivered again at {}; later messages wait for it",
-                clock(first.at)
+                view.clock(first.at)
             ));
         }
         let tally = self.tables.tallies.get(Serial(row.to as u64)).copied().unwrap_or_default();
-        let push = self.why_not_pushed(row.to, add);
+        let push = self.why_not_pushed(view, row.to, add);
         match (self.leased_from(row.to).next(), tally.last_read) {
             (Some(held), _) if self.tables.pushing.has(held) => {
                 add(format!("message {held} is being pushed now; later messages wait for it"))
@@ -90,37 +91,37 @@ impl Mail {
             (None, _) if self.tables.queue.first_under(row.to).is_some() => {
                 add(format!("`{to}` is waiting for mail now"))
             }
-            (None, at) => add(format!("`{to}` last asked for its mail at {}", clock(at))),
+            (None, at) => add(format!("`{to}` last asked for its mail at {}", view.clock(at))),
         }
         match row.expires.since(now) / DAY {
-            0 => add(format!("if it is still unread at {}, it is given up", clock(row.expires))),
+            0 => add(format!("if it is still unread at {}, it is given up", view.clock(row.expires))),
             days => add(format!("if it is still unread in {days} days, it is given up")),
         }
         let soonest = push.or(put_off.map(|(_, first)| first.at));
         soonest.map_or(row.expires, |at| at.min(row.expires))
     }
 
-    fn why_leased(&self, message: Serial, to: &str, add: &mut impl FnMut(String)) -> Millis {
+    fn why_leased(&self, view: &View<'_>, message: Serial, to: &str, add: &mut impl FnMut(String)) -> Millis {
         let Some(lease) = self.tables.leases.get(message) else { return Millis(0) };
         if lease.reader == WEBHOOK_SENDER {
             add(format!(
                 "the node has been pushing it to the endpoint of `{to}` since {}",
-                clock(lease.since)
+                view.clock(lease.since)
             ));
-            add(format!("if there is no result by {}, the message is pushed again", clock(lease.until)));
+            add(format!("if there is no result by {}, the message is pushed again", view.clock(lease.until)));
             return lease.until;
         }
         add(format!(
             "it has been leased to `{to}`{} since {} under fence {}",
             session(lease.reader),
-            clock(lease.since),
+            view.clock(lease.since),
             lease.fence
         ));
         if lease.bound {
             add("the lease lasts until that session ends".to_owned());
             return Millis(0);
         }
-        add(format!("unless the lease is extended, it is delivered again at {}", clock(lease.until)));
+        add(format!("unless the lease is extended, it is delivered again at {}", view.clock(lease.until)));
         lease.until
     }
 }

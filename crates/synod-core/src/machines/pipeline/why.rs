@@ -2,7 +2,6 @@
 
 use super::*;
 use crate::ids::NUMBER_MAX;
-use crate::machines::clock;
 use crate::owner::quoted;
 use crate::reasons;
 
@@ -52,23 +51,23 @@ impl Pipelines {
             ItemState::Running => format!(
                 "started in `{pipeline}`, version {}, at {}; {} of its {} jobs are waiting, ready or leased",
                 row.version,
-                clock(row.started),
+                view.clock(row.started),
                 row.open,
                 row.size
             ),
             ItemState::Stalled => format!(
                 "stalled since {}: only dead letters are left ({}); retry them with `synod pipeline retry {item}`, or skip them with `synod pipeline skip JOB`",
-                clock(row.at),
+                view.clock(row.at),
                 row.dead
             ),
-            ItemState::Done => format!("done since {}, after {} jobs", clock(row.at), row.size),
+            ItemState::Done => format!("done since {}, after {} jobs", view.clock(row.at), row.size),
             ItemState::Failed => format!(
                 "failed at {} because of a dead letter; retry it with `synod pipeline retry {item}`",
-                clock(row.at)
+                view.clock(row.at)
             ),
             ItemState::Cancelled => format!(
                 "cancelled at {}; retry it with `synod pipeline retry {item}`",
-                clock(row.at)
+                view.clock(row.at)
             ),
         });
         let described = |job: &JobRow| match job.state {
@@ -91,15 +90,15 @@ impl Pipelines {
         match row.state {
             JobState::Gathering => self.why_gathering(row, subject, reasons),
             JobState::Waiting => {
-                reasons.add(format!("{subject} is tried again at {}", clock(row.at)));
+                reasons.add(format!("{subject} is tried again at {}", view.clock(row.at)));
                 reasons.deadline(row.at);
             }
             JobState::Ready => self.why_ready(row, subject, reasons),
-            JobState::Leased => self.why_leased(job, row, subject, reasons),
-            JobState::Done => reasons.add(format!("{subject} was finished at {}", clock(row.at))),
+            JobState::Leased => self.why_leased(view, job, row, subject, reasons),
+            JobState::Done => reasons.add(format!("{subject} was finished at {}", view.clock(row.at))),
             JobState::Dead if row.passed => reasons.add(format!(
                 "{subject} died at {} and was skipped; item {} continued without it",
-                clock(row.at),
+                view.clock(row.at),
                 row.item
             )),
             JobState::Dead => {
@@ -107,7 +106,7 @@ impl Pipelines {
                 let max = max.map_or(view.settings.attempts_max, u64::from);
                 reasons.add(format!(
                     "{subject} died at {} after {} of {max} attempts; retry it with `synod pipeline retry {}`, or skip it with `synod pipeline skip {job}`",
-                    clock(row.at),
+                    view.clock(row.at),
                     row.attempts,
                     row.item
                 ));
@@ -115,16 +114,18 @@ impl Pipelines {
             JobState::Skipped => {
                 reasons.add(format!("{subject} was skipped because all its inputs were skipped"))
             }
-            JobState::Cancelled => {
-                reasons.add(format!("{subject} was cancelled with item {} at {}", row.item, clock(row.at)))
-            }
+            JobState::Cancelled => reasons.add(format!(
+                "{subject} was cancelled with item {} at {}",
+                row.item,
+                view.clock(row.at)
+            )),
         }
         if let Some(last) = self.history(job).last() {
             reasons.add(format!(
                 "attempt {} by `{}` ended at {}: {}",
                 last.attempt,
                 last.agent,
-                clock(last.at),
+                view.clock(last.at),
                 quoted(&reasons::shown(&last.reason))
             ));
         }
@@ -171,21 +172,22 @@ impl Pipelines {
         }
     }
 
-    fn why_leased(&self, job: Serial, row: &JobRow, subject: &str, reasons: &mut Reasons) {
+    fn why_leased(&self, view: &View<'_>, job: Serial, row: &JobRow, subject: &str, reasons: &mut Reasons) {
         let Some(lease) = self.tables.leases.get(job) else { return };
         let holder = self.tables.holders.get(job).map_or("", |name| name);
         let end = match lease.session {
             Some(session) => format!("as long as session {session} lasts"),
-            None => format!("until {} unless extended", clock(lease.until)),
+            None => format!("until {} unless extended", view.clock(lease.until)),
         };
         reasons.add(format!(
             "{subject} has been leased to `{holder}` since {} under fence {}, {end}",
-            clock(row.taken),
+            view.clock(row.taken),
             lease.fence
         ));
         reasons.deadline(lease.until);
         if let Some(at) = lease.timeout_at {
-            reasons.add(format!("this attempt times out at {}, even if the lease is extended", clock(at)));
+            reasons
+                .add(format!("this attempt times out at {}, even if the lease is extended", view.clock(at)));
             reasons.deadline(at);
         }
     }

@@ -73,7 +73,7 @@ impl Queues {
             rate_key: extra.rate_key,
             steps: Some(self.run(task).steps).filter(|steps| *steps > 0),
             children: Some(self.run(task).children).filter(|children| *children > 0),
-            awaits: self.awaits(task),
+            awaits: self.awaits(task, view.moment.time),
             usage: tables.used.get(task).map(|used| Usage::of(&used.total)),
             caller: tables.calls.get(task).map(|call| call.principal.clone()),
             asked_of: self.asked_of(task).map(Into::into),

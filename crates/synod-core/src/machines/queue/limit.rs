@@ -12,7 +12,8 @@
 
 use super::rows::{LimitRow, TaskRow, of_rank};
 use super::*;
-use crate::machines::{Pager, check_name, clock};
+use crate::calendar::dated;
+use crate::machines::{Pager, check_name};
 use crate::refusal;
 use crate::span;
 
@@ -227,15 +228,16 @@ impl Queues {
         &self,
         task: Serial,
         row: &TaskRow,
+        now: Millis,
         say: &mut impl FnMut(String),
     ) -> Option<Millis> {
         let of_key = self.rate_key(task).and_then(|key| self.closed(key, true));
         let closed = self.closed(self.queue_name(row.queue), false).into_iter().chain(of_key);
-        closed.inspect(|(limit, until)| say(limit.sentence(*until))).map(|(_, until)| until).max()
+        closed.inspect(|(limit, until)| say(limit.sentence(*until, now))).map(|(_, until)| until).max()
     }
 
     /// Names the closed limits of a queue, and of the keys of its ready tasks; at most `most`.
-    pub(crate) fn closed_limits(&self, queue: &str, most: usize) -> Vec<String> {
+    pub(crate) fn closed_limits(&self, queue: &str, most: usize, now: Millis) -> Vec<String> {
         let Some(&number) = self.tables.names.get(queue) else { return Vec::new() };
         let applies = |row: &LimitRow| match row.is_key {
             true => {
@@ -245,22 +247,26 @@ impl Queues {
         };
         let closed = self.tables.reopen.before(Millis(u64::MAX));
         let closed = closed.filter_map(|(until, id)| Some((self.tables.limits.get(id)?, until)));
-        closed.filter(|(row, _)| applies(row)).take(most).map(|(row, until)| row.sentence(until)).collect()
+        closed
+            .filter(|(row, _)| applies(row))
+            .take(most)
+            .map(|(row, until)| row.sentence(until, now))
+            .collect()
     }
 }
 
 impl LimitRow {
-    fn sentence(&self, until: Millis) -> String {
+    fn sentence(&self, until: Millis, now: Millis) -> String {
         let of = format!("the {} `{}`", if self.is_key { "key" } else { "queue" }, self.name);
         match &self.reason {
             _ if self.held_until < until => format!(
                 "the rate limit of {of} is reached: {} in {}; the next claim is at {}",
                 self.claims,
                 span::exact(self.per_ms),
-                clock(until)
+                dated(until, now)
             ),
-            Some(reason) => format!("{of} is held back until {}: {reason}", clock(until)),
-            None => format!("{of} is held back until {}", clock(until)),
+            Some(reason) => format!("{of} is held back until {}: {reason}", dated(until, now)),
+            None => format!("{of} is held back until {}", dated(until, now)),
         }
     }
 }

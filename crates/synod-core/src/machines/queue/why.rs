@@ -3,7 +3,6 @@
 use super::rows::TaskRow;
 use super::*;
 use crate::ids::NUMBER_MAX;
-use crate::machines::clock;
 use crate::reasons;
 
 impl Queues {
@@ -13,8 +12,8 @@ impl Queues {
         let mut say = |sentence: String| because.push(sentence.into());
         let mut next = Millis(0);
         match row.state {
-            State::Waiting => next = self.why_waiting(task, row, &mut say),
-            State::Ready => match self.why_limited(task, row, &mut say) {
+            State::Waiting => next = self.why_waiting(view, task, row, &mut say),
+            State::Ready => match self.why_limited(task, row, view.moment.time, &mut say) {
                 Some(until) => next = until,
                 None => self.why_ready(row, &mut say),
             },
@@ -24,7 +23,10 @@ impl Queues {
                     self.tables.extras.get(task).and_then(|extra| extra.question.clone()).unwrap_or_default();
                 let whom =
                     self.asked_of(task).map_or("a person".into(), |name| format!("its caller `{name}`"));
-                say(format!("it was parked at {} with a question for {whom}: {question}", clock(row.at)));
+                say(format!(
+                    "it was parked at {} with a question for {whom}: {question}",
+                    view.clock(row.at)
+                ));
                 say(match self.matter(task) {
                     Some(matter) => {
                         let [yes, no] = matter.options();
@@ -38,20 +40,22 @@ impl Queues {
                 });
             }
             State::Done => say(match self.tables.doers.get(task) {
-                Some(agent) => format!("finished by `{}` at {}", self.worker_name(*agent), clock(row.at)),
-                None => format!("finished at {}", clock(row.at)),
+                Some(agent) => {
+                    format!("finished by `{}` at {}", self.worker_name(*agent), view.clock(row.at))
+                }
+                None => format!("finished at {}", view.clock(row.at)),
             }),
             State::Dead => {
                 say(format!(
                     "dead since {}, after {} of {} attempts",
-                    clock(row.at),
+                    view.clock(row.at),
                     row.attempts,
                     row.attempts_max
                 ));
                 say(format!("retry it with `synod queue retry {task}`"));
             }
             State::Cancelled => {
-                say(format!("cancelled at {}; retry it with `synod queue retry {task}`", clock(row.at)))
+                say(format!("cancelled at {}; retry it with `synod queue retry {task}`", view.clock(row.at)))
             }
         }
         self.why_run(task, &mut say);
@@ -68,14 +72,20 @@ impl Queues {
                 "attempt {} by `{}` ended at {}: {}",
                 last.attempt,
                 last.agent,
-                clock(last.at),
+                view.clock(last.at),
                 reasons::shown(&last.reason)
             ));
         }
         Ok(Because { state: row.state, because, next })
     }
 
-    fn why_waiting(&self, task: Serial, row: &TaskRow, say: &mut impl FnMut(String)) -> Millis {
+    fn why_waiting(
+        &self,
+        view: &View<'_>,
+        task: Serial,
+        row: &TaskRow,
+        say: &mut impl FnMut(String),
+    ) -> Millis {
         let extra = self.tables.extras.get(task);
         for dependency in extra.map(|extra| extra.after.as_slice()).unwrap_or_default() {
             match self.tables.tasks.get(*dependency).map(|row| row.state) {
@@ -86,7 +96,7 @@ impl Queues {
                 None => say(format!("it waits for task {dependency}")),
             }
         }
-        if let Some(awaits) = self.awaits(task) {
+        if let Some(awaits) = self.awaits(task, view.moment.time) {
             say(format!("it needs no worker while it waits for {awaits}"));
         }
         if let Some(caller) = self.spent_caller(task) {
@@ -100,7 +110,7 @@ impl Queues {
             ));
         }
         if let Some(at) = self.tables.timers.get(task) {
-            say(format!("it becomes ready at {}", clock(at)));
+            say(format!("it becomes ready at {}", view.clock(at)));
             return at;
         }
         if let Some(key) = extra.and_then(|extra| extra.concurrency.clone())
@@ -154,25 +164,25 @@ impl Queues {
     fn why_leased(&self, task: Serial, view: &View<'_>, say: &mut impl FnMut(String)) -> Millis {
         let Some(lease) = self.tables.leases.get(task) else { return Millis(0) };
         let holder = self.worker_name(lease.agent);
-        say(format!("leased to `{holder}` since {} under fence {}", clock(lease.since), lease.fence));
+        say(format!("leased to `{holder}` since {} under fence {}", view.clock(lease.since), lease.fence));
         if lease.stuck {
             say(format!(
                 "`{holder}` renews its lease but has reported no progress for {} s",
                 view.moment.time.since(lease.heard) / 1000
             ));
             if let Some(at) = rows::StuckLimits::of(view.settings).next(lease) {
-                say(format!("without progress, `{holder}` loses the task at {}", clock(at)));
+                say(format!("without progress, `{holder}` loses the task at {}", view.clock(at)));
             }
         }
         match lease.session {
             Some(session) => say(format!("the lease lasts as long as session {session}")),
             None => say(format!(
                 "unless extended, the lease ends at {} and the task is tried again",
-                clock(lease.until)
+                view.clock(lease.until)
             )),
         }
         if let Some(at) = lease.timeout_at {
-            say(format!("this attempt times out at {}, even if the lease is extended", clock(at)));
+            say(format!("this attempt times out at {}, even if the lease is extended", view.clock(at)));
         }
         [Some(lease.until), lease.timeout_at]
             .into_iter()

@@ -1,7 +1,6 @@
 //! `schedule.why`: the times, commands and latest outcome of a schedule, and what to do.
 
 use super::*;
-use crate::machines::clock;
 use crate::span;
 
 impl Schedules {
@@ -28,7 +27,7 @@ impl Schedules {
         ));
         because.push(describe_counts(run));
         if let Some(last) = &run.last {
-            because.push(describe_last(plan, last));
+            because.push(describe_last(view, plan, last));
         }
         let late_ms = plan.late_ms.unwrap_or(view.settings.schedule_late_ms);
         because.push(match plan.missed {
@@ -72,12 +71,12 @@ fn describe_counts(run: &Run) -> String {
     format!("runs: {fired}, refused: {refused}, skipped: {left_out}")
 }
 
-fn describe_last(plan: &Plan, last: &Last) -> String {
+fn describe_last(view: &View<'_>, plan: &Plan, last: &Last) -> String {
     let what = match last.tick {
         Some(tick) => format!("the run of {}", plan.timing.local(tick)),
         None => "the latest run, started by hand,".to_owned(),
     };
-    let when = format!("at {} under index {}", clock(last.at), last.index);
+    let when = format!("at {} under index {}", view.clock(last.at), last.index);
     match last.refused {
         None => format!("{what} was carried out {when}"),
         Some(code @ (Code::Denied | Code::Unauthenticated)) => format!(

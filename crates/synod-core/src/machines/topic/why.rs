@@ -1,7 +1,6 @@
 //! `topic.why`: what a group waits for, which members hold what, and what happens next.
 
 use super::*;
-use crate::machines::clock;
 
 /// How many messages are described one by one.
 const DESCRIBED_MAX: usize = 3;
@@ -31,7 +30,7 @@ impl Topics {
         if let Some(full) = self.why_full(group, view.settings) {
             say(format!("no further messages are delivered: {full}"));
         }
-        let next = self.why_held(group, &mut say);
+        let next = self.why_held(view, group, &mut say);
         if counts.dead > 0 {
             say(format!(
                 "dead letters: {}; list them with `synod topic dead {}`, and retry them with `synod topic retry`",
@@ -45,19 +44,22 @@ impl Topics {
     }
 
     /// Describes the oldest unfinished messages; returns the next deadline of all.
-    fn why_held(&self, group: Serial, say: &mut impl FnMut(String)) -> Millis {
+    fn why_held(&self, view: &View<'_>, group: Serial, say: &mut impl FnMut(String)) -> Millis {
         for (_, held) in self.rows_of(group, None).take(DESCRIBED_MAX) {
             let what = format!("message {} of `{}`", held.offset, self.topic_name(held.topic));
-            let since = clock(held.since);
+            let since = view.clock(held.since);
             say(match held.state {
                 State::Leased => format!(
                     "{what} has been leased to `{}` since {since}, attempt {}; unless extended, the lease ends at {}",
                     self.agent_name(held.agent),
                     held.attempts,
-                    clock(held.until)
+                    view.clock(held.until)
                 ),
                 State::Delayed => {
-                    format!("{what} was returned at {since} and is delivered again at {}", clock(held.until))
+                    format!(
+                        "{what} was returned at {since} and is delivered again at {}",
+                        view.clock(held.until)
+                    )
                 }
                 State::Blocked => {
                     format!("{what} has been waiting for an earlier message of its key since {since}")

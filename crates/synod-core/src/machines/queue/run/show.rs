@@ -1,8 +1,9 @@
 //! Queries of steps and trees, and the sentences about them in `why`.
 
 use super::super::*;
+use crate::calendar::dated;
 use crate::machine::Machine as _;
-use crate::machines::{COUNTERS, Pager, Usage, amount, clock};
+use crate::machines::{COUNTERS, Pager, Usage, amount};
 use crate::record::{BodyOf, Reference};
 use crate::refusal;
 
@@ -69,7 +70,8 @@ impl Queues {
         let tasks = std::iter::successors(first, |task| self.next_in_tree(top, *task));
         let page = Pager::new(tree.limit).scanning(view.scan).show(tasks, |task| {
             view.scan.looks(self.run(task).steps.into());
-            self.branch(tree, task).filter(|branch| view.rights.reaches(Self::NAME, &branch.queue))
+            self.branch(tree, task, view.moment.time)
+                .filter(|branch| view.rights.reaches(Self::NAME, &branch.queue))
         });
         Ok(TreeShown { next: page.next(|task| task), tasks: page.rows })
     }
@@ -102,7 +104,7 @@ impl Queues {
         Some(CostliestStep { name: row.name.clone(), occurrence: row.occurrence, usage })
     }
 
-    fn branch(&self, &Tree { task: top, bodies, .. }: &Tree, task: Serial) -> Option<Branch> {
+    fn branch(&self, &Tree { task: top, bodies, .. }: &Tree, task: Serial, now: Millis) -> Option<Branch> {
         let body = self.tables.bodies.get(task).filter(|body| bodies && body.view().len <= BODY_MAX);
         let (row, used) = (self.tables.tasks.get(task)?, self.tables.used.get(task));
         let generation = |task| self.tables.origins.get(task).map_or(0, |origin| origin.generation);
@@ -121,7 +123,7 @@ impl Queues {
             ended: Some(row.at).filter(|_| row.state.ended()),
             usage: used.map(|used| Usage::of(&used.own)).filter(|usage| *usage != Usage::default()),
             total: used.map(|used| Usage::of(&used.total)),
-            awaits: self.awaits(task),
+            awaits: self.awaits(task, now),
             rate_key: self.rate_key(task).map(Into::into),
             costliest: self.costliest(task),
             body: body.map(|_| BodyOf(task)),
@@ -129,7 +131,7 @@ impl Queues {
     }
 
     /// What a suspended task waits for, in words.
-    pub(in super::super) fn awaits(&self, task: Serial) -> Option<Box<str>> {
+    pub(in super::super) fn awaits(&self, task: Serial, now: Millis) -> Option<Box<str>> {
         let steps = self
             .tables
             .awaits
@@ -139,7 +141,7 @@ impl Queues {
             .filter_map(|number| self.tables.steps.get(&(task, *number)));
         let mut waits: Vec<String> = steps
             .map(|row| {
-                let until = row.deadline().map(|at| format!(" until {}", clock(at))).unwrap_or_default();
+                let until = row.deadline().map(|at| format!(" until {}", dated(at, now))).unwrap_or_default();
                 format!("the {} `{}`{until}", row.kind, row.name)
             })
             .collect();
