@@ -47,6 +47,7 @@ mod spaces;
 mod steps;
 mod streams;
 mod streams_judge;
+mod tokens;
 mod torn;
 mod upgrade;
 #[path = "../redis/wire.rs"]

@@ -381,6 +381,23 @@ fn a_directory_that_does_not_belong_to_the_cluster_is_refused() {
 }
 
 #[test]
+fn a_log_is_flushed_although_small_writes_never_pause() {
+    isolated(|| {
+        let dir = tempfile::tempdir().unwrap();
+        let (nats, data) = (Servers::start(dir.path(), 1, &json!({})), dir.path().join("a"));
+        let _node = enter(&data, &nats.url(), &[]);
+        put(&data, "first");
+        let state = |field: &str| nats.info()?["state"][field].as_u64();
+        let (before, mut client) = (state("last_seq").unwrap(), Client::new(&data, "heron"));
+        // The node purges from the stream only what it has flushed.
+        until("a purge", || {
+            client.command("kv/increment", None, &json!({"key": "count"})).unwrap().yes();
+            state("first_seq").filter(|first| *first > before + 1)
+        });
+    });
+}
+
+#[test]
 fn an_account_may_require_limits_and_a_denied_subject_is_named() {
     isolated(|| {
         let dir = tempfile::tempdir().unwrap();

@@ -305,6 +305,25 @@ fn a_space_whose_creation_was_interrupted_does_not_begin_with_one_member() {
 }
 
 #[test]
+fn a_space_that_never_got_its_first_entry_is_removed_and_its_name_can_be_used() {
+    isolated(|| {
+        let dir = tempfile::tempdir().unwrap();
+        let mut cluster = Cluster::start(dir.path());
+        cluster.kill(2);
+        let folder = cluster.dirs[2].join("spaces/unborn");
+        std::fs::create_dir(&folder).unwrap();
+        // As if the founder had asked this member for a vote, and then lost its disk.
+        std::fs::write(folder.join("cluster"), r#"{"base":0,"founder":false}"#).unwrap();
+        cluster.run(2);
+        until("no folder", || (!folder.exists()).then_some(()));
+        let mut client = Anywhere::new(&cluster.dirs[2..], "heron").patient();
+        client.put("unborn", 7);
+        until("three members in both spaces", || cluster.is_whole().then_some(()));
+        assert_eq!(client.get("unborn"), Some(7));
+    });
+}
+
+#[test]
 fn a_member_whose_only_space_was_deleted_stays_a_member() {
     isolated(|| {
         let dir = tempfile::tempdir().unwrap();
