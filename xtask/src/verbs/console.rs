@@ -31,7 +31,8 @@ pub fn run(args: &[String]) -> Outcome {
 /// Runs type checker, linter and tests with the program that is built already.
 pub fn tests() -> Tally {
     let checked = install(FOLDER).and_then(|()| npm_in(FOLDER, &["run", "--silent", "check"]));
-    let files = ["console", "lists", "run"].map(|name| format!("test/{name}.test.js"));
+    let files = std::fs::read_dir(root().join(FOLDER).join("test")).into_iter().flatten().flatten();
+    let files = files.map(|file| file.path()).filter(|file| file.to_string_lossy().ends_with(".test.js"));
     super::test::one(checked) + counted(node("debug").arg("--test").args(files))
 }
 
