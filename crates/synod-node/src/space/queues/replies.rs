@@ -16,7 +16,7 @@ use super::intake::Item;
 use super::pending::{Ended, Outcome, Settled};
 use crate::space::answers::payload_reader::To;
 use crate::space::shared::Shared;
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU32, Ordering::SeqCst};
 use synod_core::catalogue::Spec;
@@ -160,9 +160,19 @@ impl PendingReplies {
     }
 
     /// Removes and returns up to `most` of the pending withdrawals.
-    pub fn take_absent(&mut self, most: usize) -> Vec<Absent> {
-        let most = most.min(self.absent.len());
-        self.absent.drain(..most).collect()
+    ///
+    /// One stays while a retry of its request is in flight. That retry may get the grant, and can only cancel a withdrawal that is not written yet.
+    pub fn take_absent<'w>(
+        &mut self,
+        most: usize,
+        in_flight: impl Iterator<Item = &'w Waiter>,
+    ) -> Vec<Absent> {
+        if self.absent.is_empty() {
+            return Vec::new();
+        }
+        let retried: HashSet<&str> = in_flight.filter_map(|waiter| waiter.key.as_deref()).collect();
+        let is_final = |absent: &mut Absent| absent.key.as_deref().is_none_or(|key| !retried.contains(key));
+        self.absent.extract_if(.., is_final).take(most).collect()
     }
 
     pub fn has_absent(&self) -> bool {
@@ -313,8 +323,8 @@ impl PendingReplies {
             return Guard::new(&Arc::default(), &self.channel, absent);
         }
         // In a cluster, the first reply may get lost while the repetition is in flight: cancel its withdrawal.
-        let pending = is_repeated.then(|| self.absent.iter().position(|lost| lost.ticket == absent.ticket));
-        let was_lost = pending.flatten().map(|at| self.absent.remove(at)).is_some();
+        let was_lost =
+            is_repeated && self.absent.extract_if(.., |lost| lost.ticket == absent.ticket).count() > 0;
         // Otherwise, an earlier leader gave the first reply, which the caller may have.
         let unknown = || Arc::new(Grant { written: (is_repeated && !was_lost).into(), ..Grant::default() });
         Guard::new(self.grants.entry(absent.ticket.0).or_insert_with(unknown), &self.channel, absent)
@@ -431,6 +441,8 @@ fn a_grant_is_taken_back_only_if_no_copy_of_its_reply_can_have_arrived() {
     };
     let mut replies = new();
     assert_eq!((lose(&mut replies, false), lose(&mut replies, true)), (1, 1));
+    // Two callers have left.
+    replies.absent.push(absent());
     replies.guard(absent(), true).written();
     assert!(!replies.has_absent(), "the repetition has arrived");
     assert_eq!(lose(&mut new(), true), 0, "an earlier leader gave the first reply");

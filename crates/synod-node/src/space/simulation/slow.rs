@@ -110,6 +110,42 @@ fn a_new_leader_does_not_send_again_what_its_voters_have() {
 }
 
 #[test]
+fn a_caller_that_leaves_while_its_retry_is_in_flight_keeps_what_the_retry_gets() {
+    for is_granted_first in [false, true] {
+        let mut world = super::cluster();
+        let handle = world.runtime.handle().clone();
+        let _in_runtime = handle.enter();
+        world.net.set_shape(Shape { flush: Duration::ZERO, ..SLOWEST });
+        let leader = world.leader().unwrap();
+        let replica = world.machines[leader].handle();
+        let send =
+            |key: &str, verb, fields| replica.submit(submission(&replica, "heron", key, verb, &fields));
+        let push = |key: &str, queue: &str| send(key, "push", json!({"queue": queue}));
+        let claim = || send("claim", "claim", json!({"queue": "q", "wait_ms": 60_000}));
+        let reply = |world: &mut World, mut pending: Pending| {
+            let mut settled = world.within(5, "reply", |_| (&mut pending).now_or_never()).unwrap().unwrap();
+            settled.written();
+            let json = settled.json().unwrap_or_else(|| panic!("{:?}", settled.outcome));
+            serde_json::from_str::<serde_json::Value>(json).unwrap()
+        };
+        let first = claim();
+        // The leader forgets how fast its entries were.
+        for nth in 0..40 {
+            reply(&mut world, push(&format!("earlier {nth}"), "other"));
+        }
+        let before = is_granted_first.then(|| push("task", "q"));
+        let retry = claim();
+        let _pushed = before.unwrap_or_else(|| push("task", "q"));
+        world.round().unwrap();
+        drop(first);
+        let later = push("later", "other");
+        let task = reply(&mut world, retry)["tasks"][0].take();
+        reply(&mut world, later);
+        reply(&mut world, send("finish", "finish", json!({"task": task["task"], "fence": task["fence"]})));
+    }
+}
+
+#[test]
 fn a_fixed_deadline_for_messages_is_found() {
     let found = run(0, Bug::FixedDeadline).unwrap_err();
     assert!(found.contains("commit") || found.contains("unknown"), "{found}");

@@ -69,6 +69,11 @@ impl Flights {
     }
 
     /// The callers of all entries.
+    pub fn callers(&self) -> impl Iterator<Item = &Waiter> {
+        self.all.iter().flat_map(|flight| &flight.own).flatten()
+    }
+
+    /// Ends all flights, and returns their callers.
     pub fn into_callers(self) -> impl Iterator<Item = Waiter> {
         self.all.into_iter().flat_map(|flight| flight.own).flatten()
     }

@@ -99,9 +99,9 @@ impl Lead {
         }
     }
 
-    /// Whether anything waits to be written.
+    /// Whether anything waits to be written. Withdrawals may depend on entries in flight, so they start no further one.
     pub fn has_requests(&self) -> bool {
-        self.has_queued() || self.replies.has_absent()
+        self.has_queued() || (self.replies.has_absent() && self.is_free())
     }
 
     /// Whether requests of callers wait to be written.

@@ -29,7 +29,7 @@ impl Lead {
     /// Takes the waiting requests that fit into one entry.
     fn draft(&mut self, mut room: crate::space::Batch, shared: &Shared) -> Draft {
         self.replies.expire(|| shared.source.wall_ms());
-        let withdrawn = self.replies.take_absent(WITHDRAW_MAX);
+        let withdrawn = self.replies.take_absent(WITHDRAW_MAX, self.flights.callers());
         let (now, mut chosen) = (Instant::now(), Vec::new());
         self.reserved.take(&mut room, &mut chosen);
         let mut items = admitted(chosen, now, shared);
