@@ -4,6 +4,7 @@ use super::super::sequencer::Sequencer;
 use crate::common::clock::SharedClock;
 use synod_core::fold::Fold;
 use synod_log::{Class, Delivered, Fault, Log, Position};
+use synod_raft::Journal;
 
 /// Bugs that are added on purpose.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -25,6 +26,8 @@ pub struct Broken {
     pub barrier: u64,
 }
 
+// A default method would hide a part of the real sequencer from the simulation.
+#[deny(clippy::missing_trait_methods)]
 impl Sequencer for Broken {
     fn term(&self) -> Option<u64> {
         self.inner.term()
@@ -34,6 +37,12 @@ impl Sequencer for Broken {
     }
     fn is_free(&self) -> bool {
         self.inner.is_free()
+    }
+    fn takes_several(&self) -> bool {
+        self.inner.takes_several()
+    }
+    fn journal(&self) -> Option<Journal> {
+        self.inner.journal()
     }
     fn has_news(&self) -> bool {
         self.inner.has_news()
