@@ -55,9 +55,10 @@ test("a question that was cancelled has no answer, and answers survive a worker 
 test("a cancel just before a question is a lost lease, and no failure", async (context) => {
   const { synod } = connect();
   await synod.queue.push("work");
+  /** @type {string[]} */
   const errors = [];
   const reported = new AbortController();
-  const onError = (error) => {
+  const onError = (/** @type {any} */ error) => {
     errors.push(error.name);
     reported.abort();
   };

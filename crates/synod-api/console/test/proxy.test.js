@@ -42,5 +42,6 @@ test("below a path, it signs in, follows changes and acts", async (t) => {
   await call("queue/park", { task, fence, question: "Ship it?", options: ["ship"] });
   await browser.sees("Ship it?");
   await browser.click("ship");
+  await browser.click("Confirm");
   await browser.until("the answer", async () => (await call("queue/show", { task })).answer === "ship");
 });
