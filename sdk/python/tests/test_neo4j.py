@@ -74,6 +74,25 @@ def test_a_late_deletion_removes_only_what_is_older(writer: Writer) -> None:
     ]
 
 
+def test_a_deletion_meets_a_relationship_that_is_written_at_the_same_time(
+    driver: neo4j.Driver, writer: Writer, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    node, loop = {"label": "File", "id": "a"}, {"from": ["File", "a"], "to": ["File", "a"]}
+    newer = [node, {"type": "CHANGED", **loop}]
+    writer.write(newer, 3)
+    other, apply = Writer(driver, LABELS, TYPES, database="neo4j"), _graph._apply
+
+    def overtaken(*args: Any) -> None:
+        apply(*args)
+        monkeypatch.undo()
+        # Neither changes a property of the node. ArcadeDB takes no locks, so this does not wait.
+        other.write([{**node, "deleted": True}], 2)
+
+    monkeypatch.setattr(_graph, "_apply", overtaken)
+    writer.write([{"type": "READ", **loop}], 1)
+    assert list(writer.read()) == newer
+
+
 def test_nodes_can_be_replaced_with_all_relationships_between_them(writer: Writer) -> None:
     nodes = [{"label": "File", "id": f"{n:02}"} for n in range(40)]
     pairs = combinations([["File", node["id"]] for node in nodes], 2)
@@ -143,7 +162,7 @@ def test_nodes_are_locked_before_they_are_read(writer: Writer, monkeypatch: pyte
 
     monkeypatch.setattr(neo4j.Transaction, "run", recorded)
     writer.write([between])
-    locks = [n for n, statement in enumerate(statements) if "MERGE" in statement and "SET n.synod_lock" in statement]
+    locks = [n for n, statement in enumerate(statements) if "MERGE" in statement and "SET n.synod_turns" in statement]
     reads = [n for n, statement in enumerate(statements) if "RETURN" in statement]
     assert len(locks) == 2
     assert max(locks) < min(reads)

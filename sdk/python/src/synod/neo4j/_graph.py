@@ -34,9 +34,13 @@ PAUSE_FIRST = 0.02
 """The longest pause before the second try, in seconds; it doubles with each try."""
 PAUSE_MAX = 0.5
 
-LOCK = "UNWIND $ids AS id MERGE (n:`{}` {{id: id}}) ON CREATE SET n.synod_versions = '{{}}' SET n.synod_lock = true"
+LOCK = (
+    "UNWIND $ids AS id MERGE (n:`{}` {{id: id}}) ON CREATE SET n.synod_versions = '{{}}' "
+    # A database without locks, such as ArcadeDB, finds a conflict only if both transactions change the node.
+    "SET n.synod_turns = coalesce(n.synod_turns, 0) + 1"
+)
 READ = "UNWIND $ids AS id MATCH (n:`{}` {{id: id}}) RETURN id, n.synod_versions AS versions"
-CHANGE = "UNWIND $rows AS row MATCH (n:`{}` {{id: row.id}}) SET n += row.properties REMOVE n.synod_lock"
+CHANGE = "UNWIND $rows AS row MATCH (n:`{}` {{id: row.id}}) SET n += row.properties"
 DELETE = "UNWIND $ids AS id MATCH (n:`{}` {{id: id}}) DETACH DELETE n"
 
 DELETIONS = "UNWIND $keys AS key MATCH (d:SynodDeleted {key: key}) RETURN key, d.version AS version"
