@@ -58,8 +58,8 @@ test("a cancel just before a question is a lost lease, and no failure", async (c
   /** @type {string[]} */
   const errors = [];
   const reported = new AbortController();
-  const onError = (/** @type {any} */ error) => {
-    errors.push(error.name);
+  const onError = (/** @type {unknown} */ error) => {
+    errors.push(/** @type {Error} */ (error).name);
     reported.abort();
   };
   const stop = working(context, synod, async (task) => {
