@@ -9,6 +9,9 @@ use synod_core::machines::space;
 
 const DAY: u64 = 24 * 3_600_000;
 
+/// The number of the machine that keeps messages.
+const MAIL: u8 = 4;
+
 /// A space with one of everything that is deleted at a certain age.
 fn filled() -> World {
     let mut world = World::new();
@@ -141,8 +144,9 @@ proptest! {
         // Topics and journals keep the times of their history, docs their stamps, ballots and schedules their own times.
         for machine in [1, 2, 3, 4, 5, 8, 9, 10, 13] {
             let states = [&ahead_fold, &life.world.fold].map(|fold| fold.machines.state(machine));
-            // A call for bids contains its deadline in the text of a message, which does not change.
-            if states[1].windows(8).any(|text| text == b"reply_by") {
+            // The text of a message does not change. A call for bids has its deadline in it, and a notification of A2A its time.
+            let has = |text: &[u8]| states[1].windows(text.len()).any(|part| part == text);
+            if has(b"reply_by") || (machine == MAIL && has(br#""changed":"#)) {
                 continue;
             }
             prop_assert!(states[0] == states[1], "machine {machine}: {:?} is not {:?}", states[0], states[1]);

@@ -14,7 +14,10 @@ pub fn games(usually: u32) -> ProptestConfig {
     let cases = if std::env::var_os("SYNOD_LONG").is_some() { 10_000 } else { usually };
     // `cargo xtask test --quick` sets it.
     let cases = if std::env::var_os("SYNOD_QUICK").is_some() { cases.div_ceil(5) } else { cases };
-    ProptestConfig { cases, failure_persistence: None, ..ProptestConfig::default() }
+    let usual = ProptestConfig::default();
+    // proptest limits the cases that `prop_assume!` discards by a number that does not grow with the cases.
+    let max_global_rejects = usual.max_global_rejects.max(cases);
+    ProptestConfig { cases, max_global_rejects, failure_persistence: None, ..usual }
 }
 
 /// The restarts in a model.
