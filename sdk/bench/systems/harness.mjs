@@ -24,7 +24,7 @@ export async function handle({ kind }) {
 async function meter({ n, skip, seconds }) {
   const asked = now();
   const at = (/** @type {number} */ place) => ticks.at(place) ?? NaN;
-  while (ticks.length < n && now() < (ticks.length ? at(0) + seconds : asked + 60)) await sleep(20);
+  while (ticks.length < n && now() < (ticks.length > skip ? at(skip - 1) + seconds : asked + 60)) await sleep(20);
   if (ticks.length <= skip) return { n: ticks.length };
   const end = ticks.length >= n ? at(-1) : now();
   return { n: ticks.length, rate: (ticks.length - skip) / (end - at(skip - 1)), wall: end - at(0) };

@@ -51,12 +51,15 @@ def _say(answer: object) -> None:
 
 
 def _meter() -> None:
-    """Answer when there are `n` ticks, or `seconds` after the first. The first `skip` only fill the slots."""
+    """Answer when there are `n` ticks, or `seconds` after the first `skip`, which only fill the slots."""
     for line in sys.stdin:
         order, asked = json.loads(line), monotonic()
-        while len(_ticks) < order["n"] and monotonic() < (_ticks[0] + order["seconds"] if _ticks else asked + 60):
+        skip, seconds = order["skip"], order["seconds"]
+        while len(_ticks) < order["n"]:
+            if monotonic() >= (_ticks[skip - 1] + seconds if len(_ticks) > skip else asked + 60):
+                break
             sleep(0.02)
-        ticks, skip = sorted(_ticks), order["skip"]
+        ticks = sorted(_ticks)
         if len(ticks) <= skip:
             _say({"n": len(ticks)})
             continue
