@@ -5,6 +5,7 @@ use crate::common::play::games;
 use crate::common::{Who, World, node, replay, serial};
 use proptest::prelude::*;
 use serde_json::json;
+use synod_core::ids::Millis;
 use synod_core::machines::space;
 
 const DAY: u64 = 24 * 3_600_000;
@@ -101,6 +102,34 @@ fn a_lease_ends_although_its_node_keeps_restarting() {
     }
 }
 
+/// The calendar repeats after 400 years.
+const AHEAD: u64 = 146_097 * DAY;
+
+/// What precedes the time in a notification of A2A.
+const CHANGED: &[u8] = br#""changed":"#;
+
+/// The same entries, each later by the same time; the known digests are removed, since they depend on the times.
+fn later(log: &[Vec<u8>], by: u64) -> Vec<Vec<u8>> {
+    let mut log = log.to_vec();
+    for entry in &mut log {
+        let time = u64::from_le_bytes(entry[32..40].try_into().unwrap());
+        entry[32..40].copy_from_slice(&(time + by).to_le_bytes());
+        entry[40..48].fill(0);
+    }
+    log
+}
+
+/// Moves the times in notifications, which have 14 digits, into the first 400 years.
+fn in_one_calendar(mut state: Vec<u8>) -> Vec<u8> {
+    for at in 0..state.len() {
+        if state[..at].ends_with(CHANGED) {
+            let time: u64 = str::from_utf8(&state[at..at + 14]).unwrap().parse().unwrap();
+            state[at..at + 14].copy_from_slice(format!("{:014}", time % AHEAD).as_bytes());
+        }
+    }
+    state
+}
+
 proptest! {
     #![proptest_config(games(100))]
 
@@ -119,17 +148,8 @@ proptest! {
         while life.world.fold.due().is_some_and(|due| due <= life.world.fold.time()) {
             life.world.pulse();
         }
-        // The calendar repeats after 400 years.
-        let ahead = 146_097 * DAY;
-        // The same entries, each later by the same time; the known digests are removed, since they depend on the times.
-        let later: Vec<Vec<u8>> = life.world.log.iter().map(|entry| {
-            let mut entry = entry.clone();
-            let time = u64::from_le_bytes(entry[32..40].try_into().unwrap());
-            entry[32..40].copy_from_slice(&(time + ahead).to_le_bytes());
-            entry[40..48].fill(0);
-            entry
-        }).collect();
-        let mut ahead_fold = replay(&later).unwrap();
+        let before = life.world.log.clone();
+        let mut ahead_fold = replay(&later(&before, AHEAD)).unwrap();
         // A fixed time in a command means something else when the clock is ahead.
         prop_assume!(serial(&ahead_fold) == serial(&life.world.fold));
         let to = life.world.fold.time();
@@ -137,6 +157,8 @@ proptest! {
         let mut back = life.world.compose(&[back]);
         back[40..48].fill(0);
         ahead_fold.apply(&back).unwrap();
+        let back_later = node(&space::Command::TurnBack(space::TurnBack { to: Millis(to.0 + AHEAD) }));
+        let back_later = life.world.compose(&[back_later]);
         // The same time in the other space: every entry handles passed deadlines.
         life.world.pulse();
         prop_assert_eq!(ahead_fold.time(), to);
@@ -144,11 +166,20 @@ proptest! {
         // Topics and journals keep the times of their history, docs their stamps, ballots and schedules their own times.
         for machine in [1, 2, 3, 4, 5, 8, 9, 10, 13] {
             let states = [&ahead_fold, &life.world.fold].map(|fold| fold.machines.state(machine));
-            // The text of a message does not change. A call for bids has its deadline in it, and a notification of A2A its time.
+            // A call for bids contains its deadline in the text of a message, which does not change.
             let has = |text: &[u8]| states[1].windows(text.len()).any(|part| part == text);
-            if has(b"reply_by") || (machine == MAIL && has(br#""changed":"#)) {
+            if has(b"reply_by") {
                 continue;
             }
+            // A notification of A2A keeps its time too. With both spaces later, these times have equally many digits.
+            let states = if machine == MAIL && has(CHANGED) {
+                let mut fold = replay(&later(&before, 2 * AHEAD)).unwrap();
+                fold.apply(&later(std::slice::from_ref(&back_later), AHEAD)[0]).unwrap();
+                let never = replay(&later(&life.world.log, AHEAD)).unwrap();
+                [fold, never].map(|fold| in_one_calendar(fold.machines.state(machine)))
+            } else {
+                states
+            };
             prop_assert!(states[0] == states[1], "machine {machine}: {:?} is not {:?}", states[0], states[1]);
         }
     }
