@@ -29,6 +29,9 @@ use report::Bench;
 
 type Result<T = (), E = Box<dyn Error + Send + Sync>> = std::result::Result<T, E>;
 
+/// What `bench` and `serve` print on standard error in a debug build.
+pub const UNOPTIMISED: &str = "this build is not optimised, and several times slower; for real load, use `cargo install --path crates/synod --locked`";
+
 /// A measurement: its name, a description and its function.
 type Part = (&'static str, &'static str, fn(&mut Bench) -> Result);
 
@@ -131,6 +134,9 @@ pub fn run(words: &[OsString]) -> ExitCode {
             name if PARTS.iter().any(|part| part.0 == name) => parts.push(word),
             other => return usage(format!("unknown part or option `{other}`")),
         }
+    }
+    if cfg!(debug_assertions) {
+        eprintln!("{UNOPTIMISED}");
     }
     let outcome = measure(&parts, &mut bench);
     let _ = std::fs::remove_dir_all(&bench.dir);

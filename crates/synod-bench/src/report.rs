@@ -100,7 +100,8 @@ impl Bench {
     pub fn end(&mut self) -> usize {
         self.clear_progress();
         if self.json {
-            println!("{}", json!({"version": env!("CARGO_PKG_VERSION"), "rows": self.rows}));
+            let (version, optimised) = (env!("CARGO_PKG_VERSION"), !cfg!(debug_assertions));
+            println!("{}", json!({"version": version, "optimised": optimised, "rows": self.rows}));
         }
         self.rows.iter().filter(|row| row["met"] == false).count()
     }

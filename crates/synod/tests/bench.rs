@@ -57,6 +57,8 @@ fn every_part_reports_its_results_and_removes_its_files() {
     let out = bench(dir.path(), &[&parts[..], &["--quick", "--json"]].concat());
     assert!(out.status.success(), "{out:?}");
     let report: Value = serde_json::from_slice(&out.stdout).unwrap();
+    assert_eq!(report["optimised"], !cfg!(debug_assertions));
+    assert_eq!(String::from_utf8_lossy(&out.stderr).contains("not optimised"), cfg!(debug_assertions));
     let rows = report["rows"].as_array().unwrap();
     for (part, names) in expected {
         for name in names {

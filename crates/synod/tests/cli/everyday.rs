@@ -147,6 +147,7 @@ fn a_node_says_at_once_what_it_does_and_ends_in_order() {
     let second = house.run(&["serve", "--http", ":0"]);
     assert_eq!(second.exit, 4);
     assert!(second.err.contains("another node"), "{second:?}");
+    assert_eq!(second.err.contains("this build is not optimised"), cfg!(debug_assertions), "{second:?}");
     assert_eq!(node.stop(), Some(0));
     until("the address is gone", || !house.path().join("node.json").exists());
 }

@@ -18,7 +18,7 @@ mod agents;
 mod common;
 
 use self::agents::Agents;
-use crate::common::child::{Running, Tested, search_path};
+use crate::common::child::{Running, SYNOD, Tested, run, search_path};
 use std::io::{BufRead, BufReader, Read, Write};
 use std::path::{Path, PathBuf};
 use std::process::{ChildStdin, ChildStdout, Command, Stdio};
@@ -142,6 +142,17 @@ fn publish() {
 #[test]
 fn remember() {
     check("10-remember.md");
+}
+
+#[test]
+fn each_pattern_of_the_readme_names_commands_that_exist() {
+    let section = include_str!("../../../../README.md").split("\n## ").find(|it| it.starts_with("Patterns"));
+    let commands: Vec<_> = section.unwrap().split('`').filter(|code| code.starts_with("synod ")).collect();
+    assert!(commands.len() > 19, "{commands:?}");
+    for command in commands {
+        let help = run(Command::new(SYNOD).args(command.split(' ').skip(1)).arg("--help"));
+        assert!(help.contains(&format!("Usage: {command} ")), "{command}: {help}");
+    }
 }
 
 /// A page in pieces: prose as it stands, and commands with what they print.
@@ -305,7 +316,9 @@ impl Terminals {
     /// As it would stand on a page.
     fn shown(&self, lines: Vec<String>) -> Vec<String> {
         let home = self.home.display().to_string();
-        lines.into_iter().map(|line| line.replace(&home, "~")).collect()
+        // Readers have an installed build.
+        let lines = lines.into_iter().filter(|line| line != synod::bench::UNOPTIMISED);
+        lines.map(|line| line.replace(&home, "~")).collect()
     }
 }
 

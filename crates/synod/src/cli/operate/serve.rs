@@ -9,7 +9,7 @@ use crate::cli::common::exit::{Exit, Failure};
 use crate::cli::common::process::stop_signal;
 use crate::cli::common::start::PORT;
 use crate::cli::show::paint::Paint;
-use crate::cli::show::say;
+use crate::cli::show::{note, say};
 use clap::{ArgAction, ArgMatches, Command};
 use std::io::IsTerminal;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr, ToSocketAddrs};
@@ -100,6 +100,9 @@ pub fn run(matches: &ArgMatches, is_proxy: bool) -> Result<Exit, Failure> {
     }
     let repair_after = matches.span("repair-after")?.map(Duration::from_millis);
     say(&format!("synod {}: data in {}", crate::cli::VERSION, data.display()));
+    if cfg!(debug_assertions) {
+        note(synod_bench::UNOPTIMISED);
+    }
     let since = Instant::now();
     let mut config = Config::new(&data);
     if let Some(space) = matches.word("space") {
