@@ -4,13 +4,13 @@
 FROM rust:1-bookworm AS build
 WORKDIR /source
 COPY . .
-RUN cargo build --release --locked --bin synod
+RUN cargo build --profile dist --locked --package synod
 
 FROM debian:bookworm-slim
 # The certificates of authorities, for webhooks to https addresses.
 RUN apt-get update && apt-get install --yes --no-install-recommends ca-certificates && rm -rf /var/lib/apt/lists/*
 RUN useradd --system --home-dir /var/lib/synod --create-home synod
-COPY --from=build /source/target/release/synod /usr/local/bin/synod
+COPY --from=build /source/target/dist/synod /usr/local/bin/synod
 USER synod
 ENV SYNOD_DATA=/var/lib/synod
 VOLUME /var/lib/synod

@@ -3,12 +3,12 @@
 //! A Rust toolchain with its linker is enough; `check` and `test` install what else they need.
 //! This program has no dependencies, so that it builds in seconds on a fresh clone.
 //!
-//! Modules: `verbs` one file per command · `needs` what tests need from the machine · `run` runs programs and counts test results · `tidy` text rules for the source · `licences` licences of dependencies.
+//! Modules: `verbs` one file per command · `needs` what tests need from the machine · `run` runs programs and counts test results · `tidy` text rules for the source · `tools` subcommands of cargo.
 
-mod licences;
 mod needs;
 mod run;
 mod tidy;
+mod tools;
 mod verbs;
 
 use run::Outcome;
@@ -26,19 +26,19 @@ const VERBS: &[Verb] = &[
     Verb {
         name: "check",
         args: "",
-        about: "Check formatting, clippy, text rules (tidy) and licences.",
+        about: "Check formatting, clippy, text rules (tidy) and dependencies (deny).",
         run: verbs::check::run,
     },
     Verb {
         name: "platforms",
         args: "",
-        about: "Type-check the workspace for macOS, and lint the release workflow. Needs micromamba, and Python 3.10 with venv.",
+        about: "Type-check the workspace for macOS, and lint the workflows. Needs micromamba, and Python 3.10 with venv.",
         run: verbs::platforms::run,
     },
     Verb {
         name: "test",
-        args: "[--quick | AREA…] [--long] | clients [CHECK…]",
-        about: "Install what is missing, and run all tests or those of some areas, such as cli, mcp or cluster. --quick runs most of the area core, in minutes. --long adds load tests and many more random cases, and takes hours. clients runs real coding agents instead.",
+        args: "[AREA… | --quick | --ci | --long [PART…] | clients [CHECK…]]",
+        about: "Install what is missing, and run all tests or those of some areas, such as cli, mcp or cluster. --quick runs most of the area core. --ci runs all that CI does after `cargo test`. --long runs large sizes for hours, in parts, and resumes. clients runs real coding agents.",
         run: verbs::test::run,
     },
     Verb {
@@ -96,10 +96,10 @@ const VERBS: &[Verb] = &[
         run: verbs::check::tidy,
     },
     Verb {
-        name: "licences",
-        args: "",
-        about: "Check the licence of every dependency against deny.toml.",
-        run: verbs::check::licences,
+        name: "deny",
+        args: "[advisories]",
+        about: "Check the licences, versions and sources of all dependencies with cargo-deny, or look for advisories about them.",
+        run: verbs::check::deny,
     },
 ];
 
@@ -132,7 +132,7 @@ fn help() -> String {
         let usage = format!("{name} {args}");
         page.push_str(&format!("\n  cargo xtask {}\n      {about}\n", usage.trim_end()));
     }
-    page.push_str("\nFor the commands of `synod` itself: `cargo run --release -- help`.\n");
+    page.push_str("\nFor the commands of `synod` itself: `cargo run -- help`.\n");
     page
 }
 

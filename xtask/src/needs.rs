@@ -8,15 +8,12 @@
 //! A test never skips itself: without what it needs, it fails.
 //! So a test that `tests` of its need does not name fails as well, and cannot pass without running.
 
-use crate::run::{self, Outcome, cargo, has, target};
+use crate::run::Outcome;
 use std::collections::BTreeSet;
 use std::process::{Command, Stdio};
 
 /// With this variable set to 1, tests that cannot run are skipped and counted.
 pub const ALLOW_SKIPS: &str = "SYNOD_ALLOW_SKIPS";
-
-/// The newest release of nextest that the oldest supported Rust compiles.
-const NEXTEST: &str = "cargo-nextest@0.9.114";
 
 /// Something that the machine must have or permit.
 #[derive(Debug, PartialEq, Eq)]
@@ -84,6 +81,12 @@ pub const MICROMAMBA: Need = Need {
     fix: Fix::ByHand("install micromamba: see https://mamba.readthedocs.io"),
     tests: Some(NONE),
 };
+pub const HISTORY: Need = Need {
+    name: "the commits of earlier releases",
+    probe: "test \"$(git rev-parse --is-shallow-repository)\" = false",
+    fix: Fix::ByHand("run `git fetch --unshallow`"),
+    tests: Some(NONE),
+};
 pub const PS: Need =
     package("ps and kill", "command -v ps && env kill -l", "procps", "test(an_interrupted_or_killed_demo)");
 pub const CURL: Need = package(
@@ -119,7 +122,7 @@ pub const NODE: Need = Need {
 
 /// The tests that run in namespaces.
 const ISOLATED: &str = "binary_id(synod::council) & test(/^slow::/) | binary_id(synod::torture) \
-     & test(/^(artefacts|cluster|cluster_faults|full_disk|health|nats|old_disks|overnight|procedures|redis|slow|spaces|upgrade)::/) \
+     & test(/^(a2a|artefacts|cluster|cluster_faults|full_disk|health|nats|old_disks|overnight|procedures|redis|slow|spaces|steps|tokens|upgrade)::/) \
      - test(a_node_deletes_a_space_) - test(an_address_that_others_cannot_reach) | test(a_full_tmpfs_) | test(sandbox::without_a_network) | test(without_proc::)";
 
 pub const NETWORK_TOOLS: Need = package(
@@ -254,25 +257,6 @@ fn advice(missing: &[&Need], sudo: &str, could_skip: bool) -> String {
         lines.push(format!("run this, on Debian, and try again:\n\n    {}", commands.join(" && ")));
     }
     lines.join("\n")
-}
-
-/// Installs nextest below `target`, unless the machine has it. That needs no rights.
-pub fn provide_nextest() -> Outcome {
-    if has("nextest") || target().join("tools/bin/cargo-nextest").exists() {
-        return Ok(());
-    }
-    // Without optimisation it is built in half the time.
-    let mut install = cargo(&["install", "--locked", "--debug", "--quiet", NEXTEST, "--root"]);
-    run::run(install.arg(target().join("tools")).env_remove("CARGO_TARGET_DIR"))
-}
-
-/// `cargo nextest` with these arguments.
-pub fn nextest(args: &[&str]) -> Command {
-    let mut command = cargo(&[&["nextest"], args].concat());
-    let path = std::env::var_os("PATH").unwrap_or_default();
-    let folders = std::env::split_paths(&path).chain([target().join("tools/bin")]);
-    command.env("PATH", std::env::join_paths(folders).unwrap_or_else(|_| path.clone()));
-    command
 }
 
 #[cfg(test)]

@@ -26,6 +26,18 @@ pub struct Tally {
 impl Tally {
     /// One failure.
     pub const FAILED: Tally = Tally { passed: 0, failed: 1, skipped: 0 };
+
+    /// Reads the line that `Display` writes.
+    pub fn read(line: &str) -> Option<Tally> {
+        let count = |word| before(line, word);
+        Some(Tally { passed: count(" passed")?, failed: count(" failed")?, skipped: count(" skipped")? })
+    }
+}
+
+impl std::iter::Sum for Tally {
+    fn sum<I: Iterator<Item = Tally>>(all: I) -> Tally {
+        all.fold(Tally::default(), |sum, more| sum + more)
+    }
 }
 
 impl std::fmt::Display for Tally {
@@ -106,13 +118,18 @@ pub fn captured(command: &mut Command) -> Outcome {
     if output.status.success() { Ok(()) } else { Err(format!("{said}`{line}` failed: {}", output.status)) }
 }
 
-/// Whether a cargo subcommand is installed.
-pub fn has(subcommand: &str) -> bool {
-    cargo(&[subcommand, "--version"])
-        .stdout(Stdio::null())
-        .stderr(Stdio::null())
-        .status()
-        .is_ok_and(|status| status.success())
+/// The standard output of git in the repository.
+pub fn git(args: &[&str]) -> Result<String, String> {
+    let output = Command::new("git").args(args).current_dir(root()).output();
+    let output = output.map_err(|error| format!("cannot start git: {error}"))?;
+    if !output.status.success() {
+        return Err(format!(
+            "`git {}` failed: {}",
+            args.join(" "),
+            String::from_utf8_lossy(&output.stderr).trim()
+        ));
+    }
+    Ok(String::from_utf8_lossy(&output.stdout).trim().to_owned())
 }
 
 /// Runs a test runner, shows its output, and counts passed and failed tests.

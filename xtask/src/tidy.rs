@@ -97,7 +97,7 @@ const RULES: &[Rule] = &[
     style::plain_words,
     markdown::links_lead_somewhere,
     markdown::one_sentence_a_line,
-    markdown::the_manual_is_short,
+    markdown::pages_are_short,
     markdown::verbs_exist,
     markdown::the_two_commands_stand_in_the_readme,
     tables::every_dependency_has_a_reason,

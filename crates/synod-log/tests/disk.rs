@@ -1,9 +1,12 @@
 //! Tests of the disk log: sizes, reuse of files, the reserve, the lock.
 
+mod filling;
+
 use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::Arc;
 
+use filling::{check_full_disk, put};
 use synod_log::logs::disk::simulated::SimulatedDisk;
 use synod_log::{Class, DiskLog, Fault, Log, Options, Pool, Position, Read};
 
@@ -21,12 +24,6 @@ fn on(simulated: &SimulatedDisk) -> Options {
 
 fn open(simulated: &SimulatedDisk) -> DiskLog {
     DiskLog::open("/log", on(simulated)).unwrap()
-}
-
-/// Appends and syncs one entry of this many bytes.
-fn put(log: &mut DiskLog, bytes: usize, class: Class) -> Result<(), Fault> {
-    log.append(vec![7; bytes], class)?;
-    log.sync()
 }
 
 /// Names and lengths of the files in a directory whose name contains `suffix`.
@@ -172,41 +169,6 @@ fn an_oversized_entry_without_space_does_not_block_others() {
     put(&mut log, 1000, Class::Normal).unwrap();
 }
 
-/// Fills a log until normal entries are refused. Reserved ones are still accepted, and normal ones again after `free`.
-fn check_full_disk(
-    log: &mut DiskLog,
-    entry: usize,
-    reliefs: usize,
-    pool: &Pool,
-    free: impl FnOnce(&mut DiskLog),
-) {
-    let mut accepted = 0;
-    let refused = loop {
-        // Tried again when the pool is idle: its unfinished files free some space.
-        let put = put(log, entry, Class::Normal).or_else(|_| {
-            pool.settle();
-            put(log, entry, Class::Normal)
-        });
-        match put {
-            Ok(()) => accepted += 1,
-            Err(fault) => break fault,
-        }
-        assert!(accepted < 1_000_000, "the disk never gets full");
-    };
-    assert!(matches!(refused, Fault::Full { class: "work", .. }), "{refused}");
-    assert!(!refused.is_fatal());
-    assert!(!log.has_room_for_work());
-    for _ in 0..reliefs {
-        put(log, 100, Class::Reserved).expect("reserved entries are accepted");
-    }
-    assert!(matches!(put(log, entry, Class::Normal), Err(Fault::Full { .. })));
-    free(log);
-    assert!(log.has_room_for_work(), "service resumes by itself");
-    put(log, entry, Class::Normal).expect("normal entries are accepted again");
-    let durable = log.durable().0;
-    assert_eq!(log.verify().unwrap(), durable + 1 - log.oldest().0, "nothing was lost");
-}
-
 #[test]
 fn a_full_disk_refuses_normal_entries_and_accepts_reserved_ones() {
     let simulated = SimulatedDisk::new();
@@ -247,36 +209,6 @@ fn reserved_entries_are_refused_when_the_reserve_is_used_up() {
     assert!(matches!(put(&mut log, 100, Class::Normal), Err(Fault::Full { .. })));
     simulated.set_budget(None);
     put(&mut log, 100, Class::Normal).unwrap();
-}
-
-#[test]
-fn a_full_tmpfs_refuses_normal_entries_and_accepts_reserved_ones() {
-    const INSIDE: &str = "SYNOD_TEST_INSIDE";
-    if std::env::var_os(INSIDE).is_none() {
-        // Again in its own namespaces, where any user may mount.
-        let mut inside = std::process::Command::new("unshare");
-        inside.args(["--map-root-user", "--mount"]).arg(std::env::current_exe().unwrap());
-        let said = inside.arg("a_full_tmpfs_").env(INSIDE, "1").output();
-        return assert!(
-            said.as_ref().is_ok_and(|said| String::from_utf8_lossy(&said.stdout).contains("ok. 1 passed")),
-            "{said:?}; if `unshare` failed, permit it, or skip this test with `SYNOD_ALLOW_SKIPS=1 cargo xtask test`"
-        );
-    }
-    let dir = tempfile::tempdir().unwrap();
-    let mount = |arguments: &[&str]| {
-        let done = std::process::Command::new(arguments[0]).args(&arguments[1..]).arg(dir.path()).output();
-        done.is_ok_and(|done| done.status.success())
-    };
-    assert!(mount(&["mount", "-t", "tmpfs", "-o", "size=8m", "tmpfs"]), "a tmpfs can be mounted");
-    let ballast = dir.path().join("ballast");
-    let outcome = std::panic::catch_unwind(|| {
-        std::fs::write(&ballast, vec![0; 3 << 20]).unwrap();
-        let pool = Pool::start();
-        let mut log = DiskLog::open(dir.path().join("log"), Options::with_pool(pool.clone())).unwrap();
-        check_full_disk(&mut log, 20_000, 2000, &pool, |_| std::fs::remove_file(&ballast).unwrap());
-    });
-    assert!(mount(&["umount"]), "the tmpfs can be unmounted");
-    outcome.unwrap();
 }
 
 #[test]

@@ -1,4 +1,4 @@
-//! Markdown: working links, one sentence a line, a short manual, and existing `cargo xtask` commands.
+//! Markdown: working links, one sentence a line, short pages, and existing `cargo xtask` commands.
 
 use super::modules::resolve;
 use super::{File, Finding, finding};
@@ -98,18 +98,11 @@ fn two_sentences(line: &str) -> bool {
     })
 }
 
-/// All pages outside of guide, reference and ADRs have fewer than 30,000 words together.
-pub fn the_manual_is_short(files: &[File]) -> Vec<Finding> {
-    const APART: [&str; 3] = ["docs/guide/", "docs/reference/", "docs/adr/"];
-    let manual = || pages(files).filter(|file| !APART.iter().any(|folder| file.path.starts_with(folder)));
-    let words = |file: &&File| file.text.split_whitespace().count();
-    let all: usize = manual().map(|file| words(&file)).sum();
-    let what = format!("the manual has {all} words; shorten it to fewer than 30,000, for example here");
-    manual()
-        .max_by_key(words)
-        .filter(|_| all >= 30_000)
-        .map(|file| finding(file, 0, what))
-        .into_iter()
+/// A page has at most 3,000 words, unless it is a reference or the changelog.
+pub fn pages_are_short(files: &[File]) -> Vec<Finding> {
+    let is_read = |file: &&File| !file.path.starts_with("docs/reference/") && file.path != "CHANGELOG.md";
+    let long = pages(files).filter(is_read).filter(|file| file.text.split_whitespace().count() > 3_000);
+    long.map(|file| finding(file, 0, "more than 3,000 words: leave a subject out, or give it its own page"))
         .collect()
 }
 
@@ -135,10 +128,8 @@ pub fn the_two_commands_stand_in_the_readme(files: &[File]) -> Vec<Finding> {
     let mut found = Vec::new();
     for file in files {
         let needs: &[&str] = match file.path.as_str() {
-            "README.md" => {
-                &["cargo install --path crates/synod --locked && synod demo agents", "cargo xtask test"]
-            }
-            ".ci/run" => &["cargo xtask test"],
+            "README.md" => &["cargo run -- demo agents", "cargo test"],
+            ".ci/run" => &["cargo test --quiet", "cargo xtask test --ci"],
             _ => continue,
         };
         for need in needs.iter().filter(|need| !file.lines().any(|(_, line)| line.trim() == **need)) {
@@ -181,11 +172,10 @@ mod tests {
     }
 
     #[test]
-    fn a_long_manual_is_found() {
-        let page = "word ".repeat(29_999);
-        let (long, short) =
-            ([("a.md", &*page), ("b.md", "more")], [("a.md", &*page), ("docs/adr/b.md", "more")]);
-        bites(the_manual_is_short, &long, ("a.md", 0), &short);
+    fn a_long_page_is_found() {
+        let (short, long) = ("word ".repeat(3_000), "word ".repeat(3_001));
+        let good = [("a.md", &*short), ("b.md", &*short), ("docs/reference/c.md", &*long)];
+        bites(pages_are_short, &[("a.md", &long)], ("a.md", 0), &good);
     }
 
     #[test]
@@ -202,14 +192,11 @@ mod tests {
     fn a_readme_without_its_commands_is_found() {
         bites(
             the_two_commands_stand_in_the_readme,
-            &[("README.md", "cargo install --path crates/synod --locked && synod demo agents\n")],
+            &[("README.md", "cargo run -- demo agents\n")],
             ("README.md", 0),
             &[
-                (
-                    "README.md",
-                    "cargo install --path crates/synod --locked && synod demo agents\n    cargo xtask test\n",
-                ),
-                (".ci/run", "cargo xtask test\n"),
+                ("README.md", "cargo run -- demo agents\n    cargo test\n"),
+                (".ci/run", "cargo test --quiet\ncargo xtask test --ci\n"),
             ],
         );
     }

@@ -33,7 +33,8 @@ pub fn plain_words(files: &[File]) -> Vec<Finding> {
     for file in texts.filter(|file| !FROZEN.iter().any(|(path, _)| *path == file.path)) {
         let lines = file.lines().take_while(|(_, line)| !line.starts_with("#[cfg(test)]"));
         for (n, line) in lines {
-            let line = line.to_lowercase();
+            // The upgrade notes and a test quote this text of release 0.1.
+            let line = line.to_lowercase().replace("its lease ended without a word", "");
             for (phrase, better) in PHRASES.iter().filter(|(phrase, _)| contains(&line, phrase)) {
                 found.push(finding(file, n, format!("`{phrase}` is hard to read: {better}")));
             }

@@ -5,7 +5,6 @@ use super::test::{Step, one};
 use crate::needs;
 use crate::run::{self, Outcome, Tally, cargo, counted, root, target};
 use std::process::Command;
-use std::thread::{self, JoinHandle};
 
 const CLIPPY: &[&str] = &["clippy", "--locked", "--all-targets", "--quiet", "--", "-D", "warnings"];
 
@@ -24,27 +23,24 @@ pub fn tests() -> Tally {
     let mut test = within(&["test", "--locked", "--quiet", "--", "--show-output"]);
     one(sdk::install("chain"))
         + one(sdk::npm_in("chain", &["run", "--silent", "check"]))
-        + one(crate::licences::check(&root().join("chain")).map(drop))
         + one(run::run(&mut within(&["fmt", "--check"])))
         + one(run::run(&mut within(CLIPPY)))
         + counted(test.env("SYNOD", target().join("debug/synod")))
 }
 
 /// Compiles what [`tests`] needs at the lowest priority, while other tests wait for processes. [`tests`] reports any error.
-pub fn build_in_idle_time() -> JoinHandle<()> {
-    thread::spawn(|| {
-        for cargo in [within(CLIPPY), within(&["test", "--locked", "--no-run"])] {
-            let mut nice = Command::new("nice");
-            nice.args(["-n", "19"]).arg(cargo.get_program()).args(cargo.get_args());
-            for (name, value) in cargo.get_envs() {
-                match value {
-                    Some(value) => nice.env(name, value),
-                    None => nice.env_remove(name),
-                };
-            }
-            let _ = run::captured(nice.current_dir(root().join("chain")));
+pub fn build_in_idle_time() {
+    for cargo in [within(CLIPPY), within(&["test", "--locked", "--no-run"])] {
+        let mut nice = Command::new("nice");
+        nice.args(["-n", "19"]).arg(cargo.get_program()).args(cargo.get_args());
+        for (name, value) in cargo.get_envs() {
+            match value {
+                Some(value) => nice.env(name, value),
+                None => nice.env_remove(name),
+            };
         }
-    })
+        let _ = run::captured(nice.current_dir(root().join("chain")));
+    }
 }
 
 fn within(args: &[&str]) -> Command {

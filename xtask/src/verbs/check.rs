@@ -2,14 +2,19 @@
 
 use crate::needs::{self, CC, CLIPPY, GIT, RUSTFMT};
 use crate::run::{self, Outcome, cargo, root};
+use crate::tools::DENY;
 
-/// Checks text rules, licences, formatting and clippy; stops at the first that fails.
+/// All code with its tests. `--all-targets` would leave out the test programs that `cargo test` does not run.
+pub const ALL_TARGETS: [&str; 6] =
+    ["--workspace", "--profile=test", "--lib", "--bins", "--examples", "--test=*"];
+
+/// Checks text rules, dependencies, formatting and clippy; stops at the first that fails.
 pub fn run(_: &[String]) -> Outcome {
     needs::require(&[&GIT, &CC, &RUSTFMT, &CLIPPY])?;
     tidy(&[])?;
-    licences(&[])?;
+    deny(&[])?;
     run::run(&mut cargo(&["fmt", "--all", "--check"]))?;
-    run::run(&mut cargo(&["clippy", "--workspace", "--all-targets", "--quiet", "--", "-D", "warnings"]))?;
+    run::run(cargo(&["clippy", "--quiet"]).args(ALL_TARGETS).args(["--", "-D", "warnings"]))?;
     // The tests ask for all features, so the line above does not see the default build.
     run::run(&mut cargo(&["clippy", "--package", "synod", "--quiet", "--", "-D", "warnings"]))?;
     println!("no problems found");
@@ -31,9 +36,12 @@ pub fn tidy(_: &[String]) -> Outcome {
     }
 }
 
-/// Checks the licences of all dependencies.
-pub fn licences(_: &[String]) -> Outcome {
-    let crates = crate::licences::check(&root())?;
-    println!("▸ licences: {crates} crates, all allowed");
-    Ok(())
+/// Runs these checks of cargo-deny in both workspaces; by default, all but the advisories, which change from day to day.
+pub fn deny(checks: &[String]) -> Outcome {
+    DENY.provide()?;
+    let usual = ["licenses", "bans", "sources"].map(String::from);
+    [root(), root().join("chain")].iter().try_for_each(|workspace| {
+        let mut deny = DENY.command(&["--workspace", "--locked", "check"]);
+        run::run(deny.args(if checks.is_empty() { &usual } else { checks }).current_dir(workspace))
+    })
 }

@@ -19,7 +19,7 @@ pub fn run(args: &[String]) -> Outcome {
     needs::require(Step::Console.needs())?;
     match profile {
         "dev" => super::example::build()?,
-        _ => run::run(&mut cargo(&["build", "--quiet", "--profile", profile]))?,
+        _ => run::run(&mut cargo(&["build", "--quiet", "--package", "synod", "--profile", profile]))?,
     }
     match script {
         Some(script) => install(FOLDER).and_then(|()| run::run(node(folder).arg(script))),

@@ -1,7 +1,7 @@
 //! `package`: builds what users install, for the platform it runs on, and tries each package in an empty environment.
 //!
 //! ```text
-//!   synod (release) ─┬─▶ synod_node-VERSION-….whl        program and SDK for Python
+//!   synod (dist) ────┬─▶ synod_node-VERSION-….whl        program and SDK for Python
 //!                    ├─▶ synod-PLATFORM-VERSION.tgz      program for npm
 //!                    ├─▶ synod-VERSION-PLATFORM.tar.gz   program, licences and service file
 //!   sdk/typescript ──┴─▶ synod-VERSION.tgz               SDK for TypeScript, and a command that starts the program
@@ -50,17 +50,18 @@ const CRATES: [&str; 17] = [
 /// Builds and tries all packages.
 pub fn run(args: &[String]) -> Outcome {
     crate::needs::require(super::test::Step::Packages.needs())?;
-    let build =
-        |profile| run::run(&mut cargo(&["build", "--locked", "--bin", "synod", "--profile", profile]));
     match args.iter().map(String::as_str).collect::<Vec<_>>()[..] {
         [] if cfg!(target_os = "linux") => {
             let triple = format!("{}-unknown-linux-gnu", std::env::consts::ARCH);
             guided::build(&triple)?;
-            let folder = format!("{triple}/release");
+            let folder = format!("{triple}/dist");
             needs_no_newer_glibc(&run::target().join(&folder).join("synod"))?;
             pack(&folder)
         }
-        [] => build("release").and_then(|()| pack("release")),
+        [] => {
+            run::run(&mut cargo(&["build", "--locked", "--package", "synod", "--profile", "dist"]))?;
+            pack("dist")
+        }
         ["--dev"] => super::example::build().and_then(|()| pack("debug")),
         ["--git"] => from_git::all(),
         _ => Err(format!("unknown arguments `{}`; `package` takes --dev or --git", args.join(" "))),
@@ -177,6 +178,10 @@ impl Packages {
         for folder in [&main, &own] {
             for licence in ["LICENSE-APACHE", "LICENSE-MIT"] {
                 copy(&root().join(licence), &folder.join(licence))?;
+            }
+            if let Ok(url) = std::env::var("SYNOD_REPOSITORY") {
+                let fields = ["repository.type=git".to_owned(), format!("repository.url=git+{url}.git")];
+                run::run(Command::new("npm").args(["pkg", "set"]).args(fields).current_dir(folder))?;
             }
             let mut pack = Command::new("npm");
             pack.args(["pack", "--silent", "--pack-destination"]).arg(&self.out).current_dir(folder);

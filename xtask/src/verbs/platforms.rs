@@ -1,6 +1,6 @@
 //! `platforms`: checks what can be checked of other platforms on Linux.
 //!
-//! It type-checks the workspace for macOS, and lints the workflow that builds the packages of all platforms.
+//! It type-checks the workspace for macOS, and lints the workflows for GitHub.
 
 use super::sdk::Python;
 use crate::needs::{self, CC, GIT, MICROMAMBA, PYTHON};
@@ -27,16 +27,8 @@ pub fn run(_: &[String]) -> Outcome {
     }
     let mut lint = Command::new(programs.join("actionlint"));
     run::run(lint.arg("-shellcheck").arg(programs.join("shellcheck")).current_dir(root()))?;
-    let mut check = with_zig(&[
-        "check",
-        "--locked",
-        "--workspace",
-        "--all-targets",
-        "--keep-going",
-        "--quiet",
-        "--target",
-        MACOS,
-    ])?;
+    let mut check = with_zig(&["check", "--locked", "--keep-going", "--quiet", "--target", MACOS])?;
+    check.args(super::check::ALL_TARGETS);
     check.env("CARGO", programs.join("cargo")).env("RUSTC", programs.join("rustc"));
     // Programs for the build itself are linked as usual.
     let linker = format!("CARGO_TARGET_{}_UNKNOWN_LINUX_GNU_LINKER", std::env::consts::ARCH.to_uppercase());

@@ -4,7 +4,7 @@
 
 use super::test::Step;
 use crate::needs;
-use crate::run::{self, Outcome, Tally, cargo, counted, root, target};
+use crate::run::{self, Outcome, Tally, counted, root, target};
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -26,11 +26,14 @@ const PEERS: [(&str, &[&str]); 2] = [
     ("a2a-0.3", &["a2a-sdk[http-server]==0.3.26", "uvicorn==0.58.0"]),
 ];
 
+/// Node.js parses these at each start, which then takes four times as long. Tests on loopback need none.
+const CERTIFICATES: &str = "NODE_EXTRA_CA_CERTS";
+
 /// Runs linters, type checkers and tests.
 pub fn run(_: &[String]) -> Outcome {
     needs::require(Step::Sdks.needs())?;
     // `writer` edits a text together with the same program in the other languages.
-    run::run(&mut cargo(&["build", "--quiet", "--workspace", "--bin", "synod", "--example", "writer"]))?;
+    super::example::build()?;
     match tests(false).failed {
         0 => Ok(()),
         n => Err(format!("{n} checks of the SDKs failed")),
@@ -39,7 +42,7 @@ pub fn run(_: &[String]) -> Outcome {
 
 /// The same with the programs that are built already, as a number of checks.
 ///
-/// With `long`, they compare many more random histories of docs, and run the SDKs and programs of release 0.2.
+/// With `long`, they compare many more random histories of docs, and run the SDKs of earlier releases.
 pub fn tests(long: bool) -> Tally {
     let mut tally = Tally::default();
     let mut check = |outcome: Outcome| match outcome {
@@ -85,7 +88,7 @@ pub fn tests(long: bool) -> Tally {
     if long {
         node.env("SYNOD_LONG", "1");
     }
-    tally += counted(node.env("SYNOD", &synod));
+    tally += counted(node.env("SYNOD", &synod).env_remove(CERTIFICATES));
     let pytest = |selection: &str| {
         let mut pytest = python.command("pytest");
         pytest.args(FRAMEWORKS.map(|file| format!("--ignore={file}")));
@@ -93,18 +96,8 @@ pub fn tests(long: bool) -> Tally {
         if long {
             pytest.env("SYNOD_LONG", "1");
         }
-        counted(pytest.env("SYNOD", &synod))
+        counted(pytest.env("SYNOD", &synod).env_remove(CERTIFICATES))
     };
-    if long {
-        tally += counted(
-            python
-                .command("pytest")
-                .args(["-q", "tests/release.py"])
-                .env("PYTHONPATH", "src")
-                .env("SYNOD", &synod)
-                .current_dir(&sdk),
-        );
-    }
     let frameworks = || {
         let mut isolated = python.command("python");
         isolated.args(["-B", "tests/isolated.py", "-q"]).args(FRAMEWORKS);

@@ -3,7 +3,7 @@
 use crate::cluster::{Until, holds};
 use crate::common::client::Client;
 use crate::common::process::{Process, output, output_within, synod, verify_clean};
-use crate::common::{until, until_within};
+use crate::common::{is_long, until, until_within};
 use crate::hosts::isolated;
 use crate::keepers::{Nodes, PARTS, REPAIR, content, download, name, reads, upload};
 use crate::members::{Anywhere, told};
@@ -31,8 +31,8 @@ fn says(dir: &Path, words: &[&str], code: i32, text: &str) {
 }
 
 #[test]
-fn ten_thousand_parts_survive_nodes_that_are_killed_wiped_added_and_removed() {
-    const BLOBS: usize = 10_000usize.div_ceil(PARTS);
+fn thousands_of_parts_survive_nodes_that_are_killed_wiped_added_and_removed() {
+    let blobs = usize::div_ceil(if is_long() { 10_000 } else { 2_000 }, PARTS);
     isolated(|| {
         let dir = tempfile::tempdir().unwrap();
         let mut nodes = Nodes::start(dir.path(), "bc", "d", &[]);
@@ -66,7 +66,7 @@ fn ten_thousand_parts_survive_nodes_that_are_killed_wiped_added_and_removed() {
                 let (next, allowed, done, over) = (&next, &allowed, &done, &over);
                 scope.spawn(move || {
                     for number in std::iter::repeat_with(|| next.fetch_add(1, SeqCst))
-                        .take_while(|number| *number < BLOBS)
+                        .take_while(|number| *number < blobs)
                     {
                         until_within(REPAIR * 2, "the next fault", || {
                             (number < allowed.load(SeqCst) || over.load(SeqCst)).then_some(())
@@ -82,29 +82,32 @@ fn ten_thousand_parts_survive_nodes_that_are_killed_wiped_added_and_removed() {
             let _over = Until(&over);
             for (nth, fault) in faults.iter().enumerate() {
                 // Each fault begins while its share of the blobs is on the way.
-                let (from, to) = (BLOBS * nth / faults.len(), BLOBS * (nth + 1) / faults.len());
+                let (from, to) = (blobs * nth / faults.len(), blobs * (nth + 1) / faults.len());
                 allowed.store(to, SeqCst);
-                until_within(REPAIR, "uploads", || (done.load(SeqCst) >= from + 4).then_some(()));
+                until_within(REPAIR, "uploads", || {
+                    (done.load(SeqCst) > from + (to - from) / 6).then_some(())
+                });
                 fault(&mut nodes);
             }
-            until_within(REPAIR, "all uploads", || (done.load(SeqCst) == BLOBS).then_some(()));
+            until_within(REPAIR, "all uploads", || (done.load(SeqCst) == blobs).then_some(()));
         });
-        (0..BLOBS).for_each(|number| reads(&dirs[number % dirs.len()], &content(number)));
+        (0..blobs).for_each(|number| reads(&dirs[number % dirs.len()], &content(number)));
 
-        let four = nodes.settled(BLOBS * PARTS);
+        let four = nodes.settled(blobs * PARTS);
         nodes.join('f', &["--keeper"], &[]);
         until("the first copy", || (!nodes.parts()[&'f'].is_empty()).then_some(()));
-        let five = nodes.settled(BLOBS * PARTS);
+        let five = nodes.settled(blobs * PARTS);
         for parts in [&four, &five] {
-            let (mean, loads) = (3 * BLOBS * PARTS / parts.len(), parts.values().map(|own| own.len()));
+            let (mean, loads) = (3 * blobs * PARTS / parts.len(), parts.values().map(|own| own.len()));
             println!("copies on {} nodes: {:?}, mean {mean}", parts.len(), loads.clone().collect::<Vec<_>>());
-            assert!(loads.into_iter().all(|load| load.abs_diff(mean) <= mean / 20));
+            // Six standard deviations: 5 % for 10,000 parts on five nodes.
+            assert!(loads.into_iter().all(|load| load.abs_diff(mean) <= 3 * (blobs * PARTS).isqrt()));
         }
         assert!(
             four.iter().all(|(name, before)| five[name].is_subset(before)),
             "no copy moves between the old nodes"
         );
-        (0..BLOBS).for_each(|number| reads(&nodes.dir('f'), &content(number)));
+        (0..blobs).for_each(|number| reads(&nodes.dir('f'), &content(number)));
     });
 }
 

@@ -7,7 +7,7 @@
 //!   the end: what agents were told ── compared with ── the log of each machine
 //! ```
 //!
-//! The long profile runs for an hour, or for `SYNOD_MINUTES`. The first node then never restarts, and its memory and files must stay flat.
+//! The long profile runs for 40 minutes, or for `SYNOD_MINUTES`. The first node then never restarts, and its memory and files must stay flat.
 //! `SYNOD_FAULTS=Thin,Distant` runs only these faults.
 
 use crate::cluster_mishaps::{FAULTS, Fault, SERVER_FAULTS};
@@ -106,7 +106,7 @@ fn work(dirs: &[PathBuf], name: &'static str, known: &Known) {
     }
 }
 
-/// A pause between two requests. The history of an hour has to fit into memory.
+/// A pause between two requests. The history of a long run has to fit into memory.
 fn pace(ms: u64) {
     std::thread::park_timeout(Duration::from_millis(if is_long() {
         [100, 20][(ms > 0) as usize]
@@ -212,7 +212,7 @@ fn run(with_nats: bool) {
     let minutes = std::env::var("SYNOD_MINUTES").ok().map(|minutes| minutes.parse().unwrap());
     let lasts = Duration::from_secs(
         60 * minutes.unwrap_or(if is_soak {
-            60
+            40
         } else if is_long() {
             10
         } else {

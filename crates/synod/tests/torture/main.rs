@@ -4,22 +4,15 @@
 //! `.config/nextest.toml` says how many run at once, and which ones run alone.
 //! `SYNOD_LONG=1` kills ten times as often.
 
-#[path = "../node/bed.rs"]
-#[allow(dead_code)]
-mod bed;
 #[path = "../common/mod.rs"]
 mod common;
 
 mod a2a;
-mod actor;
 mod artefacts;
-mod batches;
 mod catch_up;
 mod cluster;
 mod cluster_faults;
 mod cluster_mishaps;
-mod door_keys;
-mod durable_first;
 mod full_disk;
 mod health;
 mod herd;
@@ -27,10 +20,9 @@ mod hosts;
 mod idle;
 mod jetstream;
 mod keepers;
-mod kill_loop;
+#[path = "../crashes/ledger.rs"]
+#[allow(dead_code)]
 mod ledger;
-mod letters;
-mod letters_judge;
 mod long_stop;
 mod members;
 mod nats;
@@ -45,10 +37,7 @@ mod site;
 mod slow;
 mod spaces;
 mod steps;
-mod streams;
-mod streams_judge;
 mod tokens;
-mod torn;
 mod upgrade;
 #[path = "../redis/wire.rs"]
 mod wire;

@@ -52,7 +52,7 @@ pub fn sdks(synod: &Path) -> Outcome {
             .map_err(failed)?;
         let mut npm = Command::new("npm");
         run::run(
-            npm.args(["install", "--loglevel=error", "--no-audit", "--no-fund", source])
+            npm.args(["install", "--allow-git=all", "--loglevel=error", "--no-audit", "--no-fund", source])
                 .current_dir(&project),
         )?;
         first_worker(synod, Command::new("node"), "js", &project.join("worker.mjs"))?;

@@ -14,11 +14,11 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
-/// Builds the program for this target and an old glibc, into `target/TRIPLE/release`.
+/// Builds the program for this target and an old glibc, into `target/TRIPLE/dist`.
 pub fn build(triple: &str) -> Outcome {
     let profile = train(triple)?;
     run::run(&mut zigbuild(triple, &format!("-Cprofile-use={}", profile.display()))?)?;
-    let libraries = fs::read_dir(target().join(triple).join("release/deps")).map_err(failed)?.flatten();
+    let libraries = fs::read_dir(target().join(triple).join("dist/deps")).map_err(failed)?.flatten();
     let is_core = |name: &str| name.starts_with("libsynod_core-") && name.ends_with(".rlib");
     let cores = libraries.filter(|file| is_core(&file.file_name().to_string_lossy()));
     let core = cores.max_by_key(|file| file.metadata().and_then(|about| about.modified()).ok());
@@ -33,7 +33,8 @@ pub fn build(triple: &str) -> Outcome {
 
 /// Both builds begin with this command, because the names of functions depend on its options.
 fn zigbuild(triple: &str, flags: &str) -> Result<Command, String> {
-    let mut build = platforms::with_zig(&["zigbuild", "--locked", "--release", "--bin", "synod"])?;
+    let mut build =
+        platforms::with_zig(&["zigbuild", "--locked", "--profile", "dist", "--package", "synod"])?;
     build.args(["--target", &format!("{triple}.2.{GLIBC}")]).env("CARGO_ENCODED_RUSTFLAGS", flags);
     Ok(build)
 }
@@ -51,13 +52,14 @@ fn unit(bytes: &[u8]) -> Option<&[u8]> {
 /// Builds a program that counts, runs it, and returns its profile.
 fn train(triple: &str) -> Result<PathBuf, String> {
     let (folder, merger) = (target().join("guided"), merger(triple)?);
-    let (counts, program) = (folder.join("counts"), folder.join(triple).join("release/synod"));
+    let (counts, program) = (folder.join("counts"), folder.join(triple).join("dist/synod"));
     // zig cannot link the code that writes the counts.
     run::run(zigbuild(triple, "-Cprofile-generate\x1f-Clinker=cc")?.env("CARGO_TARGET_DIR", &folder))?;
     let _ = fs::remove_dir_all(&counts);
     let mut bench = Command::new(&program);
     bench.args(["bench", "--quick", "--dir"]).arg(folder.join("bench"));
-    let mut load = cargo(&["run", "--locked", "--quiet", "--package", "synod-peers", "--", "--synod"]);
+    let mut load =
+        cargo(&["run", "--locked", "--quiet", "--profile=test", "--package", "synod-peers", "--", "--synod"]);
     load.arg(&program).args(["--systems", "synod-redis,synod-verbs,synod-http", "--rounds", "1"]);
     for mut training in [bench, load] {
         run::run(training.env("LLVM_PROFILE_FILE", counts.join("%m.profraw")).stdout(Stdio::null()))?;

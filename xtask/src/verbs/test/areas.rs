@@ -1,8 +1,8 @@
 //! The areas of the tests. Together they are everything, and nothing is in two of them.
 
 use crate::needs::{
-    CHROMIUM, CLIPPY, CURL, NAMESPACES, NETWORK_TOOLS, NGINX, NODE, Need, PACKERS, PS, PYTHON, REDIS,
-    RUSTFMT, TUN,
+    CHROMIUM, CLIPPY, CURL, HISTORY, NAMESPACES, NETWORK_TOOLS, NGINX, NODE, Need, PACKERS, PS, PYTHON,
+    REDIS, RUSTFMT, TUN,
 };
 
 /// A part of the tests that can be run by itself.
@@ -22,8 +22,6 @@ pub struct Area {
 /// Checks that are not one run of nextest.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Step {
-    /// Text rules and licences.
-    Source,
     /// The tests of both protocols again, on nodes that serve no socket on a loop.
     IoThreads,
     /// The files for Compose and Kubernetes, against their schemas.
@@ -32,6 +30,7 @@ pub enum Step {
     Sdks,
     Packages,
     Examples,
+    ReleasedExamples,
     Console,
     Chain,
 }
@@ -39,9 +38,10 @@ pub enum Step {
 impl Step {
     pub fn needs(self) -> &'static [&'static Need] {
         match self {
-            Step::Source | Step::IoThreads | Step::DocTests | Step::Examples => &[],
+            Step::ReleasedExamples => &[&HISTORY],
+            Step::IoThreads | Step::DocTests | Step::Examples => &[],
             Step::Deployment => &[&PYTHON],
-            Step::Sdks => &[&NODE, &PYTHON, &CURL, &NGINX, &NETWORK_TOOLS, &NAMESPACES],
+            Step::Sdks => &[&HISTORY, &NODE, &PYTHON, &CURL, &NGINX, &NETWORK_TOOLS, &NAMESPACES],
             Step::Packages => &[&NODE, &PYTHON, &PACKERS],
             Step::Console => &[&NODE, &CHROMIUM, &NGINX],
             Step::Chain => &[&NODE, &CURL, &RUSTFMT, &CLIPPY],
@@ -51,7 +51,7 @@ impl Step {
 
 const EMPTY: Area = Area { name: "", about: "", programs: &[], others: None, needs: &[], steps: &[] };
 
-/// The area of which `--quick` runs a part.
+/// The area that plain `cargo test` runs.
 pub const CORE: &Area = &AREAS[0];
 
 /// The area that needs the server of NATS.
@@ -60,11 +60,21 @@ pub const CLUSTER: &str = "cluster";
 pub const AREAS: &[Area] = &[
     Area {
         name: "core",
-        about: "all crates without real nodes: state machines, log, simulations, text rules",
-        programs: &["node"],
-        others: Some("not (package(synod) & kind(test)) - test(a_full_tmpfs_)"),
+        about: "all that `cargo test` runs: state machines, log, simulations, killed nodes, doc tests",
+        programs: &["crashes", "node"],
+        // Only what `cargo test` builds is built for this area.
+        others: Some("all()"),
+        steps: &[Step::DocTests],
+        ..EMPTY
+    },
+    Area {
+        name: "tools",
+        about: "unit tests of the crates that `cargo test` leaves out, and the text rules",
+        others: Some(
+            "package(xtask) | package(synod-nats) | package(synod-peers) | package(synod-example-*)",
+        ),
         needs: &[&PS],
-        steps: &[Step::Source],
+        ..EMPTY
     },
     Area {
         name: "cli",
@@ -90,9 +100,9 @@ pub const AREAS: &[Area] = &[
     },
     Area {
         name: CLUSTER,
-        about: "Raft, NATS and councils; killed nodes, slow links and full disks",
+        about: "Raft, NATS and councils; lost machines, slow links and full disks",
         programs: &["council", "torture"],
-        others: Some("test(a_full_tmpfs_)"),
+        others: Some("binary_id(synod-log::tmpfs)"),
         needs: &[&PYTHON, &NETWORK_TOOLS, &NAMESPACES, &TUN],
         steps: &[Step::Deployment],
     },
@@ -104,8 +114,8 @@ pub const AREAS: &[Area] = &[
     },
     Area {
         name: "examples",
-        about: "the examples, also under faults, and the doc tests",
-        steps: &[Step::DocTests, Step::Examples],
+        about: "the examples, also under faults, and those of earlier releases",
+        steps: &[Step::Examples, Step::ReleasedExamples],
         ..EMPTY
     },
     Area { name: "console", about: "the web console, in a browser", steps: &[Step::Console], ..EMPTY },
@@ -118,53 +128,64 @@ pub fn find(name: &str) -> Result<&'static Area, String> {
         let lines: Vec<String> =
             AREAS.iter().map(|area| format!("  {:<9} {}", area.name, area.about)).collect();
         format!(
-            "unknown argument `{name}`; give --quick, --long, or some of these areas:\n{}",
+            "unknown argument `{name}`; give one of --quick, --ci and --long, or some of these areas:\n{}",
             lines.join("\n")
         )
     })
 }
 
-/// The Rust tests of some areas, as a filterset; `None` if they have none.
-pub fn filter(areas: &[&Area]) -> Option<String> {
-    let programs =
-        areas.iter().flat_map(|area| area.programs).map(|name| format!("binary_id(synod::{name})"));
-    let others = areas.iter().filter_map(|area| area.others).map(|others| format!("({others})"));
-    let all: Vec<String> = programs.chain(others).collect();
-    (!all.is_empty()).then(|| all.join(" | "))
-}
-
-/// The names of the test programs of a crate, as cargo finds them.
-pub fn programs(package: &std::path::Path) -> Vec<String> {
-    if package.join("tests/main.rs").exists() {
-        return vec!["main".to_owned()];
+impl Area {
+    /// Its Rust tests, as a filterset; `None` if it has none.
+    pub fn filter(&self) -> Option<String> {
+        let programs = self.programs.iter().map(|name| format!("binary_id(synod::{name})"));
+        let all: Vec<String> = programs.chain(self.others.map(str::to_owned)).collect();
+        (!all.is_empty()).then(|| all.join(" | "))
     }
-    let paths = std::fs::read_dir(package.join("tests")).into_iter().flatten().flatten().map(|it| it.path());
-    let roots =
-        paths.filter(|path| path.extension().is_some_and(|it| it == "rs") || path.join("main.rs").exists());
-    let mut names: Vec<String> =
-        roots.filter_map(|path| Some(path.file_stem()?.to_str()?.to_owned())).collect();
-    names.sort();
-    names
+
+    /// What its Rust tests and its steps need.
+    pub fn all_needs(&self) -> impl Iterator<Item = &'static Need> {
+        self.needs.iter().chain(self.steps.iter().flat_map(|step| step.needs())).copied()
+    }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::run::root;
+    use std::fs;
 
     #[test]
     fn every_test_program_is_in_one_area() {
-        let mut named: Vec<&str> = AREAS.iter().flat_map(|area| area.programs).copied().collect();
-        named.sort_unstable();
-        assert_eq!(named, programs(&crate::run::root().join("crates/synod")));
-        // All other Rust tests are in the first area, except for those that another one has.
-        let others: Vec<&str> = AREAS.iter().filter_map(|area| area.others).collect();
-        assert_eq!(others[0], format!("not (package(synod) & kind(test)) - {}", others[1..].join(" - ")));
+        let manifest = include_str!("../../../../crates/synod/Cargo.toml");
+        let paths = fs::read_dir(root().join("crates/synod/tests")).unwrap().map(|it| it.unwrap().path());
+        for path in paths.filter(|path| path.is_file() || path.join("main.rs").exists()) {
+            let name = path.file_stem().unwrap().to_str().unwrap();
+            assert_eq!(AREAS.iter().filter(|area| area.programs.contains(&name)).count(), 1, "{name}");
+            let is_left_out = manifest.contains(&format!("\"{name}\", test = false"));
+            assert_ne!(is_left_out, CORE.programs.contains(&name), "{name}");
+        }
+    }
+
+    #[test]
+    fn what_cargo_test_leaves_out_is_in_another_area() {
+        let filters: String = AREAS[1..].iter().filter_map(Area::filter).collect();
+        for folder in fs::read_dir(root().join("crates")).unwrap().map(Result::unwrap) {
+            let name = folder.file_name().into_string().unwrap();
+            let is_default =
+                include_str!("../../../../Cargo.toml").contains(&format!("\n    \"crates/{name}\","));
+            assert_ne!(is_default, filters.contains(&format!("package({name})")), "{name}");
+            let left_out =
+                fs::read_to_string(folder.path().join("Cargo.toml")).unwrap().matches("test = false").count();
+            assert_eq!(left_out, filters.matches(&format!("binary_id({name}::")).count(), "{name}");
+        }
     }
 
     #[test]
     fn every_step_is_in_one_area() {
         use Step::*;
-        for step in [Source, IoThreads, DocTests, Sdks, Packages, Examples, Console, Chain] {
+        for step in
+            [Deployment, ReleasedExamples, IoThreads, DocTests, Sdks, Packages, Examples, Console, Chain]
+        {
             assert_eq!(AREAS.iter().filter(|area| area.steps.contains(&step)).count(), 1, "{step:?}");
         }
     }

@@ -1,17 +1,19 @@
-//! `test clients`: runs real coding clients against a scripted model. They are 1.4 GB, so no other command includes them.
+//! `test clients`: runs real coding clients against a scripted model. They are 1.4 GB, so only `--ci` includes some of them.
 
-use crate::needs::{self, CC, GIT, NAMESPACES, NETWORK_TOOLS, NODE, PS, PYTHON, TMUX};
-use crate::run::{self, Outcome, cargo, root, target};
-use crate::verbs::sdk;
+use crate::needs::{self, CC, GIT, NAMESPACES, NETWORK_TOOLS, NODE, Need, PS, PYTHON, TMUX};
+use crate::run::{Outcome, root, target};
+use crate::verbs::{example, sdk};
 use std::fs;
 use std::process::Command;
 
 /// The folder of the checks.
 pub const FOLDER: &str = "crates/synod/tests/clients";
 
+pub const NEEDS: &[&Need] = &[&GIT, &CC, &NODE, &PYTHON, &PS, &TMUX, &NETWORK_TOOLS, &NAMESPACES];
+
 /// Installs the clients into `target/clients`, and runs the checks that these arguments name.
 pub fn run(args: &[String]) -> Outcome {
-    needs::require(&[&GIT, &CC, &NODE, &PYTHON, &PS, &TMUX, &NETWORK_TOOLS, &NAMESPACES])?;
+    needs::require(NEEDS)?;
     let (checks, tools) = (root().join(FOLDER), target().join("clients"));
     let wanted = fs::read(checks.join("package-lock.json")).ok();
     if fs::read(tools.join("installed")).ok() != wanted {
@@ -25,7 +27,9 @@ pub fn run(args: &[String]) -> Outcome {
         )?;
         fs::write(tools.join("installed"), wanted.unwrap_or_default()).map_err(|error| error.to_string())?;
     }
-    run::run(&mut cargo(&["build", "--quiet", "--workspace", "--bin", "synod", "--example", "writer"]))?;
+    if !super::job::is_inside() {
+        example::build()?;
+    }
     let mut python = Command::new("python3");
     python.arg("-B").arg(checks.join("main.py")).arg(tools).arg(target().join("debug/synod"));
     // No message, so that the counts are the last line.
