@@ -36,10 +36,13 @@ jobs:
       - name: Test what differs between platforms
         run: cargo test --locked --package synod-host
       - run: cargo xtask package
+        env:
+          # npm accepts a package from this workflow only if the package names this repository.
+          SYNOD_REPOSITORY: ${{ github.server_url }}/${{ github.repository }}
       - name: Run the demo on glibc 2.17
         if: runner.os == 'Linux'
         run: docker run --rm --network none --volume "$PWD/target/package/synod:/usr/local/bin/synod:ro" --workdir /tmp centos:7 synod demo agents
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         with:
           name: ${{ matrix.runner }}
           if-no-files-found: error
@@ -50,20 +53,31 @@ jobs:
             target/package/synod-linux-*.tgz
       - name: Keep one copy of the package that is the same on all platforms
         if: matrix.runner == 'ubuntu-24.04'
-        uses: actions/upload-artifact@v4
+        uses: actions/upload-artifact@v7
         with:
           name: npm
           if-no-files-found: error
           path: target/package/synod-[0-9]*.tgz
 
+  interface:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 45
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          fetch-depth: 0
+          persist-credentials: false
+      - run: rustup toolchain install 1.95 --profile minimal && rustup default 1.95
+      - run: cargo xtask test --long interface
+
   attach:
     if: github.ref_type == 'tag'
-    needs: package
+    needs: [package, interface]
     runs-on: ubuntu-24.04
     permissions:
       contents: write
     steps:
-      - uses: actions/download-artifact@v5
+      - uses: actions/download-artifact@v8
         with:
           merge-multiple: true
       - env:
@@ -81,7 +95,7 @@ jobs:
     permissions:
       id-token: write
     steps:
-      - uses: actions/download-artifact@v5
+      - uses: actions/download-artifact@v8
         with:
           merge-multiple: true
       - run: mkdir dist && mv ./*.whl dist
@@ -93,16 +107,18 @@ jobs:
     needs: attach
     runs-on: ubuntu-24.04
     environment: release
+    permissions:
+      id-token: write
     steps:
-      - uses: actions/download-artifact@v5
+      # Trusted publishing needs npm 11.5.1 or newer.
+      - uses: actions/setup-node@v5
+        with:
+          node-version: 24
+      - uses: actions/download-artifact@v8
         with:
           merge-multiple: true
       - name: Publish the programs, then the package that depends on them
-        env:
-          NPM_TOKEN: ${{ secrets.NPM_TOKEN }}
         run: |
-          registry=$(npm config get registry)
-          npm config set "${registry#https:}:_authToken" "$NPM_TOKEN"
           version=${GITHUB_REF_NAME#v}
           for file in synod-darwin-*.tgz synod-linux-*.tgz "synod-$version.tgz"; do
             test -n "$(npm view "${file%-"$version".tgz}@$version" version 2>/dev/null)" || npm publish "./$file"
