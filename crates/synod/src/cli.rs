@@ -125,7 +125,7 @@ fn command_with(wanted: &dyn Fn(&str) -> bool) -> Command {
 }
 
 /// The commands that do not belong to a machine, by group, in the order in which people need them.
-fn own() -> [(&'static str, Vec<Command>); 8] {
+fn own() -> [(&'static str, Vec<Command>); 7] {
     let demo =
         "Run a demo that kills processes while they work; `demo fleet`: eight agents in one repository";
     let (demo, bench) = (synod_demo::cli::command().about(demo), Command::new("bench"));
@@ -172,19 +172,17 @@ fn own() -> [(&'static str, Vec<Command>); 8] {
                 redact::command(),
             ],
         ),
-        ("More than one machine", vec![cluster::command()]),
+        ("More than one machine", vec![cluster::command(), council::command(), serve::proxy_command()]),
         (
             "Other tools",
             vec![
                 txn::command(),
+                import::command(),
                 export::command(),
+                redis_check::command(),
                 chaos::command(),
                 bench.about("Measure this node on this machine"),
             ],
-        ),
-        (
-            "Special cases",
-            vec![import::command(), redis_check::command(), council::command(), serve::proxy_command()],
         ),
     ]
 }

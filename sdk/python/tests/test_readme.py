@@ -8,19 +8,22 @@ import re
 import signal
 import subprocess
 import sys
-from contextlib import suppress
+from collections.abc import Iterator
+from contextlib import contextmanager, suppress
 from pathlib import Path
 from threading import Event, Thread
 from typing import Any
 
 import pytest
+from conftest import SYNOD
 from graphs import PASSWORD, Database
 
 import synod.testing
 from synod import Client
 
+ROOT = Path(__file__).parents[3]
 README = Path(__file__).parents[1] / "README.md"
-PAGES = README.read_text() + (README.parents[2] / "docs/reference/interfaces/python.md").read_text()
+PAGES = README.read_text() + (ROOT / "docs/reference/interfaces/python.md").read_text()
 FIRST, *BLOCKS = re.findall(r"^```python\n(.*?)^```", PAGES, re.MULTILINE | re.DOTALL)
 
 
@@ -83,19 +86,36 @@ def test_the_programs_of_the_readme(client: Client, monkeypatch: pytest.MonkeyPa
     assert worker.wait(20) == 0
 
 
-def test_the_agent_of_the_main_readme_makes_seven_calls() -> None:
-    blocks = re.findall(r"^```python\n(.*?)^```", (README.parents[2] / "README.md").read_text(), re.M | re.S)
-    calls: list[str] = []
+def test_the_agent_of_the_main_readme_runs_as_printed(tmp_path: Path) -> None:
+    section = (ROOT / "README.md").read_text().split("## A durable agent")[1].split("\n## ")[0]
+    program, rest = section.split("```python\n")[1].split("```")
+    start, push, answer = re.findall(r"(?m)(?:^    .*\n)+", rest)
+    clone, calls = tmp_path / "clone", tmp_path / "calls"
+    subprocess.run(["git", "init", "--quiet", clone], check=True)
+    (clone / "sdk").symlink_to(ROOT / "sdk")
+    (clone / "agent.py").write_text(program)
+    path = f"{Path(SYNOD).parent}:{Path(sys.executable).parent}:{os.defpath}"
+    terminal: dict[str, Any] = {"shell": True, "cwd": clone, "env": {"HOME": str(tmp_path), "PATH": path}, "text": True}
 
-    def model(answer: Any) -> Any:
-        return lambda *_: calls.append("call") or answer
+    def typed(lines: str) -> Any:
+        return subprocess.check_output(f"set -e\n{push.splitlines()[0]}\n{lines}", timeout=90, **terminal)
 
-    names = {"synod": synod, "make_plan": model(list("abcde")), "write": model("a draft")}
-    run(next(block for block in blocks if "task.step" in block), names)
-    search = synod.Worker("search", model("found"))
-    with synod.testing.Node() as node, node.running(names["research"], search):
-        task = node.client.queue.push("research", "herons").task
-        next(node.client.events(after="0", event="queue.parked"))
-        node.client.queue.answer(task, "yes")
-        assert node.client.queue.await_(task, wait_ms=20_000).result == "a draft"
-    assert len(calls) == 7
+    @contextmanager
+    def agent() -> Iterator[Any]:
+        with subprocess.Popen(f"exec env {start.strip()} >> {calls}", stderr=subprocess.PIPE, **terminal) as process:
+            try:
+                yield process
+            finally:
+                process.kill()
+
+    try:
+        with agent() as first:
+            assert any("started a node" in line for line in first.stderr)
+            typed(push)
+            next(Client(data=tmp_path / ".local/state/synod", space="default").events(after="0", event="queue.parked"))
+            assert "Publish the draft?" in typed(push.splitlines()[-1])
+        with agent():
+            assert "notes on notes on food of herons and notes on nests" in typed(answer)
+    finally:
+        typed("synod stop")
+    assert len(calls.read_text().splitlines()) == 3
