@@ -111,11 +111,11 @@ def test_the_agent_of_the_main_readme_runs_as_printed(tmp_path: Path) -> None:
     try:
         with agent() as first:
             assert any("started a node" in line for line in first.stderr)
-            typed(push)
+            task = typed(push).split()[1]
             next(Client(data=tmp_path / ".local/state/synod", space="default").events(after="0", event="queue.parked"))
             assert "Publish the draft?" in typed(push.splitlines()[-1])
         with agent():
-            assert "notes on notes on food of herons and notes on nests" in typed(answer)
+            assert "notes on food of herons and notes on nests" in typed(answer.replace("TASK", task))
     finally:
         typed("synod stop")
     assert len(calls.read_text().splitlines()) == 3
