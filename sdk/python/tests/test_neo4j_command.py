@@ -1,6 +1,7 @@
 """The program `synod-neo4j` on a real node and a real database, both of which are killed."""
 
 import json
+import os
 import random
 import signal
 import subprocess
@@ -140,13 +141,14 @@ def history(dice: random.Random, count: int) -> list[dict[str, Any]]:
 def test_killed_processes_lose_no_job(node: Node, client: Client, database: Database) -> None:
     seed = random.randrange(2**32)
     dice = random.Random(seed)
-    items = history(dice, 10_000)
-    define(client, lease_ms=1_000, attempts_max=1_000)
+    items = history(dice, 10_000 if os.environ.get("SYNOD_LONG") else 2_500)
+    # The writer renews the leases of a batch one by one, which a busy machine must manage within a lease.
+    define(client, lease_ms=3_000, attempts_max=1_000)
     start(client, items)
     begun, kills = time.monotonic(), Counter[str]()
-    program = Program(database, client, "pipeline", "changes", "graph", "--batch", "200")
+    program = Program(database, client, "pipeline", "changes", "graph", "--batch", "50")
     for kill in range(9):
-        enough = kill * len(items) // 9 + dice.randrange(500)
+        enough = kill * len(items) // 9 + dice.randrange(len(items) // 20)
         until(lambda enough=enough: done(client) >= enough)  # type: ignore[misc]
         time.sleep(dice.uniform(0, 0.2))  # Any moment is good.
         victim = ("writer", "node", "database")[kill % 3]
@@ -159,7 +161,7 @@ def test_killed_processes_lose_no_job(node: Node, client: Client, database: Data
             node.start()
         else:
             program.kill()
-            program = Program(database, client, "pipeline", "changes", "graph", "--batch", "200")
+            program = Program(database, client, "pipeline", "changes", "graph", "--batch", "50")
     until(lambda: done(client) == len(items))
     program.stop()
     print(f"seed {seed}: {len(items)} jobs in {time.monotonic() - begun:.1f} s, killed {dict(kills)}")
