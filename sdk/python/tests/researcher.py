@@ -8,7 +8,7 @@ import sys
 from typing import Any
 
 import synod
-from synod._io import finish
+from synod._transport.io import finish
 
 
 async def research(task: Any, wait: Any) -> Any:

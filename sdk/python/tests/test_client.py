@@ -338,7 +338,9 @@ def test_a_data_directory_never_replaces_a_given_token(node: Any, monkeypatch: p
 
 
 def test_a_lease_is_renewed_in_time_by_a_clock_that_is_behind(client: Client, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("synod._lease.time", SimpleNamespace(time=lambda: time.time() - 60, monotonic=time.monotonic))
+    monkeypatch.setattr(
+        "synod._transport.lease.time", SimpleNamespace(time=lambda: time.time() - 60, monotonic=time.monotonic)
+    )
     with (
         client.join("heron", ttl_ms=1_500) as heron,
         heron.lock.hold("a", ttl_ms=1_500),

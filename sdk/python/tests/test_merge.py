@@ -9,7 +9,7 @@ from typing import Any
 import pytest
 
 from synod import DocCopy, Refusal, SynodError
-from synod._merge import RULES
+from synod._values.merge import RULES
 
 RECORDED = (Path(__file__).parents[2] / "histories.txt").read_text().split()
 LINES = len(RECORDED) if os.environ.get("SYNOD_LONG") else 1

@@ -9,7 +9,7 @@ import pytest
 from neo4j.exceptions import Neo4jError
 
 from synod import Client, SetupError
-from synod._http import Cancellation
+from synod._transport.http import Cancellation
 from synod.neo4j import Writer, _feed, _graph, _run
 from synod.neo4j._pipeline import Stage
 from synod.neo4j._report import Report

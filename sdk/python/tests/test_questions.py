@@ -133,7 +133,7 @@ def test_a_note_is_never_taken_for_answers(client: Client, answers: Any) -> None
 def test_a_question_that_changes_warns_and_then_fails(
     client: Client, caplog: pytest.LogCaptureFixture, monkeypatch: pytest.MonkeyPatch, changes: str
 ) -> None:
-    monkeypatch.setattr("synod._task.OVERTAKEN", 0)
+    monkeypatch.setattr("synod._worker.task.OVERTAKEN", 0)
     drafts = iter([1, 2, 3, 4, 5, 5])
 
     def handle(task: Task) -> Any:

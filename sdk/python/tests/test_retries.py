@@ -131,7 +131,7 @@ def test_threads_meet_an_address_that_hangs_once(node: Node, client: Client, ove
 def test_a_silent_stream_continues_at_the_next_address(
     node: Node, client: Client, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr("synod._events.SILENCE_MAX", 2.0)
+    monkeypatch.setattr("synod._transport.events.SILENCE_MAX", 2.0)
     client.kv.put("a", 1)
     with socket.create_server(("127.0.0.1", 0)) as hung, ThreadPoolExecutor(1) as threads:
         url = f"http://127.0.0.1:{hung.getsockname()[1]},{client.url}"

@@ -22,7 +22,7 @@ from writer import scribble
 
 import synod
 from synod import AsyncClient, Client, TextCopy
-from synod._text import Edit, apply, compose, diff, read, shown, transform
+from synod._client.text import Edit, apply, compose, diff, read, shown, transform
 
 ROOT = Path(__file__).parents[3]
 RECORDED = (ROOT / "sdk/edits.txt").read_text().splitlines()

@@ -15,7 +15,7 @@ from workers import working
 
 import synod
 from synod import AsyncTask, Client, Task
-from synod._types import Shapes, read
+from synod._values.types import Shapes, read
 
 T = TypeVar("T")
 

@@ -19,8 +19,8 @@ import pytest
 
 import synod
 from synod import AsyncClient, AsyncTask, Client, Event, Task, Worker
-from synod._dispatch import Rest
-from synod._sources import Tasks
+from synod._worker.dispatch import Rest
+from synod._worker.sources import Tasks
 
 ROOT = Path(__file__).parents[3]
 

@@ -15,7 +15,7 @@ import { gateway } from "ai";
 import { type Model, durableModel } from "./ai/model.js";
 import { type Approval, type Tool, durableApproval, durableTools } from "./ai/tools.js";
 import { FatalError, RateLimitedError, SynodError } from "./errors.js";
-import type { Task } from "./task.js";
+import type { Task } from "./worker/task.js";
 
 /** Options of `durable`. */
 export interface DurableOptions {

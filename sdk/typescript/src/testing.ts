@@ -20,9 +20,9 @@ import { existsSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
-import { Synod } from "./client.js";
-import { program, serve } from "./program.js";
-import { running } from "./work.js";
+import { Synod } from "./client/client.js";
+import { program, serve } from "./transport/program.js";
+import { running } from "./worker/work.js";
 
 const VARIABLES = ["SYNOD_URL", "SYNOD_TOKEN", "SYNOD_CA", "SYNOD_DATA", "SYNOD_SPACE", "SYNOD_AGENT"];
 /** Set in a test that `synod chaos` runs, whose node is in the environment: a file that shows that the test ran. */

@@ -10,7 +10,7 @@ import { after, before, test } from "node:test";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import { ExhaustedError, InvalidError, Synod, TextCopy, UnknownError } from "synod";
-import { apply, compose, transform } from "../dist/text.js";
+import { apply, compose, transform } from "../dist/client/text.js";
 import { startNode } from "./node.js";
 import { randomEdit, randomOf } from "./support/writer.mjs";
 

@@ -11,12 +11,12 @@
 `Client` has every command and query as a method, `AsyncClient` the same for asyncio.
 """
 
-from ._asyncio import AsyncClient
-from ._ballot import Key
-from ._calls import Folded
-from ._client import Client, Transaction
-from ._decorators import auction_worker, group_worker, leader, mail_worker, worker
-from ._doc import DocCopy
+from ._client.asynchronous import AsyncClient
+from ._client.ballot import Key
+from ._client.blocking import Client, Transaction
+from ._client.calls import Folded
+from ._client.doc import DocCopy
+from ._client.text import TextCopy
 from ._errors import (
     AgentError,
     AgentRejectedError,
@@ -32,18 +32,18 @@ from ._errors import (
     UnavailableError,
     UnknownError,
 )
-from ._events import Event, Events
-from ._held import AsyncAward, AsyncMail, AsyncMessage, AsyncTerm, Award, Mail, Message, Term
-from ._lease import LeaseLostError
-from ._merge import Rule
 from ._record import Page, Record, Reply
-from ._scale import Scale
-from ._steps import Child, StepError, Suspended
-from ._task import AsyncJob, AsyncTask, Job, Task
-from ._text import TextCopy
-from ._typed import Queue
-from ._types import PayloadError
-from ._work import Worker, run
+from ._replay.steps import Child, StepError, Suspended
+from ._transport.events import Event, Events
+from ._transport.lease import LeaseLostError
+from ._values.merge import Rule
+from ._values.scale import Scale
+from ._values.types import PayloadError
+from ._worker.decorators import auction_worker, group_worker, leader, mail_worker, worker
+from ._worker.held import AsyncAward, AsyncMail, AsyncMessage, AsyncTerm, Award, Mail, Message, Term
+from ._worker.task import AsyncJob, AsyncTask, Job, Task
+from ._worker.typed import Queue
+from ._worker.work import Worker, run
 from .verbs.errors import (
     ConflictError,
     DeniedError,

@@ -8,8 +8,8 @@ from keyword import iskeyword
 from typing import TYPE_CHECKING, Any, ClassVar, Concatenate, Generic, ParamSpec, TypeVar
 
 if TYPE_CHECKING:
-    from ._asyncio import AsyncClient
-    from ._client import Client
+    from ._client.asynchronous import AsyncClient
+    from ._client.blocking import Client
 
 T = TypeVar("T")
 R = TypeVar("R", bound="Record")

@@ -12,8 +12,8 @@ from typing import Any
 from crewai.tools import BaseTool
 from pydantic import BaseModel, Field, create_model
 
-from . import _tools
-from ._client import Client
+from ._adapters import tools as _tools
+from ._client.blocking import Client
 
 TYPES: dict[str, Any] = {
     "string": str, "integer": int, "number": float, "boolean": bool, "array": list[Any], "object": dict[str, Any],

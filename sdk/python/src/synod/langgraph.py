@@ -12,18 +12,18 @@ from typing import TYPE_CHECKING, Any
 
 from langchain_core.tools import BaseTool, StructuredTool
 
-from . import _tools
-from ._client import Client
+from ._adapters import tools as _tools
+from ._client.blocking import Client
 
 if TYPE_CHECKING:
-    from ._adapt_checkpoints import Checkpointer as Checkpointer
+    from ._adapters.checkpoints import Checkpointer as Checkpointer
 
 
 def __getattr__(name: str) -> Any:
     # The tools need only `langchain-core`, so LangGraph is imported on first use.
     if name != "Checkpointer":
         raise AttributeError(f"module {__name__!r} has no attribute {name!r}")
-    from ._adapt_checkpoints import Checkpointer
+    from ._adapters.checkpoints import Checkpointer
 
     return Checkpointer
 
@@ -33,7 +33,7 @@ async def run(graph: Any, input: Any, config: Any = None, **options: Any) -> Any
 
     A later run of the task resumes the graph. Without a `thread_id`, its checkpoints are steps too.
     """
-    from . import _adapt_graphs
+    from ._adapters import graphs as _adapt_graphs
 
     return await _adapt_graphs.run(graph, input, config, options)
 

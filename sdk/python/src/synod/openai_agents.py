@@ -14,8 +14,8 @@ from typing import Any
 from agents import Agent, FunctionTool, RunResult
 from agents.tool import Tool
 
-from . import _tools
-from ._client import Client
+from ._adapters import tools as _tools
+from ._client.blocking import Client
 
 
 async def run(agent: Agent[Any], input: Any, *, emit: bool = False, **options: Any) -> RunResult:

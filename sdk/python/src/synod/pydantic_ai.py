@@ -24,9 +24,9 @@ from pydantic_ai.durable_exec import (
     ToolsetCallToolId,
 )
 
-from . import _adapt
-from ._steps import StepError, Suspended
-from ._task import Asked
+from ._adapters import adapt as _adapt
+from ._replay.steps import StepError, Suspended
+from ._worker.task import Asked
 
 _run: ContextVar[str | None] = ContextVar("synod_pydantic_ai_run", default=None)
 """The name of the agent's run, with which the names of its steps begin."""

@@ -18,10 +18,10 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
 
-from ._asyncio import AsyncClient
-from ._client import Client
-from ._program import program, serve
-from ._work import Worker
+from ._client.asynchronous import AsyncClient
+from ._client.blocking import Client
+from ._client.program import program, serve
+from ._worker.work import Worker
 
 VARIABLES = ("SYNOD_URL", "SYNOD_TOKEN", "SYNOD_CA", "SYNOD_DATA", "SYNOD_SPACE", "SYNOD_AGENT")
 UNDER_CHAOS = "SYNOD_UNDER_CHAOS"

@@ -3,10 +3,10 @@
 //   stream ─┬─ text ─▶ to the framework and to `emit`, at once
 //           └─ from the first tool call on ─▶ to the framework after the record, so no tool runs for a reply that may be lost
 
-import { stringify } from "../json.js";
+import { stringify } from "../values/json.js";
 import { base64 } from "../names.js";
-import type { Step } from "../step.js";
-import type { Task } from "../task.js";
+import type { Step } from "../replay/step.js";
+import type { Task } from "../worker/task.js";
 
 type Tokens = number | { total?: number } | undefined;
 interface Usage {

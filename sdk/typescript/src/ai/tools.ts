@@ -3,9 +3,9 @@
 // The name of a step has the id of its call. That comes from the recorded reply of the model, so it is the same in every run.
 
 import { FatalError, RateLimitedError } from "../errors.js";
-import { stringify } from "../json.js";
-import { cut } from "../reason.js";
-import type { Task } from "../task.js";
+import { stringify } from "../values/json.js";
+import { cut } from "../values/reason.js";
+import type { Task } from "../worker/task.js";
 import { endingWith } from "./model.js";
 
 /** The longest name of a step, and the most of an input that a question quotes, in bytes. */

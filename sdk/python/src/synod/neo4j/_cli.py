@@ -17,10 +17,10 @@ from typing import Any
 from neo4j import Driver, GraphDatabase
 from neo4j.exceptions import AuthError, ConfigurationError, DriverError, Neo4jError
 
-from .._client import Client
+from .._client.blocking import Client
 from .._errors import Refusal, SynodError
-from .._http import Cancellation
-from .._lease import LEAVE_PATIENCE
+from .._transport.http import Cancellation
+from .._transport.lease import LEAVE_PATIENCE
 from ..verbs.errors import GoneError, NotFoundError
 from . import _feed
 from ._changes import BodyError, Schema

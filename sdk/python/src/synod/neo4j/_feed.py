@@ -11,8 +11,8 @@ from collections.abc import Callable, Sequence
 from itertools import chain
 from typing import Any, NamedTuple
 
-from .._client import Client
-from .._http import Cancellation, cancellation
+from .._client.blocking import Client
+from .._transport.http import Cancellation, cancellation
 from ..verbs.errors import NotFoundError
 from ..verbs.journal import ReadEvent
 from ._changes import BodyError, Change, Version

@@ -21,7 +21,7 @@ from neo4j import Driver, Transaction
 from neo4j.exceptions import AuthError, ClientError, ConstraintError, Neo4jError, TransientError
 
 from .._errors import SetupError
-from .._http import cancellation
+from .._transport.http import cancellation
 from ._changes import RESERVED, Change, Key, NodeKey, RelationshipKey, Schema, Version
 from ._faults import is_outage
 from ._merge import News, collect, deletion, load, merge

@@ -12,10 +12,10 @@ from collections.abc import Callable, Sequence
 from itertools import chain
 from typing import Any
 
-from .._client import Client
+from .._client.blocking import Client
 from .._errors import Refusal
-from .._http import Cancellation, cancellation
-from .._lease import Lease
+from .._transport.http import Cancellation, cancellation
+from .._transport.lease import Lease
 from ..verbs.errors import HeldError
 from ..verbs.pipeline import TakeJob
 from ._changes import BodyError, Change

@@ -8,9 +8,9 @@ from collections.abc import Iterator
 from contextlib import ExitStack, contextmanager, suppress
 from typing import Protocol
 
-from .._client import Client
+from .._client.blocking import Client
 from .._errors import CancelledError
-from .._http import Cancellation, cancellation
+from .._transport.http import Cancellation, cancellation
 from ..verbs.errors import DeniedError
 from ._faults import is_outage
 from ._graph import Writer

@@ -1,0 +1,1 @@
+"""Calls of outside agents over A2A."""

@@ -1,0 +1,161 @@
+"""Calls an outside agent of A2A as durable steps.
+
+    step "a2a send" ─▶ step "a2a wait" ─┬─ completed ─▶ the result
+         ▲                              ├─ input required ─▶ ask our caller ─┐
+         │                              ├─ the agent has lost the task ──────┤
+         │                              └─ failed, rejected ─▶ an error; the next attempt ─┐
+         └───────────────────────────────────────────────────────────────────┴─────────────┘
+
+The first step records the remote task, so the next holder attaches to it. `synod a2a call` records the same.
+The call is written once, as a coroutine: that of `Call` blocks, that of `AsyncCall` needs an event loop.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import threading
+import time
+from collections.abc import Callable, Coroutine
+from contextlib import suppress
+from functools import partial
+from typing import TYPE_CHECKING, Any, TypeVar
+
+from .._errors import AgentError, AgentRejectedError, SynodError
+from .._transport.io import finish
+from .._values.types import sendable
+from .remote import GONE, AwayError, Fields, Remote, RpcError, outcome_of, parts_of
+
+if TYPE_CHECKING:
+    from .._worker.task import Task
+
+T = TypeVar("T")
+
+PAUSE_MIN, PAUSE_MAX = 0.05, 2.0
+"""The pauses between two looks at a remote task, in seconds."""
+MISSES_MAX = 30
+"""How many looks in a row may find the agent unavailable."""
+QUESTION_MAX = 4_000
+"""The longest question of a task, in bytes."""
+RUNNING = ("submitted", "working", "unspecified", "unknown")
+NOT_FOUND, NOT_WAITING = -32001, (-32004, -32602)
+
+
+class Call:
+    """One call of a function that blocks."""
+
+    def __init__(self, task: Task[Any], remote: Remote, name: str) -> None:
+        self._task, self._remote, self._name = task, remote, name
+        self._open: str | None = None
+        """The remote task, while it runs."""
+
+    async def _step(self, name: str, work: Callable[[], Coroutine[Any, Any, Fields]]) -> Any:
+        return self._task.step(f"{self._name} {name}", lambda: finish(work()))
+
+    async def _ask(self, question: str) -> Any:
+        return self._task.ask(question, to="caller")
+
+    async def _blocking(self, function: Callable[..., T], *args: Any) -> T:
+        return function(*args)
+
+    async def _sleep(self, seconds: float) -> None:
+        time.sleep(seconds)
+
+    async def run(self, content: Any) -> Any:
+        """Return the result of the agent."""
+        try:
+            return await self._converse(content)
+        finally:
+            if self._open:
+                threading.Thread(target=self._cancel, args=(self._open,), name="synod-a2a", daemon=True).start()
+
+    def _noted(self, outcome: Fields) -> Fields:
+        self._open = outcome["task"] if outcome["state"] in RUNNING else None
+        return outcome
+
+    async def _converse(self, content: Any) -> Any:
+        first: Fields = {"parts": parts_of(sendable(content, "the message"))}
+        message, has_lost = first, False
+        while True:
+            sent, message = message, first
+            outcome = self._noted(await self._step("send", partial(self._send, sent)))
+            if outcome["state"] in RUNNING:
+                outcome = self._noted(await self._step("wait", partial(self._wait, outcome["task"])))
+            state, text = outcome["state"], outcome.get("text")
+            if state == "completed":
+                return outcome.get("result")
+            if state == "input-required":
+                question = (text or "The agent needs more input.").encode()[:QUESTION_MAX].decode(errors="ignore")
+                parts = parts_of(await self._ask(question))
+                message = {"parts": parts, "taskId": outcome["task"], "contextId": outcome["context"]}
+            elif outcome["fence"] != self._task.fence:
+                pass  # An earlier attempt has failed with it.
+            elif state == "gone" and not has_lost:
+                has_lost = True
+            else:
+                error = AgentRejectedError if state in ("rejected", "auth-required") else AgentError
+                raise error(f"the task of the agent is {state}" + (f": {text}" if text else ""))
+
+    async def _send(self, message: Fields) -> Fields:
+        task, key = message.get("taskId"), self._task.step_key
+        try:
+            outcome = outcome_of(await self._blocking(self._remote.send, {**message, "messageId": key}))
+        except RpcError as error:
+            if not task or error.code not in (NOT_FOUND, *NOT_WAITING):
+                raise error.explained() from None
+            # An earlier attempt has sent the answer, or the task has ended without it.
+            if (outcome := await self._look(task))["state"] == "input-required":
+                raise error.explained() from None
+        # The status in the response may still be that of the question.
+        first, pause = outcome, PAUSE_MIN
+        while task and outcome == first and outcome["state"] == "input-required" and pause < PAUSE_MAX:
+            await self._sleep(pause := pause * 2)
+            with suppress(AgentError):
+                outcome = await self._look(task)
+        # Our task may be cancelled before this is recorded.
+        return self._noted({**outcome, "fence": self._task.fence})
+
+    async def _look(self, task: str) -> Fields:
+        try:
+            return outcome_of(await self._blocking(self._remote.get, task))
+        except RpcError as error:
+            if error.code == NOT_FOUND:
+                return GONE
+            raise error.explained() from None
+
+    async def _wait(self, task: str) -> Fields:
+        pause, misses = PAUSE_MIN, 0
+        while True:
+            try:
+                if (outcome := await self._look(task))["state"] not in RUNNING:
+                    return {**outcome, "fence": self._task.fence}
+                misses = 0
+            except AwayError:
+                if (misses := misses + 1) > MISSES_MAX:
+                    raise
+            await self._sleep(pause := min(pause * 1.5, PAUSE_MAX))
+            await self._task._run._check()  # A thread of a branch is not interrupted.
+
+    def _cancel(self, task: str) -> None:
+        """Cancel the remote task only if ours is cancelled: otherwise the next holder attaches to it."""
+        with suppress(SynodError):
+            if self._task._client._leaving().queue.show(self._task.id).state == "cancelled":
+                self._remote.cancel(task)
+
+
+class AsyncCall(Call):
+    """One call of a coroutine."""
+
+    async def _step(self, name: str, work: Callable[[], Coroutine[Any, Any, Fields]]) -> Any:
+        async def awaited() -> Any:
+            return await work()
+
+        return await self._task._call_step(f"{self._name} {name}", None, awaited, (), {})
+
+    async def _ask(self, question: str) -> Any:
+        return await self._task.ask(question, to="caller")
+
+    async def _blocking(self, function: Callable[..., T], *args: Any) -> T:
+        return await asyncio.get_running_loop().run_in_executor(self._task._async_client._threads, function, *args)
+
+    async def _sleep(self, seconds: float) -> None:
+        await asyncio.sleep(seconds)

@@ -1,0 +1,1 @@
+"""What the public modules for agent frameworks are made of."""

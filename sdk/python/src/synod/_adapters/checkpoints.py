@@ -1,0 +1,207 @@
+"""A checkpointer for LangGraph, with one journal for each thread.
+
+    Value … Value Checkpoint     the channels that have changed, the checkpoint, its metadata; then their index
+    Value … Value Writes         what one node has written; then their index
+
+Each line is one append. A read goes through the indexes, which are small, and then fetches only the values it needs.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import secrets
+from collections import defaultdict
+from collections.abc import AsyncIterator, Iterator, Sequence
+from itertools import islice
+from typing import Any
+from urllib.parse import quote
+
+from langgraph.checkpoint.base import WRITES_IDX_MAP, BaseCheckpointSaver, CheckpointTuple, get_checkpoint_metadata
+
+from .._client.blocking import Client
+from .._lazy import Lazy
+from .._worker.attempt import running
+from ..verbs.errors import GoneError, NotFoundError
+from ..verbs.journal import AppendEvent
+from . import adapt as _adapt
+
+PREFIX = "langgraph-"
+"""The beginning of the names of all journals, which is their category."""
+PAGE = 1_000
+"""Events in one request."""
+
+Config = dict[str, Any]
+Place = tuple[str, str]
+"""The namespace and the id of a checkpoint."""
+
+
+class Checkpointer(BaseCheckpointSaver):
+    """Stores the checkpoints of graphs in journals.
+
+    Args:
+        client: The client to use. Default: that of the running worker, else the node of this machine or `$SYNOD_URL`.
+        serde: The serializer. Default: that of LangGraph.
+    """
+
+    _default = Lazy(lambda _: Client())
+
+    def __init__(self, client: Client | None = None, *, serde: Any = None) -> None:
+        super().__init__(serde=serde)
+        self._given = client
+
+    def _client(self) -> Client:
+        held = running.get()
+        return self._given or (held._client if held else self._default)
+
+    def _append(self, config: Config, kind: str, index: dict[str, Any], values: Sequence[Any]) -> None:
+        thread, namespace = str(config["configurable"]["thread_id"]), config["configurable"].get("checkpoint_ns", "")
+        typed = map(self.serde.dumps_typed, values)
+        events: list[AppendEvent] = [{"type": "Value", "data": b"%b\0%b" % (how.encode(), data)} for how, data in typed]
+        events.append(
+            {"type": kind, "data": {"thread": thread, "namespace": namespace, "values": len(values), **index}}
+        )
+        self._client().journal.append(_journal(thread), events)
+
+    def put(self, config: Config, checkpoint: Any, metadata: Any, new_versions: Any) -> Config:
+        """Store a checkpoint with the channels that have changed."""
+        own, rest = config["configurable"], dict(checkpoint)
+        channels = rest.pop("channel_values")
+        changed = {name: version for name, version in new_versions.items() if name in channels}
+        index = {"id": checkpoint["id"], "parent": own.get("checkpoint_id"), "channels": list(changed.items())}
+        values = [*(channels[name] for name in changed), rest, get_checkpoint_metadata(config, metadata)]
+        self._append(config, "Checkpoint", index, values)
+        return _config(own["thread_id"], own.get("checkpoint_ns", ""), checkpoint["id"])
+
+    def put_writes(self, config: Config, writes: Sequence[tuple[str, Any]], task_id: str, task_path: str = "") -> None:
+        """Store what a node has written after a checkpoint."""
+        channels = [channel for channel, _ in writes]
+        index = {
+            "id": config["configurable"]["checkpoint_id"],
+            "task": task_id,
+            "path": task_path,
+            "channels": channels,
+        }
+        self._append(config, "Writes", index, [value for _, value in writes])
+
+    def get_tuple(self, config: Config) -> CheckpointTuple | None:
+        """Return the checkpoint that the configuration names, or the newest one of its thread."""
+        return next(self.list({"configurable": {"checkpoint_ns": "", **config["configurable"]}}), None)
+
+    def list(
+        self, config: Config | None, *, filter: Any = None, before: Config | None = None, limit: int | None = None
+    ) -> Iterator[CheckpointTuple]:
+        """Return checkpoints, the newest of each thread first."""
+        found = self._find((config or {}).get("configurable", {}), filter or {}, (before or {}).get("configurable", {}))
+        return islice(found, None if limit is None else max(limit, 0))
+
+    def _find(self, wanted: Config, metadata: Config, before: Config) -> Iterator[CheckpointTuple]:
+        client = self._client()
+        if "thread_id" in wanted:
+            journals = [_journal(str(wanted["thread_id"]))]
+        else:
+            journals = [shown.journal for shown in client.journal.list(PREFIX)]
+        for journal in journals:
+            thread = _Thread(client, journal, self.serde)
+            for namespace, key in sorted(thread.checkpoints, key=lambda place: place[1], reverse=True):
+                if wanted.get("checkpoint_ns") not in (None, namespace) or (wanted.get("checkpoint_id") or key) != key:
+                    continue
+                if before.get("checkpoint_id") and key >= before["checkpoint_id"]:
+                    continue
+                if found := thread.load((namespace, key), metadata):
+                    yield found
+
+    def delete_thread(self, thread_id: str) -> None:
+        """Delete all checkpoints of a thread."""
+        self._client().journal.delete(_journal(str(thread_id)))
+
+    def get_next_version(self, current: str | None, channel: None) -> str:
+        """Return a later version. Its random end keeps the forks of a thread apart."""
+        number = int(str(current or 0).partition(".")[0])
+        return f"{number + 1:012}.{secrets.token_hex(6)}"
+
+    async def aput(self, config: Config, checkpoint: Any, metadata: Any, new_versions: Any) -> Config:
+        """See `put`."""
+        return await asyncio.to_thread(self.put, config, checkpoint, metadata, new_versions)
+
+    async def aput_writes(
+        self, config: Config, writes: Sequence[tuple[str, Any]], task_id: str, task_path: str = ""
+    ) -> None:
+        """See `put_writes`."""
+        await asyncio.to_thread(self.put_writes, config, writes, task_id, task_path)
+
+    async def aget_tuple(self, config: Config) -> CheckpointTuple | None:
+        """See `get_tuple`."""
+        return await asyncio.to_thread(self.get_tuple, config)
+
+    async def alist(
+        self, config: Config | None, *, filter: Any = None, before: Config | None = None, limit: int | None = None
+    ) -> AsyncIterator[CheckpointTuple]:
+        """See `list`."""
+        found = self.list(config, filter=filter, before=before, limit=limit)
+        while one := await asyncio.to_thread(lambda: next(found, None)):
+            yield one
+
+    async def adelete_thread(self, thread_id: str) -> None:
+        """See `delete_thread`."""
+        await asyncio.to_thread(self.delete_thread, thread_id)
+
+
+class _Thread:
+    """The indexes of one journal, which say at which revisions the values are."""
+
+    def __init__(self, client: Client, journal: str, serde: Any) -> None:
+        self._client, self._journal, self._serde = client, journal, serde
+        self.checkpoints: dict[Place, Any] = {}
+        self._channels: dict[tuple[str, str, Any], int] = {}
+        self._writes: defaultdict[Place, dict[tuple[str, int], tuple[str, str, int]]] = defaultdict(dict)
+        try:
+            for event in client.journal.read(journal, types=["Checkpoint", "Writes"], limit=PAGE):
+                self._add(event)
+        except (GoneError, NotFoundError):
+            self.checkpoints.clear()
+
+    def _add(self, event: Any) -> None:
+        index = event.data
+        place, first = (index["namespace"], index["id"]), event.revision - index["values"]
+        if event.type == "Checkpoint":
+            self.checkpoints[place] = event
+            for n, (channel, version) in enumerate(index["channels"]):
+                self._channels[place[0], channel, version] = first + n
+            return
+        for n, channel in enumerate(index["channels"]):
+            key = index["task"], WRITES_IDX_MAP.get(channel, n)
+            # The newest error, interrupt or answer counts, and otherwise the first write.
+            if channel in WRITES_IDX_MAP or key not in self._writes[place]:
+                self._writes[place][key] = index["path"], channel, first + n
+
+    def _values(self, first: int, count: int = 1) -> list[Any]:
+        events = islice(self._client.journal.read(self._journal, first, limit=count), count)
+        parts = (event.data.partition(b"\0") for event in events)
+        return [self._serde.loads_typed((how.decode(), data)) for how, _, data in parts]
+
+    def load(self, place: Place, wanted: Config) -> CheckpointTuple | None:
+        """Return a checkpoint, if its metadata has the wanted values."""
+        event, namespace = self.checkpoints[place], place[0]
+        checkpoint, metadata = self._values(event.revision - 2, 2)
+        if any(metadata.get(name) != value for name, value in wanted.items()):
+            return None
+        keys = [(namespace, channel, version) for channel, version in checkpoint["channel_versions"].items()]
+        channels = {key[1]: self._values(self._channels[key])[0] for key in keys if key in self._channels}
+        writes = sorted(self._writes[place].items(), key=lambda write: (write[1][0], write[0]))
+        thread, parent = event.data["thread"], event.data["parent"]
+        return CheckpointTuple(
+            config=_config(thread, *place),
+            checkpoint={**checkpoint, "channel_values": channels},
+            metadata=metadata,
+            parent_config=_config(thread, namespace, parent) if parent else None,
+            pending_writes=[(task, channel, self._values(at)[0]) for (task, _), (_, channel, at) in writes],
+        )
+
+
+def _journal(thread: str) -> str:
+    name = PREFIX + quote(thread, safe="")
+    return name if len(name) <= 200 else f"{name[:180]}+{_adapt.digest(thread)}"
+
+
+def _config(thread: Any, namespace: str, id: str) -> Config:
+    return {"configurable": {"thread_id": thread, "checkpoint_ns": namespace, "checkpoint_id": id}}

@@ -1,0 +1,229 @@
+"""Makes steps of the calls of chat models and tools in a running graph.
+
+A node can reach its model or tool in any way, and LangChain has no interface that replaces the result of both.
+So the public methods of `BaseChatModel` and `BaseTool` are wrapped on import. Outside of `recording` they only pass on.
+
+A resumed graph skips the nodes that have ended, so a step cannot be found by its position in the run.
+Its name has a digest of its node's execution and of its input.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import base64
+import functools
+import inspect
+import json
+from collections import Counter
+from collections.abc import AsyncIterator, Awaitable, Callable, Iterator
+from contextlib import contextmanager
+from contextvars import ContextVar
+from dataclasses import dataclass
+from typing import Any
+
+from langchain_core.callbacks import BaseCallbackHandler
+from langchain_core.language_models import BaseChatModel
+from langchain_core.messages import convert_to_messages
+from langchain_core.outputs import ChatGeneration, LLMResult
+from langchain_core.runnables.config import ensure_config
+from langchain_core.tools import BaseTool
+from langchain_core.tracers.context import register_configure_hook
+from langgraph.types import interrupt
+
+from .._replay.steps import StepError
+from . import adapt as _adapt
+
+COUNTERS = ("interrupt_counter", "subgraph_counter", "call_counter")
+"""With these LangGraph numbers the interrupts, subgraphs and tasks of a node."""
+
+Arguments = dict[str, Any]
+
+
+class _Graph(BaseCallbackHandler):  # type: ignore[misc]
+    """A running graph. As a callback of all its models, it counts their tokens."""
+
+    run_inline = True
+
+    def __init__(self, serde: Any) -> None:
+        self.loop, self.serde = asyncio.get_running_loop(), serde
+
+    def on_llm_end(self, response: Any, **_: Any) -> None:
+        for choices in response.generations:
+            # Each choice repeats the usage of its request.
+            usage = getattr(getattr(choices[0], "message", None), "usage_metadata", None) if choices else None
+            _adapt.count_tokens(usage["total_tokens"] if usage else 0)
+
+    def is_this_thread(self) -> bool:
+        try:
+            return asyncio.get_running_loop() is self.loop
+        except RuntimeError:
+            return False
+
+
+_graph: ContextVar[_Graph | None] = ContextVar("synod_graph", default=None)
+_drawn: ContextVar[Counter[str] | None] = ContextVar("synod_graph_drawn", default=None)
+"""How many numbers the running step has drawn from each counter of its node."""
+
+
+@contextmanager
+def recording(serde: Any) -> Iterator[None]:
+    """Record the calls in a block, with a serializer of LangGraph."""
+    token = _graph.set(_Graph(serde))
+    try:
+        yield
+    finally:
+        _graph.reset(token)
+
+
+@dataclass
+class _Kind:
+    """How the calls of a method are named and stored."""
+
+    describe: Callable[[Any, Arguments], tuple[str, Any]]
+    """Returns the words for the name of a step, and what tells it from the other calls of its node."""
+    pack: Callable[[Any], Any] = lambda result: result
+    unpack: Callable[[Any], Any] = lambda stored: stored
+
+
+class _Counted:
+    """A counter of a node. A replay must draw the same numbers, or the next tool would get the answer of this one."""
+
+    def __init__(self, name: str, draw: Callable[[], int]) -> None:
+        self.name, self.draw = name, draw
+
+    def __call__(self) -> int:
+        if (drawn := _drawn.get()) is not None:
+            drawn[self.name] += 1
+        return self.draw()
+
+
+async def _step(graph: _Graph, kind: _Kind, called: Any, arguments: Arguments, call: Callable[[], Any]) -> Any:
+    config = ensure_config()
+    node, counters = config["metadata"], config["configurable"].get("__pregel_scratchpad")
+    for counter in COUNTERS if counters else ():
+        if not isinstance(draw := getattr(counters, counter), _Counted):
+            object.__setattr__(counters, counter, _Counted(counter, draw))
+    what, given = kind.describe(called, arguments)
+    place = _adapt.digest(_text([node.get("langgraph_checkpoint_ns"), given]))
+    drawn: Counter[str] = Counter()
+
+    async def stored() -> list[Any]:
+        token = _drawn.set(drawn)
+        try:
+            result = kind.pack(await call())
+        finally:
+            _drawn.reset(token)
+        try:
+            how, data = graph.serde.dumps_typed(result)
+        except TypeError as error:
+            raise StepError(f"cannot store the result of {what}: {error}") from None
+        return [how, base64.b64encode(data).decode(), dict(drawn)]
+
+    name = f"{node.get('langgraph_node', 'graph')} {what} {place}"
+    how, data, recorded = await _adapt.step(_adapt.required_task("synod.langgraph.run"), name, stored)
+    for counter in (Counter(recorded) - drawn).elements():
+        if counter == "interrupt_counter":
+            interrupt(None)  # It also keeps the answer for the next run of the node.
+        else:
+            getattr(counters, counter)()
+    return kind.unpack(graph.serde.loads_typed((how, base64.b64decode(data))))
+
+
+def _text(value: Any) -> str:
+    """Return the same text in each process: without addresses of objects, and without ids of messages."""
+
+    def plain(other: Any) -> Any:
+        if hasattr(other, "model_dump") and not isinstance(other, type):
+            return other.model_dump(exclude={"id"} if hasattr(other, "content") else None)
+        if isinstance(other, (set, frozenset)):
+            return sorted(map(_text, other))
+        return shown if " at 0x" not in (shown := repr(other)) else type(other).__name__
+
+    try:
+        return json.dumps(value, default=plain)
+    except (TypeError, ValueError):
+        return repr(value)
+
+
+def _tool(tool: Any, arguments: Arguments) -> tuple[str, Any]:
+    return f"tool {tool.name}", arguments.get("tool_call_id") or arguments["tool_input"]
+
+
+def _model(model: Any, arguments: Arguments) -> tuple[str, Any]:
+    if "messages" in arguments:
+        prompts = arguments["messages"]
+    elif isinstance(given := arguments["input"], str):
+        prompts = [[given]]
+    else:
+        prompts = [given.to_messages() if hasattr(given, "to_messages") else given]
+    said = [[(message.type, message.content) for message in convert_to_messages(prompt)] for prompt in prompts]
+    which = getattr(model, "model_name", None) or getattr(model, "model", None)
+    options = arguments.get("kwargs", {})
+    return "model", ["messages" in arguments, type(model).__name__, which, options, said]
+
+
+def _pack(result: Any) -> Any:
+    return [[[[one.message, one.generation_info] for one in row] for row in result.generations], result.llm_output]
+
+
+def _unpack(stored: Any) -> Any:
+    rows = [[ChatGeneration(message=message, generation_info=info) for message, info in row] for row in stored[0]]
+    return LLMResult(generations=rows, llm_output=stored[1])
+
+
+def _wrap(owner: Any, name: str, kind: _Kind) -> None:
+    """Wrap a method. A stream is read to its end in the step, and passed on then."""
+    method = getattr(owner, name)
+    signature = inspect.signature(method)
+
+    def recorder() -> _Graph | None:
+        graph = _graph.get()
+        return graph if graph and _adapt.recording_task() else None
+
+    def step(graph: _Graph, args: Any, named: Any, call: Callable[[], Awaitable[Any]]) -> Any:
+        arguments = signature.bind(*args, **named).arguments
+        return _step(graph, kind, arguments["self"], arguments, call)
+
+    async def awaited(*args: Any, **named: Any) -> Any:
+        call = functools.partial(method, *args, **named)
+        if not (graph := recorder()):
+            return await call()
+        if graph.is_this_thread():
+            return await step(graph, args, named, call)
+        # A node that blocks has started an event loop of its own.
+        loop = asyncio.get_running_loop()
+        there = step(graph, args, named, lambda: asyncio.wrap_future(asyncio.run_coroutine_threadsafe(call(), loop)))
+        return await asyncio.wrap_future(asyncio.run_coroutine_threadsafe(there, graph.loop))
+
+    def blocking(*args: Any, **named: Any) -> Any:
+        call = functools.partial(method, *args, **named)
+        # A step needs the event loop, so a call that blocks the loop cannot be one.
+        if not (graph := recorder()) or graph.is_this_thread():
+            return call()
+        whole = (lambda: list(call())) if name == "stream" else call
+        recorded = step(graph, args, named, lambda: _adapt.on_thread(whole))
+        result = asyncio.run_coroutine_threadsafe(recorded, graph.loop).result()
+        return (chunk for chunk in result) if name == "stream" else result
+
+    def streamed(*args: Any, **named: Any) -> Any:
+        graph = recorder()
+        return chunks(graph, args, named) if graph and graph.is_this_thread() else method(*args, **named)
+
+    async def chunks(graph: _Graph, args: Any, named: Any) -> AsyncIterator[Any]:
+        async def whole() -> list[Any]:
+            return [chunk async for chunk in method(*args, **named)]
+
+        for chunk in await step(graph, args, named, whole):
+            yield chunk
+
+    wrapper = streamed if name == "astream" else awaited if inspect.iscoroutinefunction(method) else blocking
+    setattr(owner, name, functools.wraps(method)(wrapper))
+
+
+register_configure_hook(_graph, inheritable=True)
+_wrap(BaseChatModel, "generate", _Kind(_model, _pack, _unpack))
+_wrap(BaseChatModel, "agenerate", _Kind(_model, _pack, _unpack))
+_wrap(BaseChatModel, "stream", _Kind(_model))
+_wrap(BaseChatModel, "astream", _Kind(_model))
+_wrap(BaseTool, "run", _Kind(_tool))
+_wrap(BaseTool, "arun", _Kind(_tool))

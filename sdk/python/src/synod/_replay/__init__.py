@@ -1,0 +1,1 @@
+"""Durable runs: `machine` decides without I/O, and `run` carries its decisions out."""

@@ -1,0 +1,1 @@
+"""Connections to a node, and what every call carries: retries, traces, leases."""

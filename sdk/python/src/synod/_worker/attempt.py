@@ -1,0 +1,312 @@
+"""One call of a worker's function, and what follows from its end.
+
+function ─┬─ returns ───────────────▶ a result, encoded at once; one that cannot be stored is a fatal failure
+          ├─ raises an exception ───▶ a failure: the work is tried again later
+          ├─ RateLimitedError ──────▶ the task is released, and its key held back
+          ├─ Suspended ─────────────▶ nothing: the task is parked, suspended or released already
+          └─ the lease is lost ─────▶ it is interrupted or cancelled; its usage is reported
+"""
+
+from __future__ import annotations
+
+import asyncio
+import inspect
+import math
+import threading
+import time
+from collections import deque
+from collections.abc import Callable, Iterator
+from contextlib import nullcontext, suppress
+from contextvars import ContextVar
+from dataclasses import dataclass
+from queue import SimpleQueue
+from typing import Any
+
+from .._client.blocking import Client
+from .._errors import FatalError, Fault, RateLimitedError, Refusal, SynodError
+from .._replay.steps import Suspended
+from .._transport import trace as _trace
+from .._transport.http import log
+from .._transport.lease import LeaseLostError
+from .._values.json import encode
+from .._values.reason import members, reason
+from .._values.types import Shapes
+from ..verbs.auction import AttendAsk
+from ..verbs.errors import StaleError
+from .sources import Command, Failure, Market, Office, Source, Tasks
+from .task import Asked, Held, Job, Task
+
+LOOK = 0.05
+"""How often a leader that waits for its next run looks whether the worker stops, in seconds."""
+
+running: ContextVar[Held | None] = ContextVar("synod_work", default=None)
+"""What the running function works on."""
+
+
+@dataclass(eq=False, slots=True)
+class Result:
+    """How a function has ended: with the command that hands in its result, or without a verb and with an error."""
+
+    held: Held
+    verb: str = ""
+    fields: str = ""
+    usage: Any = None
+    error: BaseException | None = None
+    is_plain: bool = False
+    """Whether it can share a request with others."""
+
+
+class Attempts:
+    """Calls the function of a worker: a coroutine function in the event loop, any other on threads."""
+
+    def __init__(self, source: Source, function: Callable[[Any], Any], shapes: Shapes, *, is_async: bool) -> None:
+        self._source, self._function, self._shapes = source, function, shapes
+        self.is_async = is_async
+        """Whether the function gets the objects for coroutines."""
+        self.is_stopping = False
+        self._is_coroutine = inspect.iscoroutinefunction(function)
+        self._coroutines: set[asyncio.Task[None]] = set()
+        self._inbox: SimpleQueue[Held | None] = SimpleQueue()
+        self._outbox: deque[tuple[Held, Any, Result | None]] = deque()
+        self._threads = self._busy = 0
+        self._is_signalled = False
+
+    def connect(self, loop: asyncio.AbstractEventLoop, ended: Callable[[Result], None]) -> None:
+        """Name the event loop, and what takes each result in it."""
+        self._loop, self._ended = loop, ended
+
+    def start(self, held: Held) -> None:
+        """Call the function. There are as many threads as calls have run at the same time."""
+        if self._is_coroutine:
+            self._spawn(held, None)
+            return
+        self._busy += 1
+        if self._busy > self._threads:
+            self._threads += 1
+            threading.Thread(target=self._thread, name="synod-slot", daemon=True).start()
+        self._inbox.put(held)
+
+    def close(self) -> None:
+        """End the threads, once their functions have ended."""
+        for _ in range(self._threads):
+            self._inbox.put(None)
+
+    def lose(self, held: Held, why: str) -> None:
+        """Interrupt the function, from any thread."""
+        held.lost = True
+        held._interrupt.lost(why)
+        with suppress(RuntimeError):  # The loop is closed.
+            self._loop.call_soon_threadsafe(lambda: held._coroutine and held._coroutine.cancel())
+
+    def _spawn(self, held: Held, begun: Any) -> None:
+        self._coroutines.add(task := self._loop.create_task(self._await(held, begun)))
+        task.add_done_callback(self._coroutines.discard)
+
+    def _call(self, held: Held) -> Any:
+        if held.lost:
+            raise LeaseLostError(held._interrupt.why)
+        if self._shapes.is_typed:
+            held.body = self._shapes.read_body(held.body)
+        return self._function(held)
+
+    def _pauses(self) -> Iterator[float]:
+        """Give short pauses until the next run of a leader's job; none if there is no next run."""
+        every = self._source.every if isinstance(self._source, Office) else None
+        end = time.monotonic() + (every or 0)
+        while every and not self.is_stopping and (left := end - time.monotonic()) > 0:
+            yield min(left, LOOK)
+
+    def _repeats(self) -> bool:
+        return isinstance(self._source, Office) and self._source.every is not None and not self.is_stopping
+
+    def _thread(self) -> None:
+        while (held := self._inbox.get()) is not None:
+            self._outbox.append((held, *self._block(held)))
+            if not self._is_signalled:
+                self._is_signalled = True
+                with suppress(RuntimeError):  # The loop is closed.
+                    self._loop.call_soon_threadsafe(self._collect)
+
+    def _collect(self) -> None:
+        self._is_signalled = False
+        while self._outbox:
+            held, begun, result = self._outbox.popleft()
+            self._busy -= 1
+            if result is None:
+                self._spawn(held, begun)
+            else:
+                self._ended(result)
+
+    def _block(self, held: Held) -> tuple[Any, Result | None]:
+        """Run a function on this thread. Return how it has ended, or what it has left to be awaited."""
+        running.set(held)
+        value, error = None, None
+        try:
+            with held._interrupt:
+                while True:
+                    with _trace.processing(held, self._source.name):
+                        value = self._call(held)
+                        if self.is_async and inspect.isawaitable(value):
+                            return value, None
+                        value = _whole(held, value)
+                    for pause in self._pauses():
+                        time.sleep(pause)
+                    if not self._repeats():
+                        break
+        except BaseException as raised:  # Also `sys.exit()`: one task must not end the worker.
+            error = raised
+        return None, self._result(held, value, error)
+
+    async def _await(self, held: Held, begun: Any) -> None:
+        running.set(held)
+        value, error, held._coroutine = None, None, asyncio.current_task()
+        try:
+            while True:
+                with _trace.processing(held, self._source.name):
+                    value, begun = _whole(held, await (begun or self._call(held))), None
+                for pause in self._pauses():
+                    await asyncio.sleep(pause)
+                if not self._repeats():
+                    break
+        except BaseException as raised:
+            error = raised
+        held._coroutine = None
+        if held._close():
+            self._ended(await self._loop.run_in_executor(held._async_client._threads, self._result, held, value, error))
+        else:
+            self._ended(self._result(held, value, error))
+
+    def _result(self, held: Held, value: Any, error: BaseException | None) -> Result:
+        try:
+            held._end(has_returned=error is None)
+        except BaseException as asked:
+            error = asked
+        if error is not None:
+            return Result(held, error=error)
+        source = self._source
+        try:
+            value = self._shapes.write_result(value)
+            with held._report() if held._usage and source.takes_usage else nullcontext() as usage:
+                verb, fields = source.finish(held, value, usage)
+                text = encode(fields)
+                text.encode()  # It may have a lone surrogate.
+        except Exception as unstorable:
+            held._final = unstorable
+            return Result(held, error=unstorable)
+        # The event of a result has the trace of its request, and only a queue counts usage for each of a batch.
+        is_plain = not getattr(held, "trace", None) and not isinstance(source, (Market, Office))
+        return Result(
+            held, verb, text, usage, None, is_plain and (isinstance(source, Tasks) or not (usage or held._usage))
+        )
+
+    async def report(self, held: Held, error: BaseException | None, *, is_released: bool) -> None:
+        """Report work that has ended with an exception."""
+        assert error is not None
+        if isinstance(error, Suspended) and held._is_halted:
+            log.info("task %s waits%s", held.id, " for a person" if isinstance(error, Asked) else "")
+        elif held.lost:
+            log.warning("%s %s was lost: %s", held._kind, held.id, held._interrupt.why)
+            if not is_released:  # Otherwise it must not fail.
+                await self._send(held, Failure("the lease was lost"), is_late=True)
+        elif isinstance(held, Task) and isinstance(error, RateLimitedError):
+            log.warning("task %s is held back for %g s: %s", held.id, error.retry_ms / 1000, error)
+            await self._throttle(held, error)
+        else:
+            log.warning("%s %s failed", held._kind, held.id, exc_info=_own(error))
+            await self._send(held, _failure(held, error), is_late=False)
+
+    async def _throttle(self, task: Task, error: RateLimitedError) -> None:
+        try:
+            txn = task._client.txn()
+            with task._report() as usage:
+                task._note_usage(txn, usage)
+                txn.queue.throttle(task.id, task.fence, error.retry_ms, reason=str(error)[:200])
+                await txn._send_async("txn", {"commands": txn._commands})
+        except SynodError as refused:
+            log.warning("task %s: %s", task.id, refused)
+
+    async def _send(self, held: Held, failure: Failure, *, is_late: bool) -> None:
+        """Report a failure. For a lost lease the node refuses it, but counts its usage once."""
+        source = self._source
+        try:
+            if source.takes_usage:
+                with held._report() as usage, suppress(*[StaleError] * is_late):
+                    if usage or not is_late:
+                        verb, fields = source.fail(held, failure, usage)
+                        await held._client._send_async(f"{source.machine}/{verb}", fields)
+            elif not is_late:
+                verb, fields = source.fail(held, failure, None)
+                await held._client._send_async(f"{source.machine}/{verb}", fields)
+        except Refusal as refusal:
+            log.warning("%s %s: %s", held._kind, held.id, refusal)
+        except Fault as fault:
+            log.warning("cannot report the end of %s %s: %s", held._kind, held.id, fault)
+        await self.spend(held)
+
+    async def spend(self, held: Held) -> None:
+        """Report the usage of work whose commands take none."""
+        if not self._source.takes_usage and held._usage:
+            with suppress(SynodError), held._report() as usage:
+                if usage:
+                    await held._client._send_async("fleet/spend", {"usage": usage})
+
+    async def bid(self, call: dict[str, Any], *, is_free: bool) -> Command:
+        """Answer a call for bids."""
+        assert isinstance(self._source, Market)
+        bid, ask, number = self._source.bid, AttendAsk(call), {"auction": call["auction"]}
+        if not is_free:
+            return "decline", {**number, "reason": "all its slots are busy"}
+        try:
+            if self._shapes.is_typed:
+                ask.task = self._shapes.read_body(ask.task)
+            cost = await bid(ask) if inspect.iscoroutinefunction(bid) else await asyncio.to_thread(bid, ask)
+            if cost is None:
+                return "decline", number
+            if not (cost == 0 or 1 <= cost < 2**53):
+                raise ValueError(f"a bid is a whole number, not {cost!r}; count in smaller units with `synod.Scale`")
+        except Exception as error:
+            log.warning("cannot bid in auction %s", ask.auction, exc_info=_own(error))
+            return "decline", {**number, "reason": reason(error)}
+        return "bid", {**number, "cost": math.ceil(round(cost, 6))}
+
+
+def release(source: Source, held: Held, client: Client) -> None:
+    """Give work back. A task keeps its usage."""
+    held._client = client
+    if isinstance(held, Task):
+        held._run.keep_usage()
+        try:
+            with held._put_aside() as txn:
+                txn.queue.release(held.id, held.fence)
+            return
+        except StaleError:
+            command = None
+    else:
+        command = source.release(held)
+        with suppress(StaleError):
+            client.call(source.machine, *command)
+    with held._report() as usage, suppress(StaleError):
+        if usage and command is None:
+            client.call(source.machine, *source.fail(held, Failure("the lease was lost"), usage))
+        elif usage:
+            client.fleet.spend(usage)
+
+
+def _whole(held: Held, value: Any) -> Any:
+    """An exception of a generator is one of the function."""
+    return list(value) if isinstance(held, Job) and held._is_fan_out and isinstance(value, Iterator) else value
+
+
+def _failure(held: Held, error: BaseException) -> Failure:
+    is_fatal = error is held._final or any(isinstance(member, FatalError) for member in members(error))
+    is_result = error is held._final and not held._is_halted
+    text = reason(error, f"cannot store the result, so the {held._kind} is not tried again" if is_result else "")
+    return Failure(text, is_fatal, error.retry_ms if isinstance(error, RateLimitedError) else None)
+
+
+def _own(error: BaseException) -> BaseException:
+    """Remove the frames of this module from the traceback."""
+    trace = error.__traceback__
+    while trace and trace.tb_next and trace.tb_frame.f_code.co_filename == __file__:
+        trace = trace.tb_next
+    return error.with_traceback(trace)

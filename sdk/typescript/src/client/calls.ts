@@ -1,0 +1,103 @@
+// Calls that wait for an outcome, and a handle for a queue whose bodies and results have types.
+
+import { handled } from "../transport/blocks.js";
+import type { Synod } from "./client.js";
+import { FailedError } from "../errors.js";
+import type { Payload } from "../handle.js";
+import { type Shapes, checkShapes, checked, fitted } from "../values/schema.js";
+import type { Task } from "../worker/task.js";
+import type { AskOptions } from "../verbs/auction.js";
+import { NotFoundError } from "../verbs/errors.js";
+import type { RequestOptions } from "../verbs/mail.js";
+import type { PushOptions } from "../verbs/queue.js";
+import type { Exposing, Handler, WorkOptions } from "../worker/work.js";
+
+/** How long one request waits; then it is repeated. */
+const WAIT_MS = 20_000;
+/** How long `mail.call` waits by default. */
+const REPLY_MS = 60_000;
+
+/** The time limit of a call. */
+export interface Waiting {
+  /** After this time the call throws a `TimeoutError`; the work goes on. Default: no limit, for mail 60 s. */
+  waitMs?: number | undefined;
+}
+
+const late = (message: string): Error => new DOMException(message, "TimeoutError");
+
+/** Gives the time for each request, until the whole time is over. */
+function* waits(waitMs: number, what: string): Generator<number, never> {
+  const end = Date.now() + waitMs;
+  do yield Math.min(WAIT_MS, Math.max(end - Date.now(), 0));
+  while (Date.now() < end);
+  throw late(`${what} has not ended within ${waitMs} ms; it goes on`);
+}
+
+/** @internal Gives nothing instead of the error that something does not exist. */
+export function orMissing(error: unknown): undefined {
+  if (!(error instanceof NotFoundError)) throw error;
+}
+
+/** @internal Pushes a task, and waits for its result. */
+export async function taskResult(synod: Synod, queue: string, body: Payload, { waitMs = Infinity, ...terms }: PushOptions & Waiting): Promise<Payload> {
+  const { task } = await synod.queue.push(queue, body, terms);
+  for (const wait of waits(waitMs, `task ${task}`)) {
+    const { waiting, state, reason, result } = await synod.withOwnKey(undefined).queue.await(task, { waitMs: wait });
+    if (state === "done") return result;
+    if (!waiting) throw new FailedError(`task ${task}`, state, reason);
+  }
+}
+
+/** @internal Opens an auction, and waits for the result of its first winner that has one. */
+export async function awardResult(synod: Synod, market: string, task: Payload, { waitMs = Infinity, ...terms }: AskOptions & Waiting): Promise<Payload> {
+  const { auction } = await synod.auction.ask(market, task, terms);
+  const own = synod.withOwnKey(undefined).auction;
+  const times = waits(waitMs, `auction ${auction}`);
+  let shown = await own.show(auction);
+  while (!["done", "failed", "cancelled"].includes(shown.state)) shown = await own.show(auction, { after: shown.stage, waitMs: times.next().value });
+  const done = shown.awards.find(({ state }) => state === "done");
+  if (!done) throw new FailedError(`auction ${auction}`, shown.state, shown.reason);
+  return done.result;
+}
+
+/** @internal Sends a message, and waits for the content of its reply. */
+export async function replyBody(synod: Synod, to: string, body: Payload, { waitMs = REPLY_MS, ...terms }: Omit<RequestOptions, "waitMs"> & Waiting): Promise<Payload> {
+  const { reply, state, message } = await synod.mail.request(to, body, { ...terms, waitMs });
+  if (reply) return reply.body;
+  if (state !== "dead" && state !== "cancelled") throw late(`\`${to}\` has not replied within ${waitMs} ms; message ${message} is ${state}`);
+  throw new FailedError(`message ${message}`, state, (await synod.withOwnKey(undefined).mail.show(message)).history.at(-1)?.reason);
+}
+
+/** A queue whose bodies and results have types. Inside of a handler, a new task belongs to the running one. */
+export class TypedQueue<Body = Payload, Result = Payload, Sent = Body, Returned = Result> {
+  constructor(
+    private readonly synod: Synod,
+    readonly name: string,
+    /** The schemas of its bodies and results. */
+    readonly shapes: Shapes<Body, Result, Sent, Returned>,
+  ) {
+    checkShapes(shapes);
+  }
+
+  /** Carries out its tasks: see `queue.work`. */
+  work(handler: Handler<Task<Body>, Returned>, options: WorkOptions<Task<Body>> & Exposing = {}): Promise<void> {
+    return this.synod.queue.work(this.name, handler, { ...options, ...this.shapes });
+  }
+
+  /** Pushes a task, and returns its number. A body that does not fit throws a `PayloadError`, and is not sent. */
+  async push(body: Sent, options: PushOptions = {}): Promise<number> {
+    return (await (await this.clientFor(body)).queue.push(this.name, body, options)).task;
+  }
+
+  /** Pushes a task, and returns its result: see `queue.call`. */
+  async call(body: Sent, options: PushOptions & Waiting = {}): Promise<Result> {
+    const result: unknown = await taskResult(await this.clientFor(body), this.name, body, options);
+    return this.shapes.result ? fitted(this.shapes.result, result, "result") : (result as Result);
+  }
+
+  private async clientFor(body: Sent): Promise<Synod> {
+    if (this.shapes.body) await checked(this.shapes.body, body, "body");
+    const own = this.synod.work ? undefined : handled(this.synod)?.client;
+    return own?.isInSpaceOf(this.synod) ? own : this.synod;
+  }
+}

@@ -1,0 +1,127 @@
+// The blocks of `hold` and `lead` around the running code, and the handler and step that it belongs to.
+//
+//   const lock = await hold(…) ─▶ the rest of this function, and all that it starts, is inside ─▶ lock.release()
+//
+// A block re-enters what its enclosing blocks hold, and excludes all other blocks.
+// Blocks are kept in an `AsyncLocalStorage`. Browsers have none, so there every block is independent.
+
+import type { Synod } from "../client/client.js";
+import { isServer } from "../find.js";
+import type { Held } from "../worker/held.js";
+import { atMost } from "./http.js";
+import type { Step } from "../replay/step.js";
+
+/** How many enclosing locks the node takes. */
+const INSIDE_MAX = 64;
+
+/** A block that holds a lock or leads an election. */
+export interface Block {
+  readonly client: Synod;
+  readonly lock?: number;
+  readonly election?: string;
+  readonly term?: number;
+  /** A promise can outlive the block that started it. */
+  hasEnded?: boolean;
+}
+
+interface Scope {
+  readonly blocks: Block[];
+  readonly work?: Held;
+  readonly step?: Step;
+}
+
+// Loaded without `await`, because the first `hold` of a program already needs it.
+const hooks = isServer ? process.getBuiltinModule?.("node:async_hooks") : undefined;
+const storage = hooks && new hooks.AsyncLocalStorage<Scope>();
+
+function scope(): Scope {
+  return storage?.getStore() ?? { blocks: [] };
+}
+
+/** Calls a handler, outside of all blocks. */
+export function handling<T>(work: Held, handler: () => T): T {
+  return storage ? storage.run({ blocks: [], work }, handler) : handler();
+}
+
+/** Calls the function of a step. */
+export function stepping<T>(step: Step, call: () => T): T {
+  return storage ? storage.run({ ...scope(), step }, call) : call();
+}
+
+/** The step whose function has started the running code. */
+export function stepAround(): Step | undefined {
+  return storage?.getStore()?.step;
+}
+
+/** The task or job whose handler is running. */
+export function handled(client: Synod): Held | undefined {
+  return scope().work ?? client.work;
+}
+
+/** The enclosing blocks in the node and space of this client, the innermost last. */
+export function around(client: Synod): Block[] {
+  return scope().blocks.filter((block) => !block.hasEnded && block.client.isInSpaceOf(client));
+}
+
+/** The numbers of the enclosing locks. */
+export function locksAround(client: Synod): number[] {
+  return around(client).flatMap((block) => block.lock ?? []).slice(-INSIDE_MAX);
+}
+
+/** Makes it the innermost block of the running code. Only right after an `await`: before, it would reach the caller too. */
+export function enter(block: Block): void {
+  const { blocks, ...rest } = scope();
+  if (!blocks.includes(block)) storage?.enterWith({ blocks: [...blocks.filter((outer) => !outer.hasEnded), block], ...rest });
+}
+
+/** The block of the code that continues now. */
+let entering: Block | undefined;
+let waiting = 0;
+/** Bun and Deno do not call such hooks. */
+const hook = hooks && !("bun" in process.versions || "deno" in process.versions) ? hooks.createHook({ before: () => entering && enter(entering) }) : undefined;
+
+/**
+ * Returns a promise whose awaiting code continues inside of the block.
+ *
+ * `await` saves its context before the block exists, and to enter earlier would put the caller's other promises inside too.
+ * So a hook enters the block in the reactions of this promise, which are queued between two microtasks of this function.
+ */
+export function entered<T>(acquire: () => Promise<[T, Block]>): Promise<T> {
+  // The caller's `await` is tracked only if this comes first.
+  if (waiting++ === 0) hook?.enable();
+  const end = (): void => {
+    entering = undefined;
+    if (--waiting === 0) hook?.disable();
+  };
+  const acquired = storage ? storage.run(scope(), acquire) : acquire();
+  return new Promise((done, failed) => {
+    const resume = ([held, block]: [T, Block]): void => {
+      void Promise.resolve().then(() => (entering = block));
+      done(held);
+      void Promise.resolve().then(end);
+    };
+    acquired.then(resume, (error: Error) => {
+      failed(error);
+      end();
+    });
+  });
+}
+
+const turns = new WeakMap<object, Map<string, Promise<void>>>();
+
+/** Waits until no other block has the turn with this owner and key. Returns the function that passes it on, or nothing after `waitMs`. */
+export async function takeTurn(owner: object, key: string, waitMs: number, signal?: AbortSignal): Promise<(() => void) | undefined> {
+  const taken = turns.get(owner) ?? new Map<string, Promise<void>>();
+  turns.set(owner, taken);
+  for (const end = Date.now() + waitMs; taken.has(key); ) {
+    if (Date.now() >= end) return undefined;
+    await atMost(end - Date.now(), taken.get(key)!, signal);
+  }
+  let passed: () => void;
+  const turn = new Promise<void>((done) => (passed = done));
+  taken.set(key, turn);
+  return () => {
+    if (taken.get(key) === turn) taken.delete(key);
+    passed();
+  };
+}
