@@ -6,8 +6,6 @@ use crate::needs;
 use crate::run::{self, Outcome, Tally, cargo, counted, root, target};
 use std::process::Command;
 
-const CLIPPY: &[&str] = &["clippy", "--locked", "--all-targets", "--quiet", "--", "-D", "warnings"];
-
 /// Builds the node, then runs the checks.
 pub fn run(_: &[String]) -> Outcome {
     needs::require(Step::Chain.needs())?;
@@ -24,27 +22,27 @@ pub fn tests() -> Tally {
     one(sdk::install("chain"))
         + one(sdk::npm_in("chain", &["run", "--silent", "check"]))
         + one(run::run(&mut within(&["fmt", "--check"])))
-        + one(run::run(&mut within(CLIPPY)))
         + counted(test.env("SYNOD", target().join("debug/synod")))
 }
 
 /// Compiles what [`tests`] needs at the lowest priority, while other tests wait for processes. [`tests`] reports any error.
 pub fn build_in_idle_time() {
-    for cargo in [within(CLIPPY), within(&["test", "--locked", "--no-run"])] {
-        let mut nice = Command::new("nice");
-        nice.args(["-n", "19"]).arg(cargo.get_program()).args(cargo.get_args());
-        for (name, value) in cargo.get_envs() {
-            match value {
-                Some(value) => nice.env(name, value),
-                None => nice.env_remove(name),
-            };
-        }
-        let _ = run::captured(nice.current_dir(root().join("chain")));
+    let cargo = within(&["test", "--locked", "--no-run"]);
+    let mut nice = Command::new("nice");
+    nice.args(["-n", "19"]).arg(cargo.get_program()).args(cargo.get_args());
+    for (name, value) in cargo.get_envs() {
+        match value {
+            Some(value) => nice.env(name, value),
+            None => nice.env_remove(name),
+        };
     }
+    let _ = run::captured(nice.current_dir(root().join("chain")));
 }
 
 fn within(args: &[&str]) -> Command {
     let mut command = cargo(args);
     command.current_dir(root().join("chain")).env("CARGO_TARGET_DIR", target().join("chain"));
+    // Clippy runs as the compiler of this workspace. `cargo clippy` would go through all dependencies once more.
+    command.env("RUSTC_WORKSPACE_WRAPPER", "clippy-driver").env("CLIPPY_ARGS", "-Dwarnings");
     command
 }

@@ -76,9 +76,9 @@ pub fn tests(long: bool) -> Tally {
         &format!("ruff format --check --quiet . {others}"),
         "mypy",
         &format!("mypy {others}"),
-        "ruff check --quiet ../bench",
-        "ruff format --check --quiet ../bench",
-        "mypy ../bench/compare.py ../bench/long_runs.py ../bench/systems",
+        "ruff check --quiet ../bench ../judge",
+        "ruff format --check --quiet ../bench ../judge",
+        "mypy ../bench/compare.py ../bench/long_runs.py ../bench/systems ../judge",
     ] {
         let mut words = command.split(' ');
         check(run::run(python.command(words.next().unwrap_or_default()).args(words).current_dir(&sdk)));
@@ -134,21 +134,33 @@ pub fn npm_in(folder: &str, args: &[&str]) -> Outcome {
 pub struct Python(PathBuf);
 
 impl Python {
-    /// Makes an environment in this folder, and installs packages into it with these arguments of pip.
+    /// Makes an environment in this folder: with pip, or with the packages of these arguments of pip.
     pub fn new(folder: &Path, packages: &[&str]) -> Result<Python, String> {
         let python = Python(folder.to_owned());
         if !python.program("python").exists() {
-            run::run(Command::new("python3").args(["-m", "venv"]).arg(folder))?;
+            let bare = (!packages.is_empty()).then_some("--without-pip");
+            run::run(Command::new("python3").args(["-m", "venv"]).args(bare).arg(folder))?;
         }
-        if packages.is_empty() {
-            return Ok(python);
+        if !packages.is_empty() {
+            let mut install = Python::uv()?;
+            install.args(["pip", "install", "--quiet"]).args(packages).env("VIRTUAL_ENV", folder);
+            run::run(install.current_dir(root()))?;
         }
-        // uv installs the frameworks in seconds, pip in minutes.
-        run::run(python.command("pip").args(["install", "--quiet", "--disable-pip-version-check", "uv"]))?;
-        let mut install = python.command("uv");
-        install.args(["pip", "install", "--quiet"]).args(packages).env("VIRTUAL_ENV", folder);
-        run::run(install.current_dir(root()))?;
         Ok(python)
+    }
+
+    /// uv installs the frameworks in seconds, pip in minutes. All environments share one.
+    fn uv() -> Result<Command, String> {
+        let program = target().join("tools/uv");
+        if !program.exists() {
+            // Another area may install it at the same time.
+            let own = Python::new(&program.with_extension(std::process::id().to_string()), &[])?;
+            run::run(own.command("pip").args(["install", "--quiet", "--disable-pip-version-check", "uv"]))?;
+            fs::rename(own.program("uv"), &program)
+                .and_then(|()| fs::remove_dir_all(own.0))
+                .map_err(|error| error.to_string())?;
+        }
+        Ok(Command::new(program))
     }
 
     /// The path of a program in the environment.

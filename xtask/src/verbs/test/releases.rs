@@ -102,14 +102,14 @@ pub fn interface() -> Outcome {
     Err(format!("the Rust interface does not pass the comparison with {version}; see the report above"))
 }
 
-/// Whether all findings are new fields in the generated structs of `verbs`, which programs fill with `..Default::default()`.
+/// Whether all findings are new fields in the generated structs of `full`, which programs fill with `..Default::default()`.
 fn only_verbs_have_grown(report: &str) -> bool {
     let is_allowed = |finding: &str| {
         let places = finding.split_once("Failed in:\n").map_or("", |(_, places)| places);
         let mut places = places.lines().take_while(|line| !line.is_empty()).peekable();
         finding.starts_with("constructible_struct_adds_field:")
             && places.peek().is_some()
-            && places.all(|place| place.contains("synod-client/src/verbs/"))
+            && places.all(|place| place.contains("synod-client/src/verbs/full/"))
     };
     report.contains("--- failure ") && report.split("--- failure ").skip(1).all(is_allowed)
 }
@@ -125,10 +125,10 @@ mod tests {
                 "\n--- failure {lint}: … ---\n\nFailed in:\n  field A.b in crates/synod-client/src/{file}:1\n"
             )
         };
-        let grown = finding("constructible_struct_adds_field", "verbs/kv.rs");
+        let grown = finding("constructible_struct_adds_field", "verbs/full/kv.rs");
         assert!(only_verbs_have_grown(&grown) && !only_verbs_have_grown(""));
         for broken in [
-            finding("constructible_struct_adds_field", "seat.rs"),
+            finding("constructible_struct_adds_field", "verbs/kv.rs"),
             finding("struct_pub_field_missing", "verbs/kv.rs"),
         ] {
             assert!(!only_verbs_have_grown(&format!("{grown}{broken}")), "{broken}");
