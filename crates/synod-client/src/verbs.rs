@@ -1,4 +1,4 @@
-//! Every command and query as a struct with all its fields, and every reply. Generated from the catalogue.
+//! Every command and query as a struct, and every reply. Generated from the catalogue.
 //!
 //! ```no_run
 //! # async fn example(heron: synod_client::Agent) -> Result<(), synod_client::Error> {
@@ -15,6 +15,7 @@
 //! # }
 //! ```
 //!
+//! A struct keeps the fields with which it was released. Newer fields are in its namesake in a module such as [`queue::full`].
 //! Fields that are `None`, false or an empty list are not sent.
 //! To send bytes that are not JSON, use [`Space::call`](crate::Space::call) with `body_base64`.
 
@@ -301,7 +302,7 @@ macro_rules! methods {
 
 /// Lists the verbs of a machine for the test that replays `sdk/calls`.
 macro_rules! replayed {
-    ($($verb:literal $name:ident,)*) => {
+    ($($verb:literal $name:ty,)*) => {
         #[cfg(test)]
         pub(super) const REPLAYED: &[(&str, tests::Replay)] = &[$(($verb, tests::replay::<$name>),)*];
     };

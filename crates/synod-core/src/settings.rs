@@ -329,10 +329,12 @@ settings! {
     task_steps_max = 100_000, 1, 1_000_000;
     /// Bytes of their payloads, which stay on disk.
     task_steps_max_bytes = 256 * MIB, 1_024, 1 << 40;
+    /// 1: the steps of new tasks have the same idempotency keys in all languages. In an older space, set it once all workers are upgraded; it cannot be undone.
+    common_step_keys = 1, 0, 1, before 0;
 }
 
 /// Each version that has added settings, and how many there are under it.
-const COUNTS: [(u16, usize); 3] = [(1, 96), (2, 107), (11, 109)];
+const COUNTS: [(u16, usize); 4] = [(1, 96), (2, 107), (11, 109), (14, 110)];
 const _: () = assert!(COUNTS[COUNTS.len() - 1].1 == ALL.len(), "a new setting needs a new fold version");
 
 /// The descriptions of version 1, a line for each setting.

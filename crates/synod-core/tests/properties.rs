@@ -255,6 +255,14 @@ fn extremes(life: &Life, n: &dyn Fn(usize) -> u64) -> Vec<Vec<u8>> {
         occurrence: None,
         fence: None,
         context: None,
+        exclusive: None,
+        unique_for_ms: None,
+        deadline_ms: None,
+        signal_name: None,
+        signal_body: None,
+        inside: None,
+        seen: None,
+        input: None,
     }));
     queue(queue::Command::Push(queue::Push {
         queue: "a",
@@ -275,6 +283,14 @@ fn extremes(life: &Life, n: &dyn Fn(usize) -> u64) -> Vec<Vec<u8>> {
         occurrence: Some(n(0) as u32),
         fence: Some(fence),
         context: None,
+        exclusive: None,
+        unique_for_ms: None,
+        deadline_ms: None,
+        signal_name: None,
+        signal_body: None,
+        inside: None,
+        seen: None,
+        input: None,
     }));
     let (occurrence, for_ms) = (Some(n(1) as u32), Some(n(2)));
     queue(queue::Command::Step(queue::Step {
@@ -286,13 +302,49 @@ fn extremes(life: &Life, n: &dyn Fn(usize) -> u64) -> Vec<Vec<u8>> {
         usage: None,
         digest: None,
         took_ms: for_ms,
+        inside: None,
+        seen: None,
+        input: None,
+        form: None,
+        failed: false,
+        causes: Vec::new(),
+        retry_ms: None,
+        last: false,
+        strict: false,
+        release: None,
     }));
-    let wait =
-        queue::Wait { sleep: Some("z"), signal: None, occurrence, for_ms, children: Vec::new(), all: false };
-    queue(queue::Command::Suspend(queue::Suspend { task, fence, waits: vec![wait] }));
+    let wait = queue::Wait {
+        sleep: Some("z"),
+        signal: None,
+        occurrence,
+        for_ms,
+        children: Vec::new(),
+        all: false,
+        question: None,
+        options: Vec::new(),
+        to: None,
+        hold: None,
+        cancel: false,
+        inside: None,
+        seen: None,
+        input: None,
+    };
+    queue(queue::Command::Suspend(queue::Suspend {
+        task,
+        fence,
+        waits: vec![wait],
+        ordered: false,
+        stay: false,
+    }));
     let (claims, per_ms, hold_ms) = (Some(n(0) as u32), Some(n(1)), Some(n(2)));
     queue(queue::Command::Limit(queue::Limit { name: "r", claims, per_ms, key: true, hold_ms }));
-    queue(queue::Command::Throttle(queue::Throttle { task, fence, for_ms: n(3), reason: None }));
+    queue(queue::Command::Throttle(queue::Throttle {
+        task,
+        fence,
+        for_ms: n(3),
+        reason: None,
+        causes: Vec::new(),
+    }));
     queue(queue::Command::Claim(queue::Claim {
         queue: "a",
         max: Some(n(0) as u32),
@@ -308,6 +360,8 @@ fn extremes(life: &Life, n: &dyn Fn(usize) -> u64) -> Vec<Vec<u8>> {
         fatal: false,
         retry_ms: Some(n(0)),
         usage: Some(usage),
+        causes: Vec::new(),
+        strict: false,
     }));
     queue(queue::Command::Finish(queue::Finish {
         task,
@@ -316,13 +370,20 @@ fn extremes(life: &Life, n: &dyn Fn(usize) -> u64) -> Vec<Vec<u8>> {
         then_claim: Some(n(1) as u32),
         lease_ms: Some(n(2)),
         usage: Some(usage),
+        restart_unread: false,
     }));
     queue(queue::Command::Cancel(queue::Cancel {
         replaced_by: None,
         tasks: vec![Serial(n(0)), Serial(n(1)), task],
         reason: None,
+        force: false,
     }));
-    queue(queue::Command::Retry(queue::Retry { tasks: vec![task], from: None, occurrence: None }));
+    queue(queue::Command::Retry(queue::Retry {
+        tasks: vec![task],
+        from: None,
+        occurrence: None,
+        inside: None,
+    }));
     let mut kv = |command: kv::Command<'_>| {
         let mut bytes = Vec::new();
         command.put(&mut bytes);

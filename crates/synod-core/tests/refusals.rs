@@ -164,6 +164,8 @@ impl Stage {
             let json = format!(r#"{{"task":{},"fence":{},"fatal":true}}"#, task["task"], task["fence"]);
             say("tired", "queue.fail", &json);
         }
+        let kept = say("heron", "queue.push", r#"{"queue":"q","unique":"kept","unique_for_ms":86400000}"#);
+        say("heron", "queue.cancel", &format!(r#"{{"tasks":[{}]}}"#, kept["task"]));
         // A message held by heron, and a dead one.
         say(OWNER, "space.set", r#"{"name":"mail_attempts_max","value":1}"#);
         say("wren", "mail.send", r#"{"to":"heron","body":1}"#);

@@ -1,7 +1,7 @@
 //! Trees of tasks under random commands, against a model; and the memory and disk that steps take.
 
 use crate::common::play::{array, games, number, pick};
-use crate::common::{OWNER, World};
+use crate::common::{OWNER, World, runs};
 use proptest::prelude::*;
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
@@ -159,6 +159,32 @@ proptest! {
     #[test]
     fn trees_do_what_the_model_says(moves in prop::collection::vec((0..20u8, 0..1000u64, 0..50usize), 1..150)) {
         play(moves)?;
+    }
+
+    /// The fold checks its invariants after each entry.
+    #[test]
+    fn runs_keep_their_invariants_and_leave_no_key_behind(moves in prop::collection::vec(any::<u64>(), 1..300)) {
+        let (mut world, task, fence) = holding();
+        for (name, value) in [("wake_max", 2), ("failures_max", 10_000), ("task_keep_max", 2)] {
+            world.set(name, value);
+        }
+        let (mut leases, mut newest) = (BTreeMap::from([(task, fence)]), task);
+        for dice in moves {
+            world.time += dice % 200;
+            leases.extend((dice % 3 == 0).then(|| claim(&mut world)).flatten());
+            let (task, fence) = leases.iter().rev().cycle().nth((dice >> 8) as usize % 4).unwrap();
+            let (verb, fields) = runs::command(dice, "q", (*task, *fence), newest);
+            let reply = world.try_as(if verb == "queue.answer" { OWNER } else { "heron" }, verb, fields);
+            newest = reply.ok().and_then(|reply| reply["task"].as_u64()).unwrap_or(newest);
+        }
+        world.save_load();
+        for task in array(&world.asked("queue.list", json!({"limit": 1000}))["tasks"]) {
+            let _ = world.try_as(OWNER, "queue.cancel", json!({"tasks": [task["task"]], "force": true}));
+        }
+        for key in ["s0", "s1"] {
+            prop_assert_eq!(&world.run_as(OWNER, "queue.push", json!({"queue": "q", "exclusive": key}))["state"], "ready");
+        }
+        world.check_replay();
     }
 }
 

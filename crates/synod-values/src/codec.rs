@@ -427,6 +427,7 @@ impl<'a, T: Wire<'a>> Wire<'a> for Option<T> {
 /// An optional field that was added to a record without optional fields, whose bytes have no mask: it is present if bytes are left.
 ///
 /// So it must be the last field, of a record that nothing follows: that of a command or of its reply.
+/// Only a late number for which 0 means nothing may come before another late field.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Late<T>(pub Option<T>);
 

@@ -28,6 +28,7 @@ pub mod record;
 pub mod refusal;
 pub mod rules;
 pub mod span;
+pub mod steps;
 pub mod text;
 pub mod usage;
 pub mod vote;

@@ -118,6 +118,7 @@ pub const PAYLOADS: &[&str] = &[
     "progress",
     "result",
     "secret",
+    "signal_body",
     "state",
     "task",
     "value",

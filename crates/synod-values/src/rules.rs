@@ -4,12 +4,12 @@
 //! A node writes the newest version that it supports as soon as it leads. So the leader of a cluster is upgraded last: a member stops at an entry that it cannot read.
 //!
 //! A release with a new state machine also has a new version, so that older members stop instead of skipping its commands: version 4 has `text` and `agent.report`, version 5 has `redis`, version 6 has `ledger` and councils.
-//! So does one with new commands or fields: version 7 has fields of `lock.acquire`, version 8 has `queue.continue`, `lock.bind` and `fleet.spend`, version 9 has rate limits, version 10 has two options of `nack`, version 11 has steps, version 12 has calls, version 13 has more commands of Redis.
+//! So does one with new commands or fields: version 7 has fields of `lock.acquire`, version 8 has `queue.continue`, `lock.bind` and `fleet.spend`, version 9 has rate limits, version 10 has two options of `nack`, version 11 has steps, version 12 has calls, version 13 has more commands of Redis, version 14 has failed and nested steps.
 //!
 //! Only this module compares versions: code that depends on the version calls one of the methods below, through [`Settings::rules`](crate::settings::Settings::rules).
 
 /// The newest version that this build supports.
-pub const NEWEST: u16 = 13;
+pub const NEWEST: u16 = 14;
 
 /// The rules of one version.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -134,5 +134,15 @@ impl Rules {
     /// `WATCH` tells the deletions of different keys apart.
     pub fn watches_exactly(self) -> bool {
         self.0 >= 13
+    }
+
+    /// The outcomes of steps are numbered, and progress resets the counts of failures.
+    pub fn numbers_outcomes(self) -> bool {
+        self.0 >= 14
+    }
+
+    /// The request keys and failed children of a task last as long as the task.
+    pub fn keeps_what_runs_need(self) -> bool {
+        self.0 >= 14
     }
 }

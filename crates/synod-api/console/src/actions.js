@@ -61,7 +61,9 @@ const ACTIONS = {
       ? `${command ? `${command}\n\n` : ""}The node acts on your answer at once.`
       : `Task ${task} goes back to its queue, and its next holder gets your answer.`;
     const offered =
-      state === "parked" && view.me.answers ? answers(options, `${question}\n\n${then}`, answer, !matter) : [];
+      question && state !== "cancelled" && view.me.answers
+        ? answers(options, `${question}\n\n${then}`, answer, !matter)
+        : [];
     // A task that needs a yes is work; the node's other questions can only be answered.
     if (matter && matter !== "task") return offered;
     const hasEnded = ["dead", "cancelled"].includes(state);

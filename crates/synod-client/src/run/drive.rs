@@ -1,19 +1,26 @@
 //! Calls a durable function, gives its task back when it waits, and reports its end.
 
-use super::{Failure, Run, State, usage};
+use super::machine::{Next, Phase};
+use super::step::usage;
+use super::{Ending, Failure, Run};
 use crate::Task;
 use crate::error::{Error, missing};
 use crate::events::Events;
 use crate::subscription::Subscription;
 use crate::verbs::handles::Queues;
-use crate::verbs::queue::{self, OutputRecord};
+use crate::verbs::queue::full::{self as queue, OutputRecord, StepsStep};
 use crate::verbs::{Field, fleet};
 use serde::Serialize;
 use std::sync::Arc;
-use tokio::sync::watch;
+use std::time::Duration;
+use tokio::time::{sleep, timeout};
 
-/// The most waits in one `suspend`, and the most steps on a page.
-const WAITS_MAX: usize = 100;
+/// How long a replay waits for a branch that is behind its records.
+const LATE: Duration = Duration::from_secs(1);
+/// Waits next to running steps are watched with a long poll, which begins only after a moment: most steps are over by then.
+const POLL_DELAY_MS: u64 = 50;
+const POLL_MS: u64 = 20_000;
+/// The most steps on a page.
 const PAGE: u64 = 1_000;
 /// The longest reason of a failure, in bytes.
 const REASON_MAX: usize = 1_000;
@@ -29,6 +36,25 @@ pub enum Ran {
     Suspended,
     /// The lease was lost, for this reason.
     Lost(String),
+}
+
+/// Options of [`Queues::run_with`].
+#[derive(Clone, Copy, Debug, Default)]
+pub struct RunOptions {
+    pub(super) is_strict: bool,
+    cancel_grace: Option<Duration>,
+}
+
+impl RunOptions {
+    /// Fails a task where a replay could go wrong, instead of leaving a warning for `synod why`. New programs should set it.
+    pub fn strict(self) -> Self {
+        RunOptions { is_strict: true, ..self }
+    }
+
+    /// After a cancel, open calls [fail](Failure::is_cancel), and the function has this long to compensate.
+    pub fn cancel_grace(self, grace: Duration) -> Self {
+        RunOptions { cancel_grace: Some(grace), ..self }
+    }
 }
 
 impl Queues<'_> {
@@ -51,26 +77,33 @@ impl Queues<'_> {
         task: Task,
         function: impl FnOnce(Run) -> Fut,
     ) -> Result<Ran, Error> {
+        self.run_with(task, RunOptions::default(), function).await
+    }
+
+    /// The same with options.
+    pub async fn run_with<T: Serialize, Fut: Future<Output = Result<T, Failure>>>(
+        &self,
+        task: Task,
+        options: RunOptions,
+        function: impl FnOnce(Run) -> Fut,
+    ) -> Result<Ran, Error> {
         let lease = self.keep(task.clone());
-        let state = State { skipped: task.grant["emitted"].as_u64().unwrap_or(0), ..State::default() };
-        let (space, state) = (lease.space.clone(), Arc::new(watch::Sender::new(state)));
-        let run = Run { space, task: Arc::new(task), state };
-        if !run.task.grant["steps"].is_null() {
-            run.read_steps(None).await?;
-        }
+        let run = Run { space: lease.space.clone(), task: Arc::new(task), options, shared: Arc::default() };
+        run.load().await?;
         let ended = tokio::select! {
-            // All branches of the function reach their waits before the driver looks.
+            // All branches of the function reach their calls before the driver looks.
             biased;
-            result = function(run.clone()) => Ok(result.and_then(|result| {
-                serde_json::to_value(result).map_err(|error| Failure::fatal(format!("cannot store the result: {error}")))
-            })),
-            given_back = run.give_back() => match given_back {
+            result = function(run.clone()) => Ok(run.ended(result)),
+            given_back = run.drive() => match given_back {
                 Ok(()) => Err(Ran::Suspended),
-                Err(error) => Ok(Err(Failure::of_node(error))),
+                Err(failure) => Ok(Err(failure)),
             },
             why = lease.stale() => Err(Ran::Lost(why)),
         };
-        let (task, unreported) = (run.task.task, usage(run.state.borrow().unreported));
+        // Records that are on their way go first. The next command gets an error of the warning too.
+        tokio::task::yield_now().await;
+        drop((run.shared.turn.write().await, run.send_warning().await));
+        let (task, unreported) = (run.task.task, usage(run.with(|state| state.unreported)));
         if let Some(queue::FinishUsage { tokens, cost, seconds, calls }) = unreported {
             let usage = fleet::SpendUsage { tokens, cost, seconds, calls };
             run.space.send(&fleet::Spend { usage, task: Some(task) }).await?;
@@ -108,62 +141,179 @@ impl Queues<'_> {
 impl Run {
     async fn fail(&self, failure: Failure) -> Result<Ran, Error> {
         let reason = (0..=REASON_MAX).rev().find_map(|end| failure.reason.get(..end)).unwrap_or_default();
-        self.space.queue().fail(self.task.task, self.task.fence, reason, failure.is_fatal).await?;
+        let fail = queue::Fail {
+            task: self.task.task,
+            fence: self.task.fence,
+            reason: Some(reason.into()),
+            fatal: failure.is_fatal,
+            causes: self.causes(&failure),
+            strict: self.options.is_strict || self.with(|state| state.ending.is_some()),
+            ..Default::default()
+        };
+        self.space.send(&fail).await?;
         Ok(Ran::Failed(failure))
     }
 
-    async fn read_steps(&self, mut after: Option<u64>) -> Result<(), Error> {
-        let mut steps = Vec::new();
+    /// What to report of the end of the function.
+    fn ended(&self, result: Result<impl Serialize, Failure>) -> Result<serde_json::Value, Failure> {
+        if let Some(name) =
+            self.with(|it| Some(it.replay.unclaimed(&None)?.1.name.clone())).filter(|_| result.is_ok())
+        {
+            self.depart(&format!("the function has returned without the recorded `{name}`"));
+        }
+        match (self.with(|state| state.ending.clone()), result) {
+            // The node ends such a task as cancelled.
+            (None, Err(it)) if it.is_cancel() && self.with(|state| state.replay.cancel.is_some()) => {
+                Ok(().into())
+            }
+            (Some(Ending::Failure(failure)), _) | (_, Err(failure)) => Err(failure),
+            (_, Ok(result)) => serde_json::to_value(result)
+                .map_err(|error| Failure::fatal(format!("cannot store the result: {error}"))),
+        }
+    }
+
+    fn annotation(&self) -> queue::Annotate {
+        queue::Annotate { task: self.task.task, fence: self.task.fence, ..Default::default() }
+    }
+
+    async fn send_warning(&self) -> Result<(), Error> {
+        match self.with(|state| state.warning.take()) {
+            None => Ok(()),
+            warning => self.space.tell(&queue::Annotate { warning, ..self.annotation() }).await,
+        }
+    }
+
+    /// Reads the records of earlier runs, and asks for the grace period.
+    async fn load(&self) -> Result<(), Error> {
+        let grant = &self.task.grant;
+        let (records, about) =
+            if grant["steps"].is_null() { Default::default() } else { self.read(None, None).await? };
+        self.with(|state| {
+            state.skipped = grant["emitted"].as_u64().unwrap_or(0);
+            state.replay.is_checked = self.options.is_strict || about.warnings.is_empty();
+            state.replay.begin(records);
+            (grant["cancelling"] == true).then(|| state.replay.enter(Phase::Cancelling));
+        });
+        let cancel_grace_ms = self.options.cancel_grace.map(|grace| grace.as_millis() as u64);
+        if cancel_grace_ms.is_some() && cancel_grace_ms != about.cancel_grace_ms {
+            self.space.tell(&queue::Annotate { cancel_grace_ms, ..self.annotation() }).await?;
+        }
+        Ok(())
+    }
+
+    /// Returns records, and the last page.
+    async fn read(
+        &self,
+        after: Option<u64>,
+        since: Option<u64>,
+    ) -> Result<(Vec<StepsStep>, queue::StepsReply), Error> {
+        let mut list = queue::Steps {
+            task: self.task.task,
+            after,
+            since,
+            all: true,
+            limit: Some(PAGE),
+            ..Default::default()
+        };
+        let mut records = Vec::new();
         loop {
-            let page = queue::Steps { task: self.task.task, after, limit: Some(PAGE), ..Default::default() };
-            let page = self.space.send(&page).await?;
-            steps.extend(
-                page.steps
-                    .into_iter()
-                    .map(|step| ((step.kind.clone(), step.name.clone(), step.occurrence), step)),
-            );
-            after = page.next;
-            if after.is_none() {
-                self.state.send_modify(|state| state.steps.extend(steps));
-                return Ok(());
+            let mut page = self.space.send(&list).await?;
+            for mut record in std::mem::take(&mut page.steps) {
+                if let Some(content) = self.space.large_result(&record).await? {
+                    record.result.value = serde_json::from_slice(&content).unwrap_or_default();
+                }
+                records.push(record);
+            }
+            list.after = page.next;
+            if list.after.is_none() {
+                return Ok((records, page));
             }
         }
     }
 
-    /// Resolves when the function cannot go on and its task is given back.
-    async fn give_back(&self) -> Result<(), Error> {
-        let (task, fence, mut changes) = (self.task.task, self.task.fence, self.state.subscribe());
-        let is_halted = |state: &State| {
-            state.running == 0 && (state.is_stopped || state.question.is_some() || !state.waits.is_empty())
-        };
+    /// Moves the run on. It resolves when the task is given back, or the run has failed.
+    async fn drive(&self) -> Result<(), Failure> {
+        let (task, fence) = (self.task.task, self.task.fence);
+        let mut news = Box::pin(self.await_news(None));
         loop {
-            drop(changes.wait_for(is_halted).await);
-            self.state.send_modify(|state| state.is_closing = true);
-            let (is_stopped, question, waits) = {
-                let state = self.state.borrow();
-                (
-                    state.is_stopped,
-                    state.question.clone(),
-                    state.waits.iter().take(WAITS_MAX).cloned().collect(),
-                )
-            };
-            if is_stopped {
-                return self.space.queue().release(task, fence).await;
-            }
-            if let Some(park) = question {
-                return self.space.tell(&park).await;
-            }
-            let suspended = self.space.send(&queue::Suspend { task, fence, waits }).await?;
-            if suspended.state != "leased" {
-                return Ok(());
-            }
-            self.read_steps(suspended.after).await?;
-            self.state.send_modify(|state| {
-                state.is_closing = false;
-                suspended.over.iter().rev().for_each(|n| drop(state.waits.remove(*n as usize)));
-            });
             // The function goes on first.
             tokio::task::yield_now().await;
+            let turn = self.shared.turn.write().await;
+            self.send_warning().await.map_err(Failure::of_node)?;
+            match self.with(|state| state.ending.clone()) {
+                Some(Ending::Failure(failure)) => return Err(failure),
+                Some(Ending::Restart(body)) => {
+                    return self
+                        .space
+                        .tell(&queue::Restart { task, fence, body })
+                        .await
+                        .map_err(Failure::of_node);
+                }
+                None => {}
+            }
+            match self.with(|state| (state.replay.advance(), state.replay.has_new_waits)) {
+                (Next::Poll, _) => {}
+                (Next::Release, _) => {
+                    return self.space.queue().release(task, fence).await.map_err(Failure::of_node);
+                }
+                (Next::Skipped(name, record), _) => {
+                    if timeout(LATE, self.shared.changed.notified()).await.is_err() {
+                        self.depart(&format!(
+                            "the function has called `{name:.60}` without the recorded `{}`",
+                            record.name
+                        ));
+                    }
+                }
+                (next @ Next::Suspend, _) | (next @ Next::Watch, true) => {
+                    let reply = self.suspend(matches!(next, Next::Watch)).await.map_err(Failure::of_node)?;
+                    if reply.state != "leased" {
+                        return Ok(());
+                    }
+                    news.set(
+                        self.await_news(reply.news.map(|news| (news, reply.left_ms.unwrap_or(POLL_MS)))),
+                    );
+                }
+                (Next::Watch | Next::Nothing, _) => {
+                    drop(turn);
+                    tokio::select! {
+                        () = &mut news => news.set(self.await_news(None)),
+                        () = self.shared.changed.notified() => {}
+                    }
+                }
+            }
         }
+    }
+
+    async fn suspend(&self, stay: bool) -> Result<queue::SuspendReply, Error> {
+        let (waits, since) = self.with(|state| (state.replay.terms(), state.replay.highest));
+        let suspend =
+            queue::Suspend { task: self.task.task, fence: self.task.fence, waits, ordered: true, stay };
+        let reply = self.space.send(&suspend).await?;
+        reply.cancelling.then(|| self.with(|state| state.replay.enter(Phase::Cancelling)));
+        if !reply.over.is_empty() {
+            let (records, _) = self.read(reply.after, Some(since)).await?;
+            self.with(|state| state.replay.learn(records));
+        }
+        Ok(reply)
+    }
+
+    /// Resolves when a wait may have become due.
+    async fn await_news(&self, news: Option<(u64, u64)>) {
+        let Some((news, left_ms)) = news else { return std::future::pending().await };
+        sleep(Duration::from_millis(left_ms.min(POLL_DELAY_MS))).await;
+        if let wait_ms @ Some(1..) = left_ms.min(POLL_MS).checked_sub(POLL_DELAY_MS) {
+            // The next request gets an error too.
+            drop(
+                self.space
+                    .send(&queue::Steps {
+                        task: self.task.task,
+                        news: Some(news),
+                        wait_ms,
+                        ..Default::default()
+                    })
+                    .await,
+            );
+        }
+        self.with(|state| state.replay.has_new_waits |= state.replay.has_waits());
     }
 }

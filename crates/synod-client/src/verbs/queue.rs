@@ -6,6 +6,9 @@ mod records;
 use super::*;
 pub use records::*;
 
+#[path = "full/queue.rs"]
+pub mod full;
+
 verb! { "Add a task to a queue. Use it to hand work to another agent; set `unique` so that a repeated push adds no second task."
 "queue" "push" Push -> PushReply {
     queue: String = "The queue's name.",
@@ -173,7 +176,7 @@ verb! { "Release a task that a provider has refused for its rate, and hold back 
     reason: Option<String> = "Why, in one sentence.",
 } }
 
-verb! { "Record the result of a step of a task that you hold, and extend its lease. Use it after work that a later attempt should not repeat."
+verb! { "Record the result or failure of a step of a task that you hold, and extend its lease. Use it after work that a later attempt should not repeat."
 "queue" "step" Step -> StepReply {
     task: u64 = "The task's number.",
     fence: u64 = "The fence that came with the claim.",
@@ -227,6 +230,21 @@ verb! { "Send the changes of one of your calls to a URL. Use it instead of waiti
     task: Option<u64> = "The number of your call. Without it, the URL and the limits are only checked.",
     id: Option<String> = "The name of the webhook in this call; it replaces one of the same name. Default: `default`.",
     secret: Option<String> = "A JSON object with `token` and `authorization` for the headers of notifications, and the `version` of A2A.",
+} }
+
+verb! { "Let a task that you hold begin again without its steps, children and output. It keeps its number, unread signals, exclusive key and budget. Use it in an endless loop, with the state as the body, so that its steps do not pile up."
+"queue" "restart" Restart -> ReleaseReply {
+    task: u64 = "The task's number.",
+    fence: u64 = "The fence that came with the claim.",
+    body: Option<Value> = "Its new content: any JSON. Default: as before.",
+} }
+
+verb! { "Store a warning about a task that you hold, or give it a grace period for cancels. Use it when a run departs from its recorded steps."
+"queue" "annotate" Annotate -> ReleaseReply {
+    task: u64 = "The task's number.",
+    fence: u64 = "The fence that came with the claim.",
+    warning: Option<String> = "A warning for `why`, which shows the newest five.",
+    cancel_grace_ms: Option<u64> = "How long the task may go on to compensate after a cancel, in milliseconds.",
 } }
 
 verb! { "Show a task with its attempts, content and result. Use it to see one task with its failed attempts and who holds it."
@@ -360,7 +378,7 @@ continue_(task: u64, fence: u64, continuation: u64) -> ReleaseReply = send Conti
 limit(name: &str) -> LimitReply = send Limit { name: name.into(), ..Default::default() };
 "Release a task that a provider has refused for its rate, and hold back its rate key, or without one its queue. The attempt does not count."
 throttle(task: u64, fence: u64, for_ms: u64) -> LimitReply = send Throttle { task, fence, for_ms, ..Default::default() };
-"Record the result of a step of a task that you hold, and extend its lease."
+"Record the result or failure of a step of a task that you hold, and extend its lease."
 step(task: u64, fence: u64, name: &str) -> StepReply = send Step { task, fence, name: name.into(), ..Default::default() };
 "Give back a task that you hold until a sleep, the wait for a signal, or that for children has ended. The attempt does not count."
 suspend(task: u64, fence: u64, waits: &[SuspendWait]) -> SuspendReply = send Suspend { task, fence, waits: waits.to_vec() };
@@ -374,6 +392,10 @@ expose(queue: &str, description: &str) -> ExposeReply = send Expose { queue: que
 unexpose(queue: &str) -> UnexposeReply = send Unexpose { queue: queue.into() };
 "Send the changes of one of your calls to a URL."
 notify(endpoint: &str) -> NotifyReply = send Notify { endpoint: endpoint.into(), ..Default::default() };
+"Let a task that you hold begin again without its steps, children and output. It keeps its number, unread signals, exclusive key and budget."
+restart(task: u64, fence: u64) -> ReleaseReply = send Restart { task, fence, ..Default::default() };
+"Store a warning about a task that you hold, or give it a grace period for cancels."
+annotate(task: u64, fence: u64) -> ReleaseReply = send Annotate { task, fence, ..Default::default() };
 "Show a task with its attempts, content and result."
 show(task: u64) -> Value = ask Show { task };
 "List tasks by queue, state and holder."
@@ -401,44 +423,46 @@ calls(queue: &str) -> CallsReply = send Calls { queue: queue.into(), ..Default::
 }
 
 replayed! {
-    "push" Push,
-    "push_all" PushAll,
-    "claim" Claim,
-    "extend" Extend,
-    "extend_all" ExtendAll,
-    "finish" Finish,
-    "finish_all" FinishAll,
-    "fail" Fail,
-    "release" Release,
-    "release_all" ReleaseAll,
-    "progress" Progress,
-    "park" Park,
-    "answer" Answer,
-    "cancel" Cancel,
-    "retry" Retry,
-    "pause" Pause,
-    "resume" Resume,
-    "purge" Purge,
-    "continue" Continue,
-    "limit" Limit,
-    "throttle" Throttle,
-    "step" Step,
-    "suspend" Suspend,
-    "signal" Signal,
-    "emit" Emit,
-    "expose" Expose,
-    "unexpose" Unexpose,
-    "notify" Notify,
-    "show" Show,
-    "list" List,
-    "stats" Stats,
-    "queues" Queues,
-    "why" Why,
-    "await" Await,
-    "limits" Limits,
-    "steps" Steps,
-    "output" Output,
-    "tree" Tree,
-    "cards" Cards,
-    "calls" Calls,
+    "push" full::Push,
+    "push_all" full::PushAll,
+    "claim" full::Claim,
+    "extend" full::Extend,
+    "extend_all" full::ExtendAll,
+    "finish" full::Finish,
+    "finish_all" full::FinishAll,
+    "fail" full::Fail,
+    "release" full::Release,
+    "release_all" full::ReleaseAll,
+    "progress" full::Progress,
+    "park" full::Park,
+    "answer" full::Answer,
+    "cancel" full::Cancel,
+    "retry" full::Retry,
+    "pause" full::Pause,
+    "resume" full::Resume,
+    "purge" full::Purge,
+    "continue" full::Continue,
+    "limit" full::Limit,
+    "throttle" full::Throttle,
+    "step" full::Step,
+    "suspend" full::Suspend,
+    "signal" full::Signal,
+    "emit" full::Emit,
+    "expose" full::Expose,
+    "unexpose" full::Unexpose,
+    "notify" full::Notify,
+    "restart" full::Restart,
+    "annotate" full::Annotate,
+    "show" full::Show,
+    "list" full::List,
+    "stats" full::Stats,
+    "queues" full::Queues,
+    "why" full::Why,
+    "await" full::Await,
+    "limits" full::Limits,
+    "steps" full::Steps,
+    "output" full::Output,
+    "tree" full::Tree,
+    "cards" full::Cards,
+    "calls" full::Calls,
 }

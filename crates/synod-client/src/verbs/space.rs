@@ -6,6 +6,9 @@ mod records;
 use super::*;
 pub use records::*;
 
+#[path = "full/space.rs"]
+pub mod full;
+
 verb! { "Carry out several commands as one transaction, all or nothing. Use it when changes must take effect together, such as finishing a task and pushing the next."
 "space" "txn" Txn -> TxnReply {
     commands: Vec<Value> = "The commands, in order; the first refusal undoes all of them.",
@@ -134,20 +137,20 @@ lost(agent: &str) -> LostReply = send Lost { agent: agent.into(), ..Default::def
 }
 
 replayed! {
-    "txn" Txn,
-    "set" Set,
-    "grant" Grant,
-    "revoke" Revoke,
-    "accept_clock" AcceptClock,
-    "enroll" Enroll,
-    "redact" Redact,
-    "upgrade" Upgrade,
-    "show" Show,
-    "settings" Settings,
-    "rights" Rights,
-    "waits" Waits,
-    "me" Me,
-    "why" Why,
-    "pending" Pending,
-    "lost" Lost,
+    "txn" full::Txn,
+    "set" full::Set,
+    "grant" full::Grant,
+    "revoke" full::Revoke,
+    "accept_clock" full::AcceptClock,
+    "enroll" full::Enroll,
+    "redact" full::Redact,
+    "upgrade" full::Upgrade,
+    "show" full::Show,
+    "settings" full::Settings,
+    "rights" full::Rights,
+    "waits" full::Waits,
+    "me" full::Me,
+    "why" full::Why,
+    "pending" full::Pending,
+    "lost" full::Lost,
 }

@@ -10,6 +10,7 @@
 
 mod listed;
 mod python;
+mod released;
 mod rust;
 mod specs;
 mod typescript;

@@ -3,6 +3,7 @@
 //! By default a method takes the required fields of the spec and returns the whole reply.
 //! Other signatures are listed here; they have been public since the first release.
 
+use super::released;
 use super::specs::{self, Holds, MADE, Machine, Member, Record, Verb, camel, sentence};
 
 /// Handles whose method and type are not the machine's name and its plural.
@@ -129,7 +130,9 @@ pub fn files() -> Vec<(String, String)> {
     let machines = specs::machines();
     let files = machines.iter().map(|machine| (format!("{}.rs", machine.name), file(machine)));
     let records = machines.iter().map(|machine| (format!("records/{}.rs", machine.name), records(machine)));
-    files.chain(records).chain([("machines.rs".to_owned(), list(&machines))]).collect()
+    let full =
+        machines.iter().filter_map(|machine| Some((format!("full/{}.rs", machine.name), full(machine)?)));
+    files.chain(records).chain(full).chain([("machines.rs".to_owned(), list(&machines))]).collect()
 }
 
 /// The method and the type of a machine's handle.
@@ -167,14 +170,12 @@ fn file(machine: &Machine) -> String {
          #[path = \"records/{0}.rs\"]\nmod records;\n\nuse super::*;\npub use records::*;\n",
         machine.name
     );
-    for Verb { spec, takes, reply } in &machine.verbs {
-        let about = format!("{} {}", sentence(spec.about), sentence(spec.model));
-        let (name, reply) = (camel(spec.verb), reply.as_deref().unwrap_or("()"));
-        let takes = lines(takes, ZEROS.contains(&&*spec.name()));
-        text += &format!(
-            "\nverb! {{ {about:?}\n{:?} {:?} {name} -> {reply} {{\n{takes}}} }}\n",
-            spec.machine, spec.verb
-        );
+    let module = full(machine).map_or("", |_| "full::");
+    if !module.is_empty() {
+        text += &format!("\n#[path = \"full/{}.rs\"]\npub mod full;\n", machine.name);
+    }
+    for verb in &machine.verbs {
+        text += &request(verb, &released::members(machine.name, &camel(verb.spec.verb), &verb.takes));
     }
     let (_, handle) = handle(machine.name);
     let methods: Vec<String> = machine.verbs.iter().filter_map(|verb| method(machine, verb)).collect();
@@ -182,12 +183,42 @@ fn file(machine: &Machine) -> String {
     let all: Vec<_> = machine
         .verbs
         .iter()
-        .map(|Verb { spec, .. }| format!("    {:?} {},\n", spec.verb, camel(spec.verb)))
+        .map(|Verb { spec, .. }| format!("    {:?} {module}{},\n", spec.verb, camel(spec.verb)))
         .collect();
     text + &format!("\nreplayed! {{\n{}}}\n", all.concat())
 }
 
+fn request(Verb { spec, reply, .. }: &Verb, takes: &[Member]) -> String {
+    let about = format!("{} {}", sentence(spec.about), sentence(spec.model));
+    let (name, reply) = (camel(spec.verb), reply.as_deref().unwrap_or("()"));
+    let takes = lines(takes, ZEROS.contains(&&*spec.name()));
+    format!("\nverb! {{ {about:?}\n{:?} {:?} {name} -> {reply} {{\n{takes}}} }}\n", spec.machine, spec.verb)
+}
+
+/// The module with all members of the structs that have grown; `None` if none has.
+fn full(machine: &Machine) -> Option<String> {
+    let mut text = String::new();
+    for verb in &machine.verbs {
+        let reply =
+            verb.reply.clone().is_some_and(|name| released::holds_grown(machine, &Holds::Record(name)));
+        if reply || released::has_grown(machine, &camel(verb.spec.verb), &verb.takes) {
+            text += &request(verb, &verb.takes);
+        }
+    }
+    for Record { name, about, members, .. } in &machine.records {
+        if released::has_grown(machine, name, members) {
+            text += &format!("\nrecord! {{ {about:?}\n{name} {{\n{}}} }}\n", lines(members, false));
+        }
+    }
+    (!text.is_empty()).then(|| format!(
+        "//! The verbs of `{}` with the fields of all releases. {MADE}\n//!\n\
+         //! Later releases add fields to these structs, so fill them with `..Default::default()`.\n\npub use super::*;\n{text}",
+        machine.name
+    ))
+}
+
 fn record(machine: &str, Record { name, about, members, .. }: &Record) -> String {
+    let members = &released::members(machine, name, members);
     let first = FIRST.iter().find(|(of, record, ..)| *of == machine && record == name);
     let Some((.., whole, kept)) = first else {
         return format!("\nrecord! {{ {about:?}\n{name} {{\n{}}} }}\n", lines(members, false));
@@ -275,7 +306,7 @@ fn method(machine: &Machine, verb: &Verb) -> Option<String> {
         arguments.push(format!("{}: {kind}", ident(word)));
         said.push(if value == ident(word) { value } else { format!("{}: {value}", ident(word)) });
     }
-    if said.len() < verb.takes.len() {
+    if said.len() < released::members(machine.name, &camel(verb.spec.verb), &verb.takes).len() {
         said.push("..Default::default()".into());
     }
     let reply = verb.reply.as_deref().unwrap_or("()");

@@ -162,7 +162,11 @@ impl Fold {
                 continue;
             }
             if let Some(key) = &absent.key {
-                self.window.void(self.request_key(name, key));
+                let (task, key) = (self.task_of(key), self.request_key(name, key));
+                self.window.void(key);
+                if let Some(task) = task.filter(|_| self.settings().rules().keeps_what_runs_need()) {
+                    self.machines.with_queue(|queues| queues.forget_reply(task, key));
+                }
             }
             let agent = self.machines.agent.peek("", name).agent;
             self.machines.give_back(agent, absent.ticket, self.moment(), &mut self.out);

@@ -64,6 +64,12 @@ impl Fold {
         let mark = self.out.mark();
         self.begin_request();
         let verdict = self.execute(&decoded, ticket.unwrap_or(self.index), fresh);
+        let verdict = match (verdict, fresh) {
+            (Ok(Done::Replied), Some(Fresh { key, hash, .. })) => {
+                self.keep_for_task(&decoded, key, hash).map(|()| Done::Replied)
+            }
+            (verdict, _) => verdict,
+        };
         // Only now is it known which blobs a whole transaction stored and mentioned.
         match verdict.and_then(|done| self.machines.refer(self.time, true).map(|()| done)) {
             Ok(Done::Replied) => {
@@ -135,7 +141,14 @@ impl Fold {
             return Way::Over;
         }
         let fresh = Fresh { key, hash, new: false };
-        match self.window.look(key, hash) {
+        let known = match (
+            self.window.look(key, hash),
+            decoded.opened.envelope.key.and_then(|key| self.task_of(key)),
+        ) {
+            (Known::New, Some(task)) => self.machines.queue.kept_reply(task, key, hash),
+            (known, _) => known,
+        };
+        match known {
             Known::New => Way::Go(Some(Fresh { new: true, ..fresh }), None),
             Known::Void => Way::Go(Some(fresh), None),
             Known::Done(index, reply) => {

@@ -373,7 +373,12 @@ impl Fold {
             verbs::Query::Me(_) => {
                 let verbs::RightShown { principal, role, prefixes, by, answers, until, .. } =
                     right_shown(principal, rights);
-                verbs::Myself { principal, role, prefixes, by, answers, until }.put(answer);
+                let space_id = self
+                    .about
+                    .as_ref()
+                    .filter(|_| self.settings().rules().numbers_outcomes())
+                    .map(|about| about.id.clone());
+                verbs::Myself { principal, role, prefixes, by, answers, until, space_id }.put(answer);
             }
         }
         Ok(())

@@ -7,6 +7,7 @@ use super::ask::allow;
 use super::{Decoded, Fold};
 use crate::entry::task_of_key;
 use crate::ids::Serial;
+use crate::machines::queue::KeptReply;
 use crate::refusal::{self, Refusal};
 use crate::window::{Key, Known};
 
@@ -18,8 +19,35 @@ impl Fold {
     }
 
     #[inline]
-    fn task_of(&self, key: &str) -> Option<Serial> {
+    pub(super) fn task_of(&self, key: &str) -> Option<Serial> {
         task_of_key(key).filter(|_| self.settings().rules().tasks_have_keys())
+    }
+
+    /// What the window knows about a key; for that of a task, also what the window has forgotten.
+    #[inline]
+    fn known(&self, task: Serial, key: Key, hash: u64) -> Known<'_> {
+        match self.window.look(key, hash) {
+            Known::New => self.machines.queue.kept_reply(task, key, hash),
+            known => known,
+        }
+    }
+
+    /// Keeps the reply to a request with the key of an unfinished task for as long as the task.
+    #[inline]
+    pub(super) fn keep_for_task(
+        &mut self,
+        request: &Decoded<'_, '_>,
+        key: Key,
+        hash: u64,
+    ) -> Result<(), Refusal> {
+        let Some(task) = request.opened.envelope.key.and_then(|key| self.task_of(key)) else { return Ok(()) };
+        let settings = self.space.settings.get();
+        if !settings.rules().keeps_what_runs_need() || !self.machines.queue.is_unfinished(task) {
+            return Ok(());
+        }
+        let kept =
+            KeptReply { command: hash.to_le_bytes(), index: self.index, reply: self.out.reply[..].into() };
+        self.machines.with_queue(|queues| queues.keep_reply(task, key, kept, settings))
     }
 
     /// Refuses a caller that may not use this key of a task.
@@ -31,7 +59,7 @@ impl Fold {
         hash: u64,
     ) -> Result<(), Refusal> {
         match request.opened.envelope.key.and_then(|key| self.task_of(key)) {
-            Some(task) => self.check_key_of(task, request, self.window.look(key, hash)),
+            Some(task) => self.check_key_of(task, request, self.known(task, key, hash)),
             None => Ok(()),
         }
     }

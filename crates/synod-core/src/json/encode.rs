@@ -79,8 +79,12 @@ impl Encoder<'_> {
         if bits > 0 {
             put_varint(&mut self.request.bytes, mask);
         }
+        let mut skipped = 0;
         for (field, is_given) in fields {
+            skipped += usize::from(field.late && !is_given);
             if is_given {
+                // Late fields have no mask, so a number that is left out before another one is written as 0.
+                self.request.bytes.extend(std::iter::repeat_n(0, std::mem::take(&mut skipped)));
                 self.field(field, object, of)?;
             } else if field.required() {
                 return Err(refusal::invalid(format!("{of} needs `{}`: {}", field.name, field.about.trim())));

@@ -21,7 +21,7 @@
 //!
 //! Handled elsewhere: the meaning of a body (opaque here), the liveness of workers (`agent` reports ended sessions), retried pushes (request keys make every command idempotent).
 //!
-//! Modules, in the order of a task's life: `vocabulary`, `rows`, `push`, `origin` (limits for what tasks and credentials cause), `claim`, `hold` (commands of the holder), `life` (state transitions), `limit` (rate limits), `run` (steps, waits, children, output), `continuation` (work that goes on in another task), `expose` (cards), `call` (tasks whose pusher can be asked and notified), `outsider` (the role `caller`), `wake`, `manage` (commands for operators), `decide` (questions of guards), `ask`, `why`, `check`.
+//! Modules, in the order of a task's life: `vocabulary`, `rows`, `push`, `origin` (limits for what tasks and credentials cause), `claim`, `hold` (commands of the holder), `life` (state transitions), `limit` (rate limits), `run` (steps, waits, children, output), `continuation` (work that goes on in another task), `expose` (cards), `call` (tasks whose pusher can be asked and notified), `outsider` (the role `caller`), `keep` (what outlasts retention), `wake`, `manage` (commands for operators), `decide` (questions of guards), `ask`, `why`, `check`.
 
 mod ask;
 mod call;
@@ -31,6 +31,7 @@ mod continuation;
 mod decide;
 mod expose;
 mod hold;
+mod keep;
 mod life;
 mod limit;
 mod manage;
@@ -59,11 +60,13 @@ use crate::tables::{Bodies, Body, Cell, Map, Mentions, Ordered, Table, Timers};
 use crate::{machine, tables};
 use call::CallRow;
 use expose::CardRow;
+pub(crate) use keep::KeptReply;
+use keep::KeptUnique;
 use rows::{
     Extra, Family, LeaseRow, LimitRow, PastAttempt, Place, Pusher, QueueRow, Slots, StuckLimits, Tally,
     TaskRow, Waiter, Worker,
 };
-use run::{Awaits, ChunkRow, Owner, Run, SignalRow, StepRow, Used};
+use run::{Awaits, ChunkRow, Course, Owner, Reopening, Run, Sequel, SignalRow, StepRow, Used, WHOLE};
 
 tables! {
     /// The state of all queues.
@@ -203,6 +206,27 @@ tables! {
         calls_by: Map<(Box<str>, (u32, Millis, Serial)), ()>,
         /// (caller, kind of account): used up budgets of callers.
         spent_callers: Map<(Box<str>, u32), ()>,
+    } later {
+        /// How the runs of tasks have gone.
+        courses: Table<Course>,
+        /// When unfinished tasks are cancelled: at their deadlines, or at the ends of their grace periods.
+        deadlines: Timers,
+        /// The lines of exclusive keys: task and step, by key and ticket.
+        turns: Map<(Box<str>, Fence), (Serial, u32)>,
+        /// The reverse.
+        turns_of: Map<(Serial, u32), (Box<str>, Fence)>,
+        /// Unique keys that outlast their tasks.
+        kept_unique: Table<KeptUnique>,
+        /// When those are freed.
+        unique_ends: Timers,
+        /// Failed children that are kept for their parents; they are not in `ended`.
+        pinned: Ordered<Serial>,
+        /// Replies by task and request key.
+        replies: Map<(Serial, [u8; 16]), KeptReply>,
+        /// Their size in bytes.
+        reply_memory: Cell<u64>,
+        /// The first task whose step keys are the same in all languages; 0 if there is none.
+        common_keys_from: Cell<u64>,
     }
 }
 
@@ -227,6 +251,14 @@ impl Hooks for Queues {
             *budget -= 1;
             self.fall_due_one(task, moment.time, settings, out);
         }
+        while let Some(task) = passed(&self.tables.deadlines, moment.time, *budget) {
+            *budget -= 1;
+            self.pass_deadline(task, moment.time, settings, out);
+        }
+        while let Some(task) = passed(&self.tables.unique_ends, moment.time, *budget) {
+            *budget -= 1;
+            self.free_kept_unique(task);
+        }
         while let Some(limit) = passed(&self.tables.reopen, moment.time, *budget) {
             *budget -= 1;
             self.review(limit, moment.time);
@@ -238,7 +270,8 @@ impl Hooks for Queues {
 
     fn due(&self) -> Option<Millis> {
         let orphans = (!self.tables.orphans.is_empty()).then_some(Millis(0));
-        [orphans, self.tables.timers.due(), self.tables.keep.due(), self.tables.reopen.due()]
+        let Tables { timers, keep, reopen, deadlines, unique_ends, .. } = &self.tables;
+        [orphans, timers.due(), keep.due(), reopen.due(), deadlines.due(), unique_ends.due()]
             .into_iter()
             .flatten()
             .min()
@@ -308,7 +341,7 @@ impl Hooks for Queues {
     }
 
     fn recall(command: &Command<'_>, ordinal: u32, record: &mut Vec<u8>) -> Option<&'static [Field]> {
-        matches!(command, Command::Step(_) | Command::Signal(_) | Command::Emit(_))
+        matches!(command, Command::Step(_) | Command::Signal(_) | Command::Emit(_) | Command::Push(_))
             .then(|| run::quote(command, ordinal, record))?
     }
 

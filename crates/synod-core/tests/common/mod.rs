@@ -5,6 +5,7 @@
 pub mod grants;
 pub mod life;
 pub mod play;
+pub mod runs;
 
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, HashMap};

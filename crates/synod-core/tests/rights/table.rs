@@ -145,6 +145,8 @@ pub const COMMANDS: &[Row] = &[
     ("queue.throttle", r#"{"task":$task,"fence":$fence,"for_ms":1}"#, "* i * i - -"),
     ("queue.step", r#"{"task":$task,"fence":$fence,"name":"s","result":1}"#, "* i * i - -"),
     ("queue.suspend", r#"{"task":$task,"fence":$fence,"waits":[{"signal":"s"}]}"#, "* i * i - -"),
+    ("queue.restart", r#"{"task":$task,"fence":$fence}"#, "* i * i - -"),
+    ("queue.annotate", r#"{"task":$task,"fence":$fence}"#, "* i * i - -"),
     ("queue.signal", r#"{"task":$task,"name":"s","body":1}"#, "* i * i - -"),
     ("queue.emit", r#"{"task":$task,"fence":$fence,"chunks":[{"data":1}]}"#, "* i * i - -"),
     ("queue.push", r#"{"queue":"in/q","step":"s","parent":$task,"fence":$fence}"#, "* i * i - -"),

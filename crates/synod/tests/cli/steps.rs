@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 use std::sync::Mutex;
 use std::time::Duration;
 use synod_client::verbs::queue::FinishUsage;
-use synod_client::{Claim, Failure, Ran, Run, Space};
+use synod_client::{Claim, Failure, Ran, Run, RunOptions, Space, StepOptions};
 
 /// Runs a script for each task of `q` until none is ready. `model WORD` counts a call in the file `calls`.
 fn drain(house: &House, script: &str) -> Said {
@@ -247,4 +247,63 @@ fn a_wait_in_rust_lets_running_steps_record_and_takes_early_signals() {
     });
     assert_eq!(house.ask(&format!("queue show {task}"))["result"], json!([1, 2, null]));
     assert_eq!(*calls.lock().unwrap(), 1);
+}
+
+const ORDER: &str = r#"
+fence=$(synod step account --hold)
+synod step card --retries 1 --backoff 0 -- sh -c "$model; exit 4" card || echo $?
+synod step slow --timeout 1 -- sleep 60 || echo $?
+synod step 'Now?' --ask --timeout 0 || echo $?
+synod step large -- head -c 2000000 /dev/zero | wc -c
+synod step tool -- sh -ec 'synod step card -- sh -c "$0" bank; synod step go --receive' "$model"
+synod step account --release $fence
+synod step ship -- sh -c "$model; [ \$SYNOD_ATTEMPT = 2 ]" ship"#;
+
+#[test]
+fn a_script_gets_its_failures_and_nested_steps_again() {
+    let house = House::open();
+    let task = push(&house);
+    drain(&house, ORDER);
+    assert!(house.ask(&format!("queue why {task}")).to_string().contains("it holds the key `account`"));
+    house.ask(&format!("queue signal {task} go on"));
+    let said = drain(&house, ORDER);
+    let result = house.ask(&format!("queue show {task}"))["result"].clone();
+    let words: Vec<&str> = result.as_str().unwrap_or_default().split_whitespace().collect();
+    assert_eq!(words.join(" "), "card 4 124 3 2000000 bank on ship", "{said:?}");
+    assert_eq!(
+        std::fs::read_to_string(house.path().join("calls")).unwrap(),
+        "card\ncard\nbank\nship\nship\n"
+    );
+}
+
+#[test]
+fn a_run_in_rust_restarts_holds_a_key_and_compensates_its_cancel() {
+    let house = House::open();
+    let (space, task, seen) = (house.space().agent("heron"), push(&house), &Mutex::new(Vec::new()));
+    let function = |run: Run| async move {
+        if run.task().body() == "top" {
+            return run.restart(Some(json!("second"))).await;
+        }
+        let (fence, limit) = (run.hold("account").await?, StepOptions::default().timeout(Duration::ZERO));
+        let late = run.step_with("slow", limit, |_| std::future::pending::<Result<(), _>>()).await;
+        let large = run.step("large", |_| async { Ok("x".repeat(2_000_000)) }).await?;
+        let facts = (fence, run.now().await?, run.random().await?, run.version("v", 2).await?);
+        seen.lock().unwrap().push((late.is_err(), large.len(), facts));
+        let cancel = run.receive::<()>("never", None).await.unwrap_err();
+        run.release(fence).await?;
+        Err::<(), _>(cancel)
+    };
+    let options = RunOptions::default().strict().cancel_grace(Duration::from_secs(600));
+    block(async {
+        for expected in ["ready", "waiting", "cancelled"] {
+            if expected == "cancelled" {
+                house.ask(&format!("queue cancel {task}"));
+            }
+            let claimed = space.queue().claim("q", Claim::default()).await.unwrap().remove(0);
+            space.queue().run_with(claimed, options, function).await.unwrap();
+            assert_eq!(house.ask(&format!("queue show {task}"))["state"], expected);
+        }
+    });
+    let seen = seen.lock().unwrap();
+    assert_eq!(*seen, [(true, 2_000_000, seen[0].2); 2]);
 }

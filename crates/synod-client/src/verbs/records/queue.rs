@@ -144,15 +144,15 @@ record! { "The task is ready again when the first of them ends."
 SuspendWait {
     sleep: Option<String> = "The name of a sleep.",
     signal: Option<String> = "The name of a signal.",
-    occurrence: Option<u64> = "Which sleep or receipt with this name it is, from 1. Default 1.",
-    for_ms: Option<u64> = "How long to sleep, or how long at most to wait for the signal, in milliseconds. It counts from the first time that the wait is sent.",
+    occurrence: Option<u64> = "Which wait of this kind and name it is, from 1. Default 1.",
+    for_ms: Option<u64> = "How long to sleep, or how long to wait at most, in milliseconds. It counts from the first time that the wait is sent.",
     children: Vec<u64> = "Children of the task: wait until all are done, or one is dead or cancelled.",
     all: bool = "Wait for the end of all these children, also if one fails.",
 } }
 
 record! { "The reply to `queue.suspend`."
 SuspendReply {
-    state: String = "`waiting`, or `leased` if a wait has ended already: you still hold the task then.",
+    state: String = "`waiting` or `parked`; or `leased`, with `stay` or if a wait has ended already: you still hold the task then.",
     over: Vec<u64> = "The positions of the waits that have ended, from 0.",
     after: Option<u64> = "Send it to `steps` to read their outcomes.",
 } }

@@ -77,6 +77,7 @@ impl Queues {
             usage: tables.used.get(task).map(|used| Usage::of(&used.total)),
             caller: tables.calls.get(task).map(|call| call.principal.clone()),
             asked_of: self.asked_of(task).map(Into::into),
+            question_id: self.question_id(task).filter(|_| view.settings.rules().numbers_outcomes()),
         };
         self.seen_by(view, shown)
     }
@@ -118,7 +119,9 @@ impl Queues {
             let fits = queue.is_none_or(|queue| row.queue == queue)
                 && view.rights.reaches(Self::NAME, self.queue_name(row.queue))
                 && (!view.rights.is_outsider() || self.own_call(id, view.principal, view.rights).is_some())
-                && list.state.is_none_or(|state| row.state == state)
+                && list.state.is_none_or(|state| {
+                    row.state == state || state == State::Parked && self.shows_question(id)
+                })
                 && list.holder.is_none_or(|holder| {
                     self.tables.leases.get(id).is_some_and(|lease| self.worker_name(lease.agent) == holder)
                 })

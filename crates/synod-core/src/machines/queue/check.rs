@@ -30,7 +30,7 @@ impl Queues {
                 "task {id} is listed while it waits"
             );
             assert_eq!(
-                tables.ended.has((row.queue, row.at, id)),
+                tables.ended.has((row.queue, row.at, id)) != tables.pinned.has(id),
                 row.state.ended(),
                 "task {id} is listed once it has ended"
             );

@@ -20,6 +20,7 @@ pub(super) struct Taker<'t> {
     pub stuck_limits: StuckLimits,
     /// Bytes left in the reply.
     pub room: Room,
+    pub rules: crate::rules::Rules,
 }
 
 impl Queues {
@@ -52,6 +53,7 @@ impl Queues {
             now: cx.now(),
             stuck_limits: StuckLimits::of(cx.settings),
             room: Room::of(cx.settings.answer_max_bytes),
+            rules: cx.settings.rules(),
         };
         let tasks = if cx.may_take { self.take(queue, &capabilities, max, taker, out) } else { Vec::new() };
         if !tasks.is_empty() || wait_ms == 0 {
@@ -199,6 +201,9 @@ impl Queues {
         out.event(&TaskClaimed { task, fence, agent: taker.name, attempt });
         self.settle_output(task, false);
         let Run { steps, emitted, restarts, .. } = self.run(task);
+        if steps > 0 && taker.rules.numbers_outcomes() {
+            self.begin_course(task);
+        }
         let body = |bodies: &Bodies, mark: u64| bodies.get(task).map(|_| BodyOf(Serial(task.0 | mark)));
         let answered = self.tables.extras.get(task).and_then(|extra| extra.answered.clone());
         Granted {
@@ -217,6 +222,9 @@ impl Queues {
             steps: Some(steps).filter(|steps| *steps > 0),
             emitted: Some(emitted).filter(|pieces| *pieces > 0),
             restarts: Some(restarts).filter(|times| *times > 0),
+            old_keys: taker.rules.numbers_outcomes()
+                && !(1..=task.0).contains(self.tables.common_keys_from.get()),
+            cancelling: self.owes_cancel(task),
         }
     }
 
@@ -292,6 +300,7 @@ impl Queues {
             now: moment.time,
             stuck_limits: StuckLimits::of(settings),
             room: Room::of(settings.answer_max_bytes),
+            rules: settings.rules(),
         };
         let tasks = self.take(waiter.queue, &waiter.capabilities, waiter.max.min(room), taker, out);
         out.answer(ticket, &Claimed { tasks });

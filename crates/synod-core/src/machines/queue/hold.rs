@@ -41,12 +41,16 @@ impl Queues {
             cx.settings.takes("the payload", result.len.into())?;
         }
         let queue = self.tables.tasks.get(finish.task).map_or(0, |row| row.queue);
-        self.complete(cx, finish.task, finish.result.as_ref(), out)?;
+        let state = match finish.restart_unread && self.has_missed_a_signal(finish.task) {
+            true => self.begin_again(cx, finish.task, out),
+            false => self.complete(cx, finish.task, finish.result.as_ref(), out)?,
+        };
+        let unread = state.ended() && self.has_unread(cx, finish.task);
         let tasks = match finish.then_claim {
             Some(max) if cx.may_take => self.take_next(cx, queue, max, finish.lease_ms, &lease, out),
             _ => Vec::new(),
         };
-        out.reply(&Finished { state: State::Done, tasks, stop: told(cx).0 })
+        out.reply(&Finished { state, tasks, stop: told(cx).0, unread })
     }
 
     pub(super) fn finish_all(&mut self, cx: &Context<'_>, finish: &FinishAll<'_>, out: &mut Out) -> Verdict {
@@ -57,19 +61,39 @@ impl Queues {
         let kept = self.each(
             cx,
             leases,
-            |own, task, n, out| own.complete(cx, task, finish.tasks[n].result.as_ref(), out),
+            |own, task, n, out| own.complete(cx, task, finish.tasks[n].result.as_ref(), out).map(drop),
             out,
         )?;
-        out.reply(&kept)
+        let unread = kept.tasks.iter().copied().filter(|task| self.has_unread(cx, *task)).collect();
+        out.reply(&Kept { unread, ..kept })
+    }
+
+    fn has_unread(&self, cx: &Context<'_>, task: Serial) -> bool {
+        self.tables.runs.has(task)
+            && cx.settings.rules().numbers_outcomes()
+            && self.unread(task).next().is_some()
     }
 
     pub(super) fn fail(&mut self, cx: &Context<'_>, fail: &Fail<'_>, out: &mut Out) -> Verdict {
         let lease = self.held_lease(cx, fail.task, fail.fence, "fail")?;
         let reason = fail.reason.unwrap_or("failed without a reason");
+        let sequel = self.sequel(fail);
+        if sequel == Sequel::Free {
+            self.put_back(fail.task, cx.now(), out);
+            let state = self.tables.tasks.get(fail.task).map_or(State::Ready, |row| row.state);
+            return out.reply(&Failed { state, at: Millis(0), stop: told(cx) });
+        }
         self.note_attempt(fail.task, reason, cx.now());
         self.count_failure(lease.agent, lease.ticket, cx.now(), cx.settings, out);
         self.end_lease(fail.task);
-        let state = self.try_again(fail.task, fail.fatal, fail.retry_ms, cx.now(), cx.settings, out);
+        let is_fatal = fail.fatal || sequel == Sequel::Fatal;
+        let state = self.try_again(fail.task, is_fatal, fail.retry_ms, cx.now(), cx.settings, out);
+        if !state.ended() {
+            self.reopen(
+                fail.task,
+                Reopening { escaped: &fail.causes, is_strict: fail.strict, ..Reopening::default() },
+            );
+        }
         out.event(&TaskFailed { task: fail.task, state, reason });
         let at = match state {
             State::Waiting => self.tables.tasks.get(fail.task).map(|row| row.at).unwrap_or_default(),
@@ -118,16 +142,18 @@ impl Queues {
 
     pub(super) fn park(&mut self, cx: &Context<'_>, park: &Park<'_>, out: &mut Out) -> Verdict {
         self.held_lease(cx, park.task, park.fence, "park")?;
+        self.drop_question(park.task);
         if park.step {
             self.ask_as_step(cx, park, out)?;
         }
         self.address_question(park.task, park.to);
         self.set_aside(cx, park.task, park.question, park.options.clone(), None, out);
+        self.alert(cx, park.task, park.question, out);
         out.reply(&Moved { state: State::Parked })
     }
 
     /// Takes a task from its holder until a person has answered a question.
-    fn set_aside(
+    pub(super) fn set_aside(
         &mut self,
         cx: &Context<'_>,
         task: Serial,
@@ -146,6 +172,10 @@ impl Queues {
         self.end_lease(task);
         self.shift(task, State::Parked, cx.now(), out);
         out.event(&TaskParked { task, question });
+    }
+
+    /// Tells people of a new question.
+    pub(super) fn alert(&self, cx: &Context<'_>, task: Serial, question: &str, out: &mut Out) {
         if cx.settings.rules().limits_fleets() && self.asked_of(task).is_none() {
             let queue = self.queue_of(task).into();
             out.react(Reaction::Asked { queue, task, question: question.into(), to: Vec::new() });
@@ -169,7 +199,9 @@ impl Queues {
         let question = format!("it was claimed and released {times} times; shall it be tried again?");
         let matter = Some(Matter::Task).filter(|_| cx.settings.rules().limits_fleets());
         let options = matter.map_or(vec!["yes".into()], |matter| matter.options().map(Into::into).into());
+        self.drop_question(task);
         self.set_aside(cx, task, &question, options, matter, out);
+        self.alert(cx, task, &question, out);
     }
 
     /// The caller's lease, if the fence is the current one. Otherwise the refusal names the holder and what to do.
@@ -268,7 +300,7 @@ impl Queues {
         mut act: impl FnMut(&mut Self, Serial, usize, &mut Out) -> Result<(), Refusal>,
         out: &mut Out,
     ) -> Result<Kept, Refusal> {
-        let mut kept = Kept { tasks: Vec::new(), stale: Vec::new() };
+        let mut kept = Kept { tasks: Vec::new(), stale: Vec::new(), unread: Vec::new() };
         for (n, (task, fence)) in leases.enumerate() {
             if self.held_lease(cx, task, fence, "touch").is_ok() {
                 act(self, task, n, out)?;
@@ -306,7 +338,13 @@ impl Queues {
         task: Serial,
         result: Option<&Payload<'_>>,
         out: &mut Out,
-    ) -> Result<(), Refusal> {
+    ) -> Result<State, Refusal> {
+        if self.cancel_step(task).is_some() {
+            self.complete_cancel(task, cx.now(), cx.settings, out);
+            return Ok(State::Cancelled);
+        }
+        self.drop_question(task);
+        self.forget_replies(task);
         if let Some(result) = result {
             let_go(&mut self.tables.results, &mut self.tables.bytes, task);
             hold(&mut self.tables.results, &mut self.tables.bytes, task, Body::new(cx.moment.index, result));
@@ -321,7 +359,7 @@ impl Queues {
             self.tables.doers.put(task, cx.caller.agent);
         }
         self.end(task, State::Done, cx.now(), cx.settings, out);
-        self.release_dependents(task, cx.now(), out)
+        self.release_dependents(task, cx.now(), out).map(|()| State::Done)
     }
 
     fn take_next(
@@ -349,6 +387,7 @@ impl Queues {
             now: cx.now(),
             stuck_limits: StuckLimits::of(cx.settings),
             room: Room::of(cx.settings.answer_max_bytes),
+            rules: cx.settings.rules(),
         };
         self.take(queue, &capabilities, max.min(room), taker, out)
     }

@@ -38,7 +38,7 @@ impl Queues {
             return State::Waiting;
         }
         let extra = self.tables.extras.get(task);
-        if extra.is_some_and(|extra| !extra.after.is_empty()) {
+        if extra.is_some_and(|extra| !extra.after.is_empty() || self.blocked_by(task, WHOLE).is_some()) {
             return State::Waiting;
         }
         if row.at > now {
@@ -84,6 +84,7 @@ impl Queues {
                 self.tables.timers.del(task);
                 self.end_waits(task);
             }
+            State::Parked => self.end_waits(task),
             state if state.ended() => {
                 self.tables.ended.del((queue, before.at, task));
             }
@@ -216,13 +217,19 @@ impl Queues {
         out: &mut Out,
     ) -> State {
         let Some(row) = self.tables.tasks.get(task).copied() else { return State::Dead };
-        if fatal || row.attempts >= row.attempts_max {
+        let in_a_row = row.attempts.saturating_sub(self.tables.courses.get(task).map_or(0, |it| it.forgiven));
+        let is_capped = u64::from(row.attempts_max) != settings.attempts_max
+            || row.attempts == u16::MAX
+            || self.tables.extras.get(task).is_some_and(|extra| extra.is_capped);
+        let counted = if is_capped { row.attempts } else { in_a_row };
+        if fatal || counted >= row.attempts_max {
+            self.drop_question(task);
             self.end(task, State::Dead, now, settings, out);
             return State::Dead;
         }
         let first =
             self.tables.extras.get(task).and_then(|extra| extra.backoff_ms).unwrap_or(settings.backoff_ms);
-        let pause = pause_ms.unwrap_or(backoff::pause(first, row.attempts as u32, settings.backoff_max_ms));
+        let pause = pause_ms.unwrap_or(backoff::pause(first, in_a_row.into(), settings.backoff_max_ms));
         if pause == 0 {
             self.shift(task, State::Ready, now, out);
             return self.tables.tasks.get(task).map_or(State::Ready, |row| row.state);
@@ -271,7 +278,7 @@ impl Queues {
         }
     }
 
-    /// Resets a worker's count of failures after it finished a task.
+    /// Resets a worker's count of failures after it finished a task, or made progress.
     pub(super) fn reset_failures(&mut self, agent: Serial) {
         if self.tables.workers.get(agent).is_some_and(|worker| worker.failures > 0)
             && let Some(worker) = self.tables.workers.edit(agent)
@@ -291,6 +298,12 @@ impl Queues {
     ) {
         self.shift(task, state, now, out);
         self.end_in_tree(task, state, now, out);
+        if self.tables.deadlines.del(task) {
+            self.with_course(task, |course| course.cancel = None);
+        }
+        if !self.tables.turns.is_empty() {
+            self.lose_turns(task, state, now, out);
+        }
         let Some(row) = self.tables.tasks.get(task) else { return };
         let queue = row.queue;
         if let Some(extra) = self.tables.extras.get(task) {
@@ -298,8 +311,8 @@ impl Queues {
             if extra.is_watched {
                 out.react(Reaction::TaskEnded { task });
             }
-            if let Some(unique) = unique {
-                self.tables.unique.del(&(queue, unique));
+            if let Some(key) = unique {
+                self.end_unique(task, KeptUnique { queue, key, state }, now);
             }
             if let Some(key) = concurrency {
                 self.release_concurrency_key(queue, key);
@@ -307,7 +320,7 @@ impl Queues {
         }
         let kept = self.tables.tallies.get(Serial(queue as u64)).map_or(0, |tally| tally.kept);
         if kept > settings.task_keep_max {
-            self.forget_oldest(queue);
+            self.forget_oldest(queue, settings);
         }
         if self.tables.keep.get(Serial(queue as u64)).is_none()
             && settings.task_keep_ms < crate::ids::NUMBER_MAX
@@ -326,7 +339,7 @@ impl Queues {
     }
 
     /// Deletes the oldest ended task of a queue that no other task depends on.
-    pub(super) fn forget_oldest(&mut self, queue: u32) -> bool {
+    pub(super) fn forget_oldest(&mut self, queue: u32, settings: &Settings) -> bool {
         let mut oldest = self.tables.ended.under(queue);
         let free = |task: Serial| {
             self.tables.extras.get(task).is_none_or(|extra| extra.dependents.unwrap_or(0) == 0)
@@ -336,7 +349,9 @@ impl Queues {
             return false;
         };
         drop(oldest);
-        self.forget(task);
+        if !(settings.rules().keeps_what_runs_need() && self.pin(task)) {
+            self.forget(task);
+        }
         true
     }
 
@@ -354,6 +369,7 @@ impl Queues {
         }
         self.forget_origin(task);
         self.forget_run(task);
+        self.forget_replies(task);
         self.forget_call(task, row.queue);
         self.tables.extras.del(task);
         self.tables.doers.del(task);

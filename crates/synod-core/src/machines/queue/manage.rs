@@ -14,13 +14,22 @@ impl Queues {
     pub(super) fn answer(&mut self, cx: &Context<'_>, answer: &Answer<'_>, out: &mut Out) -> Verdict {
         let row =
             self.tables.tasks.get(answer.task).ok_or_else(|| self.no_task(cx.caller.agent, answer.task))?;
-        if row.state != State::Parked {
+        if let Some(id) = answer.id.0 {
+            self.check_question_id(answer.task, id)?;
+        } else if row.state != State::Parked && !self.shows_question(answer.task) {
             return Err(refusal::conflict(format!(
                 "task {} has no open question: it is {}; see `synod why {}`",
                 answer.task, row.state, answer.task
             )));
         }
         cx.settings.takes("the payload", answer.answer.len.into())?;
+        // The task works on something else while it waits for this answer.
+        if let state @ (State::Waiting | State::Ready | State::Leased) = row.state {
+            self.close_asking(cx, answer.task, Some(&answer.answer));
+            self.hide_question(answer.task);
+            out.event(&TaskAnswered { task: answer.task });
+            return out.reply(&Moved { state });
+        }
         let matter = self
             .tables
             .extras
@@ -55,7 +64,8 @@ impl Queues {
     }
 
     pub(super) fn cancel(&mut self, cx: &Context<'_>, cancel: &Cancel<'_>, out: &mut Out) -> Verdict {
-        let mut reply = Cancelled { tasks: Vec::new(), ended: Vec::new(), left: Vec::new() };
+        let mut reply =
+            Cancelled { tasks: Vec::new(), ended: Vec::new(), left: Vec::new(), compensating: Vec::new() };
         for &task in &cancel.tasks {
             let row = self.tables.tasks.get(task).ok_or_else(|| self.no_task(cx.caller.agent, task))?;
             if row.state.ended() {
@@ -65,6 +75,10 @@ impl Queues {
                 return Err(refusal::denied(format!(
                     "task {task} is a question for people, and only a person or an admin may cancel it"
                 )));
+            } else if !cancel.force && cancel.replaced_by.is_none() {
+                let goes_on = self.cancel_gently(task, cancel.reason, cx.now(), cx.settings, out);
+                reply.compensating.extend(goes_on.then_some(task));
+                reply.tasks.push(task);
             } else {
                 self.cancel_one(task, cancel.reason, cx.now(), cx.settings, out);
                 reply.tasks.push(task);
@@ -162,6 +176,8 @@ impl Queues {
     /// Gives a dead or cancelled task new attempts, and its unique key and concurrency key back.
     fn revive_task(&mut self, task: Serial, now: Millis, out: &mut Out) -> Result<(), Refusal> {
         let queue = self.tables.tasks.get(task).map_or(0, |row| row.queue);
+        self.free_kept_unique(task);
+        self.begin_terms(task, now, out);
         if let Some(extra) = self.tables.extras.get(task) {
             let (unique, concurrency, max) =
                 (extra.unique.clone(), extra.concurrency.clone(), extra.concurrency_max);
@@ -302,7 +318,7 @@ impl Queues {
     fn purge_ended(&mut self, queue: u32, cx: &Context<'_>, out: &mut Out) -> Result<u64, Refusal> {
         self.check_purge(cx, self.tables.ended.under(queue).map(|(.., task)| task).take(PURGE_MAX))?;
         let mut tasks = 0;
-        while tasks < PURGE_MAX as u64 && self.forget_oldest(queue) {
+        while tasks < PURGE_MAX as u64 && self.forget_oldest(queue, cx.settings) {
             tasks += 1;
         }
         out.event(&TasksForgotten { tasks });

@@ -68,6 +68,7 @@ impl Queues {
             Command::Finish(Finish { task, .. })
             | Command::Fail(Fail { task, .. })
             | Command::Release(Release { task, .. })
+            | Command::Restart(Restart { task, .. })
             | Command::Suspend(Suspend { task, .. })
             | Command::Park(Park { task, .. }) => vec![*task],
             Command::FinishAll(all) => all.tasks.iter().map(|done| done.task).collect(),

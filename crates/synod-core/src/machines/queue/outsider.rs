@@ -21,28 +21,29 @@ pub(super) fn rate_key(principal: &str) -> Box<str> {
 /// Whether a push has only the fields that say nothing about other tasks, and do not put it before them.
 fn is_plain(push: &Push<'_>) -> bool {
     matches!(
-        push,
-        Push {
-            queue: _,
-            body: _,
-            context: _,
-            priority: None,
-            delay_ms: None,
-            unique: None,
-            attempts_max: None,
-            backoff_ms: None,
-            timeout_ms: None,
-            concurrency: None,
-            concurrency_max: None,
-            capability: None,
-            parent: None,
-            rate_key: None,
-            step: None,
-            occurrence: None,
-            fence: None,
-            after,
-        } if after.is_empty()
-    )
+            push,
+            Push {
+                queue: _,
+                body: _,
+                context: _,
+                priority: None,
+                delay_ms: None,
+                unique: None,
+                attempts_max: None,
+                backoff_ms: None,
+                timeout_ms: None,
+                concurrency: None,
+                concurrency_max: None,
+                capability: None,
+                parent: None,
+                rate_key: None,
+                step: None,
+                occurrence: None,
+                fence: None,
+    exclusive: None, unique_for_ms: None, deadline_ms: None, signal_name: None, signal_body: None, inside: None, seen: None, input: None,
+                after,
+            } if after.is_empty()
+        )
 }
 
 impl Queues {
@@ -58,7 +59,9 @@ impl Queues {
             Command::Push(push) if is_plain(push) => Ok(()),
             Command::Answer(answer) => own(&answer.task),
             Command::Notify(notify) => notify.task.iter().try_for_each(own),
-            Command::Cancel(cancel) if cancel.replaced_by.is_none() => cancel.tasks.iter().try_for_each(own),
+            Command::Cancel(cancel) if cancel.replaced_by.is_none() && !cancel.force => {
+                cancel.tasks.iter().try_for_each(own)
+            }
             _ => Err(refusal::denied(
                 "a caller may push only with `queue`, `body` and `context`, and cannot replace a task; leave out the other fields",
             )),
@@ -108,6 +111,7 @@ impl Queues {
             body: task.body,
             result: task.result,
             caller: task.caller,
+            question_id: task.question_id.filter(|_| question.is_some()),
             asked_of: task.asked_of.filter(|_| question.is_some()),
             question,
             options,

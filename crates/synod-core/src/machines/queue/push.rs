@@ -32,13 +32,23 @@ impl Queues {
             capability: push.capability,
             parent: push.parent,
             rate_key: push.rate_key.or(of_caller.as_deref()),
+            exclusive: push.exclusive,
+            unique_for_ms: push.unique_for_ms,
+            deadline_ms: push.deadline_ms,
         };
-        let pushed = match (push.step, push.fence) {
+        let mut pushed = match (push.step, push.fence) {
             (None, None) => self.add(cx, queue, push.queue, &task, out)?,
             _ => self.spawn(cx, queue, push, &task, out)?,
         };
         if is_call && !pushed.existing && !self.tables.calls.has(pushed.task) && !pushed.state.ended() {
             self.begin_call(cx, pushed.task, queue, push.context);
+        }
+        match push.signal_name {
+            Some(name) if push.step.is_none() => {
+                pushed.state = self.send_signal(cx, pushed.task, name, push.signal_body, out)?
+            }
+            None if push.signal_body.is_none() => {}
+            _ => return Err(refusal::invalid("this sends no signal; send `signal_name`, and no `step`")),
         }
         out.reply(&pushed)
     }
@@ -89,14 +99,18 @@ impl Queues {
         if let Some(unique) = task.unique
             && let Some(&existing) = self.tables.unique.get(&(queue, Box::from(unique)))
         {
-            let state = self.tables.tasks.get(existing).map_or(State::Done, |row| row.state);
-            return Ok(Pushed { task: existing, state, existing: true });
+            let ended = self.tables.kept_unique.get(existing).map_or(State::Done, |kept| kept.state);
+            let state = self.tables.tasks.get(existing).map_or(ended, |row| row.state);
+            return Ok(Pushed { task: existing, state, existing: true, order: None });
         }
         self.check_room(cx, task.body.as_ref())?;
         let origin = self.origin(cx, task.parent)?;
         let pusher = self.count_push(cx)?;
         let after = self.check_after(cx, &task.after)?;
         let id = out.serial();
+        if *self.tables.common_keys_from.get() == 0 && cx.settings.common_step_keys == 1 {
+            self.tables.common_keys_from.set(id.0);
+        }
         if let Some(name) = task.capability.filter(|name| self.tables.capabilities.get(*name).is_none()) {
             check_new(cx.settings.rules(), "capability", name)?;
         }
@@ -131,12 +145,12 @@ impl Queues {
             state = State::Parked;
         }
         out.event(&TaskPushed { queue: name, task: id, state });
-        Ok(Pushed { task: id, state, existing: false })
+        Ok(Pushed { task: id, state, existing: false, order: None })
     }
 
     /// Checks the quotas of the space for a new task.
     fn check_room(&self, cx: &Context<'_>, body: Option<&Payload<'_>>) -> Result<(), Refusal> {
-        let open = self.tables.tasks.len() - self.tables.ended.len();
+        let open = self.tables.tasks.len() - self.tables.ended.len() - self.tables.pinned.len();
         if open as u64 >= cx.settings.tasks_max {
             return Err(refusal::exhausted(format!(
                 "the limit of {} unfinished tasks is reached; finish some, or raise it with `synod space set tasks_max`",
@@ -210,6 +224,11 @@ impl Queues {
             timeout_ms: task.timeout_ms,
             backoff_ms: task.backoff_ms,
             rate_key: own(task.rate_key),
+            exclusive: own(task.exclusive),
+            unique_for_ms: task.unique_for_ms,
+            deadline_ms: task.deadline_ms,
+            is_capped: task.attempts_max.map(u64::from) == Some(cx.settings.attempts_max)
+                && cx.settings.rules().numbers_outcomes(),
             after,
             trace: cx.trace.filter(|_| cx.settings.rules().limits_fleets()).map(Into::into),
             ..Extra::default()
@@ -221,6 +240,10 @@ impl Queues {
             check_name("unique", unique)?;
             self.tables.unique.put((queue, unique.clone()), id);
         }
+        if extra.unique_for_ms.is_some() && extra.unique.is_none() {
+            return Err(refusal::invalid("`unique_for_ms` has no key to keep; also send `unique`"));
+        }
+        task.exclusive.into_iter().try_for_each(|key| run::check_key(cx, key))?;
         // The key of a caller is not its own choice.
         if let Some(key) = extra.rate_key.as_ref().filter(|_| !cx.is_outsider) {
             check_name("rate", key)?;
@@ -239,7 +262,19 @@ impl Queues {
             self.with_extra(dependency, |extra| extra.dependents = Some(extra.dependents.unwrap_or(0) + 1));
         }
         self.tables.extras.put(id, Box::new(extra));
+        self.begin_terms(id, cx.now(), out);
         Ok(())
+    }
+
+    /// Sets the deadline of a new or retried task, and puts it in line for its exclusive key.
+    pub(super) fn begin_terms(&mut self, task: Serial, now: Millis, out: &mut Out) {
+        let Some(extra) = self.tables.extras.get(task) else { return };
+        if let Some(span) = extra.deadline_ms {
+            self.tables.deadlines.set(task, now.plus(span));
+        }
+        if let Some(key) = extra.exclusive.clone() {
+            self.request_turn(task, WHOLE, &key, out);
+        }
     }
 
     pub(super) fn use_concurrency_key(

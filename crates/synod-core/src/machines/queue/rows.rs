@@ -179,6 +179,14 @@ record! {
         is_watched: bool,
         /// The key whose rate limit applies to it.
         rate_key: Option<Box<str>>,
+        /// The key that it holds from its beginning to its end.
+        exclusive: Option<Box<str>>,
+        /// How long its unique key outlasts it.
+        unique_for_ms: Option<u64>,
+        /// How long it may take, with all waits.
+        deadline_ms: Option<u64>,
+        /// Whether its push has asked for as many attempts as the default, so that progress does not renew them.
+        is_capped: bool,
     }
     /// A task and everything that it led to.
     #[derive(Default)]

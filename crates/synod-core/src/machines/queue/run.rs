@@ -8,22 +8,32 @@
 //! Steps, chunks, signals and places of one task are numbered from one counter, so their numbers tell their order.
 //!
 //! Invariants:
-//! - A suspended task is waiting, and each step that it waits for is open.
-//! - An unfinished child has an unfinished parent, or one that is listed in `orphans`, unless the child was retried by itself.
+//! - A suspended task is waiting or parked, and each step that it waits for is open.
+//! - An unfinished child has an unfinished parent, or one that is listed in `orphans`, unless the child was retried by itself or is in the grace period of its cancel.
+//! - Only unfinished tasks hold exclusive keys, or wait for them.
 //! - The places, bytes and memory that are counted are those of the kept steps, chunks and signals.
 //!
-//! Modules: `rows`, `store` (numbers, places, limits), `step`, `wait`, `child`, `output`, `again` (retries), `show`, `check`.
+//! Modules: `rows`, `store` (places, limits), `order` (numbers of outcomes), `step`, `suspend`, `wait`, `signal`, `question`, `turn` (exclusive keys), `child`, `output`, `reopen` (failures), `cancel`, `again` (retries, restarts), `show`, `check`.
 
 mod again;
+mod cancel;
 #[cfg(debug_assertions)]
 mod check;
 mod child;
+mod order;
 mod output;
+mod question;
+mod reopen;
 mod rows;
 mod show;
+mod signal;
 mod step;
 mod store;
+mod suspend;
+mod turn;
 mod wait;
 
-pub(super) use rows::{Awaits, ChunkRow, Owner, Run, SignalRow, StepRow, Used};
+pub(super) use reopen::{Reopening, Sequel};
+pub(super) use rows::{Awaits, ChunkRow, Course, Owner, Run, SignalRow, StepRow, Used};
 pub(super) use store::quote;
+pub(super) use turn::{WHOLE, check_key};

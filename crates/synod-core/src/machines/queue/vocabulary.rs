@@ -5,9 +5,11 @@ mod commands;
 mod events;
 mod queries;
 mod steps;
+mod tasks;
 
 pub use calls::*;
 pub use commands::*;
 pub use events::*;
 pub use queries::*;
 pub use steps::*;
+pub use tasks::*;

@@ -7,7 +7,10 @@ impl Queues {
     pub(super) fn fall_due_one(&mut self, task: Serial, now: Millis, settings: &Settings, out: &mut Out) {
         let Some(lease) = self.tables.leases.get(task).copied() else {
             self.tables.timers.del(task);
-            if self.advance(task, now, out) == State::Ready {
+            let is_parked = self.tables.tasks.get(task).is_some_and(|row| row.state == State::Parked);
+            if is_parked && self.tables.awaits.has(task) && !self.stays_suspended(task, now) {
+                self.wake_up(task, now, out);
+            } else if self.advance(task, now, out) == State::Ready {
                 out.event(&TaskReady { task });
             }
             return;
@@ -114,7 +117,7 @@ impl Queues {
                 break;
             }
             *budget -= 1;
-            if !self.forget_oldest(queue) {
+            if !self.forget_oldest(queue, settings) {
                 // Other tasks depend on the oldest ones: look again in a minute.
                 next = Some(now.plus(60_000));
                 break;

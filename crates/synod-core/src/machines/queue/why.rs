@@ -59,6 +59,9 @@ impl Queues {
             }
         }
         self.why_run(task, &mut say);
+        if view.settings.rules().numbers_outcomes() {
+            self.why_course(view, task, &mut say);
+        }
         if let Some(next) = self.continuation(task) {
             say(match self.outstanding(next) {
                 Some(open) => {
@@ -67,7 +70,10 @@ impl Queues {
                 None => format!("its work was completed in task {next}"),
             });
         }
-        if let Some(last) = self.history(task).last() {
+        let history = self.history(task);
+        if let Some(last) = history.last().filter(|last| last.agent.is_empty()) {
+            say(last.reason.to_string());
+        } else if let Some(last) = history.last() {
             say(format!(
                 "attempt {} by `{}` ended at {}: {}",
                 last.attempt,

@@ -23,5 +23,7 @@ record! {
         answers: bool,
         /// When the credential expires.
         until: Option<Millis>,
+        /// The identity of the space, which the keys of steps are made from.
+        space_id: Option<Box<str>>,
     }
 }

@@ -7,7 +7,11 @@ impl Life {
         let (held, fence) = pick(&self.leases, how).map_or((1, 1), |(task, fence, _)| (*task, *fence));
         let lease = format!(r#""task":{held},"fence":{fence}"#);
         let step = format!(r#""s{}","occurrence":{}"#, how / 17 % 2, 1 + how / 34 % 2);
-        match (what + how / 44) % 9 {
+        match (what + how / 44) % 15 {
+            9.. => {
+                let (verb, fields) = crate::common::runs::command(how.into(), queue, (held, fence), task);
+                (verb, fields.to_string())
+            }
             0 | 1 => (
                 "queue.push",
                 format!(r#"{{"queue":"{queue}","parent":{held},"fence":{fence},"step":{step}}}"#),

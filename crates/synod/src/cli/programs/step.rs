@@ -1,11 +1,13 @@
 //! `synod step NAME …`: the steps of a program under `synod work`.
 //!
 //! ```text
-//!   recorded ─▶ print it          not recorded ─▶ run CMD ─▶ record and print its output
+//!   recorded ─▶ print it          not recorded ─▶ run CMD ─▶ record its output and status
 //!                                 has to wait  ─▶ the task is given back ─▶ exit 75
 //! ```
 //!
 //! Each call is a process of its own, so the calls of one run are counted by files in `$SYNOD_STEPS`.
+
+mod carry;
 
 use crate::cli::common::args::{Typed, flag, number, option, program, word};
 use crate::cli::common::exit::{Exit, Failure};
@@ -14,15 +16,13 @@ use crate::cli::show;
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use clap::{ArgAction, ArgGroup, ArgMatches, Command};
-use serde_json::{Value, json};
+use serde_json::Value;
 use std::io::Write;
 use std::path::Path;
-use std::process::Stdio;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 use synod_client::verbs::Verb;
-use synod_client::verbs::queue::{self, EmitChunk, StepsStep, SuspendWait};
-use synod_client::{Space, exact};
-use tokio::io::{AsyncBufReadExt, BufReader};
+use synod_client::verbs::queue::full::{self as queue, StepsStep, SuspendWait};
+use synod_client::{Space, exact, steps};
 
 /// The exit status after the task was given back.
 pub const SUSPENDED: u8 = 75;
@@ -30,6 +30,8 @@ pub const SUSPENDED: u8 = 75;
 pub const FATAL: u8 = 65;
 /// The name of that file.
 pub const FATAL_FILE: &str = "fatal";
+/// The file there which says that the worker stops, so that no step begins.
+pub const STOP_FILE: &str = "stop";
 /// How long to wait for a node that is away.
 pub(super) const PATIENCE: Duration = Duration::from_secs(3_600);
 
@@ -41,18 +43,22 @@ pub fn command() -> Command {
         .arg(program("The program and its arguments"))
         .arg(option("usage", "JSON", "What CMD uses, for budgets, such as {\"calls\":1}").requires("cmd"))
         .arg(flag("emit", "Also append each line of CMD to the output of the task").requires("cmd"))
+        .arg(number("retries", "N", "Run CMD again up to N times if it fails; the program gets only the last failure").requires("cmd"))
+        .arg(option("backoff", "MS", "The pause before the second try, which doubles; default 1s").requires("retries"))
         .arg(option("spawn", "QUEUE", "Push a child to this queue, and print its number"))
         .arg(option("body", "BODY", "The content of that child: JSON or text").requires("spawn"))
         .arg(flag("gather", "Wait for the children named NAME, and print their results, one on each line"))
         .arg(option("sleep", "MS", "Sleep for this time"))
         .arg(flag("receive", "Wait for the signal NAME, and print its body"))
-        .arg(option("timeout", "MS", "Wait for the signal at most this long; the exit status is then 3").requires("receive"))
+        .arg(option("timeout", "MS", "Wait at most this long, then exit with 3; or end CMD after it, with 124").conflicts_with_all(["spawn", "gather", "sleep", "release"]))
+        .arg(flag("hold", "Wait for the exclusive key NAME, and print its fence; the task keeps it across waits"))
+        .arg(number("release", "FENCE", "Release the exclusive key NAME before the task ends"))
         .arg(flag("ask", "Ask a person, and print the answer"))
         .arg(option("option", "TEXT", "A suggested answer; repeatable").action(ArgAction::Append).requires("ask"))
         .arg(option("to", "WHOM", "Who is asked: a person, or the caller of the task over A2A").value_parser(["person", "caller"]).requires("ask"))
         .arg(number("occurrence", "N", "Which step with this name it is; default: counted in the order of the calls"))
-        .group(ArgGroup::new("kind").args(["cmd", "spawn", "gather", "sleep", "receive", "ask"]).required(true))
-        .after_help("Call it from a program that `synod work` runs. CMD gets a stable key for outside services in SYNOD_STEP_KEY. If CMD fails, nothing is recorded, and its exit status is passed on.\nIf the task has to wait, or its budget is used up, it is given back and the exit status is 75: end the program with it, as `set -e` does. The program then starts again later.\n\nExample: plan=$(synod step plan -- ./plan.sh)")
+        .group(ArgGroup::new("kind").args(["cmd", "spawn", "gather", "sleep", "receive", "ask", "hold", "release"]).required(true))
+        .after_help("Call it from a program that `synod work` runs. CMD gets a stable key for outside services in SYNOD_STEP_KEY. CMD may have steps of its own.\nIf CMD fails, its exit status is recorded and passed on. The next attempt runs it again, unless a later step has succeeded.\nIf the task has to wait, or its budget is used up, it is given back and the exit status is 75: end the program with it, as `set -e` does. The program then starts again later.\n\nExample: plan=$(synod step plan -- ./plan.sh)")
 }
 
 /// A step of the task that the calling program holds.
@@ -63,6 +69,8 @@ struct Step<'a> {
     kind: &'static str,
     name: &'a str,
     occurrence: u64,
+    /// The path of the step around it.
+    inside: Option<String>,
 }
 
 /// A number in the environment.
@@ -81,12 +89,16 @@ pub(super) fn count(kind: &str, name: &str) -> std::io::Result<u64> {
     std::io::Seek::stream_position(&mut file)
 }
 
-/// Releases the task if a pause or a budget allows no further step.
+/// Releases the task if a pause, a budget or the end of the worker allows no further step.
 pub(super) async fn is_stopped(space: &Space, task: u64, fence: u64) -> Result<bool, synod_client::Error> {
     // The SDK's struct does not have the field `stop`.
     let extended =
         space.call("queue", "extend", &queue::Extend { task, fence, lease_ms: None }.json()).await?;
-    let Some(stop) = extended["stop"].as_str() else { return Ok(false) };
+    let stops =
+        std::env::var_os("SYNOD_STEPS").is_some_and(|folder| Path::new(&folder).join(STOP_FILE).exists());
+    let Some(stop) = extended["stop"].as_str().or(stops.then_some("the worker stops")) else {
+        return Ok(false);
+    };
     space.queue().release(task, fence).await?;
     show::note(show::harmless(stop));
     Ok(true)
@@ -94,7 +106,9 @@ pub(super) async fn is_stopped(space: &Space, task: u64, fence: u64) -> Result<b
 
 /// Runs the command.
 pub async fn run(place: &Place, matches: &ArgMatches) -> Result<Exit, Failure> {
-    let (Some(task), Some(fence)) = (variable("SYNOD_TASK"), variable("SYNOD_FENCE")) else {
+    // The program of a step does not get `SYNOD_FENCE`, so that other commands are part of that step.
+    let outer = variable("SYNOD_FENCE");
+    let (Some(task), Some(fence)) = (variable("SYNOD_TASK"), outer.or(variable("SYNOD_STEP_FENCE"))) else {
         return Err(Failure::usage(
             "no task: SYNOD_TASK or SYNOD_FENCE is not set; run the program with `synod work QUEUE -- CMD`",
         ));
@@ -102,34 +116,50 @@ pub async fn run(place: &Place, matches: &ArgMatches) -> Result<Exit, Failure> {
     let (name, sleep_ms, timeout_ms) =
         (matches.text("name"), matches.span("sleep")?, matches.span("timeout")?);
     let space = place.patient(PATIENCE)?;
+    let inside = std::env::var("SYNOD_STEP").ok().filter(|_| outer.is_none());
     if matches.is("gather") {
-        return Step { space, task, fence, kind: "child", name, occurrence: 0 }.gather().await;
+        return Step { space, task, fence, kind: "child", name, occurrence: 0, inside }.gather().await;
+    }
+    if let release @ Some(held) = matches.number("release") {
+        space
+            .send(&queue::Step {
+                task,
+                fence,
+                name: format!("(release {held})"),
+                inside,
+                release,
+                ..Default::default()
+            })
+            .await?;
+        return Ok(Exit::Done);
     }
     let kinds = [
         ("child", matches.word("spawn").is_some()),
         ("sleep", sleep_ms.is_some()),
         ("signal", matches.is("receive")),
         ("answer", matches.is("ask")),
+        ("hold", matches.is("hold")),
     ];
     let kind = kinds.into_iter().find(|(_, is_given)| *is_given).map_or("step", |(kind, _)| kind);
-    let occurrence = matches.number("occurrence").map_or_else(|| count(kind, name), Ok)?;
-    let step = Step { space, task, fence, kind, name, occurrence };
+    // Each try of a step counts the calls inside of it from the beginning.
+    let scope = inside.as_ref().and(std::env::var("SYNOD_STEP_TRY").ok()).unwrap_or_default();
+    let occurrence =
+        matches.number("occurrence").map_or_else(|| count(&format!("{scope}{kind}"), name), Ok)?;
+    let for_ms = sleep_ms.or(timeout_ms);
     let wait =
-        SuspendWait { occurrence: Some(occurrence), for_ms: sleep_ms.or(timeout_ms), ..Default::default() };
-    match (kind, step.recorded().await?.pop().filter(|step| step.state != "open")) {
-        ("child", _) => step.spawn(matches).await,
-        (_, Some(recorded)) => step.print(&recorded),
-        ("sleep", None) => step.wait(SuspendWait { sleep: Some(name.into()), ..wait }).await,
-        ("signal", None) => step.wait(SuspendWait { signal: Some(name.into()), ..wait }).await,
-        ("answer", None) => {
-            let (question, options) = (name.into(), matches.words("option"));
-            let to = matches.word("to").map(str::to_owned);
-            step.space
-                .send(&queue::Park { task, fence, question, options, step: true, digest: None, to })
-                .await?;
-            Ok(Exit::Status(SUSPENDED))
+        SuspendWait { occurrence: Some(occurrence), for_ms, inside: inside.clone(), ..Default::default() };
+    let step = Step { space, task, fence, kind, name, occurrence, inside };
+    match (kind, step.recorded().await?.pop()) {
+        ("child", recorded) => step.spawn(matches, recorded).await,
+        ("step", recorded) => step.carry_out(matches, recorded).await,
+        (_, Some(recorded)) if recorded.state != "open" => step.print(&recorded),
+        ("sleep", _) => step.wait(SuspendWait { sleep: Some(name.into()), ..wait }).await,
+        ("signal", _) => step.wait(SuspendWait { signal: Some(name.into()), ..wait }).await,
+        ("hold", _) => step.wait(SuspendWait { hold: Some(name.into()), ..wait }).await,
+        _ => {
+            let (options, to) = (matches.words("option"), matches.word("to").map(str::to_owned));
+            step.wait(SuspendWait { question: Some(name.into()), options, to, ..wait }).await
         }
-        _ => step.carry_out(matches).await,
     }
 }
 
@@ -137,12 +167,21 @@ impl Step<'_> {
     /// The records of this step; without an occurrence, of all with its name.
     async fn recorded(&self) -> Result<Vec<StepsStep>, Failure> {
         let (name, occurrence) = (Some(self.name.to_owned()), Some(self.occurrence).filter(|n| *n > 0));
-        let mut list =
-            queue::Steps { task: self.task, name, occurrence, limit: Some(1_000), ..Default::default() };
+        let mut list = queue::Steps {
+            task: self.task,
+            name,
+            occurrence,
+            inside: self.inside.clone(),
+            all: true,
+            limit: Some(1_000),
+            ..Default::default()
+        };
         let mut steps = Vec::new();
         loop {
             let page = self.space.send(&list).await?;
-            steps.extend(page.steps.into_iter().filter(|step| step.kind == self.kind));
+            steps.extend(
+                page.steps.into_iter().filter(|step| step.kind == self.kind && step.inside == self.inside),
+            );
             list.after = page.next;
             if list.after.is_none() {
                 return Ok(steps);
@@ -161,6 +200,7 @@ impl Step<'_> {
         let mut out = std::io::stdout().lock();
         match (&result.base64, &result.value) {
             _ if step.state == "timed_out" => return Ok(Exit::Nothing),
+            _ if step.kind == "hold" => writeln!(out, "{}", step.hold_fence.unwrap_or(0))?,
             (Some(bytes), _) => out.write_all(&STANDARD.decode(bytes).unwrap_or_default())?,
             (_, Value::String(text)) if self.kind == "step" => write!(out, "{text}")?,
             (_, Value::String(text)) if self.kind != "child" => writeln!(out, "{text}")?,
@@ -171,64 +211,38 @@ impl Step<'_> {
         Ok(Exit::Done)
     }
 
-    async fn carry_out(&self, matches: &ArgMatches) -> Result<Exit, Failure> {
-        let Step { task, fence, name, occurrence, .. } = *self;
-        let usage: Option<Value> = matches
-            .word("usage")
-            .map(serde_json::from_str)
-            .transpose()
-            .map_err(|_| Failure::usage("--usage takes JSON, such as {\"calls\":1}"))?;
-        if is_stopped(&self.space, task, fence).await? {
-            return Ok(Exit::Status(SUSPENDED));
+    /// Warns if a record was made with another input. Under `--strict` the task is dead then.
+    async fn check_input(&self, recorded: Option<&StepsStep>, input: u64) -> Result<(), Failure> {
+        if recorded.and_then(|it| it.input).is_none_or(|known| known == input) {
+            return Ok(());
         }
-        let key =
-            self.space.step_key(task, variable("SYNOD_RESTARTS").unwrap_or(0), name, occurrence).await?;
-        let (cmd, began) = (matches.words("cmd"), Instant::now());
-        let child = tokio::process::Command::new(&cmd[0])
-            .args(&cmd[1..])
-            .env("SYNOD_STEP_KEY", key)
-            .env_remove("SYNOD_FENCE")
-            .stdout(Stdio::piped())
-            .kill_on_drop(true)
-            .spawn();
-        let mut child = child.map_err(|error| Failure::usage(format!("cannot run `{}`: {error}", cmd[0])))?;
-        let mut printed = Vec::new();
-        if let Some(mut lines) = child.stdout.take().map(BufReader::new) {
-            while let len @ 1.. = lines.read_until(b'\n', &mut printed).await? {
-                if matches.is("emit") {
-                    let data = String::from_utf8_lossy(&printed[printed.len() - len..]).into();
-                    let chunk = EmitChunk {
-                        data,
-                        step: Some(name.into()),
-                        occurrence: Some(occurrence),
-                        pieces: None,
-                    };
-                    self.space.queue().emit(task, fence, &[chunk]).await?;
-                }
-            }
+        let Step { task, fence, kind, name, .. } = *self;
+        let text = format!(
+            "the {kind} `{name}` was recorded with another input; code between steps must be deterministic"
+        );
+        if variable("SYNOD_STRICT").is_some() {
+            let reason = Some(text.clone());
+            self.space
+                .send(&queue::Fail { task, fence, reason, fatal: true, strict: true, ..Default::default() })
+                .await?;
+            return Err(Failure::refused(text));
         }
-        let status = child.wait().await?;
-        if status.success() {
-            let took_ms = began.elapsed().as_millis() as u64;
-            let mut record = json!({"task": task, "fence": fence, "name": name, "occurrence": occurrence, "usage": usage, "took_ms": took_ms});
-            match std::str::from_utf8(&printed) {
-                Ok(text) => record["result"] = text.into(),
-                Err(_) => record["result_base64"] = STANDARD.encode(&printed).into(),
-            }
-            self.space.call("queue", "step", &record).await?;
-        } else if let Some(usage) = usage {
-            self.space.call("fleet", "spend", &json!({"usage": usage, "task": task})).await?;
-        }
-        std::io::stdout().write_all(&printed)?;
-        std::io::stdout().flush()?;
-        Ok(Exit::Status(status.code().map_or(1, |code| code as u8)))
+        show::note(show::harmless(&text));
+        self.space.send(&queue::Annotate { task, fence, warning: Some(text), ..Default::default() }).await?;
+        Ok(())
     }
 
-    async fn spawn(&self, matches: &ArgMatches) -> Result<Exit, Failure> {
+    async fn spawn(&self, matches: &ArgMatches, recorded: Option<StepsStep>) -> Result<Exit, Failure> {
         let body = matches
             .word("body")
             .map(|body| synod_core::json::typed(body).map_or_else(|_| body.into(), exact));
+        let input =
+            steps::checksum(&serde_json::json!([matches.text("spawn"), matches.word("body")]).to_string())
+                .into();
+        self.check_input(recorded.as_ref(), input).await?;
         let push = queue::Push {
+            inside: self.inside.clone(),
+            input: Some(input),
             queue: matches.text("spawn").into(),
             body,
             step: Some(self.name.into()),
@@ -244,7 +258,9 @@ impl Step<'_> {
 
     /// Suspends the task, unless the wait has ended.
     async fn has_ended(&self, wait: SuspendWait) -> Result<bool, Failure> {
-        Ok(self.space.queue().suspend(self.task, self.fence, &[wait]).await?.state == "leased")
+        let suspend =
+            queue::Suspend { task: self.task, fence: self.fence, waits: vec![wait], ..Default::default() };
+        Ok(self.space.send(&suspend).await?.state == "leased")
     }
 
     async fn wait(&self, wait: SuspendWait) -> Result<Exit, Failure> {
@@ -255,11 +271,18 @@ impl Step<'_> {
     }
 
     async fn gather(&self) -> Result<Exit, Failure> {
-        let children: Vec<u64> = self.recorded().await?.iter().filter_map(|step| step.child).collect();
+        let children: Vec<u64> = self
+            .recorded()
+            .await?
+            .iter()
+            .filter(|step| !step.reopened)
+            .filter_map(|step| step.child)
+            .collect();
         if !children.is_empty() && !self.has_ended(SuspendWait { children, ..Default::default() }).await? {
             return Ok(Exit::Status(SUSPENDED));
         }
         let mut steps = self.recorded().await?;
+        steps.retain(|step| !step.reopened);
         steps.sort_by_key(|step| step.occurrence);
         let failed = steps
             .iter()

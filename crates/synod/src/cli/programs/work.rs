@@ -20,7 +20,7 @@ pub(crate) mod values;
 
 use self::child::Child;
 use self::source::{Piece, Source};
-use super::step::{FATAL, FATAL_FILE};
+use super::step::{FATAL, FATAL_FILE, STOP_FILE};
 use crate::cli::common::args::{Typed, flag, option, program, word};
 use crate::cli::common::exit::{Exit, Failure};
 use crate::cli::common::place::Place;
@@ -45,6 +45,8 @@ use tokio::task::JoinSet;
 const WAIT_MS: u64 = 20_000;
 /// How long the session lives without a request: long enough for a restart of the node.
 const SESSION_MS: u64 = 60_000;
+/// How long a program with steps may take to end its running step when the worker stops.
+const STEP_GRACE: Duration = Duration::from_secs(10);
 /// How long to wait for a node that is away.
 const PATIENCE: Duration = Duration::from_secs(3_600);
 
@@ -57,6 +59,7 @@ pub fn command() -> Command {
     ));
     options(work)
         .arg(option("expose", "DESCRIPTION", "Make the queue an agent that others can call over A2A"))
+        .arg(flag("strict", "Never repeat a failed step that a later step has followed, and fail a task whose steps change"))
         .arg(flag("text", "Pass CMD only the text of the body, such as that of an A2A message").conflicts_with("raw"))
         .after_help("CMD gets SYNOD_TASK, SYNOD_FENCE, SYNOD_ATTEMPT, SYNOD_QUEUE, SYNOD_SPACE, SYNOD_AGENT and the TRACEPARENT of the task in its environment, and the task's body as JSON on standard input.\nExit status 0 finishes the task with the output of CMD as the result; any other status fails it with the end of standard error as the reason.\nOutput that is longer than the setting body_max_bytes, or not text, is stored as a blob; the result is then its name, for `synod blob get`.\nWith `synod step`, a later attempt of CMD skips what is done.\n\nExample: synod work greetings --concurrency 4 -- ./greet.sh")
 }
@@ -90,6 +93,7 @@ struct Plan {
     drain: bool,
     raw: bool,
     text: bool,
+    is_strict: bool,
     json: bool,
     env: Vec<(&'static str, String)>,
 }
@@ -107,6 +111,7 @@ pub async fn work(place: &Place, matches: &ArgMatches, source: Source) -> Result
     let fatal: Result<Vec<i32>, _> = matches.list("fatal-on").iter().map(|code| code.parse()).collect();
     let mut env = place.env(&name);
     env.push(source.env());
+    env.extend(matches.is("strict").then(|| ("SYNOD_STRICT", "1".to_owned())));
     let plan = Arc::new(Plan {
         source,
         cmd: matches.words("cmd"),
@@ -118,6 +123,7 @@ pub async fn work(place: &Place, matches: &ArgMatches, source: Source) -> Result
         drain: matches.is("drain"),
         raw: matches.is("raw"),
         text: matches.is("text"),
+        is_strict: matches.is("strict"),
         json: place.json,
         env,
     });
@@ -233,7 +239,7 @@ async fn slot(plan: Arc<Plan>, agent: Agent, mut stop: watch::Receiver<bool>) ->
 async fn one(
     plan: &Plan,
     agent: &Agent,
-    piece: Piece,
+    mut piece: Piece,
     stop: &mut watch::Receiver<bool>,
 ) -> Result<(), Failure> {
     let (since, what) = (Instant::now(), piece.kind.word);
@@ -246,6 +252,7 @@ async fn one(
     let input =
         if plan.text { synod_a2a::text_of(&piece.grant["body"]).into() } else { piece.input(plan.raw) };
     let child = Child::spawn(&plan.cmd, &env, input);
+    piece.is_strict = plan.is_strict;
     let held = piece.keep(agent)?;
     let child = match child {
         Ok(child) => child,
@@ -257,7 +264,19 @@ async fn one(
     };
     let is_fatal =
         |code| plan.fatal.contains(&code) || code == i32::from(FATAL) && steps.join(FATAL_FILE).exists();
-    let (word, said) = held.see_through(child, is_fatal, stop).await;
+    let (end, mut ended) = watch::channel(false);
+    let between_steps = async {
+        crate::cli::common::process::stop_requested(stop).await;
+        if std::fs::write(steps.join(STOP_FILE), "").is_ok() {
+            tokio::time::sleep(STEP_GRACE).await;
+        }
+        end.send_replace(true);
+        std::future::pending().await
+    };
+    let (word, said) = tokio::select! {
+        end = held.see_through(child, is_fatal, &mut ended) => end,
+        never = between_steps => never,
+    };
     let _ = std::fs::remove_dir_all(steps);
     report(plan, (what, number), attempt, since.elapsed(), word, &said);
     match said {

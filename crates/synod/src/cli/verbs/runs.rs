@@ -12,7 +12,7 @@ use serde_json::Value;
 use std::io::Write;
 use std::time::Duration;
 use synod_client::verbs::Field;
-use synod_client::verbs::queue::{ShowUsage, StepsReply, TreeReply};
+use synod_client::verbs::queue::full::{ShowUsage, StepsReply, TreeReply};
 use synod_core::machines::{COUNTERS, amount};
 
 /// How long to wait for a node that is away.
@@ -90,18 +90,22 @@ pub fn steps(page: &StepsReply, paint: Paint) -> String {
     let mut table = Table::new(["step", "kind", "state", "took", "used", "result"].map(str::to_owned));
     for step in &page.steps {
         let nth = if step.occurrence > 1 { format!(" ({})", step.occurrence) } else { String::new() };
+        let inside = step.inside.as_deref().map(|path| show::brief(&path.into(), CELL_MAX) + "/");
         let result = match &step.reason {
             Some(reason) => show::brief(&reason.as_str().into(), CELL_MAX),
             None if step.result.redacted => "redacted".to_owned(),
+            None if step.state == "failed" => {
+                show::brief(step.result.get("message").unwrap_or(&step.result), CELL_MAX)
+            }
             None if step.result.is_null() => {
                 step.bytes.map(|bytes| format!("{bytes} bytes")).unwrap_or_default()
             }
             None => show::brief(&step.result, CELL_MAX),
         };
         table.row([
-            show::brief(&step.name.as_str().into(), CELL_MAX) + &nth,
+            inside.unwrap_or_default() + &show::brief(&step.name.as_str().into(), CELL_MAX) + &nth,
             step.child.map_or(step.kind.clone(), |child| format!("child {child}")),
-            step.state.replace('_', " "),
+            step.state.replace('_', " ") + if step.reopened { ", reopened" } else { "" },
             took(step.began, step.ended),
             used(step.usage.as_ref()),
             result,

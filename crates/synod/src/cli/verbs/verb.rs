@@ -12,8 +12,8 @@ use clap::ArgMatches;
 use serde_json::Value;
 use std::io::Write;
 use synod_client::repository::Paths;
-use synod_client::verbs::queue::Claim;
-use synod_client::verbs::queue::{Push, ShowReply, Stats, Steps, StepsReply};
+use synod_client::verbs::queue::full::{Steps, StepsReply};
+use synod_client::verbs::queue::{Claim, Push, ShowReply, Stats};
 use synod_client::{Call, Space};
 use synod_core::catalogue::Spec;
 use synod_core::json;
@@ -58,6 +58,11 @@ pub async fn send_body(
     let is_for_person = place.guessed && !place.json;
     let push: Option<Push> =
         if spec.name() == "queue.push" && is_for_person { pages::parse(&body).ok() } else { None };
+    // People see failed and nested steps without asking for them.
+    let body = match spec.name() == "queue.steps" && !place.json {
+        true => synod_client::verbs::Verb::json(&Steps { all: true, ..pages::parse(&body)? }).to_string(),
+        false => body,
+    };
     let text = call.at(at.as_deref()).body(body).send().await?;
     let exit = answer(place, spec, &text)?;
     if spec.name() == "queue.show" && !place.json {
@@ -81,7 +86,7 @@ pub async fn send_body(
 /// Prints the first steps of a task, among them its children.
 async fn show_steps(space: &Space, task: &ShowReply, at: Option<&str>) -> Result<(), Failure> {
     let Some(count) = task.steps else { return Ok(()) };
-    let first = Steps { task: task.task, limit: Some(STEPS_SHOWN), ..Default::default() };
+    let first = Steps { task: task.task, all: true, limit: Some(STEPS_SHOWN), ..Default::default() };
     let page = StepsReply { next: None, ..(*pages::ask(space, &first, at).await?).clone() };
     let more = if count > STEPS_SHOWN {
         format!("all of them: synod queue steps {}\n", task.task)

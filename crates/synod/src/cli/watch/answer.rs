@@ -41,7 +41,7 @@ pub async fn run(place: &Place, matches: &ArgMatches) -> Result<Exit, Failure> {
         let sent: mail::SendReply = parse(&reply)?;
         return place.say(reply, format!("answered message {id} with message {}", sent.message));
     };
-    let reply = if task.state == "parked" {
+    let reply = if task.question.is_some() && task.state != "cancelled" {
         let answer = said(id, member("answer", typed, Question::of_task(&task.into()).as_ref())?)?;
         space.request("queue", "answer").body(format!("{{\"task\":{id},{answer}}}")).send().await?
     } else {

@@ -94,7 +94,9 @@ async fn come(space: &Space, me: &str, event: &Event) -> Result<Option<Question>
     Ok(match event.data {
         Announced::Parked { task, .. } => {
             let shown = visible(ask(space, &queue::Show { task }, None).await)?;
-            let Some(task) = shown.filter(|task| task.state == "parked" && task.asked_of.is_none()) else {
+            let Some(task) = shown.filter(|task| {
+                task.question.is_some() && task.state != "cancelled" && task.asked_of.is_none()
+            }) else {
                 return Ok(None);
             };
             let mut parked = Parked { asker: event.agent, ..task.into() };

@@ -1,12 +1,12 @@
-//! What a retry does to the steps of a task, and to the step that spawned it.
+//! What a retry or a restart does to the steps of a task, and to the step that spawned it.
 
 use super::super::*;
 use super::rows::Details;
-use crate::machines::let_go;
+use crate::machines::{hold, let_go};
 use crate::refusal;
 
 impl Queues {
-    /// Prepares the steps of a task that is retried: its failed children are retried by their next spawn.
+    /// Prepares the steps of a task that is retried: a reopened child is retried by its next spawn.
     pub(in super::super) fn retry_run(&mut self, task: Serial) -> Result<(), Refusal> {
         if let Some(ended) = Some(task).filter(|task| self.tables.orphans.has(*task)).or(self.doomed_by(task))
         {
@@ -15,34 +15,41 @@ impl Queues {
             ))
             .retry_after(100));
         }
-        let failed = self.steps_after(task, 0).filter(|(_, row)| row.has_failed());
-        for number in failed.map(|(number, _)| number).collect::<Vec<u32>>() {
-            if let Some(details) =
-                self.tables.steps.edit(&(task, number)).and_then(|row| row.details.as_mut())
-            {
-                details.again = true;
-            }
+        if self.has_compensated(task) {
+            return Err(refusal::conflict(format!(
+                "task {task} has compensated for its cancel; retry it with `--from STEP`, from the first step that it has undone"
+            )));
         }
+        self.cancel_step(task).into_iter().for_each(|number| self.delete_step(task, number));
+        let Course { escaped, is_strict, .. } = self.course(task);
+        self.reopen(task, Reopening { escaped: &escaped, is_strict, by_operator: true, inside: "" });
+        self.with_course(task, |course| (course.forgiven, course.is_retried) = (0, true));
+        self.unpin(task);
         let Some(&Owner { parent, step, .. }) = self.tables.owners.get(task) else { return Ok(()) };
         if self.tables.tasks.has(parent) {
             self.adopt(parent, task);
         }
         // A parent that goes on may have acted on the failure.
+        let is_unused = |row: &StepRow| row.order.is_none() || self.followers(parent, step).1.is_empty();
         let has_ended = !self.is_unfinished(parent);
         if self
             .tables
             .steps
             .get(&(parent, step))
-            .is_some_and(|row| row.is_again() || row.has_failed() && has_ended)
+            .is_some_and(|row| row.is_again() || row.has_failed() && has_ended && is_unused(row))
         {
             self.reopen_step(parent, step, task);
         }
         Ok(())
     }
 
-    fn reopen_step(&mut self, parent: Serial, number: u32, child: Serial) {
+    fn has_compensated(&self, task: Serial) -> bool {
+        self.cancel_step(task).is_some_and(|number| !self.followers(task, number).1.is_empty())
+    }
+
+    pub(super) fn reopen_step(&mut self, parent: Serial, number: u32, child: Serial) {
         if let Some(row) = self.tables.steps.edit(&(parent, number)) {
-            (row.state, row.at) = (StepState::Open, Millis(0));
+            (row.state, row.at, row.order) = (StepState::Open, Millis(0), None);
             row.details = Some(Box::new(Details { child: Some(child), ..Details::default() }));
         }
     }
@@ -58,7 +65,7 @@ impl Queues {
         let state = self.tables.tasks.get(child).filter(|row| row.queue == queue).map(|row| row.state);
         match (state, self.tables.owners.get(child).copied()) {
             (None | Some(State::Done), _) | (_, None) => Ok(false),
-            (_, _) if self.tables.orphans.has(child) => Ok(false),
+            (_, _) if self.tables.orphans.has(child) || self.has_compensated(child) => Ok(false),
             // A new task gets the question that this one has not passed.
             (Some(State::Dead | State::Cancelled), _) if cx.needs_yes || self.matter(child).is_some() => {
                 Ok(false)
@@ -88,22 +95,67 @@ impl Queues {
                 "task {task} is {state}; cancel it before you retry it from a step"
             )));
         }
-        let Some((first, _)) = self.steps_named(task, name, retry.occurrence.or(Some(1))).next() else {
+        let Some(first) = self.beginning_of(task, retry, name) else {
             return Err(refusal::not_found(format!(
                 "task {task} has no step `{name}` with this occurrence; list its steps with `synod queue steps {task}`"
             )));
         };
+        self.forget_from(cx, task, first, "its parent is retried from an earlier step", out);
+        Ok(())
+    }
+
+    /// The lowest number of a step and of those inside of it. A step that has not ended has only those.
+    fn beginning_of(&self, task: Serial, retry: &Retry<'_>, name: &str) -> Option<u32> {
+        let occurrence = retry.occurrence.unwrap_or(1);
+        let path = synod_values::steps::path(retry.inside, name, occurrence.into());
+        let own = self.steps_named(task, retry.inside, name, Some(occurrence)).next();
+        let inner = self.steps_after(task, 0).find(|(_, row)| row.is_inside(&path));
+        own.into_iter().chain(inner).map(|(number, _)| number).min()
+    }
+
+    pub(in super::super) fn restart(
+        &mut self,
+        cx: &Context<'_>,
+        restart: &Restart<'_>,
+        out: &mut Out,
+    ) -> Verdict {
+        let task = restart.task;
+        self.held_lease(cx, task, restart.fence, "restart")?;
+        if let Some(body) = &restart.body {
+            cx.settings.takes("the payload", body.len.into())?;
+            let_go(&mut self.tables.bodies, &mut self.tables.bytes, task);
+            hold(&mut self.tables.bodies, &mut self.tables.bytes, task, Body::new(cx.moment.index, body));
+        }
+        let state = self.begin_again(cx, task, out);
+        out.reply(&Moved { state })
+    }
+
+    /// Lets a leased task begin without records, and returns its new state.
+    pub(in super::super) fn begin_again(&mut self, cx: &Context<'_>, task: Serial, out: &mut Out) -> State {
+        if self.cancel_step(task).is_some() {
+            self.complete_cancel(task, cx.now(), cx.settings, out);
+            return State::Cancelled;
+        }
+        self.forget_from(cx, task, 1, "its parent has restarted", out);
+        self.reset_failures(cx.caller.agent);
+        if let Some(row) = self.tables.tasks.edit(task) {
+            row.attempts = 0;
+        }
+        self.put_back(task, cx.now(), out);
+        self.tables.tasks.get(task).map_or(State::Ready, |row| row.state)
+    }
+
+    /// Forgets the steps from this number on, with their children, keys and output.
+    fn forget_from(&mut self, cx: &Context<'_>, task: Serial, first: u32, reason: &str, out: &mut Out) {
+        self.end_turns(task, cx.now(), out, |_, number, _| number >= first);
+        self.with_course(task, |course| {
+            *course = Course { grace_ms: course.grace_ms, cancel: course.cancel.take(), ..Course::default() };
+        });
         let dropped: Vec<_> =
             self.steps_after(task, first - 1).map(|(number, row)| (number, row.child())).collect();
         for (number, child) in dropped {
             if let Some(child) = child.filter(|child| self.is_unfinished(*child)) {
-                self.cancel_one(
-                    child,
-                    Some("its parent is retried from an earlier step"),
-                    cx.now(),
-                    cx.settings,
-                    out,
-                );
+                self.dismiss_child(child, reason, cx.now(), cx.settings, out);
             }
             self.delete_step(task, number);
         }
@@ -111,9 +163,7 @@ impl Queues {
         self.withdraw(task, 0, |own, number, chunk| number > last || own.is_unrecorded(task, chunk));
         if self.run(task).asking >= first {
             self.with_run(task, |run| run.asking = 0);
-            self.with_extra(task, |extra| {
-                (extra.question, extra.options, extra.asker) = (None, Vec::new(), None)
-            });
+            self.hide_question(task);
         }
         self.with_run(task, |run| run.restarts = run.restarts.saturating_add(1));
         if self.tables.extras.has(task) {
@@ -124,6 +174,5 @@ impl Queues {
         for of in [results, notes, answers] {
             let_go(of, bytes, task);
         }
-        Ok(())
     }
 }

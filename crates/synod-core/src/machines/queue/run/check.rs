@@ -8,10 +8,7 @@ impl Queues {
         let tables = &self.tables;
         let steps = tables.steps.iter().map(|((task, _), row)| (*task, row.text_bytes(), row.result));
         let signals = tables.signals.iter().map(|((task, ..), row)| (*task, row.name.len(), row.body));
-        let chunks = tables
-            .chunks
-            .iter()
-            .map(|((task, _), row)| (*task, row.step.as_deref().map_or(0, str::len), Some(row.data)));
+        let chunks = tables.chunks.iter().map(|((task, _), row)| (*task, row.text_bytes(), Some(row.data)));
         let rows: Vec<_> = steps.chain(signals).chain(chunks).collect();
         let spots: Vec<_> = rows.iter().filter_map(|(task, _, spot)| Some((*task, (*spot)?))).collect();
         assert_eq!(
@@ -45,6 +42,18 @@ impl Queues {
                 "a step ends with its child"
             );
         }
+        assert_eq!(tables.turns.len(), tables.turns_of.len());
+        for ((task, number), _) in tables.turns_of.iter() {
+            assert!(
+                self.is_unfinished(*task)
+                    && (*number == WHOLE || tables.steps.get(&(*task, *number)).is_some())
+            );
+        }
+        for (task, course) in tables.courses.iter() {
+            assert!(
+                tables.tasks.has(task) && (course.cancel.is_none() || tables.deadlines.get(task).is_some())
+            );
+        }
         for (parent, child) in tables.children.iter() {
             assert!(
                 self.is_unfinished(child)
@@ -52,13 +61,17 @@ impl Queues {
             );
         }
         for (task, awaits) in tables.awaits.iter() {
-            assert_eq!(tables.tasks.get(task).map(|row| row.state), Some(State::Waiting));
+            assert!(matches!(
+                tables.tasks.get(task).map(|row| row.state),
+                Some(State::Waiting | State::Parked)
+            ));
             assert_eq!(tables.timers.get(task), awaits.until, "task {task} wakes at its deadline");
             let children = tables.awaited.under(task).map(|(_, number, _)| number);
             for number in awaits.steps.iter().copied().chain(children) {
                 let row = tables.steps.get(&(task, number)).filter(|row| row.is_open());
                 let row =
                     row.unwrap_or_else(|| panic!("task {task} waits for step {number}, which has ended"));
+                assert!(self.turn_of(task, number).is_none(), "task {task} waits for a key that is free");
                 let is_sent =
                     tables.signals.iter().any(|((to, ..), signal)| *to == task && signal.name == row.name);
                 assert!(

@@ -35,7 +35,8 @@ impl Queues {
         }
         self.held_lease(cx, parent, fence, "spawn a child of")?;
         self.keep(cx, parent, None, true);
-        let known = self.find_step(parent, StepKind::Child, name, push.occurrence);
+        let known = self.find_step(parent, StepKind::Child, push.inside, name, push.occurrence);
+        let (is_ordered, mut replaced) = (cx.settings.rules().numbers_outcomes(), None);
         if let Some((number, child, is_again)) =
             known.and_then(|(number, row)| Some((number, row.child()?, row.is_again())))
         {
@@ -44,9 +45,14 @@ impl Queues {
                     task: child,
                     state: self.state_of_child(parent, number, child),
                     existing: true,
+                    order: is_ordered.then_some(number),
                 });
             }
-            self.delete_step(parent, number);
+            // The step keeps its number, which is that of the spawn's outcome.
+            replaced = is_ordered.then_some((number, child));
+            if !is_ordered {
+                self.delete_step(parent, number);
+            }
         }
         let depth = self.tables.owners.get(parent).map_or(0, |owner| owner.depth) + 1;
         if depth > DEPTH_MAX {
@@ -57,11 +63,23 @@ impl Queues {
         let pushed = self.add(cx, queue, push.queue, new, out)?;
         let details = Details { child: Some(pushed.task), ..Details::default() };
         let row = StepRow::open(StepKind::Child, name, push.occurrence, cx.now()).with(details);
-        let step = self.add_step(cx, parent, row, None, out)?;
+        let step = match replaced {
+            Some((step, former)) => {
+                self.tables.spawned.del((parent, former, step));
+                if self.is_unfinished(former) {
+                    self.dismiss_child(former, "its parent has replaced it", cx.now(), cx.settings, out);
+                }
+                self.tables.owners.del(former);
+                self.unpin(former);
+                self.reopen_step(parent, step, pushed.task);
+                step
+            }
+            None => self.add_step(cx, parent, row.placed(push.inside, push.seen, push.input), None, out)?,
+        };
         self.tables.owners.put(pushed.task, Owner { parent, step, depth });
         self.tables.spawned.put((parent, pushed.task, step));
         self.adopt(parent, pushed.task);
-        Ok(pushed)
+        Ok(Pushed { order: is_ordered.then_some(step), ..pushed })
     }
 
     fn state_of_child(&self, parent: Serial, number: u32, child: Serial) -> State {
@@ -112,6 +130,25 @@ impl Queues {
             }
             self.tables.orphans.put(task);
         }
+        self.leave_parent(task, state, now, out);
+    }
+
+    /// Cancels a child that its parent no longer needs. If it goes on to compensate, it does so by itself.
+    pub(super) fn dismiss_child(
+        &mut self,
+        child: Serial,
+        reason: &str,
+        now: Millis,
+        settings: &Settings,
+        out: &mut Out,
+    ) {
+        if self.cancel_gently(child, Some(reason), now, settings, out) {
+            self.leave_parent(child, State::Cancelled, now, out);
+            self.tables.owners.del(child);
+        }
+    }
+
+    fn leave_parent(&mut self, task: Serial, state: State, now: Millis, out: &mut Out) {
         let Some(&Owner { parent, step, .. }) = self.tables.owners.get(task) else { return };
         if self.tables.children.del((parent, task)) && self.tables.runs.has(parent) {
             self.with_run(parent, |run| run.children -= 1);
@@ -148,13 +185,7 @@ impl Queues {
             *budget -= 1;
             let queue =
                 self.tables.tasks.get(child).filter(|row| row.state == State::Ready).map(|row| row.queue);
-            self.cancel_one(
-                child,
-                Some(&format!("its parent, task {parent}, has ended")),
-                now,
-                settings,
-                out,
-            );
+            self.dismiss_child(child, &format!("its parent, task {parent}, has ended"), now, settings, out);
             // Claims may have stopped at this task.
             queue.into_iter().for_each(|queue| self.touch_all(queue));
         }

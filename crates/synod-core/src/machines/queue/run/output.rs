@@ -53,15 +53,22 @@ impl Queues {
         let task = emit.task;
         self.held_lease(cx, task, emit.fence, "emit output of")?;
         for chunk in &emit.chunks {
-            let number = self.admit(cx, task, chunk.step.map_or(0, str::len), Some(&chunk.data))?;
+            let text_bytes = chunk.step.into_iter().chain(chunk.inside).map(str::len).sum();
+            let number = self.admit(cx, task, text_bytes, Some(&chunk.data))?;
             let count = if chunk.step.is_some() { chunk.occurrence } else { chunk.pieces }.unwrap_or(1);
             if chunk.step.is_none() {
                 self.with_run(task, |run| run.emitted += u64::from(count));
             }
             let data = self.refer(cx, task, &chunk.data);
-            self.tables
-                .chunks
-                .put((task, number), ChunkRow { data, step: chunk.step.map(Into::into), count });
+            self.tables.chunks.put(
+                (task, number),
+                ChunkRow {
+                    data,
+                    step: chunk.step.map(Into::into),
+                    count,
+                    inside: chunk.inside.map(Into::into),
+                },
+            );
         }
         out.event(&TaskProgressed { task });
         let until = self.keep(cx, task, None, true);
@@ -73,10 +80,10 @@ impl Queues {
         chunks.map(|((_, number), row)| (*number, row))
     }
 
-    /// Whether a chunk belongs to a step that is not recorded.
+    /// Whether a chunk belongs to a step that has no result.
     pub(super) fn is_unrecorded(&self, task: Serial, chunk: &ChunkRow) -> bool {
         let step = chunk.step.as_deref();
-        step.is_some_and(|name| self.find_step(task, StepKind::Step, name, Some(chunk.count)).is_none())
+        step.is_some_and(|name| !self.has_result(task, chunk.inside.as_deref(), name, Some(chunk.count)))
     }
 
     /// Withdraws the output that a new attempt emits again, or that does not belong to the result.
@@ -101,12 +108,12 @@ impl Queues {
         if !chunks.is_empty() {
             self.with_run(task, |run| run.resets = run.resets.wrapping_add(1));
         }
-        for (number, ChunkRow { data, step, count }) in chunks {
+        for (number, chunk) in chunks {
             self.tables.chunks.del(&(task, number));
-            if step.is_none() {
-                self.with_run(task, |run| run.emitted -= u64::from(count));
+            if chunk.step.is_none() {
+                self.with_run(task, |run| run.emitted -= u64::from(chunk.count));
             }
-            self.dismiss(task, step.map_or(0, |name| name.len()), Some(data));
+            self.dismiss(task, chunk.text_bytes(), Some(chunk.data));
         }
     }
 

@@ -1,7 +1,7 @@
 //! Stored rows of steps, waits, signals and output.
 
-use super::super::{StepKind, StepState};
-use crate::ids::{Index, Millis, Serial};
+use super::super::{StepForm, StepKind, StepState};
+use crate::ids::{Fence, Index, Millis, Serial};
 use crate::machines::{Sums, Usage};
 use crate::record;
 
@@ -32,6 +32,30 @@ record! {
         /// The number of the step that the answer to its question ends.
         asking: u32,
     }
+    /// How the run of a task has gone so far. Only tasks that have one get numbered outcomes.
+    #[derive(Default)]
+    pub(crate) struct Course {
+        /// Changes whenever a wait may have become due.
+        news: u32,
+        /// How many of its attempts came before its last progress.
+        forgiven: u16,
+        /// Whether an attempt has failed since then.
+        has_failed: bool,
+        /// The outcomes that ended the last failed attempt.
+        escaped: Vec<u32>,
+        /// Whether that attempt was strict.
+        is_strict: bool,
+        /// Whether it ended with an error of the program itself, and nothing was recorded since.
+        is_stuck: bool,
+        /// Whether an operator has retried the task since.
+        is_retried: bool,
+        /// How long it may compensate after a cancel.
+        grace_ms: Option<u64>,
+        /// The reason of the cancel, during that time.
+        cancel: Option<Box<str>>,
+        /// Oldest first.
+        warnings: Vec<Box<str>>,
+    }
     /// A payload in the log.
     #[derive(Copy)]
     pub(crate) struct Spot {
@@ -58,12 +82,20 @@ record! {
         result: Option<Spot>,
         /// Fields that only some steps have.
         details: Option<Box<Details>>,
+        /// The number of its outcome.
+        order: Option<u32>,
+        /// The highest outcome that the program had when it made the call; without it, all before this step.
+        seen: Option<u32>,
+        /// A checksum of its input.
+        input: Option<u32>,
+        /// The path of the step around it.
+        inside: Option<Box<str>>,
     }
     /// Fields that only some steps have.
     #[derive(Default)]
     pub(crate) struct Details {
         child: Option<Serial>,
-        /// Whether the next spawn retries its failed child.
+        /// Whether its failure is reopened: the next call runs the step again, or retries its child.
         again: bool,
         usage: Option<Usage>,
         digest: Option<Box<str>>,
@@ -71,6 +103,15 @@ record! {
         reason: Option<Box<str>>,
         /// Suggested answers.
         options: Vec<Box<str>>,
+        form: Option<StepForm>,
+        /// How often it has failed.
+        tries: Option<u32>,
+        /// The outcomes inside of it that have caused its failure.
+        causes: Vec<u32>,
+        /// Whether its retries are used up.
+        is_last: bool,
+        /// The fence of its exclusive key.
+        fence: Option<Fence>,
     }
     /// The step that spawned a task.
     #[derive(Copy)]
@@ -113,6 +154,8 @@ record! {
         step: Option<Box<str>>,
         /// The occurrence of that step; outside of steps, the number of pieces in it.
         count: u32,
+        /// The path of the step around that step.
+        inside: Option<Box<str>>,
     }
     /// What a task has used.
     #[derive(Copy, Default)]
@@ -137,12 +180,41 @@ impl StepRow {
             at: Millis(0),
             result: None,
             details: None,
+            order: None,
+            seen: None,
+            input: None,
+            inside: None,
         }
     }
 
     /// The same with these details.
     pub fn with(self, details: Details) -> StepRow {
         StepRow { details: (details != Details::default()).then(|| Box::new(details)), ..self }
+    }
+
+    /// The same with what the call says about itself.
+    pub fn placed(self, inside: Option<&str>, seen: Option<u32>, input: Option<u32>) -> StepRow {
+        StepRow { inside: inside.map(Into::into), seen, input, ..self }
+    }
+
+    /// What the steps inside of it send as `inside`.
+    pub fn path(&self) -> String {
+        synod_values::steps::path(self.inside.as_deref(), &self.name, self.occurrence.into())
+    }
+
+    /// The paths of the steps around it, and the empty one of the task.
+    pub fn scopes(&self) -> impl Iterator<Item = &str> {
+        let around = std::iter::successors(self.inside.as_deref(), |path| Some(path.rsplit_once('/')?.0));
+        around.chain([""])
+    }
+
+    pub fn is_inside(&self, path: &str) -> bool {
+        self.scopes().any(|scope| scope == path)
+    }
+
+    /// The path of the code that gets its outcome. Any code may gather a child.
+    pub fn audience(&self) -> &str {
+        self.inside.as_deref().filter(|_| self.kind != StepKind::Child).unwrap_or_default()
     }
 
     pub fn child(&self) -> Option<Serial> {
@@ -153,13 +225,13 @@ impl StepRow {
         self.state == StepState::Open
     }
 
-    /// Whether the next spawn retries its child.
+    /// Whether its failure is reopened.
     pub fn is_again(&self) -> bool {
         self.details.as_ref().is_some_and(|details| details.again)
     }
 
     pub fn has_failed(&self) -> bool {
-        matches!(self.state, StepState::Dead | StepState::Cancelled)
+        matches!(self.state, StepState::Dead | StepState::Cancelled | StepState::Failed)
     }
 
     /// When an open step ends at the latest.
@@ -170,6 +242,12 @@ impl StepRow {
     /// Bytes of the texts that it has from the start.
     pub fn text_bytes(&self) -> usize {
         let options = self.details.iter().flat_map(|details| &details.options);
-        self.name.len() + options.map(|option| option.len()).sum::<usize>()
+        self.name.len() + options.chain(&self.inside).map(|text| text.len()).sum::<usize>()
+    }
+}
+
+impl ChunkRow {
+    pub fn text_bytes(&self) -> usize {
+        self.step.iter().chain(&self.inside).map(|text| text.len()).sum()
     }
 }

@@ -7,12 +7,19 @@ use crate::machines::{COUNTERS, Pager, Usage, amount};
 use crate::record::{BodyOf, Reference};
 use crate::refusal;
 
-/// How many children a sentence names.
+/// How many waits, and how many children or signals, a sentence names.
+const WAITS_MAX: usize = 100;
 const NAMED_MAX: usize = 5;
 /// The longest body in a tree, in bytes.
 const BODY_MAX: u32 = 1_024;
 
-fn shown(row: &StepRow, is_brief: bool) -> StepShown {
+/// Whether a worker that knows neither failures nor nesting may see a step.
+fn is_plain(row: &StepRow) -> bool {
+    let is_known = !matches!(row.kind, StepKind::Hold | StepKind::Cancel) && row.state != StepState::Failed;
+    is_known && row.inside.is_none() && !row.is_again()
+}
+
+fn shown(number: u32, row: &StepRow, list: &ListSteps<'_>) -> StepShown {
     let details = row.details.as_deref().cloned().unwrap_or_default();
     StepShown {
         name: row.name.clone(),
@@ -28,7 +35,18 @@ fn shown(row: &StepRow, is_brief: bool) -> StepShown {
         reason: details.reason,
         options: details.options,
         bytes: row.result.map(|result| result.len),
-        outcome: row.result.filter(|_| !is_brief).map(|result| Reference::new(result.index, result.ordinal)),
+        outcome: row
+            .result
+            .filter(|_| !list.brief)
+            .map(|result| Reference::new(result.index, result.ordinal)),
+        number: list.all.then_some(number),
+        order: row.order.filter(|_| list.all),
+        input: row.input.filter(|_| list.all),
+        inside: row.inside.clone(),
+        form: details.form,
+        tries: details.tries,
+        reopened: details.again,
+        hold_fence: details.fence,
     }
 }
 
@@ -40,17 +58,32 @@ impl Queues {
     ) -> Result<StepsShown, Refusal> {
         let task = list.task;
         self.tables.tasks.get(task).ok_or_else(|| self.no_task(Serial(0), task))?;
+        if let Some(news) = list.news {
+            let waiting = news == self.course(task).news && self.tables.leases.has(task);
+            return Ok(StepsShown { waiting, ..StepsShown::default() });
+        }
         let after = u32::try_from(list.after.unwrap_or(0)).unwrap_or(u32::MAX);
         let rows: Box<dyn Iterator<Item = (u32, &StepRow)>> = match list.name.zip(list.occurrence) {
-            Some((name, occurrence)) => Box::new(self.steps_named(task, name, Some(occurrence))),
+            Some((name, occurrence)) => Box::new(self.steps_named(task, list.inside, name, Some(occurrence))),
             None => Box::new(self.steps_after(task, after)),
         };
         let page = Pager::new(list.limit).scanning(view.scan).weigh(rows, |(number, row)| {
             let bytes = row.result.filter(|_| !list.brief).map_or(0, |result| result.len.into());
-            let fits = number > after && !row.is_again() && list.name.is_none_or(|name| *row.name == *name);
-            fits.then(|| (bytes + row.text_bytes() as u64, shown(row, list.brief)))
+            let fits = number > after
+                && (list.all || is_plain(row))
+                && list.name.is_none_or(|name| *row.name == *name)
+                && (list.since.is_none() || row.order > list.since)
+                && list.inside.is_none_or(|path| row.inside.as_deref() == Some(path));
+            fits.then(|| (bytes + row.text_bytes() as u64, shown(number, row, list)))
         });
-        Ok(StepsShown { next: page.rest.map(|(number, _)| u64::from(number) - 1), steps: page.rows })
+        let Course { warnings, grace_ms, .. } = if list.all { self.course(task) } else { Course::default() };
+        Ok(StepsShown {
+            next: page.rest.map(|(number, _)| u64::from(number) - 1),
+            steps: page.rows,
+            warnings,
+            cancel_grace_ms: grace_ms,
+            waiting: false,
+        })
     }
 
     pub(in super::super) fn tree(&self, view: &View<'_>, tree: &Tree) -> Result<TreeShown, Refusal> {
@@ -140,9 +173,14 @@ impl Queues {
             .iter()
             .filter_map(|number| self.tables.steps.get(&(task, *number)));
         let mut waits: Vec<String> = steps
+            .take(WAITS_MAX)
             .map(|row| {
                 let until = row.deadline().map(|at| format!(" until {}", dated(at, now))).unwrap_or_default();
-                format!("the {} `{}`{until}", row.kind, row.name)
+                match row.kind {
+                    StepKind::Answer => format!("an answer{until}"),
+                    StepKind::Hold => format!("the key `{}`{until}", row.name),
+                    kind => format!("the {kind} `{}`{until}", row.name),
+                }
             })
             .collect();
         let children = self
@@ -160,6 +198,36 @@ impl Queues {
             _ => waits.push(format!("its children {}", children.join(", "))),
         }
         Some(waits.join(", or ").into())
+    }
+
+    /// Sentences about the keys, deadline, unread signals and warnings of a task.
+    pub(in super::super) fn why_course(&self, view: &View<'_>, task: Serial, say: &mut impl FnMut(String)) {
+        for ((_, number), (key, _)) in
+            self.tables.turns_of.range((task, 0)..=(task, u32::MAX)).take(NAMED_MAX)
+        {
+            say(match self.blocked_by(task, *number) {
+                Some((_, holder)) => format!("it waits for the key `{key}`, which task {holder} holds"),
+                None => format!("it holds the key `{key}`"),
+            });
+        }
+        if let Some(at) = self.tables.deadlines.get(task).map(|at| view.clock(at)) {
+            say(match self.is_cancelling(task) {
+                true => format!(
+                    "it was cancelled, and may compensate until {at}; `synod queue cancel {task} --force` ends it now"
+                ),
+                false => format!("it is cancelled at {at}, unless it has ended"),
+            });
+        }
+        if self.shows_question(task) && self.tables.leases.has(task) {
+            say("it has a question while its steps run; see `synod inbox`".into());
+        }
+        let mut names: Vec<&str> = self.unread(task).map(|(_, signal)| &*signal.name).collect();
+        if let count @ 1.. = names.len() {
+            names.dedup();
+            names.truncate(NAMED_MAX);
+            say(format!("signals that it has not received: {count} (`{}`)", names.join("`, `")));
+        }
+        self.course(task).warnings.iter().for_each(|warning| say(format!("warning: {warning}")));
     }
 
     /// Sentences about the steps, children and costs of a task.

@@ -1,65 +1,159 @@
-//! Records steps and answers, and finds them by name.
+//! Records the results and failures of steps, and finds them by name.
 
 use super::super::*;
 use super::rows::{Details, Spot};
-use super::store::hash;
+use super::store::hash_in;
 use crate::codec::Late;
 use crate::entry::Payload;
 use crate::machines::Usage;
 use crate::refusal;
 
+/// The name of the sleep, inside of a step, before its next try.
+const PAUSE: &str = "(retry)";
+
 impl Queues {
     pub(in super::super) fn step(&mut self, cx: &Context<'_>, step: &Step<'_>, out: &mut Out) -> Verdict {
-        let Step { task, name, occurrence, usage, digest, .. } = *step;
+        let Step { task, name, occurrence, digest, inside, .. } = *step;
         self.held_lease(cx, task, step.fence, "record a step of")?;
-        let first = self.find_step(task, StepKind::Step, name, occurrence);
-        let existing = first.is_some();
-        let known = first.and_then(|(_, row)| row.details.as_ref()?.digest.as_deref());
+        let first = self.find_step(task, StepKind::Step, inside, name, occurrence);
+        let (done, failed) = (first.filter(|it| !it.1.has_failed()), first.filter(|it| it.1.has_failed()));
+        let known = done.and_then(|(_, row)| row.details.as_ref()?.digest.as_deref());
         if known.zip(digest).is_some_and(|(known, digest)| known != digest) {
             return Err(refusal::conflict(format!(
                 "the step `{name}` of task {task} was recorded with another input; give the new step another name"
             )));
         }
-        if !existing {
-            let began = Millis(cx.now().0.saturating_sub(step.took_ms.unwrap_or(0)));
-            let details = Details { usage, digest: digest.map(Into::into), ..Details::default() };
-            let row = StepRow::open(StepKind::Step, name, occurrence, began).with(details);
-            let number = self.add_step(cx, task, row, step.result.as_ref(), out)?;
-            let result = step.result.map(|result| self.refer(cx, task, &result));
-            self.end_step(task, number, StepState::Done, cx.now(), result);
+        let (done, failed) = (done.map(|it| it.0), failed.map(|it| it.0));
+        let number = done.map_or_else(|| self.record_step(cx, step, failed, out), Ok)?;
+        let order = self.order(task, number);
+        let reopened = match step.retry_ms.filter(|_| step.failed && done.is_none()) {
+            Some(pause_ms) => self.prepare_try(cx, step, number, pause_ms, out)?,
+            None => Vec::new(),
+        };
+        if let Some(fence) = step.release {
+            self.end_turns(task, cx.now(), out, |_, number, own| own == fence && number != WHOLE);
         }
         let until = self.keep(cx, task, None, true);
-        let Late(stop) = hold::told(cx);
-        out.reply(&Stepped { until, existing, stop })
+        let (Late(stop), cancelling) = (hold::told(cx), self.owes_cancel(task));
+        out.reply(&Stepped { until, existing: done.is_some(), stop, order, reopened, cancelling })
+    }
+
+    /// Records a result or a failure, which replaces an earlier failure.
+    fn record_step(
+        &mut self,
+        cx: &Context<'_>,
+        step: &Step<'_>,
+        failed: Option<u32>,
+        out: &mut Out,
+    ) -> Result<u32, Refusal> {
+        let Step { task, usage, form, .. } = *step;
+        let tries = failed.and_then(|number| self.tables.steps.get(&(task, number))?.details.as_ref()?.tries);
+        failed.into_iter().for_each(|number| self.delete_step(task, number));
+        let mut details =
+            Details { usage, digest: step.digest.map(Into::into), form, tries, ..Details::default() };
+        if step.failed {
+            details.tries = Some(tries.unwrap_or(0).saturating_add(1));
+            (details.causes, details.is_last) = (step.causes.clone(), step.last);
+        }
+        let began = Millis(cx.now().0.saturating_sub(step.took_ms.unwrap_or(0)));
+        let row = StepRow::open(StepKind::Step, step.name, step.occurrence, began).with(details);
+        let committed = self.run(task).committed;
+        let number = self.add_step(
+            cx,
+            task,
+            row.placed(step.inside, step.seen, step.input),
+            step.result.as_ref(),
+            out,
+        )?;
+        let result = step.result.map(|result| self.refer(cx, task, &result));
+        self.end_step(
+            task,
+            number,
+            if step.failed { StepState::Failed } else { StepState::Done },
+            cx.now(),
+            result,
+        );
+        if step.failed {
+            let checked = self.with_run(task, |run| {
+                run.committed = committed;
+                run.checked
+            });
+            let own = (step.inside, Some(step.name), step.occurrence.unwrap_or(1));
+            self.withdraw(task, checked, |_, _, it| {
+                (it.inside.as_deref(), it.step.as_deref(), it.count) == own
+            });
+        } else {
+            self.note_progress(task, cx.caller.agent, failed.is_some());
+        }
+        Ok(number)
+    }
+
+    /// Reopens a step that has just failed, with its causes, and begins the pause before its next try.
+    fn prepare_try(
+        &mut self,
+        cx: &Context<'_>,
+        step: &Step<'_>,
+        number: u32,
+        pause_ms: u64,
+        out: &mut Out,
+    ) -> Result<Vec<u32>, Refusal> {
+        let task = step.task;
+        let Some(row) = self.tables.steps.edit(&(task, number)) else { return Ok(Vec::new()) };
+        row.details.get_or_insert_default().again = true;
+        let path = row.path();
+        if let Some((earlier, _)) = self.find_step(task, StepKind::Sleep, Some(&path), PAUSE, None) {
+            self.delete_step(task, earlier);
+        }
+        let pause =
+            StepRow { at: cx.now().plus(pause_ms), ..StepRow::open(StepKind::Sleep, PAUSE, None, cx.now()) };
+        self.add_step(cx, task, pause.placed(Some(&path), Some(0), None), None, out)?;
+        Ok(self.reopen(
+            task,
+            Reopening { escaped: &step.causes, is_strict: step.strict, by_operator: false, inside: &path },
+        ))
     }
 
     /// Whether a `step` command would record something, so that its usage counts.
     pub(crate) fn is_new_step(&self, step: &Step<'_>) -> bool {
-        self.find_step(step.task, StepKind::Step, step.name, step.occurrence).is_none()
+        !self.has_result(step.task, step.inside, step.name, step.occurrence)
+    }
+
+    pub(super) fn has_result(
+        &self,
+        task: Serial,
+        inside: Option<&str>,
+        name: &str,
+        occurrence: Option<u32>,
+    ) -> bool {
+        self.find_step(task, StepKind::Step, inside, name, occurrence)
+            .is_some_and(|(_, row)| !row.has_failed())
     }
 
     /// The steps of any kind with this name, by occurrence and then by age.
     pub(super) fn steps_named<'q>(
         &'q self,
         task: Serial,
+        inside: Option<&'q str>,
         name: &'q str,
         occurrence: Option<u32>,
     ) -> impl DoubleEndedIterator<Item = (u32, &'q StepRow)> {
-        let (hash, (first, last)) = (hash(name), occurrence.map_or((0, u32::MAX), |one| (one, one)));
+        let (hash, (first, last)) =
+            (hash_in(inside, name), occurrence.map_or((0, u32::MAX), |one| (one, one)));
         let found = self.tables.step_names.range((task, hash, first, 0)..=(task, hash, last, u32::MAX));
         let rows =
             found.filter_map(move |(.., number)| Some((number, self.tables.steps.get(&(task, number))?)));
-        rows.filter(move |(_, row)| *row.name == *name)
+        rows.filter(move |(_, row)| *row.name == *name && row.inside.as_deref() == inside)
     }
 
     pub(super) fn find_step<'q>(
         &'q self,
         task: Serial,
         kind: StepKind,
+        inside: Option<&'q str>,
         name: &'q str,
         occurrence: Option<u32>,
     ) -> Option<(u32, &'q StepRow)> {
-        self.steps_named(task, name, occurrence.or(Some(1))).find(|(_, row)| row.kind == kind)
+        self.steps_named(task, inside, name, occurrence.or(Some(1))).find(|(_, row)| row.kind == kind)
     }
 
     pub(super) fn steps_after(
@@ -80,9 +174,12 @@ impl Queues {
         result: Option<&Payload<'_>>,
         out: &mut Out,
     ) -> Result<u32, Refusal> {
+        if cx.settings.rules().numbers_outcomes() {
+            self.begin_course(task);
+        }
         let number = self.admit(cx, task, row.text_bytes(), result)?;
         self.with_run(task, |run| (run.steps, run.committed) = (run.steps + 1, number));
-        self.tables.step_names.put((task, hash(&row.name), row.occurrence, number));
+        self.tables.step_names.put((task, hash_in(row.inside.as_deref(), &row.name), row.occurrence, number));
         out.event(&TaskStepped { task, kind: row.kind, name: &row.name });
         self.tables.steps.put((task, number), row);
         Ok(number)
@@ -104,47 +201,13 @@ impl Queues {
     pub(super) fn delete_step(&mut self, task: Serial, number: u32) {
         let Some(row) = self.tables.steps.get(&(task, number)).cloned() else { return };
         self.tables.steps.del(&(task, number));
-        self.tables.step_names.del((task, hash(&row.name), row.occurrence, number));
+        self.tables.step_names.del((task, hash_in(row.inside.as_deref(), &row.name), row.occurrence, number));
         if let Some(child) = row.child() {
             self.tables.spawned.del((task, child, number));
+            self.unpin(child);
         }
         self.with_run(task, |run| run.steps -= 1);
         self.dismiss(task, row.text_bytes(), row.result);
-    }
-
-    /// Opens the step for the answer to a question.
-    pub(in super::super) fn ask_as_step(
-        &mut self,
-        cx: &Context<'_>,
-        park: &Park<'_>,
-        out: &mut Out,
-    ) -> Result<(), Refusal> {
-        let answers = self.steps_named(park.task, park.question, None);
-        let last = answers.rev().find(|(_, row)| row.kind == StepKind::Answer);
-        let occurrence = last.map(|(_, row)| row.occurrence.saturating_add(1));
-        let details = Details {
-            options: park.options.clone(),
-            digest: park.digest.map(Into::into),
-            ..Details::default()
-        };
-        let row = StepRow::open(StepKind::Answer, park.question, occurrence, cx.now()).with(details);
-        let number = self.add_step(cx, park.task, row, None, out)?;
-        self.with_run(park.task, |run| run.asking = number);
-        Ok(())
-    }
-
-    /// Ends the step of a task's question with the answer, or deletes it if the question is dropped.
-    pub(in super::super) fn close_asking(
-        &mut self,
-        cx: &Context<'_>,
-        task: Serial,
-        answer: Option<&Payload<'_>>,
-    ) {
-        let number @ 1.. = self.run(task).asking else { return };
-        self.with_run(task, |run| run.asking = 0);
-        let Some(answer) = answer else { return self.delete_step(task, number) };
-        let result = self.refer_to_held(cx, task, answer);
-        self.end_step(task, number, StepState::Done, cx.now(), Some(result));
     }
 
     /// Adds usage to a task, and to the totals of those that spawned it.

@@ -20,6 +20,11 @@ pub(super) fn hash(name: &str) -> u64 {
     blake3::hash(name.as_bytes()).as_bytes().first_chunk().map_or(0, |bytes| u64::from_le_bytes(*bytes))
 }
 
+/// The same for the name of a step, which may be inside of another.
+pub(super) fn hash_in(inside: Option<&str>, name: &str) -> u64 {
+    hash(name) ^ inside.map_or(0, |path| hash(path).rotate_left(1))
+}
+
 /// Writes the record that shows a payload of this command as the result of a step, or as a chunk.
 pub(crate) fn quote(command: &Command<'_>, ordinal: u32, record: &mut Vec<u8>) -> Option<&'static [Field]> {
     let is_meant = |payload: &Payload<'_>| payload.ordinal == ordinal;
@@ -32,6 +37,7 @@ pub(crate) fn quote(command: &Command<'_>, ordinal: u32, record: &mut Vec<u8>) -
         Command::Step(Step { result, .. }) | Command::Finish(Finish { result, .. }) => *result,
         Command::FinishAll(all) => all.tasks.iter().filter_map(|done| done.result).find(is_meant),
         Command::Signal(signal) => signal.body,
+        Command::Push(push) => push.signal_body,
         Command::Answer(answer) => Some(answer.answer),
         _ => None,
     };
@@ -51,7 +57,7 @@ impl Queues {
         result
     }
 
-    fn number(&mut self, task: Serial) -> u32 {
+    pub(super) fn number(&mut self, task: Serial) -> u32 {
         self.with_run(task, |run| {
             run.newest = run.newest.saturating_add(1);
             run.newest
@@ -130,14 +136,14 @@ impl Queues {
     pub(in super::super) fn forget_run(&mut self, task: Serial) {
         self.tables.used.del(task);
         self.tables.owners.del(task);
+        self.tables.courses.del(task);
         if !self.tables.runs.has(task) {
             return;
         }
         let steps: Vec<u32> = self.steps_after(task, 0).map(|(number, _)| number).collect();
         steps.into_iter().for_each(|number| self.delete_step(task, number));
         self.withdraw(task, 0, |_, _, _| true);
-        let signals = self.tables.signals.range((task, 0, 0)..=(task, u64::MAX, u32::MAX));
-        let signals: Vec<_> = signals.map(|(key, row)| (*key, row.name.len(), row.body)).collect();
+        let signals: Vec<_> = self.unread(task).map(|(key, row)| (*key, row.name.len(), row.body)).collect();
         for (key, text_bytes, body) in signals {
             self.tables.signals.del(&key);
             self.dismiss(task, text_bytes, body);

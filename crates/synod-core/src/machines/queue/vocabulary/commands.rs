@@ -1,209 +1,11 @@
-//! Commands of queues and their replies.
+//! Commands of queues.
 
-use super::{Card, Expose, NewChunk, Notified, Notify, Stepped, Suspended, Unexposed, Wait, Whom};
+use super::*;
 use crate::codec::Late;
 use crate::entry::Payload;
-use crate::ids::{Fence, Millis, Serial};
+use crate::ids::{Fence, Serial};
 use crate::machines::Usage;
-use crate::record::BodyOf;
-use crate::{choice, record, verbs};
-
-choice! {
-    /// State of a task.
-    pub enum State {
-        /// Waiting for its delay, its dependencies, or a free slot of its concurrency key; or suspended.
-        Waiting = "waiting",
-        /// Can be claimed.
-        Ready = "ready",
-        /// Held by a worker under a lease.
-        Leased = "leased",
-        /// Waiting for a person to answer a question.
-        Parked = "parked",
-        /// Finished, with a result.
-        Done = "done",
-        /// Out of attempts, or failed with `fatal`.
-        Dead = "dead",
-        /// Cancelled.
-        Cancelled = "cancelled",
-    }
-}
-
-record! {
-    /// Terms of a pause.
-    pub struct HowPaused<'a> {
-        /// Why, in one sentence.
-        reason: Option<&'a str> [0..=1000],
-        /// Also take back the tasks that are leased; the attempts do not count.
-        recall: bool,
-    }
-    /// One task of a batch.
-    pub struct NewTask<'a> {
-        /// The task's content: any JSON.
-        body: Option<Payload<'a>>,
-        /// Priority: 255 is claimed first, 0 last. Default 100.
-        priority: Option<u8> [0..=255],
-        /// Delay in milliseconds before the task can be claimed.
-        delay_ms: Option<u64> [0..=31_536_000_000],
-        /// Unique key: while a task with this key has not ended, pushing it again returns that task.
-        unique: Option<&'a str> [1..=200],
-        /// Numbers of tasks that must be done first.
-        after: Vec<Serial> [0..=1000],
-        /// Maximum number of attempts. Default: the setting `attempts_max`.
-        attempts_max: Option<u16> [1..=10_000],
-        /// Delay before the first retry, in milliseconds; doubles with each attempt. Default: the setting `backoff_ms`.
-        backoff_ms: Option<u64> [0..=86_400_000],
-        /// Maximum duration of one attempt in milliseconds, however often its lease is extended.
-        timeout_ms: Option<u64> [1..=31_536_000_000],
-        /// Concurrency key: at most `concurrency_max` tasks with the same key run at a time.
-        concurrency: Option<&'a str> [1..=200],
-        /// Maximum number of tasks with this concurrency key that run at a time. Default 1.
-        concurrency_max: Option<u32> [1..=100_000],
-        /// Only agents that joined with this capability can claim the task.
-        capability: Option<&'a str> [1..=200],
-        /// The task that led to this one. Default: the one that you hold, if it is exactly one.
-        parent: Option<Serial>,
-        /// The key whose rate limit applies to the task, such as a model. Queues share their keys.
-        rate_key: Option<&'a str> [1..=200],
-    }
-    /// A task was added, or one with the same unique key exists.
-    pub struct Pushed {
-        /// The task's number.
-        task: Serial,
-        /// Its current state.
-        state: State,
-        /// Whether a task with the unique key existed already; nothing was added then.
-        existing: bool,
-    }
-    /// Tasks were added.
-    pub struct PushedAll {
-        /// The tasks, in the order of the request.
-        tasks: Vec<Pushed>,
-    }
-    /// A task that is leased to you.
-    pub struct Granted {
-        /// The task's number.
-        task: Serial,
-        /// Fencing token of your lease: send it with every command about this task.
-        fence: Fence,
-        /// Number of this attempt, from 1.
-        attempt: u32,
-        /// When the lease ends unless it is extended; 0 when it lasts as long as the session.
-        until: Millis,
-        /// Its priority.
-        priority: u8,
-        /// The task's content.
-        body: Option<BodyOf>,
-        /// The last progress note of an earlier holder.
-        progress: Option<BodyOf>,
-        /// The answer to the question asked about the task.
-        answer: Option<BodyOf>,
-        /// Name of the agent that answered.
-        answered_by: Option<Box<str>>,
-        /// Principal whose token the answer was sent with.
-        answered_as: Option<Box<str>>,
-        /// The question that was answered.
-        asked: Option<Box<str>>,
-        /// The W3C traceparent that the task was pushed with: send it with everything that you do for the task.
-        trace: Option<Box<str>>,
-        /// Number of recorded steps; read them with `steps`.
-        steps: Option<u32>,
-        /// Number of pieces of output outside of steps that were kept: do not emit these again.
-        emitted: Option<u64>,
-        /// How often it was retried from a step.
-        restarts: Option<u32>,
-    }
-    /// Tasks that are leased to you; empty when none became ready in time.
-    pub struct Claimed {
-        /// The tasks, by priority.
-        tasks: Vec<Granted>,
-    }
-    /// A task and the fence of its lease.
-    pub struct Lease {
-        /// The task's number.
-        task: Serial,
-        /// The fence that came with the claim.
-        fence: Fence,
-    }
-    /// A lease was extended.
-    pub struct Extended {
-        /// When it ends unless it is extended again.
-        until: Millis,
-        /// Why you get no more work: finish this and stop. Left out as long as work goes on.
-        stop: Late<Box<str>>,
-    }
-    /// Which leases of a batch were still yours.
-    pub struct Kept {
-        /// Tasks for which the command was carried out.
-        tasks: Vec<Serial>,
-        /// Tasks whose lease you had lost: stop working on them.
-        stale: Vec<Serial>,
-    }
-    /// A task is done.
-    pub struct Finished {
-        /// Its current state.
-        state: State,
-        /// The next tasks, if `then_claim` asked for any.
-        tasks: Vec<Granted>,
-        /// Why you get no more work. Left out as long as work goes on.
-        stop: Option<Box<str>>,
-    }
-    /// One finished task of a batch.
-    pub struct DoneTask<'a> {
-        /// The task's number.
-        task: Serial,
-        /// The fence that came with the claim.
-        fence: Fence,
-        /// The result: any JSON.
-        result: Option<Payload<'a>>,
-        /// What it has used since the last report.
-        usage: Option<Usage>,
-    }
-    /// The state of a task after a failed attempt.
-    pub struct Failed {
-        /// `ready` or `waiting` when it will be tried again, otherwise `dead`.
-        state: State,
-        /// When it can be claimed again; 0 when that is at once or never.
-        at: Millis,
-        /// Why you get no more work. Left out as long as work goes on.
-        stop: Late<Box<str>>,
-    }
-    /// The new state of a task.
-    pub struct Moved {
-        /// Its state.
-        state: State,
-    }
-    /// Result of a cancellation.
-    pub struct Cancelled {
-        /// Tasks that were cancelled.
-        tasks: Vec<Serial>,
-        /// Tasks that had ended already.
-        ended: Vec<Serial>,
-        /// Unfinished tasks that they have pushed, not spawned, and that go on; at most 100.
-        left: Vec<Serial>,
-    }
-    /// Result of a retry.
-    pub struct Retried {
-        /// Tasks that will be tried again.
-        tasks: Vec<Serial>,
-        /// Tasks left unchanged: they had not ended, or were done.
-        kept: Vec<Serial>,
-    }
-    /// Whether a queue is paused.
-    pub struct Paused {
-        /// Whether it is paused.
-        paused: bool,
-    }
-    /// The state of a rate limit.
-    pub struct Limited {
-        /// When it allows the next claim; left out if it does now.
-        until: Option<Millis>,
-    }
-    /// Result of a purge. One purge handles at most 1000 tasks: repeat it until this is 0.
-    pub struct Purged {
-        /// Number of tasks cancelled or deleted.
-        tasks: u64,
-    }
-}
+use crate::verbs;
 
 verbs! {
     /// Commands of queues.
@@ -247,7 +49,23 @@ verbs! {
             fence: Option<Fence>,
             /// Make the task a call of an exposed queue, in this conversation: it can ask you questions, and your calls of one conversation run one at a time.
             context: Option<&'a str> [1..=200],
-        } -> Pushed: Normal Write does [Writes] on [queue] args ["queue", "body"] refuses [Invalid, NotFound, Exhausted, Stale]
+            /// Exclusive key: tasks with the same one run one after the other, in the order of their pushes, each from its beginning to its end. Queues share their keys.
+            exclusive: Option<&'a str> [1..=200],
+            /// Keep the unique key for this many milliseconds after the task has ended.
+            unique_for_ms: Option<u64> [1..=315_360_000_000],
+            /// Cancel the task if it has not ended this many milliseconds after its push, or after its retry. Waits count.
+            deadline_ms: Option<u64> [1..=315_360_000_000],
+            /// Also send the signal with this name: to the new task, or to the one that has the unique key.
+            signal_name: Option<&'a str> [1..=200],
+            /// The content of that signal: any JSON.
+            signal_body: Option<Payload<'a>>,
+            /// With `step`: the path of the step around it, such as `agent#1/tool#2`.
+            inside: Option<&'a str> [1..=4000],
+            /// With `step`: the highest `order` that the program had got when it made this call. Default: all so far.
+            seen: Option<u32> [0..=4_294_967_295],
+            /// With `step`: a checksum of the call's input, which `steps` returns.
+            input: Option<u32> [0..=4_294_967_295],
+        } -> Pushed: Normal Write does [Writes] on [queue] args ["queue", "body"] refuses [Invalid, NotFound, Exhausted, Stale, Conflict]
             model "Use it to hand work to another agent; set `unique` so that a repeated push adds no second task."
             example r#"{"queue":"q","body":{"n":1}}"#,
         /// Add several tasks to a queue, all or none.
@@ -308,6 +126,8 @@ verbs! {
             lease_ms: Option<u64> [100..=86_400_000],
             /// What the task has used since the last report, such as `{"tokens":1200,"cost":3500}`.
             usage: Option<Usage>,
+            /// Restart the task instead if it has not received a signal with a name that it has waited for.
+            restart_unread: bool,
         } -> Finished: Reserved Write does [EndsWork] on [queue_of(task)] args ["task", "fence"] refuses [NotFound, Stale, Invalid]
             model "Use it when the work is done; `stale` means that you lost the lease and must stop."
             example r#"{"task":871,"fence":880,"result":{}}"#,
@@ -331,6 +151,10 @@ verbs! {
             retry_ms: Option<u64> [0..=31_536_000_000],
             /// What the attempt has used since the last report.
             usage: Option<Usage>,
+            /// The `order` of each recorded failure that has caused this one.
+            causes: Vec<u32> [0..=1000],
+            /// Do not reopen a failure that the program has acted on.
+            strict: bool,
         } -> Failed: Reserved Write does [EndsWork] on [queue_of(task)] args ["task", "fence"] refuses [NotFound, Stale]
             model "Use it when you cannot do the task; it is tried again later unless `fatal` is set or its attempts are used up."
             example r#"{"task":871,"fence":880,"reason":"the file is locked"}"#,
@@ -389,6 +213,8 @@ verbs! {
             answer: Payload<'a>,
             /// The number of the suggested answer that this is, from 1. The node adds it if the answer is the text of one.
             choice: Late<u32>,
+            /// The `question_id` of the task. The answer is refused if that question is no longer open.
+            id: Late<u32>,
         } -> Moved: Reserved Write does [Governs, Runs] needs [Choice] on [queue_of(task)] args ["task", "answer"] refuses [NotFound, Conflict, Invalid]
             model "For people only: an agent must not answer a question that was put to a person." example r#"{"task":871,"answer":"yes"}"#,
         /// Cancel tasks, also those that are leased.
@@ -398,6 +224,8 @@ verbs! {
             reason: Option<&'a str> [0..=1000],
             /// The task that takes their place: tasks that wait for them wait for it instead.
             replaced_by: Option<Serial>,
+            /// Give them no grace period to compensate.
+            force: bool,
         } -> Cancelled: Reserved Write does [Destroys] on [queue_of(each tasks)] args ["tasks"] refuses [NotFound, Invalid]
             model "Use it when work is no longer needed; the holder of a cancelled task gets `stale`." example r#"{"tasks":[871]}"#,
         /// Retry dead or cancelled tasks.
@@ -407,6 +235,8 @@ verbs! {
             from: Option<&'a str> [1..=4000],
             /// Which step with this name it is, from 1. Default 1.
             occurrence: Option<u32> [1..=1_000_000_000],
+            /// The path of the step around it, such as `agent#1/tool#2`.
+            inside: Option<&'a str> [1..=4000],
         } -> Retried: Normal Write does [Writes] like push on [queue_of(each tasks)] args ["tasks"] refuses [NotFound, Conflict, Invalid]
             model "Use it when the cause of the failure is fixed: the tasks get new attempts." example r#"{"tasks":[871]}"#,
         /// Pause a queue: no task can be claimed until `resume`.
@@ -468,10 +298,12 @@ verbs! {
             for_ms: u64 [1..=86_400_000],
             /// Why, in one sentence.
             reason: Option<&'a str> [0..=1000],
+            /// The `order` of each recorded failure that has caused this one.
+            causes: Vec<u32> [0..=1000],
         } -> Limited: Reserved Write does [EndsWork] like release on [queue_of(task)] args ["task", "fence", "for_ms"] refuses [NotFound, Stale]
             model "Use it after status 429, with the time of `Retry-After`."
             example r#"{"task":871,"fence":880,"for_ms":1000}"#,
-        /// Record the result of a step of a task that you hold, and extend its lease.
+        /// Record the result or failure of a step of a task that you hold, and extend its lease.
         22 step Step(Step<'a>) {
             /// The task's number.
             task: Serial,
@@ -489,6 +321,26 @@ verbs! {
             digest: Option<&'a str> [1..=64],
             /// How long it took, in milliseconds.
             took_ms: Option<u64> [0..=31_536_000_000],
+            /// The path of the step around it, such as `agent#1/tool#2`.
+            inside: Option<&'a str> [1..=4000],
+            /// The highest `order` that the program had got when it made this call. Default: all so far.
+            seen: Option<u32> [0..=4_294_967_295],
+            /// A checksum of the call's input, which `steps` returns.
+            input: Option<u32> [0..=4_294_967_295],
+            /// How the result is encoded, unless it is the value itself.
+            form: Option<StepForm>,
+            /// The step has failed, and `result` describes the error. A later record replaces this one.
+            failed: bool,
+            /// The `order` of each recorded failure that has caused this one.
+            causes: Vec<u32> [0..=1000],
+            /// With `failed`: reopen the step at once, and begin the sleep `(retry)` of this many milliseconds inside of it.
+            retry_ms: Option<u64> [0..=31_536_000_000],
+            /// With `failed`: its retries are used up, so only `retry` reopens it.
+            last: bool,
+            /// Do not reopen a failure that the program has acted on.
+            strict: bool,
+            /// Also release the exclusive key that the task holds with this fence.
+            release: Option<Fence>,
         } -> Stepped: Reserved Write does [EndsWork] on [queue_of(task)] args ["task", "fence", "name"] refuses [NotFound, Stale, Invalid, Conflict, Exhausted]
             model "Use it after work that a later attempt should not repeat."
             example r#"{"task":871,"fence":880,"name":"plan","result":["a","b"]}"#,
@@ -499,7 +351,11 @@ verbs! {
             /// The fence that came with the claim.
             fence: Fence,
             /// The task is ready again when the first of them ends.
-            waits: Vec<Wait<'a>> [1..=100],
+            waits: Vec<Wait<'a>> [1..=10_000],
+            /// End the waits in the order in which they became due, and one that takes a signal or a key only alone.
+            ordered: bool,
+            /// Keep the task also if no wait has ended, because steps still run.
+            stay: bool,
         } -> Suspended: Reserved Write does [EndsWork] on [queue_of(task)] args ["task", "fence", "waits"] refuses [NotFound, Stale, Invalid, Exhausted]
             model "Use it instead of holding a task while you wait; read the outcome with `steps`."
             example r#"{"task":871,"fence":880,"waits":[{"sleep":"cool down","for_ms":60000}]}"#,
@@ -541,5 +397,29 @@ verbs! {
             refuses [NotFound, Invalid, Exhausted, Unsupported]
             model "Use it instead of waiting for a call that takes long."
             example r#"{"endpoint":"https://agent.example/hook","task":871}"#,
+        /// Let a task that you hold begin again without its steps, children and output. It keeps its number, unread signals, exclusive key and budget.
+        29 restart Restart(Restart<'a>) {
+            /// The task's number.
+            task: Serial,
+            /// The fence that came with the claim.
+            fence: Fence,
+            /// Its new content: any JSON. Default: as before.
+            body: Option<Payload<'a>>,
+        } -> Moved: Reserved Write does [EndsWork] on [queue_of(task)] args ["task", "fence"] refuses [NotFound, Stale, Invalid]
+            model "Use it in an endless loop, with the state as the body, so that its steps do not pile up."
+            example r#"{"task":871,"fence":880,"body":{"round":2}}"#,
+        /// Store a warning about a task that you hold, or give it a grace period for cancels.
+        30 annotate Annotate(Annotate<'a>) {
+            /// The task's number.
+            task: Serial,
+            /// The fence that came with the claim.
+            fence: Fence,
+            /// A warning for `why`, which shows the newest five.
+            warning: Option<&'a str> [1..=1000],
+            /// How long the task may go on to compensate after a cancel, in milliseconds.
+            cancel_grace_ms: Option<u64> [1..=31_536_000_000],
+        } -> Moved: Reserved Write does [EndsWork] on [queue_of(task)] args ["task", "fence"] refuses [NotFound, Stale]
+            model "Use it when a run departs from its recorded steps."
+            example r#"{"task":871,"fence":880,"warning":"the step `plan` was skipped"}"#,
     }
 }

@@ -113,6 +113,8 @@ record! {
         caller: Option<Box<str>>,
         /// The principal that its question is for; left out if it is for a person.
         asked_of: Option<Box<str>>,
+        /// The id of its open question, if that is a step.
+        question_id: Option<u32>,
     }
     /// A page of tasks, by number.
     pub struct Listed {
@@ -260,6 +262,16 @@ verbs! {
             brief: bool,
             after: Option<u64> [0..=4_294_967_295],
             limit: Option<u64> [1..=1000],
+            /// Also list failed and nested steps, with all that a replay needs.
+            all: bool,
+            /// Only steps directly inside of the step with this path.
+            inside: Option<&'a str> [1..=4000],
+            /// Only steps whose `order` is higher.
+            since: Option<u32> [0..=4_294_967_295],
+            /// List nothing, and say whether a wait may have become due since the `suspend` that returned this number.
+            news: Option<u32> [0..=4_294_967_295],
+            /// With `news`: how long to wait for that. Default: do not wait.
+            wait_ms: Option<u64> [0..=3_600_000],
         } -> StepsShown: Query Read on [queue_of(task)] args ["task"] refuses [NotFound]
             model "Use it to see what earlier attempts have done." example r#"{"task":871}"#,
         /// Read the output of a task, with changes of its state and its progress note.

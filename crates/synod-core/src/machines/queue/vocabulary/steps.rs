@@ -1,8 +1,8 @@
 //! Records of steps, waits, output and trees of tasks.
 
-use super::State;
+use super::{State, Whom};
 use crate::entry::Payload;
-use crate::ids::{Millis, Serial};
+use crate::ids::{Fence, Millis, Serial};
 use crate::machines::Usage;
 use crate::record::{BodyOf, Reference};
 use crate::{choice, record};
@@ -20,6 +20,20 @@ choice! {
         Signal = "signal",
         /// The answer of a person; its name is the question.
         Answer = "answer",
+        /// The wait for an exclusive key.
+        Hold = "hold",
+        /// The cancel of the task, with a grace period.
+        Cancel = "cancel",
+    }
+}
+
+choice! {
+    /// How an SDK has encoded the result of a step.
+    pub enum StepForm {
+        /// JSON with the names of its types.
+        Typed = "typed",
+        /// An object whose `blob` has the result, in its `form`: `json`, `typed` or `bytes`.
+        Blob = "blob",
     }
 }
 
@@ -30,12 +44,14 @@ choice! {
         Open = "open",
         /// It has ended, perhaps with a result.
         Done = "done",
-        /// The signal did not come in time.
+        /// The signal, the answer or the key did not come in time.
         TimedOut = "timed_out",
         /// The child is dead.
         Dead = "dead",
         /// The child was cancelled.
         Cancelled = "cancelled",
+        /// The function has failed; the result describes the error.
+        Failed = "failed",
     }
 }
 
@@ -54,20 +70,36 @@ choice! {
 }
 
 record! {
-    /// Something that a task waits for. Set one of `sleep`, `signal` and `children`.
+    /// Something that a task waits for. Set one of `sleep`, `signal`, `children`, `question`, `hold` and `cancel`.
     pub struct Wait<'a> {
         /// The name of a sleep.
         sleep: Option<&'a str> [1..=200],
         /// The name of a signal.
         signal: Option<&'a str> [1..=200],
-        /// Which sleep or receipt with this name it is, from 1. Default 1.
+        /// Which wait of this kind and name it is, from 1. Default 1.
         occurrence: Option<u32> [1..=1_000_000_000],
-        /// How long to sleep, or how long at most to wait for the signal, in milliseconds. It counts from the first time that the wait is sent.
+        /// How long to sleep, or how long to wait at most, in milliseconds. It counts from the first time that the wait is sent.
         for_ms: Option<u64> [0..=315_360_000_000],
         /// Children of the task: wait until all are done, or one is dead or cancelled.
         children: Vec<Serial> [0..=10_000],
         /// Wait for the end of all these children, also if one fails.
         all: bool,
+        /// A question. A task that is suspended with one is parked.
+        question: Option<&'a str> [1..=4000],
+        /// Its suggested answers.
+        options: Vec<Box<str>> [0..=32],
+        /// Who is asked. Default: a person.
+        to: Option<Whom>,
+        /// An exclusive key. The task holds it until a step releases it, or until its end.
+        hold: Option<&'a str> [1..=200],
+        /// The cancel of a task that has a grace period.
+        cancel: bool,
+        /// The path of the step around it, such as `agent#1/tool#2`.
+        inside: Option<&'a str> [1..=4000],
+        /// The highest `order` that the program had got when it made this call. Default: all so far.
+        seen: Option<u32> [0..=4_294_967_295],
+        /// A checksum of the call's input, which `steps` returns.
+        input: Option<u32> [0..=4_294_967_295],
     }
     /// A piece of output.
     pub struct NewChunk<'a> {
@@ -79,6 +111,8 @@ record! {
         occurrence: Option<u32> [1..=1_000_000_000],
         /// How many pieces were joined in it, for `emitted` of a later claim. Default 1.
         pieces: Option<u32> [1..=1_000_000],
+        /// The path of the step around that step, such as `agent#1/tool#2`.
+        inside: Option<&'a str> [1..=4000],
     }
     /// A step is recorded.
     pub struct Stepped {
@@ -88,15 +122,27 @@ record! {
         existing: bool,
         /// Why you must not begin another step: release the task. Left out as long as work goes on.
         stop: Option<Box<str>>,
+        /// The number of its outcome.
+        order: Option<u32>,
+        /// With `retry_ms`: the `order` of each failure inside of it that was reopened.
+        reopened: Vec<u32>,
+        /// The task was cancelled: begin no step, and suspend it with the wait `cancel`.
+        cancelling: bool,
     }
     /// The task waits, or need not.
     pub struct Suspended {
-        /// `waiting`, or `leased` if a wait has ended already: you still hold the task then.
+        /// `waiting` or `parked`; or `leased`, with `stay` or if a wait has ended already: you still hold the task then.
         state: State,
         /// The positions of the waits that have ended, from 0.
         over: Vec<u32>,
         /// Send it to `steps` to read their outcomes.
         after: Option<u64>,
+        /// If it stays and no wait has ended: send this to `steps` to wait for a change.
+        news: Option<u32>,
+        /// Then also: the milliseconds until the first deadline.
+        left_ms: Option<u64>,
+        /// The task was cancelled: begin no step, and suspend it with the wait `cancel`.
+        cancelling: bool,
     }
     /// The result of a step.
     pub struct StepResult<'a> {
@@ -137,11 +183,34 @@ record! {
         /// The size of its result in bytes; left out if it has none.
         bytes: Option<u32>,
         outcome: Option<Reference<StepResult<'static>>>,
+        /// With `all`: its number in the task; for a child, also that of the spawn's outcome.
+        number: Option<u32>,
+        /// With `all`: the number of its outcome. A replay gets the lowest first. The end of a child has none until it is awaited.
+        order: Option<u32>,
+        /// With `all`: the checksum of its input.
+        input: Option<u32>,
+        /// The path of the step around it.
+        inside: Option<Box<str>>,
+        /// How the result is encoded, unless it is the value itself.
+        form: Option<StepForm>,
+        /// How often it has failed.
+        tries: Option<u32>,
+        /// Its failure no longer counts: the next call tries again.
+        reopened: bool,
+        /// The fence of its exclusive key.
+        hold_fence: Option<Fence>,
     }
     /// A page of steps, in the order in which they were recorded.
+    #[derive(Default)]
     pub struct StepsShown {
         steps: Vec<StepShown>,
         next: Option<u64>,
+        /// With `all`: the warnings about the run, oldest first.
+        warnings: Vec<Box<str>>,
+        /// With `all`: its grace period for cancels.
+        cancel_grace_ms: Option<u64>,
+        /// With `news`: nothing has changed.
+        waiting: bool,
     }
     /// A record of a task's output.
     pub struct OutputShown {

@@ -127,6 +127,8 @@ pub struct Piece {
     /// Whether the program gets a list of inputs, and whether each line of its output is an output of its own.
     has_several: bool,
     fans_out: bool,
+    /// Whether its failure reopens no step that the program has acted on.
+    pub is_strict: bool,
     /// The whole grant, for the program's environment and input.
     pub grant: Value,
 }
@@ -242,7 +244,7 @@ impl Source {
 
 impl Piece {
     fn new(kind: &'static Kind, (number, fence, attempt): (u64, u64, u64), grant: Value) -> Piece {
-        Piece { kind, number, fence, attempt, has_several: false, fans_out: false, grant }
+        Piece { kind, number, fence, attempt, has_several: false, fans_out: false, is_strict: false, grant }
     }
 
     fn task(grant: Value) -> Result<Piece, Error> {
@@ -397,7 +399,8 @@ impl Renewed {
     /// Reports a failed attempt, and returns the new state.
     pub async fn fail(&self, why: String, fatal: bool) -> Result<(String, String), Error> {
         let fatal = if fatal && self.piece.kind.returns { ",\"fatal\":true" } else { "" };
-        let reply = self.say("fail", &format!(",\"reason\":{}{fatal}", Value::from(&*why))).await?;
+        let strict = if self.piece.is_strict { ",\"strict\":true" } else { "" };
+        let reply = self.say("fail", &format!(",\"reason\":{}{fatal}{strict}", Value::from(&*why))).await?;
         Ok((reply["state"].as_str().unwrap_or_default().to_owned(), why))
     }
 

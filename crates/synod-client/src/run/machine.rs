@@ -1,0 +1,362 @@
+//! The rules of a run, without I/O: which call gets its outcome next, and when the node is needed.
+//!
+//! ```text
+//!   open ──▶ running ──▶ ready ──▶ delivered       each time that the function has been polled,
+//!     └── recorded before ──┘                      the ready call with the lowest number goes first
+//! ```
+
+use crate::verbs::queue::full::{StepsStep, SuspendWait};
+use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
+use std::task::{Poll, Waker};
+
+/// The most children in one `suspend`. The others are sent when these have ended.
+const CHILDREN_MAX: usize = 10_000;
+
+/// The identity of a call.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub struct Key {
+    /// The path of the step around it.
+    pub inside: Option<String>,
+    pub kind: String,
+    pub name: String,
+    pub occurrence: u64,
+}
+
+impl Key {
+    pub fn of(record: &StepsStep) -> Key {
+        let StepsStep { inside, kind, name, occurrence, .. } = record;
+        Key { inside: inside.clone(), kind: kind.clone(), name: name.clone(), occurrence: *occurrence }
+    }
+
+    pub fn path(&self) -> String {
+        synod_values::steps::path(self.inside.as_deref(), &self.name, self.occurrence)
+    }
+
+    /// A record with this identity.
+    pub fn record(&self) -> StepsStep {
+        let Key { inside, kind, name, occurrence } = self.clone();
+        StepsStep { inside, kind, name, occurrence, ..Default::default() }
+    }
+}
+
+/// A step, a spawn or a wait.
+#[derive(Clone, Debug)]
+pub struct Call {
+    /// Its position among the calls of the run.
+    pub place: u64,
+    pub key: Key,
+    /// The highest number of an outcome that its scope had got.
+    pub seen: u64,
+    pub wait: Option<SuspendWait>,
+}
+
+/// What may happen in a run. It only moves down this list, except from `Cancelling` to `Running`.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Phase {
+    #[default]
+    Running,
+    /// No step begins until the cancel of the task is an outcome.
+    Cancelling,
+    /// No step begins, because a budget is used up.
+    Stopping,
+}
+
+/// What the driver has to do next.
+#[derive(Debug)]
+pub enum Next {
+    /// Let the function go on.
+    Poll,
+    /// The call with this name comes before a record that earlier runs had made first.
+    Skipped(String, Key),
+    /// Steps are at work. Waits may end next to them.
+    Watch,
+    Suspend,
+    Release,
+    Nothing,
+}
+
+#[derive(Debug)]
+enum Stage {
+    Open,
+    Running,
+    Delivered(Key),
+}
+
+#[derive(Debug)]
+struct Open {
+    call: Call,
+    stage: Stage,
+    waker: Option<Waker>,
+}
+
+/// The function of the task, or one try of a step.
+#[derive(Debug, Default)]
+struct Scope {
+    seen: u64,
+    counts: HashMap<(String, String), u64>,
+    asked: HashSet<Key>,
+    /// How many of its calls have not ended.
+    open: usize,
+}
+
+/// The records and the calls of one run.
+#[derive(Debug, Default)]
+pub struct Replay {
+    pub records: HashMap<Key, StepsStep>,
+    pub children: HashMap<u64, Key>,
+    pub highest: u64,
+    pub phase: Phase,
+    /// The outcome that is the cancel of the task.
+    pub cancel: Option<(u64, Key)>,
+    /// Whether the node has yet to hear of the waits, or may end one of them now.
+    pub has_new_waits: bool,
+    /// Whether a departure from the records is still reported.
+    pub is_checked: bool,
+    /// For each scope, the records of earlier runs that no call has asked for, by number.
+    unclaimed: HashMap<Option<String>, BTreeMap<u64, Key>>,
+    /// The paths of the steps in which earlier runs have recorded calls.
+    entered: HashSet<String>,
+    scopes: HashMap<Option<String>, Scope>,
+    open: BTreeMap<u64, Open>,
+    /// The record for each number and place.
+    ready: BTreeMap<(u64, u64), Key>,
+    /// The places of the calls without an outcome.
+    pending: BTreeSet<u64>,
+    places: u64,
+}
+
+impl Replay {
+    /// Takes the records of earlier runs.
+    pub fn begin(&mut self, records: Vec<StepsStep>) {
+        for record in records {
+            let around =
+                std::iter::successors(record.inside.as_deref(), |path| Some(path.rsplit_once('/')?.0));
+            self.entered.extend(around.map(str::to_owned));
+            if !record.name.starts_with('(') && record.state != "failed" {
+                let unclaimed = self.unclaimed.entry(record.inside.clone()).or_default();
+                unclaimed.insert(record.number.unwrap_or(0), Key::of(&record));
+            }
+            self.add(record);
+        }
+    }
+
+    fn add(&mut self, record: StepsStep) {
+        let (key, order) = (Key::of(&record), record.order.unwrap_or(0));
+        self.highest = self.highest.max(order);
+        self.children.extend(record.child.map(|child| (child, key.clone())));
+        if record.kind == "cancel" {
+            self.cancel = Some((order, key.clone()));
+            self.phase = if self.phase == Phase::Cancelling { Phase::Running } else { self.phase };
+        }
+        self.records.insert(key, record);
+    }
+
+    pub fn enter(&mut self, phase: Phase) {
+        if phase != Phase::Cancelling || self.cancel.is_none() {
+            self.phase = self.phase.max(phase);
+        }
+    }
+
+    /// Counts a call. A question takes the first free occurrence that has no other options.
+    pub fn call(
+        &mut self,
+        inside: Option<String>,
+        kind: &str,
+        name: &str,
+        wait: Option<SuspendWait>,
+    ) -> Call {
+        let scope = self.scopes.entry(inside.clone()).or_default();
+        let mut key = Key { inside, kind: kind.into(), name: name.into(), occurrence: 1 };
+        if let Some(wait) = wait.as_ref().filter(|wait| wait.question.is_some()) {
+            while self.records.get(&key).is_some_and(|it| it.options != wait.options)
+                || !scope.asked.insert(key.clone())
+            {
+                key.occurrence += 1;
+            }
+        } else {
+            key.occurrence =
+                *scope.counts.entry((kind.into(), name.into())).and_modify(|n| *n += 1).or_insert(1);
+        }
+        if let Some((unclaimed, number)) =
+            self.unclaimed.get_mut(&key.inside).zip(self.records.get(&key).and_then(|it| it.number))
+        {
+            unclaimed.remove(&number);
+        }
+        self.places += 1;
+        Call { place: self.places, key, seen: scope.seen, wait }
+    }
+
+    /// Lets the calls inside of a step count from the beginning.
+    pub fn begin_try(&mut self, call: &Call) {
+        self.scopes.insert(Some(call.key.path()), Scope { seen: call.seen, ..Scope::default() });
+    }
+
+    /// The oldest record of a scope that no call has asked for.
+    pub fn unclaimed(&self, inside: &Option<String>) -> Option<(&u64, &Key)> {
+        self.unclaimed.get(inside)?.first_key_value()
+    }
+
+    pub fn open(&mut self, call: Call) {
+        let (place, is_wait) = (call.place, call.wait.is_some());
+        self.scopes.entry(call.key.inside.clone()).or_default().open += 1;
+        self.open.insert(place, Open { call, stage: Stage::Open, waker: None });
+        self.pending.insert(place);
+        self.review(place);
+        self.has_new_waits |= is_wait && self.pending.contains(&place);
+    }
+
+    /// Ends a call, with or without an outcome.
+    pub fn close(&mut self, place: u64) {
+        let Some(Open { call, .. }) = self.open.remove(&place) else { return };
+        self.has_new_waits |= self.pending.remove(&place) && matches!(&*call.key.kind, "answer" | "hold");
+        self.scopes.entry(call.key.inside).and_modify(|scope| scope.open = scope.open.saturating_sub(1));
+    }
+
+    /// The record of a call whose turn has come. `None` tells a call that has not begun to do so.
+    pub fn poll(&mut self, place: u64, has_begun: bool, waker: &Waker) -> Poll<Option<StepsStep>> {
+        let Some(open) = self.open.get_mut(&place) else { return Poll::Pending };
+        open.waker = Some(waker.clone());
+        match &open.stage {
+            Stage::Delivered(key) => Poll::Ready(self.records.get(key).cloned()),
+            Stage::Running if !has_begun => Poll::Ready(None),
+            _ => Poll::Pending,
+        }
+    }
+
+    /// Takes the record of a step or a spawn that this run has carried out.
+    pub fn recorded(&mut self, place: u64, record: StepsStep) {
+        self.add(record);
+        self.review(place);
+    }
+
+    /// Takes the records of waits that have ended.
+    pub fn learn(&mut self, records: Vec<StepsStep>) {
+        records.into_iter().filter(|record| record.kind != "step").for_each(|record| self.add(record));
+        self.pending.clone().into_iter().for_each(|place| self.review(place));
+        self.has_new_waits = self.has_waits();
+    }
+
+    /// Makes a call ready if it has an outcome, which may be the cancel of the task.
+    fn review(&mut self, place: u64) {
+        let Some(Open { call, stage, .. }) = self.open.get(&place) else { return };
+        let own = self.own_outcome(call);
+        // A step that has begun gets the cancel through the calls inside of it.
+        let has_begun =
+            || own.is_some() || matches!(stage, Stage::Running) || self.entered.contains(&call.key.path());
+        let cancel = self
+            .cancel
+            .clone()
+            .filter(|(order, _)| call.seen < *order && (call.wait.is_some() || !has_begun()));
+        if let Some((order, key)) = own.into_iter().chain(cancel).min_by_key(|(order, _)| *order) {
+            self.pending.remove(&place);
+            self.ready.insert((order, place), key);
+        }
+    }
+
+    fn own_outcome(&self, call: &Call) -> Option<(u64, Key)> {
+        let Some(wait) = call.wait.as_ref().filter(|wait| !wait.children.is_empty()) else {
+            let record = self.records.get(&call.key)?;
+            let order = record.child.map_or(record.order.filter(|_| !record.reopened), |_| record.number);
+            return Some((order?, call.key.clone()));
+        };
+        let ends = || wait.children.iter().map(|child| self.end_of(*child));
+        let failed = ends().flatten().filter(|end| end.state != "done").min_by_key(|end| end.order);
+        let deciding =
+            failed.or_else(|| ends().collect::<Option<Vec<_>>>()?.into_iter().max_by_key(|end| end.order))?;
+        Some((deciding.order?, Key::of(deciding)))
+    }
+
+    /// The record of a child whose end has a number.
+    pub fn end_of(&self, child: u64) -> Option<&StepsStep> {
+        self.records.get(self.children.get(&child)?).filter(|record| record.order.is_some())
+    }
+
+    fn pending(&self) -> impl Iterator<Item = &Open> {
+        self.pending.iter().filter_map(|place| self.open.get(place))
+    }
+
+    pub fn has_waits(&self) -> bool {
+        self.pending().any(|open| open.call.wait.is_some())
+    }
+
+    fn skipped(&self, Call { key, place, .. }: &Call) -> Option<Next> {
+        let (number, oldest) =
+            self.unclaimed(&key.inside).filter(|_| self.is_checked && !key.name.starts_with('('))?;
+        let is_later =
+            self.records.get(key).map_or(self.pending.contains(place), |own| own.number > Some(*number));
+        is_later.then(|| Next::Skipped(key.name.clone(), oldest.clone()))
+    }
+
+    fn set(&mut self, place: u64, stage: Stage) {
+        if let Some(open) = self.open.get_mut(&place) {
+            open.stage = stage;
+            open.waker.take().into_iter().for_each(Waker::wake);
+        }
+    }
+
+    /// Delivers one outcome, or lets new steps begin, or says what is needed of the node.
+    pub fn advance(&mut self) -> Next {
+        while let Some((&(order, place), key)) = self.ready.first_key_value() {
+            let Some(open) = self.open.get(&place) else {
+                self.ready.pop_first();
+                continue;
+            };
+            if let Some(skipped) = self.skipped(&open.call) {
+                return skipped;
+            }
+            // A child is continued, and its spawn keeps its turn.
+            if self.records.get(key).is_some_and(|record| record.reopened) {
+                self.set(place, Stage::Running);
+                return Next::Nothing;
+            }
+            self.scopes
+                .entry(open.call.key.inside.clone())
+                .and_modify(|scope| scope.seen = scope.seen.max(order));
+            self.set(place, Stage::Delivered(key.clone()));
+            self.ready.pop_first();
+            return Next::Poll;
+        }
+        let skipped = self.pending().find_map(|open| self.skipped(&open.call));
+        skipped.unwrap_or_else(|| self.begin_steps())
+    }
+
+    fn begin_steps(&mut self) -> Next {
+        let fresh =
+            self.pending().filter(|open| open.call.wait.is_none() && matches!(open.stage, Stage::Open));
+        let (entered, new): (Vec<_>, Vec<_>) =
+            fresh.partition(|open| self.entered.contains(&open.call.key.path()));
+        // Steps with records inside of them replay those before anything new happens.
+        let fresh: Vec<u64> =
+            if entered.is_empty() { new } else { entered }.iter().map(|open| open.call.place).collect();
+        if !fresh.is_empty() && self.phase == Phase::Running {
+            fresh.into_iter().for_each(|place| self.set(place, Stage::Running));
+            return Next::Poll;
+        }
+        // A step that only awaits the calls inside of it does not keep the task.
+        let waits = |key: &Key| {
+            key.kind == "step" && self.scopes.get(&Some(key.path())).is_some_and(|it| it.open > 0)
+        };
+        match self.pending().any(|open| matches!(open.stage, Stage::Running) && !waits(&open.call.key)) {
+            true => Next::Watch,
+            false if !fresh.is_empty() && self.phase == Phase::Stopping => Next::Release,
+            false if !fresh.is_empty() || self.has_waits() => Next::Suspend,
+            false => Next::Nothing,
+        }
+    }
+
+    /// The waits for a `suspend`.
+    pub fn terms(&mut self) -> Vec<SuspendWait> {
+        self.has_new_waits = false;
+        let (mut waits, mut room) = (vec![SuspendWait { cancel: true, ..Default::default() }], CHILDREN_MAX);
+        for Open { call: Call { key, seen, wait, .. }, .. } in self.pending() {
+            let Some(mut wait) = wait.clone() else { continue };
+            (wait.inside, wait.occurrence, wait.seen) =
+                (key.inside.clone(), Some(key.occurrence), Some(*seen));
+            wait.children.retain(|child| self.end_of(*child).is_none());
+            wait.children.truncate(room);
+            room -= wait.children.len();
+            waits.extend((key.kind != "gather" || !wait.children.is_empty()).then_some(wait));
+        }
+        waits
+    }
+}

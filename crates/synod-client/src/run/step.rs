@@ -1,0 +1,315 @@
+//! Carries out a step, with its tries, and turns its record into a result or a failure.
+
+use super::machine::{Call, Key, Phase};
+use super::{Failure, INSIDE, Run, State};
+use crate::error::Error;
+use crate::space::Space;
+use crate::verbs::queue::full::{self as queue, EmitChunk, FinishUsage, StepsStep};
+use crate::verbs::{Verb, space};
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+use serde_json::{Value, json};
+use std::sync::{Arc, Mutex, PoisonError};
+use std::time::{Duration, Instant};
+
+/// The longest pause between two tries, as a multiple of the first.
+const PAUSE_MAX: u32 = 100;
+/// The sleep that the node begins inside of a step before its next try.
+const PAUSE: &str = "(retry)";
+/// The default of `body_max_bytes`, and the largest result.
+const BODY_MAX: usize = 1 << 20;
+const RESULT_MAX: usize = 64 << 20;
+
+/// Retries and a timeout for [`Run::step_with`].
+#[derive(Clone, Copy, Debug, Default)]
+pub struct StepOptions {
+    retries: Option<u64>,
+    backoff: Duration,
+    timeout: Option<Duration>,
+    pub(super) release: Option<u64>,
+}
+
+impl StepOptions {
+    /// Calls the function again up to so many times, unless its failure is fatal. The pause doubles, and takes no worker.
+    ///
+    /// The program gets only the last failure; if it passes that on, the task is dead.
+    pub fn retries(self, retries: u64, backoff: Duration) -> Self {
+        StepOptions { retries: Some(retries), backoff, ..self }
+    }
+
+    /// Drops a try after this time, which is a failure.
+    pub fn timeout(self, timeout: Duration) -> Self {
+        StepOptions { timeout: Some(timeout), ..self }
+    }
+}
+
+/// A step that is running.
+#[derive(Clone, Debug)]
+pub struct RunningStep {
+    key: Key,
+    used: Arc<Used>,
+}
+
+/// What a step has used. The task reports what no record takes.
+#[derive(Debug)]
+struct Used(Run, Mutex<[u64; 4]>);
+
+impl Used {
+    fn take(&self) -> [u64; 4] {
+        std::mem::take(&mut self.1.lock().unwrap_or_else(PoisonError::into_inner))
+    }
+}
+
+impl Drop for Used {
+    fn drop(&mut self) {
+        self.0.with(|state| add(&mut state.unreported, self.take()));
+    }
+}
+
+fn add(sums: &mut [u64; 4], more: [u64; 4]) {
+    sums.iter_mut().zip(more).for_each(|(sum, more)| *sum = sum.saturating_add(more));
+}
+
+pub(super) fn usage(sums: [u64; 4]) -> Option<FinishUsage> {
+    let [tokens, cost, seconds, calls] = sums.map(|sum| Some(sum).filter(|sum| *sum > 0));
+    (sums != [0; 4]).then_some(FinishUsage { tokens, cost, seconds, calls })
+}
+
+impl Run {
+    /// Calls a function, and records its result or failure. Later runs of the task get that without a call.
+    ///
+    /// The function may make calls of the run itself. A failure that ends the attempt is tried again in the next.
+    pub fn step<T, F, Fut>(
+        &self,
+        name: &str,
+        function: F,
+    ) -> impl Future<Output = Result<T, Failure>> + use<T, F, Fut>
+    where
+        T: Serialize + DeserializeOwned,
+        F: FnOnce(RunningStep) -> Fut,
+        Fut: Future<Output = Result<T, Failure>>,
+    {
+        let mut function = Some(function);
+        let once = move |step| function.take().expect("a step without retries has one try")(step);
+        self.step_with(name, StepOptions::default(), once)
+    }
+
+    /// The same with retries or a timeout.
+    pub fn step_with<T, F, Fut>(
+        &self,
+        name: &str,
+        options: StepOptions,
+        function: F,
+    ) -> impl Future<Output = Result<T, Failure>> + use<T, F, Fut>
+    where
+        T: Serialize + DeserializeOwned,
+        F: FnMut(RunningStep) -> Fut,
+        Fut: Future<Output = Result<T, Failure>>,
+    {
+        self.clone().carry_out(self.call("step", name, None), options, function)
+    }
+
+    pub(super) async fn carry_out<T, F, Fut>(
+        self,
+        call: Call,
+        options: StepOptions,
+        mut function: F,
+    ) -> Result<T, Failure>
+    where
+        T: Serialize + DeserializeOwned,
+        F: FnMut(RunningStep) -> Fut,
+        Fut: Future<Output = Result<T, Failure>>,
+    {
+        let work = async {
+            let first = self.with(|state| state.replay.records.get(&call.key)?.tries).unwrap_or(0);
+            for tries in first.. {
+                self.with(|state| state.replay.begin_try(&call));
+                let used = Arc::new(Used(self.clone(), Mutex::default()));
+                let (step, began) =
+                    (RunningStep { key: call.key.clone(), used: used.clone() }, Instant::now());
+                let one = async {
+                    if tries > 0 && options.retries > Some(0) {
+                        self.pause().await?;
+                    }
+                    let limited =
+                        tokio::time::timeout(options.timeout.unwrap_or(Duration::MAX), function(step)).await;
+                    let late = |_| {
+                        Failure::new(format!("the step `{}` took longer than its timeout", call.key.name))
+                    };
+                    Ok(serde_json::to_value(limited.map_err(late)??))
+                };
+                let mut record = match INSIDE.scope(call.key.path(), one).await {
+                    Ok(Ok(result)) => {
+                        queue::Step { result: Some(result), release: options.release, ..Default::default() }
+                    }
+                    Ok(Err(error)) => {
+                        return self
+                            .abort(format!("cannot store the step `{}`: {error}", call.key.name))
+                            .await;
+                    }
+                    Err(failure) => self.failed(&failure, options, tries),
+                };
+                (record.usage, record.took_ms) =
+                    (usage(used.take()), Some(began.elapsed().as_millis() as u64));
+                let goes_on = record.retry_ms.is_some();
+                if let Err(failure) = self.write(self.clone().record(call.clone(), record)).await {
+                    return self.end_with(failure).await;
+                }
+                if !goes_on {
+                    break;
+                }
+            }
+            Ok(())
+        };
+        let record = self.outcome(&call, work).await?;
+        if record.state != "failed" {
+            return self.result(&record);
+        }
+        let about: Value = self.result(&record)?;
+        let reason = about["message"].as_str().unwrap_or("the step has failed").to_owned();
+        Err(self.thrown(Failure { reason, is_fatal: about["fatal"] == true }, &record))
+    }
+
+    /// Waits for the sleep that the node has begun. A run that may begin no step ends here.
+    async fn pause(&self) -> Result<(), Failure> {
+        self.sleep(PAUSE, Duration::ZERO).await?;
+        if self.with(|state| state.replay.phase) != Phase::Running {
+            self.outcome(&self.call("step", "(try)", None), async { Ok(()) }).await?;
+        }
+        Ok(())
+    }
+
+    fn failed(&self, failure: &Failure, options: StepOptions, tries: u64) -> queue::Step {
+        let goes_on = Some(tries) < options.retries && !failure.is_fatal;
+        let pause = options.backoff.saturating_mul(2u32.saturating_pow(tries as u32).min(PAUSE_MAX));
+        queue::Step {
+            result: Some(json!({"message": failure.reason, "fatal": failure.is_fatal})),
+            failed: true,
+            causes: self.causes(failure),
+            strict: self.options.is_strict,
+            retry_ms: goes_on.then_some(pause.as_millis() as u64),
+            last: !goes_on && options.retries.is_some(),
+            ..Default::default()
+        }
+    }
+
+    async fn record(self, Call { place, key, seen, .. }: Call, mut step: queue::Step) -> Result<(), Failure> {
+        (step.task, step.fence, step.seen) = (self.task.task, self.task.fence, Some(seen));
+        (step.name, step.occurrence, step.inside) =
+            (key.name.clone(), Some(key.occurrence), key.inside.clone());
+        let result = step.result.clone().unwrap_or_default();
+        let reply = self.space.record_step(step.json(), "json", result.to_string().into_bytes()).await?;
+        let state = if step.failed { "failed" } else { "done" }.into();
+        let mut record = StepsStep { state, order: reply.order, ..key.record() };
+        record.result.value = result;
+        self.with(|State { replay, .. }| {
+            reply.stop.iter().for_each(|_| replay.enter(Phase::Stopping));
+            reply.cancelling.then(|| replay.enter(Phase::Cancelling));
+            if step.retry_ms.is_none() {
+                return replay.recorded(place, record);
+            }
+            replay.records.remove(&Key {
+                inside: Some(key.path()),
+                kind: "sleep".into(),
+                name: PAUSE.into(),
+                occurrence: 1,
+            });
+            for inner in replay.records.values_mut() {
+                inner.reopened |= inner.order.is_some_and(|order| reply.reopened.contains(&order));
+            }
+        });
+        Ok(())
+    }
+}
+
+impl RunningStep {
+    /// A key for outside services that is the same in every try, and new after a restart or a retry from a step.
+    pub async fn key(&self) -> Result<String, Failure> {
+        let (Run { space, task, .. }, Key { inside, name, occurrence, .. }) = (&self.used.0, &self.key);
+        let restarts = task.grant["restarts"].as_u64().unwrap_or(0);
+        Ok(synod_values::steps::key(
+            &space.identity().await?,
+            task.task,
+            restarts,
+            inside.as_deref(),
+            name,
+            *occurrence,
+        ))
+    }
+
+    /// Counts what the step has used, for budgets.
+    pub fn used(&self, usage: FinishUsage) {
+        let FinishUsage { tokens, cost, seconds, calls } = usage;
+        let more = [tokens, cost, seconds, calls].map(Option::unwrap_or_default);
+        add(&mut self.used.1.lock().unwrap_or_else(PoisonError::into_inner), more);
+    }
+
+    /// Appends output, which is withdrawn unless the step succeeds. Each call is one request.
+    pub async fn emit(&self, data: impl Into<Value>) -> Result<(), Failure> {
+        let Key { inside, name, occurrence, .. } = self.key.clone();
+        let chunk = EmitChunk {
+            data: data.into(),
+            step: Some(name),
+            occurrence: Some(occurrence),
+            pieces: None,
+            inside,
+        };
+        self.used.0.append(chunk).await
+    }
+}
+
+impl Space {
+    /// The identity of the space, from which the keys of steps are made.
+    pub async fn identity(&self) -> Result<String, Error> {
+        match self.send(&space::full::Me::default()).await?.space_id {
+            Some(id) => Ok(id),
+            None => Ok(self.send(&space::Show::default()).await?.id),
+        }
+    }
+
+    /// The key for outside services of a step that is inside of no other. `restarts` is that of the claim.
+    pub async fn step_key(
+        &self,
+        task: u64,
+        restarts: u64,
+        name: &str,
+        occurrence: u64,
+    ) -> Result<String, Error> {
+        Ok(synod_values::steps::key(&self.identity().await?, task, restarts, None, name, occurrence))
+    }
+
+    /// Sends these fields of `queue.step`. If the result is too large for that, its `content` goes to a blob, as `json` or `bytes`.
+    pub async fn record_step(
+        &self,
+        mut fields: Value,
+        form: &str,
+        content: Vec<u8>,
+    ) -> Result<queue::StepReply, Failure> {
+        let read = |reply: Value| crate::verbs::Field::read(reply).map_err(crate::error::missing);
+        if content.len() > RESULT_MAX {
+            return Err(Failure::fatal(format!(
+                "the result of the step {} has more than {RESULT_MAX} bytes; return the name of a blob",
+                fields["name"]
+            )));
+        }
+        if content.len() <= BODY_MAX {
+            match self.call("queue", "step", &fields).await {
+                Err(error) if error.is("invalid") => {}
+                reply => return reply.and_then(read).map_err(Failure::of_node),
+            }
+        }
+        let stored = self.blob().put_bytes(content, &Default::default()).await.map_err(Failure::of_node)?;
+        fields.as_object_mut().map(|fields| fields.remove("result_base64"));
+        fields["result"] = json!({"blob": format!("blob:{}", stored.blob), "form": form});
+        fields["form"] = "blob".into();
+        self.call("queue", "step", &fields).await.and_then(read).map_err(Failure::of_node)
+    }
+
+    /// The content of a result that went to a blob.
+    pub async fn large_result(&self, step: &StepsStep) -> Result<Option<Vec<u8>>, Error> {
+        match step.result["blob"].as_str().filter(|_| step.form.as_deref() == Some("blob")) {
+            Some(blob) => self.blob().bytes(blob.trim_start_matches("blob:")).await.map(Some),
+            None => Ok(None),
+        }
+    }
+}

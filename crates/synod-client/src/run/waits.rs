@@ -1,0 +1,221 @@
+//! Children, waits and races; and recorded times, random numbers and versions.
+
+use super::{Failure, Run, StepOptions};
+use crate::verbs::queue::full::{self as queue, StepsStep, SuspendWait};
+use crate::verbs::{Field, Verb};
+use serde::de::DeserializeOwned;
+use serde_json::Value;
+use std::future::{poll_fn, ready};
+use std::hash::{BuildHasher, RandomState};
+use std::task::Poll;
+use std::time::{Duration, SystemTime};
+
+fn limited(timeout: Option<Duration>) -> SuspendWait {
+    SuspendWait { for_ms: timeout.map(|span| span.as_millis() as u64), ..Default::default() }
+}
+
+impl Run {
+    /// Pushes a child, once, and returns its number. It is cancelled if it is unfinished when this task ends.
+    pub fn spawn(&self, queue: &str, body: &Value) -> impl Future<Output = Result<u64, Failure>> + use<> {
+        self.spawn_with(
+            queue,
+            crate::verbs::queue::Push { queue: queue.into(), body: Some(body.clone()), ..Default::default() },
+        )
+    }
+
+    /// The same with a name for the step, and all fields of a push.
+    pub fn spawn_with(
+        &self,
+        name: &str,
+        push: crate::verbs::queue::Push,
+    ) -> impl Future<Output = Result<u64, Failure>> + use<> {
+        // An explicit null would get lost on the way through JSON.
+        self.spawn_full(
+            name,
+            queue::Push { body: push.body.clone(), ..Field::read(push.json()).unwrap_or_default() },
+        )
+    }
+
+    /// The same with the newer fields of a push, such as `exclusive`.
+    pub fn spawn_full(
+        &self,
+        name: &str,
+        push: queue::Push,
+    ) -> impl Future<Output = Result<u64, Failure>> + use<> {
+        let (run, call) = (self.clone(), self.call("child", name, None));
+        let input = Some(
+            synod_values::steps::checksum(&serde_json::json!([push.queue, push.body]).to_string()).into(),
+        );
+        let push = queue::Push {
+            step: Some(name.into()),
+            occurrence: Some(call.key.occurrence),
+            inside: call.key.inside.clone(),
+            seen: Some(call.seen),
+            parent: Some(run.task.task),
+            fence: Some(run.task.fence),
+            input,
+            ..push
+        };
+        let (own, place, record) = (run.clone(), call.place, call.key.record());
+        let send = async move {
+            let pushed = own.space.send(&push).await.map_err(Failure::of_node)?;
+            let record = StepsStep { child: Some(pushed.task), number: pushed.order, ..record };
+            own.with(|state| state.replay.recorded(place, record));
+            Ok(())
+        };
+        async move {
+            let record = run.outcome(&call, run.write(send)).await?;
+            if record.input.or(input) != input {
+                run.depart(&format!("the child `{}` was recorded with another input", record.name));
+            }
+            Ok(record.child.unwrap_or(0))
+        }
+    }
+
+    fn wait(
+        &self,
+        kind: &str,
+        name: &str,
+        wait: SuspendWait,
+    ) -> impl Future<Output = Result<StepsStep, Failure>> + use<> {
+        let (run, call) = (self.clone(), self.call(kind, name, Some(wait)));
+        async move { run.outcome(&call, ready(Ok(()))).await }
+    }
+
+    /// The body of a signal or an answer; `None` after the timeout.
+    fn body<T: DeserializeOwned>(
+        &self,
+        kind: &str,
+        name: &str,
+        wait: SuspendWait,
+    ) -> impl Future<Output = Result<Option<T>, Failure>> + use<T> {
+        let (run, ended) = (self.clone(), self.wait(kind, name, wait));
+        async move {
+            let step = ended.await?;
+            (step.state == "done").then(|| run.result(&step)).transpose()
+        }
+    }
+
+    /// Sleeps without a worker. The deadline is that of the first attempt.
+    pub fn sleep(&self, name: &str, span: Duration) -> impl Future<Output = Result<(), Failure>> + use<> {
+        let ended = self.wait("sleep", name, SuspendWait { sleep: Some(name.into()), ..limited(Some(span)) });
+        async move { ended.await.map(drop) }
+    }
+
+    /// Waits for a signal without a worker, and returns its body; `None` after the timeout.
+    pub fn receive<T: DeserializeOwned>(
+        &self,
+        name: &str,
+        timeout: Option<Duration>,
+    ) -> impl Future<Output = Result<Option<T>, Failure>> + use<T> {
+        self.body("signal", name, SuspendWait { signal: Some(name.into()), ..limited(timeout) })
+    }
+
+    /// Waits for children without a worker, and returns their results. The first child that fails is a fatal failure.
+    pub async fn gather<T: DeserializeOwned>(&self, children: &[u64]) -> Result<Vec<T>, Failure> {
+        if children.is_empty() {
+            return Ok(Vec::new());
+        }
+        let end = self
+            .wait("gather", "(gather)", SuspendWait { children: children.to_vec(), ..Default::default() })
+            .await?;
+        if end.state != "done" {
+            let reason = end.reason.as_ref().map(|reason| format!(": {reason}")).unwrap_or_default();
+            let failure = Failure::fatal(format!("task {} is {}{reason}", end.child.unwrap_or(0), end.state));
+            return Err(self.thrown(failure, &end));
+        }
+        let ends: Vec<_> =
+            self.with(|state| children.iter().filter_map(|it| state.replay.end_of(*it).cloned()).collect());
+        ends.iter().map(|end| self.result(end)).collect()
+    }
+
+    /// Asks a person, and returns the answer. Each call needs an answer of its own.
+    pub fn ask(
+        &self,
+        question: &str,
+        options: &[&str],
+    ) -> impl Future<Output = Result<Value, Failure>> + use<> {
+        let answer = self.ask_of(question, options, limited(None));
+        async move { answer.await.map(Option::unwrap_or_default) }
+    }
+
+    /// The same for the principal that has called the task over A2A. If the task is no call, a person is asked.
+    pub fn ask_caller(
+        &self,
+        question: &str,
+        options: &[&str],
+    ) -> impl Future<Output = Result<Value, Failure>> + use<> {
+        let answer =
+            self.ask_of(question, options, SuspendWait { to: Some("caller".into()), ..limited(None) });
+        async move { answer.await.map(Option::unwrap_or_default) }
+    }
+
+    /// Asks a person; `None` if there is no answer in time.
+    pub fn ask_within(
+        &self,
+        question: &str,
+        options: &[&str],
+        timeout: Duration,
+    ) -> impl Future<Output = Result<Option<Value>, Failure>> + use<> {
+        self.ask_of(question, options, limited(Some(timeout)))
+    }
+
+    fn ask_of(
+        &self,
+        question: &str,
+        options: &[&str],
+        wait: SuspendWait,
+    ) -> impl Future<Output = Result<Option<Value>, Failure>> + use<> {
+        let options = options.iter().map(|option| (*option).to_owned()).collect();
+        self.body("answer", question, SuspendWait { question: Some(question.into()), options, ..wait })
+    }
+
+    /// Waits for an exclusive key without a worker, and returns its fence. The task holds it until [`Run::release`] or its end.
+    pub async fn hold(&self, key: &str) -> Result<u64, Failure> {
+        let held = self.wait("hold", key, SuspendWait { hold: Some(key.into()), ..limited(None) }).await?;
+        Ok(held.hold_fence.unwrap_or(0))
+    }
+
+    /// Releases the exclusive key with this fence.
+    pub async fn release(&self, fence: u64) -> Result<(), Failure> {
+        let mut options = StepOptions::default();
+        options.release = Some(fence);
+        self.step_with(&format!("(release {fence})"), options, |_| ready(Ok(()))).await
+    }
+
+    /// Returns the position and the output of the branch that ends first, and drops the others.
+    ///
+    /// Every run has the same winner if the branches await only calls of the run.
+    pub async fn first<F: Future>(&self, branches: impl IntoIterator<Item = F>) -> (usize, F::Output) {
+        let mut branches: Vec<_> = branches.into_iter().map(Box::pin).collect();
+        poll_fn(move |context| {
+            let mut polled = branches
+                .iter_mut()
+                .enumerate()
+                .map(|(n, branch)| branch.as_mut().poll(context).map(|it| (n, it)));
+            polled.find(Poll::is_ready).unwrap_or(Poll::Pending)
+        })
+        .await
+    }
+
+    /// Returns the time, and records it.
+    pub async fn now(&self) -> Result<SystemTime, Failure> {
+        self.step("(now)", |_| ready(Ok(SystemTime::now()))).await
+    }
+
+    /// Returns a random number, and records it.
+    pub async fn random(&self) -> Result<u32, Failure> {
+        self.step("(random)", |_| ready(Ok(RandomState::new().hash_one(()) as u32))).await
+    }
+
+    /// Returns the `newest` with which this task first came here; 0 if it passed before this call was added.
+    pub async fn version(&self, name: &str, newest: u64) -> Result<u64, Failure> {
+        let call = self.call("step", &format!("(version) {name}"), None);
+        let key = &call.key;
+        if self.with(|it| !it.replay.records.contains_key(key) && it.replay.unclaimed(&key.inside).is_some())
+        {
+            return Ok(0);
+        }
+        self.clone().carry_out(call, StepOptions::default(), move |_| ready(Ok(newest))).await
+    }
+}

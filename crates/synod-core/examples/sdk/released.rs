@@ -1,0 +1,54 @@
+//! Keeps the Rust structs of earlier releases as they are: a new field would break each program that names all fields.
+//!
+//! Such a struct is generated twice: without its later members, and with them in the module `full` of its machine.
+
+use super::specs::{Holds, Machine, Member};
+
+/// Machine, struct, and the members that it has got since it was released.
+const ADDED: &[(&str, &str, &str)] = &[
+    ("space", "MeReply", "space_id"),
+    ("queue", "Push", "exclusive unique_for_ms deadline_ms signal_name signal_body inside seen input"),
+    ("queue", "Finish", "restart_unread"),
+    ("queue", "Fail", "causes strict"),
+    ("queue", "Answer", "id"),
+    ("queue", "Cancel", "force"),
+    ("queue", "Retry", "inside"),
+    ("queue", "Throttle", "causes"),
+    ("queue", "Step", "inside seen input form failed causes retry_ms last strict release"),
+    ("queue", "Suspend", "ordered stay"),
+    ("queue", "Steps", "all inside since news wait_ms"),
+    ("queue", "PushReply", "order"),
+    ("queue", "PushAllTask", "exclusive unique_for_ms deadline_ms"),
+    ("queue", "ExtendAllReply", "unread"),
+    ("queue", "FinishReply", "unread"),
+    ("queue", "CancelReply", "compensating"),
+    ("queue", "StepReply", "order reopened cancelling"),
+    ("queue", "SuspendWait", "question options to hold cancel inside seen input"),
+    ("queue", "SuspendReply", "news left_ms cancelling"),
+    ("queue", "EmitChunk", "inside"),
+    ("queue", "ShowReply", "question_id"),
+    ("queue", "StepsStep", "number order input inside form tries reopened hold_fence"),
+    ("queue", "StepsReply", "warnings cancel_grace_ms waiting"),
+];
+
+/// The members with which a struct was released.
+pub fn members(machine: &str, name: &str, all: &[Member]) -> Vec<Member> {
+    let added = ADDED.iter().find(|row| (row.0, row.1) == (machine, name)).map_or("", |row| row.2);
+    all.iter().filter(|member| !added.split(' ').any(|name| name == member.name)).cloned().collect()
+}
+
+/// Whether a struct, or one inside of it, has got members.
+pub fn has_grown(machine: &Machine, name: &str, all: &[Member]) -> bool {
+    members(machine.name, name, all).len() < all.len()
+        || all.iter().any(|member| holds_grown(machine, &member.holds))
+}
+
+pub fn holds_grown(machine: &Machine, holds: &Holds) -> bool {
+    match holds {
+        Holds::List(of) => holds_grown(machine, of),
+        Holds::Record(name) => {
+            machine.records.iter().any(|it| it.name == *name && has_grown(machine, name, &it.members))
+        }
+        _ => false,
+    }
+}

@@ -1,0 +1,111 @@
+//! Cancels with a grace period, in which a task can compensate; and the deadline of a run.
+//!
+//! ```text
+//!   cancel ─▶ requested ── its holder waits ──▶ an outcome; children are cancelled ── it ends · the grace ends ──▶ cancelled
+//! ```
+
+use super::super::*;
+
+/// The name of the step that tells the program of the cancel.
+const CANCEL: &str = "(cancel)";
+
+impl Queues {
+    /// Cancels a task, with a grace period if its holder has asked for one. True if the task goes on for now.
+    pub(in super::super) fn cancel_gently(
+        &mut self,
+        task: Serial,
+        reason: Option<&str>,
+        now: Millis,
+        settings: &Settings,
+        out: &mut Out,
+    ) -> bool {
+        let Some(grace_ms) = self.course(task).grace_ms.filter(|_| self.matter(task).is_none()) else {
+            self.cancel_one(task, reason, now, settings, out);
+            return false;
+        };
+        if !self.is_cancelling(task) {
+            self.with_course(task, |course| course.cancel = Some(reason.unwrap_or_default().into()));
+            self.tables.deadlines.set(task, now.plus(grace_ms));
+            self.announce(task);
+            out.event(&TaskProgressed { task });
+            if matches!(
+                self.tables.tasks.get(task).map(|row| row.state),
+                Some(State::Waiting | State::Parked)
+            ) {
+                self.wake_up(task, now, out);
+            }
+            self.drop_question(task);
+        }
+        true
+    }
+
+    pub(in super::super) fn is_cancelling(&self, task: Serial) -> bool {
+        self.tables.courses.get(task).is_some_and(|course| course.cancel.is_some())
+    }
+
+    /// The step by which the program has learnt of its cancel.
+    pub(in super::super) fn cancel_step(&self, task: Serial) -> Option<u32> {
+        self.tables.courses.get(task)?.grace_ms?;
+        self.find_step(task, StepKind::Cancel, None, CANCEL, None).map(|(number, _)| number)
+    }
+
+    /// Whether the program has yet to learn of its cancel.
+    pub(in super::super) fn owes_cancel(&self, task: Serial) -> bool {
+        self.is_cancelling(task) && self.cancel_step(task).is_none()
+    }
+
+    /// Makes a requested cancel an outcome, and passes it on to the children.
+    pub(super) fn record_cancel(
+        &mut self,
+        cx: &Context<'_>,
+        task: Serial,
+        out: &mut Out,
+    ) -> Result<u32, Refusal> {
+        let row = StepRow { seen: Some(0), ..StepRow::open(StepKind::Cancel, CANCEL, None, cx.now()) };
+        let number = self.add_step(cx, task, row, None, out)?;
+        self.end_step(task, number, StepState::Done, cx.now(), None);
+        let reason = format!("its parent, task {task}, was cancelled");
+        for (_, child) in self.tables.children.under(task).collect::<Vec<_>>() {
+            self.cancel_gently(child, Some(&reason), cx.now(), cx.settings, out);
+        }
+        Ok(number)
+    }
+
+    /// Ends a task whose grace period has begun.
+    pub(in super::super) fn complete_cancel(
+        &mut self,
+        task: Serial,
+        now: Millis,
+        settings: &Settings,
+        out: &mut Out,
+    ) {
+        let reason = self.course(task).cancel.filter(|reason| !reason.is_empty());
+        self.cancel_one(task, reason.as_deref(), now, settings, out);
+    }
+
+    /// The deadline of a run, or the end of its grace period, has come.
+    pub(in super::super) fn pass_deadline(
+        &mut self,
+        task: Serial,
+        now: Millis,
+        settings: &Settings,
+        out: &mut Out,
+    ) {
+        self.tables.deadlines.del(task);
+        if self.is_cancelling(task) {
+            self.warn(task, "its grace period ended before it had handled its cancel; check its steps, and raise `cancel_grace`");
+            return self.complete_cancel(task, now, settings, out);
+        }
+        let reason = "its deadline has passed";
+        let is_leased = self.tables.leases.has(task);
+        if !self.cancel_gently(task, Some(reason), now, settings, out) && !is_leased {
+            let attempt = PastAttempt {
+                attempt: 0,
+                agent: Serial(0),
+                at: now,
+                reason: format!("cancelled: {reason}").into(),
+            };
+            self.tables.past_attempts.put((task, out.fence()), attempt);
+        }
+    }
+}

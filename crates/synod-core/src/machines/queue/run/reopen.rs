@@ -1,0 +1,166 @@
+//! Decides which recorded failures are tried again.
+//!
+//! A failure is *followed* if a call that was made after it has succeeded or begun to wait: the program has acted on it.
+//! Under `strict` a call that has failed counts too, because it may have had its effect.
+//!
+//! | failure | after a failed attempt |
+//! |---|---|
+//! | not followed | reopened |
+//! | followed, and it has ended the attempt | reopened with a warning; under `strict` it stays, and the task dies |
+//! | followed, and handled | stays; without `strict`, two errors of the program itself in a row reopen it with a warning |
+//!
+//! A failed child and the last try of a step with retries are reopened only after `queue retry`.
+
+use super::super::*;
+use std::collections::{BTreeMap, BTreeSet};
+
+/// How many of the calls that followed a failure a warning names.
+const NAMED_MAX: usize = 3;
+
+/// A recorded failure that a replay would get.
+struct Failure {
+    number: u32,
+    order: Option<u32>,
+    causes: Vec<u32>,
+    is_followed: bool,
+    needs_operator: bool,
+}
+
+/// Which failures may be reopened.
+#[derive(Clone, Copy, Default)]
+pub(in super::super) struct Reopening<'r> {
+    /// The numbers of the outcomes that the program has not handled.
+    pub escaped: &'r [u32],
+    pub is_strict: bool,
+    pub by_operator: bool,
+    /// Only those inside of the step with this path.
+    pub inside: &'r str,
+}
+
+/// What follows from a failed attempt.
+#[derive(PartialEq, Eq)]
+pub(in super::super) enum Sequel {
+    /// The usual rules for attempts apply.
+    Usual,
+    /// Another attempt would get the same failure.
+    Fatal,
+    /// The task runs again at once, and the attempt does not count.
+    Free,
+}
+
+/// These outcomes, and the inner failures that have caused them.
+fn with_causes(failures: &[Failure], orders: impl IntoIterator<Item = u32>) -> BTreeSet<u32> {
+    let mut all: BTreeSet<u32> = orders.into_iter().collect();
+    // A cause is recorded before the step around it.
+    for failure in failures.iter().rev() {
+        if failure.is_in(&all) {
+            all.extend(&failure.causes);
+        }
+    }
+    all
+}
+
+impl Failure {
+    fn is_in(&self, orders: &BTreeSet<u32>) -> bool {
+        self.order.is_some_and(|order| orders.contains(&order))
+    }
+}
+
+impl Queues {
+    fn failures(&self, task: Serial, inside: &str, is_strict: bool) -> Vec<Failure> {
+        let failed = self.steps_after(task, 0).filter(|(_, row)| row.has_failed() && !row.is_again());
+        let failed: Vec<_> = failed.filter(|(_, row)| row.is_inside(inside)).collect();
+        if failed.is_empty() {
+            return Vec::new();
+        }
+        let (mut acted, mut done) = (BTreeMap::<&str, u32>::new(), BTreeSet::new());
+        let is_nested = failed.iter().any(|(_, row)| row.inside.is_some());
+        for (number, row) in
+            self.steps_after(task, 0).filter(|(_, row)| is_strict || row.state != StepState::Failed)
+        {
+            for scope in row.scopes() {
+                let seen = acted.entry(scope).or_default();
+                *seen = row.seen.unwrap_or(number).max(*seen);
+            }
+            done.extend((is_nested && row.kind == StepKind::Step && !row.has_failed()).then(|| row.path()));
+        }
+        // A replay does not enter a step that is done, but it may gather a child of that step.
+        let is_met = |row: &StepRow| row.child().is_some() || !row.scopes().any(|scope| done.contains(scope));
+        let failure = |(number, row): (u32, &StepRow)| Failure {
+            number,
+            order: row.order,
+            causes: row.details.as_ref().map(|details| details.causes.clone()).unwrap_or_default(),
+            is_followed: row.order.zip(acted.get(row.audience())).is_some_and(|(order, seen)| order <= *seen),
+            needs_operator: row.details.as_ref().is_some_and(|it| it.is_last || it.child.is_some()),
+        };
+        failed.into_iter().filter(|(_, row)| is_met(row)).map(failure).collect()
+    }
+
+    /// Reopens failures by the first two rules, and returns the numbers of their outcomes.
+    pub(in super::super) fn reopen(&mut self, task: Serial, how: Reopening<'_>) -> Vec<u32> {
+        let mut failures = self.failures(task, how.inside, how.is_strict);
+        failures.retain(|failure| how.by_operator || !failure.needs_operator);
+        let unfollowed = failures.iter().filter(|it| !it.is_followed).filter_map(|it| it.order);
+        let escaped = with_causes(&failures, unfollowed.chain(how.escaped.iter().copied()));
+        failures.retain(|failure| !failure.is_followed || !how.is_strict && failure.is_in(&escaped));
+        self.reopen_all(task, &failures);
+        failures.iter().filter_map(|failure| failure.order).collect()
+    }
+
+    fn reopen_all(&mut self, task: Serial, failures: &[Failure]) {
+        if let Some(failure) = failures.iter().find(|failure| failure.is_followed) {
+            let (name, followers) = self.followers(task, failure.number);
+            self.warn(task, &format!(
+                "`{name}` is tried again, although {followers} followed its failure; give the step `retries`, or make the worker `strict`"
+            ));
+        }
+        for failure in failures {
+            if let Some(row) = self.tables.steps.edit(&(task, failure.number)) {
+                let details = row.details.get_or_insert_default();
+                details.again = true;
+                details.tries = details.tries.filter(|_| !details.is_last);
+            }
+        }
+    }
+
+    /// The name of a step, and the first calls that have followed its outcome.
+    pub(super) fn followers(&self, task: Serial, number: u32) -> (String, String) {
+        let Some(failed) = self.tables.steps.get(&(task, number)) else { return Default::default() };
+        let follows = |(number, row): &(u32, &StepRow)| {
+            Some(row.seen.unwrap_or(*number)) >= failed.order && row.is_inside(failed.audience())
+        };
+        let names =
+            self.steps_after(task, number).filter(follows).map(|(_, row)| format!("`{:.60}`", row.name));
+        (failed.name.to_string(), names.take(NAMED_MAX).collect::<Vec<_>>().join(", "))
+    }
+
+    /// Notes a failed attempt, and applies the rules that decide whether there is another one.
+    pub(in super::super) fn sequel(&mut self, fail: &Fail<'_>) -> Sequel {
+        let task = fail.task;
+        let Some(before) = self.tables.courses.get(task).cloned() else { return Sequel::Usual };
+        let mut failures = self.failures(task, "", fail.strict);
+        let is_own = fail.causes.is_empty() && failures.iter().all(|it| it.is_followed || it.needs_operator);
+        self.with_course(task, |course| {
+            (course.escaped, course.is_strict) = (fail.causes.clone(), fail.strict);
+            (course.has_failed, course.is_stuck, course.is_retried) = (true, is_own, false);
+        });
+        let escaped = with_causes(&failures, fail.causes.iter().copied());
+        if let Some(stays) = failures.iter().find(|it| fail.strict && it.is_followed && it.is_in(&escaped)) {
+            let (name, followers) = self.followers(task, stays.number);
+            self.warn(task, &format!(
+                "the failure of `{name}` stays, because {followers} followed it; give such steps `retries`, and run this task again with `synod queue retry {task} --from STEP`"
+            ));
+            return Sequel::Fatal;
+        }
+        if failures.iter().any(|it| it.needs_operator && it.is_in(&escaped)) {
+            return Sequel::Fatal;
+        }
+        failures.retain(|failure| before.is_retried || !(failure.needs_operator || fail.fatal));
+        if !is_own || !before.is_stuck || fail.strict || failures.is_empty() {
+            return Sequel::Usual;
+        }
+        self.reopen_all(task, &failures);
+        self.with_course(task, |course| course.is_stuck = false);
+        Sequel::Free
+    }
+}

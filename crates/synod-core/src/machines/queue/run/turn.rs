@@ -1,0 +1,92 @@
+//! Exclusive keys: one task at a time holds a key, across waits and attempts, in the order of the requests.
+//!
+//! Each key has a line, whose first member holds it. Its ticket there is the fence.
+//! A member is a step of the kind `hold`, or the whole task if it was pushed with `exclusive`.
+
+use super::super::*;
+use crate::machines::check_name;
+use crate::refusal;
+
+/// Stands for the whole task, in the place of the number of a step.
+pub(in super::super) const WHOLE: u32 = 0;
+
+pub(in super::super) fn check_key(cx: &Context<'_>, key: &str) -> Result<(), Refusal> {
+    check_name("exclusive", key)?;
+    if cx.reaches("queue", key) {
+        return Ok(());
+    }
+    Err(refusal::denied(format!(
+        "no access to the key `{key}`; rights apply to it as to the name of a queue"
+    )))
+}
+
+impl Queues {
+    /// Puts a step or a task at the end of the line of a key, unless it is in the line.
+    pub(in super::super) fn request_turn(&mut self, task: Serial, number: u32, key: &str, out: &mut Out) {
+        if self.tables.turns_of.get(&(task, number)).is_none() {
+            let place = (Box::from(key), out.fence());
+            self.tables.turns.put(place.clone(), (task, number));
+            self.tables.turns_of.put((task, number), place);
+        }
+    }
+
+    pub(super) fn holder_of(&self, key: &str) -> Option<(Serial, u32)> {
+        let ((own, _), holder) = self.tables.turns.range((Box::from(key), Fence(0))..).next()?;
+        (**own == *key).then_some(*holder)
+    }
+
+    /// The key that a step or a task is in line for, and the task that holds it instead.
+    pub(in super::super) fn blocked_by(&self, task: Serial, number: u32) -> Option<(&str, Serial)> {
+        let (key, _) = self.tables.turns_of.get(&(task, number))?;
+        self.holder_of(key).filter(|holder| *holder != (task, number)).map(|(holder, _)| (&**key, holder))
+    }
+
+    /// The fence of a step that is first in its line.
+    pub(super) fn turn_of(&self, task: Serial, number: u32) -> Option<Fence> {
+        let (_, fence) = self.tables.turns_of.get(&(task, number))?;
+        self.blocked_by(task, number).is_none().then_some(*fence)
+    }
+
+    /// Takes the steps of a task that a rule selects out of their lines, and passes their keys on.
+    pub(in super::super) fn end_turns(
+        &mut self,
+        task: Serial,
+        now: Millis,
+        out: &mut Out,
+        rule: impl Fn(&Self, u32, Fence) -> bool,
+    ) {
+        let own = self.tables.turns_of.range((task, 0)..=(task, u32::MAX));
+        let own = own.filter(|((_, number), (_, fence))| rule(self, *number, *fence));
+        let ended: Vec<_> = own.map(|(member, place)| (*member, place.clone())).collect();
+        let mut freed = Vec::new();
+        for (member, place) in ended {
+            freed.extend((self.holder_of(&place.0) == Some(member)).then(|| place.0.clone()));
+            self.tables.turns.del(&place);
+            self.tables.turns_of.del(&member);
+        }
+        for (next, number) in freed.iter().filter_map(|key| self.holder_of(key)).collect::<Vec<_>>() {
+            self.announce(next);
+            let is_waiting = self.tables.tasks.get(next).is_some_and(|row| row.state == State::Waiting);
+            if self.tables.awaits.get(next).is_some_and(|awaits| awaits.steps.contains(&number)) {
+                self.try_to_end(next, number, now);
+                self.wake_up(next, now, out);
+            } else if number == WHOLE && is_waiting && self.advance(next, now, out) == State::Ready {
+                out.event(&TaskReady { task: next });
+            }
+        }
+    }
+
+    /// Frees the keys of a task that has ended. If it is retried, it has to wait for them again.
+    pub(in super::super) fn lose_turns(&mut self, task: Serial, state: State, now: Millis, out: &mut Out) {
+        let held = self.tables.turns_of.range((task, 1)..=(task, u32::MAX)).filter(|_| state != State::Done);
+        for member in held.map(|(member, _)| *member).collect::<Vec<_>>() {
+            let Some(row) = self.tables.steps.edit(&member).filter(|row| !row.is_open()) else { continue };
+            (row.state, row.at, row.order, row.details) = (StepState::Open, Millis(0), None, None);
+            let key = row.name.clone();
+            self.warn(task, &format!(
+                "it lost the key `{key}` when it ended, so what it read under the key may be outdated; retry it with `synod queue retry {task} --from '{key}'`"
+            ));
+        }
+        self.end_turns(task, now, out, |_, _, _| true);
+    }
+}

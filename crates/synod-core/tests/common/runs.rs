@@ -1,0 +1,59 @@
+//! Random commands for failed and nested steps, keys, questions, grace periods and restarts.
+
+use serde_json::{Value, json};
+
+/// A command about a task, whether or not it makes sense now.
+pub fn command(mut dice: u64, queue: &str, (task, fence): (u64, u64), other: u64) -> (&'static str, Value) {
+    let mut roll = |sides: u64| {
+        dice = dice.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
+        (dice >> 33) % sides
+    };
+    let [a, b, c] = [(); 3].map(|()| roll(3) == 0);
+    let (name, inside, ms) = (format!("s{}", roll(2)), (roll(4) == 0).then_some("s0#1"), 1 + roll(4_000));
+    let (verb, mut fields) = match roll(22) {
+        0 => return ("queue.signal", json!({"task": task, "name": name, "body": 1})),
+        1 => return ("queue.cancel", json!({"tasks": [task], "force": a})),
+        2 | 3 => return ("queue.retry", json!({"tasks": [task], "from": a.then_some(name)})),
+        4 => return ("queue.answer", json!({"task": task, "answer": 1, "id": a.then(|| 1 + roll(4))})),
+        5 => {
+            let (key, deadline) = (a.then_some(&name), b.then_some(ms));
+            return (
+                "queue.push",
+                json!({
+                    "queue": queue, "unique": name, "unique_for_ms": ms, "exclusive": key, "deadline_ms": deadline,
+                    "signal_name": name, "signal_body": 2, "concurrency": c.then_some("c"),
+                }),
+            );
+        }
+        6..9 => {
+            return (
+                "queue.push",
+                json!({
+                    "queue": queue, "parent": task, "fence": fence, "step": name, "inside": inside, "exclusive": a.then_some("s1"),
+                }),
+            );
+        }
+        9..12 => (
+            "queue.step",
+            json!({
+                "name": name, "inside": inside, "result": 1, "failed": !a, "retry_ms": b.then_some(ms), "last": c,
+                "release": fence + roll(2),
+            }),
+        ),
+        12..17 => {
+            let kinds = ["sleep", "signal", "question", "hold"].into_iter().filter(|_| roll(2) == 0);
+            let wait = |kind: &str| json!({kind: name, "inside": inside, "for_ms": (b || kind == "sleep").then_some(ms)});
+            let last = if c { json!({"children": [other]}) } else { json!({"cancel": true}) };
+            (
+                "queue.suspend",
+                json!({"waits": kinds.map(wait).chain([last]).collect::<Vec<_>>(), "ordered": true, "stay": a}),
+            )
+        }
+        17 | 18 => ("queue.annotate", json!({"cancel_grace_ms": ms, "warning": "w"})),
+        19 => ("queue.fail", json!({"causes": a.then(|| [roll(9)]), "strict": b, "fatal": c, "retry_ms": 0})),
+        20 => ("queue.restart", json!({"body": ms})),
+        _ => ("queue.finish", json!({"result": 1, "restart_unread": !a})),
+    };
+    (fields["task"], fields["fence"]) = (task.into(), fence.into());
+    (verb, fields)
+}

@@ -1,0 +1,161 @@
+//! Runs the program of a step, with its tries, and records its output or its failure.
+
+use super::{SUSPENDED, Step, is_stopped, variable};
+use crate::cli::common::args::Typed;
+use crate::cli::common::exit::{Exit, Failure};
+use base64::Engine;
+use base64::engine::general_purpose::STANDARD;
+use clap::ArgMatches;
+use serde_json::{Value, json};
+use std::io::Write;
+use std::process::Stdio;
+use std::time::{Duration, Instant};
+use synod_client::steps;
+use synod_client::verbs::queue::full::{self as queue, EmitChunk, StepsStep, SuspendWait};
+use tokio::io::{AsyncBufReadExt, BufReader};
+
+/// The exit status after a timeout, as that of `timeout`.
+const OVERDUE: u8 = 124;
+/// The longest pause between two tries, as a multiple of the first.
+const PAUSE_MAX: u64 = 100;
+
+fn pass_on(printed: &[u8], status: u8) -> Result<Exit, Failure> {
+    std::io::stdout().write_all(printed)?;
+    std::io::stdout().flush()?;
+    Ok(Exit::Status(status))
+}
+
+impl Step<'_> {
+    pub(super) async fn carry_out(
+        &self,
+        matches: &ArgMatches,
+        recorded: Option<StepsStep>,
+    ) -> Result<Exit, Failure> {
+        let Step { task, fence, name, occurrence, .. } = *self;
+        let input = steps::checksum(&json!(matches.words("cmd")).to_string()).into();
+        let mut tries = recorded.as_ref().and_then(|it| it.tries).unwrap_or(0);
+        if let Some(recorded) = recorded.filter(|it| !it.reopened) {
+            self.check_input(Some(&recorded), input).await?;
+            return self.replay(recorded).await;
+        }
+        let usage: Option<Value> = matches
+            .word("usage")
+            .map(serde_json::from_str)
+            .transpose()
+            .map_err(|_| Failure::usage("--usage takes JSON, such as {\"calls\":1}"))?;
+        let (retries, backoff_ms) = (matches.number("retries"), matches.span("backoff")?.unwrap_or(1_000));
+        let path = steps::path(self.inside.as_deref(), name, occurrence);
+        loop {
+            let pause = SuspendWait {
+                sleep: Some("(retry)".into()),
+                for_ms: Some(0),
+                inside: Some(path.clone()),
+                seen: Some(0),
+                ..Default::default()
+            };
+            if tries > 0 && retries.is_some() && !self.has_ended(pause).await?
+                || is_stopped(&self.space, task, fence).await?
+            {
+                return Ok(Exit::Status(SUSPENDED));
+            }
+            let (began, mut printed) = (Instant::now(), Vec::new());
+            let limit = matches.span("timeout")?.map_or(Duration::MAX, Duration::from_millis);
+            let status = tokio::time::timeout(limit, self.run(matches, &path, tries, &mut printed))
+                .await
+                .unwrap_or(Ok(OVERDUE))?;
+            // A step inside of it has given the task back.
+            if status == SUSPENDED
+                && self.space.send(&queue::Extend { task, fence, lease_ms: None }).await.is_err()
+            {
+                return Ok(Exit::Status(SUSPENDED));
+            }
+            let goes_on = status != 0 && Some(tries) < retries;
+            let record = json!({
+                "task": task, "fence": fence, "name": name, "occurrence": occurrence, "inside": self.inside,
+                "usage": usage, "input": input, "took_ms": began.elapsed().as_millis() as u64,
+                "failed": status != 0, "last": retries.is_some() && !goes_on,
+                "retry_ms": goes_on.then(|| backoff_ms * 2u64.saturating_pow(tries as u32).min(PAUSE_MAX)),
+            });
+            self.record(record, &printed, status).await?;
+            if !goes_on {
+                return pass_on(&printed, status);
+            }
+            tries += 1;
+        }
+    }
+
+    async fn replay(&self, mut recorded: StepsStep) -> Result<Exit, Failure> {
+        if let Some(content) = self.space.large_result(&recorded).await? {
+            if recorded.result["form"] == "bytes" {
+                return pass_on(&content, 0);
+            }
+            recorded.result.value = serde_json::from_slice(&content).unwrap_or_default();
+        }
+        if recorded.state != "failed" || recorded.result.redacted {
+            return self.print(&recorded);
+        }
+        let (output, status) = (recorded.result["output"].as_str(), recorded.result["status"].as_u64());
+        pass_on(output.unwrap_or_default().as_bytes(), status.unwrap_or(1) as u8)
+    }
+
+    async fn record(&self, mut record: Value, printed: &[u8], status: u8) -> Result<(), Failure> {
+        match std::str::from_utf8(printed) {
+            _ if status != 0 => {
+                let output = String::from_utf8_lossy(printed);
+                record["result"] =
+                    json!({"message": format!("exit status {status}"), "status": status, "output": output});
+            }
+            Ok(text) => record["result"] = text.into(),
+            Err(_) => record["result_base64"] = STANDARD.encode(printed).into(),
+        }
+        let (form, content) = record
+            .get("result")
+            .map_or_else(|| ("bytes", printed.to_vec()), |it| ("json", it.to_string().into()));
+        self.space
+            .record_step(record, form, content)
+            .await
+            .map(drop)
+            .map_err(|failure| Failure::refused(failure.reason))
+    }
+
+    /// Runs the program once, and returns its exit status.
+    async fn run(
+        &self,
+        matches: &ArgMatches,
+        path: &str,
+        tries: u64,
+        printed: &mut Vec<u8>,
+    ) -> Result<u8, Failure> {
+        let Step { task, fence, name, occurrence, ref inside, .. } = *self;
+        let (cmd, restarts) = (matches.words("cmd"), variable("SYNOD_RESTARTS").unwrap_or(0));
+        let key =
+            steps::key(&self.space.identity().await?, task, restarts, inside.as_deref(), name, occurrence);
+        let child = tokio::process::Command::new(&cmd[0])
+            .args(&cmd[1..])
+            .env("SYNOD_STEP_KEY", key)
+            .env("SYNOD_STEP", path)
+            .env("SYNOD_STEP_TRY", format!("{path} {tries} "))
+            .env("SYNOD_STEP_FENCE", fence.to_string())
+            .env_remove("SYNOD_FENCE")
+            .stdout(Stdio::piped())
+            .kill_on_drop(true)
+            .spawn();
+        let mut child = child.map_err(|error| Failure::usage(format!("cannot run `{}`: {error}", cmd[0])))?;
+        if let Some(mut lines) = child.stdout.take().map(BufReader::new) {
+            while let len @ 1.. = lines.read_until(b'\n', printed).await? {
+                if matches.is("emit") {
+                    let data = String::from_utf8_lossy(&printed[printed.len() - len..]).into();
+                    let chunk = EmitChunk {
+                        data,
+                        step: Some(name.into()),
+                        occurrence: Some(occurrence),
+                        pieces: None,
+                        inside: inside.clone(),
+                    };
+                    self.space.send(&queue::Emit { task, fence, chunks: vec![chunk] }).await?;
+                }
+            }
+        }
+        Ok(child.wait().await?.code().map_or(1, |code| code as u8))
+    }
+}
