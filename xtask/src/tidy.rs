@@ -10,6 +10,7 @@
 //! Modules: `walls` forbidden dependencies · `circles` imports that lead back · `modules` module docs and length · `words` leftovers and paths · `style` phrases that are hard to read · `markdown` links and sentences · `tables` required rows and sections.
 
 mod circles;
+mod layers;
 mod markdown;
 mod modules;
 mod style;
@@ -88,6 +89,7 @@ const RULES: &[Rule] = &[
     walls::the_node_knows_no_verb_by_name,
     walls::only_a_replica_folds,
     circles::modules_form_layers,
+    layers::sdks_form_layers,
     modules::every_file_has_module_docs,
     modules::no_file_is_an_orphan,
     modules::files_stay_readable,

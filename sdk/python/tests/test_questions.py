@@ -131,9 +131,8 @@ def test_a_note_is_never_taken_for_answers(client: Client, answers: Any) -> None
 
 @pytest.mark.parametrize("changes", ["words", "options"])
 def test_a_question_that_changes_warns_and_then_fails(
-    client: Client, caplog: pytest.LogCaptureFixture, monkeypatch: pytest.MonkeyPatch, changes: str
+    client: Client, caplog: pytest.LogCaptureFixture, changes: str
 ) -> None:
-    monkeypatch.setattr("synod._worker.task.OVERTAKEN", 0)
     drafts = iter([1, 2, 3, 4, 5, 5])
 
     def handle(task: Task) -> Any:
@@ -229,7 +228,7 @@ def test_a_question_that_cannot_be_asked_fails_the_task(client: Client, form: Ca
     async def handle(task: Any, wait: Any) -> Any:
         task.used(tokens=3)
         with suppress(Exception):
-            await wait(task.ask("?" * 5_000))
+            await wait(task.ask("Which?", ["one"] * 33))
         return "deleted"
 
     with working(client, form(handle)):

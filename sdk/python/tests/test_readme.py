@@ -3,6 +3,7 @@
 import ast
 import asyncio
 import inspect
+import json
 import os
 import re
 import signal
@@ -93,7 +94,9 @@ def test_the_agent_of_the_main_readme_runs_as_printed(tmp_path: Path) -> None:
     clone, calls = tmp_path / "clone", tmp_path / "calls"
     subprocess.run(["git", "init", "--quiet", clone], check=True)
     (clone / "sdk").symlink_to(ROOT / "sdk")
-    (clone / "agent.py").write_text(program)
+    (clone / "agent.py").write_text(
+        program.replace('on {prompt}"', 'on {prompt}" + " word" * 900 * (" and " in prompt)')
+    )
     path = f"{Path(SYNOD).parent}:{Path(sys.executable).parent}:{os.defpath}"
     terminal: dict[str, Any] = {"shell": True, "cwd": clone, "env": {"HOME": str(tmp_path), "PATH": path}, "text": True}
 
@@ -114,7 +117,9 @@ def test_the_agent_of_the_main_readme_runs_as_printed(tmp_path: Path) -> None:
             task = typed(push).split()[1]
             next(Client(data=tmp_path / ".local/state/synod", space="default").events(after="0", event="queue.parked"))
             assert "Publish the draft?" in typed(push.splitlines()[-1])
-        with agent():
+        os.kill(json.loads((tmp_path / ".local/state/synod/node.json").read_text())["pid"], signal.SIGKILL)
+        with agent() as second:
+            assert any("started a node" in line for line in second.stderr)
             assert "notes on food of herons and notes on nests" in typed(answer.replace("TASK", task))
     finally:
         typed("synod stop")

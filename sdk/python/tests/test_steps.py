@@ -126,12 +126,9 @@ def test_each_run_gets_the_same_types_and_keys(client: Client, form: Form) -> No
 @pytest.mark.parametrize(
     ("mistake", "reason"),
     [
-        (lambda task: task.step("outer", lambda: task.step("inner", int)), "step `inner` inside of step `outer`"),
-        (lambda task: task.step("outer", lambda: task.sleep("nap", 1)), "sleep `nap` inside of step `outer`"),
-        (lambda task: task.step("outer", lambda: task.ask("Why?")), "`ask` inside of step `outer`"),
         (lambda task: task.step("", int), "1 to 200 bytes"),
         (lambda task: task.step("odd", object), "the result of step `odd`"),
-        (lambda task: task.step("large", lambda: "x" * 1_500_000), "cannot record step `large`"),
+        (lambda task: task.step("large", lambda: b"x" * 70_000_000), "cannot record step `large`"),
         (lambda task: task.gather([7]), "what `spawn` returns"),
     ],
 )

@@ -40,12 +40,19 @@ interface Settings {
  * The tokens of each model call count as its usage. A tool that needs approval asks a person with `task.ask`; only `yes` allows the call.
  * An error in a stream fails the attempt.
  */
-export function durable<const Given extends { model: unknown }>(task: Task<unknown>, settings: Given, { name, emit = true }: DurableOptions = {}): Given {
+export function durable<const Given extends { model: unknown }>(
+  task: Task<unknown>,
+  settings: Given,
+  { name, emit = true }: DurableOptions = {},
+): Given {
   const { model, tools, toolApproval, prepareStep, onError } = settings as unknown as Settings;
   const prefix = name ? `${name} ` : "";
   const wrapped = new WeakMap<Model, Model>();
   const wrap = (given: Model | string): Model => {
-    const inner = typeof given === "string" ? ((globalThis.AI_SDK_DEFAULT_PROVIDER ?? gateway).languageModel(given) as unknown as Model) : given;
+    const inner =
+      typeof given === "string"
+        ? ((globalThis.AI_SDK_DEFAULT_PROVIDER ?? gateway).languageModel(given) as unknown as Model)
+        : given;
     const outer = wrapped.get(inner) ?? durableModel(task, inner, `${prefix}model`, emit);
     wrapped.set(inner, outer).set(outer, outer);
     return outer;

@@ -37,7 +37,10 @@ export class Refusal extends SynodError {
   /** The index of the command in the event log; missing if it was refused before it came there. */
   declare readonly index?: number;
 
-  constructor(detail: string, { code = "", reason, retry_after_ms: retryAfterMs, holder, revision, current, index }: Problem = {}) {
+  constructor(
+    detail: string,
+    { code = "", reason, retry_after_ms: retryAfterMs, holder, revision, current, index }: Problem = {},
+  ) {
     super(detail);
     const members = Object.entries({ code, reason, retryAfterMs, holder, revision, current, index });
     // Node.js prints all members of an error, also undefined ones.
@@ -94,6 +97,16 @@ export class FatalError extends Error {
   override readonly name: string = "FatalError";
 }
 
+/** A call has lost in `task.first`, or the step around it has timed out. Later calls of its branch throw this too. */
+export class WithdrawnError extends FatalError {
+  override readonly name = "WithdrawnError";
+}
+
+/** The task was cancelled. Later calls can compensate until the worker's `cancelGraceMs` has passed. */
+export class TaskCancelled extends FatalError {
+  override readonly name = "TaskCancelled";
+}
+
 /**
  * Throw it in a handler if a provider refuses requests for a time.
  *
@@ -107,6 +120,8 @@ export class RateLimitedError extends Error {
   constructor(retryAfterMs: number, message = "a provider has refused a request for its rate") {
     super(message);
     // A header `Retry-After` may be missing, or a date.
-    this.retryAfterMs = Number.isNaN(Number(retryAfterMs)) ? 1_000 : Math.min(Math.max(Math.ceil(retryAfterMs), 1), 86_400_000);
+    this.retryAfterMs = Number.isNaN(Number(retryAfterMs))
+      ? 1_000
+      : Math.min(Math.max(Math.ceil(retryAfterMs), 1), 86_400_000);
   }
 }

@@ -60,7 +60,9 @@ export async function find(where: Where): Promise<Target> {
     const { readFile } = await builtin<typeof import("node:fs/promises")>("fs/promises");
     const own = await readFile(`${data}/node.json`, "utf8").catch((error: Error) => {
       if (url !== undefined) throw new SetupError(`no token for ${url}; set SYNOD_TOKEN to a token of that node`);
-      throw new UnavailableError(`no node is running here (${error.message}); start one with: synod serve, or give a worker the option startNode: true`);
+      throw new UnavailableError(
+        `no node is running here (${error.message}); start one with: synod serve, or give a worker the option startNode: true`,
+      );
     });
     const about = JSON.parse(own) as { http: string; certificate?: string };
     if (url !== undefined && normal(url) !== normal(about.http)) {
@@ -90,7 +92,10 @@ export async function find(where: Where): Promise<Target> {
 /** Whether a node has run in the data directory: it leaves its token there, and may be restarting. */
 export async function hasRun(where: Where): Promise<boolean> {
   const { access } = await builtin<typeof import("node:fs/promises")>("fs/promises");
-  return access(`${where.data ?? dataDir()}/token`).then(() => true, () => false);
+  return access(`${where.data ?? dataDir()}/token`).then(
+    () => true,
+    () => false,
+  );
 }
 
 function normal(url: string): string {

@@ -64,7 +64,12 @@ export abstract class Handle<C extends Caller = Caller> {
     return this.caller.later?.(reply) ?? reply;
   }
 
-  protected pages<Page extends Reply, Row>(verb: string, rows: string, after: string, fields: object): Pages<Page, Row> {
+  protected pages<Page extends Reply, Row>(
+    verb: string,
+    rows: string,
+    after: string,
+    fields: object,
+  ): Pages<Page, Row> {
     return new Pages((next) => this.perform(verb, next === undefined ? fields : { ...fields, [after]: next }), rows);
   }
 }

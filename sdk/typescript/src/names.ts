@@ -28,7 +28,8 @@ export function toApi(machine: string, fields: object): Record<string, unknown> 
     const name = snake(given);
     if (value instanceof Uint8Array) sent[name + BASE64] = base64(value);
     else if (own.has(name) || typeof value !== "object" || value === null) sent[name] = value;
-    else if (Array.isArray(value)) sent[name] = value.map((one: unknown) => (isRecord(one) ? toApi(machine, one) : one));
+    else if (Array.isArray(value))
+      sent[name] = value.map((one: unknown) => (isRecord(one) ? toApi(machine, one) : one));
     else sent[name] = toApi(machine, value);
   }
   return sent;
@@ -41,7 +42,8 @@ export function fromApi<T>(machine: string, reply: object): T {
   for (const [name, value] of Object.entries(reply) as [string, unknown][]) {
     if (name.endsWith(BASE64) && typeof value === "string") read[camel(name.slice(0, -BASE64.length))] = bytes(value);
     else if (own.has(name) || typeof value !== "object" || value === null) read[camel(name)] = value;
-    else if (Array.isArray(value)) read[camel(name)] = value.map((one: unknown) => (isRecord(one) ? fromApi(machine, one) : one));
+    else if (Array.isArray(value))
+      read[camel(name)] = value.map((one: unknown) => (isRecord(one) ? fromApi(machine, one) : one));
     else read[camel(name)] = fromApi(machine, value);
   }
   return read as T;

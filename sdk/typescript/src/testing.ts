@@ -70,10 +70,14 @@ export async function startNode(): Promise<TestNode> {
     for (const name of VARIABLES) delete process.env[name];
     process.env.SYNOD_DATA = data;
   }
-  const node = isOwn ? await serve(data, "--http", "127.0.0.1:0").catch((error: Error) => (remove(), Promise.reject(error))) : undefined;
+  const node = isOwn
+    ? await serve(data, "--http", "127.0.0.1:0").catch((error: Error) => (remove(), Promise.reject(error)))
+    : undefined;
   const synod = new Synod(isOwn ? { data } : {});
   const stop = async (): Promise<void> => {
-    const workers = [...running].filter(([, client]) => client.inSpace(synod.spaceName).isInSpaceOf(synod) || !(client.where.url ?? client.where.data));
+    const workers = [...running].filter(
+      ([, client]) => client.inSpace(synod.spaceName).isInSpaceOf(synod) || !(client.where.url ?? client.where.data),
+    );
     await Promise.allSettled(workers.map(([worker]) => (worker.stop(), worker.ended)));
     if (node?.kill("SIGKILL")) await once(node, "exit");
     remove();
@@ -85,7 +89,9 @@ export async function startNode(): Promise<TestNode> {
 type Register = (name: string, options: { timeout?: number }, run: (context: object) => Promise<void>) => unknown;
 
 /** Returns a function like `test`, whose tests get a client of a private node. Their workers are stopped at their end. */
-export function withNode(test: Register): (name: string, body: (synod: Synod, node: TestNode) => unknown, options?: TestOptions) => void {
+export function withNode(
+  test: Register,
+): (name: string, body: (synod: Synod, node: TestNode) => unknown, options?: TestOptions) => void {
   return (name, body, options = {}) => {
     const mark = process.env[UNDER_CHAOS];
     const { chaos, seconds = 10, timeout = chaos ? seconds * 1000 + CHAOS_MS : undefined } = options;
@@ -106,22 +112,47 @@ export function withNode(test: Register): (name: string, body: (synod: Synod, no
 function again(name: string, context: { task?: { file: { filepath: string } } }): string[] {
   const pattern = name.replace(/[\\^$.*+?()[\]{}|/]/g, "\\$&");
   const file = context.task?.file.filepath;
-  if (file) return [join(dirname(createRequire(file).resolve("vitest/package.json")), "vitest.mjs"), "run", file, "-t", `(^| )${pattern}$`];
-  return [...process.execArgv.filter((word) => !word.startsWith("--test")), `--test-name-pattern=^${pattern}$`, process.argv[1]!];
+  if (file)
+    return [
+      join(dirname(createRequire(file).resolve("vitest/package.json")), "vitest.mjs"),
+      "run",
+      file,
+      "-t",
+      `(^| )${pattern}$`,
+    ];
+  return [
+    ...process.execArgv.filter((word) => !word.startsWith("--test")),
+    `--test-name-pattern=^${pattern}$`,
+    process.argv[1]!,
+  ];
 }
 
 async function underChaos(command: string[], { chaos, seconds = 10, seed, shrink = 30 }: TestOptions): Promise<void> {
   const folder = mkdtempSync(join(tmpdir(), "synod-"));
-  const words = ["chaos", "--test", "--profile", chaos === true ? "rough" : `${chaos}`, "--for", `${Math.round(seconds * 1000)}ms`, "--shrink", `${Math.round(shrink * 1000)}ms`];
+  const words = [
+    "chaos",
+    "--test",
+    "--profile",
+    chaos === true ? "rough" : `${chaos}`,
+    "--for",
+    `${Math.round(seconds * 1000)}ms`,
+    "--shrink",
+    `${Math.round(shrink * 1000)}ms`,
+  ];
   if (seed !== undefined) words.push("--seed", `${seed}`);
-  const own = Object.entries(process.env).filter(([name]) => !VARIABLES.includes(name) && !/^(NODE_TEST_|VITEST)/.test(name));
+  const own = Object.entries(process.env).filter(
+    ([name]) => !VARIABLES.includes(name) && !/^(NODE_TEST_|VITEST)/.test(name),
+  );
   const env = { ...Object.fromEntries(own), [UNDER_CHAOS]: join(folder, "ran") };
   const synod = await program();
   const report = await new Promise<string | null>((done) => {
-    execFile(synod, [...words, "--", process.execPath, ...command], { env }, (error, out, errors) => done(error && (out + errors || error.message)));
+    execFile(synod, [...words, "--", process.execPath, ...command], { env }, (error, out, errors) =>
+      done(error && (out + errors || error.message)),
+    );
   });
   const hasRun = existsSync(env[UNDER_CHAOS]);
   rmSync(folder, { recursive: true });
   if (report !== null) throw new Error(`synod chaos found a mistake:\n${report}`);
-  if (!hasRun) throw new Error(`the test did not run under synod chaos; this command does not find it: node ${command.join(" ")}`);
+  if (!hasRun)
+    throw new Error(`the test did not run under synod chaos; this command does not find it: node ${command.join(" ")}`);
 }

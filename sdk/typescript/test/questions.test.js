@@ -155,7 +155,7 @@ test("a handler that does not await its question is not finished", async (contex
 
 test("a question that cannot be asked fails the task", async (context) => {
   const { synod } = connect();
-  working(context, synod, (task) => task.ask("?".repeat(5_000)).catch(() => "deleted"));
+  working(context, synod, (task) => task.ask("Which?", [..."x".repeat(33)]).catch(() => "deleted"));
   const { state, attempts, history } = await play(synod);
   assert.deepEqual([state, attempts], ["dead", 1]);
   assert.match(String(history[0]?.reason), /^InvalidError: /);
@@ -165,14 +165,14 @@ test("a question that cannot be asked fails the task", async (context) => {
 test("a question releases what its handler holds", async (context) => {
   const { synod } = connect();
   await synod.topic.publish("news", 1);
-  working(context, synod, async (task) => {
+  const stop = working(context, synod, async (task) => {
     const helper = await synod.join("helper");
     await task.client.lock.hold("a");
     await synod.lock.hold("b");
     await helper.election.lead("c");
     for await (const { body } of task.client.topic.subscribe("news", { from: "start" })) await task.ask(`${body}?`);
   });
-  assert.equal((await play(synod)).state, "parked");
+  assert.equal((await play(synod).finally(stop)).state, "parked");
   assert.deepEqual((await synod.lock.list()).locks, []);
   assert.equal((await synod.election.observe("c")).leader, undefined);
   assert.equal((await synod.agent.show("helper")).state, "left");

@@ -78,19 +78,13 @@ const cycle = {};
 cycle.self = cycle;
 /** @type {[string, (task: Task) => Promise<unknown>, RegExp][]} */
 const mistakes = [
-  ["a step in a step", (task) => task.step("outer", () => task.step("inner", () => 1)), /`task.step` was called inside of the step `outer`/],
-  ["a sleep in a step", (task) => task.step("outer", () => task.sleep("nap", 1)), /`task.sleep` was called inside of the step `outer`/],
-  ["a receipt in a step", (task) => task.step("outer", () => task.receive("go")), /`task.receive` was called inside/],
-  ["a spawn in a step", (task) => task.step("outer", () => task.spawn("other")), /`task.spawn` was called inside/],
-  ["a gather in a step", (task) => task.step("outer", () => task.gather([])), /`task.gather` was called inside/],
-  ["a question in a step", (task) => task.step("outer", () => task.ask("Why?")), /`task.ask` was called inside/],
   ["an empty name", (task) => task.step("", () => 1), /1 to 200 bytes/],
   ["a long name", (task) => task.sleep("é".repeat(101), 1), /1 to 200 bytes/],
   // @ts-expect-error It needs a function.
   ["a promise for a function", (task) => task.step("eager", Promise.resolve(1)), /`eager` needs a function/],
   ["a cycle as a result, even with a catch,", (task) => task.step("odd", () => cycle).catch(() => 1), /result of the step `odd`; return JSON/],
   ["a function as a result", (task) => task.step("odd", () => again), /result of the step `odd`; return JSON/],
-  ["a result that is too large", (task) => task.step("large", () => "x".repeat(1_500_000)), /cannot record the step `large`/],
+  ["a result that is too large", (task) => task.step("large", () => new Uint8Array(70e6)), /cannot record the step `large`/],
   ["output that is too large", (task) => task.step("large", ({ emit }) => emit("x".repeat(1_500_000))), /cannot emit output: too large/],
   ["a result that does not fit", (task) => task.step("count", () => 1.5, { schema: z.int() }), /result/],
   // @ts-expect-error It needs children.
@@ -225,12 +219,12 @@ test("output may be any payload, and more than fits in a request; a question doe
 test("a plain task costs no request but its claim and its result, and a step costs one", async (context) => {
   const { synod } = connect();
   const post = context.mock.method(Synod.prototype, "post").mock;
-  const ours = /^queue\/(?!push|await|show|claim)|^space\/show/;
+  const ours = /^queue\/(?!push|await|show|claim)|^space\/me/;
   const sent = () => post.calls.map(({ arguments: [path] }) => path).filter((path) => ours.test(path) || path === "txn");
   working(context, synod, async (task) => {
     task.used({ tokens: 1 });
     for (let n = 0; n < task.body; n++) await task.step("n", () => n);
   });
   for (const steps of [0, 2, 1]) await stops(synod, (await synod.queue.push("work", steps)).task)();
-  assert.deepEqual(sent(), ["queue/finish", "space/show", "queue/step", "queue/step", "queue/finish", "queue/step", "queue/finish"]);
+  assert.deepEqual(sent(), ["queue/finish", "space/me", "queue/step", "queue/step", "queue/finish", "queue/step", "queue/finish"]);
 });

@@ -101,12 +101,12 @@ test("a timeout ends the wait of a suspended task", async (context) => {
   assert.equal(result, "none");
 });
 
-test("parallel waits overlap, also more than one command takes", async (context) => {
+test("parallel waits overlap", async (context) => {
   const { synod } = connect();
   working(context, synod, (task) => Promise.all(Array.from({ length: 120 }, () => task.receive("n"))));
   const { task } = await synod.queue.push("work");
   await happens(synod, "suspended", task);
-  assert.equal((await synod.queue.show(task)).steps, 100);
+  assert.equal((await synod.queue.show(task)).steps, 120);
   const numbers = Array.from({ length: 120 }, (_, n) => n);
   for (const part of [numbers.slice(0, 60), numbers.slice(60)]) {
     const txn = synod.txn();

@@ -33,7 +33,7 @@ from ._errors import (
     UnknownError,
 )
 from ._record import Page, Record, Reply
-from ._replay.steps import Child, StepError, Suspended
+from ._replay.steps import Child, StepError, Suspended, TaskCancelled
 from ._transport.events import Event, Events
 from ._transport.lease import LeaseLostError
 from ._values.merge import Rule
@@ -108,6 +108,7 @@ __all__ = [
     "Suspended",
     "SynodError",
     "Task",
+    "TaskCancelled",
     "Term",
     "TextCopy",
     "Transaction",

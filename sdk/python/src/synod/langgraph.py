@@ -33,9 +33,9 @@ async def run(graph: Any, input: Any, config: Any = None, **options: Any) -> Any
 
     A later run of the task resumes the graph. Without a `thread_id`, its checkpoints are steps too.
     """
-    from ._adapters import graphs as _adapt_graphs
+    from ._adapters import graphs
 
-    return await _adapt_graphs.run(graph, input, config, options)
+    return await graphs.run(graph, input, config, options)
 
 
 def tools(agent: str, client: Client | None = None, groups: str = "work") -> list[BaseTool]:

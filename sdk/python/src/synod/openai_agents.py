@@ -23,9 +23,9 @@ async def run(agent: Agent[Any], input: Any, *, emit: bool = False, **options: A
 
     With `emit`, the models stream their text to the output of the task. It needs `openai-agents` 0.20 or newer.
     """
-    from . import _adapt_openai  # The tools also work with older releases.
+    from ._adapters import openai  # The tools also work with older releases.
 
-    return await _adapt_openai.run(agent, input, emit, options)
+    return await openai.run(agent, input, emit, options)
 
 
 def tools(agent: str, client: Client | None = None, groups: str = "work") -> list[Tool]:

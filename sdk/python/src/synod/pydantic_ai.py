@@ -26,7 +26,6 @@ from pydantic_ai.durable_exec import (
 
 from ._adapters import adapt as _adapt
 from ._replay.steps import StepError, Suspended
-from ._worker.task import Asked
 
 _run: ContextVar[str | None] = ContextVar("synod_pydantic_ai_run", default=None)
 """The name of the agent's run, with which the names of its steps begin."""
@@ -44,7 +43,7 @@ class Durability(BaseDurabilityCapability[Any]):
         durable_container_noun="task",
         codec=JSON_CODEC,
         serialization_failure=lambda error: StepError(f"cannot store the result of a step: {error}"),
-        control_flow_error_types=(Suspended, Asked),
+        control_flow_error_types=(Suspended,),
     )
 
     @property

@@ -8,10 +8,10 @@
 //
 // The first step records the remote task, so the next holder attaches to it. `synod a2a call` records the same.
 
-import { AwayError, type Message, type Outcome, Remote, RpcError, outcomeOf, partsOf } from "./remote.js";
 import { AgentError } from "../errors.js";
 import type { Payload } from "../handle.js";
 import type { Task } from "../worker/task.js";
+import { AwayError, type Message, type Outcome, Remote, RpcError, outcomeOf, partsOf } from "./remote.js";
 
 /** The pauses between two looks at a remote task. */
 const PAUSE_MIN_MS = 50;
@@ -37,7 +37,12 @@ export interface AgentOptions {
 }
 
 /** @internal */
-export async function callAgent(task: Task<unknown>, url: string, content: Payload, { token, headers, name = "a2a" }: AgentOptions): Promise<Payload> {
+export async function callAgent(
+  task: Task<unknown>,
+  url: string,
+  content: Payload,
+  { token, headers, name = "a2a" }: AgentOptions,
+): Promise<Payload> {
   const remote = new Remote(url, { ...(token && { authorization: `Bearer ${token}` }), ...headers });
   const watch = new Watch(task, remote);
   return converse(task, remote, { parts: partsOf(content) }, name, watch).finally(() => watch.end());
@@ -48,7 +53,10 @@ class Watch {
   private open: string | undefined;
   private timer: ReturnType<typeof setInterval> | undefined;
 
-  constructor(private readonly task: Task<unknown>, private readonly remote: Remote) {}
+  constructor(
+    private readonly task: Task<unknown>,
+    private readonly remote: Remote,
+  ) {}
 
   note(outcome: Outcome): Outcome {
     clearInterval(this.timer);
@@ -60,17 +68,32 @@ class Watch {
   end(): void {
     const { open, task, remote } = this;
     this.note({ state: "gone" });
-    if (open) void task.holder.queue.show(task.id).then(({ state }) => state === "cancelled" && remote.cancel(open)).catch(() => undefined);
+    if (open)
+      void task.holder.queue
+        .show(task.id)
+        .then(({ state }) => state === "cancelled" && remote.cancel(open))
+        .catch(() => undefined);
   }
 }
 
-async function converse(task: Task<unknown>, remote: Remote, first: Message, name: string, watch: Watch): Promise<Payload> {
+async function converse(
+  task: Task<unknown>,
+  remote: Remote,
+  first: Message,
+  name: string,
+  watch: Watch,
+): Promise<Payload> {
   // Our task may be cancelled before an outcome is recorded.
-  const seen = async (outcome: Promise<Outcome>): Promise<Outcome> => watch.note({ ...(await outcome), fence: task.fence });
-  for (let message = first, hasLost = false; ; ) {
+  const seen = async (outcome: Promise<Outcome>): Promise<Outcome> =>
+    watch.note({ ...(await outcome), fence: task.fence });
+  for (let message = first, hasLost = false; ;) {
     const sent = message;
-    const begun = watch.note(await task.step(`${name} send`, ({ key }) => seen(send(remote, { ...sent, messageId: key }))));
-    const outcome = RUNNING.includes(begun.state) ? await task.step(`${name} wait`, () => seen(wait(task, remote, begun.task!))) : begun;
+    const begun = watch.note(
+      await task.step(`${name} send`, ({ key }) => seen(send(remote, { ...sent, messageId: key }))),
+    );
+    const outcome = RUNNING.includes(begun.state)
+      ? await task.step(`${name} wait`, () => seen(wait(task, remote, begun.task!)))
+      : begun;
     const { state, text } = watch.note(outcome);
     message = first;
     if (state === "completed") return outcome.result ?? null;
@@ -78,9 +101,14 @@ async function converse(task: Task<unknown>, remote: Remote, first: Message, nam
       const bytes = new TextEncoder().encode(text || "The agent needs more input.").subarray(0, QUESTION_MAX);
       const answer: unknown = await task.ask(new TextDecoder().decode(bytes, { stream: true }), [], { to: "caller" });
       message = { parts: partsOf(answer), taskId: outcome.task, contextId: outcome.context ?? undefined };
-    } else if (outcome.fence !== task.fence) continue; // An earlier attempt has failed with it.
+    } else if (outcome.fence !== task.fence)
+      continue; // An earlier attempt has failed with it.
     else if (state === "gone" && !hasLost) hasLost = true;
-    else throw new AgentError(`the task of the agent is ${state}${text ? `: ${text}` : ""}`, state === "rejected" || state === "auth-required");
+    else
+      throw new AgentError(
+        `the task of the agent is ${state}${text ? `: ${text}` : ""}`,
+        state === "rejected" || state === "auth-required",
+      );
   }
 }
 
@@ -99,7 +127,11 @@ async function send(remote: Remote, message: Message): Promise<Outcome> {
   });
   // The status in the response may still be that of the question.
   let outcome = first;
-  for (let pause = PAUSE_MIN_MS; taskId && outcome.state === "input-required" && outcome.text === first.text && pause < PAUSE_MAX_MS; pause *= 2) {
+  for (
+    let pause = PAUSE_MIN_MS;
+    taskId && outcome.state === "input-required" && outcome.text === first.text && pause < PAUSE_MAX_MS;
+    pause *= 2
+  ) {
     await sleep(pause);
     outcome = await look(remote, taskId).catch(() => first);
   }
@@ -107,7 +139,11 @@ async function send(remote: Remote, message: Message): Promise<Outcome> {
 }
 
 function look(remote: Remote, id: string): Promise<Outcome> {
-  return remote.get(id).then(outcomeOf, (error: Error) => (error instanceof RpcError && error.code === NOT_FOUND ? { state: "gone" } : Promise.reject(error)));
+  return remote
+    .get(id)
+    .then(outcomeOf, (error: Error) =>
+      error instanceof RpcError && error.code === NOT_FOUND ? { state: "gone" } : Promise.reject(error),
+    );
 }
 
 async function wait(task: Task<unknown>, remote: Remote, id: string): Promise<Outcome> {

@@ -41,7 +41,10 @@ export class AwayError extends AgentError {}
 
 /** The agent has answered with an error. One about invalid parameters or a content type is fatal. */
 export class RpcError extends AgentError {
-  constructor(readonly code: number, text: unknown) {
+  constructor(
+    readonly code: number,
+    text: unknown,
+  ) {
     super(`the agent has answered with the error ${code}: ${String(text)}`, code === -32602 || code === -32005);
   }
 }
@@ -65,7 +68,9 @@ function address(text: unknown): URL | undefined {
 
 async function json(response: Response): Promise<unknown> {
   let size = 0;
-  const limit = new TransformStream<Uint8Array, Uint8Array>({ transform: (piece, to) => ((size += piece.length) > RESPONSE_MAX ? to.terminate() : to.enqueue(piece)) });
+  const limit = new TransformStream<Uint8Array, Uint8Array>({
+    transform: (piece, to) => ((size += piece.length) > RESPONSE_MAX ? to.terminate() : to.enqueue(piece)),
+  });
   const text = await new Response(response.body?.pipeThrough(limit)).text();
   try {
     return JSON.parse(text);
@@ -79,24 +84,41 @@ export class Remote {
   private readonly card: URL;
   private known?: { isNew: boolean; url: URL; tenant: unknown } | undefined;
 
-  constructor(url: string, private readonly headers: Record<string, string>) {
+  constructor(
+    url: string,
+    private readonly headers: Record<string, string>,
+  ) {
     const given = address(url);
-    if (!given) throw new AgentError(`\`${url}\` is no address of an agent; give one such as https://agent.example/`, true);
-    this.card = given.pathname.endsWith(".json") ? given : new URL(`${url.replace(/\/+$/, "")}/.well-known/agent-card.json`);
+    if (!given)
+      throw new AgentError(`\`${url}\` is no address of an agent; give one such as https://agent.example/`, true);
+    this.card = given.pathname.endsWith(".json")
+      ? given
+      : new URL(`${url.replace(/\/+$/, "")}/.well-known/agent-card.json`);
   }
 
   private async exchange(url: URL, version: string, body?: Fields): Promise<Fields> {
     const isConfigured = url.origin === this.card.origin;
     const headers = { ...(isConfigured && this.headers), "a2a-version": version, "content-type": "application/json" };
-    const sent = fetch(url, { headers, redirect: "manual", signal: AbortSignal.timeout(TIMEOUT_MS), ...(body && { method: "POST", body: JSON.stringify(body) }) });
-    const [{ status, headers: heard }, answer] = await sent.then(async (response) => [response, await json(response)] as const).catch((error: Error) => {
-      throw new AwayError(`the agent is unavailable: ${url.href}: ${(error.cause instanceof Error ? error.cause : error).message}`);
+    const sent = fetch(url, {
+      headers,
+      redirect: "manual",
+      signal: AbortSignal.timeout(TIMEOUT_MS),
+      ...(body && { method: "POST", body: JSON.stringify(body) }),
     });
+    const [{ status, headers: heard }, answer] = await sent
+      .then(async (response) => [response, await json(response)] as const)
+      .catch((error: Error) => {
+        throw new AwayError(
+          `the agent is unavailable: ${url.href}: ${(error.cause instanceof Error ? error.cause : error).message}`,
+        );
+      });
     const said = `${url.href} has answered ${status}`;
     if ([408, 429, 502, 503, 504].includes(status)) throw new AwayError(`the agent is unavailable: ${said}`);
     let advice = "check the address";
-    if (status >= 300 && status < 400) advice = `redirects are not followed, so give the final address: ${heard.get("location")}`;
-    else if (status === 401 || status === 403) advice = isConfigured ? "give a token that it accepts" : "call it at that origin to send credentials";
+    if (status >= 300 && status < 400)
+      advice = `redirects are not followed, so give the final address: ${heard.get("location")}`;
+    else if (status === 401 || status === 403)
+      advice = isConfigured ? "give a token that it accepts" : "call it at that origin to send credentials";
     else if (isObject(answer) && (status < 300 || typeof at(answer, "error", "code") === "number")) return answer;
     throw new AgentError(`cannot call the agent: ${said}; ${advice}`);
   }
@@ -105,10 +127,16 @@ export class Remote {
   private async interface(): Promise<NonNullable<Remote["known"]>> {
     if (this.known) return this.known;
     const card = await this.exchange(this.card, "1.0");
-    const found = [...objects(card.supportedInterfaces), ...objects(card.additionalInterfaces), card].flatMap((offer) => {
-      const url = (offer.protocolBinding ?? offer.transport ?? offer.preferredTransport ?? "JSONRPC") === "JSONRPC" && address(offer.url);
-      return url ? [{ isNew: String(offer.protocolVersion).startsWith("1."), url, tenant: offer.tenant || undefined }] : [];
-    });
+    const found = [...objects(card.supportedInterfaces), ...objects(card.additionalInterfaces), card].flatMap(
+      (offer) => {
+        const url =
+          (offer.protocolBinding ?? offer.transport ?? offer.preferredTransport ?? "JSONRPC") === "JSONRPC" &&
+          address(offer.url);
+        return url
+          ? [{ isNew: String(offer.protocolVersion).startsWith("1."), url, tenant: offer.tenant || undefined }]
+          : [];
+      },
+    );
     this.known = found.find(({ isNew }) => isNew) ?? found[0];
     if (!this.known) throw new AgentError(`${this.card.href} offers no JSON-RPC; ask its operator to turn that on`);
     return this.known;
@@ -116,7 +144,12 @@ export class Remote {
 
   private async call(method: string, oldMethod: string, params: Fields): Promise<unknown> {
     const { isNew, url, tenant } = await this.interface();
-    const { result, error } = await this.exchange(url, isNew ? "1.0" : "0.3", { jsonrpc: "2.0", id: 1, method: isNew ? method : oldMethod, params: { ...params, tenant } });
+    const { result, error } = await this.exchange(url, isNew ? "1.0" : "0.3", {
+      jsonrpc: "2.0",
+      id: 1,
+      method: isNew ? method : oldMethod,
+      params: { ...params, tenant },
+    });
     if (isObject(error) && typeof error.code === "number") throw new RpcError(error.code, error.message);
     return result;
   }
@@ -125,7 +158,10 @@ export class Remote {
   async send(message: Message): Promise<unknown> {
     const params = (await this.interface()).isNew
       ? { message: { ...message, role: "ROLE_USER" }, configuration: { returnImmediately: true } }
-      : { message: { ...message, kind: "message", role: "user", parts: message.parts.map(old) }, configuration: { blocking: false } };
+      : {
+          message: { ...message, kind: "message", role: "user", parts: message.parts.map(old) },
+          configuration: { blocking: false },
+        };
     return this.call("SendMessage", "message/send", params);
   }
 
@@ -141,7 +177,9 @@ export class Remote {
 function old(part: Fields): Fields {
   const { text, data, metadata } = part;
   if (data !== undefined) return { kind: "data", data: isObject(data) ? data : { value: data }, metadata };
-  return text === undefined ? { kind: "file", file: Object.fromEntries(FILE.map(([name, old]) => [old, part[name]])), metadata } : { kind: "text", text, metadata };
+  return text === undefined
+    ? { kind: "file", file: Object.fromEntries(FILE.map(([name, old]) => [old, part[name]])), metadata }
+    : { kind: "text", text, metadata };
 }
 
 /** The parts of a message or an artifact in the shape of 1.0. */
@@ -157,16 +195,23 @@ export function partsOf(value: unknown): Fields[] {
   if (value == null || typeof value === "string") return [{ text: value ?? "" }];
   if (value instanceof Uint8Array) return [{ raw: base64(value) }];
   const parts = partsIn(value);
-  return parts.length && parts.every((part) => ["text", "raw", "url", "data"].some((name) => name in part)) ? parts : [{ data: value }];
+  return parts.length && parts.every((part) => ["text", "raw", "url", "data"].some((name) => name in part))
+    ? parts
+    : [{ data: value }];
 }
 
 /** A body that is a text, or the text parts of a message, one on each line. */
 export function textOf(body: unknown): string {
-  return typeof body === "string" ? body : objects(at(body, "parts")).flatMap(({ text }) => (typeof text === "string" ? [text] : [])).join("\n");
+  return typeof body === "string"
+    ? body
+    : objects(at(body, "parts"))
+        .flatMap(({ text }) => (typeof text === "string" ? [text] : []))
+        .join("\n");
 }
 
 function valueOf(parts: Fields[], between: string): unknown {
-  if (parts.every(({ text }) => typeof text === "string")) return parts.length ? parts.map(({ text }) => text).join(between) : null;
+  if (parts.every(({ text }) => typeof text === "string"))
+    return parts.length ? parts.map(({ text }) => text).join(between) : null;
   return (parts.length === 1 ? parts[0]!.data : undefined) ?? { parts };
 }
 
@@ -174,11 +219,25 @@ function valueOf(parts: Fields[], between: string): unknown {
 export function outcomeOf(result: unknown): Outcome {
   const task = at(result, "task") ?? at(result, "message") ?? result;
   if (at(task, "parts")) return { state: "completed", result: valueOf(partsIn(task), "") };
-  const [id, context, name, said] = [at(task, "id"), at(task, "contextId"), at(task, "status", "state"), at(task, "status", "message")];
-  if (typeof id !== "string" || typeof name !== "string") throw new AgentError("cannot call the agent: its response is neither a task nor a message");
+  const [id, context, name, said] = [
+    at(task, "id"),
+    at(task, "contextId"),
+    at(task, "status", "state"),
+    at(task, "status", "message"),
+  ];
+  if (typeof id !== "string" || typeof name !== "string")
+    throw new AgentError("cannot call the agent: its response is neither a task nor a message");
   const state = name.replace("TASK_STATE_", "").toLowerCase().replaceAll("_", "-");
   const artifacts = objects(at(task, "artifacts"));
   // The texts of one artifact are its chunks.
-  const whole = (artifacts.length ? artifacts : [said]).map(partsIn).flatMap((parts) => (typeof valueOf(parts, "") === "string" ? [{ text: valueOf(parts, "") }] : parts));
-  return { state, task: id, context: typeof context === "string" ? context : undefined, text: textOf(said), result: state === "completed" ? valueOf(whole, "\n") : undefined };
+  const whole = (artifacts.length ? artifacts : [said])
+    .map(partsIn)
+    .flatMap((parts) => (typeof valueOf(parts, "") === "string" ? [{ text: valueOf(parts, "") }] : parts));
+  return {
+    state,
+    task: id,
+    context: typeof context === "string" ? context : undefined,
+    text: textOf(said),
+    result: state === "completed" ? valueOf(whole, "\n") : undefined,
+  };
 }

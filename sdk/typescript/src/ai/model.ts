@@ -3,9 +3,10 @@
 //   stream ─┬─ text ─▶ to the framework and to `emit`, at once
 //           └─ from the first tool call on ─▶ to the framework after the record, so no tool runs for a reply that may be lost
 
-import { stringify } from "../values/json.js";
 import { base64 } from "../names.js";
 import type { Step } from "../replay/step.js";
+import { step as recorded } from "../replay/steps.js";
+import { stringify } from "../values/json.js";
 import type { Task } from "../worker/task.js";
 
 type Tokens = number | { total?: number } | undefined;
@@ -55,12 +56,12 @@ export function durableModel(task: Task<unknown>, model: Model, name: string, em
   const failed = new Map<string, number>();
   const inStep = async <Result>(call: Call, carryOut: (call: Call, step: Step) => Promise<Result>): Promise<Result> => {
     const prompt = failed.size ? stringify(call.prompt) : "";
-    const occurrence = failed.get(prompt) ?? task.run.count("step", "step", name);
+    const own = task.run.call("step", "step", name, failed.get(prompt));
     failed.delete(prompt);
     try {
-      return await task.run.step(name, occurrence, (step) => carryOut(endingWith(task, call), step), {});
+      return await recorded(task.run, own, (step) => carryOut(endingWith(task, call), step), { isAdapted: true });
     } catch (error) {
-      failed.set(stringify(call.prompt), occurrence);
+      failed.set(stringify(call.prompt), own.occurrence);
       throw error;
     }
   };
@@ -75,20 +76,27 @@ export function durableModel(task: Task<unknown>, model: Model, name: string, em
       const reply = await inStep(call, async (call, step) => storedReply(await model.doGenerate(call), step, emits));
       return { ...reply, content: reply.content.map(revived), response: reply.response && revived(reply.response) };
     },
-    doStream: (call) => new Promise((opened, refused) => {
-      const relay = new Relay();
-      const parts = inStep(call, async (call, step) => {
-        const source = await model.doStream(call);
-        opened({ ...source, stream: relay.stream });
-        return relay.read(source.stream, step, emits);
-      });
-      parts.then((parts) => (relay.end(parts), opened({ stream: relay.stream })), (error: Error) => (relay.fail(error, call.abortSignal?.aborted), refused(error)));
-    }),
+    doStream: (call) =>
+      new Promise((opened, refused) => {
+        const relay = new Relay();
+        const parts = inStep(call, async (call, step) => {
+          const source = await model.doStream(call);
+          opened({ ...source, stream: relay.stream });
+          return relay.read(source.stream, step, emits);
+        });
+        parts.then(
+          (parts) => (relay.end(parts), opened({ stream: relay.stream })),
+          (error: Error) => (relay.fail(error, call.abortSignal?.aborted), refused(error)),
+        );
+      }),
   };
 }
 
 /** Returns the options of a call with a signal that also fires when the lease is lost. */
-export function endingWith<Options extends { abortSignal?: AbortSignal }>({ signal }: Task<unknown>, options: Options): Options {
+export function endingWith<Options extends { abortSignal?: AbortSignal }>(
+  { signal }: Task<unknown>,
+  options: Options,
+): Options {
   return { ...options, abortSignal: options.abortSignal ? AbortSignal.any([options.abortSignal, signal]) : signal };
 }
 
@@ -109,13 +117,17 @@ function storedReply(reply: Reply, step: Step, emits: boolean): Reply {
 function stored(part: Part): Part {
   const { data } = part;
   if (data instanceof Uint8Array) return { ...part, data: base64(data) };
-  return typeof data === "object" && data?.data instanceof Uint8Array ? { ...part, data: { ...data, data: base64(data.data) } } : { ...part };
+  return typeof data === "object" && data?.data instanceof Uint8Array
+    ? { ...part, data: { ...data, data: base64(data.data) } }
+    : { ...part };
 }
 
 function revived<T extends Pick<Part, "timestamp" | "data">>(part: T): T {
   const { timestamp, data } = part;
   if (typeof timestamp === "string") return { ...part, timestamp: new Date(timestamp) };
-  return typeof data === "object" && data && "url" in data && data.url ? { ...part, data: { ...data, url: new URL(data.url) } } : part;
+  return typeof data === "object" && data && "url" in data && data.url
+    ? { ...part, data: { ...data, url: new URL(data.url) } }
+    : part;
 }
 
 /** Passes the parts of a stream from its step to the framework. */
@@ -128,14 +140,17 @@ class Relay {
   private wake?: () => void;
 
   // It pulls: a push would run the framework, and so its tools, in the context of this step.
-  readonly stream = new ReadableStream<Part>({
-    pull: async (out) => {
-      while (!this.ready.length && !this.hasEnded) await new Promise<void>((done) => (this.wake = done));
-      if (this.ready.length) out.enqueue(this.ready.shift());
-      else if (this.failure) out.error(this.failure.error);
-      else out.close();
+  readonly stream = new ReadableStream<Part>(
+    {
+      pull: async (out) => {
+        while (!this.ready.length && !this.hasEnded) await new Promise<void>((done) => (this.wake = done));
+        if (this.ready.length) out.enqueue(this.ready.shift());
+        else if (this.failure) out.error(this.failure.error);
+        else out.close();
+      },
     },
-  }, { highWaterMark: 0 });
+    { highWaterMark: 0 },
+  );
 
   /** Reads the stream of the provider, and returns the parts to record. */
   async read(source: ReadableStream<Part>, step: Step, emits: boolean): Promise<Part[]> {
@@ -148,7 +163,8 @@ class Relay {
       if (emits && part.type === "text-delta" && part.delta) step.emit(part.delta);
       isHeld ||= ["tool-call", "finish", "error"].includes(part.type);
       const last = parts.at(-1);
-      const joins = last?.delta !== undefined && last.type === part.type && last.id === part.id && !part.providerMetadata;
+      const joins =
+        last?.delta !== undefined && last.type === part.type && last.id === part.id && !part.providerMetadata;
       if (joins) last.delta += part.delta ?? "";
       else if (part.type !== "raw") parts.push(stored(part));
       if (isHeld) continue;

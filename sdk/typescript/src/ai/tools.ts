@@ -3,6 +3,7 @@
 // The name of a step has the id of its call. That comes from the recorded reply of the model, so it is the same in every run.
 
 import { FatalError, RateLimitedError } from "../errors.js";
+import type { Terms } from "../replay/steps.js";
 import { stringify } from "../values/json.js";
 import { cut } from "../values/reason.js";
 import type { Task } from "../worker/task.js";
@@ -11,6 +12,8 @@ import { endingWith } from "./model.js";
 /** The longest name of a step, and the most of an input that a question quotes, in bytes. */
 const NAME_MAX = 200;
 const QUOTED_MAX = 3_400;
+
+const ADAPTED: Terms = { isAdapted: true };
 
 interface Call {
   toolCallId: string;
@@ -27,38 +30,62 @@ type Status = string | { type: string; reason?: string } | undefined;
 type Rule = (input: unknown, call: Call) => Status | PromiseLike<Status>;
 type ToolCall = Call & { toolName: string; input: unknown };
 /** The setting `toolApproval` of version 7. */
-export type Approval = ((about: { toolCall: ToolCall }) => Status | PromiseLike<Status>) | Record<string, Status | Rule>;
+export type Approval =
+  ((about: { toolCall: ToolCall }) => Status | PromiseLike<Status>) | Record<string, Status | Rule>;
 
 /** Returns the tools with steps. Those that the provider or the program carries out stay as they are. */
-export function durableTools(task: Task<unknown>, tools: Record<string, Tool>, prefix: string, approval?: Approval): Record<string, Tool> {
+export function durableTools(
+  task: Task<unknown>,
+  tools: Record<string, Tool>,
+  prefix: string,
+  approval?: Approval,
+): Record<string, Tool> {
   const wrap = (toolName: string, tool: Tool): Tool => ({
     ...tool,
     needsApproval: undefined,
     async execute(input, call) {
       // As in the framework, `toolApproval` replaces the rule of the tool.
-      const isReplaced = typeof approval === "function" || (approval && Object.hasOwn(approval, toolName) && approval[toolName]);
+      const isReplaced =
+        typeof approval === "function" || (approval && Object.hasOwn(approval, toolName) && approval[toolName]);
       const rule = isReplaced ? false : tool.needsApproval;
-      const asks = typeof rule === "function" ? await ruling(task, prefix, { ...call, toolName }, () => rule(input, call)) : rule;
+      const asks =
+        typeof rule === "function" ? await ruling(task, prefix, { ...call, toolName }, () => rule(input, call)) : rule;
       const denial = asks && (await denied(task, { ...call, toolName, input }));
       if (denial) throw new Error(denial);
-      const outcome = await task.step(cut(`${prefix}${toolName} ${call.toolCallId}`, NAME_MAX), (step) => {
-        step.used({ calls: 1 });
-        return outcomeOf(task, tool, input, endingWith(task, call));
-      });
+      const outcome = await task.step(
+        cut(`${prefix}${toolName} ${call.toolCallId}`, NAME_MAX),
+        (step) => {
+          step.used({ calls: 1 });
+          return outcomeOf(task, tool, input, endingWith(task, call));
+        },
+        ADAPTED as object,
+      );
       if (outcome.error !== undefined) throw new Error(outcome.error);
       return outcome.output;
     },
   });
-  return Object.fromEntries(Object.entries(tools).map(([name, tool]) => [name, tool.execute ? wrap(name, tool) : tool]));
+  return Object.fromEntries(
+    Object.entries(tools).map(([name, tool]) => [name, tool.execute ? wrap(name, tool) : tool]),
+  );
 }
 
 /** A rule is a step too: one that changed its mind in a later run would allow a call that a person has denied. */
-function ruling<T>(task: Task<unknown>, prefix: string, { toolName, toolCallId }: Omit<ToolCall, "input">, rule: () => T | PromiseLike<T>): Promise<T> {
+function ruling<T>(
+  task: Task<unknown>,
+  prefix: string,
+  { toolName, toolCallId }: Omit<ToolCall, "input">,
+  rule: () => T | PromiseLike<T>,
+): Promise<T> {
   return task.step(cut(`${prefix}rule for ${toolName} ${toolCallId}`, NAME_MAX), rule);
 }
 
 /** The model reads the error of a tool and replies to it, so the error is recorded too. */
-async function outcomeOf(task: Task<unknown>, tool: Tool, input: unknown, call: Call): Promise<{ output?: unknown; error?: string }> {
+async function outcomeOf(
+  task: Task<unknown>,
+  tool: Tool,
+  input: unknown,
+  call: Call,
+): Promise<{ output?: unknown; error?: string }> {
   try {
     const returned = tool.execute!(input, call);
     if (!(Symbol.asyncIterator in Object(returned))) return { output: await returned };
@@ -70,7 +97,14 @@ async function outcomeOf(task: Task<unknown>, tool: Tool, input: unknown, call: 
     // The framework would catch it.
     if (isForWorker) task.run.abort(error);
     if (isForWorker || call.abortSignal?.aborted) throw error;
-    return { error: error instanceof Error ? error.message : typeof error === "string" ? error : (stringify(error) ?? "unknown error") };
+    return {
+      error:
+        error instanceof Error
+          ? error.message
+          : typeof error === "string"
+            ? error
+            : (stringify(error) ?? "unknown error"),
+    };
   }
 }
 
@@ -79,7 +113,10 @@ async function denied(task: Task<unknown>, { toolName, toolCallId, input }: Tool
   const whole = stringify(input) ?? "";
   const quoted = cut(whole, QUOTED_MAX);
   const rest = quoted === whole ? "" : `… (cut; \`synod queue steps ${task.id}\` shows all of it)`;
-  const answer: unknown = await task.ask(`Allow the call ${cut(toolCallId, NAME_MAX)} of the tool ${cut(toolName, NAME_MAX)} with ${quoted}${rest}?`, ["yes", "no"]);
+  const answer: unknown = await task.ask(
+    `Allow the call ${cut(toolCallId, NAME_MAX)} of the tool ${cut(toolName, NAME_MAX)} with ${quoted}${rest}?`,
+    ["yes", "no"],
+  );
   return answer === "yes" ? undefined : `a person has denied this call, with the answer ${stringify(answer)}`;
 }
 
@@ -92,7 +129,9 @@ export function durableApproval(task: Task<unknown>, approval: Approval, prefix:
     return reason ? { type: "denied", reason } : "approved";
   };
   if (typeof approval === "function") return (about) => decide(about.toolCall, () => approval(about));
-  const wrap = (toolName: string, rule: Status | Rule): Rule => (input, call) =>
-    decide({ ...call, toolName, input }, typeof rule === "function" ? () => rule(input, call) : rule);
+  const wrap =
+    (toolName: string, rule: Status | Rule): Rule =>
+    (input, call) =>
+      decide({ ...call, toolName, input }, typeof rule === "function" ? () => rule(input, call) : rule);
   return Object.fromEntries(Object.entries(approval).map(([name, rule]) => [name, rule && wrap(name, rule)]));
 }

@@ -2,12 +2,12 @@
 //
 // The key is in `keys/NAME.json` in the data directory of the agent's machine, where `synod agent key` stores it. Only public keys and signatures leave the machine.
 
-import { blake3, hex } from "../values/blake3.js";
-import { canonical } from "../values/canonical.js";
-import type { Synod } from "./client.js";
 import { SetupError } from "../errors.js";
 import { builtin, dataDir } from "../find.js";
+import { blake3, hex } from "../values/blake3.js";
+import { canonical } from "../values/canonical.js";
 import type { CastReply, ShowReply, VotesVote } from "../verbs/ballot.js";
+import type { Synod } from "./client.js";
 
 const BASE58 = "123456789ABCDEFGHJKLMNPQRSTUVWXYZabcdefghijkmnopqrstuvwxyz";
 /** What precedes the seed in the PKCS #8 form of an Ed25519 key. */
@@ -36,9 +36,16 @@ export class Key {
   static async of(agent: string, data = dataDir()): Promise<Key> {
     const fs = await builtin<typeof import("node:fs/promises")>("fs/promises");
     const bytes = [...new TextEncoder().encode(agent)];
-    const name = bytes.map((byte) => (/[\w-]/.test(String.fromCharCode(byte)) ? String.fromCharCode(byte) : `%${byte.toString(16).padStart(2, "0")}`)).join("");
+    const name = bytes
+      .map((byte) =>
+        /[\w-]/.test(String.fromCharCode(byte)) ? String.fromCharCode(byte) : `%${byte.toString(16).padStart(2, "0")}`,
+      )
+      .join("");
     const path = `${data}/keys/${name}.json`;
-    const isMissing = await fs.access(path).then(() => false, () => true);
+    const isMissing = await fs.access(path).then(
+      () => false,
+      () => true,
+    );
     if (isMissing) {
       const seed = hex(crypto.getRandomValues(new Uint8Array(32)));
       const kept = JSON.stringify({ agent, key: (await Key.fromSeed(seed)).did, seed });
@@ -66,9 +73,34 @@ function unhex(text: string): Uint8Array<ArrayBuffer> {
 
 /** Everything that a signed vote covers. */
 export function terms(shown: ShowReply, votes: VotesVote[]): object {
-  const { ballot, name, question, rule, needed, deadline, round, changes, signed, sharedPrincipals, value, k, thenDigest } = shown;
+  const {
+    ballot,
+    name,
+    question,
+    rule,
+    needed,
+    deadline,
+    round,
+    changes,
+    signed,
+    sharedPrincipals,
+    value,
+    k,
+    thenDigest,
+  } = shown;
   return {
-    domain: "synod/ballot/terms/1", ballot, name, question, rule, needed, deadline, round, changes, signed, value, k,
+    domain: "synod/ballot/terms/1",
+    ballot,
+    name,
+    question,
+    rule,
+    needed,
+    deadline,
+    round,
+    changes,
+    signed,
+    value,
+    k,
     shared_principals: sharedPrincipals,
     then: thenDigest,
     options: shown.options.map((option) => option.choice),
@@ -86,11 +118,26 @@ export async function vote(synod: Synod, number: number, choice: string, key?: K
   for await (const one of synod.ballot.votes(number, { limit: 1000 })) votes.push(one);
   const digest = hex(blake3(canonical(terms(shown, votes))));
   if (digest !== shown.terms) {
-    throw new SetupError(`the digest of ballot ${number} does not match its terms; try again, and do not sign if this persists`);
+    throw new SetupError(
+      `the digest of ballot ${number} does not match its terms; try again, and do not sign if this persists`,
+    );
   }
   key ??= await Key.of(voter);
   const { id: space } = await synod.space.show();
   const { round } = shown;
-  const statement = canonical({ domain: "synod/ballot/vote/1", space, ballot: number, round, terms: digest, choice, voter });
-  return synod.ballot.cast(number, choice, { round, terms: digest, key: key.did, signature: await key.sign(statement) });
+  const statement = canonical({
+    domain: "synod/ballot/vote/1",
+    space,
+    ballot: number,
+    round,
+    terms: digest,
+    choice,
+    voter,
+  });
+  return synod.ballot.cast(number, choice, {
+    round,
+    terms: digest,
+    key: key.did,
+    signature: await key.sign(statement),
+  });
 }

@@ -1,16 +1,16 @@
 // Calls that wait for an outcome, and a handle for a queue whose bodies and results have types.
 
-import { handled } from "../transport/blocks.js";
-import type { Synod } from "./client.js";
 import { FailedError } from "../errors.js";
 import type { Payload } from "../handle.js";
+import { handled } from "../transport/blocks.js";
 import { type Shapes, checkShapes, checked, fitted } from "../values/schema.js";
-import type { Task } from "../worker/task.js";
 import type { AskOptions } from "../verbs/auction.js";
 import { NotFoundError } from "../verbs/errors.js";
 import type { RequestOptions } from "../verbs/mail.js";
 import type { PushOptions } from "../verbs/queue.js";
+import type { Task } from "../worker/task.js";
 import type { Exposing, Handler, WorkOptions } from "../worker/work.js";
+import type { Synod } from "./client.js";
 
 /** How long one request waits; then it is repeated. */
 const WAIT_MS = 20_000;
@@ -39,7 +39,12 @@ export function orMissing(error: unknown): undefined {
 }
 
 /** @internal Pushes a task, and waits for its result. */
-export async function taskResult(synod: Synod, queue: string, body: Payload, { waitMs = Infinity, ...terms }: PushOptions & Waiting): Promise<Payload> {
+export async function taskResult(
+  synod: Synod,
+  queue: string,
+  body: Payload,
+  { waitMs = Infinity, ...terms }: PushOptions & Waiting,
+): Promise<Payload> {
   const { task } = await synod.queue.push(queue, body, terms);
   for (const wait of waits(waitMs, `task ${task}`)) {
     const { waiting, state, reason, result } = await synod.withOwnKey(undefined).queue.await(task, { waitMs: wait });
@@ -49,23 +54,39 @@ export async function taskResult(synod: Synod, queue: string, body: Payload, { w
 }
 
 /** @internal Opens an auction, and waits for the result of its first winner that has one. */
-export async function awardResult(synod: Synod, market: string, task: Payload, { waitMs = Infinity, ...terms }: AskOptions & Waiting): Promise<Payload> {
+export async function awardResult(
+  synod: Synod,
+  market: string,
+  task: Payload,
+  { waitMs = Infinity, ...terms }: AskOptions & Waiting,
+): Promise<Payload> {
   const { auction } = await synod.auction.ask(market, task, terms);
   const own = synod.withOwnKey(undefined).auction;
   const times = waits(waitMs, `auction ${auction}`);
   let shown = await own.show(auction);
-  while (!["done", "failed", "cancelled"].includes(shown.state)) shown = await own.show(auction, { after: shown.stage, waitMs: times.next().value });
+  while (!["done", "failed", "cancelled"].includes(shown.state))
+    shown = await own.show(auction, { after: shown.stage, waitMs: times.next().value });
   const done = shown.awards.find(({ state }) => state === "done");
   if (!done) throw new FailedError(`auction ${auction}`, shown.state, shown.reason);
   return done.result;
 }
 
 /** @internal Sends a message, and waits for the content of its reply. */
-export async function replyBody(synod: Synod, to: string, body: Payload, { waitMs = REPLY_MS, ...terms }: Omit<RequestOptions, "waitMs"> & Waiting): Promise<Payload> {
+export async function replyBody(
+  synod: Synod,
+  to: string,
+  body: Payload,
+  { waitMs = REPLY_MS, ...terms }: Omit<RequestOptions, "waitMs"> & Waiting,
+): Promise<Payload> {
   const { reply, state, message } = await synod.mail.request(to, body, { ...terms, waitMs });
   if (reply) return reply.body;
-  if (state !== "dead" && state !== "cancelled") throw late(`\`${to}\` has not replied within ${waitMs} ms; message ${message} is ${state}`);
-  throw new FailedError(`message ${message}`, state, (await synod.withOwnKey(undefined).mail.show(message)).history.at(-1)?.reason);
+  if (state !== "dead" && state !== "cancelled")
+    throw late(`\`${to}\` has not replied within ${waitMs} ms; message ${message} is ${state}`);
+  throw new FailedError(
+    `message ${message}`,
+    state,
+    (await synod.withOwnKey(undefined).mail.show(message)).history.at(-1)?.reason,
+  );
 }
 
 /** A queue whose bodies and results have types. Inside of a handler, a new task belongs to the running one. */

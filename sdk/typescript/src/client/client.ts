@@ -5,30 +5,51 @@
 //     ├─ txn()                                           several commands, all or nothing
 //     └─ events()                                        a stream that resumes after a lost connection
 
-import { hex } from "../values/blake3.js";
-import { handled, locksAround } from "../transport/blocks.js";
-import { orMissing } from "./calls.js";
-import { type Event, type EventFilter, type Open, endable, follow } from "../transport/events.js";
 import { SetupError } from "../errors.js";
 import { type Where, env } from "../find.js";
 import { type Caller } from "../handle.js";
-import { Auction, Ballot, Blob, Doc, Election, Journal, Kv, Lock, Mail, Pipeline, Queue, Text, Topic } from "./handles.js";
-import type { Held } from "../worker/held.js";
+import { handled, locksAround } from "../transport/blocks.js";
+import { type Event, type EventFilter, type Open, endable, follow } from "../transport/events.js";
 import { type Ask, Node, sleep } from "../transport/http.js";
-import { parse, stringify } from "../values/json.js";
 import { LEAVING, Lease } from "../transport/lease.js";
 import { active } from "../transport/trace.js";
+import { hex } from "../values/blake3.js";
+import { parse, stringify } from "../values/json.js";
 import { Agent, type JoinOptions } from "../verbs/agent.js";
 import { NotFoundError } from "../verbs/errors.js";
 import { Fleet } from "../verbs/fleet.js";
 import { Ledger } from "../verbs/ledger.js";
 import { Schedule } from "../verbs/schedule.js";
 import { Space } from "../verbs/space.js";
+import type { Held } from "../worker/held.js";
+import { orMissing } from "./calls.js";
+import {
+  Auction,
+  Ballot,
+  Blob,
+  Doc,
+  Election,
+  Journal,
+  Kv,
+  Lock,
+  Mail,
+  Pipeline,
+  Queue,
+  Text,
+  Topic,
+} from "./handles.js";
 
 /** How long a stream that was open waits for a node that is away. */
 const STREAM_PATIENCE_MS = 3_600_000;
 /** What the client of a task can still do after its question: keep and give back what blocks hold. */
-const LEASES = new Set(["agent/heartbeat", "agent/leave", "election/renew", "election/resign", "lock/release", "lock/renew"]);
+const LEASES = new Set([
+  "agent/heartbeat",
+  "agent/leave",
+  "election/renew",
+  "election/resign",
+  "lock/release",
+  "lock/renew",
+]);
 /** How often a stream looks whether its space or journal exists. */
 const LOOK_MS = 200;
 /** The commands that end a lease. */
@@ -217,7 +238,10 @@ export class Synod implements Caller {
   /** Sends JSON, which may be encoded already, to a path of the space. */
   async post(path: string, fields: object | string, waitMs = 0): Promise<object> {
     const { key: given, work, workId } = this.options;
-    const headers = { "idempotency-key": given === undefined ? key() : latin1(given), ...(given !== undefined && workId !== undefined && { "synod-task": `${workId}` }) };
+    const headers = {
+      "idempotency-key": given === undefined ? key() : latin1(given),
+      ...(given !== undefined && workId !== undefined && { "synod-task": `${workId}` }),
+    };
     const body = typeof fields === "string" ? fields : stringify(fields);
     const send = (): Promise<Uint8Array> => this.node.send(this.ask("POST", path, { headers, body, waitMs }));
     const answer = await (work && !LEASES.has(path) ? work.unlessHalted(send) : send());
@@ -225,12 +249,27 @@ export class Synod implements Caller {
   }
 
   /** Sends and reads bytes. */
-  bytes(method: Ask["method"], path: string, headers: Record<string, string> = {}, body?: Uint8Array): Promise<Uint8Array> {
+  bytes(
+    method: Ask["method"],
+    path: string,
+    headers: Record<string, string> = {},
+    body?: Uint8Array,
+  ): Promise<Uint8Array> {
     return this.node.send(this.ask(method, path, { headers, body }));
   }
 
   private ask(method: Ask["method"], path: string, more: Partial<Ask>): Ask {
-    const { ifLock, ifTerm, minIndex, timeoutMs = 15_000, patienceMs = 30_000, signal, lingers, traceparent: given, followsSpans = !given } = this.options;
+    const {
+      ifLock,
+      ifTerm,
+      minIndex,
+      timeoutMs = 15_000,
+      patienceMs = 30_000,
+      signal,
+      lingers,
+      traceparent: given,
+      followsSpans = !given,
+    } = this.options;
     const traceparent = (followsSpans ? active() : undefined) ?? given ?? env("TRACEPARENT");
     const headers: Record<string, string> = { "synod-timeout-ms": `${timeoutMs}` };
     if (typeof more.body === "string") headers["content-type"] = "application/json";
@@ -242,9 +281,19 @@ export class Synod implements Caller {
     if (traceparent !== undefined && /^[\x21-\x7e]+$/.test(traceparent)) headers.traceparent = traceparent;
     Object.assign(headers, more.headers);
     for (const [name, value] of Object.entries(headers)) {
-      if (/[^\t\x20-\xff]|\x7f/.test(value)) throw new SetupError(`${name} has a control character: ${JSON.stringify(value)}; remove it`);
+      if (/[^\t\x20-\xff]|\x7f/.test(value))
+        throw new SetupError(`${name} has a control character: ${JSON.stringify(value)}; remove it`);
     }
-    return { patienceMs, timeoutMs, signal, lingers, ...more, method, path: `/v1/${encodeURIComponent(this.spaceName)}/${path}`, headers };
+    return {
+      patienceMs,
+      timeoutMs,
+      signal,
+      lingers,
+      ...more,
+      method,
+      path: `/v1/${encodeURIComponent(this.spaceName)}/${path}`,
+      headers,
+    };
   }
 
   /**
@@ -253,9 +302,13 @@ export class Synod implements Caller {
    * Each command is `{"machine.verb": {…}}` with the fields of the API. Give all of them the same `wait_ms`.
    * A result has the number `n` of its command, from 0, and a `reply` or a `refusal`.
    */
-  async first(...commands: Record<string, { wait_ms?: number }>[]): Promise<{ n: number; reply?: object; refusal?: object }[]> {
+  async first(
+    ...commands: Record<string, { wait_ms?: number }>[]
+  ): Promise<{ n: number; reply?: object; refusal?: object }[]> {
     const waits = commands.flatMap((command) => Object.values(command).map((fields) => fields.wait_ms ?? 0));
-    const sent = commands.map((command) => Object.fromEntries(Object.entries(command).map(([name, fields]) => [name, this.completed(name, fields)])));
+    const sent = commands.map((command) =>
+      Object.fromEntries(Object.entries(command).map(([name, fields]) => [name, this.completed(name, fields)])),
+    );
     const answer = await this.post("first", { commands: sent }, Math.max(...waits));
     return (answer as { first: { n: number }[] }).first;
   }
@@ -277,8 +330,15 @@ export class Synod implements Caller {
   }
 
   /** Iterates over the records of a stream. */
-  async *stream<T>(path: string, words: Record<string, string | undefined>, after: string | undefined, read: (record: object) => T): AsyncGenerator<T> {
-    const query = new URLSearchParams(Object.entries(words).filter((word): word is [string, string] => word[1] !== undefined));
+  async *stream<T>(
+    path: string,
+    words: Record<string, string | undefined>,
+    after: string | undefined,
+    read: (record: object) => T,
+  ): AsyncGenerator<T> {
+    const query = new URLSearchParams(
+      Object.entries(words).filter((word): word is [string, string] => word[1] !== undefined),
+    );
     // With the present position, a connection that is lost before the first event loses none.
     after ??= words.from === undefined ? `${(await this.space.show().catch(orMissing))?.index ?? 0}` : undefined;
     const { signal: own, work } = this.options;
@@ -290,7 +350,12 @@ export class Synod implements Caller {
     const ends = own ? AbortSignal.any([own, halt.signal]) : halt.signal;
     const open: Open = async (last, signal) => {
       const headers = { accept: "text/event-stream", ...(last === undefined ? {} : { "last-event-id": last }) };
-      const ask = this.ask("GET", `${path}?${query}`, { headers, isStream: true, signal: ends, ...(patienceMs === undefined ? {} : { patienceMs }) });
+      const ask = this.ask("GET", `${path}?${query}`, {
+        headers,
+        isStream: true,
+        signal: ends,
+        ...(patienceMs === undefined ? {} : { patienceMs }),
+      });
       for (let tries = 0; ; tries++) {
         try {
           const opened = await this.node.open(ask, AbortSignal.any([ends, signal]));
@@ -327,14 +392,22 @@ export class Session extends Synod implements AsyncDisposable {
   constructor(options?: Options, node?: Node, ttlMs?: number) {
     super(options, node);
     const calm = this.withOwnKey(undefined).withOptions({ patienceMs: 0 });
-    this.lease = new Lease(0, ttlMs, (end) => calm.endingWith(end).agent.heartbeat().then(() => ({})));
+    this.lease = new Lease(0, ttlMs, (end) =>
+      calm
+        .endingWith(end)
+        .agent.heartbeat()
+        .then(() => ({})),
+    );
   }
 
   /** Leaves. */
   async leave(): Promise<void> {
     this.lease.end();
     this.forget?.();
-    await this.withOwnKey(undefined).withOptions(LEAVING).agent.leave().catch(() => undefined); // It also ends by itself.
+    await this.withOwnKey(undefined)
+      .withOptions(LEAVING)
+      .agent.leave()
+      .catch(() => undefined); // It also ends by itself.
   }
 
   [Symbol.asyncDispose](): Promise<void> {

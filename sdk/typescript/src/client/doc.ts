@@ -2,10 +2,22 @@
 //
 // The text of a copy is the same in every SDK of Synod, so that it can be moved between programs.
 
+import type { Payload } from "../handle.js";
 import { blake3 } from "../values/blake3.js";
 import { byteLength, canonical, compare } from "../values/canonical.js";
-import type { Payload } from "../handle.js";
-import { type Entry, KEY_MAX, type Rule, type Shown, type Span, type Stamp, State, byStamp, isStamped, latest, rules } from "../values/merge.js";
+import {
+  type Entry,
+  KEY_MAX,
+  type Rule,
+  type Shown,
+  type Span,
+  type Stamp,
+  State,
+  byStamp,
+  isStamped,
+  latest,
+  rules,
+} from "../values/merge.js";
 import { ConflictError, InvalidError } from "../verbs/errors.js";
 
 /** The number of an edit of a copy, and the hash over all its edits up to there. */
@@ -59,7 +71,9 @@ export class DocCopy {
     readonly actor: string,
   ) {
     if (!/^[^@\p{Cc}]+@\P{Cc}+$/u.test(actor) || byteLength(actor) > 265) {
-      throw new InvalidError(`\`${actor}\` is not a valid name for a copy; use AGENT@PLACE, such as \`heron@laptop\``, { code: "invalid" });
+      throw new InvalidError(`\`${actor}\` is not a valid name for a copy; use AGENT@PLACE, such as \`heron@laptop\``, {
+        code: "invalid",
+      });
     }
   }
 
@@ -81,9 +95,12 @@ export class DocCopy {
   /** Sets the merge rule of a key that has no value here. The next sync sends it to the node. */
   declare(key: string, rule: Rule): void {
     checkKey(key);
-    if (!rules.includes(rule)) throw new InvalidError(`\`${rule}\` is not a merge rule; the rules are ${rules.join(", ")}`, { code: "invalid" });
+    if (!rules.includes(rule))
+      throw new InvalidError(`\`${rule}\` is not a merge rule; the rules are ${rules.join(", ")}`, { code: "invalid" });
     if (this.ruleOf(key) !== rule && this.state.has(key)) {
-      throw new ConflictError(`\`${key}\` has a value and merges by \`${this.ruleOf(key)}\`; remove the key first`, { code: "conflict" });
+      throw new ConflictError(`\`${key}\` has a value and merges by \`${this.ruleOf(key)}\`; remove the key first`, {
+        code: "conflict",
+      });
     }
     this.rules.set(key, rule);
     this.declared.add(key);
@@ -137,7 +154,8 @@ export class DocCopy {
 
   /** Gives new timestamps to own unseen edits that lie in the future, and returns their number. */
   stampAnew(ms = Date.now()): number {
-    const isWrong = ({ actor, n, stamp }: Entry): boolean => actor === this.actor && n > (this.was?.n ?? 0) && (stamp?.ms ?? 0) > ms;
+    const isWrong = ({ actor, n, stamp }: Entry): boolean =>
+      actor === this.actor && n > (this.was?.n ?? 0) && (stamp?.ms ?? 0) > ms;
     const entries = this.state.entries;
     const wrong = entries.filter(isWrong);
     let clock = latest(entries.filter((entry) => !isWrong(entry)));
@@ -181,7 +199,9 @@ export class DocCopy {
       const { id, rule, was, past, traces, edits } = copy;
       return Object.assign(read, { id, rule, was, past, traces, edits });
     } catch (error) {
-      throw new InvalidError(`this is not a copy of a doc (${String(error)}); restore the file, or create a new copy`, { code: "invalid" });
+      throw new InvalidError(`this is not a copy of a doc (${String(error)}); restore the file, or create a new copy`, {
+        code: "invalid",
+      });
     }
   }
 }

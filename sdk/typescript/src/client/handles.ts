@@ -1,22 +1,12 @@
 // The methods that do more than send one command. They extend the generated ones.
 
-import { type Key, vote } from "./ballot.js";
-import { entered } from "../transport/blocks.js";
-import { TypedQueue, type Waiting, awardResult, orMissing, replyBody, taskResult } from "./calls.js";
-import type { Synod } from "./client.js";
-import type { DocCopy } from "./doc.js";
 import { Refusal, SetupError } from "../errors.js";
-import { endable } from "../transport/events.js";
 import type { Payload } from "../handle.js";
-import type { Award, Held, Job, Mail as Received, Message, Term } from "../worker/held.js";
-import { type Holding, hold, lead } from "./holding.js";
 import { fromApi } from "../names.js";
 import { followTask } from "../replay/output.js";
+import { entered } from "../transport/blocks.js";
+import { endable } from "../transport/events.js";
 import type { Shapes } from "../values/schema.js";
-import { type Bid, Group, Jobs, Mailbox, Market, Office, Tasks } from "../worker/sources.js";
-import { type Synced, sync } from "./sync.js";
-import type { Task } from "../worker/task.js";
-import { TextCopy, type TextStep } from "./text.js";
 import * as auction from "../verbs/auction.js";
 import * as ballot from "../verbs/ballot.js";
 import * as blob from "../verbs/blob.js";
@@ -31,7 +21,17 @@ import * as pipeline from "../verbs/pipeline.js";
 import * as queue from "../verbs/queue.js";
 import * as text from "../verbs/text.js";
 import * as topic from "../verbs/topic.js";
+import type { Award, Held, Job, Mail as Received, Message, Term } from "../worker/held.js";
+import { type Bid, Group, Jobs, Mailbox, Market, Office, Tasks } from "../worker/sources.js";
+import type { Task } from "../worker/task.js";
 import { type Exposing, type Handler, type WorkOptions, work } from "../worker/work.js";
+import { type Key, vote } from "./ballot.js";
+import { TypedQueue, type Waiting, awardResult, orMissing, replyBody, taskResult } from "./calls.js";
+import type { Synod } from "./client.js";
+import type { DocCopy } from "./doc.js";
+import { type Holding, hold, lead } from "./holding.js";
+import { type Synced, sync } from "./sync.js";
+import { TextCopy, type TextStep } from "./text.js";
 
 /** Bytes of a blob in one request. */
 const PIECE = 4 << 20;
@@ -57,12 +57,19 @@ export class Queue extends queue.Queue<Synod> {
    *
    * `handler` gets a task and returns its result. If it throws, the task is tried again later.
    */
-  work<Body = Payload, Returned = unknown>(name: string, handler: Handler<Task<Body>, Returned>, options: Working<Task<Body>, Body, Returned> & Exposing = {}): Promise<void> {
-    return work(this.caller, new Tasks(name, options.expose), handler, options);
+  work<Body = Payload, Returned = unknown>(
+    name: string,
+    handler: Handler<Task<Body>, Returned>,
+    options: Working<Task<Body>, Body, Returned> & Exposing = {},
+  ): Promise<void> {
+    return work(this.caller, new Tasks(name, options.expose, options), handler, options);
   }
 
   /** Returns a handle whose bodies and results have types: those of the schemas, or `of<Body, Result>(name)` without checks. */
-  of<Body = Payload, Result = Payload, Sent = Body, Returned = Result>(name: string, shapes: Shapes<Body, Result, Sent, Returned> = {}): TypedQueue<Body, Result, Sent, Returned> {
+  of<Body = Payload, Result = Payload, Sent = Body, Returned = Result>(
+    name: string,
+    shapes: Shapes<Body, Result, Sent, Returned> = {},
+  ): TypedQueue<Body, Result, Sent, Returned> {
     return new TypedQueue(this.caller, name, shapes);
   }
 
@@ -83,12 +90,20 @@ export class Queue extends queue.Queue<Synod> {
 
 export class Mail extends mail.Mail<Synod> {
   /** Handles the mail of an agent, like `queue.work`. What `handler` returns is the reply; there is none for `undefined`, or to a reply. */
-  work<Body = Payload, Returned = unknown>(agent: string, handler: Handler<Received<Body>, Returned>, options: Omit<Working<Received<Body>, Body, Returned>, "name"> = {}): Promise<void> {
+  work<Body = Payload, Returned = unknown>(
+    agent: string,
+    handler: Handler<Received<Body>, Returned>,
+    options: Omit<Working<Received<Body>, Body, Returned>, "name"> = {},
+  ): Promise<void> {
     return work(this.caller, new Mailbox(agent), handler, { ...options, name: agent });
   }
 
   /** Sends a message, and returns the content of the reply. Throws a `FailedError` if it becomes a dead letter. */
-  call<Result = Payload>(to: string, body: Payload, options: Omit<mail.RequestOptions, "waitMs"> & Waiting = {}): Promise<Result> {
+  call<Result = Payload>(
+    to: string,
+    body: Payload,
+    options: Omit<mail.RequestOptions, "waitMs"> & Waiting = {},
+  ): Promise<Result> {
     return replyBody(this.caller, to, body, options);
   }
 }
@@ -100,7 +115,11 @@ export class Auction extends auction.Auction<Synod> {
    * Fractions of a bid are rounded up; for costs below 1, use `Scale`. A worker without a free slot declines.
    * Each bidder needs a name of its own, so the default one also has the number of the process.
    */
-  async work<Body = Payload, Returned = unknown>(market: string, handler: Handler<Award<Body>, Returned>, options: Working<Award<Body>, Body, Returned> & { bid: Bid<Body> }): Promise<void> {
+  async work<Body = Payload, Returned = unknown>(
+    market: string,
+    handler: Handler<Award<Body>, Returned>,
+    options: Working<Award<Body>, Body, Returned> & { bid: Bid<Body> },
+  ): Promise<void> {
     return work(this.caller, new Market(market, options?.bid), handler, options);
   }
 
@@ -124,7 +143,12 @@ export class Pipeline extends pipeline.Pipeline<Synod> {
    *
    * `handler` gets a job and returns its output; if the stage fans out, a list of outputs. If it throws, the job is tried again later.
    */
-  work<Body = Payload, Returned = unknown>(name: string, stage: string, handler: Handler<Job<Body>, Returned>, options: Working<Job<Body>, Body, Returned> = {}): Promise<void> {
+  work<Body = Payload, Returned = unknown>(
+    name: string,
+    stage: string,
+    handler: Handler<Job<Body>, Returned>,
+    options: Working<Job<Body>, Body, Returned> = {},
+  ): Promise<void> {
     return work(this.caller, new Jobs(name, stage), handler, options);
   }
 }
@@ -152,12 +176,20 @@ export class Election extends election.Election<Synod> {
    * With `everyMs`, the leader calls it again after each pause of this time. Without, it resigns when the handler ends.
    * After an error it resigns too. It campaigns again after the same pause, or one second. A new leader calls the handler at once.
    */
-  async work(name: string, handler: Handler<Term>, options: Omit<WorkOptions<Term>, "concurrency"> & { everyMs?: number | undefined } = {}): Promise<void> {
+  async work(
+    name: string,
+    handler: Handler<Term>,
+    options: Omit<WorkOptions<Term>, "concurrency"> & { everyMs?: number | undefined } = {},
+  ): Promise<void> {
     return work(this.caller, new Office(name, options.everyMs), handler, { ...options, concurrency: 1 });
   }
 
   /** Waits until this agent leads, calls `task`, and resigns. `task` must stop when the signal of the term fires. Throws the error of `task`, or a `LeaseLostError` if the term was lost. */
-  async whileLeader<T>(name: string, task: (term: Holding<election.CampaignReply>) => Promise<T>, options: election.CampaignOptions = {}): Promise<T> {
+  async whileLeader<T>(
+    name: string,
+    task: (term: Holding<election.CampaignReply>) => Promise<T>,
+    options: election.CampaignOptions = {},
+  ): Promise<T> {
     const term = await this.lead(name, { waitMs: 3_600_000, ...options });
     let result: T;
     try {
@@ -175,16 +207,27 @@ export class Election extends election.Election<Synod> {
 
 export class Topic extends topic.Topic<Synod> {
   /** Handles messages as a member of a consumer group, like `queue.work`. A new group begins at the oldest message, or with `from: "end"` at the next one. */
-  work<Body = Payload>(group: string, name: string, handler: Handler<Message<Body>>, options: Omit<Working<Message<Body>, Body, unknown>, "result"> & { from?: string | undefined } = {}): Promise<void> {
+  work<Body = Payload>(
+    group: string,
+    name: string,
+    handler: Handler<Message<Body>>,
+    options: Omit<Working<Message<Body>, Body, unknown>, "result"> & { from?: string | undefined } = {},
+  ): Promise<void> {
     return work(this.caller, new Group(group, name, options.from), handler, options);
   }
 
   /** Iterates over the messages of a topic or pattern, also of a topic that does not exist yet. `from`: `start`, `end`, or the `cursor` of a message. */
-  subscribe(name: string, { from = "end", ...only }: { from?: string | undefined; key?: string | undefined; type?: string | undefined } = {}): AsyncGenerator<topic.ReadMessage> {
+  subscribe(
+    name: string,
+    { from = "end", ...only }: { from?: string | undefined; key?: string | undefined; type?: string | undefined } = {},
+  ): AsyncGenerator<topic.ReadMessage> {
     return endable(this.caller, async function* (synod) {
-      if (from === "end") from = (await synod.topic.read(name, "end", { max: 1, expect: true }).catch(orMissing))?.next ?? "start";
+      if (from === "end")
+        from = (await synod.topic.read(name, "end", { max: 1, expect: true }).catch(orMissing))?.next ?? "start";
       const words = { topic: name, from, expect: "true", ...only };
-      yield* synod.stream("topic/subscribe", words, undefined, (message) => fromApi<topic.ReadMessage>("topic", message));
+      yield* synod.stream("topic/subscribe", words, undefined, (message) =>
+        fromApi<topic.ReadMessage>("topic", message),
+      );
     });
   }
 }
@@ -203,28 +246,45 @@ export interface Folded<State> {
 
 export class Journal extends journal.Journal<Synod> {
   /** Computes a state from all events of a journal, which need not exist: `step` returns the next state. */
-  async fold<State>(name: string, step: (state: State, event: journal.ReadEvent) => State, state: State): Promise<Folded<State>> {
+  async fold<State>(
+    name: string,
+    step: (state: State, event: journal.ReadEvent) => State,
+    state: State,
+  ): Promise<Folded<State>> {
     let revision: number | undefined;
     const events = this.read(name)[Symbol.asyncIterator]();
     for (let next = await events.next().catch(orMissing); next && !next.done; next = await events.next()) {
       state = step(state, next.value);
       ({ revision } = next.value);
     }
-    return { state, revision, unchanged: revision === undefined ? { expected: "none" } : { expectedRevision: revision } };
+    return {
+      state,
+      revision,
+      unchanged: revision === undefined ? { expected: "none" } : { expectedRevision: revision },
+    };
   }
 
   /** Iterates over the events of a journal, or of all journals of a category or pattern. `from`: `start`, `end`, or a revision; for several journals the `place` of an event. */
-  subscribe(which: string | Which, { from = "end", types = [] }: { from?: string | number | undefined; types?: string[] | undefined } = {}): AsyncGenerator<journal.ReadEvent> {
+  subscribe(
+    which: string | Which,
+    { from = "end", types = [] }: { from?: string | number | undefined; types?: string[] | undefined } = {},
+  ): AsyncGenerator<journal.ReadEvent> {
     const what = typeof which === "string" ? { journal: which } : which;
     return endable(this.caller, async function* (synod) {
       if (from === "end") {
-        from = await ("journal" in what
-          ? synod.journal.read(what.journal, undefined, { backwards: true, limit: 1 }).then(({ revision }) => revision + 1)
-          : synod.space.show().then(({ index }) => index)
-        ).catch(orMissing) ?? "start";
+        from =
+          (await (
+            "journal" in what
+              ? synod.journal
+                  .read(what.journal, undefined, { backwards: true, limit: 1 })
+                  .then(({ revision }) => revision + 1)
+              : synod.space.show().then(({ index }) => index)
+          ).catch(orMissing)) ?? "start";
       }
       const words = { ...what, from: `${from}`, types: types.join(",") || undefined };
-      yield* synod.stream("journal/subscribe", words, undefined, (event) => fromApi<journal.ReadEvent>("journal", event));
+      yield* synod.stream("journal/subscribe", words, undefined, (event) =>
+        fromApi<journal.ReadEvent>("journal", event),
+      );
     });
   }
 }
@@ -235,7 +295,9 @@ type Content = Chunk | AsyncIterable<Chunk>;
 function bytesOf(chunk: Chunk): Uint8Array {
   if (typeof chunk === "string") return new TextEncoder().encode(chunk);
   if (chunk instanceof Uint8Array) return chunk;
-  throw new SetupError(`a blob takes a Uint8Array, a string or a stream of them, not ${Object.prototype.toString.call(chunk)}`);
+  throw new SetupError(
+    `a blob takes a Uint8Array, a string or a stream of them, not ${Object.prototype.toString.call(chunk)}`,
+  );
 }
 
 export class Blob extends blob.Blob<Synod> {
@@ -249,7 +311,8 @@ export class Blob extends blob.Blob<Synod> {
       const headers = { "upload-offset": `${offset}`, "upload-complete": isLast ? "?1" : "?0" };
       const sent = this.caller.bytes("PATCH", `blob/upload/${begun.upload}`, headers, piece).catch((error: unknown) => {
         // The answer to an earlier try was lost: the node already has this piece.
-        if (error instanceof Refusal && error.code === "conflict" && error.current === offset + piece.length && !isLast) return undefined;
+        if (error instanceof Refusal && error.code === "conflict" && error.current === offset + piece.length && !isLast)
+          return undefined;
         throw error;
       });
       const answer = await sent;
@@ -266,7 +329,10 @@ export class Blob extends blob.Blob<Synod> {
 }
 
 /** Cuts content into pieces of this size; the last one may be shorter. */
-async function* pieces(chunks: Iterable<Chunk> | AsyncIterable<Chunk>, size: number): AsyncGenerator<{ piece: Uint8Array; isLast: boolean }> {
+async function* pieces(
+  chunks: Iterable<Chunk> | AsyncIterable<Chunk>,
+  size: number,
+): AsyncGenerator<{ piece: Uint8Array; isLast: boolean }> {
   let rest = new Uint8Array();
   for await (const given of chunks) {
     const chunk = bytesOf(given);

@@ -6,10 +6,10 @@
 //
 // A sync can be interrupted at any point and repeated. A node that was restored from an older backup gets the lost edits again.
 
-import type { Synod } from "./client.js";
-import type { DocCopy, Tip } from "./doc.js";
 import { type Rule, Seen, type Shown, type Span, State } from "../values/merge.js";
 import { ConflictError, DeniedError, NotFoundError } from "../verbs/errors.js";
+import type { Synod } from "./client.js";
+import type { DocCopy, Tip } from "./doc.js";
 
 /** Entries or spans in one command. Larger changes are split into several commands, all or nothing. */
 const PART = 2_000;
@@ -130,7 +130,14 @@ function partFor(copy: DocCopy, missing: State, lacks: Seen): State {
   return part;
 }
 
-async function push(synod: Synod, copy: DocCopy, part: State, was: Tip | null, tip: Tip | null, relay = false): Promise<void> {
+async function push(
+  synod: Synod,
+  copy: DocCopy,
+  part: State,
+  was: Tip | null,
+  tip: Tip | null,
+  relay = false,
+): Promise<void> {
   const base = { doc: copy.doc, id: copy.id, relay };
   const first = { ...base, actor: copy.actor, was, tip };
   const entries = part.entries.map(({ value, ...entry }) => ({ ...entry, value: JSON.parse(value) as unknown }));
@@ -139,8 +146,13 @@ async function push(synod: Synod, copy: DocCopy, part: State, was: Tip | null, t
     await synod.send("doc", "merge", { ...first, entries, seen: spans });
     return;
   }
-  const cut = <T>(all: T[]): T[][] => Array.from({ length: Math.ceil(all.length / PART) }, (_, n) => all.slice(n * PART, (n + 1) * PART));
-  const commands = [first, ...cut(spans).map((seen) => ({ ...base, seen })), ...cut(entries).map((entries) => ({ ...base, entries }))];
+  const cut = <T>(all: T[]): T[][] =>
+    Array.from({ length: Math.ceil(all.length / PART) }, (_, n) => all.slice(n * PART, (n + 1) * PART));
+  const commands = [
+    first,
+    ...cut(spans).map((seen) => ({ ...base, seen })),
+    ...cut(entries).map((entries) => ({ ...base, entries })),
+  ];
   await synod.post("txn", { commands: commands.map((command) => ({ "doc.merge": command })) });
 }
 

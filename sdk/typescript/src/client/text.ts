@@ -9,10 +9,10 @@
 //
 // An edit has one form: neighbours of one kind are joined, nothing is empty, an insertion stands before a deletion at the same place, and it does not end with `retain`.
 
-import { hex } from "../values/blake3.js";
-import type { Synod } from "./client.js";
 import { Refusal } from "../errors.js";
+import { hex } from "../values/blake3.js";
 import { InvalidError } from "../verbs/errors.js";
+import type { Synod } from "./client.js";
 
 /** A step of an edit, from the beginning of the text: leaves, inserts or deletes characters. Lengths count UTF-16 code units, as in JavaScript. What follows the last step stays as it is. */
 export type TextStep = { retain: number } | { insert: string } | { delete: number };
@@ -291,11 +291,13 @@ function check(text: string, steps: readonly TextStep[]): void {
   let at = 0;
   for (const step of steps) {
     if ("insert" in step) {
-      if (/\p{Surrogate}/u.test(step.insert)) throw invalid("the inserted text has half of a surrogate pair; insert whole characters");
+      if (/\p{Surrogate}/u.test(step.insert))
+        throw invalid("the inserted text has half of a surrogate pair; insert whole characters");
       continue;
     }
     const length = lengthOf(step);
-    if (!Number.isSafeInteger(length) || length < 0) throw invalid(`${length} is not a valid length; use a whole number from 0`);
+    if (!Number.isSafeInteger(length) || length < 0)
+      throw invalid(`${length} is not a valid length; use a whole number from 0`);
     at += length;
     if (at > text.length) throw invalid(`position ${at} lies beyond the end of the text at ${text.length}`);
     if (splits(text, at)) throw invalid(`position ${at} splits the character at ${at - 1}`);

@@ -6,11 +6,12 @@
 
 import type { Synod } from "../client/client.js";
 import { Refusal } from "../errors.js";
-import { endable } from "../transport/events.js";
 import type { Payload } from "../handle.js";
-import { decoded, stringify } from "../values/json.js";
 import { fromApi } from "../names.js";
+import { endable } from "../transport/events.js";
+import { decoded, stringify } from "../values/json.js";
 import type { EmitChunk, OutputRecord } from "../verbs/queue.js";
+import type { Identity } from "./call.js";
 
 const BATCH_MS = 100;
 /** The most chunks in one request, and about their size in characters. */
@@ -32,19 +33,24 @@ export class Outbox {
     private readonly send: (chunks: EmitChunk[]) => Promise<void>,
   ) {}
 
-  add(data: Payload, step?: string, occurrence?: number): void {
+  add(data: Payload, { name: step, occurrence, inside }: Partial<Identity> = {}): void {
     const isText = typeof data === "string";
     // The handler may change an object before it is sent.
     if (!isText) data = decoded(data) ?? null;
     if (step === undefined && this.kept > 0) return void this.kept--;
     const last = this.chunks.at(-1);
-    const joins = isText && typeof last?.data === "string" && last.step === step && last.occurrence === occurrence;
+    const joins =
+      isText &&
+      typeof last?.data === "string" &&
+      last.step === step &&
+      last.occurrence === occurrence &&
+      last.inside === inside;
     const joined = joins ? `${last.data}${data}` : "";
     if (joins && Math.max(joined.length, last.pieces ?? 1) <= JOINED_LENGTH) {
       last.data = joined;
       last.pieces = (last.pieces ?? 1) + 1;
     } else {
-      this.chunks.push({ data, step, occurrence });
+      this.chunks.push({ data, step, occurrence, inside });
     }
     if (!this.timer) this.sendAndPause();
   }
@@ -60,15 +66,18 @@ export class Outbox {
   flush(): Promise<void> {
     if (!this.chunks.length) return this.sending;
     return (this.sending = this.sending.then(async () => {
-      for (const all = this.chunks.splice(0); all.length; ) await this.send(all.splice(0, batchSize(all)));
+      for (const all = this.chunks.splice(0); all.length;) await this.send(all.splice(0, batchSize(all)));
     }));
   }
 }
 
 function batchSize(chunks: EmitChunk[]): number {
   let length = 0;
-  const lengthOf = (data: Payload): number => (typeof data === "string" || data instanceof Uint8Array ? data : stringify(data)).length;
-  const over = chunks.findIndex(({ data }, n) => n >= BATCH_MAX || ((length += lengthOf(data)) > BATCH_LENGTH && n > 0));
+  const lengthOf = (data: Payload): number =>
+    (typeof data === "string" || data instanceof Uint8Array ? data : stringify(data)).length;
+  const over = chunks.findIndex(
+    ({ data }, n) => n >= BATCH_MAX || ((length += lengthOf(data)) > BATCH_LENGTH && n > 0),
+  );
   return over < 0 ? chunks.length : over;
 }
 
@@ -78,7 +87,9 @@ export function followTask(client: Synod, task: number, from = "start"): AsyncGe
     // A stream would wait for a task that does not exist.
     await synod.queue.steps(task, { brief: true, limit: 1 });
     try {
-      yield* synod.stream("queue/subscribe", { task: `${task}`, from }, undefined, (record) => fromApi<OutputRecord>("queue", record));
+      yield* synod.stream("queue/subscribe", { task: `${task}`, from }, undefined, (record) =>
+        fromApi<OutputRecord>("queue", record),
+      );
     } catch (error) {
       if (!(error instanceof Refusal && error.code === "ended")) throw error;
     }

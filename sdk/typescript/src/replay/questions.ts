@@ -1,105 +1,82 @@
-// The questions of a task and their answers. Each answer is a step; the progress note has them too, for workers that read no steps.
+// The note of a task, and the answers that it has from earlier runs.
 //
-//   {"note": NOTE, "answers": {WORDS: ANSWER, …, "": {"questions": [{"question", "options", "answer", "unused", "step"}, …]}}}
+// A program that parks its task itself, as workers of release 0.2 did, gets only the newest answer with each claim.
+// Such answers are no steps, so they are kept in the progress note; the SDK for Python stores the same:
 //
-// The node keeps only the newest answer, without its options, and sends it with every later claim.
-// So a park stores the list of all questions; the last one has no `answer` yet. In one run, each entry answers one `ask`.
-// No question is empty, so workers of release 0.2, which know only the words, carry the list along.
-// The SDK for Python stores the same.
-// A retry from a step deletes the note; the steps before it then bring their answers back.
+//   {"note": NOTE, "answers": {WORDS: ANSWER, …, "": {"questions": [{"question", "options", "answer"}, …]}}}
 
 import type { Payload } from "../handle.js";
 import { base64, bytes } from "../names.js";
-import type { Shown } from "./recorded.js";
 import type { ClaimTask } from "../verbs/queue.js";
+import type { Shown } from "./records.js";
 
 /** A question. What other programs have asked has no known options. */
 export interface Entry {
   question: string;
   options?: string[];
   answer?: Payload;
-  /** Whether no run has had the answer. */
-  unused?: boolean;
-  /** The digest of its step. */
-  step?: string;
+  /** Whether it is known to have no step. */
+  loose?: boolean;
 }
 
 /** The questions of a task, during one run of its handler. */
 export class Questions {
   readonly note: Payload;
-  readonly answers: Record<string, Payload>;
-  /** The open question, if the answer in the claim may be that of an earlier one with the same words. */
-  doubtful?: Entry;
-  private readonly byWords: Map<string, Payload>;
-  private readonly answered: Entry[];
+  /** The newest answer for each text. */
+  readonly byWords: Map<string, Payload>;
+  /** The newest outcome of earlier runs, if it is an answer. */
+  newest?: Shown;
+  /** Whether the handler has read `task.answers`, and may have used them there. */
+  areRead = false;
+  /** The answers that are no steps. */
+  private readonly loose: Entry[];
   private readonly taken = new Set<Entry>();
-  private readonly answer: Payload;
-  private steps?: Map<Entry, Shown>;
 
   constructor({ progress, asked, answer = null }: ClaimTask) {
     const { note, byWords, entries } = read(progress);
-    [this.note, this.byWords, this.answer] = [note, byWords, answer];
-    this.answered = entries.filter((entry) => "answer" in entry);
-    const last = entries.at(-1);
-    if (last && !("answer" in last) && last.question === asked) {
-      this.doubtful = last;
-      if (!byWords.has(asked)) this.settle(true);
-    }
+    [this.note, this.byWords] = [note, byWords];
     if (asked !== undefined) byWords.set(asked, answer);
-    const others = [...byWords].filter(([words]) => !this.answered.some((entry) => entry.question === words));
-    this.answered.unshift(...others.map(([question, answer]) => ({ question, answer })));
-    this.answers = Object.fromEntries(byWords);
+    const listed = entries.filter((entry) => "answer" in entry);
+    const others = [...byWords].filter(([words]) => !listed.some((entry) => entry.question === words));
+    this.loose = [...others.map(([question, answer]) => ({ question, answer })), ...listed];
   }
 
-  /** Ends the doubt about the open question. */
-  settle(isAnswered: boolean): void {
-    if (this.doubtful && isAnswered) this.answered.push({ ...this.doubtful, answer: this.answer, unused: true });
-    this.doubtful = undefined;
+  get hasLoose(): boolean {
+    return this.loose.length > 0;
   }
 
-  /** Adds the answers that are steps. One that the note has too counts once. */
-  merge(steps: Shown[]): void {
-    const known = (this.steps = new Map<Entry, Shown>());
-    const isOf = (step: Shown) => (entry: Entry) => !known.has(entry) && entry.question === step.name && (entry.step === undefined ? fits(entry, step.options) : entry.step === step.digest);
-    const open = this.doubtful;
-    if (open?.step !== undefined) this.settle(steps.some((step) => isOf(step)(open)));
-    for (const step of steps) {
-      const same = this.answered.filter(isOf(step));
-      const entry = same.find((entry) => entry.step !== undefined) ?? same[0] ?? { question: step.name, options: step.options ?? [] };
-      if (!same.length) this.answered.push(entry);
-      known.set(Object.assign(entry, { answer: step.result ?? null, step: step.digest }), step);
-      this.byWords.set(step.name, entry.answer);
+  /** Takes the records of earlier runs. Release 0.3 kept each answer in the note too. */
+  addSteps(records: Shown[]): void {
+    const answered = records
+      .filter(({ kind, state }) => kind === "answer" && state === "done")
+      .sort((a, b) => (a.order ?? 0) - (b.order ?? 0));
+    for (const { name, options, result = null } of answered) {
+      this.byWords.set(name, result);
+      const same = this.loose.findLastIndex((entry) => !entry.loose && entry.question === name && fits(entry, options));
+      if (same >= 0) this.loose.splice(same, 1);
     }
-    // Assigning would lose a question `__proto__`.
-    Object.defineProperties(this.answers, Object.getOwnPropertyDescriptors(Object.fromEntries(this.byWords)));
+    const last = answered.at(-1);
+    if (records.every(({ order = 0 }) => order <= (last?.order ?? 0))) this.newest = last;
   }
 
-  /** The step of an answer, unless only the note has it. */
-  stepOf(entry: Entry): Shown | undefined {
-    return this.steps?.get(entry);
-  }
-
-  /** Returns the first answer to this question that this run has not had. */
+  /** Returns the first answer without a step that this run has not had. */
   take(question: string, options: string[]): Entry | undefined {
-    const entry = this.answered.find((entry) => !this.taken.has(entry) && entry.question === question && fits(entry, options));
-    if (!entry) return undefined;
-    this.taken.add(entry);
-    entry.options = options;
-    delete entry.unused;
+    const entry = this.loose.find(
+      (entry) => !this.taken.has(entry) && entry.question === question && fits(entry, options),
+    );
+    if (entry) this.taken.add(Object.assign(entry, { options }));
     return entry;
   }
 
-  /** Returns the newest answers that no run has used, back to one that was used. */
-  unused(): Entry[] {
-    return this.answered.slice(this.answered.findLastIndex((entry) => !entry.unused) + 1);
-  }
-
   /** Returns a progress note as it is stored. */
-  stored(note: Payload = null, asking = this.doubtful): Payload {
-    const questions = asking ? [...this.answered, asking] : this.answered;
-    if (!questions.length && !isWrapped(note)) return note;
-    const own = { questions, base64: note instanceof Uint8Array || undefined };
-    return { note: note instanceof Uint8Array ? base64(note) : note, answers: { ...Object.fromEntries(this.byWords), "": own } };
+  stored(note: Payload = null): Payload {
+    if (!this.hasLoose && !isWrapped(note)) return note;
+    const own = {
+      questions: this.loose.map((entry) => ({ ...entry, loose: true })),
+      base64: note instanceof Uint8Array || undefined,
+    };
+    const byWords = Object.fromEntries(this.loose.map(({ question, answer }) => [question, answer]));
+    return { note: note instanceof Uint8Array ? base64(note) : note, answers: { ...byWords, "": own } };
   }
 }
 

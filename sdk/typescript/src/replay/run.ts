@@ -1,77 +1,118 @@
-// One run of a handler that has steps, children, waits or output.
+// Drives one run of a handler that has steps, children, waits or output. `machine.ts` has the rules.
 //
-//   step, spawn ─┬─ recorded ─▶ its result; for steps, the earliest end first
-//                ├─ the node said `stop` ─▶ halt, and release the task
-//                └─ carry it out ─▶ record it
-//   wait ─┬─ has ended ─▶ its result; the earliest end first, so that a race has the same winner in every run
-//         └─ when no step runs: one `suspend` for all waits ─┬─ `leased` ─▶ read the outcomes, and go on
-//                                                            └─ `waiting` ─▶ halt
+//   a call, a reply ─▶ the next turn of the event loop ─▶ deliver one outcome · begin new steps · ask the node
 //
+// Within one turn, every branch of the handler reaches its next call.
+// Nothing is delivered while a request is on its way, so the run knows all lower numbers.
 // A halt lets running steps record first. Calls that cannot go on never settle, so that the handler cannot catch it.
 
-import { stepAround, stepping } from "../transport/blocks.js";
 import type { Synod } from "../client/client.js";
-import { FatalError, Refusal, UnknownError } from "../errors.js";
+import { FatalError, Refusal, WithdrawnError } from "../errors.js";
 import type { Payload } from "../handle.js";
-import { Halted, isFinal, never } from "../worker/held.js";
-import { turn } from "../transport/http.js";
-import { decoded } from "../values/json.js";
-import { Outbox } from "./output.js";
-import { Recorded, type Shown } from "./recorded.js";
-import { checkShapes, fitted } from "../values/schema.js";
-import { Step, type StepOptions } from "./step.js";
-import type { Task } from "../worker/task.js";
+import { branchAround, stepAround } from "../transport/blocks.js";
+import { sleep, turn } from "../transport/http.js";
 import { StaleError } from "../verbs/errors.js";
-import type { ClaimTask, EmitChunk, PushOptions, SuspendWait } from "../verbs/queue.js";
+import type { ClaimTask, EmitChunk, StepsOptions, StepsReply } from "../verbs/queue.js";
+import type { Task } from "../worker/task.js";
+import { type Call, type Kind, NAME_MAX, type Scope, isBookkeeping } from "./call.js";
+import { Checks } from "./checks.js";
+import type { ErrorClass } from "./failures.js";
+import { Halted, isFinal, never } from "./halt.js";
+import { type Need, Replay } from "./machine.js";
+import { Outbox } from "./output.js";
+import type { Shown } from "./records.js";
+import { fromBlob } from "./results.js";
+import type { Step } from "./step.js";
 
-/** The limits of the node: for one `suspend`, and for names and digests in bytes. */
-const WAITS_MAX = 100;
-const AWAITED_MAX = 10_000;
-const NAME_MAX = 200;
-const DIGEST_MAX = 64;
+/** The most steps in one reply. */
+const PAGE_MAX = 1_000;
+/** How long a replay waits for a branch that is behind its records. */
+const LATE_MS = 1_000;
+/** Waits next to running steps are watched with a long poll, which begins only after a moment: most steps are over by then. */
+const POLL_DELAY_MS = 50;
+const POLL_MS = 20_000;
+/** The pause after a request next to running steps, for each of its waits. */
+const WAIT_COST_MS = 0.2;
 
-/** Something that the handler waits for. */
-export interface Wait {
-  /** When it has ended, if the recorded steps show that. */
-  ended(): number | undefined;
-  /** What `suspend` gets for it now. */
-  terms(): SuspendWait;
+/** How many calls of withdrawn branches throw; later ones never settle. */
+const LATE_CALLS_MAX = 10_000;
+
+/** The options of a worker that concern durable runs. */
+export interface Durable {
+  /** Fails a task where a replay could go wrong, instead of warning. New programs should set it. */
+  strict?: boolean | undefined;
+  /** The classes of errors that the handler tells apart with `instanceof` when it catches the failure of a step. */
+  errors?: readonly ErrorClass[] | undefined;
+  /** After a cancel, calls throw `TaskCancelled`, and the handler has this long to compensate. */
+  cancelGraceMs?: number | undefined;
+  /** Restarts a task whose handler returns while a signal that it has waited for is unread. */
+  restartUnread?: boolean | undefined;
 }
 
-/** The identity of the space of each worker. */
-const spaces = new WeakMap<Synod, Promise<string>>();
+/** The branch that awaits a call. */
+interface Waiter {
+  done(record: Shown | undefined): void;
+  work?: (() => Promise<void>) | undefined;
+}
 
-/** Carries out and replays the steps of a task. */
+/** Carries out and replays the calls of a task. */
 export class Run {
-  readonly recorded: Recorded;
-  /** Settles when the steps of earlier runs are read, or the run has ended. */
-  readonly loaded: Promise<void> | undefined;
+  readonly replay = new Replay();
+  readonly checks = new Checks(this);
+  /** Set until the records of earlier runs are read. */
+  loading: Promise<void> | undefined;
   /** Why the run has ended before its handler. */
   cause?: Error;
-  private isClosed = false;
-  private isStopped = false;
-  /** Steps, spawns and reads that have not ended. */
-  private busy = 0;
-  private readonly onIdle: (() => void)[] = [];
-  private readonly steps = new Set<Step>();
-  /** With the function that ends each. */
-  private readonly waits = new Map<Wait, () => void>();
-  /** The waits and recorded steps that have ended but not returned, the earliest last. */
-  private readonly over: { ended: number; place: number; done: () => void }[] = [];
-  private isWaking = false;
-  private isLooking = false;
-  private outbox?: Outbox;
-  private hasLostOutput = false;
-  private space?: string;
+  /** With a record, output that the node has refused would be missing permanently. */
+  hasLostOutput = false;
+  outbox?: Outbox;
+  readonly steps = new Set<Step>();
+  private readonly waiters = new Map<Call, Waiter>();
+  private writes = 0;
+  private request?: Promise<void>;
+  private poll?: AbortController;
+  private alarm?: ReturnType<typeof setTimeout>;
+  private tick?: Promise<void>;
+  private readonly onChange: (() => void)[] = [];
+  private lateCalls = 0;
+  private moved = 0;
+  private nextRequest = 0;
 
-  constructor(readonly task: Task<unknown>, private readonly agent: Synod, private readonly claimed: ClaimTask) {
-    this.recorded = new Recorded(task.holder, task.id);
-    this.loaded = claimed.steps ? this.during(() => this.recorded.read().catch((error: Error) => this.abort(error))) : undefined;
+  constructor(
+    readonly task: Task<unknown>,
+    readonly agent: Synod,
+    readonly claimed: ClaimTask,
+    readonly terms: Durable,
+  ) {
+    if (claimed.cancelling) this.replay.enter("cancelling");
+    if (claimed.steps || terms.cancelGraceMs)
+      this.loading = this.load()
+        .catch((error: Error) => this.abort(error))
+        .finally(() => (this.loading = undefined));
   }
 
-  /** What the keys of its steps have in common. */
-  get identity(): unknown[] {
-    return [this.space, this.task.id, this.claimed.restarts ?? 0];
+  private async load(): Promise<void> {
+    const {
+      task,
+      terms: { cancelGraceMs },
+    } = this;
+    const [records, about] = this.claimed.steps ? await this.read() : [[]];
+    this.replay.records.begin(records);
+    task.questions.addSteps(records);
+    this.checks.begin(about?.warnings?.at(-1), records);
+    if (cancelGraceMs && cancelGraceMs !== about?.cancelGraceMs)
+      await task.holder.queue.annotate(task.id, task.fence, { cancelGraceMs });
+  }
+
+  /** Returns records, and the last page. */
+  async read({ after, ...which }: StepsOptions = {}): Promise<[Shown[], StepsReply]> {
+    const { holder, id } = this.task;
+    for (const records: Shown[] = []; ;) {
+      const page = await holder.queue.steps(id, { ...which, after, all: true, limit: PAGE_MAX });
+      for (const record of (page.steps ?? []) as Shown[])
+        records.push(record.form === "blob" && record.result ? await fromBlob(holder, record) : record);
+      if ((after = page.next) === undefined) return [records, page];
+    }
   }
 
   /** The step that the running code belongs to. */
@@ -80,137 +121,198 @@ export class Run {
     return step?.run === this && !step.hasEnded ? step : undefined;
   }
 
-  /** Refuses a call inside of a step, whose replay would skip it. */
-  checkOutside(call: string): void {
-    const outer = this.current;
-    if (outer) throw new FatalError(`\`task.${call}\` was called inside of the step \`${outer.name}\`; steps cannot contain steps or waits, so call it before or after`);
+  get scope(): Scope {
+    return this.current?.scope ?? this.replay.root;
   }
 
-  /** Checks a call, and returns its occurrence. */
-  count(kind: Shown["kind"], call: string, name: string): number {
-    this.checkOutside(call);
-    checkText(`the name of \`task.${call}\``, name, NAME_MAX);
-    return this.recorded.count(kind, name);
+  /** Checks and counts a call. */
+  call(kind: Kind, method: string, name: string, occurrence?: number): Call {
+    checkText(`the name of \`task.${method}\``, name, NAME_MAX);
+    return this.replay.call(this.scope, kind, name, occurrence);
   }
 
-  /** Returns the recorded result of a step, or calls its function and records that. */
-  async step(name: string, occurrence: number, call: (step: Step) => unknown, { schema, digest }: StepOptions): Promise<Payload> {
-    if (typeof call !== "function") throw new FatalError(`the step \`${name}\` needs a function, not its result; write \`() => …\``);
-    if (digest !== undefined) checkText("a digest", digest, DIGEST_MAX);
-    if (schema) checkShapes({ result: schema });
-    if (this.loaded) await this.loaded;
-    if (!this.recorded.find("step", name, occurrence)) {
-      if (this.space === undefined) await this.during(() => this.identify());
-      const fresh = await this.begin(() => this.carryOut(new Step(this, name, occurrence), call, { schema, digest }));
-      if (fresh) return fresh.result;
+  /** Opens a call, and returns its record when its turn has come. `work` carries out a step or a spawn that has none. */
+  async outcome(call: Call, work?: () => Promise<void>): Promise<Shown> {
+    if (this.task.lost) return this.throwLost();
+    const isLate = branchAround()?.isDropped;
+    if (isLate && !this.lateCalls && !isBookkeeping(call))
+      this.task.holder.logger.warn(
+        `task ${this.task.id}: \`${call.name.slice(0, 60)}\` is not carried out, because its branch was withdrawn; clean up after \`task.first\``,
+      );
+    const record = await new Promise<Shown | undefined>((done, fail) => {
+      this.moved = performance.now();
+      this.replay.open(call);
+      const forget = branchAround()?.atDrop(() => {
+        this.withdraw(call);
+        // A loop that catches everything must come to an end.
+        if (!isLate || this.lateCalls++ < LATE_CALLS_MAX)
+          fail(
+            new WithdrawnError(
+              `\`${call.name.slice(0, 60)}\` was withdrawn, because it has lost in \`task.first\` or its step has timed out`,
+            ),
+          );
+      });
+      if (call.stage === "open") this.waiters.set(call, { done: (record) => (forget?.(), done(record)), work });
+      this.wake();
+    });
+    return record ?? this.throwLost();
+  }
+
+  /** Ends a call without settling it. */
+  withdraw(call: Call): void {
+    this.replay.withdraw(call);
+    this.waiters.delete(call);
+    this.wake();
+  }
+
+  private async throwLost(): Promise<never> {
+    // A loop that catches everything must not block the process.
+    await turn();
+    throw this.task.lost!;
+  }
+
+  get mayBegin(): boolean {
+    if (this.task.stop !== undefined || this.task.stopping?.aborted) this.replay.enter("stopping");
+    return this.replay.phase === "running";
+  }
+
+  private wake(): void {
+    this.tick ??= turn().then(() => {
+      this.tick = undefined;
+      if (!this.replay.isOver && !this.writes && !this.request) this.move();
+      for (const done of this.onChange.splice(0)) done();
+    });
+  }
+
+  /** Whether a moment has yet to come. If so, it looks again then. */
+  private isBefore(moment: number): boolean {
+    const left = moment - performance.now();
+    if (left < 1) return false;
+    clearTimeout(this.alarm);
+    this.alarm = setTimeout(() => this.wake(), left);
+    return true;
+  }
+
+  /** Whether to wait for a branch that awaits something other than a call. */
+  private isBehind(calls: Iterable<Call>): boolean {
+    for (const call of this.checks.areOn ? calls : []) {
+      const skipped = this.replay.skipped(call);
+      if (skipped && this.isBefore(this.moved + LATE_MS)) return true;
+      if (skipped) this.checks.skipped(`called \`${call.name.slice(0, 60)}\``, skipped);
     }
-    await this.goOn();
-    const known = this.recorded.find("step", name, occurrence)!;
-    await new Promise<void>((done) => this.inOrder(known.ended ?? 0, known.place, done));
-    await this.goOn();
-    if (digest !== undefined && (known.digest ?? digest) !== digest) return this.fail(this.recorded.unusable(known, "was recorded with another digest of its input"));
-    return this.resultOf(known, schema);
+    return this.replay.isOver;
   }
 
-  /** Returns nothing if there is an earlier record, or the run has ended. */
-  private async carryOut(step: Step, call: (step: Step) => unknown, { schema, digest }: StepOptions): Promise<{ result: unknown } | undefined> {
-    const began = performance.now();
-    this.steps.add(step);
-    try {
-      const value = await stepping(step, async () => await call(step)).finally(() => (step.hasEnded = true));
-      const tookMs = Math.round(performance.now() - began);
-      let json: unknown;
-      try {
-        json = decoded(value);
-      } catch (error) {
-        return void this.abort(new FatalError(`cannot store the result of the step \`${step.name}\`; return JSON or bytes`, { cause: error }));
-      }
-      // A schema may change what it reads.
-      const result: unknown = schema ? await fitted(schema, decoded(json), "result") : json;
-      const isNew = await this.record(step, json, digest, tookMs).catch((error: Error) => this.abort(explained(error, `record the step \`${step.name}\``)));
-      return isNew ? { result } : undefined;
-    } finally {
-      this.steps.delete(step);
-      step.abandon();
+  private move(): void {
+    const { replay } = this;
+    const first = replay.first();
+    if (first) return this.isBehind([first[0]]) ? undefined : this.deliver(...first);
+    if (this.isBehind(replay.fresh) || (replay.hasNewWaits && this.isBehind(replay.waits))) return;
+    if (replay.fresh.size && this.mayBegin) {
+      // Steps with records inside of them replay those before anything new happens.
+      const entered = [...replay.fresh].filter((call) => replay.records.isEntered(call));
+      for (const call of entered.length ? entered : [...replay.fresh]) this.begin(call);
+      // A step may have made its first calls already.
+      if (entered.length || this.tick) return this.wake();
     }
+    this.ask(replay.need());
   }
 
-  private async record(step: Step, result: unknown, digest: string | undefined, tookMs: number): Promise<boolean> {
-    const { task } = this;
-    const { name, occurrence } = step;
+  private deliver(call: Call, record: Shown): void {
+    // A child is continued, and its spawn keeps its turn.
+    if (record.reopened) return call.stage === "open" ? this.begin(call) : undefined;
+    this.moved = performance.now();
+    this.replay.deliver(call);
+    this.waiters.get(call)!.done(record);
+    this.waiters.delete(call);
+    this.wake();
+  }
+
+  private begin(call: Call): void {
+    const work = this.waiters.get(call)?.work;
+    if (!work) return;
+    this.replay.begin(call);
+    void work()
+      .catch((error: Error) => this.abort(error))
+      .finally(() => {
+        this.replay.running.delete(call);
+        if (this.task.lost) this.waiters.get(call)?.done(undefined);
+        this.wake();
+      });
+  }
+
+  /** Awaits a function that numbers an outcome and gives it to the machine. */
+  async write(send: () => Promise<void>): Promise<void> {
     if (this.outbox) await this.outbox.flush();
-    // With a record, output that the node has refused would be missing permanently.
-    if (task.lost || this.hasLostOutput) return false;
-    const usage = step.takeUsage();
-    const reply = await task.holder.queue.step(task.id, task.fence, name, { result, occurrence, usage, digest, tookMs }).catch((error: unknown) => {
-      // After an unknown outcome it may be counted.
-      if (usage && !(error instanceof UnknownError)) task.count(usage);
-      throw error;
-    });
-    this.heard(reply);
-    if (reply.existing) await this.recorded.read({ name, occurrence });
-    return !reply.existing;
-  }
-
-  /** Returns the number of a child, which is pushed unless it is recorded. */
-  async spawn(name: string, occurrence: number, queue: string, body: Payload, terms: PushOptions): Promise<number> {
-    const { task } = this;
-    if (this.loaded) await this.loaded;
-    const child = this.recorded.find("child", name, occurrence)?.child ?? (await this.begin(async () => {
-      await this.outbox?.flush();
-      const pushed = await task.client.queue.push(queue, body, { ...terms, step: name, occurrence, parent: task.id, fence: task.fence }).catch((error: Error) => {
-        if (error instanceof StaleError) this.abort(error);
-        throw error;
-      });
-      return pushed.task;
-    }));
-    await this.goOn();
-    return child;
-  }
-
-  /** Returns when a wait has ended. */
-  async wait(wait: Wait): Promise<void> {
-    if (this.loaded) await this.loaded;
-    if (!this.task.lost) {
-      await new Promise<void>((done) => {
-        this.waits.set(wait, done);
-        this.wake(wait, done);
-        this.look();
-      });
+    // A signal that a request takes must be the next outcome.
+    while (this.request) await this.request;
+    if (this.replay.phase === "gone" || this.hasLostOutput) return;
+    this.writes++;
+    try {
+      await send();
+    } finally {
+      this.writes--;
+      this.wake();
     }
-    await this.goOn();
   }
 
-  /** Lets a wait return, if it has ended. Its branch moves on before the next one returns. */
-  private wake(wait: Wait, done: () => void): void {
-    const ended = wait.ended();
-    if (ended === undefined) return;
-    this.waits.delete(wait);
-    this.inOrder(ended, 0, done);
+  private ask(need: Need): void {
+    const { task, replay } = this;
+    if (need === "nothing" || (need === "watch" && (!replay.hasNewWaits || this.isBefore(this.nextRequest)))) return;
+    if (need === "release") return void this.endWith((txn) => txn.queue.release(task.id, task.fence));
+    this.checks.waits(need === "suspend");
+    if (replay.isOver) return;
+    this.poll?.abort();
+    this.request = this.suspend(need === "watch")
+      .catch((error: Error) => this.abort(error))
+      .finally(() => {
+        this.request = task.gate = undefined;
+        this.wake();
+      });
   }
 
-  /** Calls `done` after those for earlier ends. `place` tells ends of the same millisecond apart. */
-  private inOrder(ended: number, place: number, done: () => void): void {
-    const isLater = (other: { ended: number; place: number }): boolean => (other.ended - ended || other.place - place) > 0;
-    this.over.splice(this.over.findLastIndex(isLater) + 1, 0, { ended, place, done });
-    if (this.isWaking) return;
-    this.isWaking = true;
-    void this.during(async () => {
-      for (await turn(); this.over.length && !this.isClosed; await turn()) this.over.pop()!.done();
-      this.isWaking = false;
-    });
+  private async suspend(stay: boolean): Promise<void> {
+    const { task, replay } = this;
+    const [waits, since] = [replay.terms(), replay.records.highest];
+    await Promise.all([this.outbox?.flush(), this.checks.sent]);
+    if (replay.isOver) return;
+    if (!stay) {
+      task.gate = this.request;
+      for (const step of this.steps) step.abandon();
+      if (task.hasUsage || task.questions.hasLoose) this.heard(await task.storeNote(task.note));
+    }
+    const reply = await task.holder.queue.suspend(task.id, task.fence, waits, { ordered: true, stay });
+    if (reply.state !== "leased") {
+      task.isHalted = true;
+      replay.enter("gone");
+      return this.abort(new Halted());
+    }
+    if (reply.cancelling) replay.enter("cancelling");
+    this.nextRequest = performance.now() + WAIT_COST_MS * waits.length;
+    if (reply.news === undefined) replay.learn((await this.read({ after: reply.after, since }))[0]);
+    else if (!replay.isOver) void this.awaitNews(reply.news, Math.min(reply.leftMs ?? POLL_MS, POLL_MS));
   }
 
-  /** The result of a recorded step. */
-  resultOf(step: Shown, schema?: StepOptions["schema"]): Promise<Payload> {
-    if (step.resultRedacted) return this.fail(this.recorded.unusable(step, "has a result that was redacted"));
-    return schema ? fitted(schema, step.result, "result") : Promise.resolve(step.result);
+  private async awaitNews(news: number, leftMs: number): Promise<void> {
+    const { signal } = (this.poll = new AbortController());
+    const waitMs = leftMs - POLL_DELAY_MS;
+    try {
+      await sleep(Math.min(leftMs, POLL_DELAY_MS), signal);
+      if (waitMs > 0 && this.replay.waits.size)
+        await this.task.holder.endingWith(signal).queue.steps(this.task.id, { news, waitMs });
+    } catch {
+      // The next request gets the error too.
+      if (signal.aborted) return;
+    }
+    this.replay.hasNewWaits ||= this.replay.waits.size > 0;
+    this.wake();
   }
 
   emit(data: Payload, step = this.current): void {
-    if (this.task.isHalted || this.task.lost || (step ? step.hasEnded : this.isClosed)) return;
+    if (this.task.isHalted || this.task.lost || (step ? step.hasEnded || step.branch.isDropped : this.replay.isOver))
+      return;
     this.outbox ??= new Outbox(this.claimed.emitted ?? 0, (chunks) => this.send(chunks));
-    this.outbox.add(data, step?.name, step?.occurrence);
+    this.outbox.add(data, step?.call);
   }
 
   private async send(chunks: EmitChunk[]): Promise<void> {
@@ -226,95 +328,10 @@ export class Run {
     }
   }
 
-  private heard(reply: { stop?: string }): void {
-    // An older reply may come later, and clear `task.stop`.
-    this.isStopped ||= reply.stop !== undefined;
+  heard(reply: { stop?: string; cancelling?: boolean }): void {
+    if (reply.stop !== undefined) this.replay.enter("stopping");
+    if (reply.cancelling) this.replay.enter("cancelling");
     this.task.heard(reply);
-  }
-
-  private async identify(): Promise<void> {
-    const { agent } = this;
-    const byName = (error: unknown): string => {
-      // A token may lack the right to read the identity.
-      if (error instanceof Refusal && isFinal(error)) return agent.spaceName;
-      spaces.delete(agent);
-      throw error;
-    };
-    if (!spaces.has(agent)) spaces.set(agent, agent.space.show().then(({ id }) => id, byName));
-    await spaces.get(agent)!.then((space) => (this.space = space), (error: Error) => this.abort(error));
-  }
-
-  /** Begins something that is not recorded, if the run may. */
-  private async begin<T>(work: () => Promise<T>): Promise<T> {
-    const { task } = this;
-    while (task.gate) await task.gate;
-    if (task.lost) return this.throwLost();
-    if (this.isClosed || task.isHalted) return never();
-    if (!this.isStopped && task.stop === undefined) return this.during(work);
-    return task.end(async () => {
-      await task.halt();
-      await task.putAside((txn) => void txn.queue.release(task.id, task.fence));
-    });
-  }
-
-  /** Returns unless the run has ended. */
-  goOn(): Promise<never> | undefined {
-    if (this.task.lost) return this.throwLost();
-    return this.cause || this.task.isHalted ? never() : undefined;
-  }
-
-  private async throwLost(): Promise<never> {
-    // A loop that catches everything must not block the process.
-    await turn();
-    throw this.task.lost!;
-  }
-
-  private async during<T>(work: () => Promise<T>): Promise<T> {
-    this.busy++;
-    try {
-      return await work();
-    } finally {
-      if (--this.busy === 0) for (const done of this.onIdle.splice(0)) done();
-      this.look();
-    }
-  }
-
-  /** Suspends the task soon, if all branches of the handler wait by then. */
-  private look(): void {
-    if (this.isLooking || this.busy || !this.waits.size) return;
-    this.isLooking = true;
-    void turn().then(async () => {
-      const { task } = this;
-      const isIdle = (): boolean => !this.busy && !this.isClosed && !task.lost && !task.isHalted;
-      if (isIdle()) await this.outbox?.flush();
-      if (isIdle()) await (task.gate = this.suspend().catch((error: Error) => this.abort(error)).finally(() => (task.gate = undefined)));
-      this.isLooking = false;
-      if (isIdle()) this.look();
-    });
-  }
-
-  private async suspend(): Promise<void> {
-    const { task } = this;
-    if (task.hasUsage) this.heard(await task.storeNote(task.note));
-    const { state, after } = await task.holder.queue.suspend(task.id, task.fence, this.terms());
-    if (state !== "leased") {
-      task.isHalted = true;
-      return this.abort(new Halted());
-    }
-    await this.recorded.read({ after });
-    for (const [wait, done] of this.waits) this.wake(wait, done);
-  }
-
-  /** The waits that fit in one command. The others follow when one of these has ended. */
-  private terms(): SuspendWait[] {
-    let room = AWAITED_MAX;
-    return [...this.waits.keys()].slice(0, WAITS_MAX).flatMap((wait) => {
-      const terms = wait.terms();
-      if (!terms.children) return [terms];
-      const children = terms.children.slice(0, room);
-      room -= children.length;
-      return children.length ? [{ ...terms, children }] : [];
-    });
   }
 
   /** Ends the run with an error that the handler cannot catch. */
@@ -322,7 +339,6 @@ export class Run {
     const { task } = this;
     if (error instanceof StaleError && !this.cause) return task.lose(error.message);
     this.cause ??= error;
-    this.isClosed = true;
     void task.end(() => task.halt());
   }
 
@@ -332,29 +348,63 @@ export class Run {
     return never();
   }
 
-  /** Lets no step begin, and waits until the node has the running ones and all output. */
-  async close(): Promise<void> {
-    this.isClosed = true;
-    await this.task.gate;
-    while (this.busy) await new Promise<void>((done) => this.onIdle.push(done));
-    await this.outbox?.flush();
+  /** Ends the run with commands that give the task back. */
+  endWith(commands: (txn: ReturnType<Synod["txn"]>) => unknown): Promise<never> {
+    return this.task.end(async () => {
+      await this.task.halt();
+      await this.task.putAside(commands);
+    });
   }
 
-  /** After a lost lease: the worker reports the usage of running steps, and waits throw. */
-  lose(): void {
+  /** After the handler has returned: carries out the steps and the question that it has not awaited. */
+  async returned(): Promise<void> {
+    const { replay } = this;
+    const isAsked = (call: Call): boolean => call.kind === "answer" && !call.inside && call.seen === replay.root.seen;
+    const isLeft = (): boolean => [...replay.fresh].some((call) => !call.inside) || [...replay.waits].some(isAsked);
+    while (!replay.isOver && isLeft()) await new Promise<void>((done) => this.onChange.push(done));
+    if (!replay.isOver) this.checks.returned();
+  }
+
+  /** Lets no step begin, and waits until the node has the running ones and all output. After a failure, a race may get another winner, so its losers count too. */
+  async close(hasFailed = false): Promise<void> {
+    const { replay } = this;
+    replay.enter("closed");
+    this.wake();
+    while (this.request || this.writes || (replay.phase !== "gone" && replay.isBusy(hasFailed)))
+      await new Promise<void>((done) => this.onChange.push(done));
+    this.leave();
+    await Promise.all([this.outbox?.flush(), this.checks.sent]);
+  }
+
+  private leave(): void {
+    this.replay.enter("gone");
+    this.poll?.abort();
+    clearTimeout(this.alarm);
     for (const step of this.steps) step.abandon();
-    for (const done of this.waits.values()) done();
-    for (const { done } of this.over.splice(0)) done();
-    this.waits.clear();
+  }
+
+  /** After a lost lease: the worker reports the usage of running steps, and calls throw. */
+  lose(): void {
+    this.leave();
+    for (const [call, waiter] of this.waiters) if (!this.replay.running.has(call)) waiter.done(undefined);
+    this.wake();
   }
 }
 
 /** A refusal of the node does not say which call of the handler has caused it. */
-function explained(error: Error, action: string): Error {
-  return error instanceof Refusal && isFinal(error) ? new FatalError(`cannot ${action}: ${error.message}`) : error;
+export function explained(error: Error, action: string): Error {
+  return error instanceof FatalError || (error instanceof Refusal && isFinal(error))
+    ? new FatalError(`cannot ${action}: ${error.message}`)
+    : error;
 }
 
-function checkText(what: string, text: string, bytesMax: number): void {
-  const fits = typeof text === "string" && text && (text.length * 3 <= bytesMax || new TextEncoder().encode(text).length <= bytesMax);
-  if (!fits) throw new FatalError(`${what} takes a text of 1 to ${bytesMax} bytes, not ${JSON.stringify(String(text).slice(0, 40))}`);
+export function checkText(what: string, text: string, bytesMax: number): void {
+  const fits =
+    typeof text === "string" &&
+    text &&
+    (text.length * 3 <= bytesMax || new TextEncoder().encode(text).length <= bytesMax);
+  if (!fits)
+    throw new FatalError(
+      `${what} takes a text of 1 to ${bytesMax} bytes, not ${JSON.stringify(String(text).slice(0, 40))}`,
+    );
 }

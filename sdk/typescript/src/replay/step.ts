@@ -1,45 +1,112 @@
 // A step, as its function gets it.
 
-import { blake3, hex } from "../values/blake3.js";
+import type { Synod } from "../client/client.js";
+import { Refusal } from "../errors.js";
 import type { Payload } from "../handle.js";
-import { addUsage, nothing } from "../worker/held.js";
-import type { Run } from "./run.js";
+import { blake3, hex } from "../values/blake3.js";
 import type { Schema } from "../values/schema.js";
+import { addUsage, nothing } from "../values/usage.js";
 import type { FinishUsage } from "../verbs/queue.js";
+import { Branch, type Call, Scope, pathOf } from "./call.js";
+import { isFinal } from "./halt.js";
+import type { Run } from "./run.js";
 
 /** Options of a step. */
 export interface StepOptions<Returned = Payload, Result = Returned> {
-  /** A Standard Schema. The step returns what it makes of the JSON; a result that does not fit is not recorded. */
+  /** A Standard Schema. The step returns what it makes of the JSON; a result that does not fit is a failure. */
   schema?: Schema<Returned, Result> | undefined;
   /** A digest of the input, of at most 64 bytes. The task fails if the step was recorded with another one. */
   digest?: string | undefined;
+  /** How often the function is called again after an error other than `FatalError`. The handler gets only the last error; if it does not catch that, the task is dead. */
+  retries?: number | undefined;
+  /** The pause before the second try. It doubles, and takes no slot. Default: 1 s. */
+  backoffMs?: number | undefined;
+  /** After this time a try fails with a `TimeoutError`, and its `signal` fires. */
+  timeoutMs?: number | undefined;
+}
+
+/** What stands for the space of each worker in common keys, and in those of older tasks. */
+const spaces = [new WeakMap<Synod, Promise<string>>(), new WeakMap<Synod, Promise<string>>()];
+
+/** @internal */
+export function spaceOf(agent: Synod, isOld: boolean): Promise<string> {
+  const known = spaces[Number(isOld)]!;
+  const byName = (error: unknown): string => {
+    // A token may lack the right to show the space.
+    if (isOld && error instanceof Refusal && isFinal(error)) return agent.spaceName;
+    known.delete(agent);
+    throw error;
+  };
+  if (!known.has(agent))
+    known.set(
+      agent,
+      (isOld ? agent.space.show().then(({ id }) => id) : agent.space.me().then(({ spaceId }) => spaceId!)).catch(
+        byName,
+      ),
+    );
+  return known.get(agent)!;
 }
 
 /** A step that is running. */
 export class Step {
   /** @internal Whether its function has ended. What that left running is outside of the step. */
   hasEnded = false;
+  /** Its name. */
+  readonly name: string;
+  /** Which step with this name it is, from 1. */
+  readonly occurrence: number;
+  /** @internal */
+  readonly scope: Scope;
+  /** @internal */
+  readonly branch = new Branch();
+  /** @internal */
+  onAbandon?: () => unknown;
   private usage?: Required<FinishUsage>;
+  private controller?: AbortController;
 
   /** @internal */
   constructor(
     /** @internal */
     readonly run: Run,
-    /** Its name. */
-    readonly name: string,
-    /** Which step with this name it is, from 1. */
-    readonly occurrence: number,
-  ) {}
+    /** @internal */
+    readonly call: Call,
+    private readonly space: string,
+  ) {
+    [this.name, this.occurrence] = [call.name, call.occurrence];
+    this.scope = new Scope(pathOf(call), call.seen);
+  }
 
-  /** An idempotency key for other services. It is the same in every attempt, and changes with a retry from a step. */
+  /** An idempotency key for other services. It is the same in every try, and changes with a restart or a retry from a step. */
   get key(): string {
-    const parts = JSON.stringify([...this.run.identity, this.name, this.occurrence]);
+    const {
+      space,
+      name,
+      occurrence,
+      call: { inside },
+    } = this;
+    const { task, restarts = 0, oldKeys } = this.run.claimed;
+    const common = `${space} ${task} ${restarts} ${inside ? `/${this.scope.path}` : `${occurrence} ${name}`}`;
+    const parts = oldKeys && !inside ? JSON.stringify([space, task, restarts, name, occurrence]) : common;
     return hex(blake3(new TextEncoder().encode(parts))).slice(0, 32);
+  }
+
+  /** Fires when its result is no longer needed: after its timeout, when it has lost in `task.first`, or when the lease is lost. */
+  get signal(): AbortSignal {
+    const controller = (this.controller ??= new AbortController());
+    this.branch.atDrop(() => controller.abort());
+    return AbortSignal.any([controller.signal, this.run.task.signal]);
+  }
+
+  /** @internal Whether its function was told to stop. */
+  get isInterrupted(): boolean {
+    return (
+      this.branch.isDropped && (this.controller !== undefined || this.scope.counts.size + this.scope.asked.size > 0)
+    );
   }
 
   /** Counts what the step uses, like `task.used`. It is recorded with the result. */
   readonly used = (usage: FinishUsage): void => {
-    if (this.hasEnded || this.run.task.lost) this.run.task.count(usage);
+    if (this.hasEnded || this.branch.isDropped || this.run.task.lost) this.run.task.count(usage);
     else addUsage((this.usage ??= nothing()), usage);
   };
 
@@ -55,6 +122,7 @@ export class Step {
 
   /** @internal Leaves its usage to the task: a step without a record has cost something too. */
   abandon(): void {
+    this.onAbandon?.();
     this.run.task.count(this.takeUsage() ?? {});
   }
 }

@@ -1,15 +1,41 @@
-// What a handler waits for without a slot: a time, a signal, or its children.
+// What a handler waits for without a slot: a time, a signal, an answer, a key, or its children.
 
-import { FailedError, FatalError } from "../errors.js";
+import { FailedError, FatalError, Refusal } from "../errors.js";
 import type { Payload } from "../handle.js";
-import type { Shown } from "./recorded.js";
-import type { Run } from "./run.js";
+import { around, here, inBranch } from "../transport/blocks.js";
+import { stringify } from "../values/json.js";
 import type { Schema } from "../values/schema.js";
-import type { PushOptions } from "../verbs/queue.js";
+import type { PushOptions, SuspendWait } from "../verbs/queue.js";
+import { Branch, type Call, NAME_MAX, QUESTION_MAX, type Scope, checksum, fieldsOf, shortened } from "./call.js";
+import { never } from "./halt.js";
+import type { Shown } from "./records.js";
+import type { Run } from "./run.js";
+import { outcome, resultOf, step } from "./steps.js";
+
+/** Options of `task.ask`. */
+export interface AskOptions {
+  /** With `caller`, the agent that has called the task over A2A is asked; without such a caller, a person is. */
+  to?: SuspendWait["to"];
+  /** After this time it returns `undefined`. Default: no limit. */
+  timeoutMs?: number | undefined;
+}
 
 /** Options of `task.spawn`: the terms of a push, and the name of its step. */
-export interface SpawnOptions extends Omit<PushOptions, "step" | "occurrence" | "fence" | "parent" | "unique"> {
-  /** The name of the step. Default: the queue. Parallel branches need different names. */
+export interface SpawnOptions extends Omit<
+  PushOptions,
+  | "step"
+  | "occurrence"
+  | "fence"
+  | "parent"
+  | "unique"
+  | "uniqueForMs"
+  | "signalName"
+  | "signalBody"
+  | "inside"
+  | "seen"
+  | "input"
+> {
+  /** The name of the step. Default: the queue. */
   name?: string | undefined;
 }
 
@@ -32,60 +58,152 @@ export class Child<Result = Payload> {
 }
 
 /** The results of children, in their order. */
-export type Results<Children extends readonly Child[]> = { -readonly [N in keyof Children]: Children[N] extends Child<infer Result> ? Result : never };
+export type Results<Children extends readonly Child[]> = {
+  -readonly [N in keyof Children]: Children[N] extends Child<infer Result> ? Result : never;
+};
 /** The same as `Promise.allSettled` has them. */
-export type Outcomes<Children extends readonly Child[]> = { -readonly [N in keyof Children]: PromiseSettledResult<Results<Children>[N]> };
+export type Outcomes<Children extends readonly Child[]> = {
+  -readonly [N in keyof Children]: PromiseSettledResult<Results<Children>[N]>;
+};
 
-/** @internal Waits for a sleep or a signal, and returns its step. */
-export async function waitFor(run: Run, kind: "sleep" | "signal", name: string, ms: number | undefined): Promise<Shown> {
-  const call = kind === "sleep" ? kind : "receive";
-  const occurrence = run.count(kind, call, name);
-  if (ms === undefined ? kind === "sleep" : typeof ms !== "number" || !Number.isFinite(ms)) throw new FatalError(`\`task.${call}\` takes a number of milliseconds, not ${ms}`);
-  const since = performance.now();
-  const step = (): Shown | undefined => run.recorded.find(kind, name, occurrence);
-  await run.wait({
-    ended: () => step()?.ended,
-    // Steps of other branches may have taken a part of the time.
-    terms: () => ({ [kind]: name, occurrence, forMs: ms && Math.max(Math.ceil(ms - (performance.now() - since)), 0) }),
+function wait(run: Run, call: Call, terms: SuspendWait): Promise<Shown> {
+  const lock = around(run.task.holder).find(({ names }) => names)?.names;
+  if (lock) run.checks.locks.set(call, lock);
+  call.terms = terms;
+  return outcome(run, call);
+}
+
+function span(method: string, ms: number | undefined): number | undefined {
+  if (ms === undefined ? method === "sleep" : typeof ms !== "number" || !Number.isFinite(ms))
+    throw new FatalError(`\`task.${method}\` takes a number of milliseconds, not ${ms}`);
+  return ms && Math.max(Math.ceil(ms), 0);
+}
+
+/** @internal Waits for a sleep, a signal or a key, and returns its record. */
+export function waitFor(
+  run: Run,
+  kind: "sleep" | "signal" | "hold",
+  name: string,
+  ms: number | undefined,
+): Promise<Shown> {
+  const method = kind === "signal" ? "receive" : kind;
+  const call = run.call(kind, method, name);
+  if (
+    kind === "signal" &&
+    call.occurrence > 1 &&
+    [...call.scope.calls].some((other) => other.kind === kind && other.name === name && other.seen < call.seen)
+  ) {
+    run.checks.warn(
+      `an earlier \`receive\` of \`${name}\` is still open, and takes the next signal; race it with \`task.first\``,
+    );
+  }
+  return wait(run, call, { [kind]: name, forMs: span(method, ms) });
+}
+
+/** @internal The body of a signal or an answer; `undefined` after a timeout. */
+export function bodyOf(run: Run, record: Shown, schema?: Schema): Payload {
+  return record.state === "done" ? resultOf(run, { ...record, result: record.result ?? null }, schema) : undefined;
+}
+
+/** @internal */
+export async function ask(run: Run, words: string, given: string[], { to, timeoutMs }: AskOptions): Promise<Payload> {
+  if (typeof words !== "string" || !words || !Array.isArray(given))
+    return run.fail(new FatalError("`task.ask` takes a text, and then a list of options"));
+  const [question, options] = [shortened(words, QUESTION_MAX), [...given]];
+  const loose = run.replay.isOver ? undefined : run.task.questions.take(question, options);
+  if (loose) return loose.answer;
+  return bodyOf(
+    run,
+    await wait(run, run.replay.question(run.scope, question, options), {
+      question,
+      options,
+      to,
+      forMs: span("ask", timeoutMs),
+    }),
+  );
+}
+
+/** @internal Calls a function while the task holds an exclusive key. The release is a step. */
+export async function hold<T>(
+  run: Run,
+  name: string,
+  body: (fence: number) => T | PromiseLike<T>,
+  timeoutMs: number | undefined,
+): Promise<T> {
+  if (typeof body !== "function") throw new FatalError("`task.hold` takes a name, and then a function");
+  const { holdFence: fence } = await waitFor(run, "hold", name, timeoutMs);
+  if (fence === undefined)
+    throw new DOMException(`task ${run.task.id} got no hold of \`${name}\` in time`, "TimeoutError");
+  const release = (scope: Scope): Promise<unknown> =>
+    step(run, run.replay.call(scope, "step", shortened(`(release ${fence}) ${name}`, NAME_MAX), 1), () => undefined, {
+      release: fence,
+    });
+  // A step begins only if the handler goes on. If an error ends the attempt, the next one goes on with the key.
+  const releaseLater = (): void => void inBranch(new Branch(), () => release(run.replay.root)).catch(() => undefined);
+  try {
+    const result = await body(fence);
+    await release(run.scope);
+    return result;
+  } catch (error) {
+    releaseLater();
+    throw error;
+  }
+}
+
+/** @internal Returns the number of a child, which is pushed unless it is recorded. */
+export async function spawn(run: Run, call: Call, queue: string, body: Payload, terms: PushOptions): Promise<number> {
+  const { task, replay } = run;
+  const { inside, kind, name, occurrence } = call;
+  let refusal: Refusal | undefined;
+  const push = async (): Promise<void> => {
+    try {
+      const pushed = await task.client.queue.push(queue, body, {
+        ...terms,
+        ...fieldsOf(call),
+        step: name,
+        parent: task.id,
+        fence: task.fence,
+      });
+      replay.recorded(call, { inside, kind, name, occurrence, child: pushed.task, number: pushed.order });
+    } catch (error) {
+      if (!(error instanceof Refusal) || error.code === "stale") throw error;
+      refusal = error;
+      replay.recorded(call, { inside, kind, name, occurrence, order: replay.records.highest });
+      replay.records.byId.delete(call.id);
+    }
+  };
+  call.input = checksum(stringify([queue, body instanceof Uint8Array ? null : body]));
+  const record = await outcome(
+    run,
+    call,
+    here(() => run.write(push)),
+  );
+  if (refusal) throw refusal;
+  if ((record.input ?? call.input) !== call.input)
+    run.checks.depart(`the child \`${name}\` was recorded with another input`, record);
+  return replay.isOver && !task.lost ? never() : record.child!;
+}
+
+/** @internal Waits until all children are done, or one has failed; with `all`, until all have ended. */
+export async function gather(run: Run, children: readonly Child[], all: boolean): Promise<unknown[]> {
+  if (!Array.isArray(children) || !children.every((child) => child instanceof Child))
+    throw new FatalError("`task.gather` takes a list of children; await each `task.spawn` first");
+  if (!children.length) return [];
+  const deciding = await wait(run, run.call("gather", "gather", "children"), {
+    children: children.map(({ id }) => id),
+    all,
   });
-  return step()!;
-}
-
-/** @internal Waits until all children are done, or one has failed. */
-export async function gather(run: Run, children: readonly Child[]): Promise<unknown[]> {
-  const steps = await ends(run, children, false);
-  const [first] = steps.filter(hasFailed).sort((a, b) => a.ended! - b.ended! || a.child! - b.child!);
-  if (first) throw failure(first);
-  return Promise.all(steps.map((step, n) => run.resultOf(step!, children[n]!.schema)));
-}
-
-/** @internal Waits until all children have ended. */
-export async function gatherSettled(run: Run, children: readonly Child[]): Promise<unknown[]> {
-  const steps = await ends(run, children, true);
-  return Promise.allSettled(steps.map((step, n) => (step!.state === "done" ? run.resultOf(step!, children[n]!.schema) : Promise.reject(failure(step!)))));
-}
-
-async function ends(run: Run, children: readonly Child[], all: boolean): Promise<(Shown | undefined)[]> {
-  run.checkOutside("gather");
-  if (!Array.isArray(children) || !children.every((child) => child instanceof Child)) throw new FatalError("`task.gather` takes a list of children; await each `task.spawn` first");
-  const numbers = children.map(({ id }) => id);
-  const steps = (): (Shown | undefined)[] => numbers.map((child) => run.recorded.endOf(child));
-  await run.wait({
-    ended() {
-      const known = steps();
-      const failed = all ? [] : known.filter(hasFailed);
-      if (failed.length) return failed.reduce((first, step) => Math.min(first, step.ended!), Infinity);
-      return known.every(Boolean) ? known.reduce((last, step) => Math.max(last, step!.ended!), 0) : undefined;
-    },
-    terms: () => ({ children: numbers.filter((child) => !run.recorded.endOf(child)), all }),
+  if (!all && deciding.state !== "done") throw failure(run, deciding);
+  const results = children.map(({ id, schema }) => {
+    const record = run.replay.records.children.get(id)!;
+    return record.state === "done" ? resultOf(run, record, schema) : Promise.reject(failure(run, record));
   });
-  return steps();
+  return all ? Promise.allSettled(results) : Promise.all(results);
 }
 
-function hasFailed(step: Shown | undefined): step is Shown {
-  return step !== undefined && step.state !== "done";
-}
-
-function failure({ child, name, state, reason }: Shown): FailedError {
-  return new FailedError(`task ${child}, the child \`${name}\`,`, state, reason, child);
+function failure(run: Run, record: Shown): FailedError {
+  const { child, name, state, reason } = record;
+  const error = new FailedError(`task ${child}, the child \`${name}\`,`, state!, reason, child);
+  run.checks.thrown.set(error, record);
+  return error;
 }

@@ -7,9 +7,10 @@
 
 import type { Synod } from "../client/client.js";
 import { isServer } from "../find.js";
+import type { Branch } from "../replay/call.js";
+import type { Step } from "../replay/step.js";
 import type { Held } from "../worker/held.js";
 import { atMost } from "./http.js";
-import type { Step } from "../replay/step.js";
 
 /** How many enclosing locks the node takes. */
 const INSIDE_MAX = 64;
@@ -18,6 +19,8 @@ const INSIDE_MAX = 64;
 export interface Block {
   readonly client: Synod;
   readonly lock?: number;
+  /** What it has locked. */
+  readonly names?: string;
   readonly election?: string;
   readonly term?: number;
   /** A promise can outlive the block that started it. */
@@ -28,6 +31,7 @@ interface Scope {
   readonly blocks: Block[];
   readonly work?: Held;
   readonly step?: Step;
+  readonly branch?: Branch;
 }
 
 // Loaded without `await`, because the first `hold` of a program already needs it.
@@ -43,9 +47,41 @@ export function handling<T>(work: Held, handler: () => T): T {
   return storage ? storage.run({ blocks: [], work }, handler) : handler();
 }
 
-/** Calls the function of a step. */
-export function stepping<T>(step: Step, call: () => T): T {
-  return storage ? storage.run({ ...scope(), step }, call) : call();
+/** Returns what later calls the function of a step in the present context, which may also have a span. */
+export function stepping(): <T>(step: Step, call: () => Promise<T>) => Promise<T> {
+  const [outer, context] = [{ ...scope(), branch: branchAround() }, hooks && new hooks.AsyncResource("synod.step")];
+  return (step, call) => {
+    const forget = outer.branch?.atDrop(step.branch.drop);
+    return (
+      storage && context
+        ? context.runInAsyncScope(() => storage.run({ ...outer, step, branch: step.branch }, call))
+        : call()
+    ).finally(forget);
+  };
+}
+
+/** Binds a function to the present context. */
+export function here<T>(call: () => T): () => T {
+  return hooks ? hooks.AsyncResource.bind(call) : call;
+}
+
+/** The branch of the code that runs now, where there is no storage. */
+let branching: Branch | undefined;
+
+/** Calls a function as a branch that can be given up. */
+export function inBranch<T>(branch: Branch, call: () => T): T {
+  if (storage) return storage.run({ ...scope(), branch }, call);
+  const outer = branching;
+  branching = branch;
+  try {
+    return call();
+  } finally {
+    branching = outer;
+  }
+}
+
+export function branchAround(): Branch | undefined {
+  return storage ? storage.getStore()?.branch : branching;
 }
 
 /** The step whose function has started the running code. */
@@ -65,20 +101,26 @@ export function around(client: Synod): Block[] {
 
 /** The numbers of the enclosing locks. */
 export function locksAround(client: Synod): number[] {
-  return around(client).flatMap((block) => block.lock ?? []).slice(-INSIDE_MAX);
+  return around(client)
+    .flatMap((block) => block.lock ?? [])
+    .slice(-INSIDE_MAX);
 }
 
 /** Makes it the innermost block of the running code. Only right after an `await`: before, it would reach the caller too. */
 export function enter(block: Block): void {
   const { blocks, ...rest } = scope();
-  if (!blocks.includes(block)) storage?.enterWith({ blocks: [...blocks.filter((outer) => !outer.hasEnded), block], ...rest });
+  if (!blocks.includes(block))
+    storage?.enterWith({ blocks: [...blocks.filter((outer) => !outer.hasEnded), block], ...rest });
 }
 
 /** The block of the code that continues now. */
 let entering: Block | undefined;
 let waiting = 0;
 /** Bun and Deno do not call such hooks. */
-const hook = hooks && !("bun" in process.versions || "deno" in process.versions) ? hooks.createHook({ before: () => entering && enter(entering) }) : undefined;
+const hook =
+  hooks && !("bun" in process.versions || "deno" in process.versions)
+    ? hooks.createHook({ before: () => entering && enter(entering) })
+    : undefined;
 
 /**
  * Returns a promise whose awaiting code continues inside of the block.
@@ -110,10 +152,15 @@ export function entered<T>(acquire: () => Promise<[T, Block]>): Promise<T> {
 const turns = new WeakMap<object, Map<string, Promise<void>>>();
 
 /** Waits until no other block has the turn with this owner and key. Returns the function that passes it on, or nothing after `waitMs`. */
-export async function takeTurn(owner: object, key: string, waitMs: number, signal?: AbortSignal): Promise<(() => void) | undefined> {
+export async function takeTurn(
+  owner: object,
+  key: string,
+  waitMs: number,
+  signal?: AbortSignal,
+): Promise<(() => void) | undefined> {
   const taken = turns.get(owner) ?? new Map<string, Promise<void>>();
   turns.set(owner, taken);
-  for (const end = Date.now() + waitMs; taken.has(key); ) {
+  for (const end = Date.now() + waitMs; taken.has(key);) {
     if (Date.now() >= end) return undefined;
     await atMost(end - Date.now(), taken.get(key)!, signal);
   }

@@ -4,8 +4,8 @@
 
 import type { Synod } from "../client/client.js";
 import { type Problem, SynodError } from "../errors.js";
-import { type Opened, SILENCE_MAX_MS, refusal, sleep } from "./http.js";
 import { parse } from "../values/json.js";
+import { type Opened, SILENCE_MAX_MS, refusal, sleep } from "./http.js";
 
 /** An event of a space, as a CloudEvent. */
 export interface Event {
@@ -59,7 +59,12 @@ export function endable<T>(synod: Synod, make: (synod: Synod) => AsyncGenerator<
 }
 
 /** Iterates over a stream until the signal fires. Leaving the loop closes the connection. */
-export async function* follow<T>(open: Open, last: string | undefined, read: (data: object) => T, signal?: AbortSignal): AsyncGenerator<T> {
+export async function* follow<T>(
+  open: Open,
+  last: string | undefined,
+  read: (data: object) => T,
+  signal?: AbortSignal,
+): AsyncGenerator<T> {
   for (;;) {
     const silence = new AbortController();
     const opened = await open(last, silence.signal);

@@ -3,7 +3,15 @@
 //   send ─▶ answer
 //     └─ lost, or 503: look up the node again, pause, and repeat with the same request key
 
-import { Fault, OverloadedError, type Problem, Refusal, SynodError, UnavailableError, UnknownError } from "../errors.js";
+import {
+  Fault,
+  OverloadedError,
+  type Problem,
+  Refusal,
+  SynodError,
+  UnavailableError,
+  UnknownError,
+} from "../errors.js";
 import { type Target, type Where, find, hasRun, isServer } from "../find.js";
 import { parse } from "../values/json.js";
 import { refusals } from "../verbs/errors.js";
@@ -118,7 +126,11 @@ export class Node {
         if (error instanceof SynodError) throw error;
         const isSilent = error instanceof Error && error.name === "TimeoutError";
         if (error instanceof ConnectError) lost = new Lost(new UnavailableError(error.message), false, 0, true);
-        else lost = error instanceof Lost ? error : new Lost(new UnavailableError(`${this.url}: ${reason(error)}`), true, 0, isSilent);
+        else
+          lost =
+            error instanceof Lost
+              ? error
+              : new Lost(new UnavailableError(`${this.url}: ${reason(error)}`), true, 0, isSilent);
       }
       maybe ||= lost.maybe && ask.method !== "GET";
       const now = Date.now();
@@ -173,7 +185,12 @@ export class Node {
     });
     this.exchange ??= isServer ? await overSockets(() => this.target) : overFetch;
     ask.headers.authorization = `Bearer ${this.target.token}`;
-    const answer = await this.exchange(this.url, ask, ask.isStream ? SILENCE_MAX_MS : ask.timeoutMs + (ask.waitMs ?? 0), signal);
+    const answer = await this.exchange(
+      this.url,
+      ask,
+      ask.isStream ? SILENCE_MAX_MS : ask.timeoutMs + (ask.waitMs ?? 0),
+      signal,
+    );
     if (answer.member) this.seekLeader(answer.member, this.exchange);
     if (answer.status < 300) return answer;
     const problem = problemOf(await answer.whole());
@@ -216,7 +233,9 @@ export const turn = (): Promise<void> => new Promise((done) => void (globalThis.
 /** Waits for a promise, but not longer than this time. */
 export async function atMost(ms: number, promise: Promise<unknown>, signal?: AbortSignal): Promise<void> {
   const timer = new AbortController();
-  await Promise.race([promise, sleep(ms, signal ? AbortSignal.any([signal, timer.signal]) : timer.signal)]).finally(() => timer.abort());
+  await Promise.race([promise, sleep(ms, signal ? AbortSignal.any([signal, timer.signal]) : timer.signal)]).finally(
+    () => timer.abort(),
+  );
 }
 
 function reason(error: unknown): string {
@@ -236,10 +255,18 @@ async function overFetch(url: string, ask: Ask, silenceMs: number, signal?: Abor
   const { method, headers, body, path } = ask;
   // For a stream only the head is limited here; its own signal ends it when it is silent later.
   const head = new AbortController();
-  const late = setTimeout(() => head.abort(new DOMException(`no answer for ${silenceMs} ms`, "TimeoutError")), silenceMs);
+  const late = setTimeout(
+    () => head.abort(new DOMException(`no answer for ${silenceMs} ms`, "TimeoutError")),
+    silenceMs,
+  );
   const timeout = ask.isStream ? head.signal : AbortSignal.timeout(silenceMs);
   const ends = signal ? AbortSignal.any([signal, timeout]) : timeout;
-  const response = await fetch(url + path, { method, headers, body: body as BodyInit | undefined, signal: ends }).finally(() => clearTimeout(late));
+  const response = await fetch(url + path, {
+    method,
+    headers,
+    body: body as BodyInit | undefined,
+    signal: ends,
+  }).finally(() => clearTimeout(late));
   return {
     status: response.status,
     chunks: response.body ?? emptied(),

@@ -13,14 +13,19 @@ const PORT = 7171;
 export async function program(): Promise<string> {
   const { createRequire } = await builtin<typeof import("node:module")>("module");
   try {
-    return env("SYNOD") ?? createRequire(import.meta.url).resolve(`synod-${process.platform}-${process.arch}/bin/synod`);
+    return (
+      env("SYNOD") ?? createRequire(import.meta.url).resolve(`synod-${process.platform}-${process.arch}/bin/synod`)
+    );
   } catch {
     return "synod";
   }
 }
 
 function answers(data: string): Promise<boolean> {
-  return new Node({ data }).send({ method: "GET", path: "/readyz", headers: {}, patienceMs: 0, timeoutMs: 1_000 }).then(() => true, () => false);
+  return new Node({ data }).send({ method: "GET", path: "/readyz", headers: {}, patienceMs: 0, timeoutMs: 1_000 }).then(
+    () => true,
+    () => false,
+  );
 }
 
 /** @internal Starts a node in a directory, and waits until one answers there. Its output goes to `serve.log`. */
@@ -32,7 +37,11 @@ export async function serve(data: string, ...options: string[]): Promise<import(
   const node = spawn(await program(), ["serve", "--data", data, ...options], { stdio: ["ignore", output, output] });
   fs.closeSync(output);
   await new Promise((done, failed) => {
-    node.on("spawn", done).on("error", ({ message }) => failed(new SetupError(`cannot run the program \`synod\` (${message}); set SYNOD to its path`)));
+    node
+      .on("spawn", done)
+      .on("error", ({ message }) =>
+        failed(new SetupError(`cannot run the program \`synod\` (${message}); set SYNOD to its path`)),
+      );
   });
   let end = Date.now() + START_MS;
   // Another process may have started one at the same time.
@@ -40,7 +49,9 @@ export async function serve(data: string, ...options: string[]): Promise<import(
   while (!(await answers(data))) {
     if (Date.now() > end) {
       node.kill("SIGKILL");
-      throw new SetupError(`the node in ${data} did not start: ${fs.readFileSync(`${data}/serve.log`, "utf8").trim().split("\n").at(-1)}`);
+      throw new SetupError(
+        `the node in ${data} did not start: ${fs.readFileSync(`${data}/serve.log`, "utf8").trim().split("\n").at(-1)}`,
+      );
     }
     await sleep(2);
   }
@@ -55,7 +66,9 @@ export function ensureNode({ where, logger }: Synod): Promise<unknown> {
     const data = where.data ?? dataDir();
     if (where.url || (!where.data && env("SYNOD_URL")) || (await answers(data))) return;
     const probe = (await builtin<typeof import("node:net")>("net")).createServer();
-    const port = await new Promise<number>((done) => probe.on("error", () => done(0)).listen(PORT, "127.0.0.1", () => probe.close(() => done(PORT))));
+    const port = await new Promise<number>((done) =>
+      probe.on("error", () => done(0)).listen(PORT, "127.0.0.1", () => probe.close(() => done(PORT))),
+    );
     (await serve(data, "--detached", "--http", `127.0.0.1:${port}`)).unref();
     logger.warn(`started a node with its data in ${data}; stop it with: synod stop`);
   };

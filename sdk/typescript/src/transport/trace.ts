@@ -45,12 +45,18 @@ export function active(): string | undefined {
 }
 
 /** Calls a handler in a span for its work, by the conventions for messaging. */
-export function processing(held: Held & { trace?: string }, destination: string, call: () => Promise<unknown>): Promise<unknown> {
+export function processing(
+  held: Held & { trace?: string },
+  destination: string,
+  call: () => Promise<unknown>,
+): Promise<unknown> {
   const { trace, context } = api() ?? {};
   if (!trace) return call();
   const [, traceId, spanId = "", flags = ""] = held.trace?.split("-") ?? [];
   const origin = traceId && { traceId, spanId, traceFlags: parseInt(flags, 16), isRemote: true };
-  const parent = origin ? context?.active().setValue(SPAN, { spanContext: () => origin }) : context?.active().deleteValue(SPAN);
+  const parent = origin
+    ? context?.active().setValue(SPAN, { spanContext: () => origin })
+    : context?.active().deleteValue(SPAN);
   const attributes = {
     "messaging.system": "synod",
     "messaging.operation.type": "process",
@@ -59,7 +65,13 @@ export function processing(held: Held & { trace?: string }, destination: string,
     "messaging.message.id": `${held.id}`,
     ...held.attributes?.(),
   };
-  const span = trace.getTracer("synod").startSpan(`process ${destination}`, { kind: CONSUMER, attributes, links: origin ? [{ context: origin }] : [] }, parent);
+  const span = trace
+    .getTracer("synod")
+    .startSpan(
+      `process ${destination}`,
+      { kind: CONSUMER, attributes, links: origin ? [{ context: origin }] : [] },
+      parent,
+    );
   // A handler that waits for a person never ends.
   const forget = held.atHalt(() => span.end());
   const handled = context && parent ? context.with(parent.setValue(SPAN, span), call) : call();

@@ -3,9 +3,9 @@
 // `fetch` there ends long waits, and cannot be told which certificate to trust. `node:http` takes as long for a request as the node itself.
 
 import type { Socket } from "node:net";
-import { blake3, hex } from "../values/blake3.js";
 import { SetupError } from "../errors.js";
 import { type Target, builtin } from "../find.js";
+import { blake3, hex } from "../values/blake3.js";
 import type { Answer, Ask, Exchange } from "./http.js";
 
 /** How long connecting may take, and the same if there is another address to try. */
@@ -35,7 +35,10 @@ class Wire {
   private isChunked = false;
   private isReusable = false;
 
-  constructor(private readonly socket: Socket, private readonly idle: Wire[]) {
+  constructor(
+    private readonly socket: Socket,
+    private readonly idle: Wire[],
+  ) {
     socket.on("data", (more: Buffer) => {
       if (!this.unwatch) return this.fail(new Error("an answer without a request"));
       this.unread = this.unread.length ? Buffer.concat([this.unread, more]) : more;
@@ -60,7 +63,8 @@ class Wire {
     const { socket } = this;
     let late: ReturnType<typeof setTimeout> | undefined;
     const abort = (): void => this.fail(new DOMException("the call was cancelled", "AbortError"));
-    const cancel = (): void => (lingers && !socket.writableLength ? void (socket.end(), (late = setTimeout(abort, LINGER_MS))) : abort());
+    const cancel = (): void =>
+      lingers && !socket.writableLength ? void (socket.end(), (late = setTimeout(abort, LINGER_MS))) : abort();
     this.unwatch = () => (clearTimeout(late), signal?.removeEventListener("abort", cancel));
     signal?.addEventListener("abort", cancel);
     if (socket.timeout !== silenceMs) socket.setTimeout(silenceMs);
@@ -107,7 +111,9 @@ class Wire {
       if (this.unread.length > AHEAD_MAX) this.refuse(this.unread.toString("latin1", 0, 40));
       await this.more();
     }
-    return this.take(this.unread.indexOf(end) + end.length).toString("latin1").slice(0, -end.length);
+    return this.take(this.unread.indexOf(end) + end.length)
+      .toString("latin1")
+      .slice(0, -end.length);
   }
 
   private async whole(): Promise<Uint8Array> {
@@ -180,7 +186,8 @@ export async function overSockets(target: () => Target | undefined): Promise<Exc
 function encoded({ host, pathname }: URL, { method, path, headers, body = "" }: Ask): Buffer {
   // The client has checked all other headers.
   if (/[^\x21-\x7e]/.test(path)) throw new SetupError(`${JSON.stringify(path)} is no command or query`);
-  if (/[^\x20-\x7e]/.test(headers.authorization ?? "")) throw new SetupError("the token has a character that no token has; copy it again");
+  if (/[^\x20-\x7e]/.test(headers.authorization ?? ""))
+    throw new SetupError("the token has a character that no token has; copy it again");
   const content = typeof body === "string" ? Buffer.from(body) : body;
   let head = `${method} ${pathname.replace(/\/$/, "")}${path} HTTP/1.1\r\nhost: ${host}\r\n`;
   for (const name in headers) head += `${name}: ${headers[name]}\r\n`;
@@ -189,12 +196,20 @@ function encoded({ host, pathname }: URL, { method, path, headers, body = "" }: 
 }
 
 /** Opens a connection. Its certificate is checked before anything is sent. */
-async function connect(address: URL, { urls = [], certificate, ca }: Partial<Target> = {}, signal?: AbortSignal): Promise<Socket> {
+async function connect(
+  address: URL,
+  { urls = [], certificate, ca }: Partial<Target> = {},
+  signal?: AbortSignal,
+): Promise<Socket> {
   const net = await builtin<typeof import("node:net")>("net");
   const tls = address.protocol === "https:" ? await builtin<typeof import("node:tls")>("tls") : undefined;
   const host = address.hostname.replace(/^\[|\]$/g, "");
   const place = { host, port: Number(address.port || (tls ? 443 : 80)) };
-  const trust = certificate ? { rejectUnauthorized: false } : tls && ca ? { ca: (await builtin<typeof import("node:fs")>("fs")).readFileSync(ca) } : {};
+  const trust = certificate
+    ? { rejectUnauthorized: false }
+    : tls && ca
+      ? { ca: (await builtin<typeof import("node:fs")>("fs")).readFileSync(ca) }
+      : {};
   signal?.throwIfAborted();
   const secure = tls?.connect({ ...place, ...trust, servername: net.isIP(host) ? undefined : host });
   const socket = secure ?? net.connect(place);
@@ -204,13 +219,16 @@ async function connect(address: URL, { urls = [], certificate, ca }: Partial<Tar
   signal?.addEventListener("abort", giveUp);
   try {
     await new Promise((done, failed) => socket.once(secure ? "secureConnect" : "connect", done).once("error", failed));
-    if (secure && certificate && hex(blake3(secure.getPeerCertificate().raw)) !== certificate) throw new Error("the node has another certificate than the node of this machine");
+    if (secure && certificate && hex(blake3(secure.getPeerCertificate().raw)) !== certificate)
+      throw new Error("the node has another certificate than the node of this machine");
     return socket.setNoDelay(true).setKeepAlive(true, KEEPALIVE_MS);
   } catch (error) {
     socket.destroy();
     const { code = "", message } = error as NodeJS.ErrnoException;
     if (!/CERT|SELF_SIGNED|UNABLE_TO_VERIFY/.test(code)) throw new ConnectError(message || code);
-    throw new SetupError(`cannot verify the certificate of ${address.origin}: ${message}; set SYNOD_CA to a file with its authority`);
+    throw new SetupError(
+      `cannot verify the certificate of ${address.origin}: ${message}; set SYNOD_CA to a file with its authority`,
+    );
   } finally {
     clearTimeout(late);
     signal?.removeEventListener("abort", giveUp);

@@ -3,8 +3,14 @@
 const IV = [0x6a09e667, 0xbb67ae85, 0x3c6ef372, 0xa54ff53a, 0x510e527f, 0x9b05688c, 0x1f83d9ab, 0x5be0cd19];
 const PERMUTATION = [2, 6, 3, 10, 7, 0, 4, 13, 1, 11, 12, 5, 9, 14, 15, 8];
 const COLUMNS_AND_DIAGONALS = [
-  [0, 4, 8, 12], [1, 5, 9, 13], [2, 6, 10, 14], [3, 7, 11, 15],
-  [0, 5, 10, 15], [1, 6, 11, 12], [2, 7, 8, 13], [3, 4, 9, 14],
+  [0, 4, 8, 12],
+  [1, 5, 9, 13],
+  [2, 6, 10, 14],
+  [3, 7, 11, 15],
+  [0, 5, 10, 15],
+  [1, 6, 11, 12],
+  [2, 7, 8, 13],
+  [3, 4, 9, 14],
 ] as const;
 const CHUNK = 1024;
 const [CHUNK_START, CHUNK_END, PARENT, ROOT] = [1, 2, 4, 8];
@@ -13,7 +19,10 @@ function compress(chaining: number[], words: Uint32Array, length: number, counte
   const v = Uint32Array.from([...chaining, ...IV.slice(0, 4), counter, counter / 2 ** 32, length, flags]);
   for (let round = 0; round < 7; round++) {
     COLUMNS_AND_DIAGONALS.forEach(([a, b, c, d], n) => {
-      for (const [word, right, last] of [[words[2 * n]!, 16, 12], [words[2 * n + 1]!, 8, 7]] as const) {
+      for (const [word, right, last] of [
+        [words[2 * n]!, 16, 12],
+        [words[2 * n + 1]!, 8, 7],
+      ] as const) {
         v[a]! += v[b]! + word;
         v[d] = rotated(v[d]! ^ v[a]!, right);
         v[c]! += v[d];
@@ -33,7 +42,10 @@ function node(data: Uint8Array, counter: number, root: number): number[] {
   if (data.length > CHUNK) {
     // The left part has as many chunks as possible: a power of two, and fewer than all.
     const left = CHUNK << (31 - Math.clz32((data.length - 1) / CHUNK));
-    const children = [...node(data.subarray(0, left), counter, 0), ...node(data.subarray(left), counter + left / CHUNK, 0)];
+    const children = [
+      ...node(data.subarray(0, left), counter, 0),
+      ...node(data.subarray(left), counter + left / CHUNK, 0),
+    ];
     return compress(IV, Uint32Array.from(children), 64, 0, PARENT | root);
   }
   let chaining = IV;

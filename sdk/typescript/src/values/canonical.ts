@@ -21,7 +21,9 @@ export function canonical(value: unknown, depth = 0): string {
     const own = new Map<string, unknown>(members);
     return `{${names.map((name) => `${text(name)}:${canonical(own.get(name), depth + 1)}`).join(",")}}`;
   }
-  throw new InvalidError(`${JSON.stringify(value)} has no canonical JSON; send whole numbers within ±(2^53 − 1), or text`);
+  throw new InvalidError(
+    `${JSON.stringify(value)} has no canonical JSON; send whole numbers within ±(2^53 − 1), or text`,
+  );
 }
 
 function text(value: string): string {

@@ -4,10 +4,10 @@
 // A dot that was seen but has no entry was superseded or removed.
 // The rule of a key defines what an edit adds and supersedes. Texts and digests are those of the Rust SDK and the node.
 
-import { blake3, hex } from "./blake3.js";
-import { byteLength, canonical, compare, quote } from "./canonical.js";
 import type { Payload } from "../handle.js";
 import { ConflictError, ExhaustedError, InvalidError } from "../verbs/errors.js";
+import { blake3, hex } from "./blake3.js";
+import { byteLength, canonical, compare, quote } from "./canonical.js";
 
 /** How concurrent writes to a key merge. */
 export type Rule = "last" | "all" | "count" | "sum" | "max" | "min" | "set" | "flag" | "append";
@@ -68,7 +68,11 @@ export class Seen {
     const before = own.filter((span) => span[1] < from - 1);
     const after = own.filter((span) => span[0] > to + 1);
     const merged = own.slice(before.length, own.length - after.length);
-    this.of.set(actor, [...before, [Math.min(from, ...merged.map(([first]) => first)), Math.max(to, ...merged.map(([, last]) => last))], ...after]);
+    this.of.set(actor, [
+      ...before,
+      [Math.min(from, ...merged.map(([first]) => first)), Math.max(to, ...merged.map(([, last]) => last))],
+      ...after,
+    ]);
   }
 
   minus(other: Seen): Seen {
@@ -88,7 +92,11 @@ export class Seen {
 const nameOf = ({ actor, n }: Dot): string => `${n}@${actor}`;
 const byDot = (a: Dot, b: Dot): number => compare(a.actor, b.actor) || a.n - b.n;
 const isSame = (a: Entry, b: Entry): boolean =>
-  a.key === b.key && a.rule === b.rule && a.value === b.value && a.stamp?.ms === b.stamp?.ms && a.stamp?.n === b.stamp?.n;
+  a.key === b.key &&
+  a.rule === b.rule &&
+  a.value === b.value &&
+  a.stamp?.ms === b.stamp?.ms &&
+  a.stamp?.n === b.stamp?.n;
 
 /** A copy, or a part of one. */
 export class State {
@@ -146,9 +154,17 @@ export class State {
   }
 
   /** Carries out an edit and returns its delta, a part for other copies to join. Without a value, `remove` removes all values. */
-  edit(actor: string, key: string, rule: Rule, change: "write" | "remove", value: string | undefined, stamp: Stamp): State {
+  edit(
+    actor: string,
+    key: string,
+    rule: Rule,
+    change: "write" | "remove",
+    value: string | undefined,
+    stamp: Stamp,
+  ): State {
     let here = [...(this.ofKey.get(key)?.values() ?? [])];
-    if (value !== undefined && (rule === "set" || change === "remove")) here = here.filter((entry) => entry.value === value);
+    if (value !== undefined && (rule === "set" || change === "remove"))
+      here = here.filter((entry) => entry.value === value);
     const { add, gone } = change === "write" ? written(actor, rule, value!, here) : { add: undefined, gone: here };
     const delta = new State();
     for (const dot of gone) {
@@ -255,12 +271,15 @@ function written(actor: string, rule: Rule, value: string, here: Entry[]): { add
     const own = here.filter((entry) => entry.actor === actor);
     const share = own.reduce((sum, entry) => sum + Number(entry.value), number);
     if (Math.abs(share) > SHARE_MAX) {
-      throw new ExhaustedError(`this would bring the share of one copy to ${share}, beyond ±${SHARE_MAX}`, { code: "exhausted" });
+      throw new ExhaustedError(`this would bring the share of one copy to ${share}, beyond ±${SHARE_MAX}`, {
+        code: "exhausted",
+      });
     }
     return number ? { add: String(share), gone: own } : { gone: [] };
   }
   if (rule === "max" || rule === "min") {
-    const isBetter = (was: Entry): boolean => (rule === "max" ? number > Number(was.value) : number < Number(was.value));
+    const isBetter = (was: Entry): boolean =>
+      rule === "max" ? number > Number(was.value) : number < Number(was.value);
     if (!here.every(isBetter)) return { gone: [] };
   }
   return { add: value, gone: here };
@@ -275,7 +294,10 @@ function sent(rule: Rule, value: string): number {
   } else if (rules.includes(rule) && /^-?\d+$/.test(value) && (rule !== "count" || Number(value) >= 0)) {
     return Number(value);
   }
-  throw new InvalidError(`a key with the rule \`${rule}\` does not take ${value.slice(0, 40)}; see docs/guide/17-merge.md`, { code: "invalid" });
+  throw new InvalidError(
+    `a key with the rule \`${rule}\` does not take ${value.slice(0, 40)}; see docs/guide/17-merge.md`,
+    { code: "invalid" },
+  );
 }
 
 function twoEdits({ actor, n }: Dot): ConflictError {

@@ -12,7 +12,8 @@ const size = (text: string): number => new TextEncoder().encode(text).length;
 /** Describes what was thrown. The remark follows its message. */
 export function reason(error: unknown, remark = ""): string {
   const lines: Line[] = [[0, cut(head(error), REASON_MAX * 0.6)], [0, remark], ...frames(error, 1)];
-  for (const cause of causes(error)) lines.push([2, cut(`caused by ${head(cause)}`, REASON_MAX / 5)], ...frames(cause, 3));
+  for (const cause of causes(error))
+    lines.push([2, cut(`caused by ${head(cause)}`, REASON_MAX / 5)], ...frames(cause, 3));
   let room = REASON_MAX;
   for (const line of [...lines].sort((a, b) => a[0] - b[0])) {
     if (line[1] && size(line[1]) < room) room -= size(line[1]) + 1;
@@ -48,7 +49,8 @@ function frames(error: unknown, rank: number): Line[] {
   const stack = error instanceof Error && typeof error.stack === "string" ? error.stack.replace(error.message, "") : "";
   // The second form is that of Firefox and Safari.
   const all = stack.split("\n").filter((line) => /^\s+at |@.*:\d+$/.test(line));
-  const isOfLibrary = (line: string): boolean => /node_modules|node:|<anonymous>\)/.test(line) || (!!OWN && line.includes(OWN));
+  const isOfLibrary = (line: string): boolean =>
+    /node_modules|node:|<anonymous>\)/.test(line) || (!!OWN && line.includes(OWN));
   // The outermost frame of the program is its handler.
   const handler = all.findLastIndex((line) => !isOfLibrary(line));
   return all.map((line, n) => [isOfLibrary(line) ? rank + 10 : rank - (n === handler ? 0.5 : 0), cut(line, 200)]);

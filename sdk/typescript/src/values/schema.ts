@@ -37,7 +37,9 @@ export class PayloadError extends FatalError {
 export async function fitted<T>(schema: Schema<Payload, T>, value: unknown, what: "body" | "result"): Promise<T> {
   const outcome = await schema["~standard"].validate(value);
   if (!outcome.issues) return outcome.value;
-  const issues = outcome.issues.slice(0, ISSUES_MAX).map(({ path = [], message }) => `${what}${path.map(step).join("")}: ${message}`);
+  const issues = outcome.issues
+    .slice(0, ISSUES_MAX)
+    .map(({ path = [], message }) => `${what}${path.map(step).join("")}: ${message}`);
   throw new PayloadError(issues.join("; "));
 }
 
@@ -55,7 +57,8 @@ export async function checked(schema: Schema, value: unknown, what: "body" | "re
 /** Refuses what is no schema. */
 export function checkShapes({ body, result }: Shapes): void {
   for (const [name, schema] of Object.entries({ body, result })) {
-    if (schema !== undefined && !schema?.["~standard"]) throw new SetupError(`${name} takes a Standard Schema, such as z.object({ … }) of Zod`);
+    if (schema !== undefined && !schema?.["~standard"])
+      throw new SetupError(`${name} takes a Standard Schema, such as z.object({ … }) of Zod`);
   }
 }
 

@@ -10,6 +10,8 @@ export interface PushReply extends Reply {
   state: "waiting" | "ready" | "leased" | "parked" | "done" | "dead" | "cancelled";
   /** Whether a task with the unique key existed already; nothing was added then. */
   existing: boolean;
+  /** For a child: the number of the spawn among the outcomes of its parent. */
+  order?: number;
 }
 
 /** The tasks, in order. */
@@ -40,6 +42,12 @@ export interface PushAllTask {
   parent?: number | undefined;
   /** The key whose rate limit applies to the task, such as a model. Queues share their keys. */
   rateKey?: string | undefined;
+  /** Exclusive key: tasks with the same one run one after the other, in the order of their pushes, each from its beginning to its end. Queues share their keys. */
+  exclusive?: string | undefined;
+  /** Keep the unique key for this many milliseconds after the task has ended. */
+  uniqueForMs?: number | undefined;
+  /** Cancel the task if it has not ended this many milliseconds after its push, or after its retry. Waits count. */
+  deadlineMs?: number | undefined;
 }
 
 /** The reply to `queue.push_all`. */
@@ -78,8 +86,12 @@ export interface ClaimTask {
   steps?: number;
   /** Number of pieces of output outside of steps that were kept: do not emit these again. */
   emitted?: number;
-  /** How often it was retried from a step. */
+  /** How often it was restarted, or retried from a step. */
   restarts?: number;
+  /** The task was pushed before the setting `common_step_keys` was on. */
+  oldKeys: boolean;
+  /** The task was cancelled: begin no step, and suspend it with the wait `cancel`. */
+  cancelling: boolean;
 }
 
 /** The reply to `queue.claim`. */
@@ -110,6 +122,8 @@ export interface ExtendAllReply extends Reply {
   tasks: number[];
   /** Tasks whose lease you had lost: stop working on them. */
   stale: number[];
+  /** Finished tasks with signals that they have not received. */
+  unread: number[];
 }
 
 /** What the task has used since the last report, such as `{"tokens":1200,"cost":3500}`. */
@@ -132,6 +146,8 @@ export interface FinishReply extends Reply {
   tasks: ClaimTask[];
   /** Why you get no more work. Left out as long as work goes on. */
   stop?: string;
+  /** It has signals that it has not received. */
+  unread: boolean;
 }
 
 /** The tasks. */
@@ -170,6 +186,8 @@ export interface CancelReply extends Reply {
   ended: number[];
   /** Unfinished tasks that they have pushed, not spawned, and that go on; at most 100. */
   left: number[];
+  /** Those of `tasks` that go on for their grace period, to compensate. */
+  compensating: number[];
 }
 
 /** The reply to `queue.retry`. */
@@ -214,6 +232,12 @@ export interface StepReply extends Reply {
   existing: boolean;
   /** Why you must not begin another step: release the task. Left out as long as work goes on. */
   stop?: string;
+  /** The number of its outcome. */
+  order?: number;
+  /** With `retry_ms`: the `order` of each failure inside of it that was reopened. */
+  reopened: number[];
+  /** The task was cancelled: begin no step, and suspend it with the wait `cancel`. */
+  cancelling: boolean;
 }
 
 /** The task is ready again when the first of them ends. */
@@ -222,24 +246,46 @@ export interface SuspendWait {
   sleep?: string | undefined;
   /** The name of a signal. */
   signal?: string | undefined;
-  /** Which sleep or receipt with this name it is, from 1. Default 1. */
+  /** Which wait of this kind and name it is, from 1. Default 1. */
   occurrence?: number | undefined;
-  /** How long to sleep, or how long at most to wait for the signal, in milliseconds. It counts from the first time that the wait is sent. */
+  /** How long to sleep, or how long to wait at most, in milliseconds. It counts from the first time that the wait is sent. */
   forMs?: number | undefined;
   /** Children of the task: wait until all are done, or one is dead or cancelled. */
   children?: number[] | undefined;
   /** Wait for the end of all these children, also if one fails. */
   all?: boolean | undefined;
+  /** A question. A task that is suspended with one is parked. */
+  question?: string | undefined;
+  /** Its suggested answers. */
+  options?: string[] | undefined;
+  /** Who is asked. Default: a person. */
+  to?: "person" | "caller" | undefined;
+  /** An exclusive key. The task holds it until a step releases it, or until its end. */
+  hold?: string | undefined;
+  /** The cancel of a task that has a grace period. */
+  cancel?: boolean | undefined;
+  /** The path of the step around it, such as `agent#1/tool#2`. */
+  inside?: string | undefined;
+  /** The highest `order` that the program had got when it made this call. Default: all so far. */
+  seen?: number | undefined;
+  /** A checksum of the call's input, which `steps` returns. */
+  input?: number | undefined;
 }
 
 /** The reply to `queue.suspend`. */
 export interface SuspendReply extends Reply {
-  /** `waiting`, or `leased` if a wait has ended already: you still hold the task then. */
+  /** `waiting` or `parked`; or `leased`, with `stay` or if a wait has ended already: you still hold the task then. */
   state: "waiting" | "ready" | "leased" | "parked" | "done" | "dead" | "cancelled";
   /** The positions of the waits that have ended, from 0. */
   over: number[];
   /** Send it to `steps` to read their outcomes. */
   after?: number;
+  /** If it stays and no wait has ended: send this to `steps` to wait for a change. */
+  news?: number;
+  /** Then also: the milliseconds until the first deadline. */
+  leftMs?: number;
+  /** The task was cancelled: begin no step, and suspend it with the wait `cancel`. */
+  cancelling: boolean;
 }
 
 /** The pieces, in order. */
@@ -252,6 +298,8 @@ export interface EmitChunk {
   occurrence?: number | undefined;
   /** How many pieces were joined in it, for `emitted` of a later claim. Default 1. */
   pieces?: number | undefined;
+  /** The path of the step around that step, such as `agent#1/tool#2`. */
+  inside?: string | undefined;
 }
 
 /** The reply to `queue.expose`. */
@@ -398,6 +446,8 @@ export interface ShowReply extends Reply {
   caller?: string;
   /** The principal that its question is for; left out if it is for a person. */
   askedOf?: string;
+  /** The id of its open question, if that is a step. */
+  questionId?: number;
 }
 
 /** The reply to `queue.list`. */
@@ -503,9 +553,9 @@ export interface StepsStep {
   /** Which step of this kind and name it is, from 1. */
   occurrence: number;
   /** What it records. */
-  kind: "step" | "child" | "sleep" | "signal" | "answer";
+  kind: "step" | "child" | "sleep" | "signal" | "answer" | "hold" | "cancel";
   /** How far it has come. */
-  state: "open" | "done" | "timed_out" | "dead" | "cancelled";
+  state: "open" | "done" | "timed_out" | "dead" | "cancelled" | "failed";
   /** When it began. */
   began: number;
   /** When it ended. */
@@ -530,6 +580,22 @@ export interface StepsStep {
   at: number;
   /** What the function or the child has returned, the body of the signal, or the answer. */
   result: Payload;
+  /** With `all`: its number in the task; for a child, also that of the spawn's outcome. */
+  number?: number;
+  /** With `all`: the number of its outcome. A replay gets the lowest first. The end of a child has none until it is awaited. */
+  order?: number;
+  /** With `all`: the checksum of its input. */
+  input?: number;
+  /** The path of the step around it. */
+  inside?: string;
+  /** How the result is encoded, unless it is the value itself. */
+  form?: "typed" | "blob";
+  /** How often it has failed. */
+  tries?: number;
+  /** Its failure no longer counts: the next call tries again. */
+  reopened: boolean;
+  /** The fence of its exclusive key. */
+  holdFence?: number;
 }
 
 /** The reply to `queue.steps`. */
@@ -538,6 +604,12 @@ export interface StepsReply extends Reply {
   steps: StepsStep[];
   /** Send this as `after` to get the next page; left out on the last page. */
   next?: number;
+  /** With `all`: the warnings about the run, oldest first. */
+  warnings: string[];
+  /** With `all`: its grace period for cancels. */
+  cancelGraceMs?: number;
+  /** With `news`: nothing has changed. */
+  waiting: boolean;
 }
 
 /** The records, oldest first. */
@@ -718,6 +790,22 @@ export interface PushOptions {
   fence?: number | undefined;
   /** Make the task a call of an exposed queue, in this conversation: it can ask you questions, and your calls of one conversation run one at a time. */
   context?: string | undefined;
+  /** Exclusive key: tasks with the same one run one after the other, in the order of their pushes, each from its beginning to its end. Queues share their keys. */
+  exclusive?: string | undefined;
+  /** Keep the unique key for this many milliseconds after the task has ended. */
+  uniqueForMs?: number | undefined;
+  /** Cancel the task if it has not ended this many milliseconds after its push, or after its retry. Waits count. */
+  deadlineMs?: number | undefined;
+  /** Also send the signal with this name: to the new task, or to the one that has the unique key. */
+  signalName?: string | undefined;
+  /** The content of that signal: any JSON. */
+  signalBody?: Payload | undefined;
+  /** With `step`: the path of the step around it, such as `agent#1/tool#2`. */
+  inside?: string | undefined;
+  /** With `step`: the highest `order` that the program had got when it made this call. Default: all so far. */
+  seen?: number | undefined;
+  /** With `step`: a checksum of the call's input, which `steps` returns. */
+  input?: number | undefined;
 }
 
 /** The named arguments of `queue.claim`. */
@@ -756,6 +844,8 @@ export interface FinishOptions {
   leaseMs?: number | undefined;
   /** What the task has used since the last report, such as `{"tokens":1200,"cost":3500}`. */
   usage?: FinishUsage | undefined;
+  /** Restart the task instead if it has not received a signal with a name that it has waited for. */
+  restartUnread?: boolean | undefined;
 }
 
 /** The named arguments of `queue.finish_all`. */
@@ -774,6 +864,10 @@ export interface FailOptions {
   retryMs?: number | undefined;
   /** What the attempt has used since the last report. */
   usage?: FinishUsage | undefined;
+  /** The `order` of each recorded failure that has caused this one. */
+  causes?: number[] | undefined;
+  /** Do not reopen a failure that the program has acted on. */
+  strict?: boolean | undefined;
 }
 
 /** The named arguments of `queue.release_all`. */
@@ -804,6 +898,8 @@ export interface ParkOptions {
 export interface AnswerOptions {
   /** The number of the suggested answer that this is, from 1. The node adds it if the answer is the text of one. */
   choice?: number | undefined;
+  /** The `question_id` of the task. The answer is refused if that question is no longer open. */
+  id?: number | undefined;
 }
 
 /** The named arguments of `queue.cancel`. */
@@ -812,6 +908,8 @@ export interface CancelOptions {
   reason?: string | undefined;
   /** The task that takes their place: tasks that wait for them wait for it instead. */
   replacedBy?: number | undefined;
+  /** Give them no grace period to compensate. */
+  force?: boolean | undefined;
 }
 
 /** The named arguments of `queue.retry`. */
@@ -820,6 +918,8 @@ export interface RetryOptions {
   from?: string | undefined;
   /** Which step with this name it is, from 1. Default 1. */
   occurrence?: number | undefined;
+  /** The path of the step around it, such as `agent#1/tool#2`. */
+  inside?: string | undefined;
 }
 
 /** The named arguments of `queue.pause`. */
@@ -848,6 +948,8 @@ export interface LimitOptions {
 export interface ThrottleOptions {
   /** Why, in one sentence. */
   reason?: string | undefined;
+  /** The `order` of each recorded failure that has caused this one. */
+  causes?: number[] | undefined;
 }
 
 /** The named arguments of `queue.step`. */
@@ -862,6 +964,34 @@ export interface StepOptions {
   digest?: string | undefined;
   /** How long it took, in milliseconds. */
   tookMs?: number | undefined;
+  /** The path of the step around it, such as `agent#1/tool#2`. */
+  inside?: string | undefined;
+  /** The highest `order` that the program had got when it made this call. Default: all so far. */
+  seen?: number | undefined;
+  /** A checksum of the call's input, which `steps` returns. */
+  input?: number | undefined;
+  /** How the result is encoded, unless it is the value itself. */
+  form?: "typed" | "blob" | undefined;
+  /** The step has failed, and `result` describes the error. A later record replaces this one. */
+  failed?: boolean | undefined;
+  /** The `order` of each recorded failure that has caused this one. */
+  causes?: number[] | undefined;
+  /** With `failed`: reopen the step at once, and begin the sleep `(retry)` of this many milliseconds inside of it. */
+  retryMs?: number | undefined;
+  /** With `failed`: its retries are used up, so only `retry` reopens it. */
+  last?: boolean | undefined;
+  /** Do not reopen a failure that the program has acted on. */
+  strict?: boolean | undefined;
+  /** Also release the exclusive key that the task holds with this fence. */
+  release?: number | undefined;
+}
+
+/** The named arguments of `queue.suspend`. */
+export interface SuspendOptions {
+  /** End the waits in the order in which they became due, and one that takes a signal or a key only alone. */
+  ordered?: boolean | undefined;
+  /** Keep the task also if no wait has ended, because steps still run. */
+  stay?: boolean | undefined;
 }
 
 /** The named arguments of `queue.expose`. */
@@ -882,6 +1012,20 @@ export interface NotifyOptions {
   id?: string | undefined;
   /** A JSON object with `token` and `authorization` for the headers of notifications, and the `version` of A2A. */
   secret?: string | undefined;
+}
+
+/** The named arguments of `queue.restart`. */
+export interface RestartOptions {
+  /** Its new content: any JSON. Default: as before. */
+  body?: Payload | undefined;
+}
+
+/** The named arguments of `queue.annotate`. */
+export interface AnnotateOptions {
+  /** A warning for `why`, which shows the newest five. */
+  warning?: string | undefined;
+  /** How long the task may go on to compensate after a cancel, in milliseconds. */
+  cancelGraceMs?: number | undefined;
 }
 
 /** The named arguments of `queue.list`. */
@@ -940,6 +1084,16 @@ export interface StepsOptions {
   after?: number | undefined;
   /** Maximum number of results. Default 100. Iterating over the reply reads all pages. */
   limit?: number | undefined;
+  /** Also list failed and nested steps, with all that a replay needs. */
+  all?: boolean | undefined;
+  /** Only steps directly inside of the step with this path. */
+  inside?: string | undefined;
+  /** Only steps whose `order` is higher. */
+  since?: number | undefined;
+  /** List nothing, and say whether a wait may have become due since the `suspend` that returned this number. */
+  news?: number | undefined;
+  /** With `news`: how long to wait for that. Default: do not wait. */
+  waitMs?: number | undefined;
 }
 
 /** The named arguments of `queue.output`. */
@@ -1097,14 +1251,14 @@ export class Queue<C extends Caller = Caller> extends Handle<C> {
     return this.perform("throttle", { task, fence, forMs, ...options });
   }
 
-  /** Record the result of a step of a task that you hold, and extend its lease. Use it after work that a later attempt should not repeat. */
+  /** Record the result or failure of a step of a task that you hold, and extend its lease. Use it after work that a later attempt should not repeat. */
   step(task: number, fence: number, name: string, options: StepOptions = {}): Promise<StepReply> {
     return this.perform("step", { task, fence, name, ...options });
   }
 
   /** Give back a task that you hold until a sleep, the wait for a signal, or that for children has ended. The attempt does not count. Use it instead of holding a task while you wait; read the outcome with `steps`. */
-  suspend(task: number, fence: number, waits: SuspendWait[]): Promise<SuspendReply> {
-    return this.perform("suspend", { task, fence, waits });
+  suspend(task: number, fence: number, waits: SuspendWait[], options: SuspendOptions = {}): Promise<SuspendReply> {
+    return this.perform("suspend", { task, fence, waits, ...options });
   }
 
   /** Send a signal to a task. It is kept until the task waits for it. Use it to pass something to a task that has begun. */
@@ -1130,6 +1284,16 @@ export class Queue<C extends Caller = Caller> extends Handle<C> {
   /** Send the changes of one of your calls to a URL. Use it instead of waiting for a call that takes long. */
   notify(endpoint: string, task?: number, options: NotifyOptions = {}): Promise<NotifyReply> {
     return this.perform("notify", { endpoint, task, ...options });
+  }
+
+  /** Let a task that you hold begin again without its steps, children and output. It keeps its number, unread signals, exclusive key and budget. Use it in an endless loop, with the state as the body, so that its steps do not pile up. */
+  restart(task: number, fence: number, options: RestartOptions = {}): Promise<ReleaseReply> {
+    return this.perform("restart", { task, fence, ...options });
+  }
+
+  /** Store a warning about a task that you hold, or give it a grace period for cancels. Use it when a run departs from its recorded steps. */
+  annotate(task: number, fence: number, options: AnnotateOptions = {}): Promise<ReleaseReply> {
+    return this.perform("annotate", { task, fence, ...options });
   }
 
   /** Show a task with its attempts, content and result. Use it to see one task with its failed attempts and who holds it. */

@@ -146,6 +146,8 @@ export interface MeReply extends Reply {
   answers: boolean;
   /** When the credential expires. */
   until?: number;
+  /** The identity of the space, which the keys of steps are made from. */
+  spaceId?: string;
 }
 
 /** The things. */

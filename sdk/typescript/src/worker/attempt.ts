@@ -6,21 +6,23 @@
 //            ├─ asks or waits ─────▶ nothing: the task is parked or suspended already
 //            └─ the lease is lost ─▶ its signal fires; its usage is reported
 
-import { handling } from "../transport/blocks.js";
 import type { Synod } from "../client/client.js";
 import { AgentError, FailedError, FatalError, RateLimitedError, Refusal } from "../errors.js";
-import { Halted, type Held, Job, UsageError, isFinal } from "./held.js";
-import { atMost, sleep } from "../transport/http.js";
-import { stringify } from "../values/json.js";
-import { LEAVING } from "../transport/lease.js";
 import { fromApi } from "../names.js";
+import { Halted, isFinal } from "../replay/halt.js";
+import { handling } from "../transport/blocks.js";
+import { atMost, sleep } from "../transport/http.js";
+import { LEAVING } from "../transport/lease.js";
+import { processing } from "../transport/trace.js";
+import { stringify } from "../values/json.js";
 import { reason } from "../values/reason.js";
 import { type Shapes, checked, fitted } from "../values/schema.js";
-import { type Ask, type Command, type Failure, type Fields, Market, Office, type Source, Tasks } from "./sources.js";
-import { Task } from "./task.js";
-import { processing } from "../transport/trace.js";
+import { UsageError } from "../values/usage.js";
 import { StaleError } from "../verbs/errors.js";
 import type { FinishUsage } from "../verbs/queue.js";
+import { type Held, Job } from "./held.js";
+import { type Ask, type Command, type Failure, type Fields, Market, Office, type Source, Tasks } from "./sources.js";
+import { Task } from "./task.js";
 
 /** How long a handler that lost its lease may take to count its usage. The node takes only one late report. */
 const CLEANUP_MS = 1_000;
@@ -59,8 +61,10 @@ export class Attempts {
 
   /** Calls the handler. Settles when it has ended, or its lease has. */
   run(held: Held): Promise<Result | Failed> {
+    held.stopping = this.stop;
     return new Promise((done) => {
-      const handled = this.source instanceof Office && this.source.everyMs ? this.repeat(held, this.source.everyMs) : this.call(held);
+      const handled =
+        this.source instanceof Office && this.source.everyMs ? this.repeat(held, this.source.everyMs) : this.call(held);
       const failed = (error: unknown): void => done({ held, error, handled });
       held.onLost = failed;
       held.outcome(handled).then((value) => held.lost ?? done(this.result(held, value)), failed);
@@ -70,11 +74,14 @@ export class Attempts {
   private call(held: Held): Promise<unknown> {
     const { body, result } = this.shapes;
     const call = async (): Promise<unknown> => {
+      const loading = held instanceof Task && held.loading;
+      if (loading) await loading;
       if (held.lost) throw held.lost;
       if (body) Object.assign(held, { body: await fitted(body, held.body, "body") });
       let value: unknown = await this.handler.call(undefined, held);
       // An error of a generator is one of the handler.
-      if (held instanceof Job && held.fanOut && Symbol.iterator in Object(value)) value = [...(value as Iterable<unknown>)];
+      if (held instanceof Job && held.fanOut && Symbol.iterator in Object(value))
+        value = [...(value as Iterable<unknown>)];
       if (result) await checked(result, value, "result");
       return value;
     };
@@ -95,7 +102,10 @@ export class Attempts {
     try {
       const [verb, fields] = source.finish(held, value, usage);
       // The event of a result has the trace of its request, and only a queue counts usage for each of a batch.
-      const isPlain = source instanceof Tasks ? !(held as Task).trace : !(usage || held.hasUsage || source instanceof Market || source instanceof Office);
+      const isPlain =
+        source instanceof Tasks
+          ? !(held as Task).trace && !fields.restart_unread
+          : !(usage || held.hasUsage || source instanceof Market || source instanceof Office);
       return { held, verb, fields: stringify(fields), usage, isPlain };
     } catch (error) {
       if (usage) held.used(usage);
@@ -108,7 +118,13 @@ export class Attempts {
     if (error instanceof Halted) return;
     if (held instanceof Task && error instanceof RateLimitedError && !held.lost) {
       held.holder.logger.warn(`task ${held.id} is held back for ${error.retryAfterMs} ms: ${error.message}`);
-      const throttled = held.putAside((txn) => void txn.queue.throttle(held.id, held.fence, error.retryAfterMs, { reason: error.message.slice(0, 200) }));
+      const throttled = held.putAside(
+        (txn) =>
+          void txn.queue.throttle(held.id, held.fence, error.retryAfterMs, {
+            reason: error.message.slice(0, 200),
+            causes: held.causes(error).causes,
+          }),
+      );
       return throttled.catch((refused: unknown) => this.onError(refused, held));
     }
     this.onError(error, held);
@@ -124,28 +140,44 @@ export class Attempts {
     }
     const remark = isUnstorable ? `cannot store the result, so the ${held.kind} is not tried again` : "";
     // Another attempt would find the same failed child.
-    const isOfOther = (error instanceof FailedError && error.child !== undefined) || (error instanceof AgentError && error.isFatal);
-    const fatal = isUnstorable || isOfOther || (held.isHalted && isFinal(error)) || error instanceof FatalError || error instanceof UsageError;
+    const isOfOther =
+      (error instanceof FailedError && error.child !== undefined) || (error instanceof AgentError && error.isFatal);
+    const fatal =
+      isUnstorable ||
+      isOfOther ||
+      (held.isHalted && isFinal(error)) ||
+      error instanceof FatalError ||
+      error instanceof UsageError;
     const retryMs = error instanceof RateLimitedError ? error.retryAfterMs : undefined;
-    await this.fail(held, { reason: reason(error, remark), fatal: fatal || undefined, retryMs }).catch((failure: unknown) => this.onError(failure, held));
+    await this.fail(held, {
+      reason: reason(error, remark),
+      fatal: fatal || undefined,
+      retryMs,
+      ...(held instanceof Task && held.causes(error)),
+    }).catch((failure: unknown) => this.onError(failure, held));
     await this.spend(held);
   }
 
   private fail(held: Held, failure: Failure, client = held.holder): Promise<unknown> {
-    const send = (usage?: FinishUsage): Promise<unknown> => client.send(this.source.machine, ...this.source.fail(held, failure, usage));
+    const send = (usage?: FinishUsage): Promise<unknown> =>
+      client.send(this.source.machine, ...this.source.fail(held, failure, usage));
     return this.source.takesUsage ? held.report(send) : send();
   }
 
   /** Reports the usage of a lost lease. The node refuses the command, but counts its usage once. */
   private async reportLate(held: Held, client = held.holder): Promise<void> {
     if (!this.source.takesUsage || !held.hasUsage) return this.spend(held, client);
-    await this.fail(held, { reason: "the lease was lost" }, client).catch((error: unknown) => error instanceof StaleError || this.onError(error, held));
+    await this.fail(held, { reason: "the lease was lost" }, client).catch(
+      (error: unknown) => error instanceof StaleError || this.onError(error, held),
+    );
   }
 
   /** Reports the usage of work whose commands take none. */
   async spend(held: Held, client?: Synod): Promise<void> {
     if (this.source.takesUsage || !held.hasUsage) return;
-    await held.report((usage) => (client ?? held.holder).send("fleet", "spend", { usage })).catch((error: unknown) => this.onError(error, held));
+    await held
+      .report((usage) => (client ?? held.holder).send("fleet", "spend", { usage }))
+      .catch((error: unknown) => this.onError(error, held));
   }
 
   /** Gives work back, and fires its signal. A task keeps its usage. */
@@ -181,7 +213,8 @@ export class Attempts {
     if (this.shapes.body) ask.task = await fitted(this.shapes.body, ask.task, "body");
     const cost = await (this.source as Market).bid(ask);
     if (cost === undefined || cost === null) return ["decline", {}];
-    if (!(cost === 0 || (cost >= 1 && cost < 2 ** 53))) throw new RangeError(`a bid is a whole number, not ${cost}; count in smaller units with \`Scale\``);
+    if (!(cost === 0 || (cost >= 1 && cost < 2 ** 53)))
+      throw new RangeError(`a bid is a whole number, not ${cost}; count in smaller units with \`Scale\``);
     return ["bid", { cost: Math.ceil(Number(cost.toFixed(6))) }];
   }
 }

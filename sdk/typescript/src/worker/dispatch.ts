@@ -7,15 +7,16 @@
 // A slot is free, asked for, or busy, so the worker never holds more than it has slots.
 // A batch that is refused is sent again result by result, so one bad result fails only its own task.
 
-import type { Attempts, Failed, Result } from "./attempt.js";
 import type { Synod } from "../client/client.js";
 import { LeaseLostError, Refusal, UnknownError } from "../errors.js";
-import { type Held, isFinal } from "./held.js";
+import { isFinal } from "../replay/halt.js";
 import { sleep, turn } from "../transport/http.js";
 import { stringify } from "../values/json.js";
+import { ExhaustedError, HeldError, StaleError } from "../verbs/errors.js";
+import type { Attempts, Failed, Result } from "./attempt.js";
+import type { Held } from "./held.js";
 import { type Fields, Market, Office, type Source, Tasks } from "./sources.js";
 import { Task } from "./task.js";
-import { ExhaustedError, HeldError, StaleError } from "../verbs/errors.js";
 import { Watch } from "./watch.js";
 
 /** How long one claim waits; then it is repeated. */
@@ -65,10 +66,12 @@ export class Dispatcher {
 
   private spawn(request: () => Promise<unknown>): void {
     this.requests++;
-    void request().catch(this.onFault).finally(() => {
-      this.requests--;
-      if (this.isIdle) this.onIdle?.();
-    });
+    void request()
+      .catch(this.onFault)
+      .finally(() => {
+        this.requests--;
+        if (this.isIdle) this.onIdle?.();
+      });
   }
 
   /** Awards come whenever a bid wins, so their claim takes no slot. */
@@ -91,9 +94,12 @@ export class Dispatcher {
         const asked = this.source instanceof Market ? 0 : Math.min(this.free, CLAIM_MAX);
         this.free -= asked;
         const [verb, fields] = this.source.take(asked, this.leaseMs);
-        const reply = await claims.send(this.source.machine, verb, { ...fields, wait_ms: CLAIM_MS }).catch((error: unknown) => this.rest(error));
+        const reply = await claims
+          .send(this.source.machine, verb, { ...fields, wait_ms: CLAIM_MS })
+          .catch((error: unknown) => this.rest(error));
         this.start(reply ? this.source.grants(reply) : [], asked);
-        for (const ask of (reply as { asks?: Fields[] } | undefined)?.asks ?? []) this.spawn(() => this.attempts.bid(this.client, ask, this.free > 0));
+        for (const ask of (reply as { asks?: Fields[] } | undefined)?.asks ?? [])
+          this.spawn(() => this.attempts.bid(this.client, ask, this.free > 0));
       }
       this.isClaiming = false;
     });
@@ -107,7 +113,8 @@ export class Dispatcher {
     if (this.source instanceof Office && refusal.holder) return;
     const pause = Math.max(refusal.retryAfterMs ?? 1_000, 100);
     // Otherwise it is reported already.
-    if (Date.now() > this.restsUntil) this.client.logger.warn(`${this.source.machine} ${this.source.name}: ${refusal.message}`);
+    if (Date.now() > this.restsUntil)
+      this.client.logger.warn(`${this.source.machine} ${this.source.name}: ${refusal.message}`);
     // The next claim comes before, and may be refused for the same reason.
     this.restsUntil = Date.now() + 2 * pause;
     await sleep(pause, this.stop).catch(() => undefined);
@@ -145,14 +152,18 @@ export class Dispatcher {
 
   private nextBatch(): Result[] {
     let size = 0;
-    const over = this.results.findIndex(({ fields }, n) => n >= BATCH_MAX || ((size += fields.length) > BATCH_BYTES && n > 0));
+    const over = this.results.findIndex(
+      ({ fields }, n) => n >= BATCH_MAX || ((size += fields.length) > BATCH_BYTES && n > 0),
+    );
     return this.results.splice(0, over < 0 ? Infinity : over);
   }
 
   private async report(batch: Result[]): Promise<void> {
     let grants: Fields[] = [];
     try {
-      grants = await (batch.length === 1 && this.source instanceof Tasks ? this.finish(batch[0]!) : this.exchange(batch));
+      grants = await (batch.length === 1 && this.source instanceof Tasks
+        ? this.finish(batch[0]!)
+        : this.exchange(batch));
     } catch (error) {
       if (error instanceof Refusal) return batch.forEach((result) => this.sendAlone(result));
       // Their leases end at their deadlines.
@@ -165,15 +176,24 @@ export class Dispatcher {
   /** Reports results in one request, and returns new work. */
   private async exchange(batch: Result[]): Promise<Fields[]> {
     const { source, reportClaims } = this;
-    const commands = source instanceof Tasks
-      ? [`{"queue.finish_all":{"tasks":[${batch.map(({ fields }) => fields).join()}]}}`]
-      : batch.map(({ verb, fields }) => `{"${source.machine}.${verb}":${fields}}`);
+    const commands =
+      source instanceof Tasks
+        ? [`{"queue.finish_all":{"tasks":[${batch.map(({ fields }) => fields).join()}]}}`]
+        : batch.map(({ verb, fields }) => `{"${source.machine}.${verb}":${fields}}`);
     const [verb, fields] = source.take(batch.length, this.leaseMs);
     if (reportClaims) commands.push(stringify({ [`${source.machine}.${verb}`]: fields }));
-    const { replies } = (await this.client.post("txn", `{"commands":[${commands.join()}]}`)) as { replies: { stale?: number[] }[] };
+    const { replies } = (await this.client.post("txn", `{"commands":[${commands.join()}]}`)) as {
+      replies: { stale?: number[]; unread?: number[] }[];
+    };
+    for (const task of replies[0]?.unread ?? []) this.warnOfUnread(task);
     // The slot of a stale task may have new work already, so it is only explained.
     for (const stale of replies[0]?.stale ?? []) {
-      this.spawn(() => this.explain(batch.find(({ held }) => held.id === stale)!.held, new LeaseLostError(`the lease of task ${stale} has ended`)));
+      this.spawn(() =>
+        this.explain(
+          batch.find(({ held }) => held.id === stale)!.held,
+          new LeaseLostError(`the lease of task ${stale} has ended`),
+        ),
+      );
     }
     return reportClaims ? source.grants(replies.at(-1)!) : [];
   }
@@ -183,8 +203,18 @@ export class Dispatcher {
     const { source } = this;
     const claims = source instanceof Tasks && this.reportClaims;
     const client = held instanceof Task && held.trace ? held.holder : this.client;
-    const reply = await client.post(`${source.machine}/${verb}`, claims ? `${fields.slice(0, -1)},"then_claim":1,"lease_ms":${this.leaseMs}}` : fields);
+    const reply = await client.post(
+      `${source.machine}/${verb}`,
+      claims ? `${fields.slice(0, -1)},"then_claim":1,"lease_ms":${this.leaseMs}}` : fields,
+    );
+    if (source instanceof Tasks && (reply as Fields).unread) this.warnOfUnread(held.id);
     return claims ? source.grants(reply) : [];
+  }
+
+  private warnOfUnread(task: number): void {
+    this.client.logger.warn(
+      `task ${task} has ended with signals that it has not received; see \`synod why ${task}\`, and the option \`restartUnread\``,
+    );
   }
 
   private sendAlone(end: Result | Failed): void {
@@ -194,15 +224,18 @@ export class Dispatcher {
     if (this.senders === ALONE_MAX) return;
     this.senders++;
     this.spawn(async () => {
-      for (let next; (next = this.singles.shift()); ) await this.settle(next);
+      for (let next; (next = this.singles.shift());) await this.settle(next);
       this.senders--;
     });
   }
 
   /** Reports the end of one piece of work, and frees its slot. */
   private async settle(end: Result | Failed): Promise<void> {
-    const grants = await ("verb" in end ? this.handIn(end) : this.attempts.report(end)).finally(() => this.watch.held.delete(end.held));
-    if (this.source instanceof Office) await sleep(Math.max(TERM_PAUSE_MS, this.source.everyMs ?? 0), this.stop).catch(() => undefined);
+    const grants = await ("verb" in end ? this.handIn(end) : this.attempts.report(end)).finally(() =>
+      this.watch.held.delete(end.held),
+    );
+    if (this.source instanceof Office)
+      await sleep(Math.max(TERM_PAUSE_MS, this.source.everyMs ?? 0), this.stop).catch(() => undefined);
     this.start(grants ?? [], 1);
   }
 
@@ -223,7 +256,8 @@ export class Dispatcher {
   /** Reports a result that came too late, unless the handler has ended its work itself, in a transaction. */
   private async explain(held: Held, error: Error): Promise<void> {
     const now = held instanceof Task ? await this.client.queue.show(held.id).catch(() => undefined) : undefined;
-    if (!(now ? now.state === "done" && now.attempts === held.attempt : held.endsItself)) this.attempts.onError(error, held);
+    if (!(now ? now.state === "done" && now.attempts === held.attempt : held.endsItself))
+      this.attempts.onError(error, held);
     await this.attempts.spend(held);
   }
 }

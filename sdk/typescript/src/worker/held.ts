@@ -1,28 +1,15 @@
 // What workers give to their handlers: jobs, messages, awards and terms, and what they share with tasks.
 
 import type { Synod } from "../client/client.js";
-import { LeaseLostError, Refusal, SetupError, SynodError, UnknownError } from "../errors.js";
+import { LeaseLostError, UnknownError } from "../errors.js";
 import type { Payload } from "../handle.js";
+import { never } from "../replay/halt.js";
+import { addUsage, nothing } from "../values/usage.js";
 import type { AttendAward } from "../verbs/auction.js";
 import type { ReceiveMessage } from "../verbs/mail.js";
 import type { TakeJob, TakeJobInput } from "../verbs/pipeline.js";
 import type { FinishUsage } from "../verbs/queue.js";
 import type { FetchMessage } from "../verbs/topic.js";
-
-/** The largest amount of a usage that the node takes. */
-const USAGE_MAX = 1e12;
-
-/** An amount cannot be counted. Another attempt would pay for the work again, and fail in the same way. */
-export class UsageError extends SetupError {}
-
-/** Tells the worker that the task is parked, suspended or released already. */
-export class Halted extends Error {}
-
-/** Whether a call that failed with this error would fail in every attempt: for its content, not for its time. */
-export function isFinal(error: unknown): boolean {
-  if (error instanceof Refusal) return error.code !== "stale" && error.retryAfterMs === undefined;
-  return !(error instanceof SynodError || (error instanceof Error && error.name === "AbortError"));
-}
 
 /** What a worker holds. Its clients and its signal are made when they are first used. */
 export abstract class Held<Body = Payload> {
@@ -42,6 +29,8 @@ export abstract class Held<Body = Payload> {
   gate?: Promise<unknown>;
   /** @internal Whether the handler has sent a command that ends its lease. */
   endsItself = false;
+  /** @internal Fires when the worker stops. */
+  stopping?: AbortSignal;
   /** @internal Whether the worker has given it back. */
   isReleased = false;
   /** @internal Why the lease is lost. */
@@ -246,7 +235,10 @@ export class Message<Body = Payload> extends Held<Body> {
 
   /** @internal */
   override attributes(): object {
-    return { "messaging.consumer.group.name": this.group, ...(this.topic && { "messaging.destination.name": this.topic }) };
+    return {
+      "messaging.consumer.group.name": this.group,
+      ...(this.topic && { "messaging.destination.name": this.topic }),
+    };
   }
 }
 
@@ -282,27 +274,4 @@ export class Term extends Held<undefined> {
   override get client(): Synod {
     return super.client.withOptions({ ifTerm: [this.election, this.id] });
   }
-}
-
-/** @internal A new promise each time, so that what awaits it can be collected. */
-export function never(): Promise<never> {
-  return new Promise(() => undefined);
-}
-
-/** @internal Checks a usage, and adds it to a sum. */
-export function addUsage(sum: Required<FinishUsage>, usage: FinishUsage): void {
-  const amounts = Object.entries(usage) as [keyof FinishUsage, number | undefined][];
-  for (const [name, amount = 0] of amounts) {
-    if (!(name in sum)) throw new UsageError(`usage has no \`${name}\`; it has ${Object.keys(sum).join(", ")}`);
-    const isValid = typeof amount === "number" && amount >= 0 && amount <= USAGE_MAX && !(name === "cost" && amount > 0 && amount < 1);
-    const unit = name === "cost" ? "; 100000 is one dollar" : "";
-    if (!isValid) throw new UsageError(`${name} takes a whole number from 0 to ${USAGE_MAX}, not ${amount}${unit}`);
-  }
-  // 0.07 * 100 is a little more than 7.
-  for (const [name, amount = 0] of amounts) sum[name] = Math.min(sum[name] + Math.ceil(Number(amount.toFixed(6))), USAGE_MAX);
-}
-
-/** @internal */
-export function nothing(): Required<FinishUsage> {
-  return { tokens: 0, cost: 0, seconds: 0, calls: 0 };
 }

@@ -3,12 +3,13 @@
 import type { Synod } from "../client/client.js";
 import { SetupError } from "../errors.js";
 import type { Payload } from "../handle.js";
-import { Award, type Held, Job, Mail, Message, Term } from "./held.js";
 import { fromApi, toApi } from "../names.js";
-import { Task } from "./task.js";
+import type { Durable } from "../replay/run.js";
 import type { AttendAsk } from "../verbs/auction.js";
 import { ConflictError, NotFoundError } from "../verbs/errors.js";
 import type { FinishUsage } from "../verbs/queue.js";
+import { Award, type Held, Job, Mail, Message, Term } from "./held.js";
+import { Task } from "./task.js";
 
 /** The most messages, jobs or awards in one reply. */
 const TAKE_MAX = 100;
@@ -56,12 +57,18 @@ export abstract class Source<H extends Held = Held> {
   }
 
   fail(held: H, failure: Failure, usage?: FinishUsage): Command {
-    return this.command(this.takesUsage ? "fail" : "nack", held, { ...failure, usage, uncounted: (!this.takesUsage && failure.retryMs !== undefined) || undefined });
+    return this.command(this.takesUsage ? "fail" : "nack", held, {
+      ...failure,
+      usage,
+      uncounted: (!this.takesUsage && failure.retryMs !== undefined) || undefined,
+    });
   }
 
   /** Gives work back, because the worker stops. */
   release(held: H): Command {
-    return this.takesUsage ? this.command("release", held) : this.fail(held, { reason: "the worker was stopped", retryMs: 0 });
+    return this.takesUsage
+      ? this.command("release", held)
+      : this.fail(held, { reason: "the worker was stopped", retryMs: 0 });
   }
 
   /** A command with the fields that name work and its fence. */
@@ -77,7 +84,11 @@ export class Tasks extends Source<Task> {
   protected override readonly listed = "tasks";
   override readonly takesUsage = true;
 
-  constructor(name: string, private readonly expose?: string) {
+  constructor(
+    name: string,
+    private readonly expose?: string,
+    private readonly terms: Durable = {},
+  ) {
     super(name);
   }
 
@@ -90,11 +101,11 @@ export class Tasks extends Source<Task> {
   }
 
   hold(agent: Synod, grant: Fields): Task {
-    return new Task(agent, this.name, fromApi(this.machine, grant));
+    return new Task(agent, this.name, fromApi(this.machine, grant), undefined, this.terms);
   }
 
   finish(task: Task, result: unknown, usage?: FinishUsage): Command {
-    return this.command("finish", task, { result, usage });
+    return this.command("finish", task, { result, usage, restartUnread: this.terms.restartUnread || undefined });
   }
 }
 
@@ -105,7 +116,10 @@ export class Jobs extends Source<Job> {
   protected override readonly listed = "jobs";
   override readonly takesUsage = true;
 
-  constructor(pipeline: string, readonly stage: string) {
+  constructor(
+    pipeline: string,
+    readonly stage: string,
+  ) {
     super(pipeline);
     this.work = `jobs of stage ${stage} of pipeline ${pipeline}`;
   }
@@ -150,7 +164,11 @@ export class Group extends Source<Message> {
   readonly machine = "topic";
   readonly work: string;
 
-  constructor(group: string, private readonly topic: string, private readonly from?: string) {
+  constructor(
+    group: string,
+    private readonly topic: string,
+    private readonly from?: string,
+  ) {
     super(group);
     this.work = `messages of group ${group} on ${topic}`;
   }
@@ -195,9 +213,13 @@ export class Market extends Source<Award> {
   readonly work = `auctions of market ${this.name}`;
   protected override readonly listed = "awards";
 
-  constructor(market: string, readonly bid: Bid) {
+  constructor(
+    market: string,
+    readonly bid: Bid,
+  ) {
     super(market);
-    if (typeof bid !== "function") throw new SetupError("give the option `bid`: a function that returns the cost of a task");
+    if (typeof bid !== "function")
+      throw new SetupError("give the option `bid`: a function that returns the cost of a task");
   }
 
   take(): Command {
@@ -222,7 +244,10 @@ export class Office extends Source<Term> {
   readonly machine = "election";
   readonly work = `the lead of election ${this.name}`;
 
-  constructor(election: string, readonly everyMs?: number) {
+  constructor(
+    election: string,
+    readonly everyMs?: number,
+  ) {
     super(election);
     if (everyMs !== undefined && !(everyMs > 0)) throw new SetupError(`everyMs takes a number above 0, not ${everyMs}`);
   }

@@ -1,33 +1,39 @@
 // Tasks, as workers give them to their handlers.
 //
-//   ask ─┬─ has an answer ─▶ returns it
-//        └─ has none ─▶ halt: running steps record; release what the handler holds ─▶ park the task, or fail it if that is impossible
-//
-// An error could be caught. So after a halt, `ask` and the calls of `task.client` never settle, and the worker goes on without the handler.
-// Steps and waits halt in the same way: see `run.ts`. A task that has none does not pay for them.
+// A task that has to wait halts: running steps record, and what the handler holds is released.
+// An error could be caught. So after a halt, the calls of the task and of `task.client` never settle, and the worker goes on without the handler.
+// Steps and waits are in `replay`. A task that has none does not pay for them.
 
 import { type AgentOptions, callAgent } from "../a2a/call.js";
 import { textOf } from "../a2a/remote.js";
 import type { TypedQueue } from "../client/calls.js";
 import type { Synod, Transaction } from "../client/client.js";
-import { FatalError } from "../errors.js";
+import { TaskCancelled } from "../errors.js";
 import type { Payload } from "../handle.js";
-import { Halted, Held, never } from "./held.js";
-import { atMost } from "../transport/http.js";
 import { bytes, toApi } from "../names.js";
-import { type Entry, Questions } from "../replay/questions.js";
-import { Run } from "../replay/run.js";
-import { checked } from "../values/schema.js";
+import { type Entrant, type Winner, branched, first } from "../replay/first.js";
+import { Halted, never } from "../replay/halt.js";
+import { Questions } from "../replay/questions.js";
+import { type Durable, Run } from "../replay/run.js";
 import type { Step, StepOptions } from "../replay/step.js";
-import { StaleError } from "../verbs/errors.js";
-import type { ClaimTask, ExtendReply, FinishUsage, ParkOptions } from "../verbs/queue.js";
-import { Child, type Outcomes, type ReceiveOptions, type Results, type SpawnOptions, gather, gatherSettled, waitFor } from "../replay/waits.js";
-
-/** After this many unused answers in a row, a task fails instead of asking again. */
-const UNUSED_MAX = 3;
-/** How long a new question waits for another branch of the handler to use the newest answer. */
-const OVERTAKEN_MS = 2_000;
-const ADVICE = "an answer counts only for the same words and options; make what the question quotes in a `task.step`, or store it with `task.progress` and read it from `task.note`";
+import { step } from "../replay/steps.js";
+import {
+  type AskOptions,
+  Child,
+  type Outcomes,
+  type ReceiveOptions,
+  type Results,
+  type SpawnOptions,
+  ask,
+  bodyOf,
+  gather,
+  hold,
+  spawn,
+  waitFor,
+} from "../replay/waits.js";
+import { checked } from "../values/schema.js";
+import type { ClaimTask, ExtendReply, FailOptions, FinishUsage } from "../verbs/queue.js";
+import { Held } from "./held.js";
 
 /** A task, as a handler gets it. */
 export class Task<Body = Payload> extends Held<Body> {
@@ -36,14 +42,12 @@ export class Task<Body = Payload> extends Held<Body> {
   note: Payload;
   /** The W3C traceparent that the task was pushed with. */
   readonly trace?: string;
-  private readonly questions: Questions;
-  private readsAnswers = false;
-  private settled?: Promise<void>;
+  /** @internal */
+  readonly questions: Questions;
   /** Rejects when the run has ended before its handler. */
   private ending?: Promise<never>;
   private onEnding?: () => void;
   private begun?: Run;
-  private onUsed?: () => void;
 
   constructor(
     client: Synod,
@@ -51,6 +55,7 @@ export class Task<Body = Payload> extends Held<Body> {
     readonly queue: string,
     private readonly claimed: ClaimTask,
     signal?: AbortSignal,
+    private readonly terms: Durable = {},
   ) {
     super(client, claimed.task, claimed, signal);
     this.trace = claimed.trace;
@@ -70,8 +75,8 @@ export class Task<Body = Payload> extends Held<Body> {
 
   /** The answers of people to the questions of this task: the newest one for each text. */
   get answers(): Record<string, Payload> {
-    this.readsAnswers = true;
-    return this.questions.answers;
+    this.questions.areRead = true;
+    return Object.fromEntries(this.questions.byWords);
   }
 
   /** Stores a note about the progress. People see it in `synod top`, and a later attempt in `task.note`. */
@@ -82,60 +87,82 @@ export class Task<Body = Payload> extends Held<Body> {
 
   /** @internal Sends a note, and the usage so far. */
   storeNote(note: Payload): Promise<ExtendReply> {
-    return this.report((usage) => this.holder.queue.progress(this.id, this.fence, this.questions.stored(note), { usage }));
+    return this.report((usage) =>
+      this.holder.queue.progress(this.id, this.fence, this.questions.stored(note), { usage }),
+    );
   }
 
   /** @internal */
   get run(): Run {
-    return (this.begun ??= new Run(this, this.agent, this.claimed));
+    return (this.begun ??= new Run(this, this.agent, this.claimed, this.terms));
+  }
+
+  /** @internal Set if its handler has to wait until the records are read. */
+  get loading(): Promise<void> | undefined {
+    return this.claimed.steps || this.terms.cancelGraceMs
+      ? this.run.loading?.then(() => (this.ending ? never() : undefined))
+      : undefined;
+  }
+
+  private calling<T>(call: (run: Run) => T | PromiseLike<T>): Promise<T> {
+    const { run } = this;
+    return branched(() => run.loading?.then(() => call(run)) ?? call(run));
   }
 
   /**
-   * Calls a function, and records its result. In later runs of the handler it returns that result without a call.
+   * Calls a function, and records its result or error. Later runs of the handler get that without a call.
    *
-   * The result is the decoded JSON, also in the first run. An error is not recorded.
-   * Calls with the same name are told apart by their order, so parallel branches need different names.
+   * The function may make calls of the task itself. An error that ends the attempt is tried again in the next.
+   * The result is read from its record also in the first run: as JSON with maps and sets, or under `strict` as it was.
    */
-  step<Returned, Result = Returned>(name: string, call: (step: Step) => Returned | PromiseLike<Returned>, options: StepOptions<Returned, Result> = {}): Promise<Result> {
-    return quiet(async () => this.run.step(name, this.run.count("step", "step", name), call, options));
+  step<Returned, Result = Returned>(
+    name: string,
+    call: (step: Step) => Returned | PromiseLike<Returned>,
+    options: StepOptions<Returned, Result> = {},
+  ): Promise<Result> {
+    return this.calling((run) => step(run, run.call("step", "step", name), call, options));
   }
 
   /** Pushes a child, once for all runs. It is cancelled if it is unfinished when this task ends. */
-  spawn<Result, Sent>(queue: TypedQueue<Payload, Result, Sent, Payload>, body: NoInfer<Sent>, options?: SpawnOptions): Promise<Child<Result>>;
+  spawn<Result, Sent>(
+    queue: TypedQueue<Payload, Result, Sent, Payload>,
+    body: NoInfer<Sent>,
+    options?: SpawnOptions,
+  ): Promise<Child<Result>>;
   spawn<Result = Payload>(queue: string, body?: Payload, options?: SpawnOptions): Promise<Child<Result>>;
   spawn(queue: string | TypedQueue, body?: Payload, options: SpawnOptions = {}): Promise<Child> {
-    return quiet(async () => {
+    return this.calling(async (run) => {
       const { name: to, shapes } = typeof queue === "string" ? { name: queue, shapes: undefined } : queue;
       const { name = to, ...terms } = options;
-      const occurrence = this.run.count("child", "spawn", name);
+      const call = run.call("child", "spawn", name);
       if (shapes?.body) await checked(shapes.body, body, "body");
-      return new Child(await this.run.spawn(name, occurrence, to, body, terms), shapes?.result);
+      return new Child(await spawn(run, call, to, body, terms), shapes?.result);
     });
   }
 
   /** Waits for children without a slot, and returns their results. Throws a `FailedError` for the first that is dead or cancelled. */
   gather<const Children extends readonly Child[]>(children: Children): Promise<Results<Children>> {
-    return quiet(() => gather(this.run, children)) as Promise<Results<Children>>;
+    return this.calling((run) => gather(run, children, false)) as Promise<Results<Children>>;
   }
 
   /** Waits until all children have ended, and returns their outcomes like `Promise.allSettled`. */
   gatherSettled<const Children extends readonly Child[]>(children: Children): Promise<Outcomes<Children>> {
-    return quiet(() => gatherSettled(this.run, children)) as Promise<Outcomes<Children>>;
+    return this.calling((run) => gather(run, children, true)) as Promise<Outcomes<Children>>;
   }
 
   /** Waits for this many milliseconds without a slot. Later runs keep the deadline of the first. */
   sleep(name: string, ms: number): Promise<void> {
-    return quiet(async () => void (await waitFor(this.run, "sleep", name, ms)));
+    return this.calling(async (run) => void (await waitFor(run, "sleep", name, ms)));
   }
 
   /** Waits without a slot for a signal of `queue.signal`, which may have come already. Returns its body, `null` if it has none, or `undefined` after `timeoutMs`. */
-  receive<Signal = Payload>(name: string, options?: ReceiveOptions<Signal> & { timeoutMs?: undefined }): Promise<Signal>;
+  receive<Signal = Payload>(
+    name: string,
+    options?: ReceiveOptions<Signal> & { timeoutMs?: undefined },
+  ): Promise<Signal>;
   receive<Signal = Payload>(name: string, options: ReceiveOptions<Signal>): Promise<Signal | undefined>;
   receive(name: string, { timeoutMs, schema }: ReceiveOptions = {}): Promise<Payload> {
-    return quiet(async () => {
-      const step = await waitFor(this.run, "signal", name, timeoutMs);
-      return step.state === "done" ? this.run.resultOf({ ...step, result: step.result ?? null }, schema) : undefined;
-    });
+    return this.calling(async (run) => bodyOf(run, await waitFor(run, "signal", name, timeoutMs), schema));
   }
 
   /**
@@ -144,7 +171,7 @@ export class Task<Body = Payload> extends Held<Body> {
    * Message and result are a text, `{ parts }`, or other JSON as data. A question of the agent goes to the caller of this task, or to a person. Throws an `AgentError`.
    */
   callAgent(url: string, message: Payload, options: AgentOptions = {}): Promise<Payload> {
-    return quiet(() => callAgent(this, url, message, options));
+    return branched(() => callAgent(this, url, message, options));
   }
 
   /** Appends output for `queue.follow`, such as tokens. Inside of a step it belongs to that step; outside, every run must emit the same pieces. */
@@ -171,11 +198,11 @@ export class Task<Body = Payload> extends Held<Body> {
     return { ...fields, ...toApi("queue", { note: this.questions.stored(this.note) }) };
   }
 
-  /** @internal Parks or releases the task. These commands take no usage, so a note takes it. */
-  putAside(command: (txn: Transaction) => void, client = this.holder, asking?: Entry): Promise<void> {
+  /** @internal Gives the task back. Such commands take no usage, so a note takes it. */
+  putAside(command: (txn: Transaction) => unknown, client = this.holder): Promise<void> {
     return this.report(async (usage) => {
       const txn = client.txn();
-      const stored = this.questions.stored(this.note, asking);
+      const stored = this.questions.stored(this.note);
       if (usage || stored !== (this.note ?? null)) void txn.queue.progress(this.id, this.fence, stored, { usage });
       command(txn);
       await txn.commit();
@@ -185,28 +212,64 @@ export class Task<Body = Payload> extends Held<Body> {
   /**
    * Asks a person, and returns the answer.
    *
-   * Without an answer the promise never settles, so no `catch` or `finally` runs; the worker releases what the handler holds, and takes other tasks.
-   * When a person has answered, the handler is called again, by any worker of the queue; this time `ask` returns the answer.
-   * So do the work before it in steps, or make it harmless to repeat.
-   *
-   * An answer counts for one call with the same words and options: the first answer for the first such call of a run, and so on.
-   * Name the object in the question, above all if a later run skips what is done.
-   *
-   * With `to: "caller"`, the agent that has called the task over A2A is asked; without such a caller, a person is.
+   * The task takes no slot until the answer; then the handler runs again, and this time `ask` returns it.
+   * An answer counts for one call with the same words and options, so name the object in the question.
+   * People see its first 4,000 bytes; show a long text with `emit`.
    */
-  async ask(question: string, options: string[] = [], { to }: { to?: ParkOptions["to"] } = {}): Promise<Payload> {
-    options = Array.isArray(options) ? [...options] : options;
-    this.begun?.checkOutside("ask");
-    if (this.questions.doubtful || this.claimed.steps) this.settled ??= this.settle();
-    // Concurrent questions keep their order.
-    if (this.settled) await this.settled;
-    const entry = this.isHalted || this.begun?.cause ? undefined : this.questions.take(question, options);
-    if (entry) {
-      if (!this.questions.unused().length) this.onUsed?.();
-      const step = this.questions.stepOf(entry);
-      return step?.resultRedacted ? this.run.resultOf(step) : entry.answer;
-    }
-    return this.end(() => this.park({ question, options, step: `${this.fence}` }, to));
+  ask(question: string, options: string[] = [], terms: AskOptions = {}): Promise<Payload> {
+    return this.calling((run) => ask(run, question, options, terms));
+  }
+
+  /**
+   * Returns the position and the result of the call or function that ends first, or throws its error. Every run has the same winner.
+   *
+   * Unlike `Promise.race`, it withdraws the others: a `receive` takes no signal, and the `signal` of a step fires.
+   */
+  first<const Entrants extends readonly Entrant[]>(...entrants: Entrants): Promise<Winner<Entrants>> {
+    return branched(() => first(entrants)) as Promise<Winner<Entrants>>;
+  }
+
+  /**
+   * Calls a function while the task holds an exclusive key, also across waits and attempts. The function gets a fence.
+   *
+   * Tasks get a key in the order of their requests, and wait without a slot. Throws a `TimeoutError` after `timeoutMs`.
+   */
+  hold<T>(
+    name: string,
+    body: (fence: number) => T | PromiseLike<T>,
+    { timeoutMs }: { timeoutMs?: number | undefined } = {},
+  ): Promise<T> {
+    return this.calling((run) => hold(run, name, body, timeoutMs));
+  }
+
+  /** Returns the time, and records it. */
+  async now(): Promise<Date> {
+    return new Date(await this.step("(now)", () => new Date().toISOString()));
+  }
+
+  /** Returns a random number from 0 to below 1, and records it. */
+  random(): Promise<number> {
+    return this.step("(random)", () => Math.random());
+  }
+
+  /** Returns the `newest` with which this task first came here; 0 if it passed before this call was added. */
+  version(name: string, newest = 1): Promise<number> {
+    return this.calling<number>((run) => {
+      const [call, { records }] = [run.call("step", "version", `(version) ${name}`), run.replay];
+      return !records.byId.has(call.id) && records.unclaimed(call.inside) ? 0 : step(run, call, () => newest, {});
+    });
+  }
+
+  /** Ends the handler, and lets the task begin again without its steps and children, perhaps with a new body. It keeps its number, unread signals, exclusive key and budget. */
+  restart(body?: Payload): Promise<never> {
+    return this.run.endWith((txn) => txn.queue.restart(this.id, this.fence, { body }));
+  }
+
+  /** @internal What the report of a failure says about recorded steps. */
+  causes(error: unknown): Pick<FailOptions, "causes" | "strict"> {
+    const causes = this.begun?.checks.causes(error).map(({ order }) => order!);
+    // An error of the SDK is no reason to try the steps again that the handler has dealt with.
+    return causes ? { causes, strict: this.terms.strict || (this.isHalted && !causes.length) } : {};
   }
 
   /** @internal Ends the run with these commands, unless it is ending already. */
@@ -227,67 +290,22 @@ export class Task<Body = Payload> extends Held<Body> {
     if (cause) throw cause;
   }
 
-  /** Reads the answers of earlier runs. */
-  private async settle(): Promise<void> {
-    const { doubtful } = this.questions;
-    if (doubtful && !(doubtful.step && this.claimed.steps)) await this.checkAnswered();
-    if (!this.claimed.steps) return;
-    await this.run.loaded;
-    if (!this.run.cause) this.questions.merge(this.run.recorded.answers());
-  }
-
-  /** Finds out whether the open question was answered. If it was cancelled, the claim has an older answer. */
-  private async checkAnswered(): Promise<void> {
-    try {
-      this.questions.settle((await this.holder.queue.show(this.id)).question === undefined);
-    } catch (error) {
-      this.holder.logger.warn(`task ${this.id} asks again, because it cannot check its answer: ${String(error)}`);
-      this.questions.settle(false);
-    }
-  }
-
-  private async park(asking: Entry, to: ParkOptions["to"]): Promise<void> {
-    if (this.questions.unused().length) await atMost(OVERTAKEN_MS, new Promise<void>((done) => (this.onUsed = done)));
-    await this.halt();
-    await this.checkUnused(asking);
-    const parked = this.putAside((txn) => void txn.queue.park(this.id, this.fence, asking.question, { options: asking.options, step: true, digest: asking.step, to }), this.holder, asking);
-    await parked.catch((error: unknown) => {
-      if (error instanceof StaleError) this.lose(error.message);
-      throw error;
-    });
-  }
-
-  /** Warns about a question that changes between runs, and ends that after a few rounds. */
-  private async checkUnused(asking: Entry): Promise<void> {
-    const unused = this.questions.unused();
-    if (!unused.length) return;
-    const change = `the answer to ${shown(unused.at(-1)!)} was not used, and the question is now ${shown(asking)}`;
-    // A handler that reads `answers` may have used them there.
-    if (unused.length < UNUSED_MAX || this.readsAnswers) return this.holder.logger.warn(`task ${this.id}: ${change}; ${ADVICE}`);
-    // After `queue.retry`, the count begins again.
-    for (const entry of unused) delete entry.unused;
-    await this.holder.queue.progress(this.id, this.fence, this.questions.stored(this.note));
-    throw new FatalError(`the question changed in ${unused.length} runs in a row: ${change}; ${ADVICE}`);
-  }
-
   /** @internal */
   override async outcome(handled: Promise<unknown>): Promise<unknown> {
     const ends = new Promise<void>((done) => (this.ending ? done() : (this.onEnding = done)));
-    // A handler may end without awaiting its question or its steps.
-    const result = await Promise.race([handled, ends]).finally(() => (this.begun ? Promise.all([this.settled, this.begun.close()]) : this.settled)).finally(() => this.ending);
-    const unused = this.readsAnswers ? undefined : this.questions.unused().at(-1);
-    if (unused) this.holder.logger.warn(`task ${this.id}: the answer to ${shown(unused)} was not used; ${ADVICE}`);
-    return result;
+    let hasFailed = false;
+    try {
+      const result = await Promise.race([handled, ends]);
+      if (this.begun) await this.begun.returned();
+      return result;
+    } catch (error) {
+      // The node ends such a task as cancelled.
+      if (error instanceof TaskCancelled && this.begun?.replay.records.cancel) return undefined;
+      hasFailed = !this.begun?.checks.hasTripped(error);
+      throw error;
+    } finally {
+      if (this.begun) await this.begun.close(hasFailed);
+      if (this.ending) await this.ending;
+    }
   }
-}
-
-/** A lost lease rejects all calls of a handler, also those that it has not awaited yet. That must not end the process. */
-function quiet<T>(call: () => Promise<T>): Promise<T> {
-  const promise = call();
-  promise.catch(() => undefined);
-  return promise;
-}
-
-function shown({ question, options }: Entry): string {
-  return `${JSON.stringify(`${question}`.slice(0, 100))} ${options?.length ? JSON.stringify(options).slice(0, 50) : ""}`.trimEnd();
 }

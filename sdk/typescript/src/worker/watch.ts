@@ -7,8 +7,8 @@
 
 import type { Synod } from "../client/client.js";
 import { Refusal } from "../errors.js";
-import type { Held } from "./held.js";
 import { OFTEN_MS } from "../transport/lease.js";
+import type { Held } from "./held.js";
 import { type Source, Tasks } from "./sources.js";
 
 /** How often the node is asked for lost leases. */
@@ -35,7 +35,11 @@ export class Watch {
   private told?: Set<string>;
   private tellAt = Date.now() + 1_000;
 
-  constructor(client: Synod, private readonly source: Source, private readonly leaseMs: number) {
+  constructor(
+    client: Synod,
+    private readonly source: Source,
+    private readonly leaseMs: number,
+  ) {
     this.client = client.withOptions({ patienceMs: 0 }).endingWith(this.ended.signal);
     if (source instanceof Tasks && !client.isSpaceNamed) this.told = new Set([client.spaceName]);
     this.wakeAt(this.lookAt);
@@ -64,11 +68,14 @@ export class Watch {
     clearTimeout(this.timer);
     this.next = time;
     if (this.ended.signal.aborted) return;
-    this.timer = setTimeout(() => {
-      this.next = 0;
-      const again = (): void => this.wakeAt([...this.held.values()].reduce((a, b) => Math.min(a, b), this.lookAt));
-      this.round().then(again, () => this.wakeAt(Date.now() + OFTEN_MS * 4));
-    }, Math.max(time - Date.now(), 0));
+    this.timer = setTimeout(
+      () => {
+        this.next = 0;
+        const again = (): void => this.wakeAt([...this.held.values()].reduce((a, b) => Math.min(a, b), this.lookAt));
+        this.round().then(again, () => this.wakeAt(Date.now() + OFTEN_MS * 4));
+      },
+      Math.max(time - Date.now(), 0),
+    );
   }
 
   private async round(): Promise<void> {
@@ -83,15 +90,19 @@ export class Watch {
       if (isLong && this.mayLook) for (const one of await this.suspects(held)) due.add(one);
       await this.nameOtherSpaces(now).catch(() => undefined);
     }
-    for (const all = [...due]; all.length; ) await this.renew(all.splice(0, BATCH_MAX));
+    for (const all = [...due]; all.length;) await this.renew(all.splice(0, BATCH_MAX));
   }
 
   /** The work whose leases the node does not know. */
   private async suspects(held: Held[]): Promise<Held[]> {
     try {
-      const shown = await this.client.space.lost(this.client.agentName!, held.map(({ fence }) => fence));
+      const shown = await this.client.space.lost(
+        this.client.agentName!,
+        held.map(({ fence }) => fence),
+      );
       const lost = new Set(shown.lost);
-      for (const one of held) if (shown.stop && !one.stop && !lost.has(one.fence)) one.heard({ stop: `${shown.stop}; finish what you hold` });
+      for (const one of held)
+        if (shown.stop && !one.stop && !lost.has(one.fence)) one.heard({ stop: `${shown.stop}; finish what you hold` });
       return held.filter(({ fence }) => lost.has(fence));
     } catch (error) {
       if (!(error instanceof Refusal)) throw error;
@@ -106,9 +117,10 @@ export class Watch {
     const commands = due.map((one) => source.renew(one, this.leaseMs));
     const all = commands.map(([verb, fields]) => ({ [`${source.machine}.${verb}`]: fields }));
     try {
-      const replies = due.length === 1
-        ? [await client.send(source.machine, ...commands[0]!)]
-        : ((await client.post("txn", { commands: all })) as { replies: object[] }).replies;
+      const replies =
+        due.length === 1
+          ? [await client.send(source.machine, ...commands[0]!)]
+          : ((await client.post("txn", { commands: all })) as { replies: object[] }).replies;
       replies.forEach((reply: { until?: number; stop?: string }, n) => {
         due[n]!.heard(reply);
         this.renewAt(due[n]!, this.due(reply.until));
@@ -128,7 +140,8 @@ export class Watch {
       if (!(error instanceof Refusal)) throw error;
     });
     const stale = new Set(sifted?.stale);
-    for (const one of due) if (stale.has(one.id)) this.lose(one, `the lease of task ${one.id} has ended; stop working on it`);
+    for (const one of due)
+      if (stale.has(one.id)) this.lose(one, `the lease of task ${one.id} has ended; stop working on it`);
     return due.filter(({ id }) => !stale.has(id));
   }
 
@@ -145,11 +158,20 @@ export class Watch {
 
   /** Logs where tasks of the queue wait: in a git repository, the command line uses another space. */
   private async nameOtherSpaces(now: number): Promise<void> {
-    const { told, client, source: { name } } = this;
+    const {
+      told,
+      client,
+      source: { name },
+    } = this;
     if (!told || now < this.tellAt) return;
     this.tellAt = now + ELSEWHERE_MS;
     for (const space of (await client.spaces()).filter((one) => !told.has(one)).slice(0, SPACES_MAX)) {
-      const ready = (await client.inSpace(space).queue.stats(name).catch(() => undefined))?.ready;
+      const ready = (
+        await client
+          .inSpace(space)
+          .queue.stats(name)
+          .catch(() => undefined)
+      )?.ready;
       if (!ready) continue;
       told.add(space);
       client.logger.warn(

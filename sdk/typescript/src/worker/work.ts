@@ -1,16 +1,17 @@
 // Workers: they join, let a dispatcher carry out work, and stop.
 //
-//   SIGTERM, SIGINT or a signal ─▶ claim nothing more ─▶ wait for running handlers ─▶ release the work of those that take too long
+//   SIGTERM, SIGINT or a signal ─▶ claim nothing more, and begin no step ─▶ wait for running handlers ─▶ release the work of those that take too long
 
-import { Attempts } from "./attempt.js";
 import type { Session, Synod } from "../client/client.js";
-import { Dispatcher } from "./dispatch.js";
 import { Refusal, SetupError } from "../errors.js";
 import { builtin, isServer } from "../find.js";
-import type { Held } from "./held.js";
+import type { Durable } from "../replay/run.js";
 import { atMost } from "../transport/http.js";
 import { ensureNode } from "../transport/program.js";
 import { type Shapes, checkShapes } from "../values/schema.js";
+import { Attempts } from "./attempt.js";
+import { Dispatcher } from "./dispatch.js";
+import type { Held } from "./held.js";
 import { Jobs, Market, type Source } from "./sources.js";
 import type { Task } from "./task.js";
 
@@ -44,8 +45,8 @@ export interface WorkOptions<H extends Held = Task> {
   startNode?: boolean | undefined;
 }
 
-/** The option that only the worker of a queue has. */
-export interface Exposing {
+/** The options that only the worker of a queue has. */
+export interface Exposing extends Durable {
   /** Makes the queue an agent that others can call over A2A, with this description. */
   expose?: string | undefined;
 }
@@ -54,7 +55,12 @@ export interface Exposing {
 export const running = new Map<{ stop(): void; ended: Promise<void> }, Synod>();
 
 /** Carries out work until it is stopped. */
-export function work<H extends Held>(synod: Synod, source: Source<H>, handler: Handler<H>, options: WorkOptions<H> & Shapes): Promise<void> {
+export function work<H extends Held>(
+  synod: Synod,
+  source: Source<H>,
+  handler: Handler<H>,
+  options: WorkOptions<H> & Shapes,
+): Promise<void> {
   const { signal } = options;
   const stopping = new AbortController();
   const stop = (): void => stopping.abort();
@@ -90,7 +96,13 @@ function stopAll(): void {
   }
 }
 
-async function serve(synod: Synod, source: Source, handler: Handler<Held>, options: WorkOptions<Held> & Shapes, stopping: AbortController): Promise<void> {
+async function serve(
+  synod: Synod,
+  source: Source,
+  handler: Handler<Held>,
+  options: WorkOptions<Held> & Shapes,
+  stopping: AbortController,
+): Promise<void> {
   const { concurrency = 1, leaseMs = 30_000, graceMs = 10_000 } = options;
   const { signal: stop } = stopping;
   if (!(concurrency >= 1)) throw new SetupError(`concurrency takes a number from 1, not ${concurrency}`);
@@ -117,13 +129,22 @@ async function serve(synod: Synod, source: Source, handler: Handler<Held>, optio
     const attempts = new Attempts(source, handler, options, stop, report);
     const onFault = (error: unknown): void => void (faults.push(error), stopping.abort());
     // A node that is missing at the start is soon an error; one that goes away later is waited for.
-    const dispatcher = new Dispatcher(agent.forWorker(PATIENCE_MS), source, attempts, Math.floor(concurrency), leaseMs, stop, onFault);
+    const dispatcher = new Dispatcher(
+      agent.forWorker(PATIENCE_MS),
+      source,
+      attempts,
+      Math.floor(concurrency),
+      leaseMs,
+      stop,
+      onFault,
+    );
     dispatcher.claim();
     if (!stop.aborted) await new Promise((done) => stop.addEventListener("abort", done));
     const idle = new Promise<void>((done) => (dispatcher.isIdle ? done() : (dispatcher.onIdle = done)));
     await atMost(Math.max(graceMs, dispatcher.watch.held.size ? 0 : LAST_CLAIM_MS), idle);
     dispatcher.watch.end();
-    if (!dispatcher.isIdle) await Promise.all([...dispatcher.watch.held.keys()].map((held) => attempts.release(held))).finally(giveUp);
+    if (!dispatcher.isIdle)
+      await Promise.all([...dispatcher.watch.held.keys()].map((held) => attempts.release(held))).finally(giveUp);
     if (faults.length) throw faults[0];
   } catch (error) {
     if (faults.length || !stop.aborted) throw error;
@@ -141,11 +162,15 @@ async function join(synod: Synod, source: Source, { name, capabilities = [] }: W
   const host = isServer ? (await builtin<typeof import("node:os")>("os")).hostname() : "browser";
   // Capabilities belong to the agent, so workers with other ones need another name.
   const parts = [source.name, source instanceof Jobs && source.stage, ...[...capabilities].sort(), host];
-  const whole = parts.filter(Boolean).join("-").replace(/[^\p{L}\p{N}_./-]+/gu, "-");
+  const whole = parts
+    .filter(Boolean)
+    .join("-")
+    .replace(/[^\p{L}\p{N}_./-]+/gu, "-");
   // An agent has one bid, and any of its processes gets the award.
   const bidder = source instanceof Market ? `-${isServer ? process.pid : Date.now()}-${++bidders}` : "";
   const own = new TextDecoder().decode(new TextEncoder().encode(whole).subarray(0, 100), { stream: true }) + bidder;
-  const ifRefused = (other: () => Promise<Session>) => (error: Error) => (error instanceof Refusal ? other() : Promise.reject(error));
+  const ifRefused = (other: () => Promise<Session>) => (error: Error) =>
+    error instanceof Refusal ? other() : Promise.reject(error);
   // The name belongs to another token, or this one is limited to prefixes.
   const asToken = async (): Promise<Session> => {
     const { prefixes, principal } = await synod.space.me();

@@ -133,7 +133,7 @@ class Call:
                 if (misses := misses + 1) > MISSES_MAX:
                     raise
             await self._sleep(pause := min(pause * 1.5, PAUSE_MAX))
-            await self._task._run._check()  # A thread of a branch is not interrupted.
+            self._task._run.check()  # A thread of a branch is not interrupted.
 
     def _cancel(self, task: str) -> None:
         """Cancel the remote task only if ours is cancelled: otherwise the next holder attaches to it."""

@@ -10,23 +10,21 @@ import asyncio
 import contextvars
 import hashlib
 import heapq
-import threading
 from collections import Counter, defaultdict
 from collections.abc import Awaitable, Callable, Sequence
 from concurrent.futures import Future
 from typing import Any, TypeVar
 
-from .._errors import Refusal
-from .._replay.run import NAME_MAX
-from .._replay.steps import Key, StepError
+from .._replay import calls, results
+from .._replay.steps import NAME_MAX, Call, Key, Options, StepError, running
+from .._replay.steps import shortened as shortened
+from .._replay.threads import on_new_thread
 from .._transport.io import finish
-from .._worker.attempt import running
 from .._worker.task import AsyncTask, Task
 
 T = TypeVar("T")
 
-QUESTION_MAX = 4_000
-"""The longest question, in bytes."""
+ADAPTED = Options(is_adapted=True)
 
 
 def running_task() -> Task[Any] | None:
@@ -59,15 +57,6 @@ def digest(text: str) -> str:
     return hashlib.sha256(text.encode(errors="replace")).hexdigest()[:16]
 
 
-def shortened(text: str, limit: int) -> str:
-    """Cut a text to a number of bytes. Different texts stay different."""
-    data = text.encode(errors="replace")
-    if len(data) <= limit:
-        return data.decode()
-    end = f"... (cut; {digest(text)})"
-    return data[: limit - len(end)].decode(errors="ignore") + end
-
-
 class _Numbers:
     """Numbers the calls with each name, during one run of a task's function."""
 
@@ -87,6 +76,7 @@ class _Numbers:
 
 
 def _numbers(task: Task[Any]) -> _Numbers:
+    task._run.is_checked = False  # Frameworks resume from checkpoints, and their branches have no order.
     numbers: _Numbers = vars(task).get("_numbers") or vars(task).setdefault("_numbers", _Numbers())
     return numbers
 
@@ -101,7 +91,9 @@ def run_name(task: Task[Any], agent: str) -> str:
 async def step(task: Task[Any], name: str, body: Callable[[], Awaitable[Any]]) -> Any:
     """Return the JSON that `body` returns, or has returned in an earlier run."""
     name, numbers = shortened(name, NAME_MAX), _numbers(task)
-    key = ("step", name, numbers.take(name))
+    run = task._run
+    with run.changed:
+        own = run.replay.call_as(run.scope, Key(run.scope.path, "step", name, numbers.take(name)))
 
     # Without the annotation of `body`, which the step would use to convert the result.
     async def call() -> Any:
@@ -109,14 +101,14 @@ async def step(task: Task[Any], name: str, body: Callable[[], Awaitable[Any]]) -
 
     try:
         if isinstance(task, AsyncTask):
-            return await task._run.step(key, None, call, (), {})
-        return await _blocking_step(task, key, call)
+            return await calls.step(run, own, call, ADAPTED)
+        return await _blocking_step(task, own, call)
     except BaseException:
-        numbers.give_back(name, key[2])
+        numbers.give_back(name, own.key.occurrence)
         raise
 
 
-async def _blocking_step(task: Task[Any], key: Key, call: Callable[[], Awaitable[Any]]) -> Any:
+async def _blocking_step(task: Task[Any], own: Call, call: Callable[[], Awaitable[Any]]) -> Any:
     """Run the step of a `def` function on a thread, and its body in this event loop."""
     loop = asyncio.get_running_loop()
     begun: Future[contextvars.Context] = Future()
@@ -126,7 +118,7 @@ async def _blocking_step(task: Task[Any], key: Key, call: Callable[[], Awaitable
         begun.set_result(contextvars.copy_context())
         return outcome.result()
 
-    recorded = on_thread(lambda: finish(task._run.step(key, None, wait, (), {})))
+    recorded = on_thread(lambda: finish(calls.step(task._run, own, wait, ADAPTED)))
     try:
         context = asyncio.wrap_future(begun)
         await asyncio.wait([recorded, context], return_when=asyncio.FIRST_COMPLETED)
@@ -137,55 +129,32 @@ async def _blocking_step(task: Task[Any], key: Key, call: Callable[[], Awaitable
                 outcome.set_exception(error)
         return await recorded
     finally:
-        outcome.cancel()
+        if not outcome.done():
+            outcome.set_exception(asyncio.CancelledError())
         recorded.cancel()
 
 
 async def recorded(task: Task[Any], name: str) -> list[Any]:
     """Return what `record` has stored under a name in earlier runs."""
-    run = task._run
-    await (run.enter() if isinstance(task, AsyncTask) else on_thread(lambda: finish(run.enter())))
-    results: list[Any] = []
-    while found := run.records.steps.pop(("step", name, len(results) + 1), None):
-        results.append(run.records.result(found))
-    return results
+    run, found = task._run, list[Any]()
+    run.is_checked = False
+    while one := run.records.by_key.pop(Key("", "step", name, len(found) + 1), None):
+        found.append(results.result(task.id, one))
+    return found
 
 
 def record(task: Task[Any], name: str, occurrence: int, result: Any) -> None:
     """Store JSON as a step, and block. It saves finished work, so it also works in a step and past the budget."""
-    run, sending = task._run, object()
-    with run._changed:
-        run._changed.wait_for(lambda: not run._gate)
-        if task._is_halted or run._has_ended:
-            return
-        run._running.add(sending)
-    fields = {"task": task.id, "fence": task.fence, "name": name, "occurrence": occurrence, "result": result}
-    try:
-        run._heard(task._client._send("queue/step", fields))
-    except Refusal as refusal:
-        raise run._explained(refusal, f"record step `{name}`") from None
-    finally:
-        run._leave(sending)
+    task._run.store(Key("", "step", name, occurrence), result)
 
 
 def on_thread(function: Callable[[], T]) -> asyncio.Future[T]:
-    """Run a function on a new thread. In a pool, waiting steps could take all threads that their bodies need."""
-    future: Future[T] = Future()
-    future.set_running_or_notify_cancel()
-
-    def run() -> None:
-        try:
-            future.set_result(function())
-        except BaseException as error:
-            future.set_exception(error)
-
-    threading.Thread(target=contextvars.copy_context().run, args=(run,), name="synod-step", daemon=True).start()
-    return asyncio.wrap_future(future)
+    """Run a function on a new thread."""
+    return asyncio.wrap_future(on_new_thread(function))
 
 
 async def ask(task: Task[Any], question: str, options: Sequence[str] = ()) -> Any:
     """Ask a person."""
-    question = shortened(question, QUESTION_MAX)
     if isinstance(task, AsyncTask):
         return await task.ask(question, options)
     return await on_thread(lambda: task.ask(question, options))

@@ -20,7 +20,7 @@ from langgraph.checkpoint.base import WRITES_IDX_MAP, BaseCheckpointSaver, Check
 
 from .._client.blocking import Client
 from .._lazy import Lazy
-from .._worker.attempt import running
+from .._replay.steps import running
 from ..verbs.errors import GoneError, NotFoundError
 from ..verbs.journal import AppendEvent
 from . import adapt as _adapt

@@ -28,8 +28,10 @@ from langchain_core.outputs import ChatGeneration, LLMResult
 from langchain_core.runnables.config import ensure_config
 from langchain_core.tools import BaseTool
 from langchain_core.tracers.context import register_configure_hook
+from langgraph.errors import GraphBubbleUp
 from langgraph.types import interrupt
 
+from .._replay.calls import CONTROL
 from .._replay.steps import StepError
 from . import adapt as _adapt
 
@@ -220,6 +222,7 @@ def _wrap(owner: Any, name: str, kind: _Kind) -> None:
     setattr(owner, name, functools.wraps(method)(wrapper))
 
 
+CONTROL.append(GraphBubbleUp)
 register_configure_hook(_graph, inheritable=True)
 _wrap(BaseChatModel, "generate", _Kind(_model, _pack, _unpack))
 _wrap(BaseChatModel, "agenerate", _Kind(_model, _pack, _unpack))

@@ -92,6 +92,7 @@ class Lock(lock.Lock):
         """
         return Locking(
             self._client,
+            names if isinstance(names, str) else ", ".join(map(str, names)),
             lambda own: own.lock.acquire(
                 names, shared=shared, wait_ms=wait_ms, ttl_ms=ttl_ms, note=note, separate=True
             ),

@@ -107,13 +107,15 @@ class Holding(Generic[H]):
 class Locking(Holding[HeldLock]):
     _machine, _release = "lock", "release"
 
-    def __init__(self, client: Client, acquire: Callable[[Blocking], Awaitable[Reply]], ttl_ms: int | None) -> None:
+    def __init__(
+        self, client: Client, names: str, acquire: Callable[[Blocking], Awaitable[Reply]], ttl_ms: int | None
+    ) -> None:
         super().__init__(client, ttl_ms)
-        self._send = acquire
+        self._names, self._send = names, acquire
 
     async def _acquire(self, io: Blocking, at_end: ExitStack) -> tuple[HeldLock, Block, dict[str, Any]]:
         held = HeldLock(vars(await self._send(io)))
-        return held, Block(self._client, held.lock), {"lock": held.lock, "fence": held.fence}
+        return held, Block(self._client, held.lock, names=self._names), {"lock": held.lock, "fence": held.fence}
 
 
 class Leading(Holding[HeldElection]):

@@ -5,14 +5,23 @@ Those for coroutines are plain functions that return coroutines, so that calls a
 
 from __future__ import annotations
 
+import asyncio
+import datetime
+import functools
 import math
-from collections.abc import Awaitable, Callable, Coroutine, Iterable
-from typing import TYPE_CHECKING, Any, Literal, ParamSpec, TypeVar, cast, overload
+import random
+from collections.abc import Awaitable, Callable, Coroutine, Iterable, Sequence
+from dataclasses import replace
+from typing import TYPE_CHECKING, Any, Literal, NoReturn, ParamSpec, TypeVar, cast, overload
 
-from .._errors import FailedError, Refusal
+from .._errors import FailedError, FatalError
+from .._record import encoded
 from .._transport.io import finish
-from .._values.types import Shapes
-from .steps import Child, StepError, digest_of
+from .._values.blake3 import blake3
+from .._values.types import Shapes, sendable
+from . import calls
+from .hold import Hold
+from .steps import QUESTION_MAX, Child, Fields, Options, StepError, Suspended, checksum, digest_of, shortened
 
 if TYPE_CHECKING:
     from .._worker.decorators import _Function
@@ -23,21 +32,49 @@ if TYPE_CHECKING:
 T = TypeVar("T")
 In = TypeVar("In")
 P = ParamSpec("P")
+S = TypeVar("S", bound="Steps")
 Later = Coroutine[Any, Any, T]
+Whom = Literal["person", "caller"]
+
+_SAME: Any = object()
+
+
+def _span(seconds: float | None) -> Fields:
+    return {} if seconds is None else {"for_ms": max(math.ceil(round(seconds * 1000, 3)), 0)}
+
+
+def _now() -> datetime.datetime:
+    return datetime.datetime.now(datetime.timezone.utc)
+
+
+async def _ready(value: T) -> T:
+    return value
 
 
 class _Calls:
     """Counts a call at once, and returns the coroutine that carries it out."""
 
+    _options = Options()
+    _task: Task[Any] | None = None
+    """Set in what `with_options` returns."""
+
     @property
     def _own(self) -> Task[Any]:
-        return cast("Task[Any]", self)
+        return self._task or cast("Task[Any]", self)
+
+    def _with(self, kind: type[S], retries: int | None, timeout: float | None, backoff: float) -> S:
+        if (retries or 0) < 0 or backoff < 0 or (timeout is not None and timeout <= 0):
+            raise StepError("`retries` and `backoff` take a number from 0, and `timeout` one above 0")
+        other = kind()
+        other._task, other._options = self._own, Options(retries, backoff, timeout)
+        return other
 
     def _call_step(self, name: str, digest: str | None, function: Any, args: Any, kwargs: Any) -> Later[Any]:
         if not callable(function):
             raise StepError(f"step `{name}` takes a function and then its arguments, not {function!r:.60}")
-        run = self._own._run
-        return run.step(run.key("step", name), digest, function, args, kwargs)
+        run, options = self._own._run, replace(self._options, digest=digest) if digest else self._options
+        call = run.call("step", name, checksum([args, kwargs]) if (args or kwargs) and not digest else None)
+        return calls.step(run, call, functools.partial(function, *args, **kwargs), options)
 
     def _call_spawn(self, queue: Any, body: Any, name: str | None, terms: dict[str, Any]) -> Later[Child[Any]]:
         if isinstance(queue, str):
@@ -45,31 +82,56 @@ class _Calls:
         else:
             handle = queue._tasks() if hasattr(queue, "_tasks") else queue
             queue, shapes = handle.name, handle._shapes
-        run = self._own._run
-        return run.spawn(run.key("child", queue if name is None else name), queue, shapes, body, terms)
+        run, body = self._own._run, shapes.write_body(body)
+        call = run.call("child", queue if name is None else name, checksum([queue, sendable(body, "body")]))
+        return calls.spawn(run, call, queue, shapes, body, terms)
 
     def _call_gather(self, children: Iterable[Child[Any]], return_exceptions: bool) -> Later[list[Any]]:
         run, children = self._own._run, list(children)
-        run.refuse_in_step("`gather`")
         for child in children:
             if not isinstance(child, Child):
                 raise StepError(f"`gather` takes what `spawn` returns, not {child!r:.60}")
-        return run.gather(children, return_exceptions)
+        return calls.gather(run, run.call("gather", "children"), children, return_exceptions)
 
     def _call_wait(self, kind: str, name: str, seconds: float | None) -> Later[Any]:
-        run, for_ms = self._own._run, None if seconds is None else max(math.ceil(round(seconds * 1000, 3)), 0)
-        return run.wait_for(run.key(kind, name), for_ms)
+        run = self._own._run
+        return calls.wait(run, run.call(kind, name), {kind: name, **_span(seconds)})
+
+    async def _call_ask(self, question: str, options: Sequence[str], to: Whom, timeout: float | None) -> Any:
+        if to not in ("person", "caller"):
+            raise FatalError(f'`to` takes "person" or "caller", not {to!r}')
+        if not isinstance(question, str) or not question:
+            raise StepError(f"a question is a text, not {question!r:.60}")
+        run, known = self._own._run, self._own._questions
+        words, listed = (
+            shortened(question, QUESTION_MAX),
+            [options] if isinstance(options, str) else list(options or ()),
+        )
+        run.check()
+        with run.changed:
+            if entry := known.take(words, listed):
+                return entry["answer"]
+            call = run.replay.question(run.scope, words, listed)
+        answer = await calls.wait(run, call, {"question": words, "options": listed, "to": to, **_span(timeout)})
+        known.answers.setdefault(question, answer)
+        return answer
+
+    def _call_version(self, name: str, newest: int) -> Later[int]:
+        run = self._own._run
+        call = run.call("step", f"(version) {name}")
+        if call.key not in run.records.by_key and run.records.unclaimed(call.key.inside):
+            return _ready(0)
+        return calls.step(run, call, lambda: newest, Options())
 
 
 class Steps(_Calls):
     """The part of `Task` that makes its function durable."""
 
     def step(self, name: str, function: Callable[P, T], /, *args: P.args, **kwargs: P.kwargs) -> T:
-        """Call a function and record its result. Later runs of the task return that result without a call.
+        """Call a function, and record its result or exception. Later runs of the task get that without a call.
 
-        The result is stored as JSON, and read as the annotated type of the function, also in the first run.
-        An exception is not recorded. A step is found by its name and by the number of earlier calls with that name,
-        so parallel branches need names of their own.
+        The function may make calls of the task itself. An exception that ends the attempt is tried again in the next.
+        The result is read from its record also in the first run: as the annotated type, or under `strict` as it was.
         """
         result: T = finish(self._call_step(name, None, function, args, kwargs))
         return result
@@ -79,19 +141,29 @@ class Steps(_Calls):
         result: T = finish(self._call_step(name, digest_of(input), function, args, kwargs))
         return result
 
+    def with_options(self, *, retries: int | None = None, timeout: float | None = None, backoff: float = 1.0) -> Steps:
+        """Return an object whose `step` has these options.
+
+        Args:
+            retries: How often the function is called again after an exception other than `FatalError`.
+                The program gets only the last exception; if it does not catch that, the task is dead.
+            timeout: After this many seconds a try fails with `TimeoutError`. A function that blocks cannot be stopped,
+                so further tries wait for the same call.
+            backoff: The pause before the second try, in seconds. It doubles, and takes no slot.
+        """
+        return self._with(Steps, retries, timeout, backoff)
+
     @property
     def step_key(self) -> str:
-        """Inside of a step: an idempotency key for other services, the same in each attempt of this step."""
+        """Inside of a step: an idempotency key for other services, the same in each try of this step."""
         task = self._own
-        if not (step := task._step()):
+        if not (scope := task._step()) or not scope.call:
             raise StepError("`step_key` has a value only inside of a step; read it in the function of the step")
-        worker = vars(task._agent)
-        if "_space_id" not in worker:
-            try:
-                worker["_space_id"] = task._client.space.show().id
-            except Refusal:  # The token may be limited to queues.
-                worker["_space_id"] = task._client.space_name
-        return digest_of([worker["_space_id"], task.id, task._claimed.restarts or 0, step.name, step.occurrence])[:32]
+        key, restarts = scope.call.key, task._claimed.restarts or 0
+        if task._claimed.old_keys and not key.inside:
+            return digest_of([task._space_id(is_old=True), task.id, restarts, key.name, key.occurrence])[:32]
+        step = f"/{key.path}" if key.inside else f"{key.occurrence} {key.name}"
+        return blake3(f"{task._space_id(is_old=False)} {task.id} {restarts} {step}".encode()).hex()[:32]
 
     @overload
     def spawn(
@@ -133,6 +205,52 @@ class Steps(_Calls):
         """
         return finish(self._call_wait("signal", name, timeout))
 
+    def ask(
+        self, question: str, options: Sequence[str] = (), *, to: Whom = "person", timeout: float | None = None
+    ) -> Any:
+        """Ask a person, and return the answer. Raises `TimeoutError` after `timeout` seconds.
+
+        The task takes no slot until the answer; then the function runs again, and this time `ask` returns it.
+        An answer counts for one call with the same words and options, so name the object in the question.
+        People see its first 4,000 bytes; show a long text with `emit`.
+
+        With `to="caller"`, the agent that has called the task over A2A is asked; without such a caller, a person is.
+        """
+        return finish(self._call_ask(question, options, to, timeout))
+
+    def hold(self, name: str, timeout: float | None = None) -> Hold:
+        """Hold an exclusive key in a `with` or `async with` block, also across waits and attempts. It gives a fence.
+
+        Tasks get a key in the order of their requests, and wait without a slot. Raises `TimeoutError` after `timeout`.
+        """
+        return Hold(self._own._run, name, lambda: self._call_wait("hold", name, timeout))
+
+    def now(self) -> datetime.datetime:
+        """Return the time in UTC, and record it."""
+        return Steps.step(self, "(now)", _now)
+
+    def random(self) -> float:
+        """Return a random number from 0 to below 1, and record it."""
+        return Steps.step(self, "(random)", random.random)
+
+    def version(self, name: str, newest: int = 1) -> int:
+        """Return the `newest` with which this task first came here; 0 if it passed before this call was added."""
+        return finish(self._call_version(name, newest))
+
+    def restart(self, body: Any = _SAME) -> NoReturn:
+        """End the function, and let the task begin again without its steps and children, perhaps with a new body.
+
+        It keeps its number, unread signals, exclusive key and budget.
+        """
+        run = self._own._run
+        run.check()
+        run.last_words.append(
+            run.command("restart", **({} if body is _SAME else encoded({"body": sendable(body, "body")})))
+        )
+        run.abort(None)
+        run.check()
+        raise Suspended
+
     def emit(self, data: Any) -> None:
         """Append JSON to the output of the task, for `queue.follow`. It does not block; adjacent texts may be joined.
 
@@ -141,7 +259,7 @@ class Steps(_Calls):
         task = self._own
         task._go_on()
         step = task._step()
-        task._run.output.add(data, (step.name, step.occurrence) if step else None)
+        task._run.output.add(data, step.call.key if step and step.call else None)
 
 
 class AsyncSteps(Steps):
@@ -196,3 +314,41 @@ class AsyncSteps(Steps):
     def receive(self, name: str, timeout: float | None = None) -> Later[Any]:
         """Wait for a signal, and return its body: see `Task.receive`."""
         return self._call_wait("signal", name, timeout)
+
+    def with_options(
+        self, *, retries: int | None = None, timeout: float | None = None, backoff: float = 1.0
+    ) -> AsyncSteps:
+        """Return an object whose `step` has retries or a timeout: see `Task.with_options`."""
+        return self._with(AsyncSteps, retries, timeout, backoff)
+
+    async def ask(
+        self, question: str, options: Sequence[str] = (), *, to: Whom = "person", timeout: float | None = None
+    ) -> Any:
+        """Ask a person, and return the answer: see `Task.ask`."""
+        return await self._call_ask(question, options, to, timeout)
+
+    def now(self) -> Later[datetime.datetime]:  # type: ignore[override]
+        """Return the time in UTC, and record it."""
+        return self.step("(now)", _now)
+
+    def random(self) -> Later[float]:  # type: ignore[override]
+        """Return a random number from 0 to below 1, and record it."""
+        return self.step("(random)", random.random)
+
+    def version(self, name: str, newest: int = 1) -> Later[int]:  # type: ignore[override]
+        """Return the version of the code that this task follows: see `Task.version`."""
+        return self._call_version(name, newest)
+
+    async def first(self, *branches: Awaitable[Any]) -> tuple[int, Any]:
+        """Return the position and the result of the call or coroutine that ends first, or raise its exception.
+
+        The others are cancelled, so a `receive` among them takes no signal. Every run has the same winner.
+        """
+        futures = [asyncio.ensure_future(branch) for branch in branches]
+        try:
+            done, _ = await asyncio.wait(futures, return_when=asyncio.FIRST_COMPLETED)
+        finally:
+            for future in futures:
+                future.cancel()
+        winner = min(map(futures.index, done))
+        return winner, futures[winner].result()

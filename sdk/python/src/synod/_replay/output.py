@@ -12,6 +12,7 @@ from typing import Any
 from .._record import encoded
 from .._values.json import encode
 from .._values.types import sendable
+from .steps import Key
 
 BATCH = 0.1
 """The time between two batches, in seconds."""
@@ -37,12 +38,12 @@ class Output:
         """Whether `flush` would block or fail."""
         return bool(self._chunks) or self._sending.locked() or self._error is not None
 
-    def add(self, data: Any, step: tuple[str, int] | None) -> None:
+    def add(self, data: Any, step: Key | None) -> None:
         """Append a piece, unless the node has kept it from an earlier run."""
         if self._error:
             raise self._error
         data = sendable(data, "the output")
-        place = {"step": step[0], "occurrence": step[1]} if step else {}
+        place = {"step": step.name, "occurrence": step.occurrence, "inside": step.inside or None} if step else {}
         with self._lock:
             if not step and self._kept:
                 self._kept -= 1
@@ -93,5 +94,5 @@ def _joins(last: dict[str, Any], data: Any, place: dict[str, Any]) -> bool:
         isinstance(text, str)
         and isinstance(data, str)
         and len(text) + len(data) + last["pieces"] <= TEXT_MAX
-        and all(last.get(name) == place.get(name) for name in ("step", "occurrence"))
+        and all(last.get(name) == place.get(name) for name in ("step", "occurrence", "inside"))
     )

@@ -1,96 +1,127 @@
-"""The questions of a task and their answers, which are stored in its progress note.
+"""What questions have beyond other waits: answers that are no steps, and a check for questions that keep changing.
 
-    {"note": NOTE, "answers": {WORDS: ANSWER, …, "": {"questions": [{"question", "options", "answer", "unused"}, …]}}}
+A program that parks its task itself, as workers of release 0.2 did, gets only the newest answer with each claim.
+Such answers are kept in the progress note; the SDK for TypeScript stores the same:
 
-The node keeps only the newest answer, without its options, and sends it with every later claim.
-So a park stores the list of all questions; the last one has no `answer` yet. In one run, each entry answers one `ask`.
-No question is empty, so workers of release 0.2, which know only the words, carry the list along.
-The SDK for TypeScript stores the same.
-Each answer is also a step. Steps fill in what the note lacks, for example after a retry from a step.
+    {"note": NOTE, "answers": {WORDS: ANSWER, …, "": {"questions": [{"question", "options", "answer"}, …]}}}
 """
 
 from __future__ import annotations
 
 import base64
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
+from .._errors import FatalError
 from ..verbs.queue import ClaimTask
+from .records import key_of
+from .steps import Fields
 
-Entry = dict[str, Any]
+if TYPE_CHECKING:
+    from .run import Run
+
+UNUSED_MAX = 3
+"""After this many unused answers in a row, a task fails instead of asking again."""
+ADVICE = (
+    "an answer counts only for the same words and options; "
+    "make what the question quotes in a `task.step`, or keep it with `task.progress` and `task.note`"
+)
 
 
 class Questions:
-    """The questions of a task, during one run of its function."""
+    """The note of a task, and the answers that it has from earlier runs."""
 
     def __init__(self, claimed: ClaimTask) -> None:
-        self.note, self._by_words, entries = _read(claimed.progress)
-        self._answered = [entry for entry in entries if "answer" in entry]
-        self._taken: set[int] = set()
-        self.doubtful: Entry | None = None
-        """The open question, if the answer in the claim may be that of an earlier one with the same words."""
-        self._answer = claimed.answer
-        if entries and "answer" not in entries[-1] and entries[-1]["question"] == claimed.asked:
-            self.doubtful = entries[-1]
-            if claimed.asked not in self._by_words:
-                self.settle(is_answered=True)
+        self.note, self.answers, entries = _read(claimed.progress)
         if claimed.asked is not None:
-            self._by_words[claimed.asked] = claimed.answer
-        # What other programs have asked has no known options, and counts once.
-        listed = {entry["question"] for entry in self._answered}
-        others = [(words, answer) for words, answer in self._by_words.items() if words not in listed]
-        self._answered[:0] = [{"question": words, "answer": answer} for words, answer in others]
-        self.answers = dict(self._by_words)
+            self.answers[claimed.asked] = claimed.answer
+        self._loose = [entry for entry in entries if "answer" in entry]
+        """The answers that are no steps."""
+        listed = {entry["question"] for entry in self._loose}
+        self._loose[:0] = [
+            {"question": words, "answer": one} for words, one in self.answers.items() if words not in listed
+        ]
+        self._taken: list[Fields] = []
+        self.newest: Fields | None = None
+        """The newest outcome of earlier runs, if it is an answer."""
+        self.are_read = False
+        """Whether the function has read `task.answers`, and may have used them there."""
 
-    def settle(self, *, is_answered: bool) -> None:
-        """End the doubt about the open question."""
-        if self.doubtful and is_answered:
-            self._answered.append({**self.doubtful, "answer": self._answer, "unused": True})
-        self.doubtful = None
+    def add_steps(self, records: list[Fields]) -> None:
+        """Take the records of earlier runs. Release 0.3 kept each answer in the note too."""
+        answered = sorted((one for one in records if one["kind"] == "answer" and one["state"] == "done"), key=_order)
+        for record in answered:
+            self.answers[record["name"]] = record.get("result")
+            same = [n for n, one in enumerate(self._loose) if _fits(one, record["name"], record.get("options", []))]
+            if same and not self._loose[same[-1]].get("loose"):
+                del self._loose[same[-1]]
+        if answered and _order(answered[-1]) == max(map(_order, records)):
+            self.newest = answered[-1]
 
-    def add_steps(self, steps: list[Entry]) -> None:
-        """Add the answers that only steps have. A note lacks the oldest ones, so they are matched from the end."""
-        unmatched = list(self._answered)
-        for step in reversed(steps):
-            for n in reversed(range(len(unmatched))):
-                entry, options = unmatched[n], step["options"]
-                if entry["question"] == step["question"] and entry.get("options", options) == options:
-                    unmatched.pop(n).update(step)
-                    break
-            else:
-                self._answered.insert(0, step)
-
-    def take(self, question: str, options: list[str]) -> Entry | None:
-        """Return the first answer to this question that this run has not had."""
-        for n, entry in enumerate(self._answered):
-            if n not in self._taken and entry["question"] == question and entry.get("options", options) == options:
-                self._taken.add(n)
+    def take(self, question: str, options: list[str]) -> Fields | None:
+        """Return the first answer without a step that this run has not had."""
+        for entry in self._loose:
+            if _fits(entry, question, options) and not any(entry is taken for taken in self._taken):
                 entry["options"] = options
-                entry.pop("unused", None)
-                self.answers.setdefault(question, entry["answer"])
+                self._taken.append(entry)
                 return entry
         return None
 
-    def unused(self) -> list[Entry]:
-        """Return the newest answers that no run has used, back to one that was used."""
-        used = [n for n, entry in enumerate(self._answered) if not entry.get("unused")]
-        return self._answered[max(used, default=-1) + 1 :]
-
-    def stored(self, note: Any, asking: Entry | None = None) -> Any:
+    def stored(self, note: Any) -> Any:
         """Return a progress note as it is stored."""
-        asking = asking or self.doubtful
-        own: dict[str, Any] = {"questions": [dict(entry) for entry in self._answered] + ([asking] if asking else [])}
-        if not own["questions"] and not _is_wrapped(note):
+        if not self._loose and not _is_wrapped(note):
             return note
+        own: Fields = {"questions": [{**entry, "loose": True} for entry in self._loose]}
         if isinstance(note, bytes):
             note, own["base64"] = base64.b64encode(note).decode(), True
-        return {"note": note, "answers": {**self._by_words, "": own}}
+        return {"note": note, "answers": {**{entry["question"]: entry["answer"] for entry in self._loose}, "": own}}
+
+
+def _unused(run: Run) -> Fields | None:
+    newest = run.task._questions.newest
+    return newest if newest and run.records.is_unclaimed(key_of(newest)) else None
+
+
+def check_unused(run: Run) -> None:
+    """Warn about a new question while the newest answer is unused, and end that after a few rounds."""
+    if not (unused := _unused(run)):
+        return
+    for call in run.replay.waits:
+        if call.key[:2] == key_of(unused)[:2] and call.key not in run.records.by_key:
+            # The step of a question counts the unused answers before it.
+            call.input = count = unused.get("input", 0) + 1
+            now = _shown({"name": call.key.name, **call.terms})
+            change = f"the answer to {_shown(unused)} was not used, and the question is now {now}"
+            if count < UNUSED_MAX or run.task._questions.are_read:
+                return run.warn(f"{change}; {ADVICE}")
+            # After this record, a retry counts from the beginning.
+            run.last_words.append(run.command("step", name="(unused answer)", occurrence=unused["number"], seen=0))
+            return run.abort(FatalError(f"the question changed in {count} runs in a row: {change}; {ADVICE}"))
+    return
+
+
+def check_last(run: Run) -> None:
+    """Warn if a function returns without having used the newest answer."""
+    if (unused := _unused(run)) and "inside" not in unused and not run.task._questions.are_read:
+        run.warn(f"the answer to {_shown(unused)} was not used; {ADVICE}")
+
+
+def _order(record: Fields) -> int:
+    return int(record.get("order", 0))
+
+
+def _fits(entry: Fields, question: str, options: list[str]) -> bool:
+    return bool(entry["question"] == question and entry.get("options", options) == options)
+
+
+def _shown(record: Fields) -> str:
+    return f"{record['name']!r:.100} {record.get('options') or ''!s:.50}".rstrip()
 
 
 def _is_wrapped(note: Any) -> bool:
     return isinstance(note, dict) and note.keys() == {"note", "answers"} and isinstance(note["answers"], dict)
 
 
-def _read(stored: Any) -> tuple[Any, dict[str, Any], list[Entry]]:
+def _read(stored: Any) -> tuple[Any, dict[str, Any], list[Fields]]:
     """Split a stored note, which any earlier holder may have written."""
     if not _is_wrapped(stored):
         return stored, {}, []

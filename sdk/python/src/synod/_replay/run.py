@@ -1,481 +1,353 @@
-"""One run of a task's function: its steps, and the waits that end it.
+"""One run of a task's function: what it reads from the node and writes to it, and how it ends.
 
-    step ─┬─ recorded ─▶ its result
-          └─ new ─▶ running ─▶ recorded
-    wait ─┬─ ended ─▶ its outcome
-          └─ open ─▶ no step runs, no branch moves ─▶ suspend ─┬─ leased ─▶ read the outcomes, go on
-                                                               └─ waiting ─▶ Suspended
-
-No step begins while a request that may give the task back is on its way.
-The calls are written once, as coroutines: those of `Run` block, those of `AsyncRun` need an event loop.
-A task makes its run on first use, so plain tasks do not pay for it.
+`machine` has the rules. `threads` and `coroutines` drive it for the two kinds of functions, and `calls` uses either.
+A task makes its run when it has records or makes its first call, so plain tasks do not pay for it.
 """
 
 from __future__ import annotations
 
-import asyncio
-import contextvars
-import functools
-import inspect
 import threading
-import time
-from collections import Counter
-from collections.abc import Callable, Iterator, Sequence
-from concurrent.futures import Future
-from contextlib import contextmanager, suppress
-from typing import TYPE_CHECKING, Any, NoReturn
+from collections.abc import Callable, Sequence
+from contextlib import suppress
+from dataclasses import dataclass, field
+from typing import TYPE_CHECKING, Any, NoReturn, TypeVar
 
-from .._errors import Refusal, UnknownError, is_final
-from .._record import encoded
-from .._transport.io import Blocking, Native
+from .._errors import Refusal, is_final
+from .._transport.http import log
+from .._transport.io import Blocking
 from .._transport.lease import LeaseLostError
-from .._values.types import Shapes, read_returned, sendable
+from .._values.reason import members
 from ..verbs.errors import StaleError
-from .order import Order
+from . import questions
+from .machine import Need, Phase, Replay
 from .output import Output
-from .steps import Child, Fields, Key, Records, Running, StepError, Suspended, current, moment
+from .records import Records, repetition_of
+from .results import advice, from_blob
+from .steps import NAME_MAX, Call, Fields, Key, Scope, StepError, Suspended, shortened
 
 if TYPE_CHECKING:
     from .._worker.task import Task
 
-NAME_MAX = 200
-"""The longest name of a step, in bytes."""
-WAITS_MAX = 100
-CHILDREN_MAX = 10_000
-"""The most waits in one `suspend`, and the most children in them. The others are sent when these have ended."""
-STILL = 0.001
-STILL_BRANCHES = 0.05
-"""How long a function must not move before its task is given back, in seconds: without and with parallel branches."""
-HOPS = 32
-"""How many turns the event loop gets in addition."""
-LOOK = 0.1
-"""How often a thread that waits for steps looks whether the lease is lost, in seconds."""
+T = TypeVar("T")
+
+PAGE = 1_000
+"""Steps in one request, and the most causes of a failure."""
+WARNINGS_MAX = 5
+STILL = 0.05
+"""How long a function with branches must make no call before its task is given back, in seconds."""
+
+
+@dataclass
+class Request:
+    """A `suspend` or a release, with its reply and the records of the waits that it has ended."""
+
+    need: Need
+    waits: list[Fields]
+    since: int
+    reply: Fields = field(default_factory=dict)
+    records: list[Fields] = field(default_factory=list)
 
 
 class Run:
-    """The steps of a function that blocks. Its threads are its branches."""
+    """What the two drivers share. Making it reads the records, and blocks."""
+
+    is_ordered = False
+    rule = "code between calls must be deterministic, changed code needs `task.version`"
 
     def __init__(self, task: Task[Any]) -> None:
-        self._task, claimed = task, task._claimed
-        self.records = Records(task.id)
+        self.task, self.is_strict, claimed = task, task._terms.strict, task._claimed
+        earlier, about = self.read() if claimed.steps else ([], {})
+        self.records = Records(earlier)
+        self.replay = Replay(task, self.records, is_ordered=self.is_ordered)
         self.output = Output(self._emit, claimed.emitted or 0)
-        self._is_loaded, self._loading = not claimed.steps, threading.Lock()
-        self._changed = threading.Condition()
-        self._occurrences: Counter[tuple[str, str]] = Counter()
-        self._running: set[object] = set()
-        """Steps, spawns, and waits that have ended but not returned."""
-        self._moves = 0
-        self._waits: dict[Future[None], Fields | None] = {}
-        """`None` waits for the release of the task."""
-        self._gate: Future[None] | None = None
-        """Pending while the task is being given back."""
-        self._has_thread = self._has_branches = self._must_stop = self._has_ended = False
+        self.changed = threading.Condition()
+        """Guards the machine against threads."""
+        self.is_checked = self.is_strict or not about.get("warnings")
+        """Whether a departure from the records is still reported."""
+        self.has_branches = False
+        self.raised: dict[int, tuple[BaseException, Fields]] = {}
+        """The recorded failures that the program has got, by the identity of their exceptions."""
+        self.last_words: list[Fields] = []
+        """Commands to send when the function has ended."""
+        self._warnings: set[str] = set()
+        self._sending = threading.Lock()
+        """Held while a request may give the task back."""
+        task._questions.add_steps(earlier)
+        if claimed.cancelling:
+            self.replay.enter(Phase.CANCELLING)
+        if about.get("warnings") and any(record.get("reopened") for record in earlier):
+            log.warning("task %s: %s", task.id, about["warnings"][-1])
+        if (grace := task._terms.cancel_grace) and about.get("cancel_grace_ms") != (ms := max(round(grace * 1000), 1)):
+            task._client.queue.annotate(task.id, task.fence, cancel_grace_ms=ms)
 
-    async def _blocking(self, function: Callable[[], None]) -> None:
-        function()
+    # What a driver provides.
 
-    async def _until(self, future: Future[None]) -> None:
-        future.result()
+    async def outcome(self, call: Call) -> Fields:
+        """Open a call, carry it out if it is new, and return its record when its turn has come."""
+        raise NotImplementedError
 
-    async def _call(self, function: Callable[..., Any], args: Sequence[Any], kwargs: Fields) -> Any:
-        value = function(*args, **kwargs)
-        if inspect.iscoroutine(value):
-            value.close()
-            raise StepError(f"{function!r} is asynchronous; make the function of the worker `async def` too")
-        return value
+    async def apply(self, scope: Scope, function: Callable[[], Any], timeout: float | None, tries: int) -> Any:
+        """Call the function of a step. A thread cannot be stopped, so it gets the time of all tries that are left."""
+        raise NotImplementedError
 
-    async def _send(self, step: Running, fields: Fields) -> Fields:
-        recorder = self._task._recorder
-        return (recorder and recorder.record(fields)) or self._task._client._send("queue/step", fields)
+    async def write(self, send: Callable[[], Any]) -> Any:
+        """Await a function that numbers an outcome, and gives it to the machine."""
+        raise NotImplementedError
 
-    def _io(self) -> Blocking:
-        return Blocking(self._task._client)
+    async def send_step(self, fields: Fields) -> Fields:
+        raise NotImplementedError
 
-    def _is_branch(self) -> bool:
-        return self._task._interrupt._thread != threading.get_ident()
+    async def blocking(self, function: Callable[[], T]) -> T:
+        raise NotImplementedError
 
-    def _let_branches_move(self) -> None:
-        time.sleep(STILL_BRANCHES if self._has_branches else STILL)
+    def io(self) -> Blocking:
+        raise NotImplementedError
 
-    async def _in_order(self, recorded: Fields | None) -> None:
-        """Wait until other branches have the outcomes that ended earlier. Threads have no such order."""
+    def defer(self, call: Callable[[], Any]) -> None:
+        """Make a call if the program goes on."""
+        raise NotImplementedError
 
-    async def halt(self) -> NoReturn:
-        """End the function, because its task was given back."""
-        raise Suspended(f"task {self._task.id} waits")
+    def drop(self, calls: Sequence[Call]) -> None:
+        """Interrupt the code that awaits these withdrawn calls."""
+        raise NotImplementedError
 
-    def refuse_in_step(self, what: str) -> None:
-        """A replay skips the function of a step, with all calls in it."""
-        if step := self._task._step():
-            raise StepError(f"cannot use {what} inside of step `{step.name}`; call it before or after that step")
+    def is_awaited(self, call: Call) -> bool:
+        """Whether the program still waits for an open call."""
+        return True
 
-    def key(self, kind: str, name: str) -> Key:
+    def stir(self) -> None:
+        """Look at the machine again, from any thread."""
+        raise NotImplementedError
+
+    # Calls.
+
+    @property
+    def scope(self) -> Scope:
+        return self.task._step() or self.replay.root
+
+    def call(self, kind: str, name: str, input: int | None = None) -> Call:
         """Count a call."""
-        self.refuse_in_step(f"the {kind} `{name}`")
         if not isinstance(name, str) or not 0 < len(name.encode()) <= NAME_MAX:
             raise StepError(f"the name of a {kind} is a text of 1 to {NAME_MAX} bytes, not {name!r:.60}")
-        with self._changed:
-            self._moves += 1
-            self._occurrences[kind, name] += 1
-            return kind, name, self._occurrences[kind, name]
+        with self.changed:
+            call = self._count(kind, name, input)
+        call.input = input
+        return call
 
-    async def enter(self) -> None:
-        """Begin any call: read the recorded steps, once."""
-        self._has_branches = self._has_branches or self._is_branch()
-        if self._task._is_halted:
-            await self.halt()
-        if not self._is_loaded:
-            await self._load()
+    def _count(self, kind: str, name: str, input: int | None) -> Call:
+        return self.replay.call_with(self.scope, kind, name, input)
 
-    async def _load(self) -> None:
-        await self._blocking(self._read_all)
+    def may_begin(self) -> bool:
+        if self.task.stop or self.task._is_stopping:
+            self.replay.enter(Phase.STOPPING)
+        return self.replay.phase is Phase.RUNNING
 
-    def _read_all(self) -> None:
-        with self._loading:
-            if not self._is_loaded:
-                self._running.add(self._loading)
-                try:
-                    self.records.read(self._task._client)
-                finally:
-                    self._leave(self._loading)
-                self._is_loaded = True
+    @property
+    def is_over(self) -> bool:
+        return self.replay.is_over or self.task.lost
 
-    async def _check(self) -> None:
-        if self._task._is_halted or self._has_ended:
-            await self.halt()
-        if self._task.lost:
-            raise LeaseLostError(self._task._interrupt.why)
+    def check(self) -> None:
+        """Raise an exception if the function must not go on."""
+        if self.is_over:
+            scope = self.task._step()
+            while scope and scope.call:
+                scope.is_cut_off, scope = True, scope.call.scope
+            if self.task.lost and not self.task._is_halted:
+                raise LeaseLostError(self.task._interrupt.why)
+            self._halt()
 
-    async def _begin(self, what: object) -> None:
-        """Count something as running, if the task may go on."""
+    def _halt(self) -> NoReturn:
+        raise Suspended(f"task {self.task.id} waits")
+
+    def abort(self, error: BaseException | None) -> None:
+        """End the run in a way that the function cannot catch: with an error, or else with `last_words`."""
+        task = self.task
+        if isinstance(error, StaleError):
+            task.lost, task._interrupt.why = True, error.detail
+        if not task._is_halted:
+            task._is_halted, task._failure = True, error
+            task._final = error if error and is_final(error) else None
+        self.replay.enter(Phase.CLOSED)
+        self.stir()
+
+    def warn(self, text: str) -> None:
+        """Say that the contract cannot be kept. Under `strict` this ends the run."""
+        if self.is_strict:
+            self.abort(StepError(text))
+        elif text not in self._warnings and len(self._warnings) < WARNINGS_MAX:
+            self._warnings.add(text)
+            log.warning("task %s: %s", self.task.id, text)
+            self.last_words.insert(0, self.command("annotate", warning=shortened(text, 1_000)))
+
+    def depart(self, what: str, record: Fields) -> None:
+        """Report, once, that the run does not follow its records."""
+        if self.is_checked:
+            self.is_checked = False
+            again = advice(self.task.id, record)
+            self.warn(f"{what}; {self.rule}; correct the code and retry the task, or to repeat the step, {again}")
+
+    def report_skipped(self, call: Call | None, record: Fields) -> None:
+        where = f"called `{call.key.name:.60}`" if call else "returned"
+        self.depart(f"the function has {where} without the recorded {record['kind']} `{record['name']}`", record)
+
+    def causes(self, error: BaseException, *, with_context: bool = False) -> list[Fields]:
+        """Return the recorded failures that an exception passes on. The search stops at each of them.
+
+        An exception that is only the context of another one has been handled, perhaps by a fallback.
+        """
+        found, errors, known = [], [error], {id(error)}
+        for one in errors:
+            if id(one) in self.raised:
+                found.append(self.raised[id(one)][1])
+                continue
+            grouped = getattr(one, "exceptions", ()) if members(one) != [one] else ()
+            for other in (*grouped, one.__cause__, one.__context__ if with_context else None):
+                if other is not None and id(other) not in known:
+                    known.add(id(other))
+                    errors.append(other)
+        return found[:PAGE]
+
+    def repeats_for(self, error: BaseException) -> bool:
+        """End the run if its handler has tripped over an incomplete copy. The next run repeats such steps."""
+        for record in self.causes(error, with_context=True):
+            later = self.records.unclaimed(record.get("inside", ""), lambda one: one["number"] > record["order"])  # noqa: B023
+            if record.get("is_partial") and later and isinstance(failure := record.get("result"), dict):
+                self.warn(
+                    f"the copy of {failure.get('name')} from step `{record['name']}` lacks what its handler needs, "
+                    "so such steps run again; catch the exception inside of the step, and raise one with plain fields"
+                )
+                if not self.task._is_halted:
+                    self.last_words += [
+                        self.command("step", name=repetition_of(failure).name, seen=0),
+                        self.command("release"),
+                    ]
+                    self.abort(None)
+                return True
+        return False
+
+    # Requests.
+
+    def command(self, verb: str, **fields: Any) -> Fields:
+        return {f"queue.{verb}": {"task": self.task.id, "fence": self.task.fence, **fields}}
+
+    def read(self, **only: Any) -> tuple[list[Fields], Fields]:
+        """Return records, and the last page."""
+        client, fields = self.task._client, {"task": self.task.id, "limit": PAGE, "all": True, **only}
+        records: list[Fields] = []
         while True:
-            with self._changed:
-                gate, task = self._gate, self._task
-                if not (gate or task._is_halted or self._has_ended or task.lost or self._must_stop or task.stop):
-                    self._running.add(what)
-                    return
-            await (self._until(gate) if gate else self._wait(None))
+            page = client._send("queue/steps", fields)
+            records += (from_blob(client, record) for record in page.get("steps", ()))
+            if page.get("next") is None:
+                return records, page
+            fields["after"] = page["next"]
 
-    def _leave(self, what: object) -> None:
-        with self._changed:
-            self._running.discard(what)
-            self._moves += 1
-            self._changed.notify_all()
-
-    def _heard(self, reply: Fields) -> None:
+    def heard(self, reply: Fields) -> None:
         if stop := reply.get("stop"):
-            self._must_stop = True
-            self._task._heard(stop)
+            self.replay.enter(Phase.STOPPING)
+            self.task._heard(stop)
+        if reply.get("cancelling"):
+            self.replay.enter(Phase.CANCELLING)
 
-    def _explained(self, refusal: Refusal, what: str) -> Exception:
+    def explained(self, refusal: Refusal, what: str) -> Exception:
         if isinstance(refusal, StaleError):
-            self._task.lost, self._task._interrupt.why = True, refusal.detail
+            self.task.lost, self.task._interrupt.why = True, refusal.detail
+            self.stir()
             return LeaseLostError(refusal.detail)
         return StepError(f"cannot {what}: {refusal}") if is_final(refusal) else refusal
 
-    def _emit(self, chunks: list[Fields]) -> None:
-        task = self._task
+    def _tell(self, verb: str, what: str, **fields: Any) -> None:
         try:
-            self._heard(task._client._send("queue/emit", {"task": task.id, "fence": task.fence, "chunks": chunks}))
+            self.heard(
+                self.task._client._send(f"queue/{verb}", {"task": self.task.id, "fence": self.task.fence, **fields})
+            )
         except Refusal as refusal:
-            raise self._explained(refusal, "emit output") from None
+            raise self.explained(refusal, what) from None
 
-    async def _flush(self) -> None:
-        if self.output.needs_flush:
-            await self._blocking(self.output.flush)
+    def _emit(self, chunks: list[Fields]) -> None:
+        self._tell("emit", "emit output", chunks=chunks)
 
-    async def step(
-        self, key: Key, digest: str | None, function: Callable[..., Any], args: Sequence[Any], kwargs: Fields
-    ) -> Any:
-        """Return the recorded result, or call the function and record its result."""
-        await self.enter()
-        if key not in self.records.steps:
-            await self._begin(step := Running(self._task, *key[1:]))
-            try:
-                token, began = current.set(step), time.monotonic()
-                try:
-                    value = await self._call(function, args, kwargs)
-                finally:
-                    current.reset(token)
-                value = sendable(value, f"the result of step `{step.name}`")
-                if await self._record(step, value, digest, time.monotonic() - began):
-                    return read_returned(function, value, f"step `{step.name}`")
-                only = {"name": step.name, "occurrence": step.occurrence}
-                await self._blocking(lambda: self.records.read(self._task._client, **only))
-            finally:
-                self._task._adopt_usage(step)
-                self._leave(step)
-        recorded = self.records.steps.pop(key)
-        await self._in_order(recorded)
-        if digest and recorded.get("digest", digest) != digest:
-            raise StepError(f"step `{key[1]}` was recorded with another input; {self.records.advice(recorded)}")
-        return read_returned(function, self.records.result(recorded), f"step `{key[1]}`")
+    def store(self, key: Key, result: Any) -> None:
+        """Record JSON that no call waits for, and block."""
+        with self._sending:
+            if not self.replay.is_over:
+                self._tell(
+                    "step", f"record step `{key.name}`", name=key.name, occurrence=key.occurrence, result=result, seen=0
+                )
 
-    async def _record(self, step: Running, value: Any, digest: str | None, seconds: float) -> bool:
-        """Send a result. False if the node has an earlier one."""
-        await self._flush()
-        task = self._task
-        fields = {"task": task.id, "fence": task.fence, "name": step.name, "occurrence": step.occurrence}
-        usage = task._take_usage(step)
-        more = {"result": value, "usage": usage or None, "digest": digest, "took_ms": int(seconds * 1000) or None}
-        fields.update(encoded({name: own for name, own in more.items() if own is not None}))
+    def request(self, need: Need) -> Request | None:
+        """Prepare the request for a need, unless the open waits end the run."""
+        questions.check_unused(self)
+        for call in self.replay.running if need is not Need.WATCH else ():
+            if call.inner and call.inner.usage:  # A step around a wait may never be recorded.
+                self.task._count(call.inner.usage)
+                call.inner.usage = None
+        return None if self.is_over else Request(need, self.replay.terms(), self.records.highest)
+
+    def check_waits(self) -> None:
+        """Warn about what does not last while the task is given back."""
+        for call in self.replay.waits:
+            if call.locks:
+                self.warn(
+                    f"the lock on `{call.locks[0]}` is released while the task waits for `{call.key.name:.60}`, "
+                    "but what was read under it is replayed; use `task.hold`"
+                )
+
+    def send(self, request: Request) -> None:
+        """Send a request, and block. An error ends the run, because the function must not catch it and go on."""
+        stays = request.need is Need.WATCH
+        suspend = self.command("suspend", waits=request.waits, ordered=True, stay=stays)
         try:
-            reply = await self._send(step, fields)
+            with self._sending:
+                self.output.flush()
+                request.reply = self._send_with_usage(
+                    [self.command("release") if request.need is Need.RELEASE else suspend]
+                )
+                if request.reply["state"] != "leased":
+                    self.task._is_halted, self.task._is_parked = True, request.reply["state"] == "parked"
+                    self.replay.enter(Phase.GONE)
+            if request.reply.get("over"):
+                request.records, _ = self.read(after=request.reply.get("after", 0), since=request.since)
         except Exception as error:
-            if not isinstance(error, UnknownError):  # Otherwise it may be counted.
-                task._count(usage)
-            if isinstance(error, Refusal):
-                raise self._explained(error, f"record step `{step.name}`") from None
-            raise
-        self._heard(reply)
-        return not reply.get("existing")
+            self.abort(error)
+
+    def answered(self, request: Request) -> None:
+        self.heard(request.reply)
+        if request.records:
+            self.replay.learn(request.records)
+
+    def _send_with_usage(self, commands: list[Fields]) -> Fields:
+        task, (words, self.last_words) = self.task, (self.last_words, [])
+        with task._report() as usage:
+            task._note_usage(txn := task._client.txn(), usage)
+            reply: Fields = task._client._send("txn", {"commands": [*txn._commands, *words, *commands]})["replies"][-1]
+        return reply
+
+    # The end.
 
     def keep_usage(self) -> None:
         """Give the usage of running steps to the task, because they will not be recorded."""
-        for step in self._running.copy():
-            if isinstance(step, Running):
-                self._task._adopt_usage(step)
+        for call in self.replay.running.copy():
+            if call.inner:
+                self.task._adopt_usage(call.inner)
 
-    async def spawn(self, key: Key, queue: str, shapes: Shapes, body: Any, terms: Fields) -> Child[Any]:
-        """Return the recorded child, or push it."""
-        await self.enter()
-        if recorded := self.records.steps.get(key):
-            return Child(recorded["child"], key[1], shapes.result)
-        body, task = shapes.write_body(body), self._task
-        await self._begin(key)
-        try:
-            await self._flush()
-            pushed = await self._io().queue.push(queue, body, step=key[1], occurrence=key[2], fence=task.fence, **terms)
-        except Refusal as refusal:
-            if isinstance(refusal, StaleError):
-                raise self._explained(refusal, "spawn") from None
-            raise
-        finally:
-            self._leave(key)
-        return Child(pushed.task, key[1], shapes.result)
+    def close(self, error: BaseException | None) -> None:
+        """Let nothing more begin, because the function has ended."""
+        if not self.is_over and error is not None:
+            self.repeats_for(error)
+        elif not self.is_over:
+            questions.check_last(self)
+            if skipped := self.records.unclaimed("", lambda one: one["state"] != "failed" and one["kind"] != "answer"):
+                self.report_skipped(None, skipped)
+        self.replay.enter(Phase.CLOSED)
 
-    async def gather(self, children: Sequence[Child[Any]], return_exceptions: bool) -> list[Any]:
-        """Wait for children."""
-        await self.enter()
-        while awaited := self.records.awaited(children, needs_all=return_exceptions):
-            await self._wait({"children": awaited[:CHILDREN_MAX], "all": return_exceptions})
-        await self._in_order(self.records.deciding(children, needs_all=return_exceptions))
-        return self.records.outcomes(children, return_exceptions=return_exceptions)
-
-    async def wait_for(self, key: Key, for_ms: int | None) -> Any:
-        """Wait for the end of a sleep, or for a signal."""
-        await self.enter()
-        kind, name, occurrence = key
-        while not (step := self.records.ended(key)):
-            await self._wait({kind: name, "occurrence": occurrence, **({} if for_ms is None else {"for_ms": for_ms})})
-        await self._in_order(step)
-        if step["state"] == "timed_out":
-            raise TimeoutError(f"task {self._task.id} got no signal `{name}` in time")
-        return self.records.result(step)
-
-    async def _wait(self, wait: Fields | None) -> None:
-        await self._check()
-        future = _pending()
-        with self._changed:
-            self._waits[future] = wait
-            self._moves += 1
-            if not self._has_thread:
-                threading.Thread(target=self._attend, name="synod-waits", daemon=True).start()
-                self._has_thread = True
-        try:
-            await self._until(future)
-        finally:
-            with self._changed:
-                self._waits.pop(future, None)
-                self._leave(future)
-        await self._check()
-
-    @contextmanager
-    def still(self) -> Iterator[None]:
-        """Wait until no step runs and no branch moves. In the block, no step begins."""
-        while True:
-            with self._changed:
-                self._wait_for_steps()
-                moves = self._moves
-            self._let_branches_move()
-            with self._changed:
-                if not self._gate and (self._task.lost or (moves == self._moves and not self._running)):
-                    gate = self._gate = _pending()
-                    break
-        try:
-            yield
-        finally:
-            with self._changed:
-                self._gate = None
-                self._changed.notify_all()
-            gate.set_result(None)
-
-    def _wait_for_steps(self) -> None:
-        while self._gate or (self._running and not self._task.lost):
-            self._changed.wait(LOOK)
-
-    def _attend(self) -> None:
-        """Send the waits of all branches, until none is left."""
-        task = self._task
-        while True:
-            with self.still():
-                with self._changed:
-                    is_over = task._is_halted or task.lost or self._has_ended
-                    waits = dict(self._waits)
-                    if is_over or not waits:
-                        self._has_thread = False
-                        self._wake(list(waits))
-                        return
-                if task._open is None:
-                    with task._giving_back():
-                        self._give_back(waits)
-                    if task._is_halted:
-                        self._wake(list(waits))
-            task._park()  # A question goes first: a person needs time too.
-
-    def _wake(self, futures: Sequence[Future[None]]) -> None:
-        with self._changed:
-            for future in futures:
-                if future in self._waits:
-                    del self._waits[future]
-                    if not self._task._is_halted:
-                        self._running.add(future)
-                    future.set_result(None)
-
-    def _give_back(self, waits: dict[Future[None], Fields | None]) -> None:
-        task = self._task
-        self.output.flush()
-        if None in waits.values():
-            with task._put_aside() as txn:
-                txn.queue.release(task.id, task.fence)
-            task._is_halted = True
-            return
-        sent: dict[Future[None], Any] = {}
-        room = CHILDREN_MAX
-        for future, wait in waits.items():
-            if wait and len(sent) < WAITS_MAX and (children := len(wait.get("children", ()))) <= room:
-                sent[future], room = wait, room - children
-        with task._put_aside() as txn:
-            reply = txn.queue.suspend(task.id, task.fence, list(sent.values()))
-        if reply.state != "leased":
-            task._is_halted = True
-            return
-        self.records.read(task._client, after=reply.after or 0)
-        futures = list(sent)
-        self._wake([futures[n] for n in reply.over])
-
-    def close(self) -> bool:
-        """Let nothing more begin, because the function has ended. Return whether `end` can block."""
-        with self._changed:
-            self._has_ended = True
-            return bool(self._running or self._gate or self.output.needs_flush)
-
-    def end(self, *, has_returned: bool) -> None:
-        """Send the rest of the output. After an exception, let the steps of other branches record first."""
-        self.close()
-        with self._changed:
-            while self._gate or (self._running and not has_returned and not self._task.lost):
-                self._changed.wait(LOOK)
+    def end(self, error: BaseException | None) -> None:
+        """Send the rest of the output, and the last commands."""
         self.keep_usage()
-        if not self._task._is_halted and not self._task.lost:
-            with suppress(LeaseLostError if has_returned else Exception):
+        holds = self.replay.phase is not Phase.GONE and not self.task.lost
+        self.replay.enter(Phase.GONE)
+        if holds:
+            with suppress(LeaseLostError if error is None else Exception):
                 self.output.flush()
-
-
-class AsyncRun(Run):
-    """The steps of a coroutine. The tasks of its event loop are its branches."""
-
-    def __init__(self, task: Task[Any]) -> None:
-        super().__init__(task)
-        self._loop: asyncio.AbstractEventLoop | None = None
-        self._turn, self._order = asyncio.Lock(), Order()
-        self._is_cancelled = False
-
-    async def _blocking(self, function: Callable[[], None]) -> None:
-        await asyncio.get_running_loop().run_in_executor(self._task._async_client._threads, function)
-
-    async def _until(self, future: Future[None]) -> None:
-        await asyncio.wrap_future(future)
-
-    async def _call(self, function: Callable[..., Any], args: Sequence[Any], kwargs: Fields) -> Any:
-        if inspect.iscoroutinefunction(function):
-            return await function(*args, **kwargs)
-        call = functools.partial(contextvars.copy_context().run, function, *args, **kwargs)
-        value = await asyncio.get_running_loop().run_in_executor(self._task._async_client._threads, call)
-        return await value if inspect.isawaitable(value) else value
-
-    async def _send(self, step: Running, fields: Fields) -> Fields:
-        recorder = self._task._recorder
-        try:
-            reply = recorder and await recorder.record_async(fields)
-            return reply or await self._task._client._send_async("queue/step", fields)
-        except asyncio.CancelledError:
-            # The result is paid for, and the node takes it only once.
-            self._running.add(again := object())
-            self._task._async_client._threads.submit(self._send_again, again, fields)
-            raise
-
-    def _send_again(self, again: object, fields: Fields) -> None:
-        try:
-            self._heard(self._task._client._send("queue/step", fields))
-        except Refusal:
-            self._task._count(fields.get("usage", {}))
-        finally:
-            self._leave(again)
-
-    def _io(self) -> Blocking:
-        return Native(self._task._client)
-
-    def _is_branch(self) -> bool:
-        return self._task._coroutine is not asyncio.current_task()
-
-    async def _in_order(self, recorded: Fields | None) -> None:
-        if recorded and self._is_branch():
-            self._running.add(turn := object())
-            try:
-                await self._order.turn(moment(recorded))
-            finally:
-                self._leave(turn)
-
-    async def enter(self) -> None:
-        self._loop = asyncio.get_running_loop()
-        await super().enter()
-
-    async def _load(self) -> None:
-        async with self._turn:  # Branches keep their order.
-            if not self._is_loaded:
-                await super()._load()
-
-    def _let_branches_move(self) -> None:
-        super()._let_branches_move()
-        if (loop := self._loop) is None:
-            return
-        done = threading.Event()
-
-        def hop(left: int) -> None:
-            if left:
-                loop.call_soon(hop, left - 1)
-            else:
-                done.set()
-
-        with suppress(RuntimeError):  # The loop is closed.
-            loop.call_soon_threadsafe(hop, HOPS)
-            while not done.wait(LOOK) and loop.is_running():
-                pass
-
-    async def halt(self) -> NoReturn:
-        whole = self._task._coroutine
-        if whole is asyncio.current_task():
-            await super().halt()
-        # `gather` can turn an exception of a branch into a result, but not the cancellation of the whole function.
-        if whole and not self._is_cancelled:
-            self._is_cancelled = whole.cancel()
-        await asyncio.sleep(0)
-        raise asyncio.CancelledError
-
-
-def _pending() -> Future[None]:
-    """Return a future that a cancelled branch cannot cancel."""
-    future: Future[None] = Future()
-    future.set_running_or_notify_cancel()
-    return future
+            if self.last_words:
+                with suppress(StaleError):
+                    self._send_with_usage([])

@@ -1,30 +1,34 @@
-"""What the steps of a task consist of: the running step, children, and the records of earlier runs."""
+"""What a run consists of: calls, the scopes that make them, and the exceptions that end them."""
 
 from __future__ import annotations
 
-import base64
+import datetime
 import hashlib
-import itertools
 import json
-import shlex
+import zlib
 from collections import Counter
-from collections.abc import Sequence
+from collections.abc import Callable, Coroutine, Sequence
 from contextvars import ContextVar
 from dataclasses import dataclass, field
-from typing import Any, Generic, TypeVar
+from decimal import Decimal
+from enum import Enum, auto
+from pathlib import PurePath
+from typing import TYPE_CHECKING, Any, Generic, NamedTuple, TypeVar
+from uuid import UUID
 
-from .._client.blocking import Client
 from .._errors import FailedError, FatalError
-from .._values.types import read, sendable
-from .order import Moment
+from .._values.tagged import attributes
+from .._values.types import sendable
+
+if TYPE_CHECKING:
+    from .._worker.task import Held
 
 Out = TypeVar("Out", covariant=True)
 Fields = dict[str, Any]
-Key = tuple[str, str, int]
-"""The kind, name and occurrence of a step."""
 
-PAGE = 1_000
-"""Steps in one request."""
+NAME_MAX = 200
+QUESTION_MAX = 4_000
+"""The longest name of a step and the longest question, in bytes."""
 
 
 class Suspended(BaseException):
@@ -39,18 +43,124 @@ class ChildFailedError(FailedError, FatalError):
     """A child is dead or cancelled. Another attempt of its parent would get the same outcome."""
 
 
-@dataclass(eq=False, slots=True)
-class Running:
-    """A step whose function runs."""
+class TaskCancelled(FatalError):
+    """The task was cancelled. Later calls can compensate until the worker's `cancel_grace` has passed."""
 
-    task: object
+
+class Key(NamedTuple):
+    """The identity of a call."""
+
+    inside: str
+    """The path of the step around it; empty outside of steps."""
+    kind: str
     name: str
     occurrence: int
-    usage: Counter[str] | None = field(default_factory=Counter)
-    """`None` once it is reported; the task counts what comes later."""
+
+    @property
+    def path(self) -> str:
+        """What the calls inside of this step have as `inside`."""
+        own = f"{self.name.replace('%', '%25').replace('/', '%2F')}#{self.occurrence}"
+        return f"{self.inside}/{own}" if self.inside else own
+
+    @property
+    def is_bookkeeping(self) -> bool:
+        """Whether the SDK has chosen its name."""
+        return self.name[0] == "("
 
 
-current: ContextVar[Running | None] = ContextVar("synod_step", default=None)
+@dataclass(eq=False, slots=True)
+class Scope:
+    """Code that makes calls: the function of a task, or one try of a step."""
+
+    task: object
+    call: Call | None = None
+    seen: int = 0
+    """The highest number of an outcome that it has got."""
+    counts: dict[tuple[str, str], int] = field(default_factory=dict)
+    """For each kind and name, all occurrences up to this one are taken."""
+    taken: set[tuple[str, str, int]] = field(default_factory=set)
+    """Higher ones that are taken."""
+    calls: dict[Call, None] = field(default_factory=dict)
+    """Those that have no outcome yet."""
+    usage: Counter[str] | None = None
+    has_calls: bool = False
+    has_ended: bool = False
+    is_cut_off: bool = False
+    """Whether it was interrupted, so that what it returns or raises is no outcome."""
+
+    @property
+    def path(self) -> str:
+        return self.call.key.path if self.call else ""
+
+
+class Stage(Enum):
+    """How far a call has come."""
+
+    OPEN = auto()
+    RUNNING = auto()
+    DELIVERED = auto()
+    WITHDRAWN = auto()
+
+
+@dataclass(eq=False, slots=True)
+class Call:
+    """A step, a spawn or a wait."""
+
+    key: Key
+    scope: Scope
+    seen: int
+    """That of its scope when it was made."""
+    input: int | None = None
+    """A checksum of its arguments."""
+    work: Callable[[], Coroutine[Any, Any, None]] | None = None
+    """Carries a step or a spawn out, and records it. Waits have `terms` instead."""
+    terms: Fields = field(default_factory=dict)
+    stage: Stage = Stage.OPEN
+    place: int = 0
+    """Its position among the calls of the run."""
+    inner: Scope | None = None
+    error: BaseException | None = None
+    """What it has raised in this run."""
+    locks: Sequence[str] = ()
+    """The names of the `lock.hold` blocks around a wait."""
+
+    def fields(self) -> Fields:
+        """Return what every command says about a call, besides its name."""
+        fields: Fields = {"occurrence": self.key.occurrence, "seen": self.seen}
+        if self.key.inside:
+            fields["inside"] = self.key.inside
+        if self.input is not None:
+            fields["input"] = self.input
+        return fields
+
+
+@dataclass(frozen=True, slots=True)
+class Options:
+    """How a step is carried out."""
+
+    retries: int | None = None
+    backoff: float = 1.0
+    timeout: float | None = None
+    digest: str | None = None
+    release: int | None = None
+    """The fence of an exclusive key that its record releases."""
+    is_adapted: bool = False
+    """Whether a framework makes the call: its result is JSON already, and it needs the original exception."""
+
+
+@dataclass(frozen=True)
+class Terms:
+    """The options of a worker that concern durable runs."""
+
+    strict: bool = False
+    cancel_grace: float | None = None
+    restart_unread: bool = False
+
+
+running: ContextVar[Held | None] = ContextVar("synod_work", default=None)
+"""What the running function works on."""
+current: ContextVar[Scope | None] = ContextVar("synod_step", default=None)
+"""The step that the running code is in."""
 
 
 @dataclass(frozen=True)
@@ -70,73 +180,27 @@ def digest_of(value: Any) -> str:
     return hashlib.sha256(sent if isinstance(sent, bytes) else json.dumps(sent, sort_keys=True).encode()).hexdigest()
 
 
-class Records:
-    """The steps of a task as the node lists them."""
-
-    def __init__(self, task: int) -> None:
-        self._task = task
-        self.steps: dict[Key, Fields] = {}
-        self._children: dict[int, Fields] = {}
-        self._places = itertools.count()
-
-    def read(self, client: Client, **only: Any) -> None:
-        """Read all pages."""
-        fields = {"task": self._task, "limit": PAGE, **only}
-        while True:
-            page = client._send("queue/steps", fields)
-            for step in page.get("steps", ()):
-                step["place"] = next(self._places)
-                self.steps[step["kind"], step["name"], step["occurrence"]] = step
-                if "child" in step:
-                    self._children[step["child"]] = step
-            if page.get("next") is None:
-                return
-            fields["after"] = page["next"]
-
-    def ended(self, key: Key) -> Fields | None:
-        """Return a step unless it is missing or open."""
-        step = self.steps.get(key)
-        return step if step and step["state"] != "open" else None
-
-    def advice(self, step: Fields) -> str:
-        """Say how to run a step again."""
-        which = f" --occurrence {step['occurrence']}" if step["occurrence"] > 1 else ""
-        return f"run it again with `synod queue retry {self._task} --from {shlex.quote(step['name'])}{which}`"
-
-    def result(self, step: Fields) -> Any:
-        """Return the result of a step that is done."""
-        if step.get("result_redacted"):
-            raise StepError(f"the result of step `{step['name']}` was redacted; {self.advice(step)}")
-        return base64.b64decode(step["result_base64"]) if "result_base64" in step else step.get("result")
-
-    def awaited(self, children: Sequence[Child[Any]], *, needs_all: bool) -> list[int]:
-        """Return the children that `gather` still has to wait for."""
-        states = {child.id: self._children.get(child.id, {}).get("state", "open") for child in children}
-        is_decided = not needs_all and not {"open", "done"}.issuperset(states.values())
-        return [] if is_decided else [number for number, state in states.items() if state == "open"]
-
-    def deciding(self, children: Sequence[Child[Any]], *, needs_all: bool) -> Fields | None:
-        """Return the step of the child whose end has ended a `gather`."""
-        steps = [step for child in children if "ended" in (step := self._children.get(child.id, {}))]
-        failed = [] if needs_all else [step for step in steps if step["state"] != "done"]
-        return min(failed, key=moment) if failed else max(steps, key=moment, default=None)
-
-    def outcomes(self, children: Sequence[Child[Any]], *, return_exceptions: bool) -> list[Any]:
-        """Return the results of children, once none is awaited."""
-        steps = [self._children.get(child.id, {"state": "open"}) for child in children]
-        failed = [step for step in steps if step["state"] not in ("open", "done")]
-        if failed and not return_exceptions:
-            raise _failure(min(failed, key=lambda step: (step["ended"], step["child"])))
-        return [
-            read(child._result, self.result(step), "result") if step["state"] == "done" else _failure(step)
-            for child, step in zip(children, steps, strict=True)
-        ]
+def _data(value: Any) -> Any:
+    if isinstance(value, (datetime.date, Decimal, Enum, PurePath, UUID)):
+        return str(value)
+    return attributes(value)
 
 
-def moment(step: Fields) -> Moment:
-    """Return when a recorded step has ended."""
-    return step.get("ended", 0), step["place"]
+_plain_parts = json.JSONEncoder(ensure_ascii=False, separators=(",", ":"), skipkeys=True, default=_data).encode
 
 
-def _failure(step: Fields) -> ChildFailedError:
-    return ChildFailedError(f"task {step['child']}", step["state"], step.get("reason"))
+def checksum(value: Any) -> int | None:
+    """Return a checksum of the parts of a value that are data, unlike a client or a function."""
+    try:
+        return zlib.crc32(_plain_parts(value).encode(errors="replace"))
+    except (AttributeError, RuntimeError, ValueError):  # It contains itself, or another thread changes it.
+        return None
+
+
+def shortened(text: str, limit: int) -> str:
+    """Cut a text to a number of bytes. Different texts stay different."""
+    data = text.encode(errors="replace")
+    if len(data) <= limit:
+        return data.decode()
+    end = f"... (cut; {hashlib.sha256(data).hexdigest()[:16]})"
+    return data[: limit - len(end)].decode(errors="ignore") + end

@@ -29,14 +29,19 @@ _turns_lock = threading.Lock()
 class Block:
     """A block that holds a lock, by its number, or leads an election, by the handle of the agent and its name."""
 
-    def __init__(self, client: Client, holds: int | tuple[str, str], term: int = 0) -> None:
-        self.client, self.holds, self.term = client, holds, term
+    def __init__(self, client: Client, holds: int | tuple[str, str], term: int = 0, names: str = "") -> None:
+        self.client, self.holds, self.term, self.names = client, holds, term, names
         self.has_ended = False
         """A coroutine can outlive the block that started it."""
 
     def enter(self) -> None:
         """Make it the innermost block of the running code."""
         _blocks.set((*(block for block in _blocks.get() if not block.has_ended), self))
+
+
+def lock_names() -> list[str]:
+    """Return what the enclosing blocks have locked."""
+    return [block.names for block in _blocks.get() if block.names and not block.has_ended]
 
 
 def around(client: Client) -> list[Block]:

@@ -20,6 +20,7 @@ from uuid import UUID
 
 from .._errors import FatalError
 from .json import as_sent, encode
+from .tagged import Change, SortedFrozenSet, SortedSet, change
 
 Names = Mapping[Any, Any]
 """What the type variables of a generic class stand for."""
@@ -27,7 +28,7 @@ Names = Mapping[Any, Any]
 _PLAIN = {str: "text", int: "a whole number", float: "a number", bool: "true or false", bytes: "bytes"}
 _LISTS: dict[Any, Any] = {
     list: list, abc.Sequence: list, abc.Iterable: list, abc.Iterator: list, abc.Collection: list,
-    set: set, frozenset: frozenset, abc.Set: set, tuple: tuple,
+    set: SortedSet, frozenset: SortedFrozenSet, abc.Set: SortedSet, tuple: tuple,
 }  # fmt: skip
 """What JSON has as a list, and what it is read as."""
 _ADVICE = "use a dataclass, a TypedDict or a pydantic model"
@@ -285,6 +286,17 @@ def _evaluated(annotation: str, module: str) -> Any:
         return None
 
 
+def _has_union(kind: Any, depth: int = 4) -> bool:
+    """Whether a type has a choice between classes."""
+    inner = list(get_args(kind))
+    if get_origin(kind) in (typing.Union, types.UnionType) and len(set(inner) - {types.NoneType, *_PLAIN}) > 1:
+        return True
+    if isinstance(kind, type) and not inner:
+        inner = [field.annotation for field in getattr(kind, "model_fields", {}).values()]
+        inner = inner or [hint for hint, _ in (_fields(kind) or {}).values()]
+    return depth > 0 and any(_has_union(one, depth - 1) for one in inner)
+
+
 def _written(kind: Any, value: Any, path: str) -> Any:
     if kind is Any:
         return value
@@ -292,5 +304,7 @@ def _written(kind: Any, value: Any, path: str) -> Any:
         sent = value if isinstance(value, bytes) else as_sent(value, path)
     except TypeError as error:
         raise PayloadError(str(error)) from None
-    read(kind, sent, path)
+    back = read(kind, sent, path)
+    if change(value, back) is Change.CLASS and _has_union(kind):
+        raise PayloadError(f"{path}: it would be read as another class of its union; give each one a `Literal` field")
     return sent

@@ -17,14 +17,14 @@ import time
 from collections import deque
 from collections.abc import Callable, Iterator
 from contextlib import nullcontext, suppress
-from contextvars import ContextVar
 from dataclasses import dataclass
 from queue import SimpleQueue
 from typing import Any
 
 from .._client.blocking import Client
 from .._errors import FatalError, Fault, RateLimitedError, Refusal, SynodError
-from .._replay.steps import Suspended
+from .._replay.sets import order_asyncio
+from .._replay.steps import Suspended, TaskCancelled, running
 from .._transport import trace as _trace
 from .._transport.http import log
 from .._transport.lease import LeaseLostError
@@ -34,13 +34,10 @@ from .._values.types import Shapes
 from ..verbs.auction import AttendAsk
 from ..verbs.errors import StaleError
 from .sources import Command, Failure, Market, Office, Source, Tasks
-from .task import Asked, Held, Job, Task
+from .task import Held, Job, Task
 
 LOOK = 0.05
 """How often a leader that waits for its next run looks whether the worker stops, in seconds."""
-
-running: ContextVar[Held | None] = ContextVar("synod_work", default=None)
-"""What the running function works on."""
 
 
 @dataclass(eq=False, slots=True)
@@ -74,9 +71,13 @@ class Attempts:
     def connect(self, loop: asyncio.AbstractEventLoop, ended: Callable[[Result], None]) -> None:
         """Name the event loop, and what takes each result in it."""
         self._loop, self._ended = loop, ended
+        if isinstance(self._source, Tasks):
+            order_asyncio()
 
     def start(self, held: Held) -> None:
         """Call the function. There are as many threads as calls have run at the same time."""
+        if self.is_stopping:
+            held._is_stopping = True
         if self._is_coroutine:
             self._spawn(held, None)
             return
@@ -143,6 +144,8 @@ class Attempts:
         value, error = None, None
         try:
             with held._interrupt:
+                if held._needs_run:
+                    held._prepare()
                 while True:
                     with _trace.processing(held, self._source.name):
                         value = self._call(held)
@@ -161,6 +164,8 @@ class Attempts:
         running.set(held)
         value, error, held._coroutine = None, None, asyncio.current_task()
         try:
+            if held._needs_run and not begun:
+                await self._loop.run_in_executor(held._async_client._threads, held._prepare)
             while True:
                 with _trace.processing(held, self._source.name):
                     value, begun = _whole(held, await (begun or self._call(held))), None
@@ -171,14 +176,16 @@ class Attempts:
         except BaseException as raised:
             error = raised
         held._coroutine = None
-        if held._close():
+        if run := held.__dict__.get("_run"):
+            await run.settle(error)
+        if run and (run.last_words or run.output.needs_flush):
             self._ended(await self._loop.run_in_executor(held._async_client._threads, self._result, held, value, error))
         else:
             self._ended(self._result(held, value, error))
 
     def _result(self, held: Held, value: Any, error: BaseException | None) -> Result:
         try:
-            held._end(has_returned=error is None)
+            held._end(error)
         except BaseException as asked:
             error = asked
         if error is not None:
@@ -194,7 +201,11 @@ class Attempts:
             held._final = unstorable
             return Result(held, error=unstorable)
         # The event of a result has the trace of its request, and only a queue counts usage for each of a batch.
-        is_plain = not getattr(held, "trace", None) and not isinstance(source, (Market, Office))
+        is_plain = (
+            not getattr(held, "trace", None)
+            and not isinstance(source, (Market, Office))
+            and "restart_unread" not in fields
+        )
         return Result(
             held, verb, text, usage, None, is_plain and (isinstance(source, Tasks) or not (usage or held._usage))
         )
@@ -203,7 +214,7 @@ class Attempts:
         """Report work that has ended with an exception."""
         assert error is not None
         if isinstance(error, Suspended) and held._is_halted:
-            log.info("task %s waits%s", held.id, " for a person" if isinstance(error, Asked) else "")
+            log.info("task %s waits%s", held.id, " for a person" if held._is_parked else "")
         elif held.lost:
             log.warning("%s %s was lost: %s", held._kind, held.id, held._interrupt.why)
             if not is_released:  # Otherwise it must not fail.
@@ -211,6 +222,10 @@ class Attempts:
         elif isinstance(held, Task) and isinstance(error, RateLimitedError):
             log.warning("task %s is held back for %g s: %s", held.id, error.retry_ms / 1000, error)
             await self._throttle(held, error)
+        elif all(isinstance(member, TaskCancelled) for member in members(error)) and held._has_cancel():
+            log.info("task %s has handled its cancel", held.id)
+            with suppress(SynodError), held._report() as usage:  # The node ends it as cancelled.
+                await held._client._send_async("queue/finish", self._source.finish(held, None, usage)[1])
         else:
             log.warning("%s %s failed", held._kind, held.id, exc_info=_own(error))
             await self._send(held, _failure(held, error), is_late=False)
@@ -220,7 +235,13 @@ class Attempts:
             txn = task._client.txn()
             with task._report() as usage:
                 task._note_usage(txn, usage)
-                txn.queue.throttle(task.id, task.fence, error.retry_ms, reason=str(error)[:200])
+                txn.queue.throttle(
+                    task.id,
+                    task.fence,
+                    error.retry_ms,
+                    reason=str(error)[:200],
+                    causes=task._causes(error).get("causes"),
+                )
                 await txn._send_async("txn", {"commands": txn._commands})
         except SynodError as refused:
             log.warning("task %s: %s", task.id, refused)
@@ -274,7 +295,8 @@ def release(source: Source, held: Held, client: Client) -> None:
     """Give work back. A task keeps its usage."""
     held._client = client
     if isinstance(held, Task):
-        held._run.keep_usage()
+        if "_run" in held.__dict__:
+            held._run.keep_usage()
         try:
             with held._put_aside() as txn:
                 txn.queue.release(held.id, held.fence)
@@ -301,7 +323,7 @@ def _failure(held: Held, error: BaseException) -> Failure:
     is_fatal = error is held._final or any(isinstance(member, FatalError) for member in members(error))
     is_result = error is held._final and not held._is_halted
     text = reason(error, f"cannot store the result, so the {held._kind} is not tried again" if is_result else "")
-    return Failure(text, is_fatal, error.retry_ms if isinstance(error, RateLimitedError) else None)
+    return Failure(text, is_fatal, error.retry_ms if isinstance(error, RateLimitedError) else None, held._causes(error))
 
 
 def _own(error: BaseException) -> BaseException:

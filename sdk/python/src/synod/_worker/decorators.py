@@ -38,6 +38,11 @@ if TYPE_CHECKING:
     class _Options(_Slots, _Named, total=False):
         pass
 
+    class _Durable(_Options, total=False):
+        strict: bool
+        cancel_grace: float | None
+        restart_unread: bool
+
     class _Function(Worker, Generic[W, T, In, Out]):
         """A worker that can be called like its function."""
 
@@ -74,7 +79,7 @@ def _decorator(source: Source, **options: Any) -> Any:
 
 
 @overload
-def worker(queue: str, *, stage: None = None, expose: str | None = None, **options: Unpack[_Options]) -> _OfQueue: ...
+def worker(queue: str, *, stage: None = None, expose: str | None = None, **options: Unpack[_Durable]) -> _OfQueue: ...
 @overload
 def worker(queue: str, *, stage: str, **options: Unpack[_Options]) -> _Decorator[Job, AsyncJob]: ...
 def worker(
@@ -88,6 +93,9 @@ def worker(
     name: str | None = None,
     client: Client | None = None,
     expose: str | None = None,
+    strict: bool = False,
+    cancel_grace: float | None = None,
+    restart_unread: bool = False,
 ) -> Any:
     """Make a function a worker, which `synod.run()` starts.
 
@@ -104,12 +112,16 @@ def worker(
         name: The agent's name. Default: that of the client, else the queue and the host, such as `review-laptop`.
         client: The client to use. Default: the node of this machine, or of `$SYNOD_URL`.
         expose: Makes the queue an agent that others can call over A2A, with this description.
+        strict: Fail a task where a replay could go wrong, instead of warning. New programs should set it.
+        cancel_grace: After a cancel, calls raise `TaskCancelled`, and the function has this many seconds to compensate.
+        restart_unread: Restart a task that returns while a signal that it has waited for is unread.
     """
     if stage is not None and expose is not None:
         raise TypeError("only a queue can be exposed, not the stage of a pipeline; leave out `expose`")
     return _decorator(
         Tasks(queue, expose) if stage is None else Jobs(queue, stage), concurrency=concurrency, lease_ms=lease_ms,
-        grace=grace, capabilities=capabilities, name=name, client=client,
+        grace=grace, capabilities=capabilities, name=name, client=client, strict=strict, cancel_grace=cancel_grace,
+        restart_unread=restart_unread,
     )  # fmt: skip
 
 

@@ -39,6 +39,7 @@ BATCH_BYTES = 256 << 10
 """The most results in one request, and their size."""
 ALONE_MAX = 64
 """How many results that need a request of their own are on their way at a time."""
+UNREAD = "task %s has ended with signals that it has not received; see `synod why %s`, and the option `restart_unread`"
 TERM_PAUSE = 1.0
 """The shortest pause between two terms of the same worker, in seconds."""
 
@@ -88,8 +89,11 @@ class Dispatcher:
         attempts.connect(loop, self._ended)
 
     def stop(self) -> None:
-        """Claim nothing more."""
+        """Claim nothing more, and begin no step."""
         self._claims.cancel()
+        self._attempts.is_stopping = True
+        for held in self.watch.held.copy():
+            held._is_stopping = True
 
     def cancel(self) -> None:
         """End all requests that still wait for the node."""
@@ -209,6 +213,8 @@ class Dispatcher:
             log.warning("cannot report %d results, whose leases end at their deadlines: %s", len(batch), fault)
             return (), ()
         grants = source.grants(replies[-1]) if wants_more else ()
+        for task in replies[0].get("unread", ()):
+            log.warning(UNREAD, task, task)
         # The slot of a stale task may have new work already, so it is only explained.
         for stale in replies[0].get("stale", ()):
             self._spawn(self._explain(next(one.held for one in batch if one.held.id == stale), "its lease has ended"))
@@ -220,7 +226,10 @@ class Dispatcher:
         if isinstance(source, Tasks) and self._wants_more():
             fields = f'{fields[:-1]},"then_claim":1,"lease_ms":{self._lease_ms}}}'
         client = result.held._client if getattr(result.held, "trace", None) else self._client
-        return await client._send_async(f"{source.machine}/{result.verb}", fields)
+        reply = await client._send_async(f"{source.machine}/{result.verb}", fields)
+        if isinstance(source, Tasks) and reply.get("unread"):
+            log.warning(UNREAD, result.held.id, result.held.id)
+        return reply
 
     async def _alone_then_free(self, result: Result) -> None:
         held, grants = result.held, []

@@ -10,6 +10,7 @@ from typing import Any
 from .._client.asynchronous import AsyncClient
 from .._client.blocking import Client
 from .._record import encoded
+from .._replay.steps import Terms
 from ..verbs.auction import AttendAward
 from ..verbs.errors import ConflictError, NotFoundError
 from ..verbs.mail import ReceiveMessage
@@ -32,6 +33,8 @@ class Failure:
     is_fatal: bool = False
     retry_ms: int | None = None
     """Set if nothing was wrong with the work: the worker stops, or has met a rate limit."""
+    steps: Fields | None = None
+    """Which recorded failures have caused it."""
 
 
 def given(**fields: Any) -> Fields:
@@ -84,7 +87,7 @@ class Source:
         terms = given(reason=failure.reason, fatal=failure.is_fatal or None, retry_ms=failure.retry_ms, usage=usage)
         if failure.retry_ms is not None and not self.takes_usage:
             terms["uncounted"] = True
-        return "fail" if self.takes_usage else "nack", {**self.names(held), **terms}
+        return "fail" if self.takes_usage else "nack", {**self.names(held), **terms, **(failure.steps or {})}
 
     def release(self, held: Held) -> Command:
         """Give work back, because the worker stops."""
@@ -107,7 +110,7 @@ class Tasks(Source):
 
     def __init__(self, name: str, expose: str | None = None) -> None:
         super().__init__(name)
-        self._expose = expose
+        self._expose, self.terms = expose, Terms()
 
     def __str__(self) -> str:
         return f"tasks of queue {self.name}"
@@ -120,10 +123,11 @@ class Tasks(Source):
         return "claim", {"queue": self.name, "max": count, "lease_ms": lease_ms}
 
     def hold(self, client: Client | AsyncClient, grant: Fields) -> Held:
-        return _pick(client, Task, AsyncTask, self.name, ClaimTask(grant))
+        return _pick(client, Task, AsyncTask, self.name, ClaimTask(grant), self.terms)
 
     def finish(self, held: Held, result: Any, usage: Any) -> Command:
-        return "finish", given(task=held.id, fence=held.fence, result=result, usage=usage)
+        fields = given(task=held.id, fence=held.fence, result=result, usage=usage)
+        return "finish", {**fields, "restart_unread": True} if self.terms.restart_unread else fields
 
 
 class Jobs(Source):

@@ -1,10 +1,7 @@
 """The tasks and jobs that workers give to their functions.
 
-    ask ─┬─ has an answer ─▶ returns it
-         └─ has none ─▶ the task is parked, or fails if that is impossible ─▶ Suspended
-
 Python lets a function catch `Suspended`. So the task remembers that it was given back: its client refuses further
-calls, and the worker ignores how the function ends. Steps and the other waits are in `_run`.
+calls, and the worker ignores how the function ends. Steps and waits are in `_replay`.
 """
 
 from __future__ import annotations
@@ -14,26 +11,28 @@ import base64
 import math
 import threading
 from collections import Counter
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Iterator, Mapping
 from contextlib import contextmanager
 from decimal import Decimal
 from numbers import Real
-from typing import TYPE_CHECKING, Any, Generic, Literal, TypeVar
+from typing import TYPE_CHECKING, Any, Generic, TypeVar
 
 from .._client.asynchronous import AsyncClient
 from .._client.blocking import Client, Transaction
-from .._errors import FatalError, SynodError, UnknownError, is_final
+from .._errors import FatalError, Refusal, UnknownError
 from .._lazy import Lazy
 from .._record import encoded
+from .._replay.coroutines import OrderedRun
 from .._replay.durable import AsyncSteps, Steps
-from .._replay.questions import Entry, Questions
+from .._replay.questions import Questions
 from .._replay.recorder import Recorder
-from .._replay.run import AsyncRun, Run
-from .._replay.steps import Running, Suspended, current
+from .._replay.records import CANCEL
+from .._replay.run import Run
+from .._replay.steps import Scope, StepError, Suspended, Terms, current
+from .._replay.threads import ThreadedRun
 from .._transport.http import log
 from .._transport.io import Native, finish
 from .._transport.lease import Interrupt
-from ..verbs.errors import StaleError
 from ..verbs.pipeline import TakeJob
 from ..verbs.queue import ClaimTask
 
@@ -45,22 +44,9 @@ if TYPE_CHECKING:
 else:
     Body = TypeVar("Body")
 
-Whom = Literal["person", "caller"]
 
 USAGE_MAX = 10**12
 """The largest amount of a usage that the node takes."""
-UNUSED_MAX = 3
-"""After this many unused answers in a row, a task fails instead of asking again."""
-OVERTAKEN = 2.0
-"""How long a new question waits for another thread or coroutine to use the newest answer, in seconds."""
-ADVICE = (
-    "an answer counts only for the same words and options; "
-    "make what the question quotes in a `task.step`, or keep it with `task.progress` and `task.note`"
-)
-
-
-class Asked(Suspended):
-    """Ends a function whose task waits for a person."""
 
 
 class UsageError(FatalError, ValueError):
@@ -73,6 +59,9 @@ class Held(Generic[Body]):
     _kind = "task"
     _recorder: Recorder | None = None
     """Sends its steps together with those of other tasks."""
+    _is_stopping = _is_parked = False
+    _needs_run = False
+    """Whether its run has to be made before its function is called."""
     _ends_itself = False
     """Whether the function has sent a command that ends its lease. It is not interrupted for that."""
 
@@ -141,24 +130,27 @@ class Held(Generic[Body]):
         given = {"tokens": tokens, "cost": cost, "seconds": seconds, "calls": calls}
         self._count({name: _whole(name, amount) for name, amount in given.items()}, self._step())
 
-    def _step(self) -> Running | None:
+    def _step(self) -> Scope | None:
         """Return the step that the caller is in."""
         step = current.get()
         return step if step and step.task is self else None
 
-    def _count(self, usage: Mapping[str, int], step: Running | None = None) -> None:
+    def _count(self, usage: Mapping[str, int], step: Scope | None = None) -> None:
         with self._usage_lock:
-            (step.usage if step and step.usage is not None else self._usage).update(usage)
+            if step and not step.has_ended:
+                step.usage = (step.usage or Counter()) + Counter(usage)
+            else:
+                self._usage.update(usage)
 
-    def _take_usage(self, step: Running) -> dict[str, int]:
+    def _take_usage(self, step: Scope) -> dict[str, int]:
+        """Return what a step has used. The task counts what comes later."""
         with self._usage_lock:
-            usage, step.usage = step.usage or Counter(), None
-        return {name: min(amount, USAGE_MAX) for name, amount in usage.items() if amount}
+            usage, step.usage, step.has_ended = step.usage, None, True
+        return {name: min(amount, USAGE_MAX) for name, amount in usage.items()} if usage else {}
 
-    def _adopt_usage(self, step: Running) -> None:
+    def _adopt_usage(self, step: Scope) -> None:
         """Count what a step has used that is not recorded."""
-        if step.usage is not None:
-            self._count(self._take_usage(step))
+        self._count(self._take_usage(step))
 
     @contextmanager
     def _report(self) -> Iterator[Any]:
@@ -188,11 +180,18 @@ class Held(Generic[Body]):
         """Complete the fields of a `queue.progress` that the function sends itself."""
         return fields
 
-    def _close(self) -> bool:
-        """Called when a coroutine has ended. Return whether `_end` can block."""
-        return False
+    def _prepare(self) -> None:
+        """Called before the function, if it needs a run. It blocks."""
 
-    def _end(self, *, has_returned: bool) -> None:
+    def _has_cancel(self) -> bool:
+        """Whether its function has learnt that it was cancelled."""
+        return "_run" in self.__dict__ and CANCEL in self.__dict__["_run"].records.by_key
+
+    def _causes(self, error: BaseException) -> dict[str, Any]:
+        """Return what the report of a failure says about recorded steps."""
+        return {}
+
+    def _end(self, error: BaseException | None) -> None:
         """Called when the function has ended. If its task waits, raise `Suspended`, or why it could not wait."""
 
 
@@ -207,28 +206,23 @@ def _whole(name: str, amount: Any) -> int:
 class Task(Steps, Held[Body]):
     """A task, as a worker gets it. `Task[Review]` makes its body a `Review`."""
 
-    def __init__(self, client: Client | AsyncClient, queue: str, claimed: ClaimTask) -> None:
+    def __init__(
+        self, client: Client | AsyncClient, queue: str, claimed: ClaimTask, terms: Terms | None = None
+    ) -> None:
         super().__init__(client, claimed.task, claimed.fence, claimed.body, claimed.attempt)
         self.queue = queue
         """The queue."""
         self._claimed, self._questions = claimed, Questions(claimed)
-        self._parking = threading.Lock()
-        self._open: Entry | None = None
-        """The first question without an answer."""
-        self._asks_caller = False
-        """Whether that question is for the caller."""
+        self._terms = terms = terms or Terms()
+        self._needs_run = bool(claimed.steps or terms.cancel_grace)
         self._failure: BaseException | None = None
-        """Why the task could not be parked, suspended or released."""
-        self._reads_answers = False
+        """The error that has ended its run, and that the function could not catch."""
         self.note: Any = self._questions.note
         """The newest progress note, also of earlier attempts."""
         self.trace: str | None = claimed.trace
         """The W3C traceparent that the task was pushed with."""
 
-    _changed = Lazy(lambda _: threading.Condition())
-    """Guards the questions, and tells when an answer is used."""
-    _run: Lazy[Run] = Lazy(Run)
-    _has_read_answers = False
+    _run: Lazy[Run] = Lazy(ThreadedRun)
 
     def _own_client(self) -> Client:
         return super()._own_client().with_options(traceparent=self.trace, parent=self.id)
@@ -243,7 +237,7 @@ class Task(Steps, Held[Body]):
     @property
     def answers(self) -> dict[str, Any]:
         """The answers of people to the questions of this task: the newest one for each text."""
-        self._reads_answers = True
+        self._questions.are_read = True
         return self._questions.answers
 
     def progress(self, note: Any) -> None:
@@ -253,26 +247,6 @@ class Task(Steps, Held[Body]):
             reply = self._client.queue.progress(self.id, self.fence, self._stored(note), usage=usage)
         self.note = note
         self._heard(reply.stop)
-
-    def ask(self, question: str, options: Sequence[str] = (), *, to: Whom = "person") -> Any:
-        """Ask a person, and return the answer.
-
-        The function ends here, and the worker takes other tasks. When a person has answered, the function is called
-        again, by any worker of the queue; this time `ask` returns the answer. So put the work before it into steps, or
-        make it harmless to repeat.
-
-        An answer counts for one call with the same words and options: the first answer for the first such call of a
-        run, and so on. Name the object in the question, above all if a later run skips what is done.
-
-        With `to="caller"`, the agent that has called the task over A2A is asked; without such a caller, a person is.
-        """
-        self._run.refuse_in_step("`ask`")
-        finish(self._run.enter())
-        self._settle()
-        if entry := self._take(question, options, to):
-            return entry["answer"]
-        self._park()
-        raise Asked
 
     def call_agent(
         self, url: str, message: Any, *, token: str | None = None, headers: Mapping[str, str] | None = None,
@@ -294,105 +268,39 @@ class Task(Steps, Held[Body]):
 
         return finish(Call(self, Remote(url, token, headers), name).run(message))
 
-    def _settle(self) -> None:
-        """Find out whether the open question was answered. If it was cancelled, the claim has an older answer."""
-        with self._parking:
-            if not self._questions.doubtful:
-                return
+    def _space_id(self, *, is_old: bool) -> str:
+        """Return what stands for the space in the keys of steps."""
+        known: dict[bool, str] = vars(self._agent).setdefault("_space_ids", {})
+        if is_old not in known:
             try:
-                is_answered = self._client.queue.show(self.id).question is None
-            except SynodError as error:
-                log.warning("task %s asks again, because it cannot check its answer: %s", self.id, error)
-                is_answered = False
-            with self._changed:
-                self._questions.settle(is_answered=is_answered)
+                known[is_old] = self._client.space.show().id if is_old else self._client.space.me().space_id or ""
+            except Refusal:  # The token may be limited to queues.
+                if not is_old:
+                    raise
+                known[is_old] = self._client.space_name
+        return known[is_old]
 
-    def _take(self, question: str, options: Sequence[str], to: Whom = "person") -> Entry | None:
-        if to not in ("person", "caller"):
-            raise FatalError(f'`to` takes "person" or "caller", not {to!r}')
-        options = [options] if isinstance(options, str) else list(options or ())
-        with self._changed:
-            self._read_answers()
-            entry = None if self._is_halted else self._questions.take(question, options)
-            if entry is None and self._open is None:
-                self._open, self._asks_caller = {"question": question, "options": options}, to == "caller"
-            self._changed.notify_all()
-            return entry
+    def _prepare(self) -> None:
+        self._run.check()
 
-    def _read_answers(self) -> None:
-        if self._has_read_answers:
+    def _causes(self, error: BaseException) -> dict[str, Any]:
+        if "_run" not in self.__dict__:
+            return {"strict": True} if self._needs_run else {}
+        # An error of the SDK is no reason to try the steps again that the program has handled.
+        is_strict = self._terms.strict or error is self._failure or error is self._final or isinstance(error, StepError)
+        return {"causes": [record["order"] for record in self._run.causes(error)], "strict": is_strict}
+
+    def _end(self, error: BaseException | None) -> None:
+        if "_run" not in self.__dict__:
             return
-        records = self._run.records
-        steps = [step for key, step in records.steps.copy().items() if key[0] == "answer" and step["state"] == "done"]
-        self._questions.add_steps(
-            [
-                {"question": one["name"], "options": one.get("options", []), "answer": records.result(one)}
-                for one in steps
-            ]
-        )
-        self._has_read_answers = True
-
-    def _park(self) -> None:
-        """Park the task with its open question, once."""
-        with self._parking:
-            if self._is_halted or self._open is None:
-                return
-            with self._changed:
-                self._changed.wait_for(lambda: not self._questions.unused(), OVERTAKEN)
-            with self._run.still(), self._giving_back():
-                with self._changed:
-                    if self._is_halted:
-                        return
-                    self._is_halted = True
-                self._check_unused(asking := self._open)
-                self._run.output.flush()
-                with self._put_aside(asking) as txn:
-                    to: Whom | None = "caller" if self._asks_caller else None
-                    txn.queue.park(self.id, self.fence, asking["question"], options=asking["options"], step=True, to=to)
-
-    @contextmanager
-    def _giving_back(self) -> Iterator[None]:
-        """Keep an error for the end of the run. The function must not catch it and go on."""
-        try:
-            yield
-        except Exception as error:
-            if isinstance(error, StaleError):
-                self.lost, self._interrupt.why = True, error.detail
-            self._is_halted, self._failure = True, error
-            self._final = error if is_final(error) else None
-
-    def _check_unused(self, asking: Entry) -> None:
-        """Warn about a question that changes between runs, and end that after a few rounds."""
-        if not (unused := self._questions.unused()):
-            return
-        change = f"the answer to {_shown(unused[-1])} was not used, and the question is now {_shown(asking)}"
-        # A function that reads `answers` may have used them there.
-        if len(unused) < UNUSED_MAX or self._reads_answers:
-            log.warning("task %s: %s; %s", self.id, change, ADVICE)
-            return
-        for entry in unused:
-            del entry["unused"]  # After `queue.retry`, the count begins again.
-        self._client.queue.progress(self.id, self.fence, self._stored(self.note))
-        raise FatalError(f"the question changed in {len(unused)} runs in a row: {change}; {ADVICE}")
-
-    def _close(self) -> bool:
-        return "_run" in self.__dict__ and (self._run.close() or self._open is not None)
-
-    def _end(self, *, has_returned: bool) -> None:
-        if "_run" in self.__dict__:
-            self._run.end(has_returned=has_returned and self._open is None)
-        if self._open is None and not self._is_halted:
-            if has_returned and not self._reads_answers and (unused := self._questions.unused()):
-                log.warning("task %s: the answer to %s was not used; %s", self.id, _shown(unused[-1]), ADVICE)
-            return
-        self._park()
-        if has_returned:
+        if error is None and self._is_halted and not self._failure:
             log.warning("task %s: the function went on past a question or wait; do not catch BaseException", self.id)
-        raise self._failure or (Asked if self._open else Suspended) from None
+        self._run.end(error)
+        if self._is_halted:
+            raise self._failure or Suspended from None
 
-    def _stored(self, note: Any, asking: Entry | None = None) -> Any:
-        with self._changed:
-            return self._questions.stored(note, asking)
+    def _stored(self, note: Any) -> Any:
+        return self._questions.stored(note)
 
     def _with_answers(self, fields: dict[str, Any]) -> dict[str, Any]:
         fields = dict(fields)
@@ -401,20 +309,16 @@ class Task(Steps, Held[Body]):
         return encoded({**fields, "note": self._stored(self.note)})
 
     @contextmanager
-    def _put_aside(self, asking: Entry | None = None) -> Iterator[Transaction]:
-        """Begin a transaction that parks or releases the task. These commands take no usage, so a note takes it."""
+    def _put_aside(self) -> Iterator[Transaction]:
+        """Begin a transaction that releases the task. That command takes no usage, so a note takes it."""
         with self._report() as usage, self._client.txn() as txn:
-            self._note_usage(txn, usage, asking)
+            self._note_usage(txn, usage)
             yield txn
 
-    def _note_usage(self, txn: Transaction, usage: Any, asking: Entry | None = None) -> None:
-        stored = self._stored(self.note, asking)
+    def _note_usage(self, txn: Transaction, usage: Any) -> None:
+        stored = self._stored(self.note)
         if usage or stored is not self.note:
             txn.queue.progress(self.id, self.fence, stored, usage=usage)
-
-
-def _shown(entry: Entry) -> str:
-    return f"{entry['question']!r:.100} {entry.get('options') or ''!s:.50}".rstrip()
 
 
 class Job(Held[Body]):
@@ -439,10 +343,9 @@ class Job(Held[Body]):
 
 
 class AsyncTask(AsyncSteps, Task[Body]):
-    """A task for a coroutine: all methods but `used` and `emit` are awaited, also those of `client`."""
+    """A task for a coroutine: all methods but `used`, `emit` and `restart` are awaited, also those of `client`."""
 
-    _turn = Lazy(lambda _: asyncio.Lock())
-    _run: Lazy[Run] = Lazy(AsyncRun)
+    _run: Lazy[Run] = Lazy(OrderedRun)
 
     @property
     def client(self) -> AsyncClient:  # type: ignore[override]
@@ -460,20 +363,6 @@ class AsyncTask(AsyncSteps, Task[Body]):
         self.note = note
         self._heard(reply.stop)
 
-    async def ask(self, question: str, options: Sequence[str] = (), *, to: Whom = "person") -> Any:
-        """Ask a person, and return the answer. See `Task.ask`."""
-        self._run.refuse_in_step("`ask`")
-        async with self._turn:  # Concurrent questions keep their order.
-            await self._run.enter()
-            if self._questions.doubtful:
-                await self._on_thread(self._settle)
-        if entry := self._take(question, options, to):
-            return entry["answer"]
-        await self._on_thread(self._park)
-        if self._coroutine is None or self._coroutine is asyncio.current_task():
-            raise Asked
-        await self._run.halt()
-
     async def call_agent(
         self, url: str, message: Any, *, token: str | None = None, headers: Mapping[str, str] | None = None,
         name: str = "a2a",
@@ -483,10 +372,6 @@ class AsyncTask(AsyncSteps, Task[Body]):
         from .._a2a.remote import Remote
 
         return await AsyncCall(self, Remote(url, token, headers), name).run(message)
-
-    def _on_thread(self, function: Callable[..., T], *args: Any) -> asyncio.Future[T]:
-        """Run a function that goes on if the coroutine is cancelled, so that usage is counted once."""
-        return asyncio.get_running_loop().run_in_executor(self._async_client._threads, function, *args)
 
 
 class AsyncJob(Job[Body]):

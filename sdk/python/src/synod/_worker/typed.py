@@ -8,9 +8,9 @@ from typing import Any, Generic, TypeVar, overload
 from .._client import calls as _calls
 from .._client.asynchronous import AsyncClient
 from .._client.blocking import Client
+from .._replay.steps import running
 from .._transport.io import Blocking, Native, finish
 from .._values.types import Shapes
-from .attempt import running
 
 In = TypeVar("In")
 Out = TypeVar("Out")

@@ -1,6 +1,6 @@
 """Workers: they join, let a dispatcher carry out work, and stop.
 
-SIGTERM, SIGINT ─▶ claim nothing more ─▶ wait for running functions ─▶ release the work of those that take too long
+SIGTERM, SIGINT ─▶ claim nothing more, and begin no step ─▶ wait for running functions ─▶ release the rest
 """
 
 from __future__ import annotations
@@ -24,6 +24,7 @@ from typing import Any
 from .._client.blocking import Client
 from .._client.program import ensure_node
 from .._errors import CancelledError, Fault, Refusal, SynodError
+from .._replay.steps import Terms
 from .._transport.http import Cancellation, log
 from .._values.types import Shapes
 from .attempt import Attempts, release
@@ -59,6 +60,9 @@ class Worker:
         capabilities: Sequence[str] = (),
         name: str | None = None,
         client: Client | None = None,
+        strict: bool = False,
+        cancel_grace: float | None = None,
+        restart_unread: bool = False,
         _names: dict[str, Any] | None = None,
     ) -> None:
         if concurrency < 1:
@@ -67,6 +71,10 @@ class Worker:
             raise TypeError(f"a worker needs a function, not {handler!r}")
         functools.update_wrapper(self, handler)
         self._source = queue if isinstance(queue, Source) else Tasks(queue) if stage is None else Jobs(queue, stage)
+        if isinstance(self._source, Tasks):
+            self._source.terms = Terms(strict, cancel_grace, restart_unread)
+        elif strict or cancel_grace or restart_unread:
+            raise TypeError("only tasks of a queue have steps; leave out `strict`, `cancel_grace` and `restart_unread`")
         self.queue, self.handler = self._source.name, handler
         self.concurrency, self.lease_ms, self.grace = concurrency, lease_ms, grace
         self.capabilities, self.name, self._client = capabilities, name, client
@@ -184,7 +192,6 @@ class Worker:
             self._ready.set()
             self._stopped.wait()
             dispatcher.stop()
-            attempts.is_stopping = True
             self._wind_down(dispatcher, attempts)
             with suppress(RuntimeError):  # The loop is closed.
                 loop.call_soon_threadsafe(dispatcher.cancel)
@@ -231,6 +238,7 @@ def _own_loop() -> Iterator[asyncio.AbstractEventLoop]:
 def run(*chosen: Worker, start_node: bool = False) -> None:
     """Run workers until the process gets SIGTERM or SIGINT. Without arguments: all workers of this program.
 
+    All coroutines share one event loop, so they can share the clients of providers.
     With `start_node`, the node of this machine is started if it does not run. It keeps running afterwards.
     """
     chosen = chosen or tuple(workers)
@@ -247,7 +255,7 @@ def run(*chosen: Worker, start_node: bool = False) -> None:
 
     def work(worker: Worker) -> None:
         try:
-            worker._work()
+            worker._work(loop if inspect.iscoroutinefunction(worker.handler) else None)
         except BaseException as error:
             errors.append(error)
             stop()
@@ -256,11 +264,12 @@ def run(*chosen: Worker, start_node: bool = False) -> None:
     before = {number: signal.signal(number, stop) for number in (signal.SIGTERM, signal.SIGINT) if in_main}
     threads = [threading.Thread(target=work, args=(worker,), daemon=True) for worker in chosen]
     try:
-        for thread in threads:
-            thread.start()
-        for thread in threads:
-            while thread.is_alive():
-                thread.join(0.2)  # A signal handler runs only between two calls.
+        with _own_loop() as loop:
+            for thread in threads:
+                thread.start()
+            for thread in threads:
+                while thread.is_alive():
+                    thread.join(0.2)  # A signal handler runs only between two calls.
     finally:
         for number, handler in before.items():
             signal.signal(number, handler)

@@ -23,6 +23,9 @@ class PushReply(Reply):
     existing: bool = False
     """Whether a task with the unique key existed already; nothing was added then."""
 
+    order: int | None = None
+    """For a child: the number of the spawn among the outcomes of its parent."""
+
 
 class PushAllTask(TypedDict):
     """The tasks, in order."""
@@ -65,6 +68,15 @@ class PushAllTask(TypedDict):
 
     rate_key: NotRequired[str]
     """The key whose rate limit applies to the task, such as a model. Queues share their keys."""
+
+    exclusive: NotRequired[str]
+    """Exclusive key: tasks with the same one run one after the other, in the order of their pushes, each from its beginning to its end. Queues share their keys."""
+
+    unique_for_ms: NotRequired[int]
+    """Keep the unique key for this many milliseconds after the task has ended."""
+
+    deadline_ms: NotRequired[int]
+    """Cancel the task if it has not ended this many milliseconds after its push, or after its retry. Waits count."""
 
 
 class PushAllReply(Reply):
@@ -122,7 +134,13 @@ class ClaimTask(Record):
     """Number of pieces of output outside of steps that were kept: do not emit these again."""
 
     restarts: int | None = None
-    """How often it was retried from a step."""
+    """How often it was restarted, or retried from a step."""
+
+    old_keys: bool = False
+    """The task was pushed before the setting `common_step_keys` was on."""
+
+    cancelling: bool = False
+    """The task was cancelled: begin no step, and suspend it with the wait `cancel`."""
 
 
 class ClaimReply(Reply):
@@ -163,6 +181,9 @@ class ExtendAllReply(Reply):
     stale: Sequence[int] = ()
     """Tasks whose lease you had lost: stop working on them."""
 
+    unread: Sequence[int] = ()
+    """Finished tasks with signals that they have not received."""
+
 
 class FinishUsage(TypedDict):
     """What the task has used since the last report, such as `{"tokens":1200,"cost":3500}`."""
@@ -193,6 +214,9 @@ class FinishReply(Reply):
 
     stop: str | None = None
     """Why you get no more work. Left out as long as work goes on."""
+
+    unread: bool = False
+    """It has signals that it has not received."""
 
 
 class FinishAllTask(TypedDict):
@@ -242,6 +266,9 @@ class CancelReply(Reply):
 
     left: Sequence[int] = ()
     """Unfinished tasks that they have pushed, not spawned, and that go on; at most 100."""
+
+    compensating: Sequence[int] = ()
+    """Those of `tasks` that go on for their grace period, to compensate."""
 
 
 class RetryReply(Reply):
@@ -297,6 +324,15 @@ class StepReply(Reply):
     stop: str | None = None
     """Why you must not begin another step: release the task. Left out as long as work goes on."""
 
+    order: int | None = None
+    """The number of its outcome."""
+
+    reopened: Sequence[int] = ()
+    """With `retry_ms`: the `order` of each failure inside of it that was reopened."""
+
+    cancelling: bool = False
+    """The task was cancelled: begin no step, and suspend it with the wait `cancel`."""
+
 
 class SuspendWait(TypedDict):
     """The task is ready again when the first of them ends."""
@@ -308,10 +344,10 @@ class SuspendWait(TypedDict):
     """The name of a signal."""
 
     occurrence: NotRequired[int]
-    """Which sleep or receipt with this name it is, from 1. Default 1."""
+    """Which wait of this kind and name it is, from 1. Default 1."""
 
     for_ms: NotRequired[int]
-    """How long to sleep, or how long at most to wait for the signal, in milliseconds. It counts from the first time that the wait is sent."""
+    """How long to sleep, or how long to wait at most, in milliseconds. It counts from the first time that the wait is sent."""
 
     children: NotRequired[Sequence[int]]
     """Children of the task: wait until all are done, or one is dead or cancelled."""
@@ -319,18 +355,51 @@ class SuspendWait(TypedDict):
     all: NotRequired[bool]
     """Wait for the end of all these children, also if one fails."""
 
+    question: NotRequired[str]
+    """A question. A task that is suspended with one is parked."""
+
+    options: NotRequired[Sequence[str]]
+    """Its suggested answers."""
+
+    to: NotRequired[Literal["person", "caller"]]
+    """Who is asked. Default: a person."""
+
+    hold: NotRequired[str]
+    """An exclusive key. The task holds it until a step releases it, or until its end."""
+
+    cancel: NotRequired[bool]
+    """The cancel of a task that has a grace period."""
+
+    inside: NotRequired[str]
+    """The path of the step around it, such as `agent#1/tool#2`."""
+
+    seen: NotRequired[int]
+    """The highest `order` that the program had got when it made this call. Default: all so far."""
+
+    input: NotRequired[int]
+    """A checksum of the call's input, which `steps` returns."""
+
 
 class SuspendReply(Reply):
     """The reply to `queue.suspend`."""
 
     state: Literal["waiting", "ready", "leased", "parked", "done", "dead", "cancelled"]
-    """`waiting`, or `leased` if a wait has ended already: you still hold the task then."""
+    """`waiting` or `parked`; or `leased`, with `stay` or if a wait has ended already: you still hold the task then."""
 
     over: Sequence[int] = ()
     """The positions of the waits that have ended, from 0."""
 
     after: int | None = None
     """Send it to `steps` to read their outcomes."""
+
+    news: int | None = None
+    """If it stays and no wait has ended: send this to `steps` to wait for a change."""
+
+    left_ms: int | None = None
+    """Then also: the milliseconds until the first deadline."""
+
+    cancelling: bool = False
+    """The task was cancelled: begin no step, and suspend it with the wait `cancel`."""
 
 
 class EmitChunk(TypedDict):
@@ -347,6 +416,9 @@ class EmitChunk(TypedDict):
 
     pieces: NotRequired[int]
     """How many pieces were joined in it, for `emitted` of a later claim. Default 1."""
+
+    inside: NotRequired[str]
+    """The path of the step around that step, such as `agent#1/tool#2`."""
 
 
 class ExposeReply(Reply):
@@ -557,6 +629,9 @@ class ShowReply(Reply):
     asked_of: str | None = None
     """The principal that its question is for; left out if it is for a person."""
 
+    question_id: int | None = None
+    """The id of its open question, if that is a step."""
+
 
 class ListReply(Page["ShowReply"]):
     """The reply to `queue.list`."""
@@ -708,10 +783,10 @@ class StepsStep(Record):
     occurrence: int
     """Which step of this kind and name it is, from 1."""
 
-    kind: Literal["step", "child", "sleep", "signal", "answer"]
+    kind: Literal["step", "child", "sleep", "signal", "answer", "hold", "cancel"]
     """What it records."""
 
-    state: Literal["open", "done", "timed_out", "dead", "cancelled"]
+    state: Literal["open", "done", "timed_out", "dead", "cancelled", "failed"]
     """How far it has come."""
 
     began: int
@@ -750,6 +825,30 @@ class StepsStep(Record):
     result: Any = None
     """What the function or the child has returned, the body of the signal, or the answer."""
 
+    number: int | None = None
+    """With `all`: its number in the task; for a child, also that of the spawn's outcome."""
+
+    order: int | None = None
+    """With `all`: the number of its outcome. A replay gets the lowest first. The end of a child has none until it is awaited."""
+
+    input: int | None = None
+    """With `all`: the checksum of its input."""
+
+    inside: str | None = None
+    """The path of the step around it."""
+
+    form: Literal["typed", "blob"] | None = None
+    """How the result is encoded, unless it is the value itself."""
+
+    tries: int | None = None
+    """How often it has failed."""
+
+    reopened: bool = False
+    """Its failure no longer counts: the next call tries again."""
+
+    hold_fence: int | None = None
+    """The fence of its exclusive key."""
+
 
 class StepsReply(Page["StepsStep"]):
     """The reply to `queue.steps`."""
@@ -762,6 +861,15 @@ class StepsReply(Page["StepsStep"]):
 
     next: int | None = None
     """Send this as `after` to get the next page; left out on the last page."""
+
+    warnings: Sequence[str] = ()
+    """With `all`: the warnings about the run, oldest first."""
+
+    cancel_grace_ms: int | None = None
+    """With `all`: its grace period for cancels."""
+
+    waiting: bool = False
+    """With `news`: nothing has changed."""
 
 
 class OutputRecord(Record):
@@ -1005,6 +1113,14 @@ class Queue(Handle):
         occurrence: int | None = None,
         fence: int | None = None,
         context: str | None = None,
+        exclusive: str | None = None,
+        unique_for_ms: int | None = None,
+        deadline_ms: int | None = None,
+        signal_name: str | None = None,
+        signal_body: Any = None,
+        inside: str | None = None,
+        seen: int | None = None,
+        input: int | None = None,
     ) -> PushReply:
         """Add a task to a queue.
 
@@ -1029,8 +1145,16 @@ class Queue(Handle):
             occurrence: Which child with this name it is, from 1. Default 1.
             fence: With `step`: the fence that came with the claim of the parent.
             context: Make the task a call of an exposed queue, in this conversation: it can ask you questions, and your calls of one conversation run one at a time.
+            exclusive: Exclusive key: tasks with the same one run one after the other, in the order of their pushes, each from its beginning to its end. Queues share their keys.
+            unique_for_ms: Keep the unique key for this many milliseconds after the task has ended.
+            deadline_ms: Cancel the task if it has not ended this many milliseconds after its push, or after its retry. Waits count.
+            signal_name: Also send the signal with this name: to the new task, or to the one that has the unique key.
+            signal_body: The content of that signal: any JSON.
+            inside: With `step`: the path of the step around it, such as `agent#1/tool#2`.
+            seen: With `step`: the highest `order` that the program had got when it made this call. Default: all so far.
+            input: With `step`: a checksum of the call's input, which `steps` returns.
         """
-        return self._call("push", PushReply, {"queue": queue}, body=body, priority=priority, delay_ms=delay_ms, unique=unique, after=after, attempts_max=attempts_max, backoff_ms=backoff_ms, timeout_ms=timeout_ms, concurrency=concurrency, concurrency_max=concurrency_max, capability=capability, parent=parent, rate_key=rate_key, step=step, occurrence=occurrence, fence=fence, context=context)
+        return self._call("push", PushReply, {"queue": queue}, body=body, priority=priority, delay_ms=delay_ms, unique=unique, after=after, attempts_max=attempts_max, backoff_ms=backoff_ms, timeout_ms=timeout_ms, concurrency=concurrency, concurrency_max=concurrency_max, capability=capability, parent=parent, rate_key=rate_key, step=step, occurrence=occurrence, fence=fence, context=context, exclusive=exclusive, unique_for_ms=unique_for_ms, deadline_ms=deadline_ms, signal_name=signal_name, signal_body=signal_body, inside=inside, seen=seen, input=input)
 
     def push_all(
         self,
@@ -1112,6 +1236,7 @@ class Queue(Handle):
         then_claim: int | None = None,
         lease_ms: int | None = None,
         usage: FinishUsage | None = None,
+        restart_unread: bool = False,
     ) -> FinishReply:
         """Finish a task that you hold.
 
@@ -1124,8 +1249,9 @@ class Queue(Handle):
             then_claim: Also claim up to this many next tasks from the same queue.
             lease_ms: Duration of the new leases in milliseconds. Default: the duration of the finished task's lease.
             usage: What the task has used since the last report, such as `{"tokens":1200,"cost":3500}`.
+            restart_unread: Restart the task instead if it has not received a signal with a name that it has waited for.
         """
-        return self._call("finish", FinishReply, {"task": task, "fence": fence}, result=result, then_claim=then_claim, lease_ms=lease_ms, usage=usage)
+        return self._call("finish", FinishReply, {"task": task, "fence": fence}, result=result, then_claim=then_claim, lease_ms=lease_ms, usage=usage, restart_unread=restart_unread or None)
 
     def finish_all(
         self,
@@ -1150,6 +1276,8 @@ class Queue(Handle):
         fatal: bool = False,
         retry_ms: int | None = None,
         usage: FinishUsage | None = None,
+        causes: Sequence[int] | None = None,
+        strict: bool = False,
     ) -> FailReply:
         """Report that an attempt failed.
 
@@ -1162,8 +1290,10 @@ class Queue(Handle):
             fatal: Do not try again: the task is dead at once.
             retry_ms: Delay before the next attempt, in milliseconds. Default: the task's backoff.
             usage: What the attempt has used since the last report.
+            causes: The `order` of each recorded failure that has caused this one.
+            strict: Do not reopen a failure that the program has acted on.
         """
-        return self._call("fail", FailReply, {"task": task, "fence": fence}, reason=reason, fatal=fatal or None, retry_ms=retry_ms, usage=usage)
+        return self._call("fail", FailReply, {"task": task, "fence": fence}, reason=reason, fatal=fatal or None, retry_ms=retry_ms, usage=usage, causes=causes, strict=strict or None)
 
     def release(
         self,
@@ -1246,6 +1376,7 @@ class Queue(Handle):
         answer: Any,
         *,
         choice: int | None = None,
+        id: int | None = None,
     ) -> ReleaseReply:
         """Answer the question about a parked task. Requires an admin, a principal granted `answers`, or the caller that is asked; the agent that asked cannot answer.
 
@@ -1255,8 +1386,9 @@ class Queue(Handle):
             task: The task's number.
             answer: The answer: any JSON.
             choice: The number of the suggested answer that this is, from 1. The node adds it if the answer is the text of one.
+            id: The `question_id` of the task. The answer is refused if that question is no longer open.
         """
-        return self._call("answer", ReleaseReply, {"task": task, "answer": answer}, choice=choice)
+        return self._call("answer", ReleaseReply, {"task": task, "answer": answer}, choice=choice, id=id)
 
     def cancel(
         self,
@@ -1264,6 +1396,7 @@ class Queue(Handle):
         *,
         reason: str | None = None,
         replaced_by: int | None = None,
+        force: bool = False,
     ) -> CancelReply:
         """Cancel tasks, also those that are leased.
 
@@ -1273,8 +1406,9 @@ class Queue(Handle):
             tasks: The tasks.
             reason: Why, in one sentence.
             replaced_by: The task that takes their place: tasks that wait for them wait for it instead.
+            force: Give them no grace period to compensate.
         """
-        return self._call("cancel", CancelReply, {"tasks": self._many(tasks)}, reason=reason, replaced_by=replaced_by)
+        return self._call("cancel", CancelReply, {"tasks": self._many(tasks)}, reason=reason, replaced_by=replaced_by, force=force or None)
 
     def retry(
         self,
@@ -1282,6 +1416,7 @@ class Queue(Handle):
         *,
         from_: str | None = None,
         occurrence: int | None = None,
+        inside: str | None = None,
     ) -> RetryReply:
         """Retry dead or cancelled tasks.
 
@@ -1291,8 +1426,9 @@ class Queue(Handle):
             tasks: The tasks.
             from_: Forget the step with this name and all later ones, and the progress note. It takes one task, which may also be done.
             occurrence: Which step with this name it is, from 1. Default 1.
+            inside: The path of the step around it, such as `agent#1/tool#2`.
         """
-        return self._call("retry", RetryReply, {"tasks": self._many(tasks)}, from_=from_, occurrence=occurrence)
+        return self._call("retry", RetryReply, {"tasks": self._many(tasks)}, from_=from_, occurrence=occurrence, inside=inside)
 
     def pause(
         self,
@@ -1385,6 +1521,7 @@ class Queue(Handle):
         for_ms: int,
         *,
         reason: str | None = None,
+        causes: Sequence[int] | None = None,
     ) -> LimitReply:
         """Release a task that a provider has refused for its rate, and hold back its rate key, or without one its queue. The attempt does not count.
 
@@ -1395,8 +1532,9 @@ class Queue(Handle):
             fence: The fence that came with the claim.
             for_ms: How long no such task can be claimed, in milliseconds.
             reason: Why, in one sentence.
+            causes: The `order` of each recorded failure that has caused this one.
         """
-        return self._call("throttle", LimitReply, {"task": task, "fence": fence, "for_ms": for_ms}, reason=reason)
+        return self._call("throttle", LimitReply, {"task": task, "fence": fence, "for_ms": for_ms}, reason=reason, causes=causes)
 
     def step(
         self,
@@ -1409,8 +1547,18 @@ class Queue(Handle):
         usage: FinishUsage | None = None,
         digest: str | None = None,
         took_ms: int | None = None,
+        inside: str | None = None,
+        seen: int | None = None,
+        input: int | None = None,
+        form: Literal["typed", "blob"] | None = None,
+        failed: bool = False,
+        causes: Sequence[int] | None = None,
+        retry_ms: int | None = None,
+        last: bool = False,
+        strict: bool = False,
+        release: int | None = None,
     ) -> StepReply:
-        """Record the result of a step of a task that you hold, and extend its lease.
+        """Record the result or failure of a step of a task that you hold, and extend its lease.
 
         Use it after work that a later attempt should not repeat.
 
@@ -1423,14 +1571,27 @@ class Queue(Handle):
             usage: What it has used. It does not count if the step is recorded already.
             digest: A digest of its input, by which a later attempt can notice a change.
             took_ms: How long it took, in milliseconds.
+            inside: The path of the step around it, such as `agent#1/tool#2`.
+            seen: The highest `order` that the program had got when it made this call. Default: all so far.
+            input: A checksum of the call's input, which `steps` returns.
+            form: How the result is encoded, unless it is the value itself.
+            failed: The step has failed, and `result` describes the error. A later record replaces this one.
+            causes: The `order` of each recorded failure that has caused this one.
+            retry_ms: With `failed`: reopen the step at once, and begin the sleep `(retry)` of this many milliseconds inside of it.
+            last: With `failed`: its retries are used up, so only `retry` reopens it.
+            strict: Do not reopen a failure that the program has acted on.
+            release: Also release the exclusive key that the task holds with this fence.
         """
-        return self._call("step", StepReply, {"task": task, "fence": fence, "name": name}, result=result, occurrence=occurrence, usage=usage, digest=digest, took_ms=took_ms)
+        return self._call("step", StepReply, {"task": task, "fence": fence, "name": name}, result=result, occurrence=occurrence, usage=usage, digest=digest, took_ms=took_ms, inside=inside, seen=seen, input=input, form=form, failed=failed or None, causes=causes, retry_ms=retry_ms, last=last or None, strict=strict or None, release=release)
 
     def suspend(
         self,
         task: int,
         fence: int,
         waits: Sequence[SuspendWait],
+        *,
+        ordered: bool = False,
+        stay: bool = False,
     ) -> SuspendReply:
         """Give back a task that you hold until a sleep, the wait for a signal, or that for children has ended. The attempt does not count.
 
@@ -1440,8 +1601,10 @@ class Queue(Handle):
             task: The task's number.
             fence: The fence that came with the claim.
             waits: The task is ready again when the first of them ends.
+            ordered: End the waits in the order in which they became due, and one that takes a signal or a key only alone.
+            stay: Keep the task also if no wait has ended, because steps still run.
         """
-        return self._call("suspend", SuspendReply, {"task": task, "fence": fence, "waits": self._records(waits)})
+        return self._call("suspend", SuspendReply, {"task": task, "fence": fence, "waits": self._records(waits)}, ordered=ordered or None, stay=stay or None)
 
     def signal(
         self,
@@ -1533,6 +1696,44 @@ class Queue(Handle):
             secret: A JSON object with `token` and `authorization` for the headers of notifications, and the `version` of A2A.
         """
         return self._call("notify", NotifyReply, {"endpoint": endpoint}, task=task, id=id, secret=secret)
+
+    def restart(
+        self,
+        task: int,
+        fence: int,
+        *,
+        body: Any = None,
+    ) -> ReleaseReply:
+        """Let a task that you hold begin again without its steps, children and output. It keeps its number, unread signals, exclusive key and budget.
+
+        Use it in an endless loop, with the state as the body, so that its steps do not pile up.
+
+        Args:
+            task: The task's number.
+            fence: The fence that came with the claim.
+            body: Its new content: any JSON. Default: as before.
+        """
+        return self._call("restart", ReleaseReply, {"task": task, "fence": fence}, body=body)
+
+    def annotate(
+        self,
+        task: int,
+        fence: int,
+        *,
+        warning: str | None = None,
+        cancel_grace_ms: int | None = None,
+    ) -> ReleaseReply:
+        """Store a warning about a task that you hold, or give it a grace period for cancels.
+
+        Use it when a run departs from its recorded steps.
+
+        Args:
+            task: The task's number.
+            fence: The fence that came with the claim.
+            warning: A warning for `why`, which shows the newest five.
+            cancel_grace_ms: How long the task may go on to compensate after a cancel, in milliseconds.
+        """
+        return self._call("annotate", ReleaseReply, {"task": task, "fence": fence}, warning=warning, cancel_grace_ms=cancel_grace_ms)
 
     def show(
         self,
@@ -1662,6 +1863,11 @@ class Queue(Handle):
         brief: bool = False,
         after: int | None = None,
         limit: int | None = None,
+        all: bool = False,
+        inside: str | None = None,
+        since: int | None = None,
+        news: int | None = None,
+        wait_ms: int | None = None,
     ) -> StepsReply:
         """List the steps of a task with their results.
 
@@ -1674,8 +1880,13 @@ class Queue(Handle):
             brief: Leave out the results.
             after: Only numbers above this one: the `next` of the previous page.
             limit: Maximum number of results. Default 100. Iterating over the reply reads all pages.
+            all: Also list failed and nested steps, with all that a replay needs.
+            inside: Only steps directly inside of the step with this path.
+            since: Only steps whose `order` is higher.
+            news: List nothing, and say whether a wait may have become due since the `suspend` that returned this number.
+            wait_ms: With `news`: how long to wait for that. Default: do not wait.
         """
-        return self._page("after", "steps", StepsReply, {"task": task}, name=name, occurrence=occurrence, brief=brief or None, after=after, limit=limit)
+        return self._page("after", "steps", StepsReply, {"task": task}, name=name, occurrence=occurrence, brief=brief or None, after=after, limit=limit, all=all or None, inside=inside, since=since, news=news, wait_ms=wait_ms)
 
     def output(
         self,
@@ -1790,9 +2001,17 @@ class AsyncQueue(AsyncHandle):
         occurrence: int | None = None,
         fence: int | None = None,
         context: str | None = None,
+        exclusive: str | None = None,
+        unique_for_ms: int | None = None,
+        deadline_ms: int | None = None,
+        signal_name: str | None = None,
+        signal_body: Any = None,
+        inside: str | None = None,
+        seen: int | None = None,
+        input: int | None = None,
     ) -> PushReply:
         """Add a task to a queue. See `Queue.push`."""
-        return await self._call("push", PushReply, {"queue": queue}, body=body, priority=priority, delay_ms=delay_ms, unique=unique, after=after, attempts_max=attempts_max, backoff_ms=backoff_ms, timeout_ms=timeout_ms, concurrency=concurrency, concurrency_max=concurrency_max, capability=capability, parent=parent, rate_key=rate_key, step=step, occurrence=occurrence, fence=fence, context=context)
+        return await self._call("push", PushReply, {"queue": queue}, body=body, priority=priority, delay_ms=delay_ms, unique=unique, after=after, attempts_max=attempts_max, backoff_ms=backoff_ms, timeout_ms=timeout_ms, concurrency=concurrency, concurrency_max=concurrency_max, capability=capability, parent=parent, rate_key=rate_key, step=step, occurrence=occurrence, fence=fence, context=context, exclusive=exclusive, unique_for_ms=unique_for_ms, deadline_ms=deadline_ms, signal_name=signal_name, signal_body=signal_body, inside=inside, seen=seen, input=input)
 
     async def push_all(
         self,
@@ -1842,9 +2061,10 @@ class AsyncQueue(AsyncHandle):
         then_claim: int | None = None,
         lease_ms: int | None = None,
         usage: FinishUsage | None = None,
+        restart_unread: bool = False,
     ) -> FinishReply:
         """Finish a task that you hold. See `Queue.finish`."""
-        return await self._call("finish", FinishReply, {"task": task, "fence": fence}, result=result, then_claim=then_claim, lease_ms=lease_ms, usage=usage)
+        return await self._call("finish", FinishReply, {"task": task, "fence": fence}, result=result, then_claim=then_claim, lease_ms=lease_ms, usage=usage, restart_unread=restart_unread or None)
 
     async def finish_all(
         self,
@@ -1863,9 +2083,11 @@ class AsyncQueue(AsyncHandle):
         fatal: bool = False,
         retry_ms: int | None = None,
         usage: FinishUsage | None = None,
+        causes: Sequence[int] | None = None,
+        strict: bool = False,
     ) -> FailReply:
         """Report that an attempt failed. See `Queue.fail`."""
-        return await self._call("fail", FailReply, {"task": task, "fence": fence}, reason=reason, fatal=fatal or None, retry_ms=retry_ms, usage=usage)
+        return await self._call("fail", FailReply, {"task": task, "fence": fence}, reason=reason, fatal=fatal or None, retry_ms=retry_ms, usage=usage, causes=causes, strict=strict or None)
 
     async def release(
         self,
@@ -1914,9 +2136,10 @@ class AsyncQueue(AsyncHandle):
         answer: Any,
         *,
         choice: int | None = None,
+        id: int | None = None,
     ) -> ReleaseReply:
         """Answer the question about a parked task. Requires an admin, a principal granted `answers`, or the caller that is asked; the agent that asked cannot answer. See `Queue.answer`."""
-        return await self._call("answer", ReleaseReply, {"task": task, "answer": answer}, choice=choice)
+        return await self._call("answer", ReleaseReply, {"task": task, "answer": answer}, choice=choice, id=id)
 
     async def cancel(
         self,
@@ -1924,9 +2147,10 @@ class AsyncQueue(AsyncHandle):
         *,
         reason: str | None = None,
         replaced_by: int | None = None,
+        force: bool = False,
     ) -> CancelReply:
         """Cancel tasks, also those that are leased. See `Queue.cancel`."""
-        return await self._call("cancel", CancelReply, {"tasks": self._many(tasks)}, reason=reason, replaced_by=replaced_by)
+        return await self._call("cancel", CancelReply, {"tasks": self._many(tasks)}, reason=reason, replaced_by=replaced_by, force=force or None)
 
     async def retry(
         self,
@@ -1934,9 +2158,10 @@ class AsyncQueue(AsyncHandle):
         *,
         from_: str | None = None,
         occurrence: int | None = None,
+        inside: str | None = None,
     ) -> RetryReply:
         """Retry dead or cancelled tasks. See `Queue.retry`."""
-        return await self._call("retry", RetryReply, {"tasks": self._many(tasks)}, from_=from_, occurrence=occurrence)
+        return await self._call("retry", RetryReply, {"tasks": self._many(tasks)}, from_=from_, occurrence=occurrence, inside=inside)
 
     async def pause(
         self,
@@ -1991,9 +2216,10 @@ class AsyncQueue(AsyncHandle):
         for_ms: int,
         *,
         reason: str | None = None,
+        causes: Sequence[int] | None = None,
     ) -> LimitReply:
         """Release a task that a provider has refused for its rate, and hold back its rate key, or without one its queue. The attempt does not count. See `Queue.throttle`."""
-        return await self._call("throttle", LimitReply, {"task": task, "fence": fence, "for_ms": for_ms}, reason=reason)
+        return await self._call("throttle", LimitReply, {"task": task, "fence": fence, "for_ms": for_ms}, reason=reason, causes=causes)
 
     async def step(
         self,
@@ -2006,18 +2232,31 @@ class AsyncQueue(AsyncHandle):
         usage: FinishUsage | None = None,
         digest: str | None = None,
         took_ms: int | None = None,
+        inside: str | None = None,
+        seen: int | None = None,
+        input: int | None = None,
+        form: Literal["typed", "blob"] | None = None,
+        failed: bool = False,
+        causes: Sequence[int] | None = None,
+        retry_ms: int | None = None,
+        last: bool = False,
+        strict: bool = False,
+        release: int | None = None,
     ) -> StepReply:
-        """Record the result of a step of a task that you hold, and extend its lease. See `Queue.step`."""
-        return await self._call("step", StepReply, {"task": task, "fence": fence, "name": name}, result=result, occurrence=occurrence, usage=usage, digest=digest, took_ms=took_ms)
+        """Record the result or failure of a step of a task that you hold, and extend its lease. See `Queue.step`."""
+        return await self._call("step", StepReply, {"task": task, "fence": fence, "name": name}, result=result, occurrence=occurrence, usage=usage, digest=digest, took_ms=took_ms, inside=inside, seen=seen, input=input, form=form, failed=failed or None, causes=causes, retry_ms=retry_ms, last=last or None, strict=strict or None, release=release)
 
     async def suspend(
         self,
         task: int,
         fence: int,
         waits: Sequence[SuspendWait],
+        *,
+        ordered: bool = False,
+        stay: bool = False,
     ) -> SuspendReply:
         """Give back a task that you hold until a sleep, the wait for a signal, or that for children has ended. The attempt does not count. See `Queue.suspend`."""
-        return await self._call("suspend", SuspendReply, {"task": task, "fence": fence, "waits": self._records(waits)})
+        return await self._call("suspend", SuspendReply, {"task": task, "fence": fence, "waits": self._records(waits)}, ordered=ordered or None, stay=stay or None)
 
     async def signal(
         self,
@@ -2067,6 +2306,27 @@ class AsyncQueue(AsyncHandle):
     ) -> NotifyReply:
         """Send the changes of one of your calls to a URL. See `Queue.notify`."""
         return await self._call("notify", NotifyReply, {"endpoint": endpoint}, task=task, id=id, secret=secret)
+
+    async def restart(
+        self,
+        task: int,
+        fence: int,
+        *,
+        body: Any = None,
+    ) -> ReleaseReply:
+        """Let a task that you hold begin again without its steps, children and output. It keeps its number, unread signals, exclusive key and budget. See `Queue.restart`."""
+        return await self._call("restart", ReleaseReply, {"task": task, "fence": fence}, body=body)
+
+    async def annotate(
+        self,
+        task: int,
+        fence: int,
+        *,
+        warning: str | None = None,
+        cancel_grace_ms: int | None = None,
+    ) -> ReleaseReply:
+        """Store a warning about a task that you hold, or give it a grace period for cancels. See `Queue.annotate`."""
+        return await self._call("annotate", ReleaseReply, {"task": task, "fence": fence}, warning=warning, cancel_grace_ms=cancel_grace_ms)
 
     async def show(
         self,
@@ -2142,9 +2402,14 @@ class AsyncQueue(AsyncHandle):
         brief: bool = False,
         after: int | None = None,
         limit: int | None = None,
+        all: bool = False,
+        inside: str | None = None,
+        since: int | None = None,
+        news: int | None = None,
+        wait_ms: int | None = None,
     ) -> StepsReply:
         """List the steps of a task with their results. See `Queue.steps`."""
-        return await self._page("after", "steps", StepsReply, {"task": task}, name=name, occurrence=occurrence, brief=brief or None, after=after, limit=limit)
+        return await self._page("after", "steps", StepsReply, {"task": task}, name=name, occurrence=occurrence, brief=brief or None, after=after, limit=limit, all=all or None, inside=inside, since=since, news=news, wait_ms=wait_ms)
 
     async def output(
         self,

@@ -212,6 +212,9 @@ class MeReply(Reply):
     until: int | None = None
     """When the credential expires."""
 
+    space_id: str | None = None
+    """The identity of the space, which the keys of steps are made from."""
+
 
 class WhyFound(Record):
     """The things."""

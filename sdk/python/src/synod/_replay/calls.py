@@ -1,0 +1,282 @@
+"""Carries out each kind of call, and turns its record into a result or an exception.
+
+They are written once, as coroutines: with the driver for threads they never suspend.
+"""
+
+from __future__ import annotations
+
+import functools
+import time
+from collections.abc import Callable, Sequence
+from typing import Any
+
+from .._errors import FatalError, RateLimitedError, Refusal, SynodError, UnknownError
+from .._record import encoded
+from .._transport.blocks import lock_names
+from .._transport.lease import LeaseLostError
+from .._values.json import encode
+from .._values.types import Shapes, read, sendable
+from . import failures, results
+from .machine import Phase
+from .run import Run
+from .steps import Call, Child, ChildFailedError, Fields, Key, Options, Scope, Stage, StepError, TaskCancelled, current
+
+CONTROL: list[type[BaseException]] = [LeaseLostError]
+"""Exceptions that are no outcome of a step. Adapters add those that steer their frameworks."""
+PAUSE_MAX = 100
+"""The longest pause between two tries, as a multiple of the first."""
+BODY_MAX = 1 << 20
+"""The default of `body_max_bytes`. A larger result goes to a blob without asking the node first."""
+
+
+class OverdueError(Exception):
+    """The function of a step has not ended in time."""
+
+    def __init__(self, *, is_last: bool) -> None:
+        self.is_last = is_last
+
+
+async def _outcome(run: Run, call: Call) -> Fields:
+    record = await run.outcome(call)
+    if record["kind"] == "cancel":
+        raise TaskCancelled(f"task {run.task.id} was cancelled")
+    if record["state"] == "unrecorded":
+        assert call.error
+        raise call.error
+    if call.work and call.input is not None and record.get("input", call.input) != call.input:
+        run.depart(f"the {call.key.kind} `{call.key.name}` was recorded with another input", record)
+        run.check()
+    return record
+
+
+async def _work(run: Run, call: Call, work: Callable[..., Any], *args: Any) -> None:
+    """Carry out a step or a spawn. An exception that is no outcome reaches the caller without a record."""
+    try:
+        await work(run, call, *args)
+    except BaseException as error:
+        call.error = error
+        with run.changed:
+            run.replay.recorded(call, {"kind": call.key.kind, "state": "unrecorded", "order": run.records.highest})
+            del run.records.by_key[call.key]
+
+
+async def step(run: Run, call: Call, function: Callable[[], Any], options: Options) -> Any:
+    """Return the result of a step, or raise its exception."""
+    call.work = functools.partial(_work, run, call, _tries, function, options)
+    record, task = await _outcome(run, call), run.task.id
+    if record["state"] == "failed":
+        raise _failure(run, call, record, options)
+    if options.digest and record.get("digest", options.digest) != options.digest:
+        raise StepError(f"step `{call.key.name}` was recorded with another input; {results.advice(task, record)}")
+    try:
+        return results.result(task, record, function)
+    except FatalError as error:
+        if run.is_strict:  # A handler would take it for a failure of the step.
+            run.abort(error)
+            run.check()
+        raise
+    finally:
+        if not call.key.inside:
+            record.pop("result", None)
+
+
+def _failure(run: Run, call: Call, record: Fields, options: Options) -> BaseException:
+    error = call.error
+    if error is None:
+        error, record["is_partial"] = failures.copied(results.result(run.task.id, record))
+    elif options.is_adapted:  # A framework that repeats the call replaces its failure.
+        run.records.by_key.pop(call.key, None)
+    elif run.is_strict:
+        error = failures.copied(record["result"])[0].with_traceback(error.__traceback__)
+    run.raised[id(error)] = error, record
+    return error
+
+
+async def _tries(run: Run, call: Call, function: Callable[[], Any], options: Options) -> None:
+    """Call the function of a step until it has a result, or no tries are left."""
+    known = run.records.by_key
+    tries = known[call.key].get("tries", 0) if call.key in known else 0
+    while await _try(run, call, function, options, tries):
+        tries += 1
+
+
+async def _try(run: Run, call: Call, function: Callable[[], Any], options: Options, tries: int) -> bool:
+    """Record one try. Return whether another follows."""
+    name, left = call.key.name, max((options.retries or 0) - tries, 0)
+    is_entered = bool(run.records.entered) and call.key.path in run.records.entered
+    scope = call.inner = Scope(run.task, call, call.seen, has_calls=is_entered)
+    token, began = current.set(scope), time.monotonic()
+    try:
+        if tries and options.retries:
+            await _pause(run, tries)
+            began = time.monotonic()
+        value = await run.apply(scope, function, options.timeout, left + 1)
+        if scope.is_cut_off:
+            raise StepError(f"step `{name}` went on after it was interrupted; do not catch BaseException")
+        if options.is_adapted:
+            fields = {"result": sendable(value, f"the result of step `{name}`")}
+        else:
+            fields = results.stored(function, value, name, run.is_strict, functools.partial(_lossy, run))
+    except BaseException as error:
+        is_outcome = isinstance(error, Exception) and not isinstance(error, tuple(CONTROL)) and not scope.is_cut_off
+        if not is_outcome or call.stage is Stage.WITHDRAWN or run.repeats_for(error):
+            run.task._adopt_usage(scope)
+            raise
+        call.error = error
+        if isinstance(error, OverdueError):
+            call.error, left = (
+                TimeoutError(f"step `{name}` took longer than {options.timeout} s"),
+                0 if error.is_last else left,
+            )
+            scope.is_cut_off = True
+        fields = _failed(run, call.error, options, tries, left)
+    finally:
+        current.reset(token)
+        if scope.calls:
+            with run.changed:
+                run.drop(run.replay.withdraw_inside(scope))
+    more = {"digest": options.digest, "release": options.release, "took_ms": int((time.monotonic() - began) * 1000)}
+    fields.update((field, own) for field, own in more.items() if own)
+    await _record(run, call, fields, run.task._take_usage(scope))
+    return "retry_ms" in fields and call.stage is Stage.RUNNING
+
+
+async def _pause(run: Run, tries: int) -> None:
+    """Wait for the sleep that the node has begun, and then until a step may begin."""
+    await wait(run, run.call("sleep", "(retry)"), {"sleep": "(retry)", "for_ms": 0})
+    if not run.may_begin():
+        await step(run, run.call("step", f"(try {tries + 1})"), type(None), Options())
+
+
+def _lossy(run: Run, text: str) -> None:
+    run.warn(text)
+    if run.is_strict:
+        run.check()
+
+
+def _failed(run: Run, error: BaseException, options: Options, tries: int, left: int) -> Fields:
+    causes = [record["order"] for record in run.causes(error)]
+    fields = {"result": failures.described(error), "failed": True, "causes": causes, "strict": run.is_strict}
+    if not left or isinstance(error, FatalError):
+        return {**fields, "last": options.retries is not None}
+    pause_ms = round(options.backoff * min(2**tries, PAUSE_MAX) * 1000)
+    return {**fields, "retry_ms": error.retry_ms if isinstance(error, RateLimitedError) else pause_ms}
+
+
+async def _record(run: Run, call: Call, fields: Fields, usage: Fields) -> None:
+    task, key = run.task, call.key
+    fields.update(call.fields(), task=task.id, fence=task.fence, name=key.name)
+    if usage:
+        fields["usage"] = usage
+    if fields["result"] is None:
+        del fields["result"]
+
+    async def send() -> None:
+        reply = await _send(run, fields)
+        record = {
+            **fields,
+            "kind": "step",
+            "state": "failed" if "failed" in fields else "done",
+            "order": reply["order"],
+        }
+        if reply.get("existing"):
+            only = {name: fields[name] for name in ("name", "occurrence", "inside") if name in fields}
+            record = next(one for one in (await run.blocking(lambda: run.read(**only)))[0] if one["kind"] == "step")
+        with run.changed:
+            run.heard(reply)
+            if "retry_ms" not in fields:
+                return run.replay.recorded(call, record)
+            run.records.by_key.pop(Key(key.path, "sleep", "(retry)", 1), None)
+            for inner in run.records.by_key.values() if reply.get("reopened") else ():
+                if inner.get("order") in reply["reopened"]:
+                    inner["reopened"] = True
+            return None
+
+    try:
+        if run.output.needs_flush:
+            await run.blocking(run.output.flush)
+        if run.replay.phase is not Phase.GONE:
+            await run.write(send)
+    except (SynodError, StepError) as error:
+        if not isinstance(error, UnknownError):  # Otherwise it may be counted.
+            task._count(usage)
+        what = f"record step `{key.name}`"
+        if isinstance(error, StepError):
+            error = StepError(f"cannot {what}: {error}")
+        cause = run.explained(error, what) if isinstance(error, Refusal) else error
+        if not task.lost:  # A handler would take it for a failure of the step.
+            run.abort(cause)
+        raise cause from None
+
+
+async def _send(run: Run, fields: Fields) -> Fields:
+    value = fields.get("result")
+    size = (
+        len(value) if isinstance(value, (bytes, str)) else len(encode(value)) if isinstance(value, (list, dict)) else 0
+    )
+    try:
+        if size <= BODY_MAX:
+            return await run.send_step(encoded(dict(fields)) if isinstance(value, bytes) else fields)
+    except Refusal as refusal:
+        if refusal.code not in ("invalid", "too_large") or size < 200:
+            raise
+    return await run.send_step(await run.blocking(lambda: results.in_blob(run.task._client, fields)))
+
+
+async def spawn(run: Run, call: Call, queue: str, shapes: Shapes, body: Any, terms: Fields) -> Child[Any]:
+    """Return the recorded child, or push it."""
+    call.work = functools.partial(_work, run, call, _push, queue, body, terms)
+    return Child((await _outcome(run, call))["child"], call.key.name, shapes.result)
+
+
+async def _push(run: Run, call: Call, queue: str, body: Any, terms: Fields) -> None:
+    async def send() -> None:
+        pushed = await run.io().queue.push(
+            queue, body, step=call.key.name, fence=run.task.fence, **call.fields(), **terms
+        )
+        with run.changed:
+            run.replay.recorded(call, {"kind": "child", "state": "open", "child": pushed.task, "number": pushed.order})
+
+    try:
+        if run.output.needs_flush:
+            await run.blocking(run.output.flush)
+        await run.write(send)
+    except Refusal as refusal:
+        raise (run.explained(refusal, "spawn") if refusal.code == "stale" else refusal) from None
+
+
+async def gather(run: Run, call: Call, children: Sequence[Child[Any]], return_exceptions: bool) -> list[Any]:
+    """Wait for children."""
+
+    def value(child: Child[Any] | None, record: Fields) -> Any:
+        if child and record["state"] == "done":
+            return read(child._result, results.result(run.task.id, record), "result")
+        error = ChildFailedError(f"task {record['child']}", record["state"], record.get("reason"))
+        run.raised[id(error)] = error, record
+        return error
+
+    if not children:
+        return []
+    call.terms, call.locks = {"children": [child.id for child in children], "all": return_exceptions}, lock_names()
+    deciding = await _outcome(run, call)
+    if deciding["state"] != "done" and not return_exceptions:
+        raise value(None, deciding)
+    return [value(child, run.records.children[child.id]) for child in children]
+
+
+async def wait(run: Run, call: Call, terms: Fields) -> Any:
+    """Wait for a sleep, a signal, an answer or a key, and return its body or fence."""
+    _, kind, name, _ = call.key
+    call.terms, call.locks = terms, lock_names()
+    if kind == "signal":
+        with run.changed:
+            if any(
+                one.key[1:3] == (kind, name) and one.seen < call.seen and run.is_awaited(one)
+                for one in call.scope.calls
+            ):
+                run.warn(f"an earlier `receive` of `{name}` is still open, and takes the next signal; use `task.first`")
+    record = await _outcome(run, call)
+    if record["state"] == "timed_out":
+        what = {"signal": "no signal", "answer": "no answer to", "hold": "no hold of"}[kind]
+        raise TimeoutError(f"task {run.task.id} got {what} `{name:.200}` in time")
+    return record["hold_fence"] if kind == "hold" else results.result(run.task.id, record)

@@ -1,0 +1,208 @@
+"""The rules of a run, without I/O: which call gets its outcome next, and when the node is needed.
+
+    open ──▶ begin ──▶ learn its record ──▶ deliver        whenever the program is at rest,
+      └────── an earlier run has recorded it ──┘           the open call with the lowest number goes first
+
+A first run and a replay differ only in what `Records` has at the start.
+"""
+
+from __future__ import annotations
+
+import heapq
+import itertools
+from collections.abc import Iterable
+from enum import Enum, auto
+
+from .records import CANCEL, Outcome, Records, key_of
+from .steps import Call, Fields, Key, Scope, Stage
+
+CHILDREN_MAX = 10_000
+"""The most children in one `suspend`. The others are sent when these have ended."""
+
+
+class Phase(Enum):
+    """What may happen in a run. It only moves down this list, except from `CANCELLING` to `RUNNING`."""
+
+    RUNNING = auto()
+    CANCELLING = auto()
+    """No step begins until the cancel of the task is an outcome."""
+    STOPPING = auto()
+    """No step begins: a budget is used up, or the worker stops."""
+    CLOSED = auto()
+    """The function gets no more outcomes, but running steps still record."""
+    GONE = auto()
+    """The worker no longer holds the task."""
+
+
+class Need(Enum):
+    """What a run needs from the node when it has nothing to deliver or begin."""
+
+    NOTHING = auto()
+    WATCH = auto()
+    """Steps run, and waits may end next to them."""
+    SUSPEND = auto()
+    RELEASE = auto()
+
+
+def _is_acted_on(record: Fields) -> bool:
+    return bool(record["state"] != "failed" and record["kind"] != "answer")
+
+
+class Replay:
+    """The calls of one run."""
+
+    def __init__(self, task: object, records: Records, *, is_ordered: bool) -> None:
+        self.records, self.root = records, Scope(task, has_calls=True)
+        self.phase = Phase.RUNNING
+        self.fresh: dict[Call, None] = {}
+        """Steps and spawns that have no outcome, and have not begun."""
+        self.running: set[Call] = set()
+        self.waits: dict[Call, None] = {}
+        """Waits that have no outcome."""
+        self.ready: dict[Call, Outcome] = {}
+        self.has_new_waits = False
+        """Whether the node has yet to hear of the waits, or may end one of them now."""
+        self._is_ordered, self._places = is_ordered, itertools.count(1)
+        self._lowest: list[tuple[int, int, Call]] = []
+
+    @property
+    def is_over(self) -> bool:
+        return self.phase is Phase.CLOSED or self.phase is Phase.GONE
+
+    def enter(self, phase: Phase) -> None:
+        if phase.value > self.phase.value and not (phase is Phase.CANCELLING and CANCEL in self.records.by_key):
+            self.phase = phase
+
+    def call(self, scope: Scope, kind: str, name: str, wanted: Iterable[int] = ()) -> Call:
+        """Count a call. It takes the first of the wanted occurrences that is free, or else the next one."""
+        count = scope.counts.get((kind, name), 0)
+        free = (n for n in wanted if n > count and (kind, name, n) not in scope.taken)
+        scope.taken.add((kind, name, occurrence := next(free, count + 1)))
+        while (kind, name, count + 1) in scope.taken:
+            scope.taken.remove((kind, name, count := count + 1))
+        scope.counts[kind, name] = count
+        return self.call_as(scope, Key(scope.path, kind, name, occurrence))
+
+    def call_with(self, scope: Scope, kind: str, name: str, input: int | None) -> Call:
+        """Count a call. If the next record has another input, it prefers one with its own."""
+        own = self.records.by_input.get((scope.path, kind, name, input), ())
+        if own:
+            usual = self.records.by_key.get(Key(scope.path, kind, name, scope.counts.get((kind, name), 0) + 1), {})
+            own = () if usual.get("input", input) == input and (usual or self._is_ordered) else own
+        return self.call(scope, kind, name, sorted(own))
+
+    def question(self, scope: Scope, words: str, options: list[str]) -> Call:
+        """Count a question. It takes the first free occurrence that has no other options."""
+        records = ((n, self.records.by_key.get(Key(scope.path, "answer", words, n))) for n in itertools.count(1))
+        return self.call(
+            scope, "answer", words, (n for n, one in records if not one or one.get("options", []) == options)
+        )
+
+    def call_as(self, scope: Scope, key: Key) -> Call:
+        """Make a call with this identity."""
+        self.records.claim(key)
+        scope.has_calls = True
+        return Call(key, scope, scope.seen, place=next(self._places))
+
+    def open(self, call: Call) -> None:
+        """Take a call that the program has begun to await."""
+        call.scope.calls[call] = None
+        if not self._review(call):
+            (self.fresh if call.work else self.waits)[call] = None
+            self.has_new_waits |= not call.work
+
+    def _review(self, call: Call) -> bool:
+        """Make a call ready if it has an outcome."""
+        withdrawal = self.records.withdrawal(call.key) if self._is_ordered else None
+        if not (outcome := (withdrawal["order"], withdrawal) if withdrawal else self.records.outcome(call)):
+            return False
+        self.fresh.pop(call, None)
+        self.waits.pop(call, None)
+        self.ready[call] = outcome
+        if self._is_ordered:
+            heapq.heappush(self._lowest, (outcome[0], call.place, call))
+        return True
+
+    def first(self) -> Call | None:
+        """Return the call whose outcome has the lowest number."""
+        while self._lowest:
+            number, _, call = self._lowest[0]
+            if call in self.ready and self.ready[call][0] == number:
+                return call
+            heapq.heappop(self._lowest)
+        return None
+
+    def deliver(self, call: Call) -> Fields:
+        """End a call that is ready, and return its record."""
+        number, record = self.ready.pop(call)
+        call.stage, call.scope.seen = Stage.DELIVERED, max(call.scope.seen, number)
+        del call.scope.calls[call]
+        return record
+
+    def begin(self, call: Call) -> None:
+        call.stage = Stage.RUNNING
+        self.fresh.pop(call, None)
+        self.running.add(call)
+
+    def recorded(self, call: Call, record: Fields) -> None:
+        """Take the record of a step or a spawn that this run has carried out."""
+        self.records.add(call.key, record)
+        self.running.discard(call)
+        if call.stage is Stage.RUNNING:
+            self._review(call)
+
+    def learn(self, records: Iterable[Fields]) -> None:
+        """Take the records of waits that have ended."""
+        for record in records:
+            if record["kind"] != "step":
+                self.records.add(key_of(record), record)
+        if self.phase is Phase.CANCELLING and CANCEL in self.records.by_key:
+            self.phase = Phase.RUNNING
+        for call in [*self.waits, *self.fresh]:
+            self._review(call)
+        self.has_new_waits = bool(self.waits)
+
+    def withdraw(self, call: Call) -> list[Call]:
+        """End a call without an outcome. Return it with the open calls inside of it, which end too."""
+        if call.stage in (Stage.DELIVERED, Stage.WITHDRAWN):
+            return []
+        self.has_new_waits |= call in self.waits and call.key.kind in ("answer", "hold")
+        call.stage = Stage.WITHDRAWN
+        for calls in (self.fresh, self.waits, self.ready, call.scope.calls):
+            calls.pop(call, None)
+        return [call, *(self.withdraw_inside(call.inner) if call.inner else ())]
+
+    def withdraw_inside(self, scope: Scope) -> list[Call]:
+        return [one for call in list(scope.calls) for one in self.withdraw(call)]
+
+    def skipped(self, call: Call) -> Fields | None:
+        """Return a record that earlier runs had made before this call, and that this run has not asked for."""
+        if not (oldest := self.records.unclaimed(call.key.inside, _is_acted_on)):
+            return None
+        own = self.records.by_key.get(call.key)
+        if own is None:
+            return (
+                oldest if call not in self.ready and call.key.kind != "gather" and not call.key.is_bookkeeping else None
+            )
+        return oldest if oldest["number"] < own.get("number", 0) and not call.key.is_bookkeeping else None
+
+    def need(self) -> Need:
+        # A step that only awaits the calls inside of it does not keep the task.
+        is_busy = any(not (call.inner and call.inner.calls) for call in self.running)
+        if is_busy or self.ready or (self.fresh and self.phase is Phase.RUNNING):
+            return Need.WATCH if self.waits or self.has_new_waits else Need.NOTHING
+        if self.fresh and self.phase is Phase.STOPPING:
+            return Need.RELEASE
+        return Need.SUSPEND if self.waits or self.fresh else Need.NOTHING
+
+    def terms(self) -> list[Fields]:
+        """Return the waits for a `suspend`."""
+        waits: list[Fields] = [{"cancel": True}]
+        room, self.has_new_waits = CHILDREN_MAX, False
+        for call in self.waits:
+            if call.key.kind != "gather":
+                waits.append({**call.terms, **call.fields()})
+            elif children := self.records.awaited(call.terms["children"])[:room]:
+                waits.append({**call.terms, "children": children})
+                room -= len(children)
+        return waits

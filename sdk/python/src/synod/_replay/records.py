@@ -1,0 +1,112 @@
+"""The records of a task as the node lists them, and the outcome that they hold for a call."""
+
+from __future__ import annotations
+
+from collections import OrderedDict, defaultdict
+from collections.abc import Callable, Iterable
+
+from .steps import NAME_MAX, Call, Fields, Key, Stage, shortened
+
+Outcome = tuple[int, Fields]
+"""A number, and the record that has it."""
+
+CANCEL = Key("", "cancel", "(cancel)", 1)
+WITHDRAWAL = "(cancelled) "
+"""Begins the name of the failed step which says that the program itself has cancelled a call."""
+
+
+def key_of(record: Fields) -> Key:
+    """Return the identity of the call that has made a record."""
+    return Key(record.get("inside", ""), record["kind"], record["name"], record["occurrence"])
+
+
+def withdrawal_of(key: Key) -> Key:
+    """Return the identity of the record of a call's cancellation."""
+    return key._replace(kind="step", name=shortened(f"{WITHDRAWAL}{key.kind} {key.name}", NAME_MAX))
+
+
+def repetition_of(failure: Fields) -> Key:
+    """Return the identity of the record which says that failures of this class are not replayed."""
+    return Key("", "step", shortened(f"(repeat) {failure.get('name')}", NAME_MAX), 1)
+
+
+class Records:
+    """What earlier runs and this one have recorded."""
+
+    def __init__(self, earlier: Iterable[Fields]) -> None:
+        self.by_key: dict[Key, Fields] = {}
+        self.children: dict[int, Fields] = {}
+        self.highest = 0
+        self.entered: set[str] = set()
+        """The paths of the steps in which earlier runs have recorded calls."""
+        self._unclaimed: defaultdict[str, OrderedDict[Key, Fields]] = defaultdict(OrderedDict)
+        """For each scope, the records of earlier runs that no call has asked for, the oldest first."""
+        self.by_input: defaultdict[tuple[str, str, str, int | None], list[int]] = defaultdict(list)
+        """The occurrences that earlier runs have recorded with each scope, kind, name and input."""
+        self._has_withdrawals = False
+        for record in earlier:
+            self.add(key := key_of(record), record)
+            self._has_withdrawals |= key.name.startswith(WITHDRAWAL)
+            if not key.is_bookkeeping and not (record.get("reopened") and key.kind == "step"):
+                self._unclaimed[key.inside][key] = record
+            if "input" in record:
+                self.by_input[key.inside, key.kind, key.name, record["input"]].append(key.occurrence)
+            path = key.inside
+            while path and path not in self.entered:
+                self.entered.add(path)
+                path = path.rpartition("/")[0]
+
+    def add(self, key: Key, record: Fields) -> None:
+        self.by_key[key] = record
+        self.highest = max(self.highest, record.get("order", 0))
+        if "child" in record:
+            self.children[record["child"]] = record
+
+    def claim(self, key: Key) -> None:
+        if unclaimed := self._unclaimed.get(key.inside):
+            unclaimed.pop(key, None)
+
+    def unclaimed(self, path: str, fits: Callable[[Fields], bool] = bool) -> Fields | None:
+        """Return the oldest such record of a scope that no call has asked for."""
+        return next(filter(fits, unclaimed.values()), None) if (unclaimed := self._unclaimed.get(path)) else None
+
+    def is_unclaimed(self, key: Key) -> bool:
+        return key in self._unclaimed.get(key.inside, ())
+
+    def withdrawal(self, key: Key) -> Fields | None:
+        """Return the record which says that an earlier run has cancelled this call."""
+        record = self.by_key.get(withdrawal_of(key)) if self._has_withdrawals else None
+        return None if not record or record.get("reopened") else record
+
+    def outcome(self, call: Call) -> Outcome | None:
+        """Return the outcome of a call, which may be the cancel of the task."""
+        record, cancel = self.by_key.get(call.key), self.by_key.get(CANCEL)
+        own = self._gathered(call.terms) if call.key.kind == "gather" else self._own(call, record)
+        if not cancel or min(call.seen, (record or {}).get("number", call.seen)) >= cancel["order"]:
+            return own
+        # A step that has begun gets the cancel through the calls inside of it.
+        if call.work and (own or call.stage is Stage.RUNNING or call.key.path in self.entered):
+            return own
+        return own if own and own[0] < cancel["order"] else (cancel["order"], cancel)
+
+    def _own(self, call: Call, record: Fields | None) -> Outcome | None:
+        if record and "child" in record:
+            return record["number"], record
+        if not record or "order" not in record or record.get("reopened"):
+            return None
+        failure = record.get("result") if record["state"] == "failed" and call.stage is Stage.OPEN else None
+        return (
+            None if isinstance(failure, dict) and repetition_of(failure) in self.by_key else (record["order"], record)
+        )
+
+    def awaited(self, children: Iterable[int]) -> list[int]:
+        """Return the children whose ends have no number yet."""
+        return [child for child in children if "order" not in self.children.get(child, ())]
+
+    def _gathered(self, terms: Fields) -> Outcome | None:
+        ended = [record for child in terms["children"] if "order" in (record := self.children.get(child, {}))]
+        failed = [] if terms["all"] else [record for record in ended if record["state"] != "done"]
+        if not failed and len(ended) < len(terms["children"]):
+            return None
+        deciding = (min if failed else max)(failed or ended, key=lambda record: record["order"])
+        return deciding["order"], deciding

@@ -1,0 +1,100 @@
+"""How the result of a step is stored, so that it comes back as it went in.
+
+It is plain JSON, which is read as the annotated type of the function. Where that gives another value, it is stored with
+the names of its types. Without `strict`, what has no annotation comes back as plain JSON.
+"""
+
+from __future__ import annotations
+
+import base64
+import copy
+import functools
+import json
+import shlex
+from collections.abc import Callable
+from typing import Any
+
+from .._client.blocking import Client
+from .._errors import Refusal
+from .._transport.http import log
+from .._values.json import encode
+from .._values.tagged import Change, change, pack, unpack
+from .._values.types import PayloadError, read_returned, sendable
+from .steps import Fields, StepError
+
+RESULT_MAX = 64 << 20
+"""The largest result, in bytes. Each later run of the task reads it."""
+
+
+def stored(function: Any, value: Any, name: str, is_strict: bool, warn: Callable[[str], object]) -> Fields:
+    """Return `result` and `form` for the record of a step."""
+    path, refusal, plain = f"the result of step `{name}`", None, None
+    try:
+        plain = sendable(value, path)
+        if plain is value:
+            return {"result": plain}
+        found = change(value, read_returned(function, plain, path))
+    except PayloadError as error:
+        # JSON that does not fit its annotation is recorded, so that a corrected program need not pay again.
+        found, refusal = Change.OTHER if plain is None or change(value, plain) else Change.NONE, error
+    if found is Change.PLAIN and not is_strict:
+        _note_plain(name)
+    elif found:
+        try:
+            return {"result": sendable(pack(value, path), path), "form": "typed"}
+        except TypeError as error:
+            if refusal:
+                raise refusal from None
+            warn(str(error))
+    return {"result": plain}
+
+
+@functools.lru_cache(1024)
+def _note_plain(name: str) -> None:
+    log.warning("step `%s` returns plain JSON in place of its classes; annotate its function, or use `strict`", name)
+
+
+def advice(task: int, record: Fields) -> str:
+    """Say how to run a step again."""
+    which = f" --occurrence {record['occurrence']}" if record["occurrence"] > 1 else ""
+    inside = f" --inside {shlex.quote(record['inside'])}" if "inside" in record else ""
+    return f"run it again with `synod queue retry {task} --from {shlex.quote(record['name'])}{which}{inside}`"
+
+
+def result(task: int, record: Fields, function: Any = None) -> Any:
+    """Return the result in a record."""
+    what = f"step `{record['name']}`"
+    if record.get("result_redacted"):
+        raise StepError(f"the result of {what} was redacted; {advice(task, record)}")
+    value = base64.b64decode(record["result_base64"]) if "result_base64" in record else record.get("result")
+    if record.get("form") == "typed":
+        try:
+            return unpack(value)
+        except (TypeError, ValueError) as error:
+            raise StepError(f"cannot read the result of {what}: {error}") from None
+    # The next try of the step around it gets the same record.
+    return read_returned(function, copy.deepcopy(value) if "inside" in record else value, what)
+
+
+def in_blob(client: Client, fields: Fields) -> Fields:
+    """Store the result of a step as a blob, and return the fields that refer to it."""
+    value = fields["result"]
+    form, content = (
+        ("bytes", value) if isinstance(value, bytes) else (fields.get("form", "json"), encode(value).encode())
+    )
+    if len(content) > RESULT_MAX:
+        raise StepError(f"it has {len(content)} bytes, and the limit is {RESULT_MAX}; return the name of a blob")
+    return {**fields, "form": "blob", "result": {"blob": f"blob:{client.blob.store(content).blob}", "form": form}}
+
+
+def from_blob(client: Client, record: Fields) -> Fields:
+    """Return a record with the result that its blob has."""
+    if record.get("form") != "blob" or not (place := record.get("result")):
+        return record
+    try:
+        content = client.blob.load(place["blob"].removeprefix("blob:"))
+    except Refusal as refusal:
+        if refusal.code not in ("gone", "not_found"):
+            raise
+        return {**record, "result_redacted": True}
+    return {**record, "form": place["form"], "result": content if place["form"] == "bytes" else json.loads(content)}

@@ -1,0 +1,183 @@
+"""Drives the run of a function that blocks. Its branches are threads, which have no order.
+
+Each thread carries out its own steps, and takes an outcome as soon as there is one.
+One of the threads that wait talks to the node for all of them. No step begins while that may give the task back.
+"""
+
+from __future__ import annotations
+
+import contextvars
+import inspect
+import threading
+import time
+from collections.abc import Callable, Sequence
+from concurrent.futures import Future, wait
+from typing import TYPE_CHECKING, Any, TypeVar
+
+from .._transport.io import Blocking
+from .calls import OverdueError
+from .machine import Need
+from .run import STILL, Run
+from .steps import Call, Fields, Scope, Stage, StepError, Suspended
+
+if TYPE_CHECKING:
+    from .._worker.task import Task
+
+T = TypeVar("T")
+
+LOOK = 0.1
+"""How often a thread that waits next to running steps asks for news, in seconds."""
+START = 0.001
+"""How long threads that the function has just started get for their first calls."""
+
+
+def on_new_thread(function: Callable[[], T]) -> Future[T]:
+    """Run a function in the present context. In a pool, waiting steps could take all threads that others need."""
+    future: Future[T] = Future()
+    future.set_running_or_notify_cancel()
+
+    def run() -> None:
+        try:
+            future.set_result(function())
+        except BaseException as error:
+            future.set_exception(error)
+
+    threading.Thread(target=contextvars.copy_context().run, args=(run,), name="synod-step", daemon=True).start()
+    return future
+
+
+class ThreadedRun(Run):
+    """The run of a `def` function. Its coroutines never suspend."""
+
+    rule = f"{Run.rule}, and threads inside of a step need `contextvars.copy_context().run`"
+
+    def __init__(self, task: Task[Any]) -> None:
+        super().__init__(task)
+        self._moved = self._due = 0.0
+        """When the last call began or ended, and when the first wait ends."""
+        self._news = 0
+        self._callers: dict[object, int] = {}
+        self._is_asking = False
+        self._deferred: list[Callable[[], Any]] = []
+
+    def _count(self, kind: str, name: str, input: int | None) -> Call:
+        own = threading.get_ident()
+        # Threads come in another order in each run, so equal names are told apart only by their arguments.
+        is_branch = own != self.task._interrupt._thread and kind in ("step", "child")
+        if is_branch and self.is_checked and self._callers.setdefault((self.scope, kind, name, input), own) != own:
+            self.warn(f"threads call the {kind} `{name}` alike, and may swap its results; give each its own name")
+        return super()._count(kind, name, input)
+
+    async def outcome(self, call: Call) -> Fields:
+        while self._deferred and not call.key.is_bookkeeping:
+            await self._deferred.pop()()
+        replay = self.replay
+        with self.changed:
+            self.has_branches |= self.task._interrupt._thread != threading.get_ident()
+            self._moved = time.monotonic()
+            replay.open(call)
+            if not self.has_branches and (skipped := replay.skipped(call)):
+                self.report_skipped(call, skipped)
+        try:
+            while (record := self._wait(call)) is None:
+                assert call.work
+                await call.work()
+            return record
+        finally:
+            with self.changed:
+                replay.withdraw(call)
+                replay.running.discard(call)
+                self._moved = time.monotonic()
+                self.changed.notify_all()
+
+    def _wait(self, call: Call) -> Fields | None:
+        """Return the record of a call, or `None` when it has begun."""
+        replay = self.replay
+        with self.changed:
+            while True:
+                self.check()
+                if call.stage is Stage.WITHDRAWN or call.scope.is_cut_off:
+                    raise Suspended(f"the step around `{call.key.name}` has ended")
+                if self._is_asking:
+                    self.changed.wait(LOOK)
+                elif call in replay.ready and not replay.ready[call][1].get("reopened"):
+                    return replay.deliver(call)
+                elif call in replay.ready or (call.work and self.may_begin()):
+                    replay.begin(call)
+                    return None
+                else:
+                    self._attend()
+
+    def _attend(self) -> None:
+        """Send what the machine needs, or wait for a change."""
+        need = self.replay.need()
+        left = self._moved + (STILL if self.has_branches else START) - time.monotonic()
+        if need is Need.NOTHING or self.replay.ready or (need is not Need.WATCH and left > 0):
+            self.changed.wait(left if left > 0 else LOOK)
+        elif need is Need.WATCH and not self.replay.has_new_waits and time.monotonic() < self._due:
+            if not self.changed.wait(LOOK) and not self._is_asking:
+                self._unlocked(self._ask_for_news)
+        else:
+            if need is Need.SUSPEND:
+                self.check_waits()
+            if request := self.request(need):
+                self._unlocked(lambda: self.send(request))
+                self.answered(request)
+                self._news = request.reply.get("news", 0)
+                self._due = time.monotonic() + request.reply.get("left_ms", 1e15) / 1000
+
+    def _ask_for_news(self) -> None:
+        if not self.task._client.queue.steps(self.task.id, news=self._news).waiting:
+            self._due = 0.0
+
+    def _unlocked(self, send: Callable[[], None]) -> None:
+        self._is_asking = True
+        self.changed.release()
+        try:
+            send()
+        finally:
+            self.changed.acquire()
+            self._is_asking = False
+            self.changed.notify_all()
+
+    async def apply(self, scope: Scope, function: Callable[[], Any], timeout: float | None, tries: int) -> Any:
+        if timeout is not None:
+            if not wait([future := on_new_thread(function)], timeout * tries).done:
+                raise OverdueError(is_last=True)
+            function = future.result
+        if inspect.iscoroutine(value := function()):
+            value.close()
+            raise StepError(f"`{value.__name__}` is asynchronous; make the function of the worker `async def` too")
+        return value
+
+    async def write(self, send: Callable[[], Any]) -> Any:
+        return await send()
+
+    async def send_step(self, fields: Fields) -> Fields:
+        recorder = self.task._recorder
+        return (recorder and recorder.record(fields)) or self.task._client._send("queue/step", fields)
+
+    async def blocking(self, function: Callable[[], T]) -> T:
+        return function()
+
+    def io(self) -> Blocking:
+        return Blocking(self.task._client)
+
+    def defer(self, call: Callable[[], Any]) -> None:
+        self._deferred.append(call)
+
+    def drop(self, calls: Sequence[Call]) -> None:
+        self.stir()
+
+    def stir(self) -> None:
+        with self.changed:
+            self.changed.notify_all()
+
+    def end(self, error: BaseException | None) -> None:
+        with self.changed:
+            self.close(error)
+            self.changed.notify_all()
+            # The next run would pay again for the steps of other threads.
+            while self._is_asking or (self.replay.running and error is not None and not self.task.lost):
+                self.changed.wait(LOOK)
+        super().end(error)

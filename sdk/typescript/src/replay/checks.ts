@@ -1,0 +1,153 @@
+// Notices where a run cannot keep the contract of replay. That is a warning, or under `strict` the end of the task.
+
+import { FatalError } from "../errors.js";
+import { type Call, shortened } from "./call.js";
+import type { Described } from "./failures.js";
+import { isActedOn } from "./machine.js";
+import { type Shown, repetitionOf } from "./records.js";
+import { advice } from "./results.js";
+import type { Run } from "./run.js";
+
+const WARNINGS_MAX = 5;
+const CAUSES_MAX = 1_000;
+/** After this many unused answers in a row, a task fails instead of asking again. */
+const UNUSED_MAX = 3;
+const RULE = "code between calls must be deterministic, and changed code needs `task.version`";
+const ADVICE =
+  "an answer counts only for the same words and options; make what the question quotes in a `task.step`, or store it with `task.progress` and read it from `task.note`";
+
+/** The checks of one run. */
+export class Checks {
+  /** Whether a departure from the records is still reported. */
+  areOn = false;
+  /** Settles when the node has all warnings. */
+  sent?: Promise<unknown>;
+  /** The recorded failures that the handler has got. */
+  readonly thrown = new Map<unknown, Shown>();
+  /** Those of them whose copies lack a property or their class. */
+  readonly copies = new Map<Shown, "property" | "class">();
+  /** What the `lock.hold` around a wait has locked. */
+  readonly locks = new WeakMap<Call, string>();
+  private readonly warnings = new Set<string>();
+
+  constructor(private readonly run: Run) {}
+
+  /** Takes the newest warning and the records of earlier runs. */
+  begin(warning: string | undefined, records: Shown[]): void {
+    const { task, terms } = this.run;
+    this.areOn = Boolean(terms.strict) || !warning;
+    if (warning && records.some(({ reopened }) => reopened)) task.holder.logger.warn(`task ${task.id}: ${warning}`);
+  }
+
+  warn(text: string): void {
+    const { task, terms } = this.run;
+    if (terms.strict) return this.run.abort(new FatalError(text));
+    if (this.warnings.has(text) || this.warnings.add(text).size > WARNINGS_MAX) return;
+    task.holder.logger.warn(`task ${task.id}: ${text}`);
+    this.tell(task.holder.queue.annotate(task.id, task.fence, { warning: shortened(text, 1_000) }));
+  }
+
+  private tell(request: Promise<unknown>): void {
+    // The next command gets the error too.
+    this.sent = Promise.allSettled([this.sent, request]);
+  }
+
+  /** Reports, once, that the run does not follow its records. */
+  depart(what: string, record: Shown): void {
+    if (this.areOn)
+      this.warn(
+        `${what}; ${RULE}; correct the code and retry the task, or to repeat the step, ${advice(this.run.task.id, record)}`,
+      );
+    this.areOn = false;
+  }
+
+  skipped(deed: string, record: Shown): void {
+    const unknown = [...this.copies].findLast(([, lack]) => lack === "class");
+    if (unknown) this.repeat(unknown[0]);
+    else this.depart(`the handler has ${deed} without the recorded ${record.kind} \`${record.name}\``, record);
+  }
+
+  /** The recorded failures that have led to an error. The search stops at each of them. */
+  causes(error: unknown): Shown[] {
+    const errors = new Set([error]);
+    for (const one of errors) {
+      if (this.thrown.has(one) || !(one instanceof Error)) continue;
+      const members: unknown[] = "errors" in one && Array.isArray(one.errors) ? one.errors : [];
+      for (const other of [one.cause, ...members]) if (other !== undefined) errors.add(other);
+    }
+    return [...errors].flatMap((one) => this.thrown.get(one) ?? []).slice(0, CAUSES_MAX);
+  }
+
+  /** Ends the run if its handler has tripped over an incomplete copy: it fails before a record that had followed. */
+  hasTripped(error: unknown): boolean {
+    // Reading a missing property gives a `TypeError` without a cause.
+    const suspects = [
+      ...this.causes(error),
+      ...(error instanceof TypeError ? [...this.thrown.values()].slice(-1) : []),
+    ];
+    const isFollowed = (record: Shown): unknown =>
+      this.run.replay.records.unclaimed(record.inside, ({ number }) => number! > record.order!);
+    const record = suspects.find((record) => this.copies.has(record) && isFollowed(record));
+    if (record) this.repeat(record);
+    return record !== undefined;
+  }
+
+  private repeat(record: Shown): void {
+    const { id, fence } = this.run.task;
+    const name = (record.result as Described).classes?.[0];
+    this.warn(
+      `the copy of ${name} from the step \`${record.name}\` lacks what its handler needs, so such steps run again; add the class to the worker's \`errors\`, and give it plain properties`,
+    );
+    void this.run.endWith((txn) => [
+      txn.queue.step(id, fence, repetitionOf(record).name, { seen: 0 }),
+      txn.queue.release(id, fence),
+    ]);
+  }
+
+  private get unusedAnswer(): Shown | undefined {
+    const { newest } = this.run.task.questions;
+    return newest && !this.run.replay.records.isClaimed(newest) ? newest : undefined;
+  }
+
+  /** Looks at the open waits before they are sent. */
+  waits(givesBack: boolean): void {
+    const { replay } = this.run;
+    const unused = this.unusedAnswer;
+    for (const call of replay.waits) {
+      const lock = givesBack && this.locks.get(call);
+      if (lock)
+        this.warn(
+          `the lock on \`${lock}\` is released while the task waits for \`${call.name.slice(0, 60)}\`, but what was read under it is replayed; use \`task.hold\``,
+        );
+      if (unused && call.kind === "answer" && call.inside === unused.inside && !replay.records.byId.has(call.id))
+        this.changed(call, unused);
+    }
+  }
+
+  /** Warns about a question that changes between runs, and ends that after a few rounds. */
+  private changed(call: Call, unused: Shown): void {
+    const { task } = this.run;
+    // The step of a question counts the unused answers before it.
+    const count = (call.input = (unused.input ?? 0) + 1);
+    const change = `the answer to ${shown(unused)} was not used, and the question is now ${shown({ name: call.name, options: call.terms?.options })}`;
+    if (count < UNUSED_MAX || task.questions.areRead) return this.warn(`${change}; ${ADVICE}`);
+    // After this record, a retry counts from the beginning.
+    this.tell(task.holder.queue.step(task.id, task.fence, "(unused answer)", { occurrence: unused.number, seen: 0 }));
+    this.run.abort(new FatalError(`the question changed in ${count} runs in a row: ${change}; ${ADVICE}`));
+  }
+
+  /** Looks for records that a handler has left out on its way to the end. */
+  returned(): void {
+    const unused = this.unusedAnswer;
+    if (unused && !unused.inside && !this.run.task.questions.areRead)
+      this.warn(`the answer to ${shown(unused)} was not used; ${ADVICE}`);
+    // The loser of a `Promise.race` may have gone on for longer in an earlier run.
+    const skipped =
+      this.areOn && !this.run.replay.root.calls.size && this.run.replay.records.unclaimed(undefined, isActedOn);
+    if (skipped) this.skipped("returned", skipped);
+  }
+}
+
+function shown({ name, options }: { name: string; options?: string[] | undefined }): string {
+  return `${JSON.stringify(name.slice(0, 100))} ${options?.length ? JSON.stringify(options).slice(0, 50) : ""}`.trimEnd();
+}

@@ -1,0 +1,109 @@
+// The records of a task as the node lists them, and the outcome that they hold for a call.
+
+import type { Payload } from "../handle.js";
+import type { StepsStep, SuspendWait } from "../verbs/queue.js";
+import { type Call, type Identity, NAME_MAX, idOf, isBookkeeping, pathOf, shortened } from "./call.js";
+
+/** A record. One that this run has made lacks what only the node knows. */
+export interface Shown extends Identity, Partial<Omit<StepsStep, keyof Identity | "result">> {
+  result?: Payload;
+  resultRedacted?: boolean;
+}
+
+/** A number, and the record that has it. */
+export interface Outcome {
+  order: number;
+  record: Shown;
+}
+
+/** The record which says that failures of this class are not replayed. */
+export function repetitionOf({ result }: Shown): Identity {
+  return {
+    kind: "step",
+    name: shortened(`(repeat) ${(result as { name?: string } | undefined)?.name}`, NAME_MAX),
+    occurrence: 1,
+  };
+}
+
+/** What earlier runs and this one have recorded. */
+export class Records {
+  readonly byId = new Map<string, Shown>();
+  readonly children = new Map<number, Shown>();
+  /** The paths of the steps in which earlier runs have recorded calls. */
+  private readonly entered = new Set<string>();
+  /** For each scope, the records of earlier runs that no call has asked for, the oldest last. */
+  private readonly earlier = new Map<string | undefined, Shown[]>();
+  private readonly claimed = new WeakSet<Shown>();
+  cancel?: Shown;
+  highest = 0;
+
+  /** Takes the records of earlier runs. */
+  begin(records: Shown[]): void {
+    for (const record of [...records].reverse()) {
+      this.add(record);
+      if (!this.earlier.has(record.inside)) this.earlier.set(record.inside, []);
+      if (!isBookkeeping(record) && !(record.reopened && record.kind === "step"))
+        this.earlier.get(record.inside)!.push(record);
+      for (let path = record.inside; path && !this.entered.has(path); path = path.replace(/\/?[^/]*$/, ""))
+        this.entered.add(path);
+    }
+  }
+
+  add(record: Shown): void {
+    this.byId.set(idOf(record), record);
+    this.highest = Math.max(this.highest, record.order ?? 0);
+    if (record.child !== undefined) this.children.set(record.child, record);
+    if (record.kind === "cancel") this.cancel = record;
+  }
+
+  claim(id: string): void {
+    const record = this.byId.get(id);
+    if (record) this.claimed.add(record);
+  }
+
+  isClaimed(record: Shown): boolean {
+    return this.claimed.has(record);
+  }
+
+  isEntered(call: Call): boolean {
+    return this.entered.size > 0 && call.kind === "step" && this.entered.has(pathOf(call));
+  }
+
+  /** The oldest such record of a scope that no call has asked for. */
+  unclaimed(path: string | undefined, fits: (record: Shown) => boolean = Boolean): Shown | undefined {
+    const records = this.earlier.get(path);
+    while (records?.length && this.claimed.has(records.at(-1)!)) records.pop();
+    return records?.findLast((record) => !this.claimed.has(record) && fits(record));
+  }
+
+  /** The outcome of a call, which may be the cancel of the task. */
+  outcome(call: Call): Outcome | undefined {
+    const own = call.kind === "gather" ? this.gathered(call.terms!) : this.own(call);
+    const order = this.cancel?.order ?? 0;
+    // A step that has begun gets the cancel through the calls inside of it.
+    if (call.seen >= order || (!call.terms && (own || call.stage === "running" || this.isEntered(call)))) return own;
+    return own && own.order < order ? own : { order, record: this.cancel! };
+  }
+
+  private own(call: Call): Outcome | undefined {
+    const record = this.byId.get(call.id);
+    if (record?.child !== undefined) return { order: record.number!, record };
+    if (record?.order === undefined || record.reopened) return undefined;
+    const repeats = record.state === "failed" && call.stage === "open" && this.byId.has(idOf(repetitionOf(record)));
+    return repeats ? undefined : { order: record.order, record };
+  }
+
+  /** The children whose ends have no number yet. */
+  awaited(children: number[]): number[] {
+    return children.filter((child) => this.children.get(child)?.order === undefined);
+  }
+
+  private gathered({ children = [], all }: SuspendWait): Outcome | undefined {
+    const ended = children
+      .flatMap((child) => this.children.get(child) ?? [])
+      .filter(({ order }) => order !== undefined);
+    ended.sort((a, b) => a.order! - b.order!);
+    const record = ended.find(({ state }) => !all && state !== "done") ?? ended[children.length - 1];
+    return record && { order: record.order!, record };
+  }
+}

@@ -1,0 +1,271 @@
+// Carries out a step, with its tries, and turns its record into a result or an error.
+
+import { FatalError, RateLimitedError, Refusal, TaskCancelled, UnknownError } from "../errors.js";
+import type { Payload } from "../handle.js";
+import { stepping } from "../transport/blocks.js";
+import { checkShapes, fitted } from "../values/schema.js";
+import type { StepOptions as Fields } from "../verbs/queue.js";
+import { type Call, fieldsOf, idOf } from "./call.js";
+import { type Described, copied, described } from "./failures.js";
+import { never } from "./halt.js";
+import type { Shown } from "./records.js";
+import { advice, inBlob, sizeOf, stored, valueOf } from "./results.js";
+import { type Run, checkText, explained } from "./run.js";
+import { Step, type StepOptions, spaceOf } from "./step.js";
+
+const DIGEST_MAX = 64;
+/** The longest pause between two tries, as a multiple of the first. */
+const PAUSE_MAX = 100;
+/** The default of `body_max_bytes`. A larger result goes to a blob without asking the node first. */
+const BODY_MAX = 1 << 20;
+/** The sleep that the node begins inside of a step before its next try. */
+const PAUSE = "(retry)";
+
+/** The options that only the SDK sets. */
+export interface Terms extends StepOptions {
+  /** The fence of an exclusive key that its record releases. */
+  release?: number;
+  /** Whether a framework makes the call: it gets plain JSON and the original error, and a repeated call replaces its failure. */
+  isAdapted?: boolean;
+}
+
+/** What has been logged about lost classes. */
+const noted = new Set<string>();
+
+/** Like `run.outcome`, but it throws the cancel of the task. */
+export async function outcome(run: Run, call: Call, work?: () => Promise<void>): Promise<Shown> {
+  const record = await run.outcome(call, work);
+  if (record.kind === "cancel") throw new TaskCancelled(`task ${run.task.id} was cancelled`);
+  return record;
+}
+
+/** The result in a record. */
+export function resultOf(run: Run, record: Shown, schema?: StepOptions["schema"]): Promise<Payload> {
+  if (record.resultRedacted) return run.fail(unusable(run, record, "has a result that was redacted"));
+  // The next try of the step around it gets the same record.
+  const value = valueOf(record, record.inside !== undefined);
+  return schema ? fitted(schema, value, "result") : Promise.resolve(value);
+}
+
+function unusable(run: Run, record: Shown, why: string): FatalError {
+  return new FatalError(`the step \`${record.name}\` ${why}; ${advice(run.task.id, record)}`);
+}
+
+/** Returns the result of a step, or throws its error. */
+export async function step(run: Run, call: Call, body: (step: Step) => unknown, terms: Terms): Promise<Payload> {
+  const { schema, digest, retries = 0, timeoutMs = 1, backoffMs = 0 } = terms;
+  if (typeof body !== "function")
+    throw new FatalError(`the step \`${call.name}\` needs a function, not its result; write \`() => …\``);
+  if (!(retries >= 0 && backoffMs >= 0 && timeoutMs > 0))
+    throw new FatalError("`retries` and `backoffMs` take a number from 0, and `timeoutMs` one above 0");
+  if (digest !== undefined) checkText("a digest", digest, DIGEST_MAX);
+  if (schema) checkShapes({ result: schema });
+  // The branches of a framework await more than calls.
+  if (terms.isAdapted) run.checks.areOn = false;
+  const tries = new Tries(run, call, body, terms);
+  const record = await outcome(run, call, () => tries.carryOut());
+  if (record.state === "failed" && !record.resultRedacted) throw failure(run, call, record, tries.thrown, terms);
+  if (digest !== undefined && (record.digest ?? digest) !== digest)
+    return run.fail(unusable(run, record, "was recorded with another digest of its input"));
+  const result = resultOf(run, record, schema);
+  if (!call.inside) record.result = undefined;
+  return result;
+}
+
+function failure(run: Run, call: Call, record: Shown, thrown: [unknown] | undefined, { isAdapted }: Terms): unknown {
+  const about = (
+    typeof record.result === "object" && record.result ? record.result : { message: `${record.result}` }
+  ) as Described;
+  const alwaysCopies = run.terms.strict && !isAdapted;
+  const [error, hasClass] =
+    thrown && !alwaysCopies ? [thrown[0], true] : copied(about, run.terms.errors ?? [], !alwaysCopies);
+  if (thrown?.[0] instanceof Error && error instanceof Error && alwaysCopies) error.stack = thrown[0].stack;
+  if (thrown && isAdapted) run.replay.records.byId.delete(call.id);
+  if (!thrown && !alwaysCopies && (about.partial || !hasClass))
+    run.checks.copies.set(record, hasClass ? "property" : "class");
+  if (!hasClass && !isAdapted)
+    note(
+      run,
+      `the error of the step \`${call.name}\` is replayed without its class; for \`instanceof\`, add ${about.classes?.[0]} to the worker's \`errors\``,
+    );
+  run.checks.thrown.set(error, record);
+  return error;
+}
+
+function note({ task }: Run, text: string): void {
+  if (noted.size < 1_000 && noted.size < noted.add(text).size) task.holder.logger.warn(`task ${task.id}: ${text}`);
+}
+
+/** The calls of the function of a step, in this run. */
+class Tries {
+  /** What the last one has thrown. */
+  thrown?: [unknown];
+  /** Calls the function where the handler has made the call. */
+  private readonly within = stepping();
+
+  constructor(
+    private readonly run: Run,
+    private readonly call: Call,
+    private readonly body: (step: Step) => unknown,
+    private readonly terms: Terms,
+  ) {}
+
+  async carryOut(): Promise<void> {
+    const { run, call } = this;
+    const space = await spaceOf(run.agent, Boolean(run.claimed.oldKeys) && !call.inside);
+    for (let tries = run.replay.records.byId.get(call.id)?.tries ?? 0; call.stage === "running"; tries++) {
+      const step = new Step(run, call, space);
+      call.inner = step.scope;
+      run.steps.add(step);
+      try {
+        const fields = await this.attempt(step, tries);
+        if (fields) await run.write(() => this.record(step, fields));
+        if (fields?.retryMs === undefined) return;
+      } finally {
+        run.steps.delete(step);
+        step.abandon();
+      }
+    }
+  }
+
+  /** Returns what to record of one try. */
+  private async attempt(step: Step, tries: number): Promise<Fields | undefined> {
+    const { run, call, terms } = this;
+    let began = performance.now();
+    let fields: Fields | undefined;
+    try {
+      const value = await this.within(step, async () => {
+        if (tries && terms.retries) await this.pause(step, tries);
+        began = performance.now();
+        return this.limited(step);
+      });
+      // A loser that was told to stop may return a part of its result.
+      fields = step.isInterrupted ? undefined : this.stored(value);
+      if (fields && terms.schema) await fitted(terms.schema, valueOf(fields, true), "result");
+    } catch (error) {
+      fields =
+        call.stage === "withdrawn" || run.task.lost || run.checks.hasTripped(error)
+          ? undefined
+          : this.failed(error, tries);
+    }
+    step.hasEnded = !step.branch.isDropped;
+    for (const inner of step.scope.calls) run.withdraw(inner);
+    return fields && { ...fields, tookMs: Math.round(performance.now() - began) };
+  }
+
+  /** Waits for the sleep that the node has begun, and then until a step may begin. */
+  private async pause({ run, scope }: Step, tries: number): Promise<void> {
+    await outcome(run, Object.assign(run.replay.call(scope, "sleep", PAUSE), { terms: { sleep: PAUSE, forMs: 0 } }));
+    if (!run.mayBegin) await step(run, run.replay.call(scope, "step", `(try ${tries + 1})`), () => undefined, {});
+  }
+
+  private async limited(step: Step): Promise<unknown> {
+    const { timeoutMs } = this.terms;
+    let timer: ReturnType<typeof setTimeout> | undefined;
+    const overdue =
+      timeoutMs === undefined
+        ? never()
+        : new Promise((_, fail) => {
+            timer = setTimeout(
+              () => {
+                fail(new DOMException(`the step \`${step.name}\` took longer than ${timeoutMs} ms`, "TimeoutError"));
+                step.branch.drop();
+              },
+              Math.min(timeoutMs, 2 ** 31 - 1),
+            );
+          });
+    step.onAbandon = () => this.run.replay.isOver && clearTimeout(timer);
+    try {
+      return await Promise.race([overdue, this.body.call(undefined, step)]);
+    } finally {
+      clearTimeout(timer);
+    }
+  }
+
+  private stored(value: unknown): Fields | undefined {
+    const {
+      run,
+      call: { name },
+      terms: { schema, isAdapted },
+    } = this;
+    const isChecked = !schema && !isAdapted;
+    try {
+      const [fields, lost] = stored(value, isChecked && Boolean(run.terms.strict));
+      if (!lost || !isChecked) return fields;
+      const text = `the step \`${name}\` cannot return its value as it is: ${lost}; return plain data, or give the step a \`schema\``;
+      if (run.terms.strict) return void run.abort(new FatalError(text));
+      note(run, text);
+      return fields;
+    } catch (error) {
+      return void run.abort(
+        new FatalError(`cannot store the result of the step \`${name}\`; return JSON or bytes`, { cause: error }),
+      );
+    }
+  }
+
+  private failed(error: unknown, tries: number): Fields {
+    const {
+      run,
+      terms: { retries, backoffMs = 1_000 },
+    } = this;
+    this.thrown = [error];
+    const fields = {
+      result: described(error),
+      failed: true,
+      causes: run.checks.causes(error).map(({ order }) => order!),
+      strict: run.terms.strict,
+    };
+    if (tries >= (retries ?? 0) || error instanceof FatalError) return { ...fields, last: retries !== undefined };
+    return {
+      ...fields,
+      retryMs:
+        error instanceof RateLimitedError
+          ? error.retryAfterMs
+          : Math.round(backoffMs * Math.min(2 ** tries, PAUSE_MAX)),
+    };
+  }
+
+  private async record(step: Step, own: Fields): Promise<void> {
+    const {
+      run,
+      call,
+      terms: { digest, release },
+    } = this;
+    const { task, replay } = run;
+    const { name, occurrence, inside } = call;
+    const fields = { ...own, ...fieldsOf(call), usage: step.takeUsage(), digest, release };
+    const send = (more?: Fields) => task.holder.queue.step(task.id, task.fence, name, { ...fields, ...more });
+    const asBlob = async (error?: Error) => {
+      if (
+        error &&
+        !(error instanceof Refusal && ["invalid", "too_large"].includes(error.code) && sizeOf(fields) >= 200)
+      )
+        throw error;
+      return send(await inBlob(task.holder, fields));
+    };
+    const reply = await (sizeOf(fields) > BODY_MAX ? asBlob() : send().catch(asBlob)).catch((error: Error) => {
+      // After an unknown outcome it may be counted.
+      if (fields.usage && !(error instanceof UnknownError)) task.count(fields.usage);
+      throw explained(error, `record the step \`${name}\``);
+    });
+    run.heard(reply);
+    if (reply.existing)
+      return replay.recorded(
+        call,
+        (await run.read({ name, occurrence, inside }))[0].find(({ kind }) => kind === "step")!,
+      );
+    if (own.retryMs === undefined)
+      return replay.recorded(call, {
+        ...own,
+        kind: "step",
+        name,
+        occurrence,
+        inside,
+        state: own.failed ? "failed" : "done",
+        order: reply.order,
+      });
+    replay.records.byId.delete(idOf({ inside: step.scope.path, kind: "sleep", name: PAUSE, occurrence: 1 }));
+    for (const inner of reply.reopened?.length ? replay.records.byId.values() : [])
+      inner.reopened ||= reply.reopened?.includes(inner.order!);
+  }
+}

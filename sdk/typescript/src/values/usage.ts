@@ -1,0 +1,33 @@
+// Sums of what work has used.
+
+import { SetupError } from "../errors.js";
+import type { FinishUsage } from "../verbs/queue.js";
+
+/** The largest amount of a usage that the node takes. */
+const USAGE_MAX = 1e12;
+
+/** An amount cannot be counted. Another attempt would pay for the work again, and fail in the same way. */
+export class UsageError extends SetupError {}
+
+/** @internal Checks a usage, and adds it to a sum. */
+export function addUsage(sum: Required<FinishUsage>, usage: FinishUsage): void {
+  const amounts = Object.entries(usage) as [keyof FinishUsage, number | undefined][];
+  for (const [name, amount = 0] of amounts) {
+    if (!(name in sum)) throw new UsageError(`usage has no \`${name}\`; it has ${Object.keys(sum).join(", ")}`);
+    const isValid =
+      typeof amount === "number" &&
+      amount >= 0 &&
+      amount <= USAGE_MAX &&
+      !(name === "cost" && amount > 0 && amount < 1);
+    const unit = name === "cost" ? "; 100000 is one dollar" : "";
+    if (!isValid) throw new UsageError(`${name} takes a whole number from 0 to ${USAGE_MAX}, not ${amount}${unit}`);
+  }
+  // 0.07 * 100 is a little more than 7.
+  for (const [name, amount = 0] of amounts)
+    sum[name] = Math.min(sum[name] + Math.ceil(Number(amount.toFixed(6))), USAGE_MAX);
+}
+
+/** @internal */
+export function nothing(): Required<FinishUsage> {
+  return { tokens: 0, cost: 0, seconds: 0, calls: 0 };
+}
