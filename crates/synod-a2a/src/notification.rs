@@ -4,7 +4,7 @@ use crate::task::Task;
 use crate::version::Version;
 use serde::{Deserialize, Serialize};
 use synod_client::verbs::Field;
-use synod_client::verbs::queue::CallsCall;
+use synod_client::verbs::queue::full::CallsCall;
 
 /// The `secret` of a webhook, which the node stores sealed.
 #[derive(Debug, Default, Deserialize, Serialize)]

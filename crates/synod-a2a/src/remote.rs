@@ -139,6 +139,7 @@ impl Remote {
                         (0..=QUESTION_MAX).rev().find_map(|end| text.get(..end)).filter(|it| !it.is_empty());
                     let answer = steps.ask(question.unwrap_or("The agent needs more input.")).await?;
                     next = json!({"role": "ROLE_USER", "parts": parts(&answer), "taskId": task, "contextId": context});
+                    next["metadata"] = outcome.question.map(|id| json!({"questionId": id})).into();
                 }
                 // An earlier attempt has failed with it.
                 _ if outcome.fence != fence => {}

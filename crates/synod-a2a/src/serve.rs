@@ -169,7 +169,8 @@ impl Exchange {
 
     /// The caller's task with this id.
     async fn task(&self, id: Id) -> Result<Task, RpcError> {
-        let list = queue::Calls { queue: self.queue.clone(), task: Some(id.task), ..Default::default() };
+        let list =
+            queue::full::Calls { queue: self.queue.clone(), task: Some(id.task), ..Default::default() };
         let call = self.space.send(&list).await?.calls.pop();
         call.and_then(|call| Task::of(call, id.round)).ok_or_else(RpcError::no_task)
     }

@@ -7,7 +7,7 @@ use crate::message;
 use serde_json::{Value, json};
 use std::fmt;
 use synod_client::verbs::Payload;
-use synod_client::verbs::queue::CallsCall;
+use synod_client::verbs::queue::full::CallsCall;
 
 /// The phases of a call, and their states.
 const STATES: [(&str, &str); 6] = [
@@ -104,8 +104,16 @@ impl Task {
                 "messageId": format!("{id}-{changed}"), "taskId": id, "contextId": context,
                 "role": "ROLE_AGENT", "parts": [{"text": text}],
             });
-            if !options.is_empty() {
-                status["message"]["metadata"] = json!({"options": options});
+            let CallsCall { question_id, details, schema, .. } = &self.call;
+            let options = json!(Some(options).filter(|options| !options.is_empty()));
+            let all = [
+                ("options", &options),
+                ("questionId", &json!(question_id)),
+                ("details", &details.value),
+                ("schema", &schema.value),
+            ];
+            for (name, value) in all.into_iter().filter(|(_, value)| !value.is_null()) {
+                status["message"]["metadata"][name] = value.clone();
             }
         }
         status

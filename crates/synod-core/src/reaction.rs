@@ -170,6 +170,8 @@ pub enum Reaction {
         task: Serial,
         /// The question.
         question: Box<str>,
+        /// Its id.
+        id: Option<u32>,
         /// The agents that get a message; the fold adds them.
         to: Vec<Box<str>>,
     },

@@ -123,9 +123,9 @@ settings! {
     backoff_ms = 1_000, 0, DAY;
     /// Longest pause between attempts.
     backoff_max_ms = BACKOFF_MAX_MS, 0, 30 * DAY;
-    /// Failed or expired claims in a row after which a worker gets no tasks for `rest_ms`.
+    /// How many different tasks, jobs or messages a worker may fail in a row, while another does not, before it rests.
     failures_max = 5, 1, 10_000;
-    /// How long such a worker gets no tasks.
+    /// The longest rest of such a worker; the first is a second. 0: no worker rests.
     rest_ms = 30_000, 0, DAY;
     /// How long an agent may renew its leases without reporting progress before it counts as stuck.
     stuck_ms = 10 * MINUTE, 1_000, 30 * DAY;
@@ -331,10 +331,14 @@ settings! {
     task_steps_max_bytes = 256 * MIB, 1_024, 1 << 40;
     /// 1: the steps of new tasks have the same idempotency keys in all languages. In an older space, set it once all workers are upgraded; it cannot be undone.
     common_step_keys = 1, 0, 1, before 0;
+    /// How long a worker keeps its tasks after its `queue.attend` was disconnected. 0: until their leases end.
+    gone_ms = 2_000, 0, 10 * MINUTE;
+    /// How long a task waits out an outage before its attempts count again.
+    outage_max_ms = 60 * MINUTE, 0, 30 * DAY;
 }
 
 /// Each version that has added settings, and how many there are under it.
-const COUNTS: [(u16, usize); 4] = [(1, 96), (2, 107), (11, 109), (14, 110)];
+const COUNTS: [(u16, usize); 4] = [(1, 96), (2, 107), (11, 109), (14, 112)];
 const _: () = assert!(COUNTS[COUNTS.len() - 1].1 == ALL.len(), "a new setting needs a new fold version");
 
 /// The descriptions of version 1, a line for each setting.
@@ -353,6 +357,13 @@ impl Setting {
         match self.name {
             "fold_version" => Setting { default: rules.0.into(), max: rules.0.into(), ..self },
             _ if rules.0 < 2 => Setting { about: first().unwrap_or(self.about), ..self },
+            "failures_max" if !rules.compares_workers() => Setting {
+                about: " Failed or expired claims in a row after which a worker gets no tasks for `rest_ms`.",
+                ..self
+            },
+            "rest_ms" if !rules.compares_workers() => {
+                Setting { about: " How long such a worker gets no tasks.", ..self }
+            }
             _ => self,
         }
     }

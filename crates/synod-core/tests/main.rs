@@ -6,6 +6,7 @@ mod artefacts;
 mod auctions;
 mod ballots;
 mod bounds;
+mod breaker;
 mod budgets;
 mod calendar;
 mod callers;

@@ -2,7 +2,7 @@
 //!
 //! Both get the same random commands.
 //! After every entry they must agree on refusals, on claimed tasks and their order, on waiting claims, and on the state of each task.
-//! The model covers push with priority, delay, attempts and backoff; claims with and without waiting; finish, fail, release, extend, cancel, retry, pause and withdrawal; expired leases; and the pause after repeated failures.
+//! The model covers push with priority, delay, attempts and backoff; claims with and without waiting; finish, fail, release, extend, cancel, retry, pause and withdrawal; expired leases; and the turns of retries.
 //! It does not cover concurrency keys, dependencies, capabilities and sessions: the golden scripts do.
 
 use crate::common::play::{array, games, pick_recent};
@@ -12,8 +12,6 @@ use serde_json::Value;
 use synod_core::refusal::Code;
 
 const AGENTS: [&str; 3] = ["heron", "wren", "robin"];
-const FAILURES_MAX: u32 = 5;
-const REST_MS: u64 = 30_000;
 const BACKOFF_MAX_MS: u64 = 600_000;
 
 #[derive(Clone, Debug)]
@@ -77,8 +75,6 @@ struct Lease {
     fence: u64,
     until: u64,
     span: u64,
-    /// The number of the claim that granted it.
-    claim: u64,
 }
 
 /// A task as it was when it was claimed.
@@ -105,12 +101,7 @@ struct Model {
     tasks: Vec<Task>,
     waiting: Vec<Waiter>,
     paused: bool,
-    /// Number of claims so far.
-    claims: u64,
-    failures: [u32; 3],
-    /// The last claim of each agent that was counted as a failure.
-    counted: [u64; 3],
-    paused_until: [u64; 3],
+    was_retry: bool,
     /// The expected answers to waiting claims.
     expected: Vec<(u64, Vec<Grant>)>,
 }
@@ -157,14 +148,18 @@ impl Model {
 
     fn take(&mut self, agent: usize, max: usize, span: u64) -> Vec<Grant> {
         let mut taken = Vec::new();
-        self.claims += 1;
         while !self.paused && taken.len() < max {
             let ready = self.tasks.iter_mut().filter(|task| task.state == "ready");
-            let Some(best) = ready.min_by_key(|task| (255 - task.priority, task.id)) else { break };
+            let Some(best) =
+                ready.min_by_key(|task| (255 - task.priority, self.was_retry && task.attempts > 0, task.id))
+            else {
+                break;
+            };
+            self.was_retry = best.attempts > 0;
             best.state = "leased";
             best.attempts += 1;
             let until = self.now + span;
-            best.lease = Some(Lease { agent, fence: 0, until, span, claim: self.claims });
+            best.lease = Some(Lease { agent, fence: 0, until, span });
             taken.push(Grant { task: best.id, agent, attempt: best.attempts, until });
         }
         taken
@@ -172,22 +167,7 @@ impl Model {
 
     fn attempt_over(&mut self, id: u64, fatal: bool, retry_ms: Option<u64>) {
         let now = self.now;
-        let Lease { agent, mut claim, until, .. } =
-            self.task(id).lease.take().expect("an attempt was under way");
-        // An expiry counts for all leases that the agent holds.
-        if until <= now {
-            let held =
-                self.tasks.iter().filter_map(|task| task.lease.as_ref()).filter(|lease| lease.agent == agent);
-            let newest = held.map(|lease| lease.claim).fold(claim, u64::max);
-            claim = if claim <= self.counted[agent] { self.counted[agent] } else { newest };
-        }
-        if self.counted[agent] != claim {
-            self.counted[agent] = claim;
-            self.failures[agent] += 1;
-            if self.failures[agent] >= FAILURES_MAX {
-                self.paused_until[agent] = now + REST_MS;
-            }
-        }
+        self.task(id).lease.take().expect("an attempt was under way");
         let task = self.task(id);
         if fatal || task.attempts >= task.attempts_max {
             task.state = "dead";
@@ -221,6 +201,7 @@ struct Pair {
 impl Pair {
     fn new() -> Pair {
         let mut world = World::new();
+        world.set("rest_ms", 0);
         // Creates the queue and the agents.
         for agent in AGENTS {
             world.run_as(agent, "agent.heartbeat", "{}");
@@ -270,17 +251,13 @@ impl Pair {
                 let json =
                     format!(r#"{{"queue":"q","max":{max},"lease_ms":{lease_ms},"wait_ms":{wait_ms}}}"#);
                 let reply = self.world.try_as(AGENTS[agent], "queue.claim", &json);
-                if self.model.paused_until[agent] > self.model.now {
-                    assert_eq!(reply.unwrap_err(), Code::Held);
+                let tasks = self.model.take(agent, max, lease_ms);
+                if tasks.is_empty() && wait_ms > 0 {
+                    assert_eq!(reply, Ok(Value::Null), "the claim waits");
+                    let (ticket, until) = (self.world.fold.index().0, self.model.now + wait_ms);
+                    self.model.waiting.push(Waiter { ticket, agent, max, span: lease_ms, until });
                 } else {
-                    let tasks = self.model.take(agent, max, lease_ms);
-                    if tasks.is_empty() && wait_ms > 0 {
-                        assert_eq!(reply, Ok(Value::Null), "the claim waits");
-                        let (ticket, until) = (self.world.fold.index().0, self.model.now + wait_ms);
-                        self.model.waiting.push(Waiter { ticket, agent, max, span: lease_ms, until });
-                    } else {
-                        self.compare_grants(&tasks, &reply.unwrap());
-                    }
+                    self.compare_grants(&tasks, &reply.unwrap());
                 }
             }
             Action::Finish { lease, then_claim } => {
@@ -294,7 +271,6 @@ impl Pair {
                 if self.model.holds(id, agent, fence) {
                     let span = self.model.task(id).lease.take().unwrap().span;
                     self.model.task(id).state = "done";
-                    (self.model.failures[agent], self.model.paused_until[agent]) = (0, 0);
                     let tasks = self.model.take(agent, then_claim, span);
                     self.compare_grants(&tasks, &reply.unwrap());
                 } else {

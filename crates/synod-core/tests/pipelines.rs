@@ -318,7 +318,12 @@ impl Pair {
             let available = self.model.available(wait.pipeline, wait.stage.as_deref());
             let oldest = available.first().map(|(item, _)| *item);
             let (job_number, item) = (number(&shown["job"]), number(&shown["item"]));
-            assert_eq!(Some(item), oldest, "the oldest item comes first");
+            let is_retry = |(item, at): &(u64, model::At)| self.model.items[item].jobs[at].attempts > 0;
+            let has_retry = available.iter().any(|job| Some(job.0) == oldest && is_retry(job));
+            assert!(
+                Some(item) == oldest || has_retry && shown["attempt"] == 1,
+                "the oldest item comes first, unless it is retried"
+            );
             let (of, at) = self.at(item, shown);
             assert!(available.contains(&(item, at.clone())), "job {job_number} could be taken");
             let (way, job) = (&of.way, &of.jobs[&at]);
@@ -493,6 +498,7 @@ proptest! {
     #[test]
     fn pipelines_do_what_the_model_says((way, actions) in actions()) {
         let mut pair = Pair::default();
+        pair.world.set("rest_ms", 0);
         pair.define(0, way_of(&way));
         for (span, action) in &actions {
             pair.act(*span, action);

@@ -314,6 +314,8 @@ fn extremes(life: &Life, n: &dyn Fn(usize) -> u64) -> Vec<Vec<u8>> {
         release: None,
     }));
     let wait = queue::Wait {
+        details: None,
+        schema: None,
         sleep: Some("z"),
         signal: None,
         occurrence,
@@ -346,6 +348,7 @@ fn extremes(life: &Life, n: &dyn Fn(usize) -> u64) -> Vec<Vec<u8>> {
         causes: Vec::new(),
     }));
     queue(queue::Command::Claim(queue::Claim {
+        process: None,
         queue: "a",
         max: Some(n(0) as u32),
         lease_ms: Some(n(1)),
@@ -354,6 +357,8 @@ fn extremes(life: &Life, n: &dyn Fn(usize) -> u64) -> Vec<Vec<u8>> {
     }));
     queue(queue::Command::Extend(queue::Extend { task, fence, lease_ms: Some(n(3)) }));
     queue(queue::Command::Fail(queue::Fail {
+        outage: false,
+        discard: Vec::new(),
         task,
         fence,
         reason: None,

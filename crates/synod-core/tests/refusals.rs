@@ -100,8 +100,8 @@ const ROWS: &[Row] = &[
     ("red/hand", "agent.heartbeat", "{}", Code::Denied, "`hand` is the name of another principal"),
     ("red/fox", "space.accept_clock", "{}", Code::Denied, "does not allow space.accept_clock"),
     ("owner/x", "space.redact", r#"{"index":999999,"reason":"r"}"#, Code::NotFound, "no request has the index 999999"),
-    ("owner/x", "space.upgrade", r#"{"to":1}"#, Code::Conflict, "the space already uses fold version 13"),
-    ("owner/x", "space.upgrade", r#"{"to":14}"#, Code::Unsupported, "supports fold versions up to 13, not 14"),
+    ("owner/x", "space.upgrade", r#"{"to":1}"#, Code::Conflict, "the space already uses fold version 14"),
+    ("owner/x", "space.upgrade", r#"{"to":15}"#, Code::Unsupported, "supports fold versions up to 14, not 15"),
     ("red/fox", "space.upgrade", r#"{"to":2}"#, Code::Denied, "does not allow space.upgrade"),
     ("owner/x", "space.redact", r#"{"index":0,"reason":"r"}"#, Code::NotFound, "no request has the index 0"),
     ("red/fox", "space.redact", r#"{"index":1,"reason":"r"}"#, Code::Denied, "does not allow space.redact"),
@@ -158,11 +158,30 @@ impl Stage {
         say("heron", "queue.push", r#"{"queue":"q","unique":"u"}"#);
         let held = say("heron", "queue.claim", r#"{"queue":"q"}"#)["tasks"][0].clone();
         let locked = say("heron", "lock.acquire", r#"{"names":["src/**"],"note":"new login"}"#);
-        for _ in 0..5 {
+        // `tired` fails five times next to `peer`, which holds its work.
+        say("heron", "pipeline.define", r#"{"pipeline":"hard","stages":[{"name":"a"}]}"#);
+        say("peer", "topic.create", r#"{"topic":"hard"}"#);
+        say("peer", "topic.join", r#"{"group":"hard","topic":"hard"}"#);
+        for agent in ["peer", "tired", "tired", "tired", "tired", "tired"] {
             say("heron", "queue.push", r#"{"queue":"hard"}"#);
-            let task = say("tired", "queue.claim", r#"{"queue":"hard"}"#)["tasks"][0].clone();
-            let json = format!(r#"{{"task":{},"fence":{},"fatal":true}}"#, task["task"], task["fence"]);
-            say("tired", "queue.fail", &json);
+            say("heron", "pipeline.start", r#"{"pipeline":"hard","body":1}"#);
+            say("heron", "topic.publish", r#"{"topic":"hard","body":1}"#);
+            let task = say(agent, "queue.claim", r#"{"queue":"hard"}"#)["tasks"][0].take();
+            let job = say(agent, "pipeline.take", r#"{"pipeline":"hard"}"#)["jobs"][0].take();
+            let got = say(agent, "topic.fetch", r#"{"group":"hard"}"#)["messages"][0].take();
+            if agent == "tired" {
+                say(
+                    agent,
+                    "queue.fail",
+                    &format!(r#"{{"task":{},"fence":{}}}"#, task["task"], task["fence"]),
+                );
+                say(agent, "pipeline.fail", &format!(r#"{{"job":{},"fence":{}}}"#, job["job"], job["fence"]));
+                say(
+                    agent,
+                    "topic.nack",
+                    &format!(r#"{{"group":"hard","offset":{},"fence":{}}}"#, got["offset"], got["fence"]),
+                );
+            }
         }
         let kept = say("heron", "queue.push", r#"{"queue":"q","unique":"kept","unique_for_ms":86400000}"#);
         say("heron", "queue.cancel", &format!(r#"{{"tasks":[{}]}}"#, kept["task"]));

@@ -57,6 +57,7 @@ impl Pair {
             ("topic_pending_max", PENDING_MAX as u64),
             ("leases_max", HANDS_MAX as u64),
             ("topic_dead_max", model::DEAD_MAX as u64),
+            ("rest_ms", 0),
             ("topic_max_age_ms", 0),
             ("topic_max_bytes", 0),
         ] {

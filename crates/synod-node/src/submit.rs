@@ -14,3 +14,4 @@ mod choice;
 mod finish;
 mod prepare;
 mod restored;
+mod schema;

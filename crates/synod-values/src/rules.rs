@@ -141,6 +141,16 @@ impl Rules {
         self.0 >= 14
     }
 
+    /// A worker rests only by comparison with others, and retries take turns with fresh work.
+    pub fn compares_workers(self) -> bool {
+        self.0 >= 14
+    }
+
+    /// Every question has an id, followers see what a run waits for, and the calls of a conversation keep their order.
+    pub fn holds_conversations(self) -> bool {
+        self.0 >= 14
+    }
+
     /// The request keys and failed children of a task last as long as the task.
     pub fn keeps_what_runs_need(self) -> bool {
         self.0 >= 14

@@ -20,6 +20,8 @@ pub(super) struct Outcome {
     pub result: Value,
     /// The run that saw it.
     pub fence: u64,
+    /// The id of its question, if the agent is a queue of Synod.
+    pub question: Option<u64>,
 }
 
 fn parts(holder: &Value) -> Vec<Value> {
@@ -53,6 +55,7 @@ impl Outcome {
             text: message::text_of(said),
             result,
             fence: 0,
+            question: said["metadata"]["questionId"].as_u64(),
         })
     }
 

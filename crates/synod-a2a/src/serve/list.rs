@@ -20,7 +20,7 @@ impl Exchange {
             optional(params, ("includeArtifacts", "true or false"), Value::as_bool)? == Some(true);
         let has_history = wants_history(params)?;
         let state = message::text(params, "status")?.filter(|state| *state != "TASK_STATE_UNSPECIFIED");
-        let list = queue::Calls {
+        let list = queue::full::Calls {
             queue: self.queue.clone(),
             task: None,
             context: message::id(params, "contextId")?.map(str::to_owned),
@@ -32,7 +32,7 @@ impl Exchange {
         };
         let page = match state.filter(|_| list.phase.is_none()) {
             None => self.space.send(&list).await?,
-            Some(state) if UNUSED.contains(&state) => queue::CallsReply::default(),
+            Some(state) if UNUSED.contains(&state) => queue::full::CallsReply::default(),
             Some(_) => return Err(RpcError::params("`status` must be a state such as TASK_STATE_WORKING")),
         };
         let shown = |call| {

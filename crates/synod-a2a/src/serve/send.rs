@@ -84,10 +84,19 @@ impl Exchange {
             return Err(not_asking());
         }
         let parts = sent["parts"].as_array().map_or(&[][..], Vec::as_slice);
-        let answer =
-            queue::Answer { task: task.call.task, answer: message::value_of(parts, "\n"), choice: None };
+        // Clients with protocol buffers send every number as a float.
+        let question_id = sent["metadata"]["questionId"].as_f64().map(|id| id as u64);
+        let answer = queue::full::Answer {
+            task: task.call.task,
+            answer: message::value_of(parts, "\n"),
+            choice: None,
+            question_id,
+        };
         match self.once(&answer, key).await {
             Ok(_) => Ok(task.id()),
+            Err(error) if error.is("conflict") && task.is_asking() => Err(RpcError::params(
+                "this question is no longer open; get the task, and answer its new question",
+            )),
             Err(error) if error.is("conflict") || error.is("denied") => Err(not_asking()),
             Err(error) => Err(error.into()),
         }

@@ -28,6 +28,20 @@ function answers(options, effect, run, isOpen = true) {
   return isOpen ? [...suggested, { label: "Write an answer", effect, typed: true, run }] : suggested;
 }
 
+/** @param {string} text @returns {unknown} */
+function jsonOrText(text) {
+  try {
+    return JSON.parse(text);
+  } catch {
+    return text;
+  }
+}
+
+/** What a question has besides its words. @param {unknown} details @param {unknown} schema */
+const attached = (details, schema) =>
+  (details === undefined ? "" : `\n\n${typeof details === "string" ? details : JSON.stringify(details, null, 2)}`) +
+  (schema ? `\n\nThe answer has this schema: ${JSON.stringify(schema)}` : "");
+
 /** Whether a message needs nobody: it is answered, or is the alert for a question, which is shown itself. @param {Row} message */
 export const isSettled = ({ stage, from, body }) =>
   stage === "answered" || (from === "synod" && Boolean(body?.answer_with));
@@ -49,20 +63,22 @@ export function heldCommand(limits, { matter, subject }) {
 
 /** What the viewer may do with a thing of each kind. @type {Record<string, (view: View, thing: Row) => (Action | false)[]>} */
 const ACTIONS = {
-  task(view, { task, queue, state, holder, fence, question, options, matter, command, tree }) {
+  task(view, { task, queue, state, holder, fence, question, question_id, details, schema, options, matter, command, tree }) {
     if (!view.mayChange("queue", queue)) return [];
     /** @type {Action["run"]} */
     const answer = async (send, answer) => {
-      if ((await view.ask("queue/show", { task })).question !== question)
+      // A question from before an upgrade has no id.
+      if (!question_id && (await view.ask("queue/show", { task })).question !== question)
         throw new Error("The question has changed; look at it again.");
-      await send("queue/answer", { task, answer });
+      const isText = !schema || schema.type === "string" || options.includes(answer);
+      await send("queue/answer", { task, question_id, answer: isText ? answer : jsonOrText(answer) });
     };
     const then = matter
       ? `${command ? `${command}\n\n` : ""}The node acts on your answer at once.`
       : `Task ${task} goes back to its queue, and its next holder gets your answer.`;
     const offered =
       question && state !== "cancelled" && view.me.answers
-        ? answers(options, `${question}\n\n${then}`, answer, !matter)
+        ? answers(options, `${question}${attached(details, schema)}\n\n${then}`, answer, !matter)
         : [];
     // A task that needs a yes is work; the node's other questions can only be answered.
     if (matter && matter !== "task") return offered;

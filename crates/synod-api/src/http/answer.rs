@@ -158,7 +158,12 @@ impl Server {
                 let is_known = self.authenticate(&parts.headers).is_ok();
                 Ok(to_wire::json(Body::full(if is_known { openapi::document() } else { openapi::public() })))
             }
-            Route::Health => Ok(self.as_member(health::text("ok\n"))),
+            Route::Health => {
+                let mut response = self.as_member(health::text("ok\n"));
+                // If this is the client's own port, no proxy is in between: see `queue.attend`.
+                response.headers_mut().insert("synod-client-port", peer.port().into());
+                Ok(response)
+            }
             Route::Ready => Ok(health::readyz(&self.seen(&parts.headers), self.certified_until())),
             Route::Metrics => {
                 // An unknown token is a configuration error, so report it even on loopback.

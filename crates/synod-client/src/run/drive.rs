@@ -127,14 +127,18 @@ impl Queues<'_> {
     /// Follows the output of a task from its beginning. The last record has its final state; after it, `next` fails with the code `ended`.
     pub fn follow(&self, task: u64) -> Subscription<OutputRecord> {
         Subscription {
-            events: Events::new(
-                self.space,
-                "queue/subscribe",
-                &[("task", &*task.to_string()), ("from", "start")],
-                None,
-            ),
+            events: self.output_of(task),
             read: |record| OutputRecord::read(record).map_err(missing),
         }
+    }
+
+    /// The same with the `stall` of each state: why the task waits, and the open questions of its tree.
+    pub fn follow_full(&self, task: u64) -> Subscription<queue::OutputRecord> {
+        Subscription { events: self.output_of(task), read: |record| Field::read(record).map_err(missing) }
+    }
+
+    fn output_of(&self, task: u64) -> Events {
+        Events::new(self.space, "queue/subscribe", &[("task", &*task.to_string()), ("from", "start")], None)
     }
 }
 
@@ -192,7 +196,7 @@ impl Run {
             state.skipped = grant["emitted"].as_u64().unwrap_or(0);
             state.replay.is_checked = self.options.is_strict || about.warnings.is_empty();
             state.replay.begin(records);
-            (grant["cancelling"] == true).then(|| state.replay.enter(Phase::Cancelling));
+            grant["cancelling"].is_u64().then(|| state.replay.enter(Phase::Cancelling));
         });
         let cancel_grace_ms = self.options.cancel_grace.map(|grace| grace.as_millis() as u64);
         if cancel_grace_ms.is_some() && cancel_grace_ms != about.cancel_grace_ms {

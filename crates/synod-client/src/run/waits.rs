@@ -160,6 +160,21 @@ impl Run {
         self.ask_of(question, options, limited(Some(timeout)))
     }
 
+    /// Asks a person with details of any length. An answer that does not fit the JSON Schema is refused.
+    pub fn ask_with(
+        &self,
+        question: &str,
+        details: Value,
+        schema: Value,
+    ) -> impl Future<Output = Result<Value, Failure>> + use<> {
+        let answer = self.ask_of(
+            question,
+            &[],
+            SuspendWait { details: Some(details), schema: Some(schema), ..limited(None) },
+        );
+        async move { answer.await.map(Option::unwrap_or_default) }
+    }
+
     fn ask_of(
         &self,
         question: &str,

@@ -29,8 +29,11 @@ fn main() -> std::io::Result<()> {
         for (name, text) in files {
             let file = folder.join(name);
             std::fs::create_dir_all(file.parent().unwrap_or(&folder))?;
-            std::fs::write(&file, text)?;
-            println!("{}", file.display());
+            // A file that is written again would be compiled again.
+            if std::fs::read_to_string(&file).ok().as_ref() != Some(&text) {
+                std::fs::write(&file, text)?;
+                println!("{}", file.display());
+            }
         }
     }
     Ok(())

@@ -148,6 +148,7 @@ impl Fold {
                 voided += 1;
             }
         }
+        self.machines.with_queue(|queues| queues.forget_absences());
         (kept, voided)
     }
 

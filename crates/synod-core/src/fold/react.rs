@@ -23,8 +23,8 @@ impl Fold {
                         Reaction::SpacePaused(self.machines.fleet.is_space_paused())
                     }
                     Reaction::Resumed => Reaction::SpacePaused(self.machines.fleet.is_space_paused()),
-                    Reaction::Asked { queue, task, question, .. } => {
-                        Reaction::Asked { queue, task, question, to: self.machines.fleet.alerted() }
+                    Reaction::Asked { queue, task, question, id, .. } => {
+                        Reaction::Asked { queue, task, question, id, to: self.machines.fleet.alerted() }
                     }
                     Reaction::Budget { of, name, used_up } => {
                         if used_up.is_some() {

@@ -241,9 +241,9 @@ impl Hooks for Mail {
                     self.put_back(message, moment.time, out);
                 }
             }
-            Reaction::Asked { queue, task, question, to } => {
+            Reaction::Asked { queue, task, question, id, to } => {
                 for name in to {
-                    self.alert(name, queue, *task, question, moment, settings, out);
+                    self.alert(name, queue, (*task, *id), question, moment, settings, out);
                 }
             }
             Reaction::Notice(notice) => self.tell(notice, moment, settings, out),

@@ -32,6 +32,7 @@
 //! Modules, in the order of an item's life: `vocabulary`, `rows`, `define`, `start`, `flow` (how outputs become inputs), `take`, `hold` (commands of a job's holder), `life` (state transitions), `wake`, `manage` (commands for operators), `ask`, `why`, `check`.
 
 mod ask;
+mod blame;
 mod check;
 mod define;
 mod flow;
@@ -49,6 +50,7 @@ pub use vocabulary::*;
 
 use crate::ids::{Fence, Index, Millis, Serial, Timestamp};
 use crate::machine::{Context, Hooks, Out, Room, Unpark, Verdict, View};
+use crate::machines::Breakers;
 use crate::machines::Halt;
 use crate::machines::{LostLease, Of, passed};
 use crate::pauses::Gap;
@@ -134,6 +136,11 @@ tables! {
     } later {
         /// Who paused a pipeline or a stage.
         halts: Table<Halt>,
+    } later {
+        /// Workers whose last attempt has failed.
+        breakers: Breakers,
+        /// Stages whose last grant was a retry.
+        retried_last: Ordered<Serial>,
     }
 }
 

@@ -21,9 +21,10 @@
 //!
 //! Handled elsewhere: the meaning of a body (opaque here), the liveness of workers (`agent` reports ended sessions), retried pushes (request keys make every command idempotent).
 //!
-//! Modules, in the order of a task's life: `vocabulary`, `rows`, `push`, `origin` (limits for what tasks and credentials cause), `claim`, `hold` (commands of the holder), `life` (state transitions), `limit` (rate limits), `run` (steps, waits, children, output), `continuation` (work that goes on in another task), `expose` (cards), `call` (tasks whose pusher can be asked and notified), `outsider` (the role `caller`), `keep` (what outlasts retention), `wake`, `manage` (commands for operators), `decide` (questions of guards), `ask`, `why`, `check`.
+//! Modules, in the order of a task's life: `vocabulary`, `rows`, `push`, `origin` (limits for what tasks and credentials cause), `claim`, `hold` (commands of the holder), `life` (state transitions), `blame` (failing workers, outages), `presence` (killed workers), `limit` (rate limits), `run` (steps, waits, children, output), `continuation` (work that goes on in another task), `expose` (cards), `call` (tasks whose pusher can be asked and notified), `outsider` (the role `caller`), `keep` (what outlasts retention), `wake`, `manage` (commands for operators), `decide` (questions of guards), `ask`, `why`, `check`.
 
 mod ask;
+mod blame;
 mod call;
 mod check;
 mod claim;
@@ -37,6 +38,7 @@ mod limit;
 mod manage;
 mod origin;
 mod outsider;
+mod presence;
 mod push;
 mod rows;
 mod run;
@@ -50,7 +52,7 @@ pub use vocabulary::*;
 use crate::causes::Origin;
 use crate::ids::{Fence, Index, Millis, Serial, Timestamp};
 use crate::machine::{Context, Hooks, Out, Room, Unpark, Verdict, View};
-use crate::machines::{LostLease, passed};
+use crate::machines::{Breakers, LostLease, passed};
 use crate::pauses::Gap;
 use crate::reaction::Reaction;
 use crate::record::Field;
@@ -227,6 +229,20 @@ tables! {
         reply_memory: Cell<u64>,
         /// The first task whose step keys are the same in all languages; 0 if there is none.
         common_keys_from: Cell<u64>,
+        /// The details of open questions, by task.
+        details: Bodies,
+        /// The schemas of their answers.
+        schemas: Bodies,
+        /// Workers whose last attempt has failed.
+        breakers: Breakers,
+        /// Queues whose last grant was a retry.
+        retried_last: Ordered<Serial>,
+        /// The agent and the process of each `attend`, by ticket.
+        processes: Table<(Serial, u64)>,
+        /// Those that this request has withdrawn.
+        left: Ordered<Serial>,
+        /// When the leases of withdrawn ones end.
+        absent: Timers,
     }
 }
 
@@ -239,9 +255,14 @@ const NO_CAPABILITY: u32 = 0;
 const RESULT: u64 = 1 << 60;
 const NOTE: u64 = 2 << 60;
 const ANSWER: u64 = 3 << 60;
+const DETAILS: u64 = 4 << 60;
+const SCHEMA: u64 = 5 << 60;
 
 impl Hooks for Queues {
     fn settle(&mut self, moment: Timestamp, settings: &Settings, out: &mut Out) {
+        if !self.tables.left.is_empty() {
+            self.note_absences(moment.time, settings);
+        }
         self.offer(moment, settings, out);
     }
 
@@ -250,6 +271,10 @@ impl Hooks for Queues {
         while let Some(task) = passed(&self.tables.timers, moment.time, *budget) {
             *budget -= 1;
             self.fall_due_one(task, moment.time, settings, out);
+        }
+        while let Some(ticket) = passed(&self.tables.absent, moment.time, *budget) {
+            *budget -= 1;
+            self.give_up_on(ticket, moment.time, settings, out);
         }
         while let Some(task) = passed(&self.tables.deadlines, moment.time, *budget) {
             *budget -= 1;
@@ -270,14 +295,17 @@ impl Hooks for Queues {
 
     fn due(&self) -> Option<Millis> {
         let orphans = (!self.tables.orphans.is_empty()).then_some(Millis(0));
-        let Tables { timers, keep, reopen, deadlines, unique_ends, .. } = &self.tables;
-        [orphans, timers.due(), keep.due(), reopen.due(), deadlines.due(), unique_ends.due()]
+        let Tables { timers, keep, reopen, deadlines, unique_ends, absent, .. } = &self.tables;
+        [orphans, timers.due(), keep.due(), reopen.due(), deadlines.due(), unique_ends.due(), absent.due()]
             .into_iter()
             .flatten()
             .min()
     }
 
     fn unpark(&mut self, ticket: Index, why: Unpark, out: &mut Out) {
+        if self.tables.processes.has(Serial(ticket.0)) {
+            return self.end_attendance(ticket, why, out);
+        }
         self.leave_line(ticket);
         if why != Unpark::Withdrawn {
             out.answer(ticket, &Claimed { tasks: Vec::new() });
@@ -325,6 +353,7 @@ impl Hooks for Queues {
     }
 
     fn revive(&mut self, gap: &Gap, settings: &Settings) {
+        self.forget_absences();
         let Gap { now, .. } = *gap;
         let grace = settings.grace_ms;
         let late: Vec<Serial> = self.tables.timers.before(now.plus(grace)).map(|(_, task)| task).collect();
@@ -367,6 +396,8 @@ impl Hooks for Queues {
             0 => self.tables.bodies.get(task),
             RESULT => self.tables.results.get(task),
             NOTE => self.tables.notes.get(task),
+            DETAILS => self.tables.details.get(task),
+            SCHEMA => self.tables.schemas.get(task),
             _ => self.tables.answers.get(task),
         }
     }

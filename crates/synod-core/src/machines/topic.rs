@@ -45,6 +45,7 @@
 //! Modules: `vocabulary`, `rows`, `names` (topics, patterns, cursors), `publish`, `discover` (which groups find new messages), `keep` (retention), `manage`, `read`, `group` (members and positions), `fetch`, `bound` (limit of unfinished messages), `hold` (commands of a message's holder), `life` (state transitions of a message in a group), `ask`, `why`, `check`.
 
 mod ask;
+mod blame;
 mod bound;
 mod check;
 mod discover;
@@ -66,6 +67,7 @@ pub use vocabulary::*;
 use crate::codec::Wire;
 use crate::ids::{Fence, Index, Millis, Serial, Timestamp};
 use crate::machine::{Context, Hooks, Machine, Out, Room, Unpark, Verdict, View};
+use crate::machines::Breakers;
 use crate::machines::passed;
 use crate::pauses::{Gap, Pauses};
 use crate::reaction::Reaction;
@@ -162,6 +164,11 @@ tables! {
         pauses: Cell<Pauses>,
         /// Number of blocked messages by group. Counted from the first fetch under rules that let messages of other keys pass.
         blocked: Table<u64>,
+    } later {
+        /// Workers whose last attempt has failed.
+        breakers: Breakers,
+        /// Groups whose last grant was a retry.
+        retried_last: Ordered<Serial>,
     }
 }
 

@@ -14,7 +14,12 @@ pub fn command(mut dice: u64, queue: &str, (task, fence): (u64, u64), other: u64
         0 => return ("queue.signal", json!({"task": task, "name": name, "body": 1})),
         1 => return ("queue.cancel", json!({"tasks": [task], "force": a})),
         2 | 3 => return ("queue.retry", json!({"tasks": [task], "from": a.then_some(name)})),
-        4 => return ("queue.answer", json!({"task": task, "answer": 1, "id": a.then(|| 1 + roll(4))})),
+        4 => {
+            return (
+                "queue.answer",
+                json!({"task": task, "answer": 1, "question_id": a.then(|| 1 + roll(4))}),
+            );
+        }
         5 => {
             let (key, deadline) = (a.then_some(&name), b.then_some(ms));
             return (
@@ -42,7 +47,7 @@ pub fn command(mut dice: u64, queue: &str, (task, fence): (u64, u64), other: u64
         ),
         12..17 => {
             let kinds = ["sleep", "signal", "question", "hold"].into_iter().filter(|_| roll(2) == 0);
-            let wait = |kind: &str| json!({kind: name, "inside": inside, "for_ms": (b || kind == "sleep").then_some(ms)});
+            let wait = |kind: &str| json!({kind: name, "details": c.then_some(1), "inside": inside, "for_ms": (b || kind == "sleep").then_some(ms)});
             let last = if c { json!({"children": [other]}) } else { json!({"cancel": true}) };
             (
                 "queue.suspend",
@@ -50,7 +55,10 @@ pub fn command(mut dice: u64, queue: &str, (task, fence): (u64, u64), other: u64
             )
         }
         17 | 18 => ("queue.annotate", json!({"cancel_grace_ms": ms, "warning": "w"})),
-        19 => ("queue.fail", json!({"causes": a.then(|| [roll(9)]), "strict": b, "fatal": c, "retry_ms": 0})),
+        19 => (
+            "queue.fail",
+            json!({"causes": a.then(|| [roll(9)]), "strict": b, "fatal": c, "retry_ms": 0, "outage": b, "discard": [roll(9)]}),
+        ),
         20 => ("queue.restart", json!({"body": ms})),
         _ => ("queue.finish", json!({"result": 1, "restart_unread": !a})),
     };

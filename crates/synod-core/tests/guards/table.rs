@@ -33,7 +33,7 @@ const COMMANDS: &[(&str, &str)] = &[
     ("", "pipeline.extend pipeline.finish pipeline.fail pipeline.release"),
     ("", "queue.extend queue.extend_all queue.finish queue.finish_all queue.fail queue.release"),
     ("", "queue.release_all queue.progress queue.park queue.continue queue.throttle queue.answer"),
-    ("", "queue.step queue.suspend queue.emit queue.restart queue.annotate"),
+    ("", "queue.step queue.suspend queue.emit queue.restart queue.annotate queue.attend"),
     ("", "topic.ack topic.ack_all topic.nack topic.extend topic.leave"),
     ("", "fleet.pause fleet.resume fleet.budget fleet.protect fleet.unprotect fleet.alert fleet.spend"),
     (

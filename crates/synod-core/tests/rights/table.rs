@@ -146,6 +146,7 @@ pub const COMMANDS: &[Row] = &[
     ("queue.step", r#"{"task":$task,"fence":$fence,"name":"s","result":1}"#, "* i * i - -"),
     ("queue.suspend", r#"{"task":$task,"fence":$fence,"waits":[{"signal":"s"}]}"#, "* i * i - -"),
     ("queue.restart", r#"{"task":$task,"fence":$fence}"#, "* i * i - -"),
+    ("queue.attend", r#"{"process":1}"#, "* * * * - -"),
     ("queue.annotate", r#"{"task":$task,"fence":$fence}"#, "* i * i - -"),
     ("queue.signal", r#"{"task":$task,"name":"s","body":1}"#, "* i * i - -"),
     ("queue.emit", r#"{"task":$task,"fence":$fence,"chunks":[{"data":1}]}"#, "* i * i - -"),

@@ -33,6 +33,21 @@ impl Model {
         let group = &*waiter.group;
         let first = self.topics[topic].first(self.now);
         self.miss(group, topic, first);
+        let returned =
+            self.groups[group].open.iter().filter(|open| open.topic == topic && open.state == "ready");
+        let is_retry = returned.min_by_key(|open| open.offset).is_some_and(|open| open.attempts >= 2);
+        let favours_new = is_retry && self.groups[group].was_retry;
+        self.group(group).was_retry = is_retry && !favours_new;
+        while favours_new && taken.len() < max && !self.groups[group].is_full() {
+            let cursor = self.groups[group].shares[topic].cursor;
+            if cursor == self.topics[topic].published {
+                break;
+            }
+            self.come_to(group, topic, cursor);
+            if self.open(group, topic, cursor).is_some_and(|open| open.state == "ready") {
+                taken.push(self.give(waiter, topic, cursor));
+            }
+        }
         while taken.len() < max {
             let ready =
                 self.groups[group].open.iter().filter(|open| open.topic == topic && open.state == "ready");

@@ -130,6 +130,8 @@ pub struct Group {
     pub members: BTreeSet<(usize, u64)>,
     /// Number of the topic that the group took from last.
     pub turn: u64,
+    /// Whether its last fetch began with a message that had failed twice.
+    pub was_retry: bool,
     pub acked: u64,
     pub missed: u64,
 }

@@ -80,7 +80,7 @@ impl Handle {
                         false => self.shared.files.seal.fields(&fields, spec.has(Need::Secret), &context)?,
                     }
                 }
-                Need::Choice => choice::noted(self, envelope.principal, &fields).await,
+                Need::Choice => choice::noted(self, envelope.principal, &fields).await?,
                 Need::Deferred => refuse_secrets(spec, &fields).map(|()| None)?,
                 Need::Backup => {
                     backup::finished().await;

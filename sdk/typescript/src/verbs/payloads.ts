@@ -4,7 +4,7 @@
 export const payloads: Record<string, string[]> = {
   space: ["commands", "facts", "replies"],
   agent: [],
-  queue: ["answer", "body", "data", "note", "progress", "result", "signal_body"],
+  queue: ["answer", "body", "data", "details", "note", "progress", "result", "schema", "signal_body"],
   kv: ["value"],
   mail: ["body"],
   lock: [],

@@ -88,10 +88,12 @@ export interface ClaimTask {
   emitted?: number;
   /** How often it was restarted, or retried from a step. */
   restarts?: number;
-  /** The task was pushed before the setting `common_step_keys` was on. */
-  oldKeys: boolean;
-  /** The task was cancelled: begin no step, and suspend it with the wait `cancel`. */
-  cancelling: boolean;
+  /** 1 if the task was pushed before the setting `common_step_keys` was on. */
+  oldKeys?: number;
+  /** The end of the grace period of its cancel: begin no step, and suspend it with the wait `cancel`. */
+  cancelling?: number;
+  /** Its exclusive key. */
+  exclusive?: string;
 }
 
 /** The reply to `queue.claim`. */
@@ -146,8 +148,8 @@ export interface FinishReply extends Reply {
   tasks: ClaimTask[];
   /** Why you get no more work. Left out as long as work goes on. */
   stop?: string;
-  /** It has signals that it has not received. */
-  unread: boolean;
+  /** How many signals it has not received, if any. */
+  unread?: number;
 }
 
 /** The tasks. */
@@ -270,6 +272,10 @@ export interface SuspendWait {
   seen?: number | undefined;
   /** A checksum of the call's input, which `steps` returns. */
   input?: number | undefined;
+  /** What a person needs to answer, such as a draft: any JSON. */
+  details?: Payload | undefined;
+  /** The JSON Schema of the answer. An answer that does not fit is refused. */
+  schema?: Payload | undefined;
 }
 
 /** The reply to `queue.suspend`. */
@@ -446,8 +452,14 @@ export interface ShowReply extends Reply {
   caller?: string;
   /** The principal that its question is for; left out if it is for a person. */
   askedOf?: string;
-  /** The id of its open question, if that is a step. */
+  /** The id of its open question: send it with the answer. */
   questionId?: number;
+  /** What a person needs to answer, such as a draft: any JSON. */
+  details?: Payload;
+  /** The JSON Schema of the answer. An answer that does not fit is refused. */
+  schema?: Payload;
+  /** Its exclusive key. */
+  exclusive?: string;
 }
 
 /** The reply to `queue.list`. */
@@ -612,6 +624,30 @@ export interface StepsReply extends Reply {
   waiting: boolean;
 }
 
+/** The open questions of the task, of its children and of theirs; at most 100. */
+export interface OutputRecordStallQuestion {
+  /** The task that asks. */
+  task: number;
+  /** Send it with the answer. */
+  questionId?: number;
+  /** Its text. */
+  question: string;
+  /** Suggested answers. */
+  options: string[];
+  /** What a person needs to answer, such as a draft: any JSON. */
+  details?: Payload;
+  /** The JSON Schema of the answer. An answer that does not fit is refused. */
+  schema?: Payload;
+}
+
+/** With a state: what keeps the run from going on. The state is repeated when this changes. */
+export interface OutputRecordStall {
+  /** Why its task waits, in sentences. */
+  because: string[];
+  /** The open questions of the task, of its children and of theirs; at most 100. */
+  questions: OutputRecordStallQuestion[];
+}
+
 /** The records, oldest first. */
 export interface OutputRecord {
   /** Send it as `from` to continue after this record. */
@@ -634,6 +670,10 @@ export interface OutputRecord {
   at: number;
   /** What the task has emitted. */
   data: Payload;
+  /** With a state: what keeps the run from going on. The state is repeated when this changes. */
+  stall?: OutputRecordStall;
+  /** The path of the step around that of the chunk, such as the tool that runs a sub-agent. */
+  inside?: string;
 }
 
 /** The reply to `queue.output`. */
@@ -744,6 +784,12 @@ export interface CallsCall {
   body?: Payload;
   /** The result. */
   result?: Payload;
+  /** The id of the question: send it with the answer. */
+  questionId?: number;
+  /** What a person needs to answer, such as a draft: any JSON. */
+  details?: Payload;
+  /** The JSON Schema of the answer. An answer that does not fit is refused. */
+  schema?: Payload;
 }
 
 /** The reply to `queue.calls`. */
@@ -818,6 +864,8 @@ export interface ClaimOptions {
   waitMs?: number | undefined;
   /** Bind the leases to your session: they last as long as it does, and each of its calls renews them. Requires a joined agent. */
   session?: boolean | undefined;
+  /** The number that your process sends with `attend`. The leases end soon after it has died. */
+  process?: number | undefined;
 }
 
 /** The named arguments of `queue.extend`. */
@@ -868,6 +916,10 @@ export interface FailOptions {
   causes?: number[] | undefined;
   /** Do not reopen a failure that the program has acted on. */
   strict?: boolean | undefined;
+  /** A service that the task needs is down. For `outage_max_ms` the attempt does not count, unless it is the only one. */
+  outage?: boolean | undefined;
+  /** The `order` of each recorded result with which no attempt can succeed. These steps run again. */
+  discard?: number[] | undefined;
 }
 
 /** The named arguments of `queue.release_all`. */
@@ -892,6 +944,10 @@ export interface ParkOptions {
   digest?: string | undefined;
   /** Who is asked. Default: a person. */
   to?: "person" | "caller" | undefined;
+  /** What a person needs to answer, such as a draft: any JSON. */
+  details?: Payload | undefined;
+  /** The JSON Schema of the answer. An answer that does not fit is refused. */
+  schema?: Payload | undefined;
 }
 
 /** The named arguments of `queue.answer`. */
@@ -899,7 +955,7 @@ export interface AnswerOptions {
   /** The number of the suggested answer that this is, from 1. The node adds it if the answer is the text of one. */
   choice?: number | undefined;
   /** The `question_id` of the task. The answer is refused if that question is no longer open. */
-  id?: number | undefined;
+  questionId?: number | undefined;
 }
 
 /** The named arguments of `queue.cancel`. */
@@ -1026,6 +1082,12 @@ export interface AnnotateOptions {
   warning?: string | undefined;
   /** How long the task may go on to compensate after a cancel, in milliseconds. */
   cancelGraceMs?: number | undefined;
+}
+
+/** The named arguments of `queue.attend`. */
+export interface AttendOptions {
+  /** How long to wait, in milliseconds. Default: not at all. */
+  waitMs?: number | undefined;
 }
 
 /** The named arguments of `queue.list`. */
@@ -1294,6 +1356,11 @@ export class Queue<C extends Caller = Caller> extends Handle<C> {
   /** Store a warning about a task that you hold, or give it a grace period for cancels. Use it when a run departs from its recorded steps. */
   annotate(task: number, fence: number, options: AnnotateOptions = {}): Promise<ReleaseReply> {
     return this.perform("annotate", { task, fence, ...options });
+  }
+
+  /** Wait, to show that your process is alive. If the connection closes, the leases that it has claimed with `process` end after `gone_ms`. Use it in a worker that reaches the node without a proxy. */
+  attend(process: number, options: AttendOptions = {}): Promise<Reply> {
+    return this.perform("attend", { process, ...options });
   }
 
   /** Show a task with its attempts, content and result. Use it to see one task with its failed attempts and who holds it. */

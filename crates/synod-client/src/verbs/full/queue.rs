@@ -40,6 +40,16 @@ verb! { "Add several tasks to a queue, all or none. Use it instead of many singl
     tasks: Vec<PushAllTask> = "The tasks, in order.",
 } }
 
+verb! { "Claim tasks from a queue, and wait for one if there are none. Use it to get your next task; finish, fail or extend it with its fence before the lease ends."
+"queue" "claim" Claim -> ClaimReply {
+    queue: String = "The queue's name.",
+    max: Option<u64> = "Maximum number of tasks. Default 1.",
+    lease_ms: Option<u64> = "Duration of the lease in milliseconds. Default: the setting `lease_ms`.",
+    wait_ms: Option<u64> = "How long to wait when no task is ready, in milliseconds. Default: do not wait.",
+    session: bool = "Bind the leases to your session: they last as long as it does, and each of its calls renews them. Requires a joined agent.",
+    process: Option<u64> = "The number that your process sends with `attend`. The leases end soon after it has died.",
+} }
+
 verb! { "Extend the leases of several tasks that you hold. Stop working on the tasks that it returns as `stale`."
 "queue" "extend_all" ExtendAll -> ExtendAllReply {
     leases: Vec<ExtendAllLease> = "The tasks with their fences.",
@@ -72,6 +82,8 @@ verb! { "Report that an attempt failed. Use it when you cannot do the task; it i
     usage: Option<FinishUsage> = "What the attempt has used since the last report.",
     causes: Vec<u64> = "The `order` of each recorded failure that has caused this one.",
     strict: bool = "Do not reopen a failure that the program has acted on.",
+    outage: bool = "A service that the task needs is down. For `outage_max_ms` the attempt does not count, unless it is the only one.",
+    discard: Vec<u64> = "The `order` of each recorded result with which no attempt can succeed. These steps run again.",
 } }
 
 verb! { "Release several tasks that you hold; the attempts do not count. Use it to return many tasks unfinished."
@@ -79,12 +91,25 @@ verb! { "Release several tasks that you hold; the attempts do not count. Use it 
     leases: Vec<ExtendAllLease> = "The tasks with their fences.",
 } }
 
+verb! { "Park a task that you hold until a person answers a question. Use it when a person must decide; the worker that claims the task after the answer gets the answer with it."
+"queue" "park" Park -> ReleaseReply {
+    task: u64 = "The task's number.",
+    fence: u64 = "The fence that came with the claim.",
+    question: String = "The question.",
+    options: Vec<String> = "Suggested answers; other answers are accepted too.",
+    step: bool = "Record the answer as a step.",
+    digest: Option<String> = "Any short text to keep with that step.",
+    to: Option<String> = "Who is asked. Default: a person.",
+    details: Option<Value> = "What a person needs to answer, such as a draft: any JSON.",
+    schema: Option<Value> = "The JSON Schema of the answer. An answer that does not fit is refused.",
+} }
+
 verb! { "Answer the question about a parked task. Requires an admin, a principal granted `answers`, or the caller that is asked; the agent that asked cannot answer. For people only: an agent must not answer a question that was put to a person."
 "queue" "answer" Answer -> ReleaseReply {
     task: u64 = "The task's number.",
     answer: Value = "The answer: any JSON.",
     choice: Option<u64> = "The number of the suggested answer that this is, from 1. The node adds it if the answer is the text of one.",
-    id: Option<u64> = "The `question_id` of the task. The answer is refused if that question is no longer open.",
+    question_id: Option<u64> = "The `question_id` of the task. The answer is refused if that question is no longer open.",
 } }
 
 verb! { "Cancel tasks, also those that are leased. Use it when work is no longer needed; the holder of a cancelled task gets `stale`."
@@ -182,6 +207,26 @@ verb! { "List the steps of a task with their results. Use it to see what earlier
     wait_ms: Option<u64> = "With `news`: how long to wait for that. Default: do not wait.",
 } }
 
+verb! { "Read the output of a task, with changes of its state and its progress note. Use it to follow a task; send `next` as `from` until `ended` is set."
+"queue" "output" Output -> OutputReply {
+    task: u64 = "The task's number.",
+    from: Option<String> = "The cursor to continue after. Default: the beginning.",
+    limit: Option<u64> = "Maximum number of chunks. Default 100.",
+    wait_ms: Option<u64> = "How long to wait if there is nothing new. Default: do not wait.",
+} }
+
+verb! { "List your own calls of a queue. Use it to see how far your calls are, and which of them ask you something."
+"queue" "calls" Calls -> CallsReply {
+    queue: String = "The queue's name.",
+    task: Option<u64> = "Only this task.",
+    context: Option<String> = "Only calls of this conversation.",
+    phase: Option<String> = "Only calls in this phase.",
+    since: Option<u64> = "Only calls that entered their phase at this time or later.",
+    brief: bool = "Leave out contents and results.",
+    after: Option<String> = "The `next` of the previous page.",
+    limit: Option<u64> = "Maximum number of results. Default 100.",
+} }
+
 record! { "The reply to `queue.push`."
 PushReply {
     task: u64 = "The task's number.",
@@ -227,7 +272,7 @@ FinishReply {
     state: String = "Its current state.",
     tasks: Vec<ClaimTask> = "The next tasks, if `then_claim` asked for any.",
     stop: Option<String> = "Why you get no more work. Left out as long as work goes on.",
-    unread: bool = "It has signals that it has not received.",
+    unread: Option<u64> = "How many signals it has not received, if any.",
 } }
 
 record! { "The reply to `queue.cancel`."
@@ -264,6 +309,8 @@ SuspendWait {
     inside: Option<String> = "The path of the step around it, such as `agent#1/tool#2`.",
     seen: Option<u64> = "The highest `order` that the program had got when it made this call. Default: all so far.",
     input: Option<u64> = "A checksum of the call's input, which `steps` returns.",
+    details: Option<Value> = "What a person needs to answer, such as a draft: any JSON.",
+    schema: Option<Value> = "The JSON Schema of the answer. An answer that does not fit is refused.",
 } }
 
 record! { "The reply to `queue.suspend`."
@@ -328,7 +375,10 @@ ShowReply {
     usage: Option<ShowUsage> = "What it has used, with its children and theirs.",
     caller: Option<String> = "The principal that made it, if it is a call.",
     asked_of: Option<String> = "The principal that its question is for; left out if it is for a person.",
-    question_id: Option<u64> = "The id of its open question, if that is a step.",
+    question_id: Option<u64> = "The id of its open question: send it with the answer.",
+    details: Payload = "What a person needs to answer, such as a draft: any JSON.",
+    schema: Payload = "The JSON Schema of the answer. An answer that does not fit is refused.",
+    exclusive: Option<String> = "Its exclusive key.",
 } }
 
 record! { "The reply to `queue.list`."
@@ -372,4 +422,53 @@ StepsReply {
     warnings: Vec<String> = "With `all`: the warnings about the run, oldest first.",
     cancel_grace_ms: Option<u64> = "With `all`: its grace period for cancels.",
     waiting: bool = "With `news`: nothing has changed.",
+} }
+
+record! { "The records, oldest first."
+OutputRecord {
+    cursor: String = "Send it as `from` to continue after this record.",
+    kind: String = "What it is.",
+    step: Option<String> = "The step that has emitted the chunk.",
+    state: Option<String> = "The new state.",
+    note: Payload = "The new progress note.",
+    result: Payload = "The result, if the task is done.",
+    reason: Option<String> = "The question of a parked task, or why the last attempt of a dead or cancelled one has ended.",
+    from: String | default = "The agent that sent it.",
+    at: u64 | default = "When it was sent, in milliseconds since 1970.",
+    data: Payload = "What the task has emitted.",
+    stall: Option<OutputRecordStall> = "With a state: what keeps the run from going on. The state is repeated when this changes.",
+    inside: Option<String> = "The path of the step around that of the chunk, such as the tool that runs a sub-agent.",
+} }
+
+record! { "The reply to `queue.output`."
+OutputReply {
+    records: Vec<OutputRecord> = "The records, oldest first.",
+    next: String = "Send it as `from` for the next page.",
+    waiting: bool = "There is nothing after `from` yet.",
+    ended: bool = "The task has ended, and nothing follows this page.",
+} }
+
+record! { "The calls."
+CallsCall {
+    task: u64 = "The task's number.",
+    round: u64 = "How often it was retried after it had ended.",
+    context: String = "The conversation that it belongs to.",
+    phase: String = "The phase.",
+    changed: u64 = "When it entered that phase.",
+    question: Option<String> = "The question for you.",
+    options: Vec<String> = "Suggested answers.",
+    endings: Vec<CallsCallEnding> = "How earlier rounds have ended; at most the newest 20.",
+    hooks: Vec<NotifyHook> = "Its webhooks.",
+    body: Payload = "Its content.",
+    result: Payload = "The result.",
+    question_id: Option<u64> = "The id of the question: send it with the answer.",
+    details: Payload = "What a person needs to answer, such as a draft: any JSON.",
+    schema: Payload = "The JSON Schema of the answer. An answer that does not fit is refused.",
+} }
+
+record! { "The reply to `queue.calls`."
+CallsReply {
+    calls: Vec<CallsCall> = "The calls.",
+    total: u64 = "How many calls match, among your newest 10,000.",
+    next: Option<String> = "Send this as `after` to get the next page; left out on the last page.",
 } }

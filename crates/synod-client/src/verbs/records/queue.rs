@@ -342,6 +342,22 @@ StepsReply {
     next: Option<u64> = "Send this as `after` to get the next page; left out on the last page.",
 } }
 
+record! { "The open questions of the task, of its children and of theirs; at most 100."
+OutputRecordStallQuestion {
+    task: u64 = "The task that asks.",
+    question_id: Option<u64> = "Send it with the answer.",
+    question: String = "Its text.",
+    options: Vec<String> = "Suggested answers.",
+    details: Payload = "What a person needs to answer, such as a draft: any JSON.",
+    schema: Payload = "The JSON Schema of the answer. An answer that does not fit is refused.",
+} }
+
+record! { "With a state: what keeps the run from going on. The state is repeated when this changes."
+OutputRecordStall {
+    because: Vec<String> = "Why its task waits, in sentences.",
+    questions: Vec<OutputRecordStallQuestion> = "The open questions of the task, of its children and of theirs; at most 100.",
+} }
+
 record! { "The records, oldest first."
 OutputRecord {
     cursor: String = "Send it as `from` to continue after this record.",

@@ -117,7 +117,9 @@ pub(super) fn queue(subject: &mut Subject<'_>) -> Option<()> {
         subject.say("its budget is used up: nothing is handed out until a person allows more");
     }
     let limited = subject.asker.fold.machines.queue.closed_limits(subject.name, 5, subject.asker.now);
-    limited.into_iter().for_each(|sentence| subject.say(sentence));
+    let fold = subject.asker.fold;
+    let failing = fold.machines.queue.failing_workers(subject.name, subject.asker.now, fold.settings());
+    limited.into_iter().chain(failing).for_each(|sentence| subject.say(sentence));
     if counts.claimers > 0 {
         subject.say(format!("{} for a task from it", waiting(counts.claimers)));
     } else if counts.ready > 0 && counts.leased == 0 {

@@ -101,15 +101,17 @@ impl Mail {
         &mut self,
         name: &str,
         queue: &str,
-        task: Serial,
+        (task, id): (Serial, Option<u32>),
         question: &str,
         moment: Timestamp,
         settings: &Settings,
         out: &mut Out,
     ) {
         let text = |text: &str| serde_json::to_string(text).unwrap_or_default();
+        let (flag, id) =
+            id.map(|id| (format!(" --question {id}"), format!(",\"question_id\":{id}"))).unwrap_or_default();
         let body = format!(
-            "{{\"task\":{task},\"queue\":{},\"question\":{},\"answer_with\":\"synod answer {task}\"}}",
+            "{{\"task\":{task},\"queue\":{},\"question\":{},\"answer_with\":\"synod answer {task}{flag}\"{id}}}",
             text(queue),
             text(question)
         );

@@ -65,6 +65,7 @@ impl Pipelines {
             made.push(output);
         }
         self.end_lease(job);
+        self.tables.breakers.del(&(row.stage, lease.agent));
         self.shift(job, JobState::Done, cx.now());
         if let Some(row) = self.tables.jobs.edit(job) {
             row.outputs = count;
@@ -116,6 +117,9 @@ impl Pipelines {
         let reason = fail.reason.unwrap_or("failed without a reason");
         let item = self.tables.jobs.get(job).map_or(Serial(0), |row| row.item);
         self.note_attempt(job, reason, cx.now());
+        if !fail.fatal {
+            self.count_failure(cx, job);
+        }
         self.end_lease(job);
         let state = self.try_again(job, fail.fatal, fail.retry_ms, cx.now(), cx.settings);
         out.event(&JobFailed { job, state, reason });

@@ -39,7 +39,8 @@ impl Pipelines {
         self.check_can(source, cx)?;
         let room = self.room(cx.caller.agent, cx.settings)?;
         let capabilities = self.capabilities_of(cx);
-        let max = take.max.unwrap_or(1).clamp(1, room);
+        let max =
+            take.max.unwrap_or(1).clamp(1, room).min(self.allowance(source, cx.caller.agent, cx.now())?);
         let session = take.session.then_some(cx.caller.session).flatten();
         let taker = Taker {
             agent: cx.caller.agent,
@@ -124,7 +125,9 @@ impl Pipelines {
     ) -> Vec<Granted> {
         let (mut jobs, mut room) = (Vec::new(), Room::of(taker.settings.answer_max_bytes));
         while jobs.len() < max as usize {
-            let Some(job) = self.first_at(source, taker.capabilities) else { break };
+            let Some(job) = self.first_at(source, taker.capabilities).map(|job| self.in_turn(job)) else {
+                break;
+            };
             if max > 1 && !room.takes(self.weight(job)) {
                 break;
             }
@@ -192,6 +195,10 @@ impl Pipelines {
             row.attempts = row.attempts.saturating_add(1);
             row.taken = taker.now;
             row.attempts as u32
+        };
+        match attempt > 1 && taker.settings.rules().compares_workers() {
+            true => self.tables.retried_last.put(row.stage),
+            false => self.tables.retried_last.del(row.stage),
         };
         self.tables.leases.put(job, lease);
         self.tables.held.put((agent, job));

@@ -93,7 +93,11 @@ impl Pipelines {
                 reasons.add(format!("{subject} is tried again at {}", view.clock(row.at)));
                 reasons.deadline(row.at);
             }
-            JobState::Ready => self.why_ready(row, subject, reasons),
+            JobState::Ready => {
+                self.why_ready(row, subject, reasons);
+                let failing = self.tables.breakers.sentences(row.stage, view.moment.time, view.settings);
+                failing.into_iter().for_each(|sentence| reasons.add(sentence));
+            }
             JobState::Leased => self.why_leased(view, job, row, subject, reasons),
             JobState::Done => reasons.add(format!("{subject} was finished at {}", view.clock(row.at))),
             JobState::Dead if row.passed => reasons.add(format!(

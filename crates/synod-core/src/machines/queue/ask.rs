@@ -78,14 +78,18 @@ impl Queues {
             caller: tables.calls.get(task).map(|call| call.principal.clone()),
             asked_of: self.asked_of(task).map(Into::into),
             question_id: self.question_id(task).filter(|_| view.settings.rules().numbers_outcomes()),
+            details: body(&tables.details, DETAILS),
+            schema: body(&tables.schemas, SCHEMA),
+            exclusive: extra.exclusive,
         };
         self.seen_by(view, shown)
     }
 
     /// Bytes of a task's payloads and failure reasons.
     pub(super) fn shown_bytes(&self, task: Serial) -> u64 {
-        let Tables { bodies, notes, answers, results, .. } = &self.tables;
-        let bodies = [bodies, notes, answers, results].into_iter().filter_map(|of| of.get(task));
+        let Tables { bodies, notes, answers, results, details, schemas, .. } = &self.tables;
+        let bodies =
+            [bodies, notes, answers, results, details, schemas].into_iter().filter_map(|of| of.get(task));
         let past_attempts = self.tables.past_attempts.under(task);
         bodies.map(|body| body.view().len as u64).sum::<u64>()
             + past_attempts.map(|(_, row)| row.reason.len() as u64).sum::<u64>()

@@ -158,6 +158,11 @@ impl Queues {
             call.hooks.clear();
         }
         self.tables.calls.put(task, call);
+        // The caller may send another message in place of an answer.
+        let is_own = |extra: &Extra| extra.exclusive.as_deref().is_some_and(|key| key.starts_with("call/"));
+        if phase == Phase::InputRequired && self.tables.extras.get(task).is_some_and(|extra| is_own(extra)) {
+            self.end_turns(task, now, out, |_, number, _| number == WHOLE);
+        }
     }
 
     /// Its body is stored in state: do not change it.
@@ -165,8 +170,10 @@ impl Queues {
         let (question, options) = self.question_of(task, call);
         let json = |text: &str| serde_json::to_string(text).unwrap_or_default();
         let options: Vec<String> = options.iter().map(|option| json(option)).collect();
+        let id = question.as_ref().and(self.numbered_question(task));
+        let id = id.map(|id| format!(r#","question_id":{id}"#)).unwrap_or_default();
         let body = format!(
-            r#"{{"task":{task},"round":{},"context":{},"phase":"{}","changed":{},"question":{},"options":[{}]}}"#,
+            r#"{{"task":{task},"round":{},"context":{},"phase":"{}","changed":{},"question":{},"options":[{}]{id}}}"#,
             call.round(),
             json(&call.context),
             call.phase,
@@ -277,7 +284,11 @@ impl Queues {
         let body = |of: &Bodies, mark: u64| {
             of.get(task).filter(|_| !is_brief).map(|_| BodyOf(Serial(task.0 | mark)))
         };
+        let asked = question.as_ref().and(self.question_shown(task));
         let shown = CallShown {
+            question_id: question.as_ref().and(self.numbered_question(task)),
+            details: asked.as_ref().and_then(|it| it.details).filter(|_| !is_brief),
+            schema: asked.and_then(|it| it.schema).filter(|_| !is_brief),
             task,
             round: call.round(),
             context: call.context.clone(),

@@ -52,10 +52,17 @@ impl Queues {
                 "the states of queue {queue} add up to the tasks pushed"
             );
         }
-        let bytes: u64 = [&tables.bodies, &tables.results, &tables.notes, &tables.answers]
-            .into_iter()
-            .flat_map(|bodies| bodies.iter().map(|(_, body)| body.size()))
-            .sum();
+        let bytes: u64 = [
+            &tables.bodies,
+            &tables.results,
+            &tables.notes,
+            &tables.answers,
+            &tables.details,
+            &tables.schemas,
+        ]
+        .into_iter()
+        .flat_map(|bodies| bodies.iter().map(|(_, body)| body.size()))
+        .sum();
         assert_eq!(bytes, *tables.bytes.get(), "bytes of bodies are counted");
     }
 

@@ -14,6 +14,7 @@ pub(super) struct Taker<'t> {
     pub agent: Serial,
     pub name: &'t str,
     pub session: Option<Serial>,
+    pub process: Option<u64>,
     pub ticket: Index,
     pub lease_ms: u64,
     pub now: Millis,
@@ -37,17 +38,19 @@ impl Queues {
             ));
         }
         let room = self.room(cx.caller.agent, cx.settings)?;
-        self.check_failures(cx)?;
+        self.check_rest(cx.caller.agent, cx.now())?;
         if wait_ms == 0 && self.tables.names.get(claim.queue).is_none() {
             return out.reply(&Claimed { tasks: Vec::new() });
         }
         let queue = self.queue(cx.settings, claim.queue)?;
         let capabilities = self.capability_numbers(&cx.caller.capabilities);
-        let max = claim.max.unwrap_or(1).clamp(1, room);
+        let max =
+            claim.max.unwrap_or(1).clamp(1, room).min(self.allowance(queue, cx.caller.agent, cx.now())?);
         let taker = Taker {
             agent: cx.caller.agent,
             name: &cx.caller.name,
             session: claim.session.then_some(cx.caller.session).flatten(),
+            process: claim.process,
             ticket: cx.moment.index,
             lease_ms: claim.lease_ms.unwrap_or(cx.settings.lease_ms),
             now: cx.now(),
@@ -71,6 +74,7 @@ impl Queues {
                 max,
                 lease_ms: taker.lease_ms,
                 capabilities,
+                process: claim.process,
             },
         )?;
         Ok(Done::Parked(cx.now().plus(wait_ms)))
@@ -87,22 +91,6 @@ impl Queues {
         }
     }
 
-    fn check_failures(&self, cx: &Context<'_>) -> Result<(), Refusal> {
-        match self.tables.workers.get(cx.caller.agent) {
-            Some(worker) if worker.rested > cx.now() => {
-                let wait = worker.rested.since(cx.now());
-                Err(refusal::held(format!(
-                    "`{}` failed {} times in a row and cannot claim for a while; claim again in {} s",
-                    worker.name,
-                    worker.failures,
-                    wait.div_ceil(1000)
-                ))
-                .retry_after(wait))
-            }
-            _ => Ok(()),
-        }
-    }
-
     fn capability_numbers(&self, names: &[Box<str>]) -> Vec<u32> {
         names.iter().filter_map(|name| self.tables.capabilities.get(&**name).copied()).collect()
     }
@@ -110,7 +98,7 @@ impl Queues {
     /// The first tasks that an agent could claim now: those with an answer, and the others.
     pub(crate) fn claimable(&self, queue: &str, agent: &Caller, now: Millis) -> (Vec<Serial>, Vec<Serial>) {
         let Some(&queue) = self.tables.names.get(queue) else { return Default::default() };
-        let rests = self.tables.workers.get(agent.agent).is_some_and(|worker| worker.rested > now);
+        let rests = self.check_rest(agent.agent, now).and(self.allowance(queue, agent.agent, now)).is_err();
         if rests || self.tables.queues.get(Serial(queue as u64)).is_none_or(QueueRow::is_stopped) {
             return Default::default();
         }
@@ -144,11 +132,17 @@ impl Queues {
                 .filter_map(best)
                 .min_by_key(|place| place.number());
             let Some(place) = first else { break };
-            let task = of_rank(place.number());
+            let task = self.in_turn(place);
             if max > 1 && !room.takes(self.weight(task)) || self.doomed_by(task).is_some() {
                 break;
             }
             let granted = self.grant(task, taker, out);
+            let forgiven = || self.tables.courses.get(task).map_or(0, |course| u32::from(course.forgiven));
+            if granted.attempt > 1 && granted.attempt > forgiven() + 1 && taker.rules.compares_workers() {
+                self.tables.retried_last.put(Serial(queue.into()));
+            } else if !self.tables.retried_last.is_empty() {
+                self.tables.retried_last.del(Serial(queue.into()));
+            }
             let fence = granted.fence;
             tasks.push(granted);
             if !self.tables.limit_ids.is_empty() {
@@ -188,6 +182,7 @@ impl Queues {
             timeout_at,
             heard: now,
             stuck: false,
+            process: taker.process,
         };
         self.shift(task, State::Leased, now, out);
         let row = self.tables.tasks.edit(task).expect("a ready task has a row");
@@ -222,9 +217,11 @@ impl Queues {
             steps: Some(steps).filter(|steps| *steps > 0),
             emitted: Some(emitted).filter(|pieces| *pieces > 0),
             restarts: Some(restarts).filter(|times| *times > 0),
-            old_keys: taker.rules.numbers_outcomes()
-                && !(1..=task.0).contains(self.tables.common_keys_from.get()),
-            cancelling: self.owes_cancel(task),
+            old_keys: (taker.rules.numbers_outcomes()
+                && !(1..=task.0).contains(self.tables.common_keys_from.get()))
+            .then_some(1),
+            cancelling: self.owes_cancel(task).then(|| self.tables.deadlines.get(task)).flatten(),
+            exclusive: self.tables.extras.get(task).and_then(|extra| extra.exclusive.clone()),
         }
     }
 
@@ -290,11 +287,13 @@ impl Queues {
         let Some(waiter) = self.tables.waiters.get(Serial(ticket.0)).cloned() else { return };
         self.leave_line(ticket);
         let room = self.room(waiter.agent, settings).unwrap_or(0);
+        let room = room.min(self.allowance(waiter.queue, waiter.agent, moment.time).unwrap_or(0));
         let name = self.worker_name(waiter.agent).to_owned();
         let taker = Taker {
             agent: waiter.agent,
             name: &name,
             session: waiter.session,
+            process: waiter.process,
             ticket,
             lease_ms: waiter.lease_ms,
             now: moment.time,

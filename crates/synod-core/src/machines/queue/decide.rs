@@ -110,7 +110,8 @@ impl Queues {
         out.event(&TaskParked { task, question });
         if self.asked_of(task).is_none() {
             let (queue, question) = (self.queue_of(task).into(), question.into());
-            out.react(Reaction::Asked { queue, task, question, to: Vec::new() });
+            let id = self.numbered_question(task);
+            out.react(Reaction::Asked { queue, task, question, id, to: Vec::new() });
         }
     }
 
@@ -126,6 +127,7 @@ impl Queues {
         );
         let options = Matter::Task.options().map(Into::into).into();
         self.introduce(cx.caller.agent, &cx.caller.name);
+        self.number_question(cx, task);
         self.question(task, &text, options, Some(cx.caller.agent), Some(Matter::Task), out);
     }
 

@@ -2,6 +2,7 @@
 
 use super::claim::Taker;
 use super::rows;
+use super::run::check_details;
 use super::*;
 use crate::codec::Late;
 use crate::entry::Payload;
@@ -45,7 +46,8 @@ impl Queues {
             true => self.begin_again(cx, finish.task, out),
             false => self.complete(cx, finish.task, finish.result.as_ref(), out)?,
         };
-        let unread = state.ended() && self.has_unread(cx, finish.task);
+        let unread = (state.ended() && self.has_unread(cx, finish.task))
+            .then(|| self.unread(finish.task).count() as u64);
         let tasks = match finish.then_claim {
             Some(max) if cx.may_take => self.take_next(cx, queue, max, finish.lease_ms, &lease, out),
             _ => Vec::new(),
@@ -78,16 +80,24 @@ impl Queues {
         let lease = self.held_lease(cx, fail.task, fail.fence, "fail")?;
         let reason = fail.reason.unwrap_or("failed without a reason");
         let sequel = self.sequel(fail);
+        if !fail.discard.is_empty() {
+            self.discard(fail.task, &fail.discard);
+        }
         if sequel == Sequel::Free {
             self.put_back(fail.task, cx.now(), out);
             let state = self.tables.tasks.get(fail.task).map_or(State::Ready, |row| row.state);
             return out.reply(&Failed { state, at: Millis(0), stop: told(cx) });
         }
         self.note_attempt(fail.task, reason, cx.now());
-        self.count_failure(lease.agent, lease.ticket, cx.now(), cx.settings, out);
-        self.end_lease(fail.task);
+        self.count_claim_failure(lease.agent, lease.ticket, cx.now(), cx.settings, out);
         let is_fatal = fail.fatal || sequel == Sequel::Fatal;
-        let state = self.try_again(fail.task, is_fatal, fail.retry_ms, cx.now(), cx.settings, out);
+        let pause =
+            (fail.outage && !is_fatal).then(|| self.wait_out(fail.task, cx.now(), cx.settings)).flatten();
+        if !fail.fatal {
+            self.count_failure(fail.task, cx.now(), cx.settings, out);
+        }
+        self.end_lease(fail.task);
+        let state = self.try_again(fail.task, is_fatal, fail.retry_ms.max(pause), cx.now(), cx.settings, out);
         if !state.ended() {
             self.reopen(
                 fail.task,
@@ -146,6 +156,8 @@ impl Queues {
         if park.step {
             self.ask_as_step(cx, park, out)?;
         }
+        check_details(cx, [park.details, park.schema])?;
+        self.keep_details(cx, park.task, [park.details, park.schema]);
         self.address_question(park.task, park.to);
         self.set_aside(cx, park.task, park.question, park.options.clone(), None, out);
         self.alert(cx, park.task, park.question, out);
@@ -168,6 +180,7 @@ impl Queues {
             extra.options = options;
             extra.asker = Some(cx.caller.agent).filter(|_| cx.settings.rules().guards_everything());
         });
+        self.number_question(cx, task);
         self.uncount_attempt(task);
         self.end_lease(task);
         self.shift(task, State::Parked, cx.now(), out);
@@ -178,7 +191,8 @@ impl Queues {
     pub(super) fn alert(&self, cx: &Context<'_>, task: Serial, question: &str, out: &mut Out) {
         if cx.settings.rules().limits_fleets() && self.asked_of(task).is_none() {
             let queue = self.queue_of(task).into();
-            out.react(Reaction::Asked { queue, task, question: question.into(), to: Vec::new() });
+            let id = self.question_id(task).filter(|_| cx.settings.rules().holds_conversations());
+            out.react(Reaction::Asked { queue, task, question: question.into(), id, to: Vec::new() });
         }
     }
 
@@ -200,6 +214,7 @@ impl Queues {
         let matter = Some(Matter::Task).filter(|_| cx.settings.rules().limits_fleets());
         let options = matter.map_or(vec!["yes".into()], |matter| matter.options().map(Into::into).into());
         self.drop_question(task);
+        self.drop_details(task);
         self.set_aside(cx, task, &question, options, matter, out);
         self.alert(cx, task, &question, out);
     }
@@ -352,7 +367,7 @@ impl Queues {
         }
         self.settle_output(task, true);
         let_go(&mut self.tables.notes, &mut self.tables.bytes, task);
-        self.reset_failures(cx.caller.agent);
+        self.reset_failures(task, cx.caller.agent);
         self.end_lease(task);
         out.event(&TaskFinished { task });
         if cx.settings.rules().remembers_doers() {
@@ -382,6 +397,7 @@ impl Queues {
             agent: cx.caller.agent,
             name: &cx.caller.name,
             session: last.session,
+            process: last.process,
             ticket: cx.moment.index,
             lease_ms: lease_ms.unwrap_or(last.lease_ms),
             now: cx.now(),

@@ -258,35 +258,6 @@ impl Queues {
         }
     }
 
-    /// Counts a failed claim. A worker that fails too often in a row cannot claim for a while.
-    pub(super) fn count_failure(
-        &mut self,
-        agent: Serial,
-        ticket: Index,
-        now: Millis,
-        settings: &Settings,
-        out: &mut Out,
-    ) {
-        let Some(worker) = self.tables.workers.edit(agent).filter(|worker| worker.counted != ticket) else {
-            return;
-        };
-        worker.counted = ticket;
-        worker.failures += 1;
-        if worker.failures as u64 >= settings.failures_max && settings.rest_ms > 0 {
-            worker.rested = now.plus(settings.rest_ms);
-            out.event(&WorkerRested { agent: &worker.name, until: worker.rested });
-        }
-    }
-
-    /// Resets a worker's count of failures after it finished a task, or made progress.
-    pub(super) fn reset_failures(&mut self, agent: Serial) {
-        if self.tables.workers.get(agent).is_some_and(|worker| worker.failures > 0)
-            && let Some(worker) = self.tables.workers.edit(agent)
-        {
-            (worker.failures, worker.rested) = (0, Millis(0));
-        }
-    }
-
     /// Ends a task. Tasks that depend on it go on waiting.
     pub(super) fn end(
         &mut self,
@@ -367,6 +338,7 @@ impl Queues {
                 extra.dependents = extra.dependents.map(|n| n.saturating_sub(1))
             });
         }
+        self.drop_details(task);
         self.forget_origin(task);
         self.forget_run(task);
         self.forget_replies(task);

@@ -14,7 +14,7 @@ impl Queues {
     pub(super) fn answer(&mut self, cx: &Context<'_>, answer: &Answer<'_>, out: &mut Out) -> Verdict {
         let row =
             self.tables.tasks.get(answer.task).ok_or_else(|| self.no_task(cx.caller.agent, answer.task))?;
-        if let Some(id) = answer.id.0 {
+        if let Some(id) = answer.question_id.0 {
             self.check_question_id(answer.task, id)?;
         } else if row.state != State::Parked && !self.shows_question(answer.task) {
             return Err(refusal::conflict(format!(
@@ -36,6 +36,7 @@ impl Queues {
             .get(answer.task)
             .and_then(|extra| Some((extra.matter?, extra.subject.clone())));
         let allowed = matter.is_none() || self.chosen(answer.task, answer.choice.0)?;
+        self.drop_details(answer.task);
         let_go(&mut self.tables.answers, &mut self.tables.bytes, answer.task);
         hold(
             &mut self.tables.answers,

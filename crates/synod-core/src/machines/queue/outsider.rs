@@ -21,29 +21,36 @@ pub(super) fn rate_key(principal: &str) -> Box<str> {
 /// Whether a push has only the fields that say nothing about other tasks, and do not put it before them.
 fn is_plain(push: &Push<'_>) -> bool {
     matches!(
-            push,
-            Push {
-                queue: _,
-                body: _,
-                context: _,
-                priority: None,
-                delay_ms: None,
-                unique: None,
-                attempts_max: None,
-                backoff_ms: None,
-                timeout_ms: None,
-                concurrency: None,
-                concurrency_max: None,
-                capability: None,
-                parent: None,
-                rate_key: None,
-                step: None,
-                occurrence: None,
-                fence: None,
-    exclusive: None, unique_for_ms: None, deadline_ms: None, signal_name: None, signal_body: None, inside: None, seen: None, input: None,
-                after,
-            } if after.is_empty()
-        )
+        push,
+        Push {
+            queue: _,
+            body: _,
+            context: _,
+            priority: None,
+            delay_ms: None,
+            unique: None,
+            attempts_max: None,
+            backoff_ms: None,
+            timeout_ms: None,
+            concurrency: None,
+            concurrency_max: None,
+            capability: None,
+            parent: None,
+            rate_key: None,
+            step: None,
+            occurrence: None,
+            fence: None,
+            exclusive: None,
+            unique_for_ms: None,
+            deadline_ms: None,
+            signal_name: None,
+            signal_body: None,
+            inside: None,
+            seen: None,
+            input: None,
+            after,
+        } if after.is_empty()
+    )
 }
 
 impl Queues {
@@ -112,6 +119,9 @@ impl Queues {
             result: task.result,
             caller: task.caller,
             question_id: task.question_id.filter(|_| question.is_some()),
+            details: task.details.filter(|_| question.is_some()),
+            schema: task.schema.filter(|_| question.is_some()),
+            exclusive: None,
             asked_of: task.asked_of.filter(|_| question.is_some()),
             question,
             options,

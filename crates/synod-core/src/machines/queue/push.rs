@@ -17,6 +17,10 @@ impl Queues {
         }
         let queue = self.queue(cx.settings, push.queue)?;
         let conversation = push.context.map(|context| call::conversation(&cx.caller.principal, context));
+        push.exclusive.into_iter().try_for_each(|key| run::check_key(cx, key))?;
+        let has_turns = cx.settings.rules().holds_conversations()
+            && (push.step, push.concurrency, push.concurrency_max) == (None, None, None);
+        let turns = conversation.as_ref().filter(|_| has_turns).map(|key| format!("{key}/{queue}"));
         let of_caller = cx.is_outsider.then(|| outsider::rate_key(&cx.caller.principal));
         let task = NewTask {
             body: push.body,
@@ -32,7 +36,7 @@ impl Queues {
             capability: push.capability,
             parent: push.parent,
             rate_key: push.rate_key.or(of_caller.as_deref()),
-            exclusive: push.exclusive,
+            exclusive: push.exclusive.or(turns.as_deref()),
             unique_for_ms: push.unique_for_ms,
             deadline_ms: push.deadline_ms,
         };
@@ -57,7 +61,8 @@ impl Queues {
         let queue = self.queue(cx.settings, push.queue)?;
         let mut tasks = Vec::with_capacity(push.tasks.len());
         for (n, task) in push.tasks.iter().enumerate() {
-            let pushed = self.add(cx, queue, push.queue, task, out);
+            let allowed = task.exclusive.into_iter().try_for_each(|key| run::check_key(cx, key));
+            let pushed = allowed.and_then(|()| self.add(cx, queue, push.queue, task, out));
             tasks.push(pushed.map_err(|refusal| refusal.within(&format!("task {}", n + 1)))?);
         }
         out.reply(&PushedAll { tasks })
@@ -243,7 +248,6 @@ impl Queues {
         if extra.unique_for_ms.is_some() && extra.unique.is_none() {
             return Err(refusal::invalid("`unique_for_ms` has no key to keep; also send `unique`"));
         }
-        task.exclusive.into_iter().try_for_each(|key| run::check_key(cx, key))?;
         // The key of a caller is not its own choice.
         if let Some(key) = extra.rate_key.as_ref().filter(|_| !cx.is_outsider) {
             check_name("rate", key)?;

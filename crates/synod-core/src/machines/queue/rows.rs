@@ -187,6 +187,8 @@ record! {
         deadline_ms: Option<u64>,
         /// Whether its push has asked for as many attempts as the default, so that progress does not renew them.
         is_capped: bool,
+        /// The id of the question that it was last parked with.
+        question_id: Option<u32>,
     }
     /// A task and everything that it led to.
     #[derive(Default)]
@@ -243,6 +245,8 @@ record! {
         heard: Millis,
         /// Whether that is longer ago than `stuck_ms`.
         stuck: bool,
+        /// The process that it ends with.
+        process: Option<u64>,
     }
 }
 
@@ -307,6 +311,8 @@ record! {
         lease_ms: u64,
         /// Numbers of the capabilities it has.
         capabilities: Vec<u32>,
+        /// The process that the leases end with.
+        process: Option<u64>,
     }
     /// An agent that has claimed.
     pub(crate) struct Worker {

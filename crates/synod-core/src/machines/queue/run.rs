@@ -27,12 +27,14 @@ mod reopen;
 mod rows;
 mod show;
 mod signal;
+mod stall;
 mod step;
 mod store;
 mod suspend;
 mod turn;
 mod wait;
 
+pub(super) use question::check_details;
 pub(super) use reopen::{Reopening, Sequel};
 pub(super) use rows::{Awaits, ChunkRow, Course, Owner, Run, SignalRow, StepRow, Used};
 pub(super) use store::quote;

@@ -3,6 +3,9 @@
 use super::*;
 use crate::machines::forget_at;
 
+/// How often in a row a task goes on at once after its worker was killed.
+const GONE_MAX: u16 = 3;
+
 impl Queues {
     pub(super) fn fall_due_one(&mut self, task: Serial, now: Millis, settings: &Settings, out: &mut Out) {
         let Some(lease) = self.tables.leases.get(task).copied() else {
@@ -70,18 +73,34 @@ impl Queues {
             "lease" => crate::reasons::LEASE,
             "timeout" => "the attempt took longer than its timeout",
             "stuck" => crate::reasons::STUCK,
+            "gone" => "the holder's process has ended",
             _ => "the holder's session ended",
         };
         self.note_attempt(task, reason, now);
-        self.count_expiry(&lease, now, settings, out);
+        self.count_expiry(task, &lease, now, settings, out);
         self.lose_lease(task, settings);
         self.end_lease(task);
-        let state = self.try_again(task, false, None, now, settings, out);
+        // Only a task that keeps killing its workers backs off.
+        let in_a_row = || {
+            self.tables
+                .tasks
+                .get(task)
+                .map_or(0, |row| row.attempts.saturating_sub(self.course(task).forgiven))
+        };
+        let pause = (why == "gone" && in_a_row() <= GONE_MAX).then_some(0);
+        let state = self.try_again(task, false, pause, now, settings, out);
         out.event(&TaskExpired { task, agent: self.worker_name(lease.agent), state, why });
     }
 
     /// A process that dies loses all its leases. They count once, so that its successor with the same name need not rest.
-    fn count_expiry(&mut self, lease: &LeaseRow, now: Millis, settings: &Settings, out: &mut Out) {
+    fn count_expiry(
+        &mut self,
+        task: Serial,
+        lease: &LeaseRow,
+        now: Millis,
+        settings: &Settings,
+        out: &mut Out,
+    ) {
         let mut ticket = lease.ticket;
         if settings.rules().counts_a_crash_once() {
             if self.tables.workers.get(lease.agent).is_some_and(|worker| ticket <= worker.counted) {
@@ -91,7 +110,8 @@ impl Queues {
                 self.tables.held.under(lease.agent).filter_map(|(_, task)| self.tables.leases.get(task));
             ticket = held.fold(ticket, |newest, other| newest.max(other.ticket));
         }
-        self.count_failure(lease.agent, ticket, now, settings, out);
+        self.count_claim_failure(lease.agent, ticket, now, settings, out);
+        self.count_failure(task, now, settings, out);
     }
 
     pub(super) fn forget_due(

@@ -58,6 +58,11 @@ impl Queues {
                 say(format!("cancelled at {}; retry it with `synod queue retry {task}`", view.clock(row.at)))
             }
         }
+        if row.state == State::Ready || row.state == State::Waiting && !self.tables.awaits.has(task) {
+            self.failing_workers(self.queue_of(task), view.moment.time, view.settings)
+                .into_iter()
+                .for_each(&mut say);
+        }
         self.why_run(task, &mut say);
         if view.settings.rules().numbers_outcomes() {
             self.why_course(view, task, &mut say);
@@ -85,7 +90,7 @@ impl Queues {
         Ok(Because { state: row.state, because, next })
     }
 
-    fn why_waiting(
+    pub(super) fn why_waiting(
         &self,
         view: &View<'_>,
         task: Serial,
@@ -104,6 +109,10 @@ impl Queues {
         }
         if let Some(awaits) = self.awaits(task, view.moment.time) {
             say(format!("it needs no worker while it waits for {awaits}"));
+        }
+        if let Some(since) = self.tables.courses.get(task).and_then(|course| course.outage) {
+            let until = view.clock(since.plus(view.settings.outage_max_ms));
+            say(format!("it waits out an outage; attempts do not count until {until}"));
         }
         if let Some(caller) = self.spent_caller(task) {
             say(format!(

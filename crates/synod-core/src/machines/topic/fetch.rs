@@ -29,6 +29,7 @@ impl Topics {
         let group = self.group(fetch.group)?;
         let who = self.enter(cx, group, out)?;
         let max = fetch.max.unwrap_or(1).min(self.free_leases(group, who, cx.settings)?);
+        let max = max.min(self.allowance(group, who.agent, cx.now())?);
         let lease_ms = fetch.lease_ms.unwrap_or(cx.settings.lease_ms);
         let taker = Taker { who, ticket: cx.moment.index, lease_ms, now: cx.now() };
         let messages = self.take(group, max as usize, taker, cx.settings, out);
@@ -141,7 +142,7 @@ impl Topics {
         ready.map(|(_, topic, _)| topic)
     }
 
-    /// Takes messages from one topic: returned ones first, then new ones.
+    /// Takes messages from one topic: usually returned ones first, then new ones.
     #[allow(clippy::too_many_arguments)]
     fn take_from(
         &mut self,
@@ -156,14 +157,9 @@ impl Topics {
         // Messages that are too old are not delivered, even if they are still stored.
         let first = self.first(topic, taker.now);
         self.miss(group, topic, first);
-        while taken.len() < max
-            && *bytes < FETCH_BYTES
-            && let Some((.., offset)) = self.tables.ready.first_under((group, topic))
-            && let Some(&row) = self.tables.places.get(&(group, topic, offset))
-        {
-            *bytes += self.tables.messages.get(topic, offset).map_or(0, |item| item.len as u64);
-            let delivered = self.deliver(row, taker, out);
-            taken.extend(delivered);
+        let favours_new = self.favours_new(group, topic, settings);
+        if !favours_new {
+            self.take_returned((group, topic), max, taker, (taken, bytes), out);
         }
         let from = self.tables.cursors.get(&(group, topic)).copied().unwrap_or(0);
         let (mut cursor, end) = (from, self.tables.messages.range(topic).end);
@@ -190,9 +186,31 @@ impl Topics {
         if cursor != from {
             self.tables.cursors.put((group, topic), cursor);
         }
+        if favours_new {
+            self.take_returned((group, topic), max, taker, (taken, bytes), out);
+        }
         let ready = self.tables.ready.first_under((group, topic)).is_some();
         if cursor >= end && !ready {
             self.tables.open.del((group, topic));
+        }
+    }
+
+    fn take_returned(
+        &mut self,
+        (group, topic): (Serial, Serial),
+        max: usize,
+        taker: Taker,
+        (taken, bytes): (&mut Vec<Delivered>, &mut u64),
+        out: &mut Out,
+    ) {
+        while taken.len() < max
+            && *bytes < FETCH_BYTES
+            && let Some((.., offset)) = self.tables.ready.first_under((group, topic))
+            && let Some(&row) = self.tables.places.get(&(group, topic, offset))
+        {
+            *bytes += self.tables.messages.get(topic, offset).map_or(0, |item| item.len as u64);
+            let delivered = self.deliver(row, taker, out);
+            taken.extend(delivered);
         }
     }
 

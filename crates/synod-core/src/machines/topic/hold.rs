@@ -37,6 +37,7 @@ impl Topics {
     fn handled(&mut self, row: Serial, now: Millis, out: &mut Out) {
         let held = self.held(row);
         self.note_holder(&held, now);
+        self.tables.breakers.del(&(held.group, held.agent));
         self.tally(held.group, |tally| tally.acked += 1);
         let (topic, group) = self.named(&held);
         out.event(&MessageAcked { topic, group, offset: held.offset });
@@ -53,6 +54,9 @@ impl Topics {
         }
         let held = self.held(row);
         self.note_holder(&held, cx.now());
+        if !nack.fatal && !nack.uncounted {
+            self.count_failure(cx, &held);
+        }
         let doubled = cx.settings.backoff_ms.saturating_mul(1 << (held.attempts.max(1) - 1).min(40));
         let pause = nack.retry_ms.unwrap_or(doubled.min(cx.settings.backoff_max_ms));
         let state = match (nack.fatal || self.is_last(&held), pause) {
@@ -192,7 +196,7 @@ impl Topics {
     }
 
     /// Every listed row exists.
-    fn held(&self, row: Serial) -> HeldRow {
+    pub(super) fn held(&self, row: Serial) -> HeldRow {
         *self.tables.held.get(row).expect("a listed row is there")
     }
 }

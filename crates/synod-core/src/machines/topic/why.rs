@@ -30,6 +30,7 @@ impl Topics {
         if let Some(full) = self.why_full(group, view.settings) {
             say(format!("no further messages are delivered: {full}"));
         }
+        self.tables.breakers.sentences(group, view.moment.time, view.settings).into_iter().for_each(&mut say);
         let next = self.why_held(view, group, &mut say);
         if counts.dead > 0 {
             say(format!(

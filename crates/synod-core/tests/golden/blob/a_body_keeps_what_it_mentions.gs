@@ -38,7 +38,7 @@ held: blake3:ea8f163db38682925e4491c5e58d4bb3506ef8c14eb78a86e908c5624a67200f is
   kv.put {"key":"k","revision":7}
 {"revision":7}
   queue.cancelled {"task":3}
-{"tasks":[3],"ended":[],"left":[]}
+{"tasks":[3],"ended":[],"left":[],"compensating":[]}
   queue.forgotten {"tasks":1}
 {"tasks":1}
 {"blob":"blake3:ea8f163db38682925e4491c5e58d4bb3506ef8c14eb78a86e908c5624a67200f","size":5,"since":1000,"agent":"heron","mentions":0,"pinned":false,"until":3661000}

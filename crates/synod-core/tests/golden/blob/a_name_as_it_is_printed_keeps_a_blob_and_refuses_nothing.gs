@@ -42,6 +42,6 @@
 {"deleted":true}
 not_found: no blob blake3:9c67b6e10f1b64c9a0a76c489761a8b6bd47b58841a25a4ee7bc3f3ba98d0fd3, or it was deleted; store it first, or in the same transaction
   queue.cancelled {"task":7}
-{"tasks":[7],"ended":[],"left":[]}
+{"tasks":[7],"ended":[],"left":[],"compensating":[]}
   queue.forgotten {"tasks":1}
 {"tasks":1}

@@ -27,7 +27,7 @@
   queue.pushed {"queue":"deploy","task":3,"state":"parked"}
 {"task":3,"state":"parked","existing":false}
   queue.cancelled {"task":3}
-{"tasks":[3],"ended":[],"left":[]}
+{"tasks":[3],"ended":[],"left":[],"compensating":[]}
 denied: task 3 needs a person's yes; push it again to ask for it, or ask a person to retry it
   queue.retried {"task":3}
 {"tasks":[3],"kept":[]}

@@ -48,7 +48,7 @@ denied: kv.put needs a person's yes here, and is carried out as soon as a person
   queue.parked {"task":14,"question":"`heron` wants to send kv.put about `prod/c`; may it?"}
 denied: kv.put needs a person's yes here, and is carried out as soon as a person agrees; a person has been asked (task 14)
   queue.cancelled {"task":14}
-{"tasks":[14],"ended":[],"left":[]}
+{"tasks":[14],"ended":[],"left":[],"compensating":[]}
   fleet.released {"command":"kv.put","agent":"heron","outcome":"cancelled"}
   mail.sent {"to":"heron","message":15,"from":"synod"}
   queue.pushed {"queue":"fleet","task":17,"state":"parked"}

@@ -18,6 +18,6 @@
   mail.sent {"to":"pager","message":5,"from":"synod"}
   agent.met {"agent":"pager","id":6}
   mail.delivered {"message":5,"fence":7,"to":"pager","attempt":1}
-{"messages":[{"message":5,"fence":7,"from":"synod","subject":"task 3 needs a person","body":{"task":3,"queue":"q","question":"which one?","answer_with":"synod answer 3"},"sent":1000,"attempt":1,"until":31000}]}
+{"messages":[{"message":5,"fence":7,"from":"synod","subject":"task 3 needs a person","body":{"task":3,"queue":"q","question":"which one?","answer_with":"synod answer 3 --question 1","question_id":1},"sent":1000,"attempt":1,"until":31000}]}
 {}
 {"paused":[],"budgets":[],"protected":[],"held":[],"alerted":[]}

@@ -21,7 +21,7 @@ held: `a` is locked by `wren` (since 00:00:01 UTC, until task 2 has ended); send
 parked as #7
 {"locks":[{"lock":4,"fence":5,"agent":"wren","names":["a"],"shared":false,"since":1000,"until":86401000,"task":2}]}
   queue.cancelled {"task":2}
-{"tasks":[2],"ended":[],"left":[]}
+{"tasks":[2],"ended":[],"left":[],"compensating":[]}
   lock.released {"lock":4,"agent":"wren","names":["a"]}
   lock.acquired {"lock":7,"fence":8,"agent":"heron","names":["a"]}
 answer to #7: {"lock":7,"fence":8,"names":["a"],"shared":false,"until":36000}

@@ -17,9 +17,9 @@
 {"tasks":[{"task":2,"fence":3,"attempt":1,"until":31000,"priority":100}]}
   queue.pushed {"queue":"q","task":4,"state":"ready"}
   queue.stepped {"task":2,"kind":"child","name":"child"}
-{"task":4,"state":"ready","existing":false}
+{"task":4,"state":"ready","existing":false,"order":1}
   queue.suspended {"task":2}
-{"state":"waiting","over":[]}
+{"state":"waiting","over":[],"cancelling":false}
   queue.claimed {"task":4,"fence":5,"agent":"heron","attempt":1}
 {"tasks":[{"task":4,"fence":5,"attempt":1,"until":31000,"priority":100}]}
   agent.met {"agent":"owner","id":6}
@@ -27,7 +27,7 @@
   fleet.spent {"agent":"heron","tokens":10,"cost":0,"seconds":0,"calls":0}
   fleet.used_up {"of":"task","name":"2","what":"the budget of task 2 and everything that it led to is used up: 10 of 10 tokens"}
   queue.stepped {"task":4,"kind":"step","name":"s"}
-{"until":31000,"existing":false,"stop":"the budget of task 2 and everything that it led to is used up: 10 of 10 tokens; finish what you hold"}
+{"until":31000,"existing":false,"stop":"the budget of task 2 and everything that it led to is used up: 10 of 10 tokens; finish what you hold","order":2,"reopened":[],"cancelling":false}
   queue.released {"task":4}
 {"state":"waiting"}
   queue.pushed {"queue":"fleet","task":7,"state":"parked"}

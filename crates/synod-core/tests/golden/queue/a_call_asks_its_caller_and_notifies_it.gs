@@ -17,17 +17,17 @@
   queue.pushed {"queue":"q","task":3,"state":"ready"}
 {"task":3,"state":"ready","existing":false}
 {"hooks":[{"id":"default","endpoint":"https://guest.example/hook"}]}
-  mail.endpoint_set {"to":"task-3@4","secret":true}
-  agent.met {"agent":"wren","id":5}
-  queue.claimed {"task":3,"fence":6,"agent":"wren","attempt":1}
-{"tasks":[{"task":3,"fence":6,"attempt":1,"until":31000,"priority":100,"body":"for two"}]}
-  mail.sent {"to":"task-3@4","message":7,"from":"synod"}
+  mail.endpoint_set {"to":"task-3@5","secret":true}
+  agent.met {"agent":"wren","id":6}
+  queue.claimed {"task":3,"fence":7,"agent":"wren","attempt":1}
+{"tasks":[{"task":3,"fence":7,"attempt":1,"until":31000,"priority":100,"body":"for two","exclusive":"call/dc544c6c39c83a98f789fdd040a92383/1"}]}
+  mail.sent {"to":"task-3@5","message":8,"from":"synod"}
   queue.parked {"task":3,"question":"when?"}
 {"state":"parked"}
-  mail.sent {"to":"task-3@4","message":8,"from":"synod"}
+  mail.sent {"to":"task-3@5","message":9,"from":"synod"}
 {"state":"parked","because":["it was parked at 00:00:01 UTC with a question for its caller `guest`: when?","answer with `synod queue answer 3 ANSWER`; the task then becomes ready"],"next":0}
-{"task":3,"queue":"q","state":"parked","priority":100,"attempts":0,"attempts_max":20,"pushed":1000,"at":1000,"stuck":false,"after":[],"question":"when?","options":["at 7"],"history":[],"body":"for two","caller":"guest","asked_of":"guest"}
-{"calls":[{"task":3,"round":0,"context":"dinner","phase":"input_required","changed":1000,"question":"when?","options":["at 7"],"endings":[],"hooks":[{"id":"default","endpoint":"https://guest.example/hook"}],"body":"for two"}],"total":1}
+{"task":3,"queue":"q","state":"parked","priority":100,"attempts":0,"attempts_max":20,"pushed":1000,"at":1000,"stuck":false,"after":[],"question":"when?","options":["at 7"],"history":[],"body":"for two","caller":"guest","asked_of":"guest","question_id":1}
+{"calls":[{"task":3,"round":0,"context":"dinner","phase":"input_required","changed":1000,"question":"when?","options":["at 7"],"endings":[],"hooks":[{"id":"default","endpoint":"https://guest.example/hook"}],"body":"for two","question_id":1}],"total":1}
 
 > guest/guest queue.answer {"task":$t,"answer":"at 7"}
 > wren queue.claim {"queue":"q"}
@@ -37,12 +37,12 @@
 ---
   queue.answered {"task":3}
 {"state":"ready"}
-  mail.sent {"to":"task-3@4","message":9,"from":"synod"}
-  queue.claimed {"task":3,"fence":10,"agent":"wren","attempt":1}
-{"tasks":[{"task":3,"fence":10,"attempt":1,"until":31000,"priority":100,"body":"for two","answer":"at 7","answered_by":"guest","answered_as":"guest","asked":"when?"}]}
+  mail.sent {"to":"task-3@5","message":10,"from":"synod"}
+  queue.claimed {"task":3,"fence":11,"agent":"wren","attempt":1}
+{"tasks":[{"task":3,"fence":11,"attempt":1,"until":31000,"priority":100,"body":"for two","answer":"at 7","answered_by":"guest","answered_as":"guest","asked":"when?","exclusive":"call/dc544c6c39c83a98f789fdd040a92383/1"}]}
   queue.finished {"task":3}
 {"state":"done","tasks":[]}
-  mail.sent {"to":"task-3@4","message":11,"from":"synod"}
+  mail.sent {"to":"task-3@5","message":12,"from":"synod"}
 {"calls":[{"task":3,"round":0,"context":"dinner","phase":"completed","changed":1000,"options":[],"endings":[],"hooks":[],"body":"for two","result":"booked"}],"total":1}
-  mail.attempt_started {"to":"task-3@4","message":7,"fence":12,"attempt":1}
-{"messages":[{"message":7,"fence":12,"attempt":1,"to":"task-3@4","endpoint":"https://guest.example/hook","secrets":["sealed_x"],"timeout_ms":30000,"from":"synod","subject":"a call has changed","body":{"task":3,"round":0,"context":"dinner","phase":"working","changed":1000,"question":null,"options":[]},"sent":1000,"caller":"guest"}]}
+  mail.attempt_started {"to":"task-3@5","message":8,"fence":13,"attempt":1}
+{"messages":[{"message":8,"fence":13,"attempt":1,"to":"task-3@5","endpoint":"https://guest.example/hook","secrets":["sealed_x"],"timeout_ms":30000,"from":"synod","subject":"a call has changed","body":{"task":3,"round":0,"context":"dinner","phase":"working","changed":1000,"question":null,"options":[]},"sent":1000,"caller":"guest"}]}

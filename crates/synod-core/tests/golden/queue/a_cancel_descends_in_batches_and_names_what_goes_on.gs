@@ -21,24 +21,24 @@
 {"tasks":[{"task":2,"fence":3,"attempt":1,"until":31000,"priority":100}]}
   queue.pushed {"queue":"q","task":4,"state":"ready"}
   queue.stepped {"task":2,"kind":"child","name":"child"}
-{"task":4,"state":"ready","existing":false}
+{"task":4,"state":"ready","existing":false,"order":1}
   queue.pushed {"queue":"other","task":5,"state":"ready"}
 {"task":5,"state":"ready","existing":false}
   queue.claimed {"task":4,"fence":6,"agent":"heron","attempt":1}
 {"tasks":[{"task":4,"fence":6,"attempt":1,"until":31000,"priority":100}]}
   queue.pushed {"queue":"q","task":7,"state":"ready"}
   queue.stepped {"task":4,"kind":"child","name":"grandchild"}
-{"task":7,"state":"ready","existing":false}
+{"task":7,"state":"ready","existing":false,"order":1}
   queue.claimed {"task":7,"fence":8,"agent":"heron","attempt":1}
 {"tasks":[{"task":7,"fence":8,"attempt":1,"until":31000,"priority":100}]}
   queue.pushed {"queue":"q","task":9,"state":"ready"}
   queue.stepped {"task":7,"kind":"child","name":"last"}
-{"task":9,"state":"ready","existing":false}
+{"task":9,"state":"ready","existing":false,"order":1}
   agent.met {"agent":"owner","id":10}
   space.set {"name":"wake_max","value":1}
 {}
   queue.cancelled {"task":2}
-{"tasks":[2],"ended":[],"left":[5]}
+{"tasks":[2],"ended":[],"left":[5],"compensating":[]}
   queue.cancelled {"task":4}
 stale: cannot record a step of task 7: task 4 above it has ended, so it is being cancelled; stop
 {"tasks":[]}

@@ -23,7 +23,7 @@
   queue.parked {"task":2,"question":"delete it?"}
 {"state":"parked"}
   queue.cancelled {"task":2}
-{"tasks":[2],"ended":[],"left":[]}
+{"tasks":[2],"ended":[],"left":[],"compensating":[]}
   queue.retried {"task":2}
 {"tasks":[2],"kept":[]}
   queue.claimed {"task":2,"fence":6,"agent":"wren","attempt":1}

@@ -1,14 +1,34 @@
 # `bank` has followed the failure of `card`, and nothing has followed that of `mail`. Old workers see neither.
 > heron queue.push {"queue":"q","backoff_ms":0}
 > heron queue.claim {"queue":"q"}
-> heron queue.step {"task":2,"fence":3,"name":"card","failed":true}
-> heron queue.step {"task":2,"fence":3,"name":"bank"}
-> heron queue.step {"task":2,"fence":3,"name":"mail","inside":"tool#1","failed":true}
-> heron queue.fail {"task":2,"fence":3,"causes":[6]}
+> heron queue.step {"task":$t1,"fence":$f,"name":"card","failed":true}
+> heron queue.step {"task":$t1,"fence":$f,"name":"bank"}
+> heron queue.step {"task":$t1,"fence":$f,"name":"mail","inside":"tool#1","failed":true}
+> heron queue.fail {"task":$t1,"fence":$f,"causes":[6]}
 > save_load
-> ask queue.steps {"task":2,"all":true}
-> ask queue.steps {"task":2}
+> ask queue.steps {"task":$t1,"all":true}
+> ask queue.steps {"task":$t1}
 > heron queue.claim {"queue":"q"}
-> heron queue.fail {"task":2,"fence":4,"causes":[2],"strict":true}
-> ask queue.why {"task":2}
+> heron queue.fail {"task":$t1,"fence":$f,"causes":[2],"strict":true}
+> ask queue.why {"task":$t1}
 ---
+  agent.met {"agent":"heron","id":1}
+  queue.pushed {"queue":"q","task":2,"state":"ready"}
+{"task":2,"state":"ready","existing":false}
+  queue.claimed {"task":2,"fence":3,"agent":"heron","attempt":1}
+{"tasks":[{"task":2,"fence":3,"attempt":1,"until":31000,"priority":100}]}
+  queue.stepped {"task":2,"kind":"step","name":"card"}
+{"until":31000,"existing":false,"order":2,"reopened":[],"cancelling":false}
+  queue.stepped {"task":2,"kind":"step","name":"bank"}
+{"until":31000,"existing":false,"order":4,"reopened":[],"cancelling":false}
+  queue.stepped {"task":2,"kind":"step","name":"mail"}
+{"until":31000,"existing":false,"order":6,"reopened":[],"cancelling":false}
+  queue.failed {"task":2,"state":"ready","reason":"failed without a reason"}
+{"state":"ready","at":0}
+{"steps":[{"name":"card","occurrence":1,"kind":"step","state":"failed","began":1000,"ended":1000,"options":[],"number":1,"order":2,"tries":1,"reopened":false},{"name":"bank","occurrence":1,"kind":"step","state":"done","began":1000,"ended":1000,"options":[],"number":3,"order":4,"reopened":false},{"name":"mail","occurrence":1,"kind":"step","state":"failed","began":1000,"ended":1000,"options":[],"number":5,"order":6,"inside":"tool#1","tries":1,"reopened":true}],"warnings":[],"waiting":false}
+{"steps":[{"name":"bank","occurrence":1,"kind":"step","state":"done","began":1000,"ended":1000,"options":[],"reopened":false}],"warnings":[],"waiting":false}
+  queue.claimed {"task":2,"fence":4,"agent":"heron","attempt":2}
+{"tasks":[{"task":2,"fence":4,"attempt":2,"until":31000,"priority":100,"steps":3}]}
+  queue.failed {"task":2,"state":"dead","reason":"failed without a reason"}
+{"state":"dead","at":0}
+{"state":"dead","because":["dead since 00:00:01 UTC, after 2 of 20 attempts","retry it with `synod queue retry 2`","it has 3 steps, the last is `mail`; list them with `synod queue steps 2`","warning: the failure of `card` stays, because `bank`, `mail` followed it; give such steps `retries`, and run this task again with `synod queue retry 2 --from STEP`","attempt 2 by `heron` ended at 00:00:01 UTC: failed without a reason"],"next":0}

@@ -23,18 +23,18 @@
   queue.parked {"task":2,"question":"delete it?"}
 {"state":"parked"}
   queue.cancelled {"task":2}
-{"tasks":[2],"ended":[],"left":[]}
+{"tasks":[2],"ended":[],"left":[],"compensating":[]}
   queue.retried {"task":2}
   queue.parked {"task":2,"question":"delete it?"}
 {"tasks":[2],"kept":[]}
 {"tasks":[]}
-{"task":2,"queue":"q","state":"parked","priority":100,"attempts":0,"attempts_max":20,"pushed":1000,"at":1000,"stuck":false,"after":[],"question":"delete it?","options":["yes","no"],"history":[],"asked_by":"night"}
+{"task":2,"queue":"q","state":"parked","priority":100,"attempts":0,"attempts_max":20,"pushed":1000,"at":1000,"stuck":false,"after":[],"question":"delete it?","options":["yes","no"],"history":[],"asked_by":"night","question_id":1}
   queue.cancelled {"task":2}
-{"tasks":[2],"ended":[],"left":[]}
+{"tasks":[2],"ended":[],"left":[],"compensating":[]}
   queue.retried {"task":2}
 {"tasks":[2],"kept":[]}
   queue.cancelled {"task":2}
-{"tasks":[2],"ended":[],"left":[]}
+{"tasks":[2],"ended":[],"left":[],"compensating":[]}
   queue.retried {"task":2}
 {"tasks":[2],"kept":[]}
   queue.claimed {"task":2,"fence":5,"agent":"night","attempt":1}

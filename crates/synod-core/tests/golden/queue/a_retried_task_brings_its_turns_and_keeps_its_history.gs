@@ -22,7 +22,7 @@
   queue.failed {"task":3,"state":"dead","reason":"first life"}
 {"state":"dead","at":0}
   queue.cancelled {"task":4}
-{"tasks":[4],"ended":[],"left":[]}
+{"tasks":[4],"ended":[],"left":[],"compensating":[]}
   queue.retried {"task":3}
   queue.retried {"task":4}
 {"tasks":[3,4],"kept":[]}

@@ -25,11 +25,11 @@
   queue.claimed {"task":2,"fence":3,"agent":"heron","attempt":1}
 {"tasks":[{"task":2,"fence":3,"attempt":1,"until":31000,"priority":100}]}
   queue.stepped {"task":2,"kind":"signal","name":"hint"}
-{"state":"leased","over":[0],"after":2}
+{"state":"leased","over":[0],"after":2,"cancelling":false}
   queue.stepped {"task":2,"kind":"sleep","name":"nap"}
   queue.stepped {"task":2,"kind":"signal","name":"hint"}
   queue.suspended {"task":2,"until":6000}
-{"state":"waiting","over":[]}
+{"state":"waiting","over":[],"cancelling":false}
 {"state":"waiting","because":["it needs no worker while it waits for the sleep `nap` until 00:00:06 UTC, or the signal `hint`","it becomes ready at 00:00:06 UTC","it has 3 steps, the last is `hint`; list them with `synod queue steps 2`"],"next":6000}
   queue.signalled {"task":2,"name":"hint"}
   queue.ready {"task":2}
@@ -38,8 +38,8 @@
 {"tasks":[{"task":2,"fence":4,"attempt":1,"until":32000,"priority":100,"steps":3}]}
   queue.stepped {"task":2,"kind":"signal","name":"never"}
   queue.suspended {"task":2,"until":6000}
-{"state":"waiting","over":[]}
+{"state":"waiting","over":[],"cancelling":false}
   queue.ready {"task":2}
   queue.claimed {"task":2,"fence":5,"agent":"heron","attempt":1}
 {"tasks":[{"task":2,"fence":5,"attempt":1,"until":36000,"priority":100,"steps":4}]}
-{"steps":[{"name":"hint","occurrence":1,"kind":"signal","state":"done","began":1000,"ended":1000,"options":[],"bytes":7,"from":"heron","at":1000,"result":"early"},{"name":"nap","occurrence":1,"kind":"sleep","state":"done","began":1000,"ended":6000,"options":[]},{"name":"hint","occurrence":2,"kind":"signal","state":"done","began":1000,"ended":2000,"options":[],"bytes":6,"from":"heron","at":2000,"result":"late"},{"name":"never","occurrence":1,"kind":"signal","state":"timed_out","began":2000,"ended":6000,"options":[]}]}
+{"steps":[{"name":"hint","occurrence":1,"kind":"signal","state":"done","began":1000,"ended":1000,"options":[],"bytes":7,"from":"heron","at":1000,"result":"early","reopened":false},{"name":"nap","occurrence":1,"kind":"sleep","state":"done","began":1000,"ended":6000,"options":[],"reopened":false},{"name":"hint","occurrence":2,"kind":"signal","state":"done","began":1000,"ended":2000,"options":[],"bytes":6,"from":"heron","at":2000,"result":"late","reopened":false},{"name":"never","occurrence":1,"kind":"signal","state":"timed_out","began":2000,"ended":6000,"options":[],"reopened":false}],"warnings":[],"waiting":false}

@@ -56,5 +56,5 @@ stale: cannot continue task 2: it is not leased to you (ready since 00:00:03 UTC
   queue.finished {"task":8}
 {"state":"done","tasks":[]}
   queue.cancelled {"task":2}
-{"tasks":[2],"ended":[],"left":[]}
+{"tasks":[2],"ended":[],"left":[],"compensating":[]}
   queue.cancelled {"task":11}

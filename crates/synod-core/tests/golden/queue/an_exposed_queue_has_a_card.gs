@@ -23,7 +23,7 @@
   queue.pushed {"queue":"q","task":2,"state":"ready"}
 {"task":2,"state":"ready","existing":false}
 {"hooks":[{"id":"default","endpoint":"https://caller.example/hook"}]}
-  mail.endpoint_set {"to":"task-2@3","secret":true}
+  mail.endpoint_set {"to":"task-2@4","secret":true}
   queue.unexposed {"queue":"q"}
 {"existed":true}
 {"existed":false}

@@ -14,10 +14,10 @@
 {"tasks":[{"task":2,"fence":7,"attempt":1,"until":31000,"priority":100},{"task":3,"fence":8,"attempt":1,"until":31000,"priority":100},{"task":4,"fence":9,"attempt":1,"until":31000,"priority":100},{"task":5,"fence":10,"attempt":1,"until":31000,"priority":100}]}
   queue.released {"task":2}
 {"state":"ready"}
-{"tasks":[3],"stale":[2]}
+{"tasks":[3],"stale":[2],"unread":[]}
   queue.finished {"task":3}
-{"tasks":[3],"stale":[4]}
+{"tasks":[3],"stale":[4],"unread":[]}
   queue.released {"task":4}
   queue.released {"task":5}
-{"tasks":[4,5],"stale":[5]}
+{"tasks":[4,5],"stale":[5],"unread":[]}
 {"ready":3,"leased":0,"waiting":0,"parked":0,"done":1,"dead":0,"cancelled":0,"pushed":4,"claimers":0,"paused":false,"oldest":1000}

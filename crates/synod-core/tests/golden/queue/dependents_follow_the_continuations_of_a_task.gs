@@ -55,7 +55,7 @@
   queue.pushed {"queue":"q","task":11,"state":"ready"}
 {"task":11,"state":"ready","existing":false}
   queue.cancelled {"task":9}
-{"tasks":[9],"ended":[],"left":[]}
+{"tasks":[9],"ended":[],"left":[],"compensating":[]}
   queue.claimed {"task":11,"fence":12,"agent":"wren","attempt":1}
 {"tasks":[{"task":11,"fence":12,"attempt":1,"until":31000,"priority":100,"body":"new walls"}]}
   queue.finished {"task":11}

@@ -20,12 +20,12 @@
   queue.progressed {"task":2}
 {"until":31000}
   queue.stepped {"task":2,"kind":"step","name":"a"}
-{"until":31000,"existing":false}
+{"until":31000,"existing":false,"order":6,"reopened":[],"cancelling":false}
   queue.progressed {"task":2}
 {"until":31000}
   queue.progressed {"task":2}
 {"until":31000}
-{"records":[{"cursor":"0.1.0.0","kind":"chunk","from":"heron","at":1000,"data":"title "},{"cursor":"0.3.0.0","kind":"chunk","step":"a","from":"heron","at":1000,"data":"one "},{"cursor":"0.6.0.0","kind":"chunk","from":"heron","at":1000,"data":"and "},{"cursor":"0.8.0.0","kind":"chunk","step":"b","from":"heron","at":1000,"data":"tw"},{"cursor":"0.8.8.0","kind":"note","note":"half"},{"cursor":"0.8.8.3","kind":"state","state":"leased"}],"next":"0.8.8.3","waiting":false,"ended":false}
+{"records":[{"cursor":"0.1.0.0","kind":"chunk","from":"heron","at":1000,"data":"title "},{"cursor":"0.3.0.0","kind":"chunk","step":"a","from":"heron","at":1000,"data":"one "},{"cursor":"0.7.0.0","kind":"chunk","from":"heron","at":1000,"data":"and "},{"cursor":"0.9.0.0","kind":"chunk","step":"b","from":"heron","at":1000,"data":"tw"},{"cursor":"0.9.8.0","kind":"note","note":"half"},{"cursor":"0.9.8.3","kind":"state","state":"leased"}],"next":"0.9.8.3","waiting":false,"ended":false}
   queue.failed {"task":2,"state":"ready","reason":"failed without a reason"}
 {"state":"ready","at":0}
   queue.claimed {"task":2,"fence":4,"agent":"heron","attempt":2}
@@ -34,4 +34,4 @@
 {"until":31000}
   queue.finished {"task":2}
 {"state":"done","tasks":[]}
-{"records":[{"cursor":"1.0.0.3","kind":"reset"},{"cursor":"1.1.0.3","kind":"chunk","from":"heron","at":1000,"data":"title "},{"cursor":"1.3.0.3","kind":"chunk","step":"a","from":"heron","at":1000,"data":"one "},{"cursor":"1.10.0.3","kind":"chunk","from":"heron","at":1000,"data":"end"},{"cursor":"1.10.0.5","kind":"state","state":"done","result":1}],"next":"1.10.0.5","waiting":false,"ended":true}
+{"records":[{"cursor":"1.0.0.3","kind":"reset"},{"cursor":"1.1.0.3","kind":"chunk","from":"heron","at":1000,"data":"title "},{"cursor":"1.3.0.3","kind":"chunk","step":"a","from":"heron","at":1000,"data":"one "},{"cursor":"1.11.0.3","kind":"chunk","from":"heron","at":1000,"data":"end"},{"cursor":"1.11.0.5","kind":"state","state":"done","result":1}],"next":"1.11.0.5","waiting":false,"ended":true}

@@ -12,13 +12,13 @@
 {"tasks":[{"task":2,"fence":3,"attempt":1,"until":31000,"priority":100,"body":"Herons"}]}
   fleet.spent {"agent":"heron","tokens":0,"cost":5,"seconds":0,"calls":0}
   queue.stepped {"task":2,"kind":"step","name":"plan"}
-{"until":31000,"existing":false}
+{"until":31000,"existing":false,"order":2,"reopened":[],"cancelling":false}
   fleet.spent {"agent":"heron","tokens":0,"cost":9,"seconds":0,"calls":0}
   queue.stepped {"task":2,"kind":"step","name":"write"}
-{"until":31000,"existing":false}
+{"until":31000,"existing":false,"order":4,"reopened":[],"cancelling":false}
   queue.pushed {"queue":"search","task":4,"state":"ready"}
   queue.stepped {"task":2,"kind":"child","name":"search"}
-{"task":4,"state":"ready","existing":false}
+{"task":4,"state":"ready","existing":false,"order":5}
   queue.pushed {"queue":"research","task":5,"state":"ready"}
 {"task":5,"state":"ready","existing":false}
 

@@ -16,8 +16,8 @@
   queue.stepped {"task":2,"kind":"sleep","name":"month"}
   queue.stepped {"task":2,"kind":"signal","name":"stop"}
   queue.suspended {"task":2,"until":43200000}
-{"state":"waiting","over":[]}
+{"state":"waiting","over":[],"cancelling":false}
 {"state":"waiting","because":["it needs no worker while it waits for the sleep `month` until 1970-01-31 00:00:01 UTC, or the signal `stop` until 12:00:00 UTC","it becomes ready at 12:00:00 UTC","it has 2 steps, the last is `stop`; list them with `synod queue steps 2`"],"next":43200000}
   queue.cancelled {"task":2}
-{"tasks":[2],"ended":[],"left":[]}
+{"tasks":[2],"ended":[],"left":[],"compensating":[]}
 {"state":"cancelled","because":["cancelled at 1970-01-01 00:00:01 UTC; retry it with `synod queue retry 2`","it has 2 steps, the last is `stop`; list them with `synod queue steps 2`"],"next":0}

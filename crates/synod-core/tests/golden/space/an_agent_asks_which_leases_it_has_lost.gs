@@ -17,7 +17,7 @@
 {"tasks":[{"task":2,"fence":5,"attempt":1,"until":31000,"priority":100},{"task":3,"fence":6,"attempt":1,"until":31000,"priority":100}]}
 {"lost":[]}
   queue.cancelled {"task":3}
-{"tasks":[3],"ended":[],"left":[]}
+{"tasks":[3],"ended":[],"left":[],"compensating":[]}
 {"lost":[6]}
 {"lost":[5]}
   fleet.paused {"of":"agent","name":"heron","by":"owner"}

@@ -92,4 +92,4 @@ denied: `heron` belongs to another principal, and a credential acts only as its 
 # Whom a credential proves, it can ask itself.
 > ask robin/ space.me
 ---
-{"principal":"robin","role":"agent","prefixes":[],"answers":false}
+{"principal":"robin","role":"agent","prefixes":[],"answers":false,"space_id":"00000000-test"}

@@ -12,7 +12,9 @@ use serde_json::Value;
 use std::io::Write;
 use std::time::Duration;
 use synod_client::verbs::Field;
-use synod_client::verbs::queue::full::{ShowUsage, StepsReply, TreeReply};
+use synod_client::verbs::queue::full::{
+    OutputRecordStall, OutputRecordStallQuestion, ShowUsage, StepsReply, TreeReply,
+};
 use synod_core::machines::{COUNTERS, amount};
 
 /// How long to wait for a node that is away.
@@ -33,7 +35,7 @@ pub fn command(machine: Command) -> Command {
 /// Prints the output of a task.
 pub async fn follow(place: &Place, matches: &ArgMatches) -> Result<Exit, Failure> {
     let (space, task) = (place.patient(PATIENCE)?, matches.number("task").unwrap_or(0));
-    let mut records = space.queue().follow(task);
+    let mut records = space.queue().follow_full(task);
     let print = async {
         loop {
             let record = records.next().await?;
@@ -50,6 +52,7 @@ pub async fn follow(place: &Place, matches: &ArgMatches) -> Result<Exit, Failure
                     let reason = record.reason.as_ref().map(|reason| format!(": {}", show::harmless(reason)));
                     let state = record.state.as_deref().unwrap_or_default();
                     show::note(format!("task {task} is {state}{}", reason.unwrap_or_default()));
+                    record.stall.iter().for_each(note_stall);
                 }
             }
             out.flush()?;
@@ -61,6 +64,17 @@ pub async fn follow(place: &Place, matches: &ArgMatches) -> Result<Exit, Failure
         }
     };
     unless_interrupted(print).await.unwrap_or(Ok(Exit::Status(130)))
+}
+
+fn note_stall(stall: &OutputRecordStall) {
+    stall.because.iter().for_each(|sentence| show::note(format!("  {}", show::harmless(sentence))));
+    for OutputRecordStallQuestion { task, question, question_id, .. } in &stall.questions {
+        let id = question_id.map(|id| format!(" --question {id}")).unwrap_or_default();
+        show::note(format!(
+            "  task {task} asks: {}\n  synod answer {task} TEXT{id}",
+            show::harmless(question)
+        ));
+    }
 }
 
 /// `120 tokens, $0.03`.

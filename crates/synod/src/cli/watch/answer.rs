@@ -7,7 +7,7 @@
 //! The reply is sent at once. The message stays in the box, hidden from `inbox`, until everything before it has been answered too; then all of them are acknowledged together.
 
 use super::inbox::questions::{self, Question};
-use crate::cli::common::args::{Typed, word};
+use crate::cli::common::args::{Typed, option, word};
 use crate::cli::common::exit::{Exit, Failure};
 use crate::cli::common::pages::{ask, parse};
 use crate::cli::common::place::Place;
@@ -15,7 +15,7 @@ use crate::cli::show;
 use crate::cli::verbs::words;
 use clap::{ArgMatches, Command};
 use serde_json::{Value, json};
-use synod_client::verbs::{Verb, mail, queue};
+use synod_client::verbs::{mail, queue};
 use synod_client::{Error, Space};
 
 /// Lease on the box while answered messages are removed.
@@ -29,7 +29,15 @@ pub fn command() -> Command {
         .about("Answer a question listed by `inbox`")
         .arg(word("id", "ID", "Number of the task or the message").value_parser(clap::value_parser!(u64)))
         .arg(word("text", "TEXT", text).allow_hyphen_values(true))
-        .after_help("Example: synod answer 42 2")
+        .arg(
+            option(
+                "question",
+                "N",
+                "The id of the question, from `inbox`; the answer is refused unless it is still open",
+            )
+            .value_parser(clap::value_parser!(u64)),
+        )
+        .after_help("Example: synod answer 42 2 --question 7")
 }
 
 /// Answers the task or the message with this number.
@@ -41,14 +49,12 @@ pub async fn run(place: &Place, matches: &ArgMatches) -> Result<Exit, Failure> {
         let sent: mail::SendReply = parse(&reply)?;
         return place.say(reply, format!("answered message {id} with message {}", sent.message));
     };
-    let reply = if task.question.is_some() && task.state != "cancelled" {
-        let answer = said(id, member("answer", typed, Question::of_task(&task.into()).as_ref())?)?;
-        space.request("queue", "answer").body(format!("{{\"task\":{id},{answer}}}")).send().await?
-    } else {
-        // The node's refusal says what state the task is in.
-        let answer = queue::Answer { task: id, answer: typed.into(), choice: None };
-        space.call("queue", "answer", &answer.json()).await?.to_string()
-    };
+    let question = Question::of_task(&task.into());
+    let answer = said(id, member("answer", typed, question.as_ref())?)?;
+    let named = matches.number("question").or(question.and_then(|it| it.attached.question_id));
+    let named = named.map(|id| format!(",\"question_id\":{id}")).unwrap_or_default();
+    let reply =
+        space.request("queue", "answer").body(format!("{{\"task\":{id},{answer}{named}}}")).send().await?;
     let answered: queue::ReleaseReply = parse(&reply)?;
     place.say(reply, format!("answered task {id}; it is now {}", show::brief_text(&answered.state, 20)))
 }

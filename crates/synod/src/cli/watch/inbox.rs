@@ -42,7 +42,7 @@ pub fn command() -> Command {
         .arg(flag("watch", "Keep running, and show new questions as they arrive"))
         .arg(option("notify", "CMD", "Run CMD in a shell for each question; without CMD, show a desktop notification (notify-send, osascript)").num_args(0..=1).default_missing_value(""))
         .arg(option("read", "MESSAGE|all", "Remove the oldest message without an answer; `all` removes every message").conflicts_with_all(["watch", "notify"]))
-        .after_help("CMD gets SYNOD_TASK or SYNOD_MESSAGE, SYNOD_FROM and SYNOD_QUESTION in its environment, and the text with its options on standard input.\n\nExample: synod inbox --watch --notify")
+        .after_help("CMD gets SYNOD_TASK or SYNOD_MESSAGE, SYNOD_FROM, SYNOD_QUESTION and SYNOD_QUESTION_ID in its environment, and the text with its options on standard input.\n\nExample: synod inbox --watch --notify")
 }
 
 /// Shows open questions, and keeps watching if asked to.

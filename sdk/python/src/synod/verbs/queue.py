@@ -136,11 +136,14 @@ class ClaimTask(Record):
     restarts: int | None = None
     """How often it was restarted, or retried from a step."""
 
-    old_keys: bool = False
-    """The task was pushed before the setting `common_step_keys` was on."""
+    old_keys: int | None = None
+    """1 if the task was pushed before the setting `common_step_keys` was on."""
 
-    cancelling: bool = False
-    """The task was cancelled: begin no step, and suspend it with the wait `cancel`."""
+    cancelling: int | None = None
+    """The end of the grace period of its cancel: begin no step, and suspend it with the wait `cancel`."""
+
+    exclusive: str | None = None
+    """Its exclusive key."""
 
 
 class ClaimReply(Reply):
@@ -215,8 +218,8 @@ class FinishReply(Reply):
     stop: str | None = None
     """Why you get no more work. Left out as long as work goes on."""
 
-    unread: bool = False
-    """It has signals that it has not received."""
+    unread: int | None = None
+    """How many signals it has not received, if any."""
 
 
 class FinishAllTask(TypedDict):
@@ -378,6 +381,12 @@ class SuspendWait(TypedDict):
 
     input: NotRequired[int]
     """A checksum of the call's input, which `steps` returns."""
+
+    details: NotRequired[Any]
+    """What a person needs to answer, such as a draft: any JSON."""
+
+    schema: NotRequired[Any]
+    """The JSON Schema of the answer. An answer that does not fit is refused."""
 
 
 class SuspendReply(Reply):
@@ -630,7 +639,16 @@ class ShowReply(Reply):
     """The principal that its question is for; left out if it is for a person."""
 
     question_id: int | None = None
-    """The id of its open question, if that is a step."""
+    """The id of its open question: send it with the answer."""
+
+    details: Any = None
+    """What a person needs to answer, such as a draft: any JSON."""
+
+    schema: Any = None
+    """The JSON Schema of the answer. An answer that does not fit is refused."""
+
+    exclusive: str | None = None
+    """Its exclusive key."""
 
 
 class ListReply(Page["ShowReply"]):
@@ -872,8 +890,44 @@ class StepsReply(Page["StepsStep"]):
     """With `news`: nothing has changed."""
 
 
+class OutputRecordStallQuestion(Record):
+    """The open questions of the task, of its children and of theirs; at most 100."""
+
+    task: int
+    """The task that asks."""
+
+    question_id: int | None = None
+    """Send it with the answer."""
+
+    question: str
+    """Its text."""
+
+    options: Sequence[str] = ()
+    """Suggested answers."""
+
+    details: Any = None
+    """What a person needs to answer, such as a draft: any JSON."""
+
+    schema: Any = None
+    """The JSON Schema of the answer. An answer that does not fit is refused."""
+
+
+class OutputRecordStall(Record):
+    """With a state: what keeps the run from going on. The state is repeated when this changes."""
+
+    _records = {"questions": OutputRecordStallQuestion}
+
+    because: Sequence[str] = ()
+    """Why its task waits, in sentences."""
+
+    questions: Sequence[OutputRecordStallQuestion] = ()
+    """The open questions of the task, of its children and of theirs; at most 100."""
+
+
 class OutputRecord(Record):
     """The records, oldest first."""
+
+    _records = {"stall": OutputRecordStall}
 
     cursor: str
     """Send it as `from` to continue after this record."""
@@ -904,6 +958,12 @@ class OutputRecord(Record):
 
     data: Any = None
     """What the task has emitted."""
+
+    stall: OutputRecordStall | None = None
+    """With a state: what keeps the run from going on. The state is repeated when this changes."""
+
+    inside: str | None = None
+    """The path of the step around that of the chunk, such as the tool that runs a sub-agent."""
 
 
 class OutputReply(Reply):
@@ -1070,6 +1130,15 @@ class CallsCall(Record):
     result: Any = None
     """The result."""
 
+    question_id: int | None = None
+    """The id of the question: send it with the answer."""
+
+    details: Any = None
+    """What a person needs to answer, such as a draft: any JSON."""
+
+    schema: Any = None
+    """The JSON Schema of the answer. An answer that does not fit is refused."""
+
 
 class CallsReply(Page["CallsCall"]):
     """The reply to `queue.calls`."""
@@ -1179,6 +1248,7 @@ class Queue(Handle):
         lease_ms: int | None = None,
         wait_ms: int | None = None,
         session: bool = False,
+        process: int | None = None,
     ) -> ClaimReply:
         """Claim tasks from a queue, and wait for one if there are none.
 
@@ -1190,8 +1260,9 @@ class Queue(Handle):
             lease_ms: Duration of the lease in milliseconds. Default: the setting `lease_ms`.
             wait_ms: How long to wait when no task is ready, in milliseconds. Default: do not wait.
             session: Bind the leases to your session: they last as long as it does, and each of its calls renews them. Requires a joined agent.
+            process: The number that your process sends with `attend`. The leases end soon after it has died.
         """
-        return self._call("claim", ClaimReply, {"queue": queue}, max=max, lease_ms=lease_ms, wait_ms=wait_ms, session=session or None)
+        return self._call("claim", ClaimReply, {"queue": queue}, max=max, lease_ms=lease_ms, wait_ms=wait_ms, session=session or None, process=process)
 
     def extend(
         self,
@@ -1278,6 +1349,8 @@ class Queue(Handle):
         usage: FinishUsage | None = None,
         causes: Sequence[int] | None = None,
         strict: bool = False,
+        outage: bool = False,
+        discard: Sequence[int] | None = None,
     ) -> FailReply:
         """Report that an attempt failed.
 
@@ -1292,8 +1365,10 @@ class Queue(Handle):
             usage: What the attempt has used since the last report.
             causes: The `order` of each recorded failure that has caused this one.
             strict: Do not reopen a failure that the program has acted on.
+            outage: A service that the task needs is down. For `outage_max_ms` the attempt does not count, unless it is the only one.
+            discard: The `order` of each recorded result with which no attempt can succeed. These steps run again.
         """
-        return self._call("fail", FailReply, {"task": task, "fence": fence}, reason=reason, fatal=fatal or None, retry_ms=retry_ms, usage=usage, causes=causes, strict=strict or None)
+        return self._call("fail", FailReply, {"task": task, "fence": fence}, reason=reason, fatal=fatal or None, retry_ms=retry_ms, usage=usage, causes=causes, strict=strict or None, outage=outage or None, discard=discard)
 
     def release(
         self,
@@ -1354,6 +1429,8 @@ class Queue(Handle):
         step: bool = False,
         digest: str | None = None,
         to: Literal["person", "caller"] | None = None,
+        details: Any = None,
+        schema: Any = None,
     ) -> ReleaseReply:
         """Park a task that you hold until a person answers a question.
 
@@ -1367,8 +1444,10 @@ class Queue(Handle):
             step: Record the answer as a step.
             digest: Any short text to keep with that step.
             to: Who is asked. Default: a person.
+            details: What a person needs to answer, such as a draft: any JSON.
+            schema: The JSON Schema of the answer. An answer that does not fit is refused.
         """
-        return self._call("park", ReleaseReply, {"task": task, "fence": fence, "question": question}, options=options, step=step or None, digest=digest, to=to)
+        return self._call("park", ReleaseReply, {"task": task, "fence": fence, "question": question}, options=options, step=step or None, digest=digest, to=to, details=details, schema=schema)
 
     def answer(
         self,
@@ -1376,7 +1455,7 @@ class Queue(Handle):
         answer: Any,
         *,
         choice: int | None = None,
-        id: int | None = None,
+        question_id: int | None = None,
     ) -> ReleaseReply:
         """Answer the question about a parked task. Requires an admin, a principal granted `answers`, or the caller that is asked; the agent that asked cannot answer.
 
@@ -1386,9 +1465,9 @@ class Queue(Handle):
             task: The task's number.
             answer: The answer: any JSON.
             choice: The number of the suggested answer that this is, from 1. The node adds it if the answer is the text of one.
-            id: The `question_id` of the task. The answer is refused if that question is no longer open.
+            question_id: The `question_id` of the task. The answer is refused if that question is no longer open.
         """
-        return self._call("answer", ReleaseReply, {"task": task, "answer": answer}, choice=choice, id=id)
+        return self._call("answer", ReleaseReply, {"task": task, "answer": answer}, choice=choice, question_id=question_id)
 
     def cancel(
         self,
@@ -1735,6 +1814,22 @@ class Queue(Handle):
         """
         return self._call("annotate", ReleaseReply, {"task": task, "fence": fence}, warning=warning, cancel_grace_ms=cancel_grace_ms)
 
+    def attend(
+        self,
+        process: int,
+        *,
+        wait_ms: int | None = None,
+    ) -> Reply:
+        """Wait, to show that your process is alive. If the connection closes, the leases that it has claimed with `process` end after `gone_ms`.
+
+        Use it in a worker that reaches the node without a proxy.
+
+        Args:
+            process: A random number that stands for your process.
+            wait_ms: How long to wait, in milliseconds. Default: not at all.
+        """
+        return self._call("attend", Reply, {"process": process}, wait_ms=wait_ms)
+
     def show(
         self,
         task: int,
@@ -2029,9 +2124,10 @@ class AsyncQueue(AsyncHandle):
         lease_ms: int | None = None,
         wait_ms: int | None = None,
         session: bool = False,
+        process: int | None = None,
     ) -> ClaimReply:
         """Claim tasks from a queue, and wait for one if there are none. See `Queue.claim`."""
-        return await self._call("claim", ClaimReply, {"queue": queue}, max=max, lease_ms=lease_ms, wait_ms=wait_ms, session=session or None)
+        return await self._call("claim", ClaimReply, {"queue": queue}, max=max, lease_ms=lease_ms, wait_ms=wait_ms, session=session or None, process=process)
 
     async def extend(
         self,
@@ -2085,9 +2181,11 @@ class AsyncQueue(AsyncHandle):
         usage: FinishUsage | None = None,
         causes: Sequence[int] | None = None,
         strict: bool = False,
+        outage: bool = False,
+        discard: Sequence[int] | None = None,
     ) -> FailReply:
         """Report that an attempt failed. See `Queue.fail`."""
-        return await self._call("fail", FailReply, {"task": task, "fence": fence}, reason=reason, fatal=fatal or None, retry_ms=retry_ms, usage=usage, causes=causes, strict=strict or None)
+        return await self._call("fail", FailReply, {"task": task, "fence": fence}, reason=reason, fatal=fatal or None, retry_ms=retry_ms, usage=usage, causes=causes, strict=strict or None, outage=outage or None, discard=discard)
 
     async def release(
         self,
@@ -2126,9 +2224,11 @@ class AsyncQueue(AsyncHandle):
         step: bool = False,
         digest: str | None = None,
         to: Literal["person", "caller"] | None = None,
+        details: Any = None,
+        schema: Any = None,
     ) -> ReleaseReply:
         """Park a task that you hold until a person answers a question. See `Queue.park`."""
-        return await self._call("park", ReleaseReply, {"task": task, "fence": fence, "question": question}, options=options, step=step or None, digest=digest, to=to)
+        return await self._call("park", ReleaseReply, {"task": task, "fence": fence, "question": question}, options=options, step=step or None, digest=digest, to=to, details=details, schema=schema)
 
     async def answer(
         self,
@@ -2136,10 +2236,10 @@ class AsyncQueue(AsyncHandle):
         answer: Any,
         *,
         choice: int | None = None,
-        id: int | None = None,
+        question_id: int | None = None,
     ) -> ReleaseReply:
         """Answer the question about a parked task. Requires an admin, a principal granted `answers`, or the caller that is asked; the agent that asked cannot answer. See `Queue.answer`."""
-        return await self._call("answer", ReleaseReply, {"task": task, "answer": answer}, choice=choice, id=id)
+        return await self._call("answer", ReleaseReply, {"task": task, "answer": answer}, choice=choice, question_id=question_id)
 
     async def cancel(
         self,
@@ -2327,6 +2427,15 @@ class AsyncQueue(AsyncHandle):
     ) -> ReleaseReply:
         """Store a warning about a task that you hold, or give it a grace period for cancels. See `Queue.annotate`."""
         return await self._call("annotate", ReleaseReply, {"task": task, "fence": fence}, warning=warning, cancel_grace_ms=cancel_grace_ms)
+
+    async def attend(
+        self,
+        process: int,
+        *,
+        wait_ms: int | None = None,
+    ) -> Reply:
+        """Wait, to show that your process is alive. If the connection closes, the leases that it has claimed with `process` end after `gone_ms`. See `Queue.attend`."""
+        return await self._call("attend", Reply, {"process": process}, wait_ms=wait_ms)
 
     async def show(
         self,

@@ -170,7 +170,7 @@ verbs! {
             wait_ms: Option<u64> [0..=3_600_000],
             /// Bind the leases to your session: they last as long as it does. Requires a joined agent.
             session: bool,
-        } -> Taken: Normal Write does [HandsOut] on [pipeline] args ["pipeline", "stage"] refuses [Invalid, NotFound, Exhausted, Unsupported]
+        } -> Taken: Normal Write does [HandsOut] on [pipeline] args ["pipeline", "stage"] refuses [Invalid, NotFound, Exhausted, Held, Unsupported]
             model "Use it to get your next job; finish, fail or extend it with its fence before the lease ends."
             example r#"{"pipeline":"review","stage":"read","wait_ms":50000}"#,
         /// Extend the lease of a job that you hold.

@@ -23,7 +23,9 @@ impl Queues {
         self.cancel_step(task).into_iter().for_each(|number| self.delete_step(task, number));
         let Course { escaped, is_strict, .. } = self.course(task);
         self.reopen(task, Reopening { escaped: &escaped, is_strict, by_operator: true, inside: "" });
-        self.with_course(task, |course| (course.forgiven, course.is_retried) = (0, true));
+        self.with_course(task, |course| {
+            (course.forgiven, course.is_retried, course.outage) = (0, true, None)
+        });
         self.unpin(task);
         let Some(&Owner { parent, step, .. }) = self.tables.owners.get(task) else { return Ok(()) };
         if self.tables.tasks.has(parent) {
@@ -76,6 +78,16 @@ impl Queues {
                 Ok(true)
             }
         }
+    }
+
+    /// Forgets the results with these numbers, and their output. What they have used stays counted.
+    pub(in super::super) fn discard(&mut self, task: Serial, orders: &[u32]) {
+        let is_meant =
+            |row: &StepRow| row.kind == StepKind::Step && row.order.is_some_and(|it| orders.contains(&it));
+        let steps: Vec<u32> =
+            self.steps_after(task, 0).filter(|(_, row)| is_meant(row)).map(|it| it.0).collect();
+        steps.into_iter().for_each(|number| self.delete_step(task, number));
+        self.withdraw(task, 0, |own, _, chunk| own.is_unrecorded(task, chunk));
     }
 
     /// Forgets a step and all that came after it.
@@ -137,7 +149,7 @@ impl Queues {
             return State::Cancelled;
         }
         self.forget_from(cx, task, 1, "its parent has restarted", out);
-        self.reset_failures(cx.caller.agent);
+        self.reset_failures(task, cx.caller.agent);
         if let Some(row) = self.tables.tasks.edit(task) {
             row.attempts = 0;
         }

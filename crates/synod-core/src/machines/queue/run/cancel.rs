@@ -91,11 +91,11 @@ impl Queues {
         settings: &Settings,
         out: &mut Out,
     ) {
-        self.tables.deadlines.del(task);
         if self.is_cancelling(task) {
             self.warn(task, "its grace period ended before it had handled its cancel; check its steps, and raise `cancel_grace`");
             return self.complete_cancel(task, now, settings, out);
         }
+        self.tables.deadlines.del(task);
         let reason = "its deadline has passed";
         let is_leased = self.tables.leases.has(task);
         if !self.cancel_gently(task, Some(reason), now, settings, out) && !is_leased {

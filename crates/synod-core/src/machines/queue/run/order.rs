@@ -96,7 +96,13 @@ impl Queues {
             self.with_course(task, |it| (it.has_failed, it.forgiven, it.is_stuck, it.is_retried) = next);
         }
         if !has_failed {
-            self.reset_failures(agent);
+            if self.tables.courses.get(task).is_some_and(|course| course.outage.is_some()) {
+                self.with_course(task, |course| course.outage = None);
+            }
+            // A broken worker may still get through the first steps of each task.
+            if recovers {
+                self.reset_failures(task, agent);
+            }
             if self.tables.extras.get(task).is_some_and(|extra| extra.released.is_some()) {
                 self.with_extra(task, |extra| extra.released = None);
             }

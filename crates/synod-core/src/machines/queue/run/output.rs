@@ -14,7 +14,7 @@ struct Cursor {
     chunk: u64,
     /// The index of the progress note.
     note: u64,
-    /// The state, from 1.
+    /// The state, from 1, in three bits; above them the mark of what it waits for.
     state: u64,
 }
 
@@ -44,6 +44,8 @@ impl Cursor {
             result: None,
             reason: None,
             chunk: None,
+            stall: None,
+            inside: None,
         }
     }
 }
@@ -131,18 +133,24 @@ impl Queues {
         }
         let chunks = self.chunks_after(task, u32::try_from(cursor.chunk).unwrap_or(u32::MAX));
         let page = Pager::new(read.limit).weigh(chunks, |chunk| Some((chunk.1.data.len.into(), chunk)));
-        for (number, ChunkRow { data, step, .. }) in page.rows {
+        for (number, ChunkRow { data, step, inside, .. }) in page.rows {
             cursor.chunk = number.into();
             let chunk = Some(Reference::new(data.index, data.ordinal));
-            records.push(OutputShown { step: step.clone(), chunk, ..cursor.record(OutputKind::Chunk) });
+            records.push(OutputShown {
+                step: step.clone(),
+                inside: inside.clone(),
+                chunk,
+                ..cursor.record(OutputKind::Chunk)
+            });
         }
         if page.rest.is_none() {
-            self.show_changes(task, state, &mut cursor, &mut records);
+            let stall = view.settings.rules().holds_conversations().then(|| self.stall(view, task)).flatten();
+            self.show_changes(task, (state, stall), &mut cursor, &mut records);
         }
         if view.rights.is_outsider() {
             records.retain(|record| record.kind != OutputKind::Note);
             for record in &mut records {
-                record.chunk = record.chunk.map(Reference::anonymous);
+                (record.chunk, record.inside) = (record.chunk.map(Reference::anonymous), None);
                 (record.step, record.reason) =
                     (None, record.reason.take().filter(|_| self.asked_of(task).is_some()));
             }
@@ -152,7 +160,13 @@ impl Queues {
     }
 
     /// Adds the note and the state of a task, if the reader has not seen them.
-    fn show_changes(&self, task: Serial, state: State, cursor: &mut Cursor, records: &mut Vec<OutputShown>) {
+    fn show_changes(
+        &self,
+        task: Serial,
+        (state, stall): (State, Option<Stall>),
+        cursor: &mut Cursor,
+        records: &mut Vec<OutputShown>,
+    ) {
         if let Some(index) = self.tables.notes.get(task).map(|note| note.view().index.0)
             && std::mem::replace(&mut cursor.note, index) != index
         {
@@ -163,7 +177,8 @@ impl Queues {
         }
         // After a retry, new records end with the final state again.
         let is_last = state.ended() && !records.is_empty();
-        if std::mem::replace(&mut cursor.state, state as u64 + 1) == state as u64 + 1 && !is_last {
+        let seen = state as u64 + 1 + (stall.as_ref().map_or(0, Stall::mark) << 3);
+        if std::mem::replace(&mut cursor.state, seen) == seen && !is_last {
             return;
         }
         let reason = match state {
@@ -172,6 +187,12 @@ impl Queues {
             _ => None,
         };
         let result = self.tables.results.get(task).map(|_| BodyOf(Serial(task.0 | RESULT)));
-        records.push(OutputShown { state: Some(state), result, reason, ..cursor.record(OutputKind::State) });
+        records.push(OutputShown {
+            state: Some(state),
+            result,
+            reason,
+            stall,
+            ..cursor.record(OutputKind::State)
+        });
     }
 }

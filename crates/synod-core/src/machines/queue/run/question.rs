@@ -3,12 +3,47 @@
 use super::super::*;
 use super::rows::Details;
 use crate::entry::Payload;
+use crate::machines::{hold, let_go};
 use crate::refusal;
 
 /// How long a question waits for the running steps of its task. They may be waiting for its answer.
 const LINGER_MS: u64 = 5_000;
 
+/// The details of a question, and the schema of its answer.
+type Attached<'a> = [Option<Payload<'a>>; 2];
+
+pub(in super::super) fn check_details(cx: &Context<'_>, attached: Attached<'_>) -> Result<(), Refusal> {
+    attached.iter().flatten().try_for_each(|payload| cx.settings.takes("the payload", payload.len.into()))
+}
+
 impl Queues {
+    pub(in super::super) fn keep_details(&mut self, cx: &Context<'_>, task: Serial, attached: Attached<'_>) {
+        self.drop_details(task);
+        let Tables { details, schemas, bytes, .. } = &mut self.tables;
+        for (of, payload) in [details, schemas].into_iter().zip(attached) {
+            payload.iter().for_each(|payload| hold(of, bytes, task, Body::new(cx.moment.index, payload)));
+        }
+    }
+
+    pub(in super::super) fn drop_details(&mut self, task: Serial) {
+        let Tables { details, schemas, bytes, .. } = &mut self.tables;
+        let_go(details, bytes, task);
+        let_go(schemas, bytes, task);
+    }
+
+    /// Gives the question of a parked task its id. One that is no step takes a number that no step has.
+    pub(in super::super) fn number_question(&mut self, cx: &Context<'_>, task: Serial) {
+        if cx.settings.rules().holds_conversations() {
+            let id = Some(self.run(task).asking).filter(|id| *id > 0).unwrap_or_else(|| self.number(task));
+            self.with_extra(task, |extra| extra.question_id = Some(id));
+        }
+    }
+
+    /// That id, while the question is shown.
+    pub(in super::super) fn numbered_question(&self, task: Serial) -> Option<u32> {
+        self.tables.extras.get(task).filter(|extra| extra.question.is_some())?.question_id
+    }
+
     /// Opens the step for the answer to a question.
     pub(in super::super) fn ask_as_step(
         &mut self,
@@ -41,6 +76,7 @@ impl Queues {
     ) {
         let is_new = self.with_run(task, |run| std::mem::replace(&mut run.asking, number)) != number;
         let question = wait.question.unwrap_or_default();
+        self.keep_details(cx, task, [wait.details, wait.schema]);
         self.address_question(task, wait.to);
         self.set_aside(cx, task, question, wait.options.clone(), None, out);
         if is_new {
@@ -71,8 +107,9 @@ impl Queues {
             wait.question.filter(|_| wait.to != Some(Whom::Caller) || !self.tables.calls.has(task))?;
         self.with_extra(task, |extra| {
             (extra.question, extra.options) = (Some(question.into()), wait.options.clone());
-            extra.asker = Some(cx.caller.agent);
+            (extra.asker, extra.question_id) = (Some(cx.caller.agent), Some(number));
         });
+        self.keep_details(cx, task, [wait.details, wait.schema]);
         if self.with_run(task, |run| std::mem::replace(&mut run.asking, number)) != number {
             out.event(&TaskParked { task, question });
             self.alert(cx, task, question, out);
@@ -87,6 +124,7 @@ impl Queues {
     }
 
     pub(in super::super) fn hide_question(&mut self, task: Serial) {
+        self.drop_details(task);
         self.with_extra(task, |extra| {
             (extra.question, extra.options, extra.asker) = (None, Vec::new(), None)
         });
@@ -101,7 +139,9 @@ impl Queues {
     }
 
     pub(in super::super) fn question_id(&self, task: Serial) -> Option<u32> {
-        Some(self.run(task).asking).filter(|id| *id > 0 && self.is_unfinished(task))
+        let is_parked = self.tables.tasks.get(task)?.state == State::Parked;
+        let of_step = Some(self.run(task).asking).filter(|id| *id > 0 && self.is_unfinished(task));
+        of_step.or(self.numbered_question(task).filter(|_| is_parked))
     }
 
     /// Refuses an answer to a question that is not the open one.

@@ -139,7 +139,8 @@ impl Queues {
         let task = fail.task;
         let Some(before) = self.tables.courses.get(task).cloned() else { return Sequel::Usual };
         let mut failures = self.failures(task, "", fail.strict);
-        let is_own = fail.causes.is_empty() && failures.iter().all(|it| it.is_followed || it.needs_operator);
+        let is_explained = fail.outage || !fail.causes.is_empty() || !fail.discard.is_empty();
+        let is_own = !is_explained && failures.iter().all(|it| it.is_followed || it.needs_operator);
         self.with_course(task, |course| {
             (course.escaped, course.is_strict) = (fail.causes.clone(), fail.strict);
             (course.has_failed, course.is_stuck, course.is_retried) = (true, is_own, false);

@@ -55,6 +55,8 @@ record! {
         cancel: Option<Box<str>>,
         /// Oldest first.
         warnings: Vec<Box<str>>,
+        /// When an outage began to keep it from making progress.
+        outage: Option<Millis>,
     }
     /// A payload in the log.
     #[derive(Copy)]

@@ -4,6 +4,7 @@
 //! A wait that takes a signal or a key ends only alone, so the program gets it before it can cancel that wait.
 
 use super::super::*;
+use super::check_details;
 use super::rows::Details;
 use super::turn::{WHOLE, check_key};
 use crate::refusal;
@@ -172,6 +173,7 @@ impl Queues {
     ) -> Result<Awaited, Refusal> {
         use StepKind::{Answer, Hold, Signal, Sleep};
         let task = suspend.task;
+        check_details(cx, [wait.details, wait.schema])?;
         let named = [(Sleep, wait.sleep), (Signal, wait.signal), (Answer, wait.question), (Hold, wait.hold)];
         let mut named = named.into_iter().filter_map(|(kind, name)| Some((kind, name?)));
         let (kind, name) = match (named.next(), named.next(), wait.children.is_empty(), wait.cancel) {

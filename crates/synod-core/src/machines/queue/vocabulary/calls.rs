@@ -136,6 +136,12 @@ record! {
         body: Option<BodyOf>,
         /// The result.
         result: Option<BodyOf>,
+        /// The id of the question: send it with the answer.
+        question_id: Option<u32>,
+        /// What a person needs to answer, such as a draft: any JSON.
+        details: Option<BodyOf>,
+        /// The JSON Schema of the answer. An answer that does not fit is refused.
+        schema: Option<BodyOf>,
     }
     /// A page of calls; the one that changed its phase last comes first.
     pub struct CallsShown {

@@ -89,6 +89,8 @@ verbs! {
             wait_ms: Option<u64> [0..=3_600_000],
             /// Bind the leases to your session: they last as long as it does, and each of its calls renews them. Requires a joined agent.
             session: bool,
+            /// The number that your process sends with `attend`. The leases end soon after it has died.
+            process: Option<u64> [1..=9_007_199_254_740_991],
         } -> Claimed: Normal Write does [HandsOut] on [queue] args ["queue"] refuses [Invalid, Exhausted, Held, Unsupported]
             model "Use it to get your next task; finish, fail or extend it with its fence before the lease ends."
             example r#"{"queue":"q","max":1,"lease_ms":30000,"wait_ms":1000}"#,
@@ -155,6 +157,10 @@ verbs! {
             causes: Vec<u32> [0..=1000],
             /// Do not reopen a failure that the program has acted on.
             strict: bool,
+            /// A service that the task needs is down. For `outage_max_ms` the attempt does not count, unless it is the only one.
+            outage: bool,
+            /// The `order` of each recorded result with which no attempt can succeed. These steps run again.
+            discard: Vec<u32> [0..=100],
         } -> Failed: Reserved Write does [EndsWork] on [queue_of(task)] args ["task", "fence"] refuses [NotFound, Stale]
             model "Use it when you cannot do the task; it is tried again later unless `fatal` is set or its attempts are used up."
             example r#"{"task":871,"fence":880,"reason":"the file is locked"}"#,
@@ -202,6 +208,10 @@ verbs! {
             digest: Option<&'a str> [1..=64],
             /// Who is asked. Default: a person.
             to: Option<Whom>,
+            /// What a person needs to answer, such as a draft: any JSON.
+            details: Option<Payload<'a>>,
+            /// The JSON Schema of the answer. An answer that does not fit is refused.
+            schema: Option<Payload<'a>>,
         } -> Moved: Reserved Write does [EndsWork] on [queue_of(task)] args ["task", "fence", "question"] refuses [NotFound, Stale, Exhausted]
             model "Use it when a person must decide; the worker that claims the task after the answer gets the answer with it."
             example r#"{"task":871,"fence":880,"question":"delete the old index?","options":["yes","no"]}"#,
@@ -214,7 +224,7 @@ verbs! {
             /// The number of the suggested answer that this is, from 1. The node adds it if the answer is the text of one.
             choice: Late<u32>,
             /// The `question_id` of the task. The answer is refused if that question is no longer open.
-            id: Late<u32>,
+            question_id: Late<u32>,
         } -> Moved: Reserved Write does [Governs, Runs] needs [Choice] on [queue_of(task)] args ["task", "answer"] refuses [NotFound, Conflict, Invalid]
             model "For people only: an agent must not answer a question that was put to a person." example r#"{"task":871,"answer":"yes"}"#,
         /// Cancel tasks, also those that are leased.
@@ -421,5 +431,14 @@ verbs! {
         } -> Moved: Reserved Write does [EndsWork] on [queue_of(task)] args ["task", "fence"] refuses [NotFound, Stale]
             model "Use it when a run departs from its recorded steps."
             example r#"{"task":871,"fence":880,"warning":"the step `plan` was skipped"}"#,
+        /// Wait, to show that your process is alive. If the connection closes, the leases that it has claimed with `process` end after `gone_ms`.
+        31 attend Attend(Attend) {
+            /// A random number that stands for your process.
+            process: u64 [1..=9_007_199_254_740_991],
+            /// How long to wait, in milliseconds. Default: not at all.
+            wait_ms: Option<u64> [0..=3_600_000],
+        } -> Attended: Reserved Write does [EndsWork] on [] args ["process"] refuses [Unsupported]
+            model "Use it in a worker that reaches the node without a proxy."
+            example r#"{"process":7}"#,
     }
 }

@@ -113,8 +113,14 @@ record! {
         caller: Option<Box<str>>,
         /// The principal that its question is for; left out if it is for a person.
         asked_of: Option<Box<str>>,
-        /// The id of its open question, if that is a step.
+        /// The id of its open question: send it with the answer.
         question_id: Option<u32>,
+        /// What a person needs to answer, such as a draft: any JSON.
+        details: Option<BodyOf>,
+        /// The JSON Schema of the answer. An answer that does not fit is refused.
+        schema: Option<BodyOf>,
+        /// Its exclusive key.
+        exclusive: Option<Box<str>>,
     }
     /// A page of tasks, by number.
     pub struct Listed {

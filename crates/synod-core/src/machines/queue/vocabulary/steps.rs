@@ -100,6 +100,10 @@ record! {
         seen: Option<u32> [0..=4_294_967_295],
         /// A checksum of the call's input, which `steps` returns.
         input: Option<u32> [0..=4_294_967_295],
+        /// What a person needs to answer, such as a draft: any JSON.
+        details: Option<Payload<'a>>,
+        /// The JSON Schema of the answer. An answer that does not fit is refused.
+        schema: Option<Payload<'a>>,
     }
     /// A piece of output.
     pub struct NewChunk<'a> {
@@ -229,6 +233,32 @@ record! {
         /// The question of a parked task, or why the last attempt of a dead or cancelled one has ended.
         reason: Option<Box<str>>,
         chunk: Option<Reference<ChunkData<'static>>>,
+        /// With a state: what keeps the run from going on. The state is repeated when this changes.
+        stall: Option<Stall>,
+        /// The path of the step around that of the chunk, such as the tool that runs a sub-agent.
+        inside: Option<Box<str>>,
+    }
+    /// What a run waits for.
+    pub struct Stall {
+        /// Why its task waits, in sentences.
+        because: Vec<Box<str>>,
+        /// The open questions of the task, of its children and of theirs; at most 100.
+        questions: Vec<QuestionShown>,
+    }
+    /// An open question.
+    pub struct QuestionShown {
+        /// The task that asks.
+        task: Serial,
+        /// Send it with the answer.
+        question_id: Option<u32>,
+        /// Its text.
+        question: Box<str>,
+        /// Suggested answers.
+        options: Vec<Box<str>>,
+        /// What a person needs to answer, such as a draft: any JSON.
+        details: Option<BodyOf>,
+        /// The JSON Schema of the answer. An answer that does not fit is refused.
+        schema: Option<BodyOf>,
     }
     /// A page of a task's output.
     pub struct Outputs {

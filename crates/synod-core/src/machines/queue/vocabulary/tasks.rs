@@ -118,11 +118,15 @@ record! {
         emitted: Option<u64>,
         /// How often it was restarted, or retried from a step.
         restarts: Option<u32>,
-        /// The task was pushed before the setting `common_step_keys` was on.
-        old_keys: bool,
-        /// The task was cancelled: begin no step, and suspend it with the wait `cancel`.
-        cancelling: bool,
+        /// 1 if the task was pushed before the setting `common_step_keys` was on.
+        old_keys: Option<u8>,
+        /// The end of the grace period of its cancel: begin no step, and suspend it with the wait `cancel`.
+        cancelling: Option<Millis>,
+        /// Its exclusive key.
+        exclusive: Option<Box<str>>,
     }
+    /// The time of an `attend` is over; send the next.
+    pub struct Attended {}
     /// Tasks that are leased to you; empty when none became ready in time.
     pub struct Claimed {
         /// The tasks, by priority.
@@ -159,8 +163,8 @@ record! {
         tasks: Vec<Granted>,
         /// Why you get no more work. Left out as long as work goes on.
         stop: Option<Box<str>>,
-        /// It has signals that it has not received.
-        unread: bool,
+        /// How many signals it has not received, if any.
+        unread: Option<u64>,
     }
     /// One finished task of a batch.
     pub struct DoneTask<'a> {

@@ -149,7 +149,7 @@ verbs! {
             wait_ms: Option<u64> [0..=3_600_000],
             /// Duration of the leases in milliseconds; they end earlier if your session ends. Default: the setting `lease_ms`.
             lease_ms: Option<u64> [100..=86_400_000],
-        } -> Fetched: Normal Write does [HandsOut] on [read_by(group)] args ["group"] refuses [NotFound, Exhausted, Unsupported]
+        } -> Fetched: Normal Write does [HandsOut] on [read_by(group)] args ["group"] refuses [NotFound, Exhausted, Held, Unsupported]
             model "Use it to get your next messages; acknowledge each with its fence before its lease ends, or another member gets it."
             example r#"{"group":"billing","max":10,"wait_ms":1000}"#,
         /// Acknowledge a message: the group is done with it.

@@ -79,6 +79,10 @@ impl Notify {
             .env_remove("SYNOD_TASK")
             .env_remove("SYNOD_MESSAGE")
             .env(number, question.id.to_string())
+            .env(
+                "SYNOD_QUESTION_ID",
+                question.attached.question_id.map(|id| id.to_string()).unwrap_or_default(),
+            )
             .env("SYNOD_FROM", question.from.as_deref().map(show::harmless).unwrap_or_default())
             .env("SYNOD_QUESTION", show::cut(&text, ENV_MAX))
             .stdin(Stdio::piped())

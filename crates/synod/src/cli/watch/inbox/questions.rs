@@ -32,13 +32,28 @@ pub struct Parked {
     pub asker: Option<String>,
     /// The command or the body that a question of the node is about, as JSON text.
     pub content: Option<String>,
+    /// What its question has besides its words.
+    pub attached: Attached,
+}
+
+/// The id of a question, its details, and the schema of its answer.
+#[derive(Clone, Debug, Default, PartialEq, Deserialize)]
+pub struct Attached {
+    pub question_id: Option<u64>,
+    pub details: Option<Value>,
+    pub schema: Option<Value>,
 }
 
 impl From<Whole<queue::ShowReply>> for Parked {
     fn from(task: Whole<queue::ShowReply>) -> Parked {
         // Only the JSON tells a missing body from `null`.
         let content = text_of(&task.json, "body").filter(|_| task.matter.is_some()).map(String::from);
-        Parked { task: task.fields, asker: None, content }
+        Parked {
+            task: task.fields,
+            asker: None,
+            content,
+            attached: Attached::deserialize(&task.json).unwrap_or_default(),
+        }
     }
 }
 
@@ -85,11 +100,13 @@ pub struct Question {
     pub options: Vec<String>,
     /// When it was asked.
     pub since: u64,
+    /// Empty for a message.
+    pub attached: Attached,
 }
 
 impl Question {
     /// From a task; `None` if it has no question.
-    pub fn of_task(Parked { task, asker, content }: &Parked) -> Option<Question> {
+    pub fn of_task(Parked { task, asker, content, attached }: &Parked) -> Option<Question> {
         let content = content.as_ref().map_or(String::new(), |content| format!("\n{content}"));
         Some(Question {
             mail: false,
@@ -99,6 +116,7 @@ impl Question {
             text: task.question.clone()? + &content,
             options: task.options.clone(),
             since: task.at,
+            attached: attached.clone(),
         })
     }
 
@@ -120,12 +138,13 @@ impl Question {
             text,
             options: options.filter_map(Value::as_str).map(str::to_owned).collect(),
             since: message.sent,
+            attached: Attached::default(),
         }
     }
 
     /// Identifies the question: a task can be parked again with another one.
     pub fn identity(&self) -> (u64, String) {
-        (self.id, format!("{} {}", self.since, self.text))
+        (self.id, format!("{} {}", self.attached.question_id.unwrap_or(self.since), self.text))
     }
 
     /// The asking agent, for people.
@@ -138,7 +157,10 @@ impl Question {
         match (&self.from, self.mail) {
             // The node takes no mail.
             (Some(from), true) if from == "synod" => format!("synod inbox --read {}", self.id),
-            _ => format!("synod answer {} {}", self.id, if self.options.is_empty() { "TEXT" } else { "1" }),
+            _ => {
+                let id = self.attached.question_id.map(|id| format!(" --question {id}")).unwrap_or_default();
+                format!("synod answer {} {}{id}", self.id, if self.options.is_empty() { "TEXT" } else { "1" })
+            }
         }
     }
 
@@ -166,6 +188,14 @@ impl Question {
         let head = format!("{} · {} · {}", paint.bold(&what), self.asker(), time::seen(self.since));
         let mut text = format!("{head}\n");
         self.lines().iter().for_each(|line| text.push_str(&format!("  {line}\n")));
+        let details =
+            self.attached.details.as_ref().map(|it| it.as_str().map_or(format!("{it:#}"), Into::into));
+        for line in details.unwrap_or_default().lines() {
+            text.push_str(&format!("    {}\n", show::harmless(line)));
+        }
+        if let Some(schema) = &self.attached.schema {
+            text.push_str(&format!("  {}\n", paint.dim(&show::harmless(&format!("schema: {schema}")))));
+        }
         for (n, option) in self.options.iter().enumerate() {
             text.push_str(&format!("  {} {}\n", paint.yellow(&format!("{}", n + 1)), show::harmless(option)));
         }
@@ -177,10 +207,17 @@ impl Question {
     pub fn json(&self) -> Value {
         let of = if self.mail { "message" } else { "task" };
         let about = if self.mail { "subject" } else { "queue" };
-        json!({
+        let mut json = json!({
             of: self.id, "from": self.from, about: self.about, "question": self.text,
             "options": self.options, "since": self.since, "answer_with": self.command(),
-        })
+        });
+        let Attached { question_id, details, schema } = self.attached.clone();
+        for (name, value) in
+            [("question_id", question_id.map(Value::from)), ("details", details), ("schema", schema)]
+        {
+            value.into_iter().for_each(|value| json[name] = value);
+        }
+        json
     }
 }
 

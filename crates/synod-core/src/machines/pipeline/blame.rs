@@ -1,0 +1,50 @@
+//! The [circuit breaker](breaker) of each stage, and the turns between its retries and fresh jobs.
+
+use super::*;
+use crate::machines::breaker::{self, LOOKS_MAX, Mishap};
+
+impl Pipelines {
+    pub(super) fn count_failure(&mut self, cx: &Context<'_>, job: Serial) {
+        let Some(&JobRow { stage, attempts, .. }) = self.tables.jobs.get(job) else { return };
+        let has_peer = self.has_peer(stage, cx.caller.agent);
+        let mishap = Mishap { name: &cx.caller.name, is_first: attempts <= 1, capability: None, has_peer };
+        self.tables.breakers.count((stage, cx.caller.agent), &mishap, cx.now(), cx.settings);
+    }
+
+    fn has_peer(&self, stage: Serial, agent: Serial) -> bool {
+        let Tables { stages, lines, waiters, leases, jobs, breakers, .. } = &self.tables;
+        let Some(&StageRow { pipeline, capability, .. }) = stages.get(stage) else { return false };
+        let line =
+            |source| lines.range((source, capability, Index(0))..=(source, capability, Index(u64::MAX)));
+        let tickets = line(stage).chain(line(pipeline)).take(LOOKS_MAX);
+        let waiting = tickets.filter_map(|(.., ticket)| Some(waiters.get(Serial(ticket.0))?.agent));
+        let is_alike = |job| jobs.get(job).is_some_and(|row| row.stage == stage);
+        let holding = leases.iter().take(4 * LOOKS_MAX).filter(|(job, _)| is_alike(*job));
+        breakers.has_peer((stage, agent), waiting.chain(holding.map(|(_, lease)| lease.agent)))
+    }
+
+    /// How many jobs of a stage, or of any stage of a pipeline, a worker may take.
+    pub(super) fn allowance(&self, source: Serial, agent: Serial, now: Millis) -> Result<u32, Refusal> {
+        let admit = |stage| self.tables.breakers.admit((stage, agent), now, |_| self.has_peer(stage, agent));
+        if self.tables.breakers.is_empty() || self.tables.stages.has(source) {
+            return admit(source);
+        }
+        self.stages_of(source).try_fold(u32::MAX, |most, (_, stage)| Ok(most.min(admit(stage)?)))
+    }
+
+    fn is_retry(&self, job: Serial) -> bool {
+        self.tables.jobs.get(job).is_some_and(|row| row.attempts > 0)
+    }
+
+    /// The job to grant in place of the first ready one: a retry is followed by fresh work.
+    pub(super) fn in_turn(&self, first: Serial) -> Serial {
+        let stage =
+            self.tables.jobs.get(first).map(|row| row.stage).filter(|it| self.tables.retried_last.has(*it));
+        let line = |stage| {
+            self.tables.ready.range((stage, Serial(0), Serial(0))..=(stage, Serial(u64::MAX), Serial(0)))
+        };
+        let fresh =
+            stage.and_then(|stage| breaker::first_fresh(line(stage), |(.., job)| !self.is_retry(*job)));
+        fresh.map_or(first, |(.., job)| job)
+    }
+}
