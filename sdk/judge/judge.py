@@ -78,7 +78,7 @@ class World:
                 shown = queue.show(task)
                 with suppress(synod.ConflictError):
                     if shown.question:
-                        named = {"id": number} if (number := getattr(shown, "question_id", None)) else {}
+                        named = {"question_id": number} if (number := getattr(shown, "question_id", None)) else {}
                         queue.answer(task, f"{shown.question} {random.random()}", **named)
             elif event.data.get("state", "dead") == "dead":
                 self.ended.add(task)
@@ -153,7 +153,7 @@ def main() -> None:
             world.run(list(range(args.first, args.first + args.programs)), frozenset([*lacks, *args.without]))
             wrong = world.verdicts()
         finally:
-            for process in [world.worker, node] if world else [node]:
+            for process in (world.worker, node) if world else (node,):
                 process.kill()
                 process.wait()
     for task, found in list(wrong.items())[:20]:

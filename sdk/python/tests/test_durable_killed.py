@@ -43,7 +43,7 @@ def test_a_killed_agent_repeats_only_the_running_call(client: Client, tmp_path: 
             finally:
                 late.cancel()
                 worker.kill()
-        if calls is not LIVES[-1]:
+        if calls is LIVES[0]:
             # Instead of waiting for the end of the lease.
             client.as_agent("writer").queue.fail(task, next(claims).data["fence"], reason="killed")
     assert (done.result, done.usage.tokens) == ("AB", 30)

@@ -8,7 +8,18 @@ from dataclasses import dataclass
 from typing import Any
 
 import pytest
-from agents import Agent, Model, ModelProvider, ModelResponse, Runner, ToolOutputImage, Usage, function_tool, handoff
+from agents import (
+    Agent,
+    Model,
+    ModelProvider,
+    ModelResponse,
+    Runner,
+    SQLiteSession,
+    ToolOutputImage,
+    Usage,
+    function_tool,
+    handoff,
+)
 from openai.types.responses import (
     Response,
     ResponseCompletedEvent,
@@ -21,7 +32,7 @@ from test_steps import text
 from workers import stops, working
 
 from synod import AsyncTask, Client, FatalError, Task
-from synod.openai_agents import run
+from synod.openai_agents import _adapter, run
 
 
 def call(tool: str, id: str, **arguments: Any) -> Any:
@@ -47,9 +58,9 @@ class Scripted(Model, ModelProvider):
         output = next((turn for turn in self.turns if turn[0].call_id not in outputs), [answer])
         return ModelResponse(output, Usage(requests=1, input_tokens=7, output_tokens=3, total_tokens=10), None)
 
-    async def stream_response(self, **named: Any) -> AsyncIterator[Any]:
+    async def stream_response(self, _: Any = None, input: Any = None, *more: Any, **named: Any) -> AsyncIterator[Any]:
         yield ResponseTextDeltaEvent.model_construct(type="response.output_text.delta", delta="Let me ")
-        whole = await self.get_response(**named)
+        whole = await self.get_response(input=input)
         yield ResponseTextDeltaEvent.model_construct(type="response.output_text.delta", delta="see. ")
         usage = {"input_tokens": 7, "output_tokens": 3, "total_tokens": 10}
         response = Response.model_construct(id="r", output=whole.output, usage=usage)
@@ -206,22 +217,44 @@ def delegating(calls: Counter[str], inner: Agent[None]) -> Agent[None]:
     return Agent("outer", model=Scripted(calls, [call("help", "h", input="go")]), tools=[inner.as_tool("help", "")])
 
 
-def test_an_agent_that_is_a_tool_is_one_step_with_its_tokens(client: Client) -> None:
+def test_an_agent_that_is_a_tool_has_its_own_steps(client: Client) -> None:
     calls: Counter[str] = Counter()
     agent = delegating(calls, Agent("inner", model="by-name"))
     with working(client, handler(agent, attempts=2, run_config={"model_provider": Scripted(calls)})):
         task = client.queue.push("work", backoff_ms=0).task
         assert next(stops(client, task)).result == {"h": "{}"}
     assert calls == {"model": 3}
-    assert used(client, task) == [("outer model", 10), ("outer model", 10), ("outer tool help h", 10)]
+    inner = [(step.name, step.inside) for step in client.queue.steps(task, all=True) if step.inside]
+    assert (inner, client.queue.show(task).usage.tokens) == ([("inner model", "outer tool help h#1")], 30)
 
 
-def test_an_approval_inside_of_a_tool_is_refused(client: Client) -> None:
+@pytest.mark.parametrize("form", ["def", "async"])
+def test_a_sub_agent_asks_behind_a_handoff(client: Client, form: str) -> None:
     calls: Counter[str] = Counter()
-    with working(client, handler(delegating(calls, writer(calls)))):
-        dead = next(stops(client, client.queue.push("work", backoff_ms=0).task))
-    assert (dead.state, dead.attempts, calls["publish"]) == ("dead", 1, 0)
-    assert "use a handoff" in repr(dead)
+    inner = Agent("inner", model=Scripted(calls, [call("transfer_to_writer", "t")]), handoffs=[writer(calls)])
+    with working(client, handler(delegating(calls, inner), form)):
+        shown = stops(client, task := client.queue.push("work").task)
+        assert next(shown).details == {"tool": "publish", "arguments": {"text": "AB"}}
+        client.queue.answer(task, "yes")
+        assert "published" in next(shown).result["h"]
+    assert calls == {"model": 6, "a": 1, "b": 1, "publish": 1}
+
+
+def test_a_sub_agent_with_a_listener_and_a_session_are_durable(client: Client) -> None:
+    calls: Counter[str] = Counter()
+    events, session = [], SQLiteSession("chat")
+    tool = Agent("inner", model=Scripted(calls)).as_tool("help", "", on_stream=events.append)
+    agent = Agent("outer", model=Scripted(calls, [call("help", "h", input="go")]), tools=[tool])
+    with working(client, handler(agent, attempts=2, session=session)):
+        done = next(stops(client, client.queue.push("work", backoff_ms=0).task))
+    assert (done.result, done.usage.tokens, calls) == ({"h": "{}"}, 30, {"model": 3})
+    assert (len(asyncio.run(session.get_items())), bool(events)) == (4, True)
+
+
+def test_a_missing_private_name_is_named(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.delattr("agents.tool._FailureHandlingFunctionToolInvoker")
+    with pytest.raises(ImportError, match=r"openai-agents 0.*FunctionToolInvoker` is missing; upgrade"):
+        _adapter.__wrapped__()
 
 
 def test_a_run_needs_a_task() -> None:

@@ -180,7 +180,7 @@ def test_a_stream_is_a_step_with_tokens(client: Client) -> None:
     assert (done.result, calls) == (["one two", done.usage.tokens], ["model"])
 
 
-def test_an_agent_in_a_tool_is_part_of_that_step(client: Client) -> None:
+def test_an_agent_in_a_tool_has_its_own_steps(client: Client) -> None:
     def respond(messages: list[Any], info: Any) -> ModelResponse:
         is_first = info.function_tools and len(messages) == 1
         return ModelResponse([ToolCallPart("delegate", {}, "call") if is_first else TextPart("done")], usage=USAGE)
@@ -194,8 +194,8 @@ def test_an_agent_in_a_tool_is_part_of_that_step(client: Client) -> None:
     with working(client, handler(outer)):
         task = client.queue.push("work").task
         assert next(stops(client, task)).result == "done"
-    used = [(step.name, step.usage.tokens) for step in steps(client, task)]
-    assert used == [("outer model", 10), ("outer tool delegate call", 10), ("outer model", 10)]
+    used = [(step.name, step.inside) for step in client.queue.steps(task, all=True) if step.usage]
+    assert used == [("outer model", None), ("inner model", "outer tool delegate call#1"), ("outer model", None)]
     assert asyncio.run(outer.run("outside of a task")).output == "done"
 
 

@@ -157,7 +157,8 @@ def test_circuit_breaker(synod_node: Node) -> None:
         calls.append(task.id)
         raise ConnectionError("the provider is down")
 
-    client.queue.push("flaky", backoff_ms=0)
+    client.queue.push_all("flaky", [{}] * 6)
+    client.as_agent("healthy").queue.claim("flaky")
     with synod_node.running(flaky):
         next(client.events(after="0", event="queue.rested"))
         assert len(calls) == 5

@@ -296,11 +296,11 @@ def test_a_question_times_out_and_a_stale_answer_is_refused(client: Client, form
 
     with working(client, form(handle)):
         parked = stops(client, task := push(client))
-        client.queue.answer(task, "yes", id=(first := next(parked).question_id))
+        client.queue.answer(task, "yes", question_id=(first := next(parked).question_id))
         second = next(parked).question_id
         with pytest.raises(synod.ConflictError):
-            client.queue.answer(task, "yes", id=first)
-        client.queue.answer(task, "no", id=second)
+            client.queue.answer(task, "yes", question_id=first)
+        client.queue.answer(task, "no", question_id=second)
         assert next(parked).result == ["yes", "no"]
 
 

@@ -159,7 +159,7 @@ def test_a_call_ends_at_its_time_limit_and_at_a_cancel(client: Client) -> None:
 )
 def test_values_are_read_as_their_types(kind: Any, value: Any, expected: Any) -> None:
     found = read(kind, value, "body")
-    assert (found, type(found)) == (expected, type(expected))
+    assert (found, set if isinstance(found, set) else type(found)) == (expected, type(expected))
 
 
 @pytest.mark.parametrize(

@@ -112,13 +112,16 @@ def test_workers_carry_out_the_stages_of_a_pipeline(client: Client) -> None:
 def test_a_worker_goes_on_after_too_many_failures(client: Client, caplog: pytest.LogCaptureFixture) -> None:
     def handle(task: Task) -> None:
         if task.body == "fail":
-            raise synod.FatalError("it cannot be done")
+            raise ValueError("it cannot be done")
 
     def rests() -> int:
         return sum("cannot claim for a while" in record.getMessage() for record in caplog.records)
 
     client.space.set("failures_max", 1)
     client.space.set("rest_ms", 500)
+    client.space.set("attempts_max", 1)
+    client.queue.push("work")
+    client.as_agent("healthy").queue.claim("work")
     worker = Worker("work", handle, client=client)
     thread = start(worker)
     client.queue.push("work", "fail")

@@ -12,10 +12,14 @@
  */
 
 import { gateway } from "ai";
+import { type History, type Message, Turn } from "./ai/history.js";
 import { type Model, durableModel } from "./ai/model.js";
 import { type Approval, type Tool, durableApproval, durableTools } from "./ai/tools.js";
-import { FatalError, RateLimitedError, SynodError } from "./errors.js";
+import { FatalError, SynodError } from "./errors.js";
+import { verdict } from "./values/providers.js";
 import type { Task } from "./worker/task.js";
+
+export type { History } from "./ai/history.js";
 
 /** Options of `durable`. */
 export interface DurableOptions {
@@ -23,6 +27,8 @@ export interface DurableOptions {
   name?: string | undefined;
   /** Whether the text of the model becomes output of the task. Default: true. */
   emit?: boolean | undefined;
+  /** Continues a conversation: that of the task's `exclusive` key, or the one with this name. Give only the new messages. */
+  history?: boolean | string | History | undefined;
 }
 
 /** The settings that are replaced. */
@@ -30,7 +36,12 @@ interface Settings {
   model: Model | string;
   tools?: Record<string, Tool>;
   toolApproval?: Approval;
-  prepareStep?: (step: unknown) => Promise<{ model?: Model | string } | undefined>;
+  prepareStep?: (step: {
+    stepNumber: number;
+    messages: Message[];
+  }) => Promise<{ model?: Model | string; messages?: Message[] } | undefined>;
+  onFinish?: (event: { responseMessages?: Message[]; response: { messages: Message[] } }) => unknown;
+  onEnd?: Settings["onFinish"];
   onError?: (event: { error: unknown }) => unknown;
 }
 
@@ -43,9 +54,14 @@ interface Settings {
 export function durable<const Given extends { model: unknown }>(
   task: Task<unknown>,
   settings: Given,
-  { name, emit = true }: DurableOptions = {},
+  { name, emit = true, history = false }: DurableOptions = {},
 ): Given {
-  const { model, tools, toolApproval, prepareStep, onError } = settings as unknown as Settings;
+  const plain = settings as unknown as Settings;
+  const given =
+    history === false
+      ? plain
+      : remembering(task, plain, history === true ? {} : typeof history === "string" ? { key: history } : history);
+  const { model, tools, toolApproval, prepareStep, onError } = given;
   const prefix = name ? `${name} ` : "";
   const wrapped = new WeakMap<Model, Model>();
   const wrap = (given: Model | string): Model => {
@@ -62,8 +78,7 @@ export function durable<const Given extends { model: unknown }>(
     // `streamText` throws nothing, so the task would end with a part of its text.
     async onError(event) {
       const { error } = event;
-      const isForWorker = error instanceof FatalError || error instanceof RateLimitedError;
-      task.run.abort(isForWorker ? error : new SynodError("the stream of the model has failed", { cause: error }));
+      task.run.abort(verdict(error) ?? new SynodError("the stream of the model has failed", { cause: error }));
       await onError?.(event);
     },
   };
@@ -75,5 +90,28 @@ export function durable<const Given extends { model: unknown }>(
       return prepared?.model ? { ...prepared, model: wrap(prepared.model) } : prepared;
     };
   }
-  return { ...settings, ...own };
+  return { ...settings, ...given, ...own };
+}
+
+/** Returns settings that give the model the earlier turns, and store this one when it has ended. */
+function remembering(task: Task<unknown>, settings: Settings, history: History): Settings {
+  const [{ run }, end] = [task, settings.onEnd ? "onEnd" : "onFinish"] as const;
+  // The framework ignores the errors of its callbacks.
+  const fail = (error: Error) =>
+    run.fail(error instanceof FatalError ? error : new SynodError("cannot keep the history", { cause: error }));
+  let turn: Turn;
+  const own: Settings = {
+    ...settings,
+    async prepareStep(step) {
+      if (step.stepNumber === 0) await (turn = new Turn(task, history, step.messages)).load().catch(fail);
+      const messages = turn.before(step.messages, step.stepNumber > 0 && "initialMessages" in step);
+      return { messages, ...(await settings.prepareStep?.({ ...step, messages })) };
+    },
+  };
+  own[end] = async (event) => {
+    const order = await turn.save(event.responseMessages ?? event.response.messages).catch(fail);
+    if (order) run.replies.get(run.scope.path)?.push(order);
+    await settings[end]?.(event);
+  };
+  return own;
 }

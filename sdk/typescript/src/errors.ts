@@ -125,3 +125,18 @@ export class RateLimitedError extends Error {
       : Math.min(Math.max(Math.ceil(retryAfterMs), 1), 86_400_000);
   }
 }
+
+/**
+ * Throw it in a handler if a service that the task needs is down.
+ *
+ * The task is tried again with growing pauses, but not before `retryAfterMs`. For an hour (`outage_max_ms`), these attempts do not count. Other tasks go on.
+ */
+export class OutageError extends Error {
+  override readonly name = "OutageError";
+  readonly retryAfterMs: number | undefined;
+
+  constructor(message = "a service is down", retryAfterMs?: number) {
+    super(message);
+    this.retryAfterMs = retryAfterMs && new RateLimitedError(retryAfterMs).retryAfterMs;
+  }
+}

@@ -109,7 +109,8 @@ onNode("heartbeats", async (synod) => {
 
 onNode("circuit breaker", async (synod) => {
   let calls = 0;
-  await synod.queue.push("flaky", 1, { backoffMs: 0 });
+  await synod.queue.pushAll("flaky", [{}, {}, {}, {}, {}, {}]);
+  await synod.asAgent("healthy").queue.claim("flaky");
   synod.queue.work("flaky", () => Promise.reject(new Error(`the provider is down, call ${++calls}`)));
   await first(synod.events({ after: "0", event: "queue.rested" }));
   assert.equal(calls, 5);

@@ -101,7 +101,7 @@ test("timeouts, the time and a random number stay as they were", async (context)
   const { effects, act, resumed } = setUp(context);
   /** @type {unknown[][]} */
   const runs = [];
-  const slow = (/** @type {import("synod").Step} */ { signal }) => act("slow") && once(signal, "abort");
+  const slow = (/** @type {import("synod").Step} */ { signal }) => (act("slow"), once(signal, "abort"));
   await resumed(async (task) => {
     const late = await task.step("slow", slow, { timeoutMs: 20, retries: 1, backoffMs: 0 }).catch((/** @type {Error} */ { name }) => name);
     const [winner] = await task.first(task.step("slow", slow), task.sleep("limit", 200));
@@ -138,7 +138,7 @@ for (const restartUnread of [false, true]) {
     const { synod, warnings, effects, push } = setUp(context);
     let task = 0;
     for (const signalBody of "abc") task = await push("", { unique: "chat", signalName: "message", signalBody });
-    const stop = working(context, synod, async (task) => effects.push(String(await task.receive("message"))) && (task.body || task.restart("second")), { ...{ restartUnread } });
+    const stop = working(context, synod, async (task) => effects.push(String(await task.receive("message"))) && (task.body || task.restart("second")), { concurrency: 1, ...{ restartUnread } });
     assert.deepEqual([(await ended(synod, task).finally(stop)).result, effects.join("")], ["second", restartUnread ? "abc" : "ab"]);
     assert.equal(warnings.join().includes("has not received"), !restartUnread);
   });

@@ -34,7 +34,7 @@ test("a result, a failure and a question", async () => {
   const work = synod.queue.work(
     "work",
     async (task) => {
-      if (task.body === "fail") throw new FatalError("it cannot be done");
+      if (task.body === "fail") throw new Error("it cannot be done");
       if (task.body !== "ask") return task.body;
       const first = await task.ask("first?", ["yes", "no"]);
       await task.progress("half");
@@ -115,6 +115,9 @@ test("a worker goes on after too many failures", async (context) => {
   const synod = connect("rests");
   await synod.space.set("failures_max", 1);
   await synod.space.set("rest_ms", 500);
+  await synod.space.set("attempts_max", 1);
+  await synod.queue.push("work");
+  await synod.asAgent("healthy").queue.claim("work");
   const stop = new AbortController();
   const warnings = context.mock.method(console, "warn", () => undefined).mock;
   const work = synod.queue.work(

@@ -20,6 +20,11 @@ const FRAMEWORKS: [&str; 7] = [
     "tests/test_frameworks.py",
 ];
 
+/// The tests that run with the newest frameworks, and the packages for them.
+const NEWEST: [&str; 4] = [CHATS, FRAMEWORKS[3], FRAMEWORKS[4], FRAMEWORKS[5]];
+const NEWEST_PACKAGES: [&str; 2] = ["-r", "sdk/python/requirements-newest.txt"];
+const CHATS: &str = "tests/chats";
+
 /// The official packages of A2A, whose two versions need an environment each.
 const PEERS: [(&str, &[&str]); 2] = [
     ("a2a-1.0", &["a2a-sdk[http-server]==1.4.1", "google-adk==2.17.1", "uvicorn==0.58.0"]),
@@ -76,9 +81,9 @@ pub fn tests(long: bool) -> Tally {
         &format!("ruff format --check --quiet . {others}"),
         "mypy",
         &format!("mypy {others}"),
-        "ruff check --quiet ../bench ../judge",
-        "ruff format --check --quiet ../bench ../judge",
-        "mypy ../bench/compare.py ../bench/long_runs.py ../bench/systems ../judge",
+        "ruff check --quiet --config pyproject.toml ../bench ../judge ../../examples/assistant",
+        "ruff format --check --quiet --config pyproject.toml ../bench ../judge ../../examples/assistant",
+        "mypy ../bench/compare.py ../bench/long_runs.py ../bench/systems ../judge ../../examples/assistant",
     ] {
         let mut words = command.split(' ');
         check(run::run(python.command(words.next().unwrap_or_default()).args(words).current_dir(&sdk)));
@@ -91,23 +96,35 @@ pub fn tests(long: bool) -> Tally {
     tally += counted(node.env("SYNOD", &synod).env_remove(CERTIFICATES));
     let pytest = |selection: &str| {
         let mut pytest = python.command("pytest");
-        pytest.args(FRAMEWORKS.map(|file| format!("--ignore={file}")));
+        pytest.args(FRAMEWORKS.map(|file| format!("--ignore={file}"))).args(["--ignore", CHATS]);
         pytest.args(["-q", "-k", selection]).env("PYTHONPATH", "src").current_dir(&sdk);
         if long {
             pytest.env("SYNOD_LONG", "1");
         }
         counted(pytest.env("SYNOD", &synod).env_remove(CERTIFICATES))
     };
-    let frameworks = || {
-        let mut isolated = python.command("python");
-        isolated.args(["-B", "tests/isolated.py", "-q"]).args(FRAMEWORKS);
-        counted(isolated.env("SYNOD", &synod).current_dir(&sdk))
-    };
     // Two halves side by side, because most tests wait for processes.
     std::thread::scope(|scope| {
-        let others = scope.spawn(|| pytest("neo4j") + frameworks());
+        let others = scope.spawn(|| pytest("neo4j") + isolated(&python, &FRAMEWORKS, false) + chats(false));
         tally + pytest("not neo4j") + others.join().unwrap_or(Tally::FAILED)
     })
+}
+
+/// Runs the adapters with the newest frameworks and real clients. With `long`, at full size.
+pub fn chats(long: bool) -> Tally {
+    let built = install("sdk/typescript")
+        .and_then(|()| if long { npm(&["run", "--silent", "build"]) } else { Ok(()) });
+    match built.and_then(|()| Python::new(&target().join("assistant"), &NEWEST_PACKAGES)) {
+        Ok(python) => isolated(&python, &NEWEST, long),
+        Err(error) => super::test::one(Err(error)),
+    }
+}
+
+/// Runs tests in a namespace without a network.
+fn isolated(python: &Python, files: &[&str], long: bool) -> Tally {
+    let mut command = python.command("python");
+    command.args(["-B", "tests/isolated.py", "-q"]).args(files).envs(long.then_some(("SYNOD_LONG", "1")));
+    counted(command.env("SYNOD", target().join("debug/synod")).current_dir(root().join("sdk/python")))
 }
 
 /// Installs the npm packages of a folder, unless they are there.

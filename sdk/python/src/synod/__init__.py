@@ -11,6 +11,7 @@
 `Client` has every command and query as a method, `AsyncClient` the same for asyncio.
 """
 
+from ._adapters.history import History
 from ._client.asynchronous import AsyncClient
 from ._client.ballot import Key
 from ._client.blocking import Client, Transaction
@@ -24,10 +25,12 @@ from ._errors import (
     FailedError,
     FatalError,
     Fault,
+    OutageError,
     OverloadedError,
     RateLimitedError,
     Refusal,
     SetupError,
+    StreamError,
     SynodError,
     UnavailableError,
     UnknownError,
@@ -41,7 +44,7 @@ from ._values.scale import Scale
 from ._values.types import PayloadError
 from ._worker.decorators import auction_worker, group_worker, leader, mail_worker, worker
 from ._worker.held import AsyncAward, AsyncMail, AsyncMessage, AsyncTerm, Award, Mail, Message, Term
-from ._worker.task import AsyncJob, AsyncTask, Job, Task
+from ._worker.task import AsyncJob, AsyncTask, Job, Task, current_task
 from ._worker.typed import Queue
 from ._worker.work import Worker, run
 from .verbs.errors import (
@@ -85,6 +88,7 @@ __all__ = [
     "Folded",
     "GoneError",
     "HeldError",
+    "History",
     "InvalidError",
     "Job",
     "Key",
@@ -92,6 +96,7 @@ __all__ = [
     "Mail",
     "Message",
     "NotFoundError",
+    "OutageError",
     "OverloadedError",
     "Page",
     "PayloadError",
@@ -105,6 +110,7 @@ __all__ = [
     "SetupError",
     "StaleError",
     "StepError",
+    "StreamError",
     "Suspended",
     "SynodError",
     "Task",
@@ -118,6 +124,7 @@ __all__ = [
     "UnsupportedError",
     "Worker",
     "auction_worker",
+    "current_task",
     "group_worker",
     "leader",
     "mail_worker",

@@ -92,6 +92,25 @@ class RateLimitedError(Exception):
         """The same time in milliseconds."""
 
 
+class OutageError(Exception):
+    """Raise it in a worker if a service that the task needs is down.
+
+    The task is tried again with growing pauses, but not before `retry_after` seconds. For an hour (`outage_max_ms`),
+    these attempts do not count. Other tasks go on.
+    """
+
+    def __init__(self, reason: str = "a service is down", retry_after: float | None = None) -> None:
+        super().__init__(reason)
+        self.retry_ms = None if retry_after is None else RateLimitedError(retry_after).retry_ms
+
+
+class StreamError(SynodError):
+    """The stream of a model has closed before its end. The next attempt calls the model again."""
+
+    def __init__(self, reason: str = "the stream of the model has closed before its end") -> None:
+        super().__init__(reason)
+
+
 class FatalError(Exception):
     """Raise it in a worker if trying the task again would not help."""
 

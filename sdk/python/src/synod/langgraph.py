@@ -8,11 +8,14 @@ state = await run(agent, {"messages": [task.body]})
 
 from __future__ import annotations
 
+import functools
 from typing import TYPE_CHECKING, Any
 
 from langchain_core.tools import BaseTool, StructuredTool
 
 from ._adapters import tools as _tools
+from ._adapters import versions
+from ._adapters.history import Wanted
 from ._client.blocking import Client
 
 if TYPE_CHECKING:
@@ -28,18 +31,32 @@ def __getattr__(name: str) -> Any:
     return Checkpointer
 
 
-async def run(graph: Any, input: Any, config: Any = None, **options: Any) -> Any:
+async def run(
+    graph: Any, input: Any, config: Any = None, *, emit: bool | None = None, history: Wanted = False, **options: Any
+) -> Any:
     """Like `graph.ainvoke`, but model calls and tool calls are steps of the running task, and interrupts are questions.
 
     A later run of the task resumes the graph. Without a `thread_id`, its checkpoints are steps too.
+    With `emit`, the models stream their text to the output of the task. With `history`, its `messages` continue a
+    conversation: see `synod.History`.
     """
+    return await _graphs().run(graph, input, config, emit, history, options)
+
+
+@functools.cache
+def _graphs() -> Any:
+    wrapped = [f"language_models:BaseChatModel.{name}" for name in ("generate", "agenerate", "stream", "astream")]
+    others = ["tools:BaseTool.run", "tools:BaseTool.arun", "tracers.context:register_configure_hook"]
+    versions.require("langchain-core", *(f"langchain_core.{name}" for name in wrapped + others))
+    versions.require("langgraph", "langgraph.errors:GraphBubbleUp", "langgraph.checkpoint.serde.types:RESUME")
     from ._adapters import graphs
 
-    return await graphs.run(graph, input, config, options)
+    return graphs
 
 
 def tools(agent: str, client: Client | None = None, groups: str = "work") -> list[BaseTool]:
     """Return the tools for an agent: see `synod.tools`."""
+    versions.member("langchain-core", StructuredTool, "_to_args_and_kwargs")
     return [
         _Tool(name=tool.name, description=tool.description, args_schema=tool.schema, func=tool.__call__)
         for tool in _tools.tools(agent, client, groups)

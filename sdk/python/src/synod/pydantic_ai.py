@@ -7,11 +7,11 @@ agent = Agent(model, name="writer", capabilities=[Durability()])
 
 from __future__ import annotations
 
-from collections.abc import Awaitable, Callable
-from contextvars import ContextVar
+import json
+from collections.abc import AsyncIterable, AsyncIterator, Awaitable, Callable
 from typing import Any
 
-from pydantic_ai import DeferredToolRequests, DeferredToolResults, RunContext, ToolDenied
+from pydantic_ai import DeferredToolRequests, DeferredToolResults, ModelMessagesTypeAdapter, RunContext, ToolDenied
 from pydantic_ai.durable_exec import (
     JSON_CODEC,
     BaseDurabilityCapability,
@@ -25,16 +25,27 @@ from pydantic_ai.durable_exec import (
 )
 
 from ._adapters import adapt as _adapt
+from ._adapters import versions
+from ._adapters.history import Wanted, turn_of
+from ._errors import StreamError
 from ._replay.steps import StepError, Suspended
 
-_run: ContextVar[str | None] = ContextVar("synod_pydantic_ai_run", default=None)
-"""The name of the agent's run, with which the names of its steps begin."""
+versions.require(
+    "pydantic-ai-slim",
+    "pydantic_ai.durable_exec:BaseDurabilityCapability._model_stream_event_handler",
+    "pydantic_ai.durable_exec:BaseDurabilityCapability.has_wrap_run_event_stream",
+)
 
 
 class Durability(BaseDurabilityCapability[Any]):
     """Makes the model calls and tool calls of an agent steps of the running task, and its approvals questions.
 
     Outside of a task the agent runs as it does without this capability. The agent needs a name.
+
+    Args:
+        emit: Whether the model streams its text to the output of the task. Default: as the agent around this one.
+        history: Whether each run continues a conversation: see `synod.History`. As a sub-agent it has none.
+        options: `models`, `event_stream_handler` and `name`, as for the other engines of Pydantic AI.
     """
 
     engine_spec = DurabilityEngineSpec(
@@ -46,6 +57,28 @@ class Durability(BaseDurabilityCapability[Any]):
         control_flow_error_types=(Suspended,),
     )
 
+    def __init__(self, *, emit: bool | None = None, history: Wanted = False, **options: Any) -> None:
+        super().__init__(**options)
+        self._emits, self._history = emit, history
+
+    @property
+    def has_wrap_run_event_stream(self) -> bool:
+        """Whether the model has to stream."""
+        emits = _adapt.emits() if self._emits is None else self._emits
+        return bool(super().has_wrap_run_event_stream or (emits and self.in_durable_context))
+
+    def _model_stream_event_handler(self) -> Any:
+        inner = super()._model_stream_event_handler()
+
+        async def handler(ctx: RunContext[Any], stream: AsyncIterable[Any]) -> None:
+            events = _emitting(stream)
+            if inner:
+                await inner(ctx, events)
+            async for _ in events:
+                pass
+
+        return handler if _adapt.emits() else inner
+
     @property
     def in_durable_context(self) -> bool:
         """Whether a task is running."""
@@ -56,13 +89,26 @@ class Durability(BaseDurabilityCapability[Any]):
         return _Backend(self.name, self.default_model_id)
 
     async def wrap_run(self, ctx: RunContext[Any], *, handler: Any) -> Any:
-        """Give the run its name."""
-        task = _adapt.recording_task()
-        token = _run.set(_adapt.run_name(task, self.name) if task else None)
-        try:
+        """Give the run its name and its history."""
+        if not (task := _adapt.recording_task()):
             return await super().wrap_run(ctx, handler=handler)
-        finally:
-            _run.reset(token)
+        history = False if _adapt.current_agent() else self._history
+        with _adapt.agent_run(task, self.name, self._emits) as own:
+            async with turn_of(task, own.name, history) as turn:
+                if turn and turn.earlier:
+                    ctx.messages[:0] = await self._with_system_prompt(ctx, turn.earlier)
+                result = await super().wrap_run(ctx, handler=handler)
+                if turn:
+                    await turn.save(ModelMessagesTypeAdapter.dump_python(result.new_messages(), mode="json"))
+                return result
+
+    async def _with_system_prompt(self, ctx: RunContext[Any], stored: list[Any]) -> Any:
+        """Only the first turn has the system prompt, and that turn may no longer fit."""
+        messages = ModelMessagesTypeAdapter.validate_json(json.dumps(stored))
+        if not any(part.part_kind == "system-prompt" for part in messages[0].parts):
+            parts = await self.agent.system_prompt_parts(deps=ctx.deps, model=ctx.model, prompt=ctx.prompt)
+            messages[0].parts = [*parts, *messages[0].parts]
+        return messages
 
     async def handle_deferred_tool_calls(
         self, ctx: RunContext[Any], *, requests: DeferredToolRequests
@@ -100,11 +146,16 @@ class _Backend(JournalCallableOperationBackend[None]):
             result = await body()
             if isinstance(operation_id, (ModelRequestId, ModelCompactMessagesId)):
                 _adapt.count_tokens(_tokens(result))
+            if isinstance(operation_id, ModelRequestId) and operation_id.streaming and _is_cut(result):
+                raise StreamError
             return result
 
         if not (task := _adapt.recording_task()):
             return await counted()
-        return await _adapt.step(task, self._step_name(operation_id, name, cache_key), counted)
+        step = {ModelRequestId: _adapt.model_step, ToolsetCallToolId: _adapt.tool_step}.get(
+            type(operation_id), _adapt.step
+        )
+        return await step(task, self._step_name(operation_id, name, cache_key), counted)
 
     def _step_name(self, operation: DurableOperationId, name: str, inputs: tuple[object, ...]) -> str:
         context: Any = next((one for one in inputs if isinstance(one, RunContext)), None)
@@ -115,10 +166,30 @@ class _Backend(JournalCallableOperationBackend[None]):
             what = f"tool {inputs[0]}"
         else:
             what = name.removeprefix(f"{self._agent}__")
-        return " ".join(filter(None, [_run.get() or self._agent, what, context and context.tool_call_id]))
+        run = _adapt.current_agent()
+        return " ".join(filter(None, [run.name if run else self._agent, what, context and context.tool_call_id]))
 
 
 def _tokens(encoded: Any) -> int:
     """Read the tokens of a response. That of a stream may be wrapped."""
     usage = encoded.get("response", encoded).get("usage") or {}
     return int(usage.get("input_tokens", 0) + usage.get("output_tokens", 0))
+
+
+def _is_cut(encoded: Any) -> bool:
+    """Whether a provider has not ended its stream. For chat completions, the framework makes up a reason then."""
+    response = encoded.get("response", encoded)
+    if not response.get("provider_url") or (response.get("provider_details") or {}).get("finish_reason"):
+        return False
+    return response.get("finish_reason") is None or not (
+        _tokens(encoded) or response["finish_reason"] == "content_filter"
+    )
+
+
+async def _emitting(events: AsyncIterable[Any]) -> AsyncIterator[Any]:
+    async for event in events:
+        if event.event_kind == "part_start" and event.part.part_kind == "text":
+            _adapt.emit(event.part.content)
+        elif event.event_kind == "part_delta" and event.delta.part_delta_kind == "text":
+            _adapt.emit(event.delta.content_delta)
+        yield event

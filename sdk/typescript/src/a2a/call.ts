@@ -101,6 +101,7 @@ async function converse(
       const bytes = new TextEncoder().encode(text || "The agent needs more input.").subarray(0, QUESTION_MAX);
       const answer: unknown = await task.ask(new TextDecoder().decode(bytes, { stream: true }), [], { to: "caller" });
       message = { parts: partsOf(answer), taskId: outcome.task, contextId: outcome.context ?? undefined };
+      if (outcome.question) message.metadata = { questionId: outcome.question };
     } else if (outcome.fence !== task.fence)
       continue; // An earlier attempt has failed with it.
     else if (state === "gone" && !hasLost) hasLost = true;

@@ -19,6 +19,7 @@ const FILE = Object.entries({ raw: "bytes", url: "uri", filename: "name", mediaT
 export interface Message {
   parts: Fields[];
   messageId?: string;
+  metadata?: Fields;
   taskId?: string | undefined;
   contextId?: string | undefined;
 }
@@ -31,6 +32,8 @@ export interface Outcome {
   context?: string | null | undefined;
   /** The text of its status: a question or a reason. */
   text?: string;
+  /** The id of its question, if the agent is a queue of Synod. */
+  question?: unknown;
   result?: unknown;
   /** The run that saw it. */
   fence?: number;
@@ -238,6 +241,7 @@ export function outcomeOf(result: unknown): Outcome {
     task: id,
     context: typeof context === "string" ? context : undefined,
     text: textOf(said),
+    question: at(at(said, "metadata"), "questionId"),
     result: state === "completed" ? valueOf(whole, "\n") : undefined,
   };
 }

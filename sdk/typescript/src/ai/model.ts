@@ -3,6 +3,7 @@
 //   stream ─┬─ text ─▶ to the framework and to `emit`, at once
 //           └─ from the first tool call on ─▶ to the framework after the record, so no tool runs for a reply that may be lost
 
+import { FatalError, SynodError } from "../errors.js";
 import { base64 } from "../names.js";
 import type { Step } from "../replay/step.js";
 import { step as recorded } from "../replay/steps.js";
@@ -25,6 +26,7 @@ interface Part {
   timestamp?: Date | string;
   usage?: Usage;
   error?: unknown;
+  finishReason?: string | { unified: string; raw?: string };
   providerMetadata?: unknown;
 }
 
@@ -50,8 +52,18 @@ export interface Model {
   doStream(call: Call): PromiseLike<{ stream: ReadableStream<Part> }>;
 }
 
+/** The versions of the interface for models that this one passes on. */
+const VERSIONS = ["v2", "v3", "v4"];
+
+/** The errors of calls of models. */
+export const troubles = new WeakSet<object>();
+
 /** Returns a model whose calls are steps with this name. */
 export function durableModel(task: Task<unknown>, model: Model, name: string, emits: boolean): Model {
+  if (!VERSIONS.includes(model.specificationVersion))
+    throw new FatalError(
+      `cannot make a model of specification ${model.specificationVersion} durable; upgrade synod, or use version 6 or 7 of the AI SDK`,
+    );
   // The framework repeats a failed call with the same prompt. That is the same step: a replay makes one call for both.
   const failed = new Map<string, number>();
   const inStep = async <Result>(call: Call, carryOut: (call: Call, step: Step) => Promise<Result>): Promise<Result> => {
@@ -59,8 +71,15 @@ export function durableModel(task: Task<unknown>, model: Model, name: string, em
     const own = task.run.call("step", "step", name, failed.get(prompt));
     failed.delete(prompt);
     try {
-      return await recorded(task.run, own, (step) => carryOut(endingWith(task, call), step), { isAdapted: true });
+      const reply = (await recorded(task.run, own, (step) => carryOut(endingWith(task, call), step), {
+        isAdapted: true,
+      })) as Result;
+      task.run.replies.set(own.scope.path, [task.run.replay.records.byId.get(own.id)!.order!]);
+      task.run.troubled.delete(own.scope.path);
+      return reply;
     } catch (error) {
+      task.run.troubled.add(own.scope.path);
+      if (error instanceof Error && !call.abortSignal?.aborted) troubles.add(error);
       failed.set(stringify(call.prompt), own.occurrence);
       throw error;
     }
@@ -130,6 +149,14 @@ function revived<T extends Pick<Part, "timestamp" | "data">>(part: T): T {
     : part;
 }
 
+/** For a stream that has broken off, some providers make up an end without a reason. */
+function isEnd({ type, finishReason: reason }: Part): boolean {
+  return (
+    type === "finish" &&
+    (typeof reason === "object" ? reason.unified !== "other" || Boolean(reason.raw) : reason !== "unknown")
+  );
+}
+
 /** Passes the parts of a stream from its step to the framework. */
 class Relay {
   private readonly ready: Part[] = [];
@@ -174,6 +201,7 @@ class Relay {
     }
     // A reply that broke off must not be recorded.
     if (broken) throw broken.error;
+    if (!parts.some(isEnd)) throw new SynodError("the stream of the model has closed before its end");
     return parts;
   }
 

@@ -2,16 +2,18 @@
 //
 // The name of a step has the id of its call. That comes from the recorded reply of the model, so it is the same in every run.
 
-import { FatalError, RateLimitedError } from "../errors.js";
+import { FatalError, SynodError } from "../errors.js";
 import type { Terms } from "../replay/steps.js";
 import { stringify } from "../values/json.js";
+import { chain, isBadReply, verdict } from "../values/providers.js";
 import { cut } from "../values/reason.js";
 import type { Task } from "../worker/task.js";
-import { endingWith } from "./model.js";
+import { endingWith, troubles } from "./model.js";
 
 /** The longest name of a step, and the most of an input that a question quotes, in bytes. */
 const NAME_MAX = 200;
 const QUOTED_MAX = 3_400;
+const DETAILS_MAX = 200_000;
 
 const ADAPTED: Terms = { isAdapted: true };
 
@@ -93,9 +95,15 @@ async function outcomeOf(
     for await (output of returned as AsyncIterable<unknown>);
     return { output };
   } catch (error) {
-    const isForWorker = error instanceof FatalError || error instanceof RateLimitedError;
+    const { run } = task;
+    const [kind, replies] = [verdict(error), isBadReply(error) && run.replies.get(run.scope.path)];
+    // The model reads that a provider has refused the input of a sub-agent, but not that it is down.
+    const isForWorker = kind
+      ? kind === error || !(kind instanceof FatalError)
+      : replies || chain(error).some((one) => troubles.has(one));
+    if (replies) run.replies.set(undefined, replies);
     // The framework would catch it.
-    if (isForWorker) task.run.abort(error);
+    if (isForWorker) run.abort(kind ?? new SynodError("a sub-agent has failed", { cause: error }));
     if (isForWorker || call.abortSignal?.aborted) throw error;
     return {
       error:
@@ -116,6 +124,7 @@ async function denied(task: Task<unknown>, { toolName, toolCallId, input }: Tool
   const answer: unknown = await task.ask(
     `Allow the call ${cut(toolCallId, NAME_MAX)} of the tool ${cut(toolName, NAME_MAX)} with ${quoted}${rest}?`,
     ["yes", "no"],
+    { details: { tool: toolName, arguments: whole.length > DETAILS_MAX ? cut(whole, DETAILS_MAX) : input } },
   );
   return answer === "yes" ? undefined : `a person has denied this call, with the answer ${stringify(answer)}`;
 }

@@ -139,6 +139,11 @@ export class Synod implements Caller {
     this.logger = options.logger ?? console;
   }
 
+  /** @internal */
+  isDirect(): Promise<boolean> {
+    return this.node.isDirect();
+  }
+
   /** Returns a client for another space of the node. */
   inSpace(space: string): Synod {
     // The numbers of tasks are those of this space.

@@ -10,7 +10,7 @@ import type { Synod } from "../client/client.js";
 import { FatalError, Refusal, WithdrawnError } from "../errors.js";
 import type { Payload } from "../handle.js";
 import { branchAround, stepAround } from "../transport/blocks.js";
-import { sleep, turn } from "../transport/http.js";
+import { atMost, sleep, turn } from "../transport/http.js";
 import { StaleError } from "../verbs/errors.js";
 import type { ClaimTask, EmitChunk, StepsOptions, StepsReply } from "../verbs/queue.js";
 import type { Task } from "../worker/task.js";
@@ -67,6 +67,12 @@ export class Run {
   hasLostOutput = false;
   outbox?: Outbox;
   readonly steps = new Set<Step>();
+  /** For the path of each scope: the numbers of the newest reply of a model, and of the step that has saved it. */
+  readonly replies = new Map<string | undefined, number[]>();
+  /** The paths of the scopes whose newest call of a model has failed. */
+  readonly troubled = new Set<string | undefined>();
+  /** Calls that a framework makes just after it has given the handler its result. */
+  readonly owed: Promise<void>[] = [];
   private readonly waiters = new Map<Call, Waiter>();
   private writes = 0;
   private request?: Promise<void>;
@@ -359,6 +365,7 @@ export class Run {
   /** After the handler has returned: carries out the steps and the question that it has not awaited. */
   async returned(): Promise<void> {
     const { replay } = this;
+    if (this.owed.length) await atMost(LATE_MS, Promise.all(this.owed));
     const isAsked = (call: Call): boolean => call.kind === "answer" && !call.inside && call.seen === replay.root.seen;
     const isLeft = (): boolean => [...replay.fresh].some((call) => !call.inside) || [...replay.waits].some(isAsked);
     while (!replay.isOver && isLeft()) await new Promise<void>((done) => this.onChange.push(done));

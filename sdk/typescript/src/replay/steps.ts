@@ -3,6 +3,7 @@
 import { FatalError, RateLimitedError, Refusal, TaskCancelled, UnknownError } from "../errors.js";
 import type { Payload } from "../handle.js";
 import { stepping } from "../transport/blocks.js";
+import { verdict } from "../values/providers.js";
 import { checkShapes, fitted } from "../values/schema.js";
 import type { StepOptions as Fields } from "../verbs/queue.js";
 import { type Call, fieldsOf, idOf } from "./call.js";
@@ -148,6 +149,8 @@ class Tries {
           ? undefined
           : this.failed(error, tries);
     }
+    // A stream that has ended the run throws nothing, so the steps around it return a part of its text.
+    if (run.cause && [...run.troubled].some((path) => `${path}/`.startsWith(`${step.scope.path}/`))) fields = undefined;
     step.hasEnded = !step.branch.isDropped;
     for (const inner of step.scope.calls) run.withdraw(inner);
     return fields && { ...fields, tookMs: Math.round(performance.now() - began) };
@@ -215,13 +218,12 @@ class Tries {
       causes: run.checks.causes(error).map(({ order }) => order!),
       strict: run.terms.strict,
     };
-    if (tries >= (retries ?? 0) || error instanceof FatalError) return { ...fields, last: retries !== undefined };
+    const kind = verdict(error);
+    if (tries >= (retries ?? 0) || kind instanceof FatalError) return { ...fields, last: retries !== undefined };
     return {
       ...fields,
       retryMs:
-        error instanceof RateLimitedError
-          ? error.retryAfterMs
-          : Math.round(backoffMs * Math.min(2 ** tries, PAUSE_MAX)),
+        kind instanceof RateLimitedError ? kind.retryAfterMs : Math.round(backoffMs * Math.min(2 ** tries, PAUSE_MAX)),
     };
   }
 

@@ -4,7 +4,7 @@ import { FailedError, FatalError, Refusal } from "../errors.js";
 import type { Payload } from "../handle.js";
 import { around, here, inBranch } from "../transport/blocks.js";
 import { stringify } from "../values/json.js";
-import type { Schema } from "../values/schema.js";
+import { type Schema, jsonSchema } from "../values/schema.js";
 import type { PushOptions, SuspendWait } from "../verbs/queue.js";
 import { Branch, type Call, NAME_MAX, QUESTION_MAX, type Scope, checksum, fieldsOf, shortened } from "./call.js";
 import { never } from "./halt.js";
@@ -12,10 +12,18 @@ import type { Shown } from "./records.js";
 import type { Run } from "./run.js";
 import { outcome, resultOf, step } from "./steps.js";
 
+/** How much of a question that is cut becomes its details, in bytes. */
+const DETAILS_MAX = 400_000;
+const AGAIN = " (The last answer was not valid.)";
+
 /** Options of `task.ask`. */
 export interface AskOptions {
   /** With `caller`, the agent that has called the task over A2A is asked; without such a caller, a person is. */
   to?: SuspendWait["to"];
+  /** What a person needs to answer, such as a draft: any JSON. */
+  details?: Payload;
+  /** An answer that does not fit is refused. A JSON Schema, or a schema that can make one, such as those of Zod 4. */
+  schema?: object | undefined;
   /** After this time it returns `undefined`. Default: no limit. */
   timeoutMs?: number | undefined;
 }
@@ -106,21 +114,29 @@ export function bodyOf(run: Run, record: Shown, schema?: Schema): Payload {
 }
 
 /** @internal */
-export async function ask(run: Run, words: string, given: string[], { to, timeoutMs }: AskOptions): Promise<Payload> {
+export async function ask(run: Run, words: string, given: string[], terms: AskOptions): Promise<Payload> {
+  const { to, timeoutMs, schema } = terms;
   if (typeof words !== "string" || !words || !Array.isArray(given))
     return run.fail(new FatalError("`task.ask` takes a text, and then a list of options"));
   const [question, options] = [shortened(words, QUESTION_MAX), [...given]];
   const loose = run.replay.isOver ? undefined : run.task.questions.take(question, options);
   if (loose) return loose.answer;
-  return bodyOf(
+  const answer: unknown = await bodyOf(
     run,
     await wait(run, run.replay.question(run.scope, question, options), {
       question,
       options,
       to,
+      details: (terms.details as unknown) ?? (question === words ? undefined : shortened(words, DETAILS_MAX)),
+      schema: schema && jsonSchema(schema),
       forMs: span("ask", timeoutMs),
     }),
   );
+  // The node knows no refinements of a schema.
+  const read =
+    answer === undefined ? undefined : await (schema as Partial<Schema> | undefined)?.["~standard"]?.validate(answer);
+  if (read?.issues) return ask(run, words.replace(AGAIN, "") + AGAIN, given, terms);
+  return read ? read.value : answer;
 }
 
 /** @internal Calls a function while the task holds an exclusive key. The release is a step. */

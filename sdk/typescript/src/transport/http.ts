@@ -50,6 +50,8 @@ export interface Answer {
   status: number;
   /** The member of a cluster that has answered for the one that was asked; for `/healthz`, that one itself. */
   member?: string | undefined;
+  /** For `/healthz`: whether the node sees the port that this process sends from. */
+  isDirect?: () => boolean;
   chunks: AsyncIterable<Uint8Array>;
   /** Reads the whole content. */
   whole(): Promise<Uint8Array>;
@@ -172,6 +174,14 @@ export class Node {
       if (answer.member === leader && this.turn === from) this.turn = turn;
     };
     for (let step = 1; step < urls.length; step++) tryAt(from + step).catch(() => undefined);
+  }
+
+  /** Whether no proxy is between this process and the node. */
+  async isDirect(): Promise<boolean> {
+    const answer = await this.start({ method: "GET", path: "/healthz", headers: {}, patienceMs: 0, timeoutMs: 5_000 });
+    const isDirect = answer.isDirect?.() ?? false;
+    await answer.whole();
+    return isDirect;
   }
 
   private get url(): string {

@@ -75,7 +75,14 @@ class Wire {
     do status = this.readHead((head = await this.until("\r\n\r\n")));
     while (status < 200);
     const member = /\r\nsynod-(?:leader|member):[ \t]*(\d+)/i.exec(head)?.[1];
-    return { status, member, chunks: { [Symbol.asyncIterator]: () => this.pieces() }, whole: () => this.whole() };
+    const isDirect = () => Number(/\r\nsynod-client-port: (\d+)/.exec(head)?.[1]) === socket.localPort;
+    return {
+      status,
+      member,
+      isDirect,
+      chunks: { [Symbol.asyncIterator]: () => this.pieces() },
+      whole: () => this.whole(),
+    };
   }
 
   private readHead(head: string): number {

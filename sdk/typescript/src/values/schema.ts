@@ -62,6 +62,13 @@ export function checkShapes({ body, result }: Shapes): void {
   }
 }
 
+/** Returns the JSON Schema of a Standard Schema, or one that is JSON already. */
+export function jsonSchema(schema: { "~standard"?: { jsonSchema?: { input(options: object): object } } }): object {
+  const made = schema["~standard"] ? schema["~standard"].jsonSchema?.input({ target: "draft-2020-12" }) : schema;
+  if (!made) throw new FatalError("this schema cannot describe itself as JSON; give a JSON Schema");
+  return made;
+}
+
 function step(part: Key): string {
   const key = typeof part === "object" ? part.key : part;
   return typeof key === "number" ? `[${key}]` : `.${String(key)}`;

@@ -7,7 +7,7 @@
 //            └─ the lease is lost ─▶ its signal fires; its usage is reported
 
 import type { Synod } from "../client/client.js";
-import { AgentError, FailedError, FatalError, RateLimitedError, Refusal } from "../errors.js";
+import { AgentError, FailedError, FatalError, OutageError, RateLimitedError, Refusal } from "../errors.js";
 import { fromApi } from "../names.js";
 import { Halted, isFinal } from "../replay/halt.js";
 import { handling } from "../transport/blocks.js";
@@ -15,6 +15,7 @@ import { atMost, sleep } from "../transport/http.js";
 import { LEAVING } from "../transport/lease.js";
 import { processing } from "../transport/trace.js";
 import { stringify } from "../values/json.js";
+import { verdict } from "../values/providers.js";
 import { reason } from "../values/reason.js";
 import { type Shapes, checked, fitted } from "../values/schema.js";
 import { UsageError } from "../values/usage.js";
@@ -116,12 +117,13 @@ export class Attempts {
   /** Reports work that has ended without a result. */
   async report({ held, error, isUnstorable = false, handled }: Failed): Promise<void> {
     if (error instanceof Halted) return;
-    if (held instanceof Task && error instanceof RateLimitedError && !held.lost) {
-      held.holder.logger.warn(`task ${held.id} is held back for ${error.retryAfterMs} ms: ${error.message}`);
+    const kind = verdict(error);
+    if (held instanceof Task && kind instanceof RateLimitedError && !held.lost && held.hasTries(error)) {
+      held.holder.logger.warn(`task ${held.id} is held back for ${kind.retryAfterMs} ms: ${kind.message}`);
       const throttled = held.putAside(
         (txn) =>
-          void txn.queue.throttle(held.id, held.fence, error.retryAfterMs, {
-            reason: error.message.slice(0, 200),
+          void txn.queue.throttle(held.id, held.fence, kind.retryAfterMs, {
+            reason: kind.message.slice(0, 200),
             causes: held.causes(error).causes,
           }),
       );
@@ -145,14 +147,15 @@ export class Attempts {
     const fatal =
       isUnstorable ||
       isOfOther ||
-      (held.isHalted && isFinal(error)) ||
-      error instanceof FatalError ||
+      (held.isHalted && !kind && isFinal(error)) ||
+      kind instanceof FatalError ||
       error instanceof UsageError;
-    const retryMs = error instanceof RateLimitedError ? error.retryAfterMs : undefined;
+    const retryMs = kind instanceof RateLimitedError ? kind.retryAfterMs : undefined;
     await this.fail(held, {
       reason: reason(error, remark),
       fatal: fatal || undefined,
       retryMs,
+      ...(held instanceof Task && kind instanceof OutageError && { outage: true, retryMs: kind.retryAfterMs }),
       ...(held instanceof Task && held.causes(error)),
     }).catch((failure: unknown) => this.onError(failure, held));
     await this.spend(held);

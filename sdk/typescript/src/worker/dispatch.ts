@@ -15,6 +15,7 @@ import { stringify } from "../values/json.js";
 import { ExhaustedError, HeldError, StaleError } from "../verbs/errors.js";
 import type { Attempts, Failed, Result } from "./attempt.js";
 import type { Held } from "./held.js";
+import { Presence } from "./presence.js";
 import { type Fields, Market, Office, type Source, Tasks } from "./sources.js";
 import { Task } from "./task.js";
 import { Watch } from "./watch.js";
@@ -34,6 +35,7 @@ const TERM_PAUSE_MS = 1_000;
 /** Gets work for the slots of a worker, and reports it. */
 export class Dispatcher {
   readonly watch: Watch;
+  readonly presence: Presence;
   /** Called when nothing is held, and no request is on its way. */
   onIdle?: () => void;
   private requests = 0;
@@ -58,6 +60,7 @@ export class Dispatcher {
     private readonly onFault: (error: unknown) => void,
   ) {
     this.watch = new Watch(client, source, leaseMs);
+    this.presence = new Presence(client, this.watch.held);
   }
 
   get isIdle(): boolean {
@@ -129,6 +132,7 @@ export class Dispatcher {
       this.watch.add(held, grant.until as number);
       this.backlog.push(held);
     }
+    if (grants.length) void this.presence.attend();
     const begun = this.backlog.splice(0, this.free);
     this.free -= begun.length;
     for (const held of begun) void this.attempts.run(held).then((end) => this.ended(end));

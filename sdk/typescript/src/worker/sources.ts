@@ -82,6 +82,8 @@ export class Tasks extends Source<Task> {
   readonly machine = "queue";
   readonly work = `tasks of queue ${this.name}`;
   protected override readonly listed = "tasks";
+  /** The number by which the node watches this worker. */
+  process: number | undefined;
   override readonly takesUsage = true;
 
   constructor(
@@ -97,7 +99,7 @@ export class Tasks extends Source<Task> {
   }
 
   take(max: number, leaseMs: number): Command {
-    return ["claim", { queue: this.name, max, lease_ms: leaseMs }];
+    return ["claim", { queue: this.name, max, lease_ms: leaseMs, process: this.process }];
   }
 
   hold(agent: Synod, grant: Fields): Task {

@@ -31,9 +31,13 @@ import {
   spawn,
   waitFor,
 } from "../replay/waits.js";
+import { isBadReply } from "../values/providers.js";
 import { checked } from "../values/schema.js";
 import type { ClaimTask, ExtendReply, FailOptions, FinishUsage } from "../verbs/queue.js";
 import { Held } from "./held.js";
+
+/** After this many attempts with a reply that a framework cannot use, the task is dead. */
+const REPLIES_MAX = 3;
 
 /** A task, as a handler gets it. */
 export class Task<Body = Payload> extends Held<Body> {
@@ -214,7 +218,7 @@ export class Task<Body = Payload> extends Held<Body> {
    *
    * The task takes no slot until the answer; then the handler runs again, and this time `ask` returns it.
    * An answer counts for one call with the same words and options, so name the object in the question.
-   * People see its first 4,000 bytes; show a long text with `emit`.
+   * People see its first 4,000 bytes; give a long text as `details`.
    */
   ask(question: string, options: string[] = [], terms: AskOptions = {}): Promise<Payload> {
     return this.calling((run) => ask(run, question, options, terms));
@@ -266,10 +270,22 @@ export class Task<Body = Payload> extends Held<Body> {
   }
 
   /** @internal What the report of a failure says about recorded steps. */
-  causes(error: unknown): Pick<FailOptions, "causes" | "strict"> {
+  causes(error: unknown): Pick<FailOptions, "causes" | "strict" | "discard" | "fatal"> {
     const causes = this.begun?.checks.causes(error).map(({ order }) => order!);
+    const discard = isBadReply(error) ? this.begun?.replies.get(undefined) : undefined;
+    const again = discard && { discard, ...(this.attempt % REPLIES_MAX === 0 && { fatal: true }) };
     // An error of the SDK is no reason to try the steps again that the handler has dealt with.
-    return causes ? { causes, strict: this.terms.strict || (this.isHalted && !causes.length) } : {};
+    return causes ? { causes, strict: this.terms.strict || (this.isHalted && !causes.length), ...again } : {};
+  }
+
+  /** @internal Whether an error is not that of a step whose retries are used up. */
+  hasTries(error: unknown): boolean {
+    return !this.begun?.checks.causes(error).some((record) => "last" in record && record.last);
+  }
+
+  /** The exclusive key that the task was pushed with, such as that of its conversation. */
+  get exclusive(): string | undefined {
+    return this.claimed.exclusive;
   }
 
   /** @internal Ends the run with these commands, unless it is ending already. */

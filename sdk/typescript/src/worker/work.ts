@@ -12,7 +12,7 @@ import { type Shapes, checkShapes } from "../values/schema.js";
 import { Attempts } from "./attempt.js";
 import { Dispatcher } from "./dispatch.js";
 import type { Held } from "./held.js";
-import { Jobs, Market, type Source } from "./sources.js";
+import { Jobs, Market, type Source, Tasks } from "./sources.js";
 import type { Task } from "./task.js";
 
 /** How long a worker counts as alive without a call: long enough for a restart of the node. */
@@ -138,11 +138,13 @@ async function serve(
       stop,
       onFault,
     );
+    if (source instanceof Tasks) source.process = await dispatcher.presence.begin();
     dispatcher.claim();
     if (!stop.aborted) await new Promise((done) => stop.addEventListener("abort", done));
     const idle = new Promise<void>((done) => (dispatcher.isIdle ? done() : (dispatcher.onIdle = done)));
     await atMost(Math.max(graceMs, dispatcher.watch.held.size ? 0 : LAST_CLAIM_MS), idle);
     dispatcher.watch.end();
+    dispatcher.presence.end();
     if (!dispatcher.isIdle)
       await Promise.all([...dispatcher.watch.held.keys()].map((held) => attempts.release(held))).finally(giveUp);
     if (faults.length) throw faults[0];

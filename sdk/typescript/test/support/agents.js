@@ -114,9 +114,16 @@ for (const [form, run] of Object.entries(forms)) {
     const shown = await outcome(context, connect().synod, async (task) => [await run(task, settings), task.attempt > 1 || fail()]);
     assert.match(String(shown.result?.[0]), /^{"c":"(Error: )?no such file"}$/);
     assert.equal(shown.attempts, 2);
-    const asking = await outcome(context, connect().synod, (task) => run(task, using(() => task.ask("Why?"))));
-    assert.deepEqual([asking.state, asking.attempts], ["dead", 1]);
-    assert.match(asking.history[0]?.reason ?? "", /`task.ask` was called inside of the step `only c`/);
+  });
+
+  test(`${form}: a sub-agent in a tool has its own steps, and asks`, async (context) => {
+    const [{ synod }, { calls, settings }] = [connect(), writer()];
+    working(context, synod, (task) => run(task, using(() => run(task, settings))));
+    const { task } = await synod.queue.push("work");
+    await happens(synod, "parked", task);
+    await synod.queue.answer(task, "yes");
+    const { result, usage } = await ended(synod, task);
+    assert.deepEqual([result, usage?.tokens, calls], [JSON.stringify({ c: ANSWER }), 50, { model: 3, a: 1, b: 1, publish: 1 }]);
   });
 
   test(`${form}: a cancel aborts a running model and a running tool`, async (context) => {
@@ -210,6 +217,32 @@ for (const [kind, toolApproval] of version === "6" ? [] : Object.entries(approva
   });
 }
 
+test("each call of a conversation has the earlier turns once", async (context) => {
+  const [{ synod }, settings] = [connect(), using(() => "found")];
+  const model = new Mock(script([[call("only", "c")], [call("only", "d")]]));
+  working(context, synod, async (task) => (await new ToolLoopAgent(durable(task, { ...settings, ...(task.body === "two" && { model }) }, { history: "ada" })).generate({ prompt: task.body })).text);
+  for (const text of ["one", "two"]) await synod.queue.call("work", text);
+  const roles = model.doGenerateCalls.map(({ prompt }) => prompt.map(({ role }) => role[0]).join(""));
+  assert.deepEqual(roles, ["uatau", "uatauat"]);
+});
+
+test("an object that does not fit is asked for three times", async (context) => {
+  const model = new Mock(script([]));
+  const output = (await import("ai")).Output.object({ schema: z.object({ n: z.number() }) });
+  const shown = await outcome(context, connect().synod, (task) => generateText(durable(task, { model, output, prompt: "count" })));
+  assert.deepEqual([shown.state, model.doGenerateCalls.length], ["dead", 3]);
+});
+
+test("an answer fits the schema of its question", async (context) => {
+  const { synod } = connect();
+  working(context, synod, (task) => task.ask("How many?", [], { schema: z.number().max(9).transform(String) }));
+  const { task } = await synod.queue.push("work");
+  await happens(synod, "parked", task);
+  await assert.rejects(synod.queue.answer(task, 10), /must have maximum 9/);
+  await synod.queue.answer(task, 9);
+  assert.equal((await ended(synod, task)).result, "9");
+});
+
 test("the agent of the README repeats only the running call of a killed process", async (context) => {
   const { synod, data } = connect();
   const [, program] = /```ts\n(.*?)```/s.exec(readFileSync("README.md", "utf8")) ?? [];
@@ -232,8 +265,6 @@ test("the agent of the README repeats only the running call of a killed process"
   await synod.queue.answer(task, "yes");
   assert.deepEqual([await killed.calls.next(), await killed.calls.next()].map(({ value }) => value), ["1", "2"]);
   await killed.kill();
-  // Instead of waiting for the end of its lease.
-  await synod.asAgent("writer").queue.fail(task, (await synod.queue.show(task)).fence ?? 0);
   const next = start(0);
   const { result, usage } = await ended(synod, task);
   await next.kill();

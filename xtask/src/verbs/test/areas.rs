@@ -41,7 +41,7 @@ impl Step {
             Step::ReleasedExamples => &[&HISTORY],
             Step::IoThreads | Step::DocTests | Step::Examples => &[],
             Step::Deployment => &[&PYTHON],
-            Step::Sdks => &[&HISTORY, &NODE, &PYTHON, &CURL, &NGINX, &NETWORK_TOOLS, &NAMESPACES],
+            Step::Sdks => &[&HISTORY, &NODE, &PYTHON, &CURL, &CHROMIUM, &NGINX, &NETWORK_TOOLS, &NAMESPACES],
             Step::Packages => &[&NODE, &PYTHON, &PACKERS],
             Step::Console => &[&NODE, &CHROMIUM, &NGINX],
             Step::Chain => &[&NODE, &CURL, &RUSTFMT, &CLIPPY],

@@ -46,6 +46,11 @@ const PARTS: &[Part] = &[
     Part("overnight", CLUSTER, Work::Tests("test(/^overnight::/)")),
     Part(CLUSTER, CLUSTER, REST),
     Part("sdk", "sdk", Work::Step(Step::Sdks)),
+    Part(
+        "chats",
+        "sdk",
+        Work::Check(|| (crate::verbs::sdk::chats(true).failed == 0).then_some(()).ok_or_else(String::new)),
+    ),
     Part("messages", "core", Work::Check(|| bench::run(&["messages".into(), "--check".into()]))),
 ];
 

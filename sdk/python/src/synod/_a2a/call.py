@@ -87,6 +87,8 @@ class Call:
                 question = (text or "The agent needs more input.").encode()[:QUESTION_MAX].decode(errors="ignore")
                 parts = parts_of(await self._ask(question))
                 message = {"parts": parts, "taskId": outcome["task"], "contextId": outcome["context"]}
+                if question_id := outcome.get("question"):
+                    message["metadata"] = {"questionId": question_id}
             elif outcome["fence"] != self._task.fence:
                 pass  # An earlier attempt has failed with it.
             elif state == "gone" and not has_lost:

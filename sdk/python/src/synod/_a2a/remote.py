@@ -203,6 +203,8 @@ def outcome_of(result: Any) -> Fields:
         raise AgentError("cannot call the agent: its response is neither a task nor a message")
     state = state.removeprefix("TASK_STATE_").lower().replace("_", "-")
     outcome = {"state": state, "task": task["id"], "context": task.get("contextId"), "text": text_of(said)}
+    if question := _at(said, "metadata", "questionId"):
+        outcome["question"] = question
     if state == "completed":
         # The texts of one artifact are its chunks.
         whole: list[Fields] = []

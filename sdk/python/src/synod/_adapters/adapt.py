@@ -2,6 +2,8 @@
 
 Frameworks repeat a failed call by themselves, or fall back to another model. So a failed call gives its occurrence
 back, and a replay gets the result of the call that succeeded without making the failed one again.
+
+The call of a tool encloses the steps of its sub-agents, with numbers of their own. That of a model encloses none.
 """
 
 from __future__ import annotations
@@ -10,21 +12,43 @@ import asyncio
 import contextvars
 import hashlib
 import heapq
+import json
 from collections import Counter, defaultdict
-from collections.abc import Awaitable, Callable, Sequence
+from collections.abc import AsyncIterator, Awaitable, Callable, Iterator, Sequence
 from concurrent.futures import Future
+from contextlib import asynccontextmanager, contextmanager, suppress
+from dataclasses import dataclass
 from typing import Any, TypeVar
 
+from .._errors import FatalError
 from .._replay import calls, results
-from .._replay.steps import NAME_MAX, Call, Key, Options, StepError, running
+from .._replay.steps import NAME_MAX, Call, Key, Options, Scope, StepError, running
 from .._replay.steps import shortened as shortened
 from .._replay.threads import on_new_thread
 from .._transport.io import finish
+from .._values import providers
 from .._worker.task import AsyncTask, Task
 
 T = TypeVar("T")
 
 ADAPTED = Options(is_adapted=True)
+DETAILS_MAX = 200_000
+"""The longest arguments that an approval has as its details, in characters."""
+
+
+@dataclass
+class AgentRun:
+    """One run of an agent, with its handoffs."""
+
+    name: str
+    """The beginning of the names of its steps."""
+    emits: bool
+    reply: int | None = None
+    """The number of its newest reply; 0 once a tool has acted on it, and `None` while a model is called."""
+
+
+_agent: contextvars.ContextVar[AgentRun | None] = contextvars.ContextVar("synod_agent", default=None)
+_is_in_model = contextvars.ContextVar("synod_model", default=False)
 
 
 def running_task() -> Task[Any] | None:
@@ -34,16 +58,15 @@ def running_task() -> Task[Any] | None:
 
 
 def recording_task() -> Task[Any] | None:
-    """Return the running task, unless a step is running: what happens in a step is part of it."""
-    task = running_task()
-    return task if task and not task._step() else None
+    """Return the running task, unless a model is being called: what happens there is part of its step."""
+    return None if _is_in_model.get() else running_task()
 
 
 def required_task(caller: str) -> Task[Any]:
     """Return the running task for a function that cannot work without steps."""
     if task := recording_task():
         return task
-    raise StepError(f"`{caller}` needs a task; call it in the function of a worker, outside of steps")
+    raise StepError(f"`{caller}` needs a task; call it in the function of a worker")
 
 
 def count_tokens(tokens: int) -> None:
@@ -57,54 +80,139 @@ def digest(text: str) -> str:
     return hashlib.sha256(text.encode(errors="replace")).hexdigest()[:16]
 
 
-class _Numbers:
-    """Numbers the calls with each name, during one run of a task's function."""
+class Numbers:
+    """Numbers the calls with each name in each scope, during one run of a task's function."""
 
     def __init__(self) -> None:
-        self.runs: Counter[str] = Counter()
-        self._last: Counter[str] = Counter()
-        self._free: defaultdict[str, list[int]] = defaultdict(list)
+        self._last: Counter[tuple[Scope, str]] = Counter()
+        self._free: defaultdict[tuple[Scope, str], list[int]] = defaultdict(list)
 
-    def take(self, name: str) -> int:
-        if free := self._free.get(name):
+    def take(self, scope: Scope, name: str) -> int:
+        if free := self._free.get((scope, name)):
             return heapq.heappop(free)
-        self._last[name] += 1
-        return self._last[name]
+        self._last[scope, name] += 1
+        return self._last[scope, name]
 
-    def give_back(self, name: str, number: int) -> None:
-        heapq.heappush(self._free[name], number)
+    def give_back(self, call: Call) -> None:
+        heapq.heappush(self._free[call.scope, call.key.name], call.key.occurrence)
 
 
-def _numbers(task: Task[Any]) -> _Numbers:
+def _numbers(task: Task[Any]) -> Numbers:
     task._run.is_checked = False  # Frameworks resume from checkpoints, and their branches have no order.
-    numbers: _Numbers = vars(task).get("_numbers") or vars(task).setdefault("_numbers", _Numbers())
+    numbers: Numbers = vars(task).get("_numbers") or vars(task).setdefault("_numbers", Numbers())
     return numbers
 
 
-def run_name(task: Task[Any], agent: str) -> str:
-    """Name a run of an agent by the order in which runs begin, so that parallel runs have their own steps."""
-    runs = _numbers(task).runs
-    runs[agent] += 1
-    return agent if runs[agent] == 1 else f"{agent}#{runs[agent]}"
+def current_agent() -> AgentRun | None:
+    """Return the innermost run of an agent."""
+    return _agent.get()
 
 
-async def step(task: Task[Any], name: str, body: Callable[[], Awaitable[Any]]) -> Any:
+def emits() -> bool:
+    """Whether the text of models becomes output."""
+    return bool((agent := _agent.get()) and agent.emits)
+
+
+def emit(text: str) -> None:
+    """Append the text of a model to the output, if that is wanted."""
+    if text and emits() and (task := running_task()):
+        task.emit(text)
+
+
+@contextmanager
+def agent_run(task: Task[Any], name: str, wants_output: bool | None) -> Iterator[AgentRun]:
+    """Begin a run, which is named by the order in which runs begin. A sub-agent emits if its supervisor does."""
+    count = _numbers(task).take(task._run.scope, f"(run) {name}")
+    own = AgentRun(name if count == 1 else f"{name}#{count}", emits() if wants_output is None else wants_output)
+    token = _agent.set(own)
+    try:
+        yield own
+    except Exception as error:
+        if own.reply is not None and providers.is_bad_reply(error):
+            task._run.bad_replies.setdefault(id(error), (error, own.reply))
+        raise
+    finally:
+        _agent.reset(token)
+
+
+def is_for_worker(task: Task[Any], error: BaseException) -> bool:
+    """Whether the error of a tool must end the attempt, although its framework would tell it to the model."""
+    if verdict := providers.verdict(error):
+        return isinstance(error, StepError) or not isinstance(verdict, FatalError)
+    return task._run.asks_again(error) or any(one in [*task._run.troubles.values()] for one in providers.chain(error))
+
+
+@asynccontextmanager
+async def alone(task: Task[Any], key: str) -> AsyncIterator[None]:
+    """Keep the other turns of a conversation out of a block, unless the push of the task has done that."""
+    hold = task.hold(f"{shortened(task.queue, 150)}/turn/{digest(key)}")
+    if key == task.exclusive:
+        yield
+    elif isinstance(task, AsyncTask):
+        async with hold:
+            yield
+    else:
+        await on_thread(hold.__enter__)
+        try:
+            yield
+        except Exception as error:
+            hold.__exit__(type(error))
+            raise
+        await on_thread(lambda: hold.__exit__(None))
+
+
+Body = Callable[[], Awaitable[Any]]
+
+
+async def model_step(task: Task[Any], name: str, body: Body, numbers: Numbers | None = None) -> Any:
+    """Like `step`, for the call of a model."""
+    run, agent, numbers = task._run, _agent.get() or AgentRun("", False), numbers or _numbers(task)
+    own, token, agent.reply = _call(task, name, numbers), _is_in_model.set(True), None
+    try:
+        reply = await _carry_out(task, own, body, numbers)
+    except Exception as error:
+        run.troubles[own.scope] = error
+        raise
+    finally:
+        _is_in_model.reset(token)
+    run.troubles.pop(own.scope, None)
+    agent.reply = run.records.by_key[own.key]["order"]
+    return reply
+
+
+async def tool_step(task: Task[Any], name: str, body: Body, numbers: Numbers | None = None) -> Any:
+    """Like `step`, for the call of a tool."""
+    if agent := _agent.get():
+        agent.reply = None
+    result = await step(task, name, body, numbers)
+    if agent:
+        agent.reply = 0
+    return result
+
+
+async def step(task: Task[Any], name: str, body: Body, numbers: Numbers | None = None) -> Any:
     """Return the JSON that `body` returns, or has returned in an earlier run."""
-    name, numbers = shortened(name, NAME_MAX), _numbers(task)
-    run = task._run
-    with run.changed:
-        own = run.replay.call_as(run.scope, Key(run.scope.path, "step", name, numbers.take(name)))
+    numbers = numbers or _numbers(task)
+    return await _carry_out(task, _call(task, name, numbers), body, numbers)
 
+
+def _call(task: Task[Any], name: str, numbers: Numbers) -> Call:
+    run, name = task._run, shortened(name, NAME_MAX)
+    with run.changed:
+        return run.replay.call_as(run.scope, Key(run.scope.path, "step", name, numbers.take(run.scope, name)))
+
+
+async def _carry_out(task: Task[Any], own: Call, body: Body, numbers: Numbers) -> Any:
     # Without the annotation of `body`, which the step would use to convert the result.
     async def call() -> Any:
         return await body()
 
     try:
         if isinstance(task, AsyncTask):
-            return await calls.step(run, own, call, ADAPTED)
+            return await calls.step(task._run, own, call, ADAPTED)
         return await _blocking_step(task, own, call)
     except BaseException:
-        numbers.give_back(name, own.key.occurrence)
+        numbers.give_back(own)
         raise
 
 
@@ -138,7 +246,7 @@ async def recorded(task: Task[Any], name: str) -> list[Any]:
     """Return what `record` has stored under a name in earlier runs."""
     run, found = task._run, list[Any]()
     run.is_checked = False
-    while one := run.records.by_key.pop(Key("", "step", name, len(found) + 1), None):
+    while one := run.records.by_key.get(Key("", "step", name, len(found) + 1)):
         found.append(results.result(task.id, one))
     return found
 
@@ -153,16 +261,22 @@ def on_thread(function: Callable[[], T]) -> asyncio.Future[T]:
     return asyncio.wrap_future(on_new_thread(function))
 
 
-async def ask(task: Task[Any], question: str, options: Sequence[str] = ()) -> Any:
+async def ask(task: Task[Any], question: str, options: Sequence[str] = (), **terms: Any) -> Any:
     """Ask a person."""
     if isinstance(task, AsyncTask):
-        return await task.ask(question, options)
-    return await on_thread(lambda: task.ask(question, options))
+        return await task.ask(question, options, **terms)
+    return await on_thread(lambda: task.ask(question, options, **terms))
 
 
 async def denial(task: Task[Any], tool: str, arguments: str) -> str | None:
     """Ask whether a tool may be called. Return `None` for a yes, and otherwise a text for the model."""
-    answer = await ask(task, f"Allow the call of {tool} with {arguments}?", ["yes", "no"])
-    if answer is True or (isinstance(answer, str) and answer.strip().lower() == "yes"):
-        return None
-    return f"A person has denied this call. The answer was: {answer}"
+    details: dict[str, Any] = {"tool": tool, "arguments": arguments[:DETAILS_MAX]}
+    with suppress(ValueError):
+        details["arguments"] = json.loads(details["arguments"])
+    answer = await ask(task, f"Allow the call of {tool} with {arguments}?", ["yes", "no"], details=details)
+    return None if is_yes(answer) else f"A person has denied this call. The answer was: {answer}"
+
+
+def is_yes(answer: Any) -> bool:
+    """Whether an answer approves."""
+    return answer is True or (isinstance(answer, str) and answer.strip().lower() == "yes")

@@ -2,6 +2,7 @@
 
     Value … Value Checkpoint     the channels that have changed, the checkpoint, its metadata; then their index
     Value … Value Writes         what one node has written; then their index
+    Piece … Piece Pieces         parts of large values, which later ones share; then their digests
 
 Each line is one append. A read goes through the indexes, which are small, and then fetches only the values it needs.
 """
@@ -14,7 +15,6 @@ from collections import defaultdict
 from collections.abc import AsyncIterator, Iterator, Sequence
 from itertools import islice
 from typing import Any
-from urllib.parse import quote
 
 from langgraph.checkpoint.base import WRITES_IDX_MAP, BaseCheckpointSaver, CheckpointTuple, get_checkpoint_metadata
 
@@ -23,12 +23,14 @@ from .._lazy import Lazy
 from .._replay.steps import running
 from ..verbs.errors import GoneError, NotFoundError
 from ..verbs.journal import AppendEvent
-from . import adapt as _adapt
+from .history import journal_name
+from .pieces import Pieces
 
 PREFIX = "langgraph-"
 """The beginning of the names of all journals, which is their category."""
 PAGE = 1_000
 """Events in one request."""
+KNOWN_MAX = 1_000
 
 Config = dict[str, Any]
 Place = tuple[str, str]
@@ -48,6 +50,8 @@ class Checkpointer(BaseCheckpointSaver):
     def __init__(self, client: Client | None = None, *, serde: Any = None) -> None:
         super().__init__(serde=serde)
         self._given = client
+        self._known: dict[str, dict[str, int]] = {}
+        """The pieces of the journals that were read last. A graph reads its thread before it writes."""
 
     def _client(self) -> Client:
         held = running.get()
@@ -55,8 +59,8 @@ class Checkpointer(BaseCheckpointSaver):
 
     def _append(self, config: Config, kind: str, index: dict[str, Any], values: Sequence[Any]) -> None:
         thread, namespace = str(config["configurable"]["thread_id"]), config["configurable"].get("checkpoint_ns", "")
-        typed = map(self.serde.dumps_typed, values)
-        events: list[AppendEvent] = [{"type": "Value", "data": b"%b\0%b" % (how.encode(), data)} for how, data in typed]
+        pieces = Pieces(self._client(), _journal(thread), self.serde, self._known.get(_journal(thread), {}))
+        events: list[AppendEvent] = [{"type": "Value", "data": pieces.write(value)} for value in values]
         events.append(
             {"type": kind, "data": {"thread": thread, "namespace": namespace, "values": len(values), **index}}
         )
@@ -102,6 +106,9 @@ class Checkpointer(BaseCheckpointSaver):
             journals = [shown.journal for shown in client.journal.list(PREFIX)]
         for journal in journals:
             thread = _Thread(client, journal, self.serde)
+            if len(self._known) >= KNOWN_MAX:
+                self._known.clear()
+            self._known[journal] = thread.revisions
             for namespace, key in sorted(thread.checkpoints, key=lambda place: place[1], reverse=True):
                 if wanted.get("checkpoint_ns") not in (None, namespace) or (wanted.get("checkpoint_id") or key) != key:
                     continue
@@ -112,6 +119,7 @@ class Checkpointer(BaseCheckpointSaver):
 
     def delete_thread(self, thread_id: str) -> None:
         """Delete all checkpoints of a thread."""
+        self._known.pop(_journal(str(thread_id)), None)
         self._client().journal.delete(_journal(str(thread_id)))
 
     def get_next_version(self, current: str | None, channel: None) -> str:
@@ -150,18 +158,23 @@ class _Thread:
     """The indexes of one journal, which say at which revisions the values are."""
 
     def __init__(self, client: Client, journal: str, serde: Any) -> None:
-        self._client, self._journal, self._serde = client, journal, serde
+        self._client, self._journal = client, journal
+        self.revisions: dict[str, int] = {}
+        self._pieces = Pieces(client, journal, serde, self.revisions)
         self.checkpoints: dict[Place, Any] = {}
         self._channels: dict[tuple[str, str, Any], int] = {}
         self._writes: defaultdict[Place, dict[tuple[str, int], tuple[str, str, int]]] = defaultdict(dict)
         try:
-            for event in client.journal.read(journal, types=["Checkpoint", "Writes"], limit=PAGE):
+            for event in client.journal.read(journal, types=["Checkpoint", "Writes", "Pieces"], limit=PAGE):
                 self._add(event)
         except (GoneError, NotFoundError):
             self.checkpoints.clear()
 
     def _add(self, event: Any) -> None:
         index = event.data
+        if event.type == "Pieces":
+            self._pieces.note(index, event.revision)
+            return
         place, first = (index["namespace"], index["id"]), event.revision - index["values"]
         if event.type == "Checkpoint":
             self.checkpoints[place] = event
@@ -176,8 +189,7 @@ class _Thread:
 
     def _values(self, first: int, count: int = 1) -> list[Any]:
         events = islice(self._client.journal.read(self._journal, first, limit=count), count)
-        parts = (event.data.partition(b"\0") for event in events)
-        return [self._serde.loads_typed((how.decode(), data)) for how, _, data in parts]
+        return [self._pieces.read(event.data) for event in events]
 
     def load(self, place: Place, wanted: Config) -> CheckpointTuple | None:
         """Return a checkpoint, if its metadata has the wanted values."""
@@ -199,8 +211,7 @@ class _Thread:
 
 
 def _journal(thread: str) -> str:
-    name = PREFIX + quote(thread, safe="")
-    return name if len(name) <= 200 else f"{name[:180]}+{_adapt.digest(thread)}"
+    return journal_name(PREFIX, thread)
 
 
 def _config(thread: Any, namespace: str, id: str) -> Config:

@@ -31,12 +31,16 @@ from langchain_core.tracers.context import register_configure_hook
 from langgraph.errors import GraphBubbleUp
 from langgraph.types import interrupt
 
+from .._errors import StreamError
 from .._replay.calls import CONTROL
 from .._replay.steps import StepError
 from . import adapt as _adapt
+from . import versions
 
 COUNTERS = ("interrupt_counter", "subgraph_counter", "call_counter")
 """With these LangGraph numbers the interrupts, subgraphs and tasks of a node."""
+ENDINGS = ("finish_reason", "stop_reason")
+"""A whole reply of OpenAI or Anthropic has one of these, or a `status`."""
 
 Arguments = dict[str, Any]
 
@@ -48,9 +52,18 @@ class _Graph(BaseCallbackHandler):  # type: ignore[misc]
 
     def __init__(self, serde: Any) -> None:
         self.loop, self.serde = asyncio.get_running_loop(), serde
+        self.numbers = _adapt.Numbers()
+        """Its own, because a node runs again after an interrupt."""
+        self._streams: set[object] = set()
 
-    def on_llm_end(self, response: Any, **_: Any) -> None:
+    def on_llm_new_token(self, token: Any, *, run_id: object, chunk: Any = None, **_: Any) -> None:
+        self._streams.add(run_id)
+        _adapt.emit(str(chunk.text if chunk else token))
+
+    def on_llm_end(self, response: Any, *, run_id: object, **_: Any) -> None:
         for choices in response.generations:
+            if choices and run_id not in self._streams:
+                _adapt.emit(str(choices[0].text))
             # Each choice repeats the usage of its request.
             usage = getattr(getattr(choices[0], "message", None), "usage_metadata", None) if choices else None
             _adapt.count_tokens(usage["total_tokens"] if usage else 0)
@@ -63,8 +76,13 @@ class _Graph(BaseCallbackHandler):  # type: ignore[misc]
 
 
 _graph: ContextVar[_Graph | None] = ContextVar("synod_graph", default=None)
-_drawn: ContextVar[Counter[str] | None] = ContextVar("synod_graph_drawn", default=None)
-"""How many numbers the running step has drawn from each counter of its node."""
+_drawn: ContextVar[tuple[tuple[object, Counter[str]], ...]] = ContextVar("synod_graph_drawn", default=())
+"""For the running step and those around it: the counters of its node, and how many numbers it has drawn from each."""
+
+
+def is_in_graph() -> bool:
+    """Whether a node of a durable graph is running."""
+    return _graph.get() is not None
 
 
 @contextmanager
@@ -90,27 +108,30 @@ class _Kind:
 class _Counted:
     """A counter of a node. A replay must draw the same numbers, or the next tool would get the answer of this one."""
 
-    def __init__(self, name: str, draw: Callable[[], int]) -> None:
-        self.name, self.draw = name, draw
+    def __init__(self, owner: object, name: str, draw: Callable[[], int]) -> None:
+        self.owner, self.name, self.draw = owner, name, draw
 
     def __call__(self) -> int:
-        if (drawn := _drawn.get()) is not None:
-            drawn[self.name] += 1
+        for owner, drawn in _drawn.get():
+            if owner is self.owner:
+                drawn[self.name] += 1
         return self.draw()
 
 
 async def _step(graph: _Graph, kind: _Kind, called: Any, arguments: Arguments, call: Callable[[], Any]) -> Any:
     config = ensure_config()
     node, counters = config["metadata"], config["configurable"].get("__pregel_scratchpad")
+    if config["configurable"].get("checkpoint_ns") and not (counters and "langgraph_checkpoint_ns" in node):
+        raise versions.refusal("langgraph", "`__pregel_scratchpad` or `langgraph_checkpoint_ns` is missing")
     for counter in COUNTERS if counters else ():
-        if not isinstance(draw := getattr(counters, counter), _Counted):
-            object.__setattr__(counters, counter, _Counted(counter, draw))
+        if not isinstance(draw := versions.member("langgraph", counters, counter), _Counted):
+            object.__setattr__(counters, counter, _Counted(counters, counter, draw))
     what, given = kind.describe(called, arguments)
     place = _adapt.digest(_text([node.get("langgraph_checkpoint_ns"), given]))
     drawn: Counter[str] = Counter()
 
     async def stored() -> list[Any]:
-        token = _drawn.set(drawn)
+        token = _drawn.set((*_drawn.get(), (counters, drawn)))
         try:
             result = kind.pack(await call())
         finally:
@@ -122,7 +143,8 @@ async def _step(graph: _Graph, kind: _Kind, called: Any, arguments: Arguments, c
         return [how, base64.b64encode(data).decode(), dict(drawn)]
 
     name = f"{node.get('langgraph_node', 'graph')} {what} {place}"
-    how, data, recorded = await _adapt.step(_adapt.required_task("synod.langgraph.run"), name, stored)
+    step = _adapt.model_step if what == "model" else _adapt.tool_step
+    how, data, recorded = await step(_adapt.required_task("synod.langgraph.run"), name, stored, graph.numbers)
     for counter in (Counter(recorded) - drawn).elements():
         if counter == "interrupt_counter":
             interrupt(None)  # It also keeps the answer for the next run of the node.
@@ -164,7 +186,27 @@ def _model(model: Any, arguments: Arguments) -> tuple[str, Any]:
     return "model", ["messages" in arguments, type(model).__name__, which, options, said]
 
 
+def _whole(messages: list[Any]) -> list[Any]:
+    """Return the chunks of a stream, or one message, unless its provider has not ended it."""
+    about = {name: value for one in messages for name, value in one.response_metadata.items() if value}
+    is_streamed = about.get("model_provider") in ("openai", "anthropic") and "token_usage" not in about
+    if is_streamed and about.get("status", "in_progress") == "in_progress" and not about.keys() & ENDINGS:
+        raise StreamError
+    return messages
+
+
+def _streaming(model: Any) -> Any:
+    """Return a model that streams and still reports its tokens, if the run emits."""
+    if not isinstance(model, BaseChatModel) or not _adapt.emits():
+        return model
+    unset = ["streaming"] * ("streaming" not in model.model_fields_set)
+    unset += ["stream_usage"] * (getattr(model, "stream_usage", True) is None)
+    return model.model_copy(update=dict.fromkeys(unset, True))
+
+
 def _pack(result: Any) -> Any:
+    for row in result.generations:
+        _whole([one.message for one in row])
     return [[[[one.message, one.generation_info] for one in row] for row in result.generations], result.llm_output]
 
 
@@ -187,9 +229,9 @@ def _wrap(owner: Any, name: str, kind: _Kind) -> None:
         return _step(graph, kind, arguments["self"], arguments, call)
 
     async def awaited(*args: Any, **named: Any) -> Any:
-        call = functools.partial(method, *args, **named)
         if not (graph := recorder()):
-            return await call()
+            return await method(*args, **named)
+        call = functools.partial(method, _streaming(args[0]), *args[1:], **named)
         if graph.is_this_thread():
             return await step(graph, args, named, call)
         # A node that blocks has started an event loop of its own.
@@ -198,10 +240,10 @@ def _wrap(owner: Any, name: str, kind: _Kind) -> None:
         return await asyncio.wrap_future(asyncio.run_coroutine_threadsafe(there, graph.loop))
 
     def blocking(*args: Any, **named: Any) -> Any:
-        call = functools.partial(method, *args, **named)
         # A step needs the event loop, so a call that blocks the loop cannot be one.
         if not (graph := recorder()) or graph.is_this_thread():
-            return call()
+            return method(*args, **named)
+        call = functools.partial(method, _streaming(args[0]), *args[1:], **named)
         whole = (lambda: list(call())) if name == "stream" else call
         recorded = step(graph, args, named, lambda: _adapt.on_thread(whole))
         result = asyncio.run_coroutine_threadsafe(recorded, graph.loop).result()
@@ -226,7 +268,7 @@ CONTROL.append(GraphBubbleUp)
 register_configure_hook(_graph, inheritable=True)
 _wrap(BaseChatModel, "generate", _Kind(_model, _pack, _unpack))
 _wrap(BaseChatModel, "agenerate", _Kind(_model, _pack, _unpack))
-_wrap(BaseChatModel, "stream", _Kind(_model))
-_wrap(BaseChatModel, "astream", _Kind(_model))
+_wrap(BaseChatModel, "stream", _Kind(_model, _whole))
+_wrap(BaseChatModel, "astream", _Kind(_model, _whole))
 _wrap(BaseTool, "run", _Kind(_tool))
 _wrap(BaseTool, "arun", _Kind(_tool))

@@ -7,12 +7,15 @@ Most checkpoints repeat the conversation. So a value is cut before each message,
 from __future__ import annotations
 
 import base64
+import copy
 import threading
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from typing import Any
 
+from langchain_core.messages import BaseMessage
 from langgraph.checkpoint.base import get_checkpoint_metadata
 from langgraph.checkpoint.memory import InMemorySaver
+from langgraph.types import Send
 
 from .._replay.steps import StepError
 from .._worker.task import Task
@@ -21,13 +24,27 @@ from . import adapt as _adapt
 CUT = b"langchain_core.messages"
 """The serializer writes this at the beginning of each message."""
 
+EARLIER = "\0synod message "
+"""With a number, it stands for a message of the history, which is stored already."""
+
 Config = dict[str, Any]
+
+
+def _mapped(value: Any, change: Callable[[Any], Any]) -> Any:
+    if type(value) is list:
+        return [_mapped(item, change) for item in value]
+    if type(value) is dict:
+        return {key: _mapped(item, change) for key, item in value.items()}
+    if isinstance(value, Send):
+        (value := copy.copy(value)).arg = _mapped(value.arg, change)
+    return change(value)
 
 
 class _Log:
     """The steps with one name. After a failure it takes no more, because a later one could need the missing pieces."""
 
-    def __init__(self, task: Task[Any], name: str, serde: Any) -> None:
+    def __init__(self, task: Task[Any], name: str, serde: Any, earlier: list[Any]) -> None:
+        self._earlier, self._places = earlier, {message.id: n for n, message in enumerate(earlier)}
         self._task, self._name, self._serde = task, name, serde
         self._length = 0
         self._numbers: dict[bytes, int] = {}
@@ -48,11 +65,19 @@ class _Log:
             for record in await _adapt.recorded(self._task, self._name)
         ]
         self._length, self._numbers = len(records), {data: n for n, data in enumerate(pieces)}
-        return records
+        return [_mapped(record, self._message) for record in records] if self._earlier else records
+
+    def _reference(self, value: Any) -> Any:
+        n = self._places.get(value.id) if isinstance(value, BaseMessage) else None
+        return f"{EARLIER}{self._task.id} {n}" if n is not None and self._earlier[n] == value else value
+
+    def _message(self, value: Any) -> Any:
+        is_reference = isinstance(value, str) and value.startswith(f"{EARLIER}{self._task.id} ")
+        return self._earlier[int(value.split()[-1])] if is_reference else value
 
     def append(self, *values: Any) -> None:
         try:
-            typed = [self._serde.dumps_typed(value) for value in values]
+            typed = [self._serde.dumps_typed(_mapped(one, self._reference) if self._earlier else one) for one in values]
         except TypeError as error:
             raise StepError(f"cannot store the state of the graph: {error}") from None
         with self._lock:
@@ -76,9 +101,9 @@ class _Log:
 class TaskSaver(InMemorySaver):  # type: ignore[misc]
     """A checkpointer for one run of a graph in a task."""
 
-    def __init__(self, task: Task[Any], run: str, serde: Any) -> None:
+    def __init__(self, task: Task[Any], run: str, serde: Any, earlier: list[Any]) -> None:
         super().__init__(serde=serde)
-        self._log = _Log(task, f"{run} checkpoint", self.serde)
+        self._log = _Log(task, f"{run} checkpoint", self.serde, earlier)
 
     async def restore(self) -> None:
         """Read what earlier runs have stored."""

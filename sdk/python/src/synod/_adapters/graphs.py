@@ -1,54 +1,140 @@
 """Durable runs of LangGraph: checkpoints keep the nodes that have ended, and steps the calls in the others.
 
-A resumed graph skips what is done, so a question cannot be found by its position in the run. It has the id of its
-interrupt.
+The checkpoints are steps of the task, unless the run has a `thread_id`. Then tasks take turns at that thread.
 """
 
 from __future__ import annotations
 
+import asyncio
 import copy
 import functools
-import json
 from typing import Any
 
+from langchain_core.messages import convert_to_messages, messages_from_dict, messages_to_dict
 from langchain_core.runnables.config import merge_configs
+from langgraph.checkpoint.base import empty_checkpoint
 from langgraph.checkpoint.memory import InMemorySaver
 from langgraph.checkpoint.serde.types import ERROR, RESUME
 from langgraph.types import Command
+from pydantic_core import to_jsonable_python
 
 from .._replay.steps import StepError
+from .._worker.task import Task
 from . import adapt as _adapt
 from .checkpoints import Checkpointer
-from .graph_calls import recording
+from .graph_calls import is_in_graph, recording
+from .graph_questions import resume
 from .graph_state import TaskSaver
+from .history import Wanted, turn_of
 
 
-async def run(graph: Any, given: Any, config: Any, options: dict[str, Any]) -> Any:
+async def run(graph: Any, given: Any, config: Any, emits: bool | None, history: Wanted, options: dict[str, Any]) -> Any:
     """Start or resume a graph, until no interrupt is left."""
     task = _adapt.required_task("synod.langgraph.run")
     _refuse_breakpoints(graph, options)
-    name = _adapt.run_name(task, "graph")
-    mark = f"task-{task.id}{name.removeprefix('graph')}"
-    saver, serde = graph.checkpointer, getattr(graph.checkpointer, "serde", None)
+    if is_in_graph() and task._step():  # LangGraph makes it a subgraph.
+        if history is not False:
+            raise StepError("a graph inside of another has no history of its own; leave out `history`")
+        with _adapt.agent_run(task, "graph", emits):
+            return await graph.ainvoke(given, config, **options)
     config = merge_configs({"configurable": (graph.config or {}).get("configurable", {})}, config)
-    if config.get("configurable", {}).get("thread_id") is None:
-        config, saver = merge_configs(config, {"configurable": {"thread_id": mark}}), TaskSaver(task, name, serde)
-        await saver.restore()
-    elif not serde or isinstance(saver, InMemorySaver):
-        saver = Checkpointer(serde=serde)
-    graph = graph.copy({"checkpointer": _without_answers_of_failures(saver)})
-    config = merge_configs(config, {"metadata": {"synod_run": mark}})
-    with recording(saver.serde):
-        state = await graph.aget_state(config)
-        # A thread may hold earlier turns of a conversation.
-        if (state.metadata or {}).get("synod_run") == mark:
-            given = await _answers(task, state)
+    thread = config.get("configurable", {}).get("thread_id")
+    with _adapt.agent_run(task, "graph", emits) as agent:
+        own = _Run(task, agent.name, graph, config, options)
+        if thread is None:
+            return await own.in_task(given, history)
+        if history is not False:
+            raise StepError("a thread keeps its history itself; leave out `history` or `thread_id`")
+        async with _adapt.alone(task, str(thread)):
+            return await own.in_thread(given)
+
+
+class _Run:
+    def __init__(self, task: Task[Any], name: str, graph: Any, config: Any, options: dict[str, Any]) -> None:
+        self.task, self.graph, self.options = task, graph, {**options, "durability": "sync"}
+        self.name = f"{name} {_adapt.digest(path)}" if (path := task._run.scope.path) else name
+        self.mark = f"task-{task.id}{self.name.removeprefix('graph')}"
+        self.config = merge_configs(config, {"metadata": {"synod_run": self.mark}})
+        self.serde = getattr(graph.checkpointer, "serde", None)
+
+    async def _begin(self, saver: Any) -> Any:
+        self.graph = self.graph.copy({"checkpointer": _without_answers_of_failures(saver)})
+        return await self.graph.aget_state(self.config)
+
+    async def _finish(self, given: Any, state: Any) -> tuple[Any, Any]:
+        """Return the output and the last state."""
+        if _mark(state) == self.mark:
+            given = await resume(self.task, state)
         while True:
-            output = await graph.ainvoke(given, config, **{**options, "durability": "sync"})
-            state = await graph.aget_state(config)
+            with recording(self.graph.checkpointer.serde):
+                output = await self.graph.ainvoke(given, self.config, **self.options)
+            state = await self.graph.aget_state(self.config)
             if not state.interrupts:
-                return output
-            given = await _answers(task, state)
+                return output, state
+            given = await resume(self.task, state)
+
+    async def in_task(self, given: Any, history: Wanted) -> Any:
+        self.config = merge_configs(self.config, {"configurable": {"thread_id": self.mark}})
+        async with turn_of(self.task, self.name, history) as turn:
+            earlier = messages_from_dict(turn.earlier) if turn else []
+            if turn:
+                if not isinstance(given, dict) or "messages" not in given:
+                    raise StepError('`history` keeps the `messages` of a graph; give it `{"messages": […]}`')
+                new = given["messages"] if isinstance(given["messages"], list) else [given["messages"]]
+                given = {**given, "messages": [*copy.deepcopy(earlier), *new]}
+            await (saver := TaskSaver(self.task, self.name, self.serde, earlier)).restore()
+            output, state = await self._finish(given, await self._begin(saver))
+            if turn:
+                messages = convert_to_messages(state.values["messages"])
+                # A node may have put a summary in the place of earlier messages.
+                kept = len(earlier) if messages[: len(earlier)] == earlier else 0
+                stored = to_jsonable_python(messages_to_dict(messages[kept:]), bytes_mode="base64", fallback=str)
+                await turn.save(stored, replaces=kept < len(earlier))
+            return output
+
+    async def in_thread(self, given: Any) -> Any:
+        saver = self.graph.checkpointer
+        state = await self._begin(
+            Checkpointer(serde=self.serde) if not self.serde or isinstance(saver, InMemorySaver) else saver
+        )
+        newest = state.config["configurable"].get("checkpoint_id")
+        began = await _adapt.step(self.task, f"(thread) {self.name}", lambda: asyncio.sleep(0, newest))
+        if _mark(state) != self.mark:
+            own = self.graph.aget_state_history(self.config, filter={"synod_run": self.mark}, limit=1)
+            if began != newest and (last := await anext(own, None)):
+                return self._output(last)
+            if _mark(state) and state.tasks and given is not None and not isinstance(given, Command):
+                await self._rewind(state)
+        return (await self._finish(given, state))[0]
+
+    def _output(self, last: Any) -> Any:
+        """Return the result of a run after which the thread has gone on."""
+        if last.tasks:
+            raise StepError("later turns have continued the thread without this one; push its message again")
+        names = self.graph.output_channels
+        return (
+            last.values
+            if isinstance(names, str)
+            else {name: last.values[name] for name in names if name in last.values}
+        )
+
+    async def _rewind(self, state: Any) -> None:
+        """Make the checkpoint before an unfinished turn the newest. That turn may have a tool call without a result."""
+        saver, before = self.graph.checkpointer, state
+        while before and _mark(before) == _mark(state):
+            before = before.parent_config and await saver.aget_tuple(before.parent_config)
+        fresh, thread = (
+            empty_checkpoint(),
+            {"thread_id": state.config["configurable"]["thread_id"], "checkpoint_ns": ""},
+        )
+        checkpoint = {**before.checkpoint, "id": fresh["id"], "ts": fresh["ts"]} if before else {**fresh, "v": 4}
+        metadata: Any = {"source": "fork", "step": before.metadata["step"] if before else -1, "parents": {}}
+        await saver.aput(before.config if before else {"configurable": thread}, checkpoint, metadata, {})
+
+
+def _mark(state: Any) -> Any:
+    """Return which run of which task has written a checkpoint."""
+    return (state.metadata or {}).get("synod_run")
 
 
 def _without_answers_of_failures(saver: Any) -> Any:
@@ -77,13 +163,3 @@ def _refuse_breakpoints(graph: Any, options: dict[str, Any]) -> None:
     for kind in ("interrupt_before", "interrupt_after"):
         if options.get(kind) or any(getattr(one, f"{kind}_nodes", None) for one in graphs):
             raise StepError(f"cannot resume a graph with `{kind}`; call `interrupt` in the node instead")
-
-
-async def _answers(task: Any, state: Any) -> Any:
-    """Return the input with which a graph goes on."""
-    answers = {}
-    for interrupt in state.interrupts:
-        value = interrupt.value
-        text = value if isinstance(value, str) else json.dumps(value, ensure_ascii=False, default=str)
-        answers[interrupt.id] = await _adapt.ask(task, f"{text} (interrupt {interrupt.id[:12]})")
-    return Command(resume=answers) if answers else None

@@ -1,58 +1,97 @@
-"""Durable runs of the OpenAI Agents SDK: copies of the agents, whose models and function tools record steps."""
+"""Durable runs of the OpenAI Agents SDK: copies of the agents, whose models and function tools record steps.
+
+`as_tool` and handwritten tools start their sub-agents through `Runner`. So its methods are wrapped on import;
+outside of a durable tool they only pass on.
+"""
 
 from __future__ import annotations
 
 import copy
 import dataclasses
+import functools
 import json
+from contextvars import ContextVar
 from typing import Any
 
 from agents import (
     Agent,
     FunctionTool,
     Handoff,
+    ItemHelpers,
     Model,
-    ModelBehaviorError,
-    ModelProvider,
-    ModelResponse,
     RunConfig,
     Runner,
     RunResult,
     ToolOutputFileContent,
     ToolOutputImage,
     ToolOutputText,
-    Usage,
     UserError,
 )
 from agents.agent_tool_state import get_agent_tool_state_scope, peek_agent_tool_run_result
-from agents.tool import invoke_function_tool
-from agents.usage import deserialize_usage, serialize_usage
-from openai.types.responses import Response
+from agents.tool import _DEFAULT_FAILURE_HANDLED_ATTR, _FailureHandlingFunctionToolInvoker, invoke_function_tool
 from pydantic import TypeAdapter
 
-from .._errors import FatalError, RateLimitedError, SynodError
+from .._errors import FatalError, SynodError
 from .._replay.steps import StepError
 from .._worker.task import Task
 from . import adapt as _adapt
+from . import versions
+from .history import Wanted, turn_of
+from .openai_model import DurableModel, DurableProvider
 
 _ANY = TypeAdapter(Any)
-_COUNTS = ("input_tokens", "output_tokens", "total_tokens", "input_tokens_details", "output_tokens_details")
+_is_in_tool = ContextVar("synod_openai_tool", default=False)
 
 
-async def run(agent: Agent[Any], prompt: Any, emits: bool, options: dict[str, Any]) -> RunResult:
-    """Run an agent until no call waits for an approval."""
+async def run(
+    agent: Agent[Any], prompt: Any, emits: bool | None, history: Wanted, options: dict[str, Any]
+) -> RunResult:
+    """Run an agent as one turn of its conversation."""
     task = _adapt.required_task("synod.openai_agents.run")
-    given = options.pop("run_config", None) or {}
-    name = _adapt.run_name(task, agent.name)
-    copies = _Copies(task, name, RunConfig(**given) if isinstance(given, dict) else given, emits)
+    with _adapt.agent_run(task, agent.name, emits) as own:
+        copies = _Copies(task, own.name, options.pop("run_config", None))
+        if (session := options.get("session")) is not None:
+            options["session"] = DurableSession(task, own.name, session)
+        async with turn_of(task, own.name, history) as turn:
+            new = ItemHelpers.input_to_new_input_list(prompt) if turn else []
+            result = await _approving(copies, agent, [*turn.earlier, *new] if turn else prompt, options)
+            if turn:
+                made = [item.to_input_item() for item in result.new_items if item.type != "tool_approval_item"]
+                await turn.save(_ANY.dump_python([*new, *made], mode="json"))
+            return result
+
+
+class DurableSession:
+    """A session of the program whose reads and writes are steps, so that a replay adds nothing twice."""
+
+    def __init__(self, task: Task[Any], run: str, inner: Any) -> None:
+        self._task, self._run, self._inner = task, run, inner
+
+    def __getattr__(self, name: str) -> Any:
+        found = getattr(self._inner, name)
+        if name not in ("get_items", "add_items", "pop_item", "clear_session", "run_compaction"):
+            return found
+
+        @functools.wraps(found)
+        async def recorded(*args: Any, **named: Any) -> Any:
+            return await _adapt.step(self._task, f"({name}) {self._run}", lambda: found(*args, **named))
+
+        return recorded
+
+
+async def _approving(copies: _Copies, agent: Agent[Any], prompt: Any, options: dict[str, Any]) -> RunResult:
+    """Run an agent until no call waits for an approval."""
+    task = copies.task
     first, config, state = copies.agent(agent), copies.config(), None
     while True:
         try:
-            result = await Runner.run(first, state or prompt, run_config=config, **options)
+            result = await _plain_run(first, state or prompt, run_config=config, **options)
         except UserError as error:
             # The runner wraps the errors of tools, but the worker must see whether to try again.
-            if isinstance(error.__cause__, (SynodError, FatalError, RateLimitedError)):
-                raise error.__cause__ from None
+            if (cause := error.__cause__) and (
+                isinstance(cause, (SynodError, FatalError)) or _adapt.is_for_worker(task, cause)
+            ):
+                raise cause from cause.__cause__
             raise
         if not result.interruptions:
             return result
@@ -69,17 +108,18 @@ async def run(agent: Agent[Any], prompt: Any, emits: bool, options: dict[str, An
 class _Copies:
     """The durable copies for one run."""
 
-    def __init__(self, task: Task[Any], name: str, config: RunConfig, emits: bool) -> None:
-        self.task, self.name, self._config, self.emits = task, name, config, emits
+    def __init__(self, task: Task[Any], name: str, config: Any) -> None:
+        self.task, self.name = task, name
+        self._config = config if isinstance(config, RunConfig) else RunConfig(**config or {})
         self._agents: dict[int, tuple[Agent[Any], Agent[Any]]] = {}
         """Each original with its copy. Keeping the original keeps its id unique."""
 
     def config(self) -> RunConfig:
-        provider = _Provider(self, self._config.model_provider)
+        provider = DurableProvider(self.task, self.name, self._config.model_provider)
         return dataclasses.replace(self._config, model=self._model(self._config.model), model_provider=provider)
 
     def _model(self, model: Any) -> Any:
-        return _Model(self, model) if isinstance(model, Model) else model
+        return DurableModel(self.task, self.name, model) if isinstance(model, Model) else model
 
     def agent(self, original: Agent[Any]) -> Agent[Any]:
         if id(original) in self._agents:
@@ -109,10 +149,10 @@ class _Copies:
     def _tool(self, original: FunctionTool) -> FunctionTool:
         async def invoke(context: Any, arguments: str) -> Any:
             name = f"{self.name} tool {original.name} {context.tool_call_id}"
-            output = await _adapt.step(self.task, name, lambda: self._call(original, context, arguments))
+            output = await _adapt.tool_step(self.task, name, lambda: self._call(original, context, arguments))
             if original.output_json_schema and isinstance(output, str) and output.lstrip()[:1] != "{":
                 # The text of an error, which the runner must not check against the schema.
-                context._function_tool_default_failure_handled = True
+                setattr(context, _DEFAULT_FAILURE_HANDLED_ATTR, True)
             return output
 
         tool = copy.copy(original)
@@ -121,19 +161,35 @@ class _Copies:
         return tool
 
     async def _call(self, tool: FunctionTool, context: Any, arguments: str) -> Any:
-        # An agent that is a tool runs with this configuration, and adds to this usage.
-        shared = context.run_config, context.usage
-        context.run_config, context.usage = self._config, (usage := Usage())
+        # A sub-agent makes its own copies from this configuration.
+        shared, context.run_config, token = context.run_config, self._config, _is_in_tool.set(True)
         try:
-            output = await invoke_function_tool(function_tool=tool, context=context, arguments=arguments)
+            output = await invoke_function_tool(function_tool=self._frank(tool), context=context, arguments=arguments)
         finally:
-            context.run_config, context.usage = shared
-            context.usage.add(usage)
-            _adapt.count_tokens(usage.total_tokens)
+            context.run_config = shared
+            _is_in_tool.reset(token)
         inner = peek_agent_tool_run_result(context.tool_call, scope_id=get_agent_tool_state_scope(context))
         if inner and inner.interruptions:
-            raise StepError(f"cannot ask for an approval inside of tool `{tool.name}`; use a handoff to that agent")
+            raise StepError(
+                f"cannot ask for an approval inside of tool `{tool.name}`; use `emit` in place of `on_stream`"
+            )
         return _stored(tool, output)
+
+    def _frank(self, tool: FunctionTool) -> FunctionTool:
+        """Return a tool that does not turn an outage of its sub-agent into a text for the model."""
+        if not isinstance(tool.on_invoke_tool, _FailureHandlingFunctionToolInvoker):
+            return tool
+        tool = copy.copy(tool)
+        tool.on_invoke_tool = copy.copy(tool.on_invoke_tool)
+        handled = versions.member("openai-agents", tool.on_invoke_tool, "_on_handled_error")
+
+        def on_error(own: FunctionTool, error: Exception, *more: Any) -> None:
+            if _adapt.is_for_worker(self.task, error):
+                raise error
+            handled(own, error, *more)
+
+        tool.on_invoke_tool._on_handled_error = on_error
+        return tool
 
 
 def _stored(tool: FunctionTool, output: Any) -> Any:
@@ -149,60 +205,20 @@ def _stored(tool: FunctionTool, output: Any) -> Any:
     return output if is_json else str(output)
 
 
-class _Provider(ModelProvider):
-    def __init__(self, copies: _Copies, inner: ModelProvider) -> None:
-        self._copies, self._inner = copies, inner
-
-    def get_model(self, model_name: str | None) -> Model:
-        return _Model(self._copies, self._inner.get_model(model_name))
+def _run(starting_agent: Agent[Any], input: Any, **options: Any) -> Any:
+    if not _is_in_tool.get() or not _adapt.recording_task():
+        return _plain_run(starting_agent, input, **options)
+    return run(starting_agent, input, None, False, options)
 
 
-class _Model(Model):
-    def __init__(self, copies: _Copies, inner: Model) -> None:
-        self._copies, self._inner = copies, inner
+def _run_streamed(starting_agent: Agent[Any], input: Any, *args: Any, **options: Any) -> Any:
+    if not _is_in_tool.get() or not (task := _adapt.recording_task()):
+        return _plain_run_streamed(starting_agent, input, *args, **options)
+    with _adapt.agent_run(task, starting_agent.name, None) as own:
+        copies = _Copies(task, own.name, options.pop("run_config", None))
+        return _plain_run_streamed(copies.agent(starting_agent), input, *args, run_config=copies.config(), **options)
 
-    async def get_response(self, *args: Any, **named: Any) -> ModelResponse:
-        async def call() -> dict[str, Any]:
-            response = await (self._streamed if self._copies.emits else self._inner.get_response)(*args, **named)
-            _adapt.count_tokens(response.usage.total_tokens)
-            return {
-                "output": [item.model_dump(mode="json", by_alias=True, exclude_unset=True) for item in response.output],
-                "usage": serialize_usage(response.usage),
-                "response_id": response.response_id,
-                "request_id": response.request_id,
-                "raw_usage": response.raw_usage,
-            }
 
-        stored = await _adapt.step(self._copies.task, f"{self._copies.name} model", call)
-        # Without validation, as the client of OpenAI reads a response: providers add fields and values.
-        output = Response.model_construct(output=stored["output"]).output
-        return ModelResponse(**{**stored, "output": output, "usage": deserialize_usage(stored["usage"])})
-
-    async def _streamed(self, *args: Any, **named: Any) -> ModelResponse:
-        """Emit the text of a response as it comes."""
-        response, items = None, []
-        async for event in self._inner.stream_response(*args, **named):
-            if event.type == "response.output_text.delta":
-                self._copies.task.emit(event.delta)
-            elif event.type == "response.output_item.done":
-                items.append(event.item)
-            elif event.type == "response.completed":
-                response = event.response
-            elif event.type in ("response.incomplete", "response.failed", "response.error", "error"):
-                raise ModelBehaviorError(f"the stream of the model ended with `{event.type}`")
-        if response is None:
-            raise ModelBehaviorError("the stream of the model ended without a response")
-        counts = {name: getattr(response.usage, name) for name in _COUNTS} if response.usage else {}
-        # Some providers send the items only as events.
-        return ModelResponse(
-            response.output or items, Usage(requests=1, **counts), response.id, getattr(response, "_request_id", None)
-        )
-
-    def stream_response(self, *args: Any, **named: Any) -> Any:
-        raise StepError("a durable run has no events; pass `emit=True` to `run`")
-
-    def get_retry_advice(self, request: Any) -> Any:
-        return self._inner.get_retry_advice(request)
-
-    async def _cleanup_on_run_end(self, owner: object) -> None:
-        await self._inner._cleanup_on_run_end(owner)
+_plain_run, _plain_run_streamed = Runner.run, Runner.run_streamed
+Runner.run = staticmethod(functools.wraps(_plain_run)(_run))
+Runner.run_streamed = staticmethod(functools.wraps(_plain_run_streamed)(_run_streamed))

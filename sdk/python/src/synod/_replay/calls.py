@@ -15,6 +15,7 @@ from .._record import encoded
 from .._transport.blocks import lock_names
 from .._transport.lease import LeaseLostError
 from .._values.json import encode
+from .._values.providers import verdict
 from .._values.types import Shapes, read, sendable
 from . import failures, results
 from .machine import Phase
@@ -25,8 +26,6 @@ CONTROL: list[type[BaseException]] = [LeaseLostError]
 """Exceptions that are no outcome of a step. Adapters add those that steer their frameworks."""
 PAUSE_MAX = 100
 """The longest pause between two tries, as a multiple of the first."""
-BODY_MAX = 1 << 20
-"""The default of `body_max_bytes`. A larger result goes to a blob without asking the node first."""
 
 
 class OverdueError(Exception):
@@ -76,7 +75,7 @@ async def step(run: Run, call: Call, function: Callable[[], Any], options: Optio
             run.check()
         raise
     finally:
-        if not call.key.inside:
+        if not call.key.inside and not options.is_adapted:
             record.pop("result", None)
 
 
@@ -157,6 +156,7 @@ def _lossy(run: Run, text: str) -> None:
 def _failed(run: Run, error: BaseException, options: Options, tries: int, left: int) -> Fields:
     causes = [record["order"] for record in run.causes(error)]
     fields = {"result": failures.described(error), "failed": True, "causes": causes, "strict": run.is_strict}
+    error = verdict(error) or error
     if not left or isinstance(error, FatalError):
         return {**fields, "last": options.retries is not None}
     pause_ms = round(options.backoff * min(2**tries, PAUSE_MAX) * 1000)
@@ -215,7 +215,7 @@ async def _send(run: Run, fields: Fields) -> Fields:
         len(value) if isinstance(value, (bytes, str)) else len(encode(value)) if isinstance(value, (list, dict)) else 0
     )
     try:
-        if size <= BODY_MAX:
+        if size <= results.BODY_MAX:
             return await run.send_step(encoded(dict(fields)) if isinstance(value, bytes) else fields)
     except Refusal as refusal:
         if refusal.code not in ("invalid", "too_large") or size < 200:

@@ -173,6 +173,10 @@ class OrderedRun(Run):
 
     def _cancelled(self, call: Call, seconds: float) -> None:
         """Withdraw a call. Unless an outcome has caused that, a replay needs a record to wait for the same."""
+        if self.troubles:  # A framework cancels the other branches for a failed model, perhaps some ticks later.
+            self._spared = self._spared or []
+            self.drop(self.replay.withdraw(call))
+            return
         if earlier := self.records.withdrawal(call.key):
             call.scope.seen = max(call.scope.seen, earlier["order"])
         elif self.has_timers or not self._is_reacting:
@@ -270,7 +274,7 @@ class OrderedRun(Run):
         call = replay.first()
         if call and replay.ready[call][1]["state"] == "failed":
             self._spared = self._spared or []
-        elif self._spared is not None:
+        elif self._spared is not None and not self.troubles:
             self._drop_spared()
         if call:
             if not self._is_behind([call]):

@@ -18,7 +18,7 @@ from .._errors import FailedError, FatalError
 from .._record import encoded
 from .._transport.io import finish
 from .._values.blake3 import blake3
-from .._values.types import Shapes, sendable
+from .._values.types import PayloadError, Shapes, read, sendable
 from . import calls
 from .hold import Hold
 from .steps import QUESTION_MAX, Child, Fields, Options, StepError, Suspended, checksum, digest_of, shortened
@@ -37,6 +37,19 @@ Later = Coroutine[Any, Any, T]
 Whom = Literal["person", "caller"]
 
 _SAME: Any = object()
+AGAIN = " (The last answer was not valid.)"
+DETAILS_MAX = 400_000
+"""How much of a question that is cut becomes its details, in bytes."""
+
+
+def _json_schema(schema: Any) -> Any:
+    if isinstance(schema, dict):
+        return schema
+    try:
+        from pydantic import TypeAdapter
+    except ImportError:
+        raise StepError("a type as `schema` needs pydantic; install it, or give a JSON Schema") from None
+    return TypeAdapter(schema).json_schema()
 
 
 def _span(seconds: float | None) -> Fields:
@@ -97,7 +110,9 @@ class _Calls:
         run = self._own._run
         return calls.wait(run, run.call(kind, name), {kind: name, **_span(seconds)})
 
-    async def _call_ask(self, question: str, options: Sequence[str], to: Whom, timeout: float | None) -> Any:
+    async def _call_ask(
+        self, question: str, options: Sequence[str], to: Whom, timeout: float | None, details: Any, schema: Any
+    ) -> Any:
         if to not in ("person", "caller"):
             raise FatalError(f'`to` takes "person" or "caller", not {to!r}')
         if not isinstance(question, str) or not question:
@@ -112,9 +127,18 @@ class _Calls:
             if entry := known.take(words, listed):
                 return entry["answer"]
             call = run.replay.question(run.scope, words, listed)
-        answer = await calls.wait(run, call, {"question": words, "options": listed, "to": to, **_span(timeout)})
+        terms = {"question": words, "options": listed, "to": to, **_span(timeout)}
+        if details is not None or words != question:
+            terms["details"] = sendable(shortened(question, DETAILS_MAX) if details is None else details, "details")
+        if schema is not None:
+            terms["schema"] = _json_schema(schema)
+        answer = await calls.wait(run, call, encoded(terms))
         known.answers.setdefault(question, answer)
-        return answer
+        try:
+            return answer if schema is None or isinstance(schema, dict) else read(schema, answer, "answer")
+        except PayloadError:  # The node knows no validators of the class.
+            again = f"{question.removesuffix(AGAIN)}{AGAIN}"
+            return await self._call_ask(again, options, to, timeout, details, schema)
 
     def _call_version(self, name: str, newest: int) -> Later[int]:
         run = self._own._run
@@ -206,17 +230,25 @@ class Steps(_Calls):
         return finish(self._call_wait("signal", name, timeout))
 
     def ask(
-        self, question: str, options: Sequence[str] = (), *, to: Whom = "person", timeout: float | None = None
+        self,
+        question: str,
+        options: Sequence[str] = (),
+        *,
+        to: Whom = "person",
+        timeout: float | None = None,
+        details: Any = None,
+        schema: Any = None,
     ) -> Any:
         """Ask a person, and return the answer. Raises `TimeoutError` after `timeout` seconds.
 
         The task takes no slot until the answer; then the function runs again, and this time `ask` returns it.
         An answer counts for one call with the same words and options, so name the object in the question.
-        People see its first 4,000 bytes; show a long text with `emit`.
+        People see its first 4,000 bytes, and its `details`: any JSON, such as a draft.
+        An answer that does not fit `schema` is refused. That is a JSON Schema, or a type that the answer is read as.
 
         With `to="caller"`, the agent that has called the task over A2A is asked; without such a caller, a person is.
         """
-        return finish(self._call_ask(question, options, to, timeout))
+        return finish(self._call_ask(question, options, to, timeout, details, schema))
 
     def hold(self, name: str, timeout: float | None = None) -> Hold:
         """Hold an exclusive key in a `with` or `async with` block, also across waits and attempts. It gives a fence.
@@ -322,10 +354,17 @@ class AsyncSteps(Steps):
         return self._with(AsyncSteps, retries, timeout, backoff)
 
     async def ask(
-        self, question: str, options: Sequence[str] = (), *, to: Whom = "person", timeout: float | None = None
+        self,
+        question: str,
+        options: Sequence[str] = (),
+        *,
+        to: Whom = "person",
+        timeout: float | None = None,
+        details: Any = None,
+        schema: Any = None,
     ) -> Any:
         """Ask a person, and return the answer: see `Task.ask`."""
-        return await self._call_ask(question, options, to, timeout)
+        return await self._call_ask(question, options, to, timeout, details, schema)
 
     def now(self) -> Later[datetime.datetime]:  # type: ignore[override]
         """Return the time in UTC, and record it."""

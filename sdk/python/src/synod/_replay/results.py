@@ -22,6 +22,8 @@ from .._values.tagged import Change, change, pack, unpack
 from .._values.types import PayloadError, read_returned, sendable
 from .steps import Fields, StepError
 
+BODY_MAX = 1 << 20
+"""The default of `body_max_bytes`. A larger result goes to a blob without asking the node first."""
 RESULT_MAX = 64 << 20
 """The largest result, in bytes. Each later run of the task reads it."""
 

@@ -16,13 +16,15 @@ from .._errors import Refusal, is_final
 from .._transport.http import log
 from .._transport.io import Blocking
 from .._transport.lease import LeaseLostError
+from .._values.json import encode
+from .._values.providers import chain
 from .._values.reason import members
 from ..verbs.errors import StaleError
 from . import questions
 from .machine import Need, Phase, Replay
 from .output import Output
 from .records import Records, repetition_of
-from .results import advice, from_blob
+from .results import BODY_MAX, advice, from_blob, in_blob
 from .steps import NAME_MAX, Call, Fields, Key, Scope, StepError, Suspended, shortened
 
 if TYPE_CHECKING:
@@ -33,6 +35,9 @@ T = TypeVar("T")
 PAGE = 1_000
 """Steps in one request, and the most causes of a failure."""
 WARNINGS_MAX = 5
+BAD_REPLY = "(bad reply)"
+REPLIES_MAX = 3
+"""Steps with this name count the replies that a framework could not use. After this many, the task is dead."""
 STILL = 0.05
 """How long a function with branches must make no call before its task is given back, in seconds."""
 
@@ -67,6 +72,10 @@ class Run:
         self.has_branches = False
         self.raised: dict[int, tuple[BaseException, Fields]] = {}
         """The recorded failures that the program has got, by the identity of their exceptions."""
+        self.bad_replies: dict[int, tuple[BaseException, int]] = {}
+        """The same for errors over a model's reply, with its number; 0 if a tool has acted on it."""
+        self.troubles: dict[Scope, Exception] = {}
+        """The scopes whose newest call of a model has failed."""
         self.last_words: list[Fields] = []
         """Commands to send when the function has ended."""
         self._warnings: set[str] = set()
@@ -207,6 +216,17 @@ class Run:
                     errors.append(other)
         return found[:PAGE]
 
+    def bad_reply(self, error: BaseException) -> int | None:
+        """Return the number of the reply that has caused an exception."""
+        return next((self.bad_replies[id(one)][1] for one in chain(error) if id(one) in self.bad_replies), None)
+
+    def _bad_count(self) -> int:
+        return 1 + sum(key.name == BAD_REPLY for key in list(self.records.by_key))
+
+    def asks_again(self, error: BaseException) -> bool:
+        """Whether the next attempt would call a model again, in place of the reply that has caused an exception."""
+        return bool(self.bad_reply(error) and self._bad_count() % REPLIES_MAX)
+
     def repeats_for(self, error: BaseException) -> bool:
         """End the run if its handler has tripped over an incomplete copy. The next run repeats such steps."""
         for record in self.causes(error, with_context=True):
@@ -268,11 +288,12 @@ class Run:
 
     def store(self, key: Key, result: Any) -> None:
         """Record JSON that no call waits for, and block."""
+        fields = {"name": key.name, "occurrence": key.occurrence, "result": result, "seen": 0}
+        sent = in_blob(self.task._client, fields) if len(encode(result)) > BODY_MAX else fields
         with self._sending:
             if not self.replay.is_over:
-                self._tell(
-                    "step", f"record step `{key.name}`", name=key.name, occurrence=key.occurrence, result=result, seen=0
-                )
+                self._tell("step", f"record step `{key.name}`", **sent)
+                self.records.by_key[key] = {**fields, "kind": "step", "state": "done"}
 
     def request(self, need: Need) -> Request | None:
         """Prepare the request for a need, unless the open waits end the run."""
@@ -334,6 +355,8 @@ class Run:
         """Let nothing more begin, because the function has ended."""
         if not self.is_over and error is not None:
             self.repeats_for(error)
+            if self.bad_reply(error):
+                self.last_words.append(self.command("step", name=BAD_REPLY, occurrence=self._bad_count(), seen=0))
         elif not self.is_over:
             questions.check_last(self)
             if skipped := self.records.unclaimed("", lambda one: one["state"] != "failed" and one["kind"] != "answer"):

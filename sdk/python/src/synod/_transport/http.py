@@ -232,6 +232,17 @@ class Node:
         """Begin to read an answer that may not end. `silence`: how long it may stop, in seconds."""
         return self._retry(lambda: self._start("GET", path, None, headers, silence), patience, False)
 
+    def is_direct(self) -> bool:
+        """Whether the node sees the port that this process sends from, so that no proxy is in between."""
+        try:
+            with closing(self._connect()) as connection:
+                connection.sock.settimeout(CONNECT_TIMEOUT)
+                port = connection.sock.getsockname()[1]
+                connection.request("GET", f"{urlsplit(self.url).path}/healthz")
+                return connection.getresponse().getheader("synod-client-port") == str(port)
+        except (Lost, OSError, HTTPException):
+            return False
+
     def _retry(self, once: Callable[[], T], patience: float, changes: bool, wait: float = 0.0) -> T:
         tries = Tries(self, patience, changes, wait)
         while True:

@@ -22,13 +22,14 @@ from queue import SimpleQueue
 from typing import Any
 
 from .._client.blocking import Client
-from .._errors import FatalError, Fault, RateLimitedError, Refusal, SynodError
+from .._errors import FatalError, Fault, OutageError, RateLimitedError, Refusal, SynodError
 from .._replay.sets import order_asyncio
 from .._replay.steps import Suspended, TaskCancelled, running
 from .._transport import trace as _trace
 from .._transport.http import log
 from .._transport.lease import LeaseLostError
 from .._values.json import encode
+from .._values.providers import verdict
 from .._values.reason import members, reason
 from .._values.types import Shapes
 from ..verbs.auction import AttendAsk
@@ -219,9 +220,11 @@ class Attempts:
             log.warning("%s %s was lost: %s", held._kind, held.id, held._interrupt.why)
             if not is_released:  # Otherwise it must not fail.
                 await self._send(held, Failure("the lease was lost"), is_late=True)
-        elif isinstance(held, Task) and isinstance(error, RateLimitedError):
-            log.warning("task %s is held back for %g s: %s", held.id, error.retry_ms / 1000, error)
-            await self._throttle(held, error)
+        elif (
+            isinstance(held, Task) and isinstance(limit := verdict(error), RateLimitedError) and held._has_tries(error)
+        ):
+            log.warning("task %s is held back for %g s: %s", held.id, limit.retry_ms / 1000, limit)
+            await self._throttle(held, limit, held._causes(error).get("causes"))
         elif all(isinstance(member, TaskCancelled) for member in members(error)) and held._has_cancel():
             log.info("task %s has handled its cancel", held.id)
             with suppress(SynodError), held._report() as usage:  # The node ends it as cancelled.
@@ -230,18 +233,12 @@ class Attempts:
             log.warning("%s %s failed", held._kind, held.id, exc_info=_own(error))
             await self._send(held, _failure(held, error), is_late=False)
 
-    async def _throttle(self, task: Task, error: RateLimitedError) -> None:
+    async def _throttle(self, task: Task, error: RateLimitedError, causes: Any) -> None:
         try:
             txn = task._client.txn()
             with task._report() as usage:
                 task._note_usage(txn, usage)
-                txn.queue.throttle(
-                    task.id,
-                    task.fence,
-                    error.retry_ms,
-                    reason=str(error)[:200],
-                    causes=task._causes(error).get("causes"),
-                )
+                txn.queue.throttle(task.id, task.fence, error.retry_ms, reason=str(error)[:200], causes=causes)
                 await txn._send_async("txn", {"commands": txn._commands})
         except SynodError as refused:
             log.warning("task %s: %s", task.id, refused)
@@ -320,10 +317,13 @@ def _whole(held: Held, value: Any) -> Any:
 
 
 def _failure(held: Held, error: BaseException) -> Failure:
-    is_fatal = error is held._final or any(isinstance(member, FatalError) for member in members(error))
+    kind, more = verdict(error), held._causes(error)
+    is_fatal = error is held._final or any(isinstance(member, FatalError) for member in (kind, *members(error)))
+    if isinstance(kind, OutageError) and isinstance(held, Task):
+        more.update(outage=True, retry_ms=kind.retry_ms)
     is_result = error is held._final and not held._is_halted
     text = reason(error, f"cannot store the result, so the {held._kind} is not tried again" if is_result else "")
-    return Failure(text, is_fatal, error.retry_ms if isinstance(error, RateLimitedError) else None, held._causes(error))
+    return Failure(text, is_fatal, kind.retry_ms if isinstance(kind, RateLimitedError) else None, more)
 
 
 def _own(error: BaseException) -> BaseException:

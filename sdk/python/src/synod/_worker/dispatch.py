@@ -26,6 +26,7 @@ from .._transport.wire import sleep
 from .._values.json import encode
 from ..verbs.errors import ExhaustedError, HeldError, StaleError
 from .attempt import Attempts, Result
+from .presence import Presence
 from .sources import Market, Office, Source, Tasks
 from .task import Held
 from .watch import Watch
@@ -76,6 +77,7 @@ class Dispatcher:
         self._for_work = AsyncClient._over(client) if attempts.is_async else client
         self._on_error = on_error
         self.watch = Watch(client, source, self._lease_ms, attempts.lose)
+        self.presence = Presence(client, self.watch.held)
         self.requests = 0
         """How many claims and reports are on their way."""
         self._claims, self._rest = Cancellation(), Rest(source)
@@ -159,6 +161,8 @@ class Dispatcher:
             if not grant.get("trace"):  # A request has one trace.
                 held._recorder = self._recorder
             self.watch.add(held, grant["until"])
+        if grants:
+            self.presence.note_work()
         while self._backlog and self._free > 0:
             self._free -= 1
             self._attempts.start(self._backlog.popleft())

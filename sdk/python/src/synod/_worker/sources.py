@@ -111,6 +111,8 @@ class Tasks(Source):
     def __init__(self, name: str, expose: str | None = None) -> None:
         super().__init__(name)
         self._expose, self.terms = expose, Terms()
+        self.process: int | None = None
+        """The number by which the node watches this worker."""
 
     def __str__(self) -> str:
         return f"tasks of queue {self.name}"
@@ -120,7 +122,7 @@ class Tasks(Source):
             client.queue.expose(self.name, self._expose)
 
     def take(self, count: int, lease_ms: int) -> Command:
-        return "claim", {"queue": self.name, "max": count, "lease_ms": lease_ms}
+        return "claim", given(queue=self.name, max=count, lease_ms=lease_ms, process=self.process)
 
     def hold(self, client: Client | AsyncClient, grant: Fields) -> Held:
         return _pick(client, Task, AsyncTask, self.name, ClaimTask(grant), self.terms)

@@ -28,7 +28,7 @@ from .._replay.questions import Questions
 from .._replay.recorder import Recorder
 from .._replay.records import CANCEL
 from .._replay.run import Run
-from .._replay.steps import Scope, StepError, Suspended, Terms, current
+from .._replay.steps import Scope, StepError, Suspended, Terms, current, running
 from .._replay.threads import ThreadedRun
 from .._transport.http import log
 from .._transport.io import Native, finish
@@ -228,6 +228,11 @@ class Task(Steps, Held[Body]):
         return super()._own_client().with_options(traceparent=self.trace, parent=self.id)
 
     @property
+    def exclusive(self) -> str | None:
+        """The exclusive key that the task was pushed with, such as that of its conversation."""
+        return self._claimed.exclusive
+
+    @property
     def text(self) -> str:
         """The text of the message, if the task came over A2A; the body itself, if that is a text."""
         from .._a2a.remote import text_of
@@ -288,7 +293,14 @@ class Task(Steps, Held[Body]):
             return {"strict": True} if self._needs_run else {}
         # An error of the SDK is no reason to try the steps again that the program has handled.
         is_strict = self._terms.strict or error is self._failure or error is self._final or isinstance(error, StepError)
-        return {"causes": [record["order"] for record in self._run.causes(error)], "strict": is_strict}
+        fields = {"causes": [record["order"] for record in self._run.causes(error)], "strict": is_strict}
+        if (reply := self._run.bad_reply(error)) is not None:
+            fields.update(discard=[reply], **({} if self._run.asks_again(error) else {"fatal": True}))
+        return fields
+
+    def _has_tries(self, error: BaseException) -> bool:
+        """Whether an error is not that of a step whose retries are used up."""
+        return "_run" not in self.__dict__ or not any(record.get("last") for record in self._run.causes(error))
 
     def _end(self, error: BaseException | None) -> None:
         if "_run" not in self.__dict__:
@@ -381,3 +393,10 @@ class AsyncJob(Job[Body]):
     def client(self) -> AsyncClient:  # type: ignore[override]
         """A client for this work."""
         return self._async_client
+
+
+def current_task() -> Any:
+    """Return the task of the running function, for code that does not get it as an argument, such as a tool."""
+    if not isinstance(held := running.get(), Task):
+        raise StepError("no task is running; call `current_task` in code that the function of a worker has called")
+    return held

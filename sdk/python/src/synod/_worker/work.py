@@ -186,6 +186,9 @@ class Worker:
             self._dispatcher = dispatcher
             threading.Thread(target=dispatcher.watch.run, name="synod-watch", daemon=True).start()
             stack.callback(dispatcher.watch.end)
+            stack.callback(dispatcher.presence.end)
+            if isinstance(self._source, Tasks):
+                self._source.process = dispatcher.presence.begin()
             stack.callback(attempts.close)
             if not self._stopped.is_set():
                 loop.call_soon_threadsafe(dispatcher.claim)

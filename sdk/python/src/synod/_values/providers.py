@@ -1,0 +1,73 @@
+"""Sorts the errors of model providers and agent frameworks by what a worker should do about them.
+
+They are known by the names of their classes, so nothing is imported, and a copy from a record is sorted alike.
+"""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Iterator
+from contextlib import suppress
+from email.utils import parsedate_to_datetime
+from typing import Any
+
+from .._errors import FatalError, OutageError, RateLimitedError
+from .reason import members
+
+LIBRARIES = ("openai", "anthropic", "groq", "pydantic_ai", "agents", "langchain", "langchain_core", "langgraph")
+DOWN = {"APIConnectionError", "ModelConnectionError", "ModelUnavailableError"}
+EXHAUSTED = {"MaxTurnsExceeded", "UsageLimitExceeded", "GraphRecursionError"}
+"""A replay reaches the same limit."""
+BAD_REPLY = {"ModelBehaviorError", "UnexpectedModelBehavior", "OutputParserException", "StructuredOutputError"}
+UNPAID = ("insufficient_quota", "credit balance")
+"""Words of an empty account, which comes with the status of a rate limit or of a bad request."""
+RETRY_AFTER = 5.0
+"""The wait after a rate limit that names none, in seconds."""
+
+
+def chain(error: BaseException) -> Iterator[BaseException]:
+    """Give an exception, its members and their explicit causes."""
+    errors = [error]
+    for one in errors:
+        yield one
+        errors += [other for other in (*members(one), one.__cause__) if other and all(other is not it for it in errors)]
+
+
+def _classes(error: BaseException) -> set[str]:
+    return {kind.__name__ for kind in type(error).__mro__ if kind.__module__.partition(".")[0] in LIBRARIES}
+
+
+def is_bad_reply(error: BaseException) -> bool:
+    """Whether a framework cannot use what a model has said."""
+    return bool(_classes(error) & BAD_REPLY)
+
+
+def verdict(error: BaseException) -> Exception | None:
+    """Return the `RateLimitedError`, `OutageError` or `FatalError` that an exception stands for."""
+    if isinstance(error, (FatalError, OutageError, RateLimitedError)):
+        return error
+    # One model of a fallback may come back, although another has refused.
+    found = filter(None, map(_verdict, chain(error)))
+    return min(found, key=lambda one: isinstance(one, FatalError), default=None)
+
+
+def _verdict(error: BaseException) -> Exception | None:
+    if not (classes := _classes(error)):
+        return None
+    text, status = f"{type(error).__name__}: {error}", getattr(error, "status_code", None)
+    if classes & DOWN or status in (408, *range(500, 600)) or (status and any(word in text for word in UNPAID)):
+        return OutageError(text, _retry_after(error))
+    if status == 429 and "Request too large" not in text:
+        return RateLimitedError(_retry_after(error) or RETRY_AFTER, text)
+    return FatalError(text) if status in (400, 413, 422, 429) or classes & EXHAUSTED else None
+
+
+def _retry_after(error: Any) -> float | None:
+    headers = getattr(getattr(error, "response", error), "headers", None) or {}
+    with suppress(KeyError, ValueError):
+        return float(headers["retry-after-ms"]) / 1000
+    with suppress(KeyError, ValueError):
+        return float(headers["retry-after"])
+    with suppress(KeyError, ValueError):
+        return float(parsedate_to_datetime(headers["retry-after"]).timestamp()) - time.time()
+    return getattr(error, "retry_after", None)

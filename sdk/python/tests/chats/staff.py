@@ -1,0 +1,139 @@
+"""`staff.py ADAPTER`: starts a worker for each space on standard input, and prints its process id.
+
+Workers are forks, because importing a framework takes seconds. The clients repeat no request by themselves.
+"""
+
+import asyncio
+import json
+import os
+import sys
+import urllib.request
+from pathlib import Path
+from typing import Any
+
+import synod
+
+
+async def effect(tool: str, input: str) -> None:
+    told = {"tool": tool, "input": input, "key": synod.current_task().step_key, "process": os.getpid()}
+    await asyncio.to_thread(
+        urllib.request.urlopen, f"{os.environ['OPENAI_BASE_URL']}/effect", json.dumps(told).encode()
+    )
+
+
+async def look(input: str) -> str:
+    """Look up an order."""
+    await effect("look", input)
+    return input.ljust(60_000, ".") if "long" in input else "found"
+
+
+async def refund(input: str) -> str:
+    """Refund an order."""
+    await effect("refund", input)
+    return "refunded"
+
+
+async def errand(input: str) -> str:
+    """Sleep, and wait for a child and for an answer."""
+    task = synod.current_task()
+    await task.sleep("pause", 0.1)
+    [got] = await task.gather([await task.spawn("chat", "child")])
+    return f"{got} {await task.ask('And then?')}"
+
+
+def pydantic_ai() -> Any:
+    from pydantic_ai import Agent, Tool
+    from pydantic_ai.models.openai import OpenAIChatModel
+    from pydantic_ai.providers.openai import OpenAIProvider
+
+    from synod.pydantic_ai import Durability
+
+    model = OpenAIChatModel("scripted", provider=OpenAIProvider(openai_client=client()))
+
+    async def delegate(input: str) -> str:
+        return (await helper.run(input)).output
+
+    terms = {"tools": [look, Tool(refund, requires_approval=True), errand, delegate], "system_prompt": "Help."}
+    helper = Agent(model, name="helper", capabilities=[Durability()], **terms)
+    boss = Agent(model, name="boss", capabilities=[Durability(emit=True, history=True)], **terms)
+
+    async def answer(text: str) -> str:
+        return (await boss.run(text)).output
+
+    return answer
+
+
+def openai_agents() -> Any:
+    from agents import Agent, OpenAIChatCompletionsModel, function_tool
+
+    from synod.openai_agents import run
+
+    tools = [function_tool(look), function_tool(refund, needs_approval=True), function_tool(errand)]
+    terms = {"model": OpenAIChatCompletionsModel("scripted", client()), "instructions": "Help."}
+    agent = Agent("clerk", tools=tools, **terms)
+    for name in ("helper", "boss"):
+        agent = Agent(name, tools=[*tools, agent.as_tool("delegate", "Delegate.")], **terms)
+
+    async def answer(text: str) -> str:
+        return (await run(agent, text, emit=True, history=True)).final_output
+
+    return answer
+
+
+def langgraph(has_thread: bool = False) -> Any:
+    from langchain.agents import create_agent
+    from langchain.agents.middleware import HumanInTheLoopMiddleware
+    from langchain_openai import ChatOpenAI
+
+    from synod.langgraph import run
+
+    async def delegate(input: str) -> str:
+        """Delegate."""
+        return (await agent.ainvoke({"messages": [input]}))["messages"][-1].content
+
+    model, approval = ChatOpenAI(model="scripted", max_retries=0), HumanInTheLoopMiddleware({"refund": True})
+    agent = create_agent(model, [look, refund, errand, delegate], system_prompt="Help.", middleware=[approval])
+
+    async def answer(text: str) -> str:
+        config = {"configurable": {"thread_id": f"of {synod.current_task().exclusive}"}} if has_thread else None
+        state = await run(agent, {"messages": [text]}, config, emit=True, history=not has_thread)
+        return state["messages"][-1].content
+
+    return answer
+
+
+def langgraph_thread() -> Any:
+    return langgraph(has_thread=True)
+
+
+def client() -> Any:
+    from openai import AsyncOpenAI
+
+    made = AsyncOpenAI(max_retries=0)
+    assert made.chat.completions  # It is imported at its first use.
+    return made
+
+
+def work(adapter: str) -> None:
+    os.environ["OPENAI_API_KEY"] = str(os.getpid())
+    if adapter == "vercel":
+        os.execvp("node", ["node", str(Path(__file__).parents[3] / "typescript/test/support/staff.js")])
+    answer = globals()[adapter]()
+
+    @synod.worker("chat", concurrency=50)
+    async def chat(task: synod.AsyncTask) -> str:
+        return await task.ask("Which?") if task.body == "child" else await answer(task.body.strip())
+
+    synod.run()
+
+
+if __name__ == "__main__":
+    os.environ["OPENAI_API_KEY"] = "0"
+    globals().get(sys.argv[1], object)()
+    for line in sys.stdin:
+        os.environ["SYNOD_SPACE"] = line.strip()
+        if not (process := os.fork()):
+            os.dup2(2, 1)
+            work(sys.argv[1])
+            break
+        print(process, flush=True)

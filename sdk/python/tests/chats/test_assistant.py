@@ -1,0 +1,66 @@
+"""Uses `examples/assistant` in a browser, with each of its workers."""
+
+import os
+import re
+import shutil
+import subprocess
+import sys
+from collections.abc import Iterator
+from pathlib import Path
+from typing import Any
+
+import pytest
+from desk import ROOT
+from playwright.sync_api import expect, sync_playwright
+
+expect.set_options(timeout=60_000)
+
+
+@pytest.fixture(params=[[], ["--typescript"]], ids=["python", "typescript"])
+def url(request: Any, tmp_path: Path) -> Iterator[str]:
+    folder, sdk = tmp_path / "assistant", ROOT / "sdk/typescript"
+    shutil.copytree(ROOT / "examples/assistant", folder, ignore=shutil.ignore_patterns("node_modules"))
+    if request.param:
+        (tmp_path / "node_modules").symlink_to(sdk / "node_modules")
+        (folder / "node_modules").mkdir()
+        (folder / "node_modules/synod").symlink_to(sdk)
+        subprocess.run(["npm", "run", "prepare"], cwd=folder, check=True)
+    env = {**os.environ, "PATH": f"{Path(os.environ['SYNOD']).parent}:{os.environ['PATH']}"}
+    command = [sys.executable, folder / "main.py", "--port", "0", *request.param]
+    with subprocess.Popen(command, env=env, cwd=folder, stdout=subprocess.PIPE, text=True) as main:
+        try:
+            yield main.stdout.readline().split()[1]
+        finally:
+            main.terminate()
+
+
+def test_a_chat_survives_reloads_and_asks_before_a_refund(url: str) -> None:
+    with sync_playwright() as playwright:
+        browser = playwright.chromium.launch(
+            executable_path=shutil.which("chromium") or shutil.which("chromium-browser")
+        )
+        page = browser.new_page()
+        page.goto(url)
+        for n, text in enumerate(["Where is order 7?", "Please refund it."]):
+            page.get_by_label("Message").fill(text)
+            page.keyboard.press("Enter")
+            expect(page.locator(".sent")).to_have_count(n + 1)
+        expect(page.locator(".aside").first).to_contain_text("Order")
+        page.reload()
+        first = "My colleague says: Order 7 is on its way. Can I help you with anything else?"
+        expect(page.locator(".reply")).to_have_text([first])
+        expect(page.get_by_text(re.compile("Allow the call.*refund.*7"))).to_be_visible()
+        page.reload()
+        page.get_by_role("button", name="yes").dblclick()
+        expect(page.locator(".reply")).to_have_text([first, re.compile(r"Order 7 is refunded, .* else\?")])
+        expect(page.locator(".aside")).to_have_count(2)
+        stranger, task = browser.new_page(), page.request.get(f"{url}/turns").json()[0]["task"]
+        stranger.goto(url)
+        assert stranger.request.get(f"{url}/turns/{task}").status == 404
+
+
+def test_the_guide_quotes_the_example() -> None:
+    files = " ".join(" ".join(path.read_text() for path in (ROOT / "examples/assistant").glob("w*.*")).split())
+    blocks = re.findall(r"```(?:python|ts)\n(.*?)```", (ROOT / "docs/guide/22-assistant.md").read_text(), re.S)
+    assert blocks
+    assert [block for block in blocks if " ".join(block.split()) not in files] == []

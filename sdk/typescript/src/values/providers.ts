@@ -1,0 +1,61 @@
+// Sorts the errors of model providers by what a worker should do about them. Nothing is imported to know them.
+
+import { FatalError, OutageError, RateLimitedError } from "../errors.js";
+
+/** The base classes of the clients of OpenAI, Anthropic and Groq. */
+const LIBRARIES = ["OpenAIError", "AnthropicError", "GroqError"];
+/** Words of an empty account, which comes with the status of a rate limit or of a bad request. */
+const UNPAID = /insufficient_quota|exceeded your current quota|credit balance/;
+/** The wait after a rate limit that names none. */
+const RETRY_AFTER_MS = 5_000;
+
+export type Verdict = FatalError | OutageError | RateLimitedError;
+
+interface Refused extends Error {
+  status?: number;
+  statusCode?: number;
+  isRetryable?: boolean;
+  headers?: Headers | Record<string, string>;
+  responseHeaders?: Record<string, string>;
+  lastError?: unknown;
+}
+
+/** An error and its causes. */
+export function chain(error: unknown): Refused[] {
+  const errors = new Set([error]);
+  for (const one of errors) if (one instanceof Error) errors.add((one as Refused).lastError ?? one.cause);
+  return [...errors].filter((one) => one instanceof Error);
+}
+
+/** Whether the AI SDK cannot use what a model has said. */
+export const isBadReply = (error: unknown): boolean =>
+  chain(error).some(({ name }) => name === "AI_NoObjectGeneratedError");
+
+/** Returns the error of this package that another stands for. */
+export function verdict(error: unknown): Verdict | undefined {
+  if (error instanceof FatalError || error instanceof OutageError || error instanceof RateLimitedError) return error;
+  return chain(error).map(sorted).find(Boolean);
+}
+
+function classes(value: object): string[] {
+  const base = Object.getPrototypeOf(value) as object | null;
+  return base ? [base.constructor.name, ...classes(base)] : [];
+}
+
+function sorted(error: Refused): Verdict | undefined {
+  const { name, message, status = error.statusCode ?? 0 } = error;
+  const own = classes(error);
+  if (name !== "AI_APICallError" && !own.some((one) => LIBRARIES.includes(one))) return undefined;
+  const isDown = status ? status === 408 || status >= 500 : error.isRetryable || own.includes("APIConnectionError");
+  if (isDown || UNPAID.test(message)) return new OutageError(message, retryAfterMs(error));
+  if (status === 429 && !message.includes("Request too large"))
+    return new RateLimitedError(retryAfterMs(error) ?? RETRY_AFTER_MS, message);
+  return [400, 413, 422, 429].includes(status) ? new FatalError(message) : undefined;
+}
+
+function retryAfterMs({ headers, responseHeaders }: Refused): number | undefined {
+  const all = new Headers(responseHeaders ?? headers);
+  const after = all.get("retry-after") ?? "";
+  const ms = /^[\d.]+$/.test(after) ? Number(after) * 1_000 : Date.parse(after) - Date.now();
+  return Number(all.get("retry-after-ms")) || ms || undefined;
+}

@@ -1,0 +1,31 @@
+// The worker for `sdk/python/tests/chats`, on the Vercel AI SDK with its real client for OpenAI.
+
+import { openai } from "@ai-sdk/openai";
+import { stepCountIs, streamText, tool } from "ai";
+import { Synod } from "synod";
+import { durable } from "synod/ai";
+import { z } from "zod";
+
+const inputSchema = z.object({ input: z.string() });
+
+/** @param {import("synod").Task<string>} task @param {string} prompt @param {boolean} history @returns {PromiseLike<string>} */
+function answer(task, prompt, history) {
+  const effect = async (/** @type {string} */ tool, /** @type {string} */ input, /** @type {string} */ key) => {
+    await fetch(`${process.env.OPENAI_BASE_URL}/effect`, { method: "POST", body: JSON.stringify({ tool, input, key, process: process.pid }) });
+    return tool === "refund" ? "refunded" : input.includes("long") ? input.padEnd(60_000, ".") : "found";
+  };
+  const errand = async () => {
+    await task.sleep("pause", 100);
+    const [got] = await task.gather([await task.spawn("chat", "child")]);
+    return `${got} ${await task.ask("And then?")}`;
+  };
+  const tools = {
+    look: tool({ inputSchema, execute: ({ input }, { toolCallId }) => effect("look", input, toolCallId) }),
+    refund: tool({ inputSchema, needsApproval: true, execute: ({ input }, { toolCallId }) => effect("refund", input, toolCallId) }),
+    errand: tool({ inputSchema, execute: errand }),
+    delegate: tool({ inputSchema, execute: ({ input }) => answer(task, input, false) }),
+  };
+  return streamText(durable(task, { model: openai.chat("scripted"), system: "Help.", prompt, tools, maxRetries: 0, stopWhen: stepCountIs(9) }, { history })).text;
+}
+
+await new Synod().queue.work("chat", (/** @type {import("synod").Task<string>} */ task) => (task.body === "child" ? task.ask("Which?") : answer(task, task.body.trim(), true)), { concurrency: 50 });
