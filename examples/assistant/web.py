@@ -64,7 +64,7 @@ async def follow(request: Request) -> Response:
         async for record in records:
             shown = {"kind": record.kind, "text": record.data, "inside": record.inside, "state": record.state}
             questions = record.stall.questions if record.stall else []
-            shown["questions"] = [{"id": one.question_id, "text": one.question} for one in questions]
+            shown["questions"] = [{"task": one.task, "id": one.question_id, "text": one.question} for one in questions]
             yield f"id: {record.cursor}\ndata: {json.dumps(shown)}\n\n"
 
     return StreamingResponse(events(), media_type="text/event-stream")
@@ -73,7 +73,10 @@ async def follow(request: Request) -> Response:
 async def answer(request: Request) -> Response:
     """Answer the question that the page has shown. A second click is refused."""
     given = await request.json()
-    await client.queue.answer(await own_task(request), given["answer"], question_id=int(given["id"]))
+    # A child of the turn may have asked.
+    if given["task"] not in [one.task async for one in await client.queue.tree(await own_task(request))]:
+        raise HTTPException(404)
+    await client.queue.answer(given["task"], given["answer"], question_id=int(given["id"]))
     return Response(status_code=204)
 
 

@@ -1,5 +1,6 @@
 """An answer belongs to one question and fits it, by whichever way it comes."""
 
+import asyncio
 import json
 import re
 import subprocess
@@ -12,7 +13,7 @@ from conftest import SYNOD
 from pydantic import BaseModel, Field
 from workers import stops, working
 
-from synod import Client, InvalidError, Task
+from synod import Client, InvalidError, Task, current_task
 from synod._adapters.versions import BOUNDS
 
 
@@ -62,7 +63,7 @@ def test_a_caller_answers_only_its_question(client: Client) -> None:
             "content-type": "application/json",
             "a2a-version": "1.0",
         }
-        url = f"{client._node.url}/a2a/{client.space_name}/work/"
+        url = f"{client._node.url}/a2a/{client.space_name}/work"
         return json.load(urllib.request.urlopen(urllib.request.Request(url, body.encode(), headers)))
 
     client.queue.expose("work", "Refunds")
@@ -78,3 +79,17 @@ def test_the_extras_have_the_bounds_of_the_adapters_and_the_lowest_are_tested() 
     for package, (lowest, end) in BOUNDS.items():
         assert f'"{package}>={lowest},<{end}"' in extras
         assert re.search(rf"^{package}=={lowest}(\.0)?$", oldest, re.MULTILINE)
+
+
+@pytest.mark.parametrize("kind", ["def", "async"])
+def test_a_tool_of_the_other_kind_asks_too(client: Client, kind: str) -> None:
+    async def coroutine() -> Any:
+        return await current_task().ask("Cancel?")
+
+    async def calls_a_function(task: Any) -> Any:
+        return await task.step("tool", lambda: current_task().ask("Cancel?") or "kept")
+
+    with working(client, calls_a_function if kind == "async" else lambda _: asyncio.run(coroutine()) or "kept"):
+        shown = stops(client, task := client.queue.push("work").task)
+        client.queue.answer(task, False, question_id=next(shown).question_id)
+        assert next(shown).result == "kept"

@@ -40,7 +40,12 @@ interface Settings {
     stepNumber: number;
     messages: Message[];
   }) => Promise<{ model?: Model | string; messages?: Message[] } | undefined>;
-  onFinish?: (event: { responseMessages?: Message[]; response: { messages: Message[] } }) => unknown;
+  onFinish?: (event: {
+    finishReason: string;
+    responseMessages?: Message[];
+    response: { messages: Message[] };
+  }) => unknown;
+  output?: { parseCompleteOutput(result: object, context: object): Promise<unknown> };
   onEnd?: Settings["onFinish"];
   onError?: (event: { error: unknown }) => unknown;
 }
@@ -109,8 +114,10 @@ function remembering(task: Task<unknown>, settings: Settings, history: History):
     },
   };
   own[end] = async (event) => {
-    const order = await turn.save(event.responseMessages ?? event.response.messages).catch(fail);
-    if (order) run.replies.get(run.scope.path)?.push(order);
+    // The framework parses an object only after this callback.
+    const parsed = event.finishReason === "stop" ? settings.output?.parseCompleteOutput(event, event) : undefined;
+    const [{ status }] = await Promise.allSettled([parsed]);
+    if (status === "fulfilled") await turn.save(event.responseMessages ?? event.response.messages).catch(fail);
     await settings[end]?.(event);
   };
   return own;

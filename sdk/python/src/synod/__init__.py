@@ -42,9 +42,10 @@ from ._transport.lease import LeaseLostError
 from ._values.merge import Rule
 from ._values.scale import Scale
 from ._values.types import PayloadError
+from ._worker.current import current_task
 from ._worker.decorators import auction_worker, group_worker, leader, mail_worker, worker
 from ._worker.held import AsyncAward, AsyncMail, AsyncMessage, AsyncTerm, Award, Mail, Message, Term
-from ._worker.task import AsyncJob, AsyncTask, Job, Task, current_task
+from ._worker.task import AsyncJob, AsyncTask, Job, Task
 from ._worker.typed import Queue
 from ._worker.work import Worker, run
 from .verbs.errors import (

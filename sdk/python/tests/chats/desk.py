@@ -75,7 +75,9 @@ class Counting(Completions):
             return self.refuse(fault)
         results = [one["content"] for one in messages[at:] if one["role"] == "tool"]
         body = self.body(request, [("unknown", {})] if fault == "unknown tool" else script(text, stage, results))
-        self.wfile.writelines([next(body)] if fault in ("cut", "stall") else body)
+        self.wfile.writelines([next(body)] if fault in ("cut", "stall", "error") else body)
+        if fault == "error":
+            self.wfile.write(b'data: {"error": {"message": "scripted", "type": "server_error"}}\n\n')
         if fault == "stall":
             self.rfile.read(1)
 

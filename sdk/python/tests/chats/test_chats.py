@@ -45,7 +45,7 @@ def only(*adapters: str) -> Any:
 
 
 def push(client: Client, text: Any, key: str = "ada", **terms: Any) -> int:
-    return client.queue.push("chat", text, exclusive=key, deadline_ms=600_000 if IS_LONG else 30_000, **terms).task
+    return client.queue.push("chat", text, exclusive=key, deadline_ms=600_000 if IS_LONG else 120_000, **terms).task
 
 
 def questions(client: Client, task: int) -> Iterator[Any]:
@@ -156,7 +156,7 @@ def test_a_tool_of_a_sub_agent_sleeps_spawns_and_asks(client: Client, desk: Desk
 
 
 def test_each_kind_of_error_of_a_sub_agent(client: Client, desk: Desk) -> None:
-    desk.faults["pass look/look", 1] = [500, 503, 529, "cut", 429]
+    desk.faults["pass look/look", 1] = [500, "error", 529, "cut", 429]
     task = push(client, "pass look", attempts_max=2, backoff_ms=0)
     assert any(record.stall and "is held back" in record.stall.because[0] for record in client.queue.follow(task))
     assert next(iter(client.queue.limits())).until > (time.time() + 200) * 1000

@@ -55,7 +55,7 @@ def release(tmp_path_factory: pytest.TempPathFactory) -> Path:
 def printed(client: Client, program: str, root: Path = ROOT) -> list[str]:
     command = {
         PYTHON: [sys.executable, "-c"],
-        SHELL: [os.environ["SYNOD"], "work", "work", "--once", "--", "sh", "-c"],
+        SHELL: [os.environ["SYNOD"], "work", "work", "--drain", "--", "sh", "-c"],
     }.get(program, ["node", "--input-type=module", "--eval"])
     env = {**os.environ, "SYNOD_SPACE": client.space_name, "PYTHONPATH": str(root / "sdk/python/src")}
     return subprocess.check_output(
@@ -75,5 +75,7 @@ def test_all_languages_have_one_key(client: Client) -> None:
     task = client.queue.push("work", backoff_ms=0).task
     _, key = printed(client, PYTHON)
     assert printed(client, TYPESCRIPT) == [key]
+    expiries = client.events(after="0", event="queue.expired")
+    next(expiries), next(expiries)
     printed(client, SHELL)
     assert key in client.queue.show(task).result

@@ -4,7 +4,7 @@
 
 import { FatalError, Refusal } from "../errors.js";
 import { NAME_MAX, shortened } from "../replay/call.js";
-import { type Terms, step } from "../replay/steps.js";
+import type { Terms } from "../replay/steps.js";
 import { waitFor } from "../replay/waits.js";
 import { parse, stringify } from "../values/json.js";
 import type { Task } from "../worker/task.js";
@@ -116,15 +116,16 @@ export class Turn {
     return isKept ? messages : [...messages.slice(0, at), ...this.earlier, ...messages.slice(at)];
   }
 
-  /** Appends the input and the new messages. Returns the number of that step. */
-  async save(made: Message[]): Promise<number | undefined> {
-    const { run } = this.task;
-    const [call, messages] = [run.call("step", "step", "(turn)"), whole([...this.input, ...made])];
+  /** Appends the input and the new messages. */
+  save(made: Message[]): Promise<void> {
     const terms: Terms = { release: this.fence };
-    const saved = step(run, call, ({ key }) => this.append(key, messages), terms);
+    const saved = this.task.step(
+      "(turn)",
+      ({ key }) => this.append(key, whole([...this.input, ...made])),
+      terms as object,
+    );
     this.onSave?.();
-    await saved;
-    return run.replay.records.byId.get(call.id)?.order;
+    return saved;
   }
 
   private async append(key: string, messages: Message[]): Promise<void> {

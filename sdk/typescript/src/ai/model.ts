@@ -8,6 +8,7 @@ import { base64 } from "../names.js";
 import type { Step } from "../replay/step.js";
 import { step as recorded } from "../replay/steps.js";
 import { stringify } from "../values/json.js";
+import { troubles } from "../values/providers.js";
 import type { Task } from "../worker/task.js";
 
 type Tokens = number | { total?: number } | undefined;
@@ -55,9 +56,6 @@ export interface Model {
 /** The versions of the interface for models that this one passes on. */
 const VERSIONS = ["v2", "v3", "v4"];
 
-/** The errors of calls of models. */
-export const troubles = new WeakSet<object>();
-
 /** Returns a model whose calls are steps with this name. */
 export function durableModel(task: Task<unknown>, model: Model, name: string, emits: boolean): Model {
   if (!VERSIONS.includes(model.specificationVersion))
@@ -74,7 +72,7 @@ export function durableModel(task: Task<unknown>, model: Model, name: string, em
       const reply = (await recorded(task.run, own, (step) => carryOut(endingWith(task, call), step), {
         isAdapted: true,
       })) as Result;
-      task.run.replies.set(own.scope.path, [task.run.replay.records.byId.get(own.id)!.order!]);
+      task.run.replies.set(own.scope.path, task.run.replay.records.byId.get(own.id)!.order!);
       task.run.troubled.delete(own.scope.path);
       return reply;
     } catch (error) {
@@ -151,10 +149,8 @@ function revived<T extends Pick<Part, "timestamp" | "data">>(part: T): T {
 
 /** For a stream that has broken off, some providers make up an end without a reason. */
 function isEnd({ type, finishReason: reason }: Part): boolean {
-  return (
-    type === "finish" &&
-    (typeof reason === "object" ? reason.unified !== "other" || Boolean(reason.raw) : reason !== "unknown")
-  );
+  const { unified = "", raw } = typeof reason === "object" ? reason : { unified: reason, raw: reason === "other" };
+  return type === "finish" && (Boolean(raw) || ["stop", "length", "tool-calls", "content-filter"].includes(unified));
 }
 
 /** Passes the parts of a stream from its step to the framework. */
@@ -200,7 +196,10 @@ class Relay {
       this.wake?.();
     }
     // A reply that broke off must not be recorded.
-    if (broken) throw broken.error;
+    if (broken)
+      throw broken.error instanceof Error
+        ? broken.error
+        : Object.assign(new Error(stringify(broken.error)), { data: broken.error });
     if (!parts.some(isEnd)) throw new SynodError("the stream of the model has closed before its end");
     return parts;
   }

@@ -5,10 +5,10 @@
 import { FatalError, SynodError } from "../errors.js";
 import type { Terms } from "../replay/steps.js";
 import { stringify } from "../values/json.js";
-import { chain, isBadReply, verdict } from "../values/providers.js";
+import { chain, isBadReply, troubles, verdict } from "../values/providers.js";
 import { cut } from "../values/reason.js";
 import type { Task } from "../worker/task.js";
-import { endingWith, troubles } from "./model.js";
+import { endingWith } from "./model.js";
 
 /** The longest name of a step, and the most of an input that a question quotes, in bytes. */
 const NAME_MAX = 200;

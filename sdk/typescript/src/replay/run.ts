@@ -67,8 +67,8 @@ export class Run {
   hasLostOutput = false;
   outbox?: Outbox;
   readonly steps = new Set<Step>();
-  /** For the path of each scope: the numbers of the newest reply of a model, and of the step that has saved it. */
-  readonly replies = new Map<string | undefined, number[]>();
+  /** For the path of each scope: the number of the newest reply of a model. */
+  readonly replies = new Map<string | undefined, number>();
   /** The paths of the scopes whose newest call of a model has failed. */
   readonly troubled = new Set<string | undefined>();
   /** Calls that a framework makes just after it has given the handler its result. */

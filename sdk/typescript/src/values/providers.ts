@@ -9,6 +9,16 @@ const UNPAID = /insufficient_quota|exceeded your current quota|credit balance/;
 /** The wait after a rate limit that names none. */
 const RETRY_AFTER_MS = 5_000;
 
+/** An error inside of a stream has no status, but one of these codes. */
+const CODES = [
+  [/context_length_exceeded|invalid_request_error/, 400],
+  [/rate_limit_e/, 429],
+  [/overloaded_error|server_error|api_error/, 500],
+] as const;
+
+/** The errors of any class that calls of models have thrown. */
+export const troubles = new WeakSet<object>();
+
 export type Verdict = FatalError | OutageError | RateLimitedError;
 
 interface Refused extends Error {
@@ -18,6 +28,8 @@ interface Refused extends Error {
   headers?: Headers | Record<string, string>;
   responseHeaders?: Record<string, string>;
   lastError?: unknown;
+  code?: string;
+  type?: string;
 }
 
 /** An error and its causes. */
@@ -43,9 +55,11 @@ function classes(value: object): string[] {
 }
 
 function sorted(error: Refused): Verdict | undefined {
-  const { name, message, status = error.statusCode ?? 0 } = error;
+  const { name, message, code, type, status: given = error.statusCode ?? 0 } = error;
+  const status = given > 200 ? given : (CODES.find(([words]) => words.test(`${message} ${code} ${type}`))?.[1] ?? 0);
   const own = classes(error);
-  if (name !== "AI_APICallError" && !own.some((one) => LIBRARIES.includes(one))) return undefined;
+  if (name !== "AI_APICallError" && !troubles.has(error) && !own.some((one) => LIBRARIES.includes(one)))
+    return undefined;
   const isDown = status ? status === 408 || status >= 500 : error.isRetryable || own.includes("APIConnectionError");
   if (isDown || UNPAID.test(message)) return new OutageError(message, retryAfterMs(error));
   if (status === 429 && !message.includes("Request too large"))

@@ -273,7 +273,10 @@ export class Task<Body = Payload> extends Held<Body> {
   causes(error: unknown): Pick<FailOptions, "causes" | "strict" | "discard" | "fatal"> {
     const causes = this.begun?.checks.causes(error).map(({ order }) => order!);
     const discard = isBadReply(error) ? this.begun?.replies.get(undefined) : undefined;
-    const again = discard && { discard, ...(this.attempt % REPLIES_MAX === 0 && { fatal: true }) };
+    const again = discard !== undefined && {
+      discard: [discard],
+      ...(this.attempt % REPLIES_MAX === 0 && { fatal: true }),
+    };
     // An error of the SDK is no reason to try the steps again that the handler has dealt with.
     return causes ? { causes, strict: this.terms.strict || (this.isHalted && !causes.length), ...again } : {};
   }

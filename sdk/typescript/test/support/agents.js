@@ -229,8 +229,9 @@ test("each call of a conversation has the earlier turns once", async (context) =
 test("an object that does not fit is asked for three times", async (context) => {
   const model = new Mock(script([]));
   const output = (await import("ai")).Output.object({ schema: z.object({ n: z.number() }) });
-  const shown = await outcome(context, connect().synod, (task) => generateText(durable(task, { model, output, prompt: "count" })));
-  assert.deepEqual([shown.state, model.doGenerateCalls.length], ["dead", 3]);
+  const { synod } = connect();
+  const shown = await outcome(context, synod, (task) => generateText(durable(task, { model, output, prompt: "count" }, { history: "ada" })));
+  assert.deepEqual([shown.state, model.doGenerateCalls.length, await all(synod.journal.list())], ["dead", 3, []]);
 });
 
 test("an answer fits the schema of its question", async (context) => {

@@ -139,7 +139,7 @@ def is_for_worker(task: Task[Any], error: BaseException) -> bool:
     """Whether the error of a tool must end the attempt, although its framework would tell it to the model."""
     if verdict := providers.verdict(error):
         return isinstance(error, StepError) or not isinstance(verdict, FatalError)
-    return task._run.asks_again(error) or any(one in [*task._run.troubles.values()] for one in providers.chain(error))
+    return task._run.asks_again(error) or any(hasattr(one, providers.OF_MODEL) for one in providers.chain(error))
 
 
 @asynccontextmanager
@@ -171,11 +171,12 @@ async def model_step(task: Task[Any], name: str, body: Body, numbers: Numbers | 
     try:
         reply = await _carry_out(task, own, body, numbers)
     except Exception as error:
-        run.troubles[own.scope] = error
+        vars(error)[providers.OF_MODEL] = True
+        run.troubles.add(own.scope)
         raise
     finally:
         _is_in_model.reset(token)
-    run.troubles.pop(own.scope, None)
+    run.troubles.discard(own.scope)
     agent.reply = run.records.by_key[own.key]["order"]
     return reply
 

@@ -71,7 +71,10 @@ class DurableModel(Model):
             elif event.type == "response.completed":
                 response = event.response
             elif event.type in ("response.incomplete", "response.failed", "response.error", "error"):
-                raise ModelBehaviorError(f"the stream of the model ended with `{event.type}`")
+                why = (
+                    (event.response.error or event.response.incomplete_details) if hasattr(event, "response") else event
+                )
+                raise ModelBehaviorError(f"the stream of the model ended with `{event.type}`: {why}")
         if response is None:
             raise StreamError
         counts = {name: getattr(response.usage, name) for name in _COUNTS} if response.usage else {}

@@ -134,8 +134,10 @@ async def _try(run: Run, call: Call, function: Callable[[], Any], options: Optio
         if scope.calls:
             with run.changed:
                 run.drop(run.replay.withdraw_inside(scope))
-    more = {"digest": options.digest, "release": options.release, "took_ms": int((time.monotonic() - began) * 1000)}
-    fields.update((field, own) for field, own in more.items() if own)
+    took_ms = int((time.monotonic() - began) * 1000)
+    for field, own in ("digest", options.digest), ("release", options.release), ("took_ms", took_ms):
+        if own:
+            fields[field] = own
     await _record(run, call, fields, run.task._take_usage(scope))
     return "retry_ms" in fields and call.stage is Stage.RUNNING
 

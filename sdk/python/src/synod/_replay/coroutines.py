@@ -229,7 +229,7 @@ class OrderedRun(Run):
     def _wake(self) -> None:
         if self._tick is None:
             self.has_moved = False  # The callbacks so far run before the tick.
-            self._tick = self._loop.call_soon(self._look, context=self._own)
+            self._tick = type(self._loop).call_soon(self._loop, self._look, context=self._own)
 
     def _look(self) -> None:
         self._tick = self._woken = None
@@ -280,7 +280,9 @@ class OrderedRun(Run):
             if not self._is_behind([call]):
                 self._deliver(call)
             return
-        if self._is_behind([*replay.fresh, *(replay.waits if replay.has_new_waits else ())]):
+        if self.task._claimed.steps and self._is_behind(
+            [*replay.fresh, *(replay.waits if replay.has_new_waits else ())]
+        ):
             return
         if replay.fresh and self.may_begin():
             # Steps with records inside of them replay those before anything new happens.
@@ -289,6 +291,8 @@ class OrderedRun(Run):
                 self._begin(call)
             if entered:
                 return self._wake()
+            if not replay.waits and not replay.has_new_waits:
+                return
         self._ask()
 
     def _deliver(self, call: Call) -> None:

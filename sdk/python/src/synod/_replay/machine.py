@@ -53,7 +53,7 @@ class Replay:
 
     def __init__(self, task: object, records: Records, *, is_ordered: bool) -> None:
         self.records, self.root = records, Scope(task, has_calls=True)
-        self.phase = Phase.RUNNING
+        self.phase, self.is_over = Phase.RUNNING, False
         self.fresh: dict[Call, None] = {}
         """Steps and spawns that have no outcome, and have not begun."""
         self.running: set[Call] = set()
@@ -65,17 +65,16 @@ class Replay:
         self._is_ordered, self._places = is_ordered, itertools.count(1)
         self._lowest: list[tuple[int, int, Call]] = []
 
-    @property
-    def is_over(self) -> bool:
-        return self.phase is Phase.CLOSED or self.phase is Phase.GONE
-
     def enter(self, phase: Phase) -> None:
         if phase.value > self.phase.value and not (phase is Phase.CANCELLING and CANCEL in self.records.by_key):
-            self.phase = phase
+            self.phase, self.is_over = phase, phase in (Phase.CLOSED, Phase.GONE)
 
     def call(self, scope: Scope, kind: str, name: str, wanted: Iterable[int] = ()) -> Call:
         """Count a call. It takes the first of the wanted occurrences that is free, or else the next one."""
         count = scope.counts.get((kind, name), 0)
+        if not wanted and not scope.taken:
+            scope.counts[kind, name] = count + 1
+            return self.call_as(scope, Key(scope.path, kind, name, count + 1))
         free = (n for n in wanted if n > count and (kind, name, n) not in scope.taken)
         scope.taken.add((kind, name, occurrence := next(free, count + 1)))
         while (kind, name, count + 1) in scope.taken:

@@ -20,6 +20,8 @@ Reply = dict[str, Any] | None
 """`None` if the task has to send the step itself."""
 Waiter = Future[Reply] | asyncio.Future[Reply]
 
+TURNS = 4
+"""How many turns of the loop lead from the record of one step to the end of the next."""
 STEPS_MAX = 100
 STEP_BYTES = 4 << 10
 """The most steps in one request, and the size of each."""
@@ -79,7 +81,8 @@ class Recorder:
         try:
             while self._steps:
                 await self._send([self._steps.popleft() for _ in range(min(len(self._steps), STEPS_MAX))])
-                await asyncio.sleep(0)  # Short steps end now, and are in the next batch.
+                for _ in range(TURNS):  # Short steps end now, and are in the next batch.
+                    await asyncio.sleep(0)
         finally:
             self._is_sending = False
             while self._steps:

@@ -74,7 +74,7 @@ class Run:
         """The recorded failures that the program has got, by the identity of their exceptions."""
         self.bad_replies: dict[int, tuple[BaseException, int]] = {}
         """The same for errors over a model's reply, with its number; 0 if a tool has acted on it."""
-        self.troubles: dict[Scope, Exception] = {}
+        self.troubles: set[Scope] = set()
         """The scopes whose newest call of a model has failed."""
         self.last_words: list[Fields] = []
         """Commands to send when the function has ended."""

@@ -21,6 +21,13 @@ EXHAUSTED = {"MaxTurnsExceeded", "UsageLimitExceeded", "GraphRecursionError"}
 BAD_REPLY = {"ModelBehaviorError", "UnexpectedModelBehavior", "OutputParserException", "StructuredOutputError"}
 UNPAID = ("insufficient_quota", "credit balance")
 """Words of an empty account, which comes with the status of a rate limit or of a bad request."""
+CODES = {
+    "context_length_exceeded": 400, "invalid_request_error": 400, "rate_limit_e": 429, "insufficient_quota": 429,
+    "overloaded_error": 529, "server_error": 500, "api_error": 500,
+}  # fmt: skip
+"""An error inside of a stream has no status, but one of these codes."""
+OF_MODEL = "_synod_of_model"
+"""Adapters give this attribute to an error of any class that the call of a model has raised."""
 RETRY_AFTER = 5.0
 """The wait after a rate limit that names none, in seconds."""
 
@@ -52,9 +59,12 @@ def verdict(error: BaseException) -> Exception | None:
 
 
 def _verdict(error: BaseException) -> Exception | None:
-    if not (classes := _classes(error)):
+    if not (classes := _classes(error)) and not hasattr(error, OF_MODEL):
         return None
     text, status = f"{type(error).__name__}: {error}", getattr(error, "status_code", None)
+    if status in (None, 200) and (hasattr(error, OF_MODEL) or "APIError" in classes):
+        said = f"{text} {getattr(error, 'body', '')}"
+        status = next((status for code, status in CODES.items() if code in said), None)
     if classes & DOWN or status in (408, *range(500, 600)) or (status and any(word in text for word in UNPAID)):
         return OutageError(text, _retry_after(error))
     if status == 429 and "Request too large" not in text:

@@ -247,7 +247,7 @@ class Shapes:
 
 def sendable(value: Any, path: str) -> Any:
     """Return a copy of a value as the node will return it: bytes, or plain JSON."""
-    if value is None or type(value) in (bytes, int, bool):
+    if value is None or type(value) in (bytes, int, bool) or (type(value) is str and value.isascii()):
         return value
     try:
         sent = as_sent(value, path)
@@ -266,6 +266,8 @@ def read_returned(function: Callable[..., Any], value: Any, path: str) -> Any:
     kind = getattr(function, "__annotations__", {}).get("return")
     if isinstance(kind, str):
         kind = _evaluated(kind, getattr(function, "__module__", ""))
+    if kind is None or (kind is type(value) and kind in (str, int, bool)):
+        return value
     if get_origin(kind) in (abc.Awaitable, abc.Coroutine) and get_args(kind):
         kind = get_args(kind)[-1]
     if kind in (None, types.NoneType):

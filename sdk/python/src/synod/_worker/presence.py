@@ -5,9 +5,12 @@ A proxy closes connections of living workers too. So this is done only if the no
 
 from __future__ import annotations
 
+import copy
+import os
 import secrets
 import threading
 import time
+import weakref
 from collections.abc import Sized
 from contextlib import suppress
 
@@ -26,6 +29,10 @@ class Presence:
     def __init__(self, client: Client, held: Sized) -> None:
         self._client, self._held = client.with_options(patience=0.0), held
         self._has_work, self._ending = threading.Event(), Cancellation()
+        # A connection of its own, which no fork keeps open.
+        self._client._node = copy.copy(client._node)
+        self._client._node._idle = []
+        _all.add(self)
 
     def begin(self) -> int | None:
         """Return the number that claims send as `process`, unless the node cannot watch this worker."""
@@ -45,6 +52,12 @@ class Presence:
         self._ending.cancel()
         self._has_work.set()
 
+    def let_go(self) -> None:
+        """Close the connection in a forked process, so that it ends with the parent."""
+        for own in filter(None, [self._ending._socket, *(idle.sock for idle in self._client._node._idle)]):
+            with suppress(OSError):
+                os.close(own.detach())
+
     def _run(self, process: int) -> None:
         with self._ending, suppress(SynodError):
             while not self._ending.cancelled and (self._held or self._has_work.wait()):
@@ -53,3 +66,13 @@ class Presence:
                 with suppress(SynodError):
                     self._client.call("queue", "attend", {"process": process, "wait_ms": WAIT_MS})
                 self._ending.wait(next_try - time.monotonic())
+
+
+def _after_fork() -> None:
+    for presence in _all:
+        presence.let_go()
+
+
+_all: weakref.WeakSet[Presence] = weakref.WeakSet()
+if hasattr(os, "register_at_fork"):
+    os.register_at_fork(after_in_child=_after_fork)

@@ -28,7 +28,7 @@ from .._replay.questions import Questions
 from .._replay.recorder import Recorder
 from .._replay.records import CANCEL
 from .._replay.run import Run
-from .._replay.steps import Scope, StepError, Suspended, Terms, current, running
+from .._replay.steps import Scope, StepError, Suspended, Terms, current
 from .._replay.threads import ThreadedRun
 from .._transport.http import log
 from .._transport.io import Native, finish
@@ -393,10 +393,3 @@ class AsyncJob(Job[Body]):
     def client(self) -> AsyncClient:  # type: ignore[override]
         """A client for this work."""
         return self._async_client
-
-
-def current_task() -> Any:
-    """Return the task of the running function, for code that does not get it as an argument, such as a tool."""
-    if not isinstance(held := running.get(), Task):
-        raise StepError("no task is running; call `current_task` in code that the function of a worker has called")
-    return held
