@@ -40,7 +40,7 @@ def main() -> None:
     signal.signal(signal.SIGTERM, lambda *_: sys.exit())
     with socket.create_server(("127.0.0.1", args.port)) as port, Node() as node, subprocess.Popen(command) as worker:
         print(f"open http://127.0.0.1:{port.getsockname()[1]}", flush=True)
-        print(f"see its runs with: synod console --data {node.data} --space {node.client.space_name}", flush=True)
+        print(f"see its runs with: synod open --data {node.data} --space {node.client.space_name}", flush=True)
         try:
             uvicorn.run("web:app", fd=port.fileno(), log_level="warning", timeout_graceful_shutdown=1)
         finally:

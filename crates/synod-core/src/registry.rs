@@ -80,6 +80,7 @@ macro_rules! machines {
 
         /// Any command.
         #[derive(Clone, Debug)]
+        #[allow(clippy::large_enum_variant)] // It lives on the stack for one request; a box would allocate for each.
         pub enum Command<'a> {
             /// A command of the fold itself.
             Space(space::Command<'a>),

@@ -90,8 +90,8 @@ def test_the_programs_of_the_readme(client: Client, monkeypatch: pytest.MonkeyPa
 def test_the_agent_of_the_main_readme_runs_as_printed(tmp_path: Path) -> None:
     section = (ROOT / "README.md").read_text().split("## A durable agent")[1].split("\n## ")[0]
     program, rest = section.split("```python\n")[1].split("```")
-    start, push, answer = re.findall(r"(?m)(?:^    .*\n)+", rest)
-    clone, calls = tmp_path / "clone", tmp_path / "calls"
+    serve, start, push, answer = re.findall(r"(?m)(?:^    .*\n)+", rest)
+    clone, calls, nodes = tmp_path / "clone", tmp_path / "calls", []
     subprocess.run(["git", "init", "--quiet", clone], check=True)
     (clone / "sdk").symlink_to(ROOT / "sdk")
     (clone / "agent.py").write_text(
@@ -105,6 +105,8 @@ def test_the_agent_of_the_main_readme_runs_as_printed(tmp_path: Path) -> None:
 
     @contextmanager
     def agent() -> Iterator[Any]:
+        nodes.append(subprocess.Popen(serve, stdout=subprocess.PIPE, **terminal))
+        assert any("ready at" in line for line in nodes[-1].stdout)
         with subprocess.Popen(f"exec env {start.strip()} >> {calls}", stderr=subprocess.PIPE, **terminal) as process:
             try:
                 yield process
@@ -113,13 +115,14 @@ def test_the_agent_of_the_main_readme_runs_as_printed(tmp_path: Path) -> None:
 
     try:
         with agent() as first:
-            assert any("started a node" in line for line in first.stderr)
+            assert any("waits for tasks" in line for line in first.stderr)
             task = typed(push).split()[1]
             next(Client(data=tmp_path / ".local/state/synod", space="default").events(after="0", event="queue.parked"))
             assert "Publish the draft?" in typed(push.splitlines()[-1])
         os.kill(json.loads((tmp_path / ".local/state/synod/node.json").read_text())["pid"], signal.SIGKILL)
+        nodes[0].communicate()
         with agent() as second:
-            assert any("started a node" in line for line in second.stderr)
+            assert any("waits for tasks" in line for line in second.stderr)
             assert "notes on food of herons and notes on nests" in typed(answer.replace("TASK", task))
     finally:
         typed("synod stop")

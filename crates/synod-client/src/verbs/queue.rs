@@ -247,7 +247,7 @@ verb! { "Store a warning about a task that you hold, or give it a grace period f
     cancel_grace_ms: Option<u64> = "How long the task may go on to compensate after a cancel, in milliseconds.",
 } }
 
-verb! { "Wait, to show that your process is alive. If the connection closes, the leases that it has claimed with `process` end after `gone_ms`. Use it in a worker that reaches the node without a proxy."
+verb! { "Wait, to show that your process is alive. If the connection closes, the leases that it has claimed with the same number end after `gone_ms`. Use it in a worker that reaches the node without a proxy."
 "queue" "attend" Attend -> () {
     process: u64 = "A random number that stands for your process.",
     wait_ms: Option<u64> = "How long to wait, in milliseconds. Default: not at all.",
@@ -402,7 +402,7 @@ notify(endpoint: &str) -> NotifyReply = send Notify { endpoint: endpoint.into(),
 restart(task: u64, fence: u64) -> ReleaseReply = send Restart { task, fence, ..Default::default() };
 "Store a warning about a task that you hold, or give it a grace period for cancels."
 annotate(task: u64, fence: u64) -> ReleaseReply = send Annotate { task, fence, ..Default::default() };
-"Wait, to show that your process is alive. If the connection closes, the leases that it has claimed with `process` end after `gone_ms`."
+"Wait, to show that your process is alive. If the connection closes, the leases that it has claimed with the same number end after `gone_ms`."
 attend(process: u64) -> () = send Attend { process, ..Default::default() };
 "Show a task with its attempts, content and result."
 show(task: u64) -> Value = ask Show { task };

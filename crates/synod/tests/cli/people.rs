@@ -29,7 +29,8 @@ fn questions_stand_on_top_and_an_option_is_answered_by_its_number() {
         let said = house.run(words);
         assert!(said.out.contains("2 questions wait for you"), "{said:?}");
         assert!(
-            said.out.contains(&format!("synod answer {task} 1  heron: delete it?  [1 yes · 2 no]")),
+            said.out
+                .contains(&format!("synod answer {task} 1 --question 1  heron: delete it?  [1 yes · 2 no]")),
             "{said:?}"
         );
     }

@@ -69,6 +69,7 @@ fn scene() -> (Api, Vec<(&'static str, Value)>) {
     run("pipeline.define", json!({"pipeline": "p", "stages": [{"name": "one"}, {"name": "two"}]}));
     let item = run("pipeline.start", json!({"pipeline": "p", "body": 0}))["item"].take();
     let task = run("queue.push", json!({"queue": "other"}))["task"].take();
+    run("queue.claim", json!({"queue": "other", "lease_ms": 600_000}));
     let output = run("queue.output", json!({"task": task}))["next"].take();
     let term = run("election.campaign", json!({"election": "e", "ttl_ms": 600_000}))["term"].take();
     let ballot =
@@ -94,6 +95,8 @@ fn scene() -> (Api, Vec<(&'static str, Value)>) {
         ("mail.request", json!({"to": "owner", "body": 0})),
         ("pipeline.show", json!({"item": item})),
         ("pipeline.take", json!({"pipeline": "p", "stage": "two"})),
+        ("queue.attend", json!({"process": 1})),
+        ("queue.steps", json!({"task": task, "news": 0})),
         ("queue.await", json!({"task": task})),
         ("queue.claim", json!({"queue": "q"})),
         ("queue.output", json!({"task": task, "from": output})),

@@ -1358,7 +1358,7 @@ export class Queue<C extends Caller = Caller> extends Handle<C> {
     return this.perform("annotate", { task, fence, ...options });
   }
 
-  /** Wait, to show that your process is alive. If the connection closes, the leases that it has claimed with `process` end after `gone_ms`. Use it in a worker that reaches the node without a proxy. */
+  /** Wait, to show that your process is alive. If the connection closes, the leases that it has claimed with the same number end after `gone_ms`. Use it in a worker that reaches the node without a proxy. */
   attend(process: number, options: AttendOptions = {}): Promise<Reply> {
     return this.perform("attend", { process, ...options });
   }

@@ -1,7 +1,7 @@
-//! The [circuit breaker](breaker) of each stage, and the turns between its retries and fresh jobs.
+//! The [circuit breaker](Breakers) of each stage, and the turns between its retries and fresh jobs.
 
 use super::*;
-use crate::machines::breaker::{self, LOOKS_MAX, Mishap};
+use crate::machines::{LOOKS_MAX, Mishap, first_fresh};
 
 impl Pipelines {
     pub(super) fn count_failure(&mut self, cx: &Context<'_>, job: Serial) {
@@ -43,8 +43,7 @@ impl Pipelines {
         let line = |stage| {
             self.tables.ready.range((stage, Serial(0), Serial(0))..=(stage, Serial(u64::MAX), Serial(0)))
         };
-        let fresh =
-            stage.and_then(|stage| breaker::first_fresh(line(stage), |(.., job)| !self.is_retry(*job)));
+        let fresh = stage.and_then(|stage| first_fresh(line(stage), |(.., job)| !self.is_retry(*job)));
         fresh.map_or(first, |(.., job)| job)
     }
 }

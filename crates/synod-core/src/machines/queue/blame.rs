@@ -1,8 +1,8 @@
-//! Whose fault a failure is: that of the task, of its worker (see [`breaker`]), or of a service that is down.
+//! Whose fault a failure is: that of the task, of its worker (see [`Breakers`]), or of a service that is down.
 
 use super::rows::of_rank;
 use super::*;
-use crate::machines::breaker::{self, LOOKS_MAX, Mishap};
+use crate::machines::{LOOKS_MAX, Mishap, first_fresh};
 use crate::refusal;
 
 /// The longest pause between two attempts during an outage.
@@ -124,9 +124,9 @@ impl Queues {
         let is_fresh = |place: &Place| !self.is_retry(of_rank(place.number()));
         let in_lane = self.rate_key(task).and_then(|key| {
             let lane = self.tables.lanes.range((Box::from(key), first)..=(key.into(), last));
-            breaker::first_fresh(lane.map(|((_, place), ())| *place), is_fresh)
+            first_fresh(lane.map(|((_, place), ())| *place), is_fresh)
         });
-        let fresh = breaker::first_fresh(self.tables.ready.range(first..=last), is_fresh);
+        let fresh = first_fresh(self.tables.ready.range(first..=last), is_fresh);
         of_rank(fresh.into_iter().chain(in_lane).min().unwrap_or(first).number())
     }
 

@@ -1,7 +1,7 @@
-//! The [circuit breaker](crate::machines::breaker) of each group, and the turns between its retries and new messages.
+//! The [circuit breaker](Breakers) of each group, and the turns between its retries and new messages.
 
 use super::*;
-use crate::machines::breaker::{LOOKS_MAX, Mishap};
+use crate::machines::{LOOKS_MAX, Mishap};
 
 /// The first redelivery keeps the order of the topic. After this many attempts, a message takes turns with new ones.
 const ATTEMPTS: u32 = 2;

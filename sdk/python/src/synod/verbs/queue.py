@@ -1820,7 +1820,7 @@ class Queue(Handle):
         *,
         wait_ms: int | None = None,
     ) -> Reply:
-        """Wait, to show that your process is alive. If the connection closes, the leases that it has claimed with `process` end after `gone_ms`.
+        """Wait, to show that your process is alive. If the connection closes, the leases that it has claimed with the same number end after `gone_ms`.
 
         Use it in a worker that reaches the node without a proxy.
 
@@ -2434,7 +2434,7 @@ class AsyncQueue(AsyncHandle):
         *,
         wait_ms: int | None = None,
     ) -> Reply:
-        """Wait, to show that your process is alive. If the connection closes, the leases that it has claimed with `process` end after `gone_ms`. See `Queue.attend`."""
+        """Wait, to show that your process is alive. If the connection closes, the leases that it has claimed with the same number end after `gone_ms`. See `Queue.attend`."""
         return await self._call("attend", Reply, {"process": process}, wait_ms=wait_ms)
 
     async def show(

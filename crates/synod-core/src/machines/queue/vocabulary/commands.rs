@@ -431,7 +431,7 @@ verbs! {
         } -> Moved: Reserved Write does [EndsWork] on [queue_of(task)] args ["task", "fence"] refuses [NotFound, Stale]
             model "Use it when a run departs from its recorded steps."
             example r#"{"task":871,"fence":880,"warning":"the step `plan` was skipped"}"#,
-        /// Wait, to show that your process is alive. If the connection closes, the leases that it has claimed with `process` end after `gone_ms`.
+        /// Wait, to show that your process is alive. If the connection closes, the leases that it has claimed with the same number end after `gone_ms`.
         31 attend Attend(Attend) {
             /// A random number that stands for your process.
             process: u64 [1..=9_007_199_254_740_991],
