@@ -151,8 +151,6 @@ impl World {
             spawn(Command::new(synod()).args(["serve", "--http", "127.0.0.1:0", "--data"]).arg(data), &log);
         until("the node", || std::fs::read_to_string(&log).ok()?.contains("ready at").then_some(()));
         let mut world = World { node: Some(node), chain, contract: String::new(), sender: String::new() };
-        // A sender whose task waits is paused by the node, here only briefly.
-        world.json("synod space set rest_ms 300");
         VOTERS.iter().for_each(|name| drop(world.json(&format!("register --as {name}"))));
         let text = |value: &Value| value.as_str().unwrap().to_owned();
         world.sender = text(&world.json("key --as sender")["account"]);
@@ -227,7 +225,7 @@ impl World {
         spawn(&mut self.command(line), &self.path("sender.log"))
     }
 
-    /// The newest task.
+    /// The newest task; null if its state changes while this looks for it.
     pub fn task(&self) -> Value {
         let of = |state| {
             self.json(&format!("synod queue list --state {state}"))["tasks"].as_array().cloned().unwrap()

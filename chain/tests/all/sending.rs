@@ -229,7 +229,7 @@ fn the_sender_waits_at_its_daily_limit_without_funds_and_for_a_call_that_fails()
     // Funds that came sooner could pay for an attempt that has tried the call while it still worked.
     world.mines_until("does the contract have the amount?");
     world.chain.fund(&world.sender);
-    let before = world.task()["attempts"].as_u64().unwrap();
+    let before = until("the task", || world.task()["attempts"].as_u64());
     until("an attempt with funds", || {
         Some(world.task())
             .filter(|task| task["attempts"].as_u64() > Some(before) && task["state"] != "leased")
