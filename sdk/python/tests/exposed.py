@@ -28,7 +28,7 @@ def peer(version: str, program: str) -> list[str]:
     """The command for a program that uses the official package of this version."""
     python = Path(sys.prefix).with_name(f"a2a-{version}") / "bin/python"
     assert python.exists(), "`cargo xtask sdk` installs the packages of A2A"
-    return [str(python), "-B", str(PEERS / program)]
+    return [str(python), str(PEERS / program)]
 
 
 def javascript(code: str) -> list[str]:

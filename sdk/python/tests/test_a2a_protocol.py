@@ -109,7 +109,10 @@ def test_a_send_waits_for_the_end_or_a_question_unless_told_not_to(client: Clien
     assert ann.code("SendMessage", message=message(taskId=first["id"])) == -32004
     with working(client, work):
         asked = ann.call("SendMessage", message=message("two"))["task"]
-        assert (state(asked), asked["status"]["message"]["metadata"]) == ("INPUT_REQUIRED", {"options": ["main"]})
+        assert (state(asked), asked["status"]["message"]["metadata"]) == (
+            "INPUT_REQUIRED",
+            {"options": ["main"], "questionId": 1},
+        )
         assert (asked["id"] != first["id"], len(asked["contextId"])) == (True, 32)
         assert "Which?" not in run(client, SYNOD, "inbox", "--json")
         assert ann.code("SendMessage", message=message(taskId=asked["id"], contextId="talk")) == -32602

@@ -31,8 +31,9 @@ from openai.types.responses import (
 from test_steps import text
 from workers import stops, working
 
+import synod
 from synod import AsyncTask, Client, FatalError, Task
-from synod.openai_agents import _adapter, run
+from synod.openai_agents import run
 
 
 def call(tool: str, id: str, **arguments: Any) -> Any:
@@ -254,7 +255,7 @@ def test_a_sub_agent_with_a_listener_and_a_session_are_durable(client: Client) -
 def test_a_missing_private_name_is_named(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.delattr("agents.tool._FailureHandlingFunctionToolInvoker")
     with pytest.raises(ImportError, match=r"openai-agents 0.*FunctionToolInvoker` is missing; upgrade"):
-        _adapter.__wrapped__()
+        synod.openai_agents._adapter.__wrapped__()
 
 
 def test_a_run_needs_a_task() -> None:

@@ -219,7 +219,7 @@ test("output may be any payload, and more than fits in a request; a question doe
 test("a plain task costs no request but its claim and its result, and a step costs one", async (context) => {
   const { synod } = connect();
   const post = context.mock.method(Synod.prototype, "post").mock;
-  const ours = /^queue\/(?!push|await|show|claim)|^space\/me/;
+  const ours = /^queue\/(?!push|await|show|claim|attend)|^space\/me/;
   const sent = () => post.calls.map(({ arguments: [path] }) => path).filter((path) => ours.test(path) || path === "txn");
   working(context, synod, async (task) => {
     task.used({ tokens: 1 });

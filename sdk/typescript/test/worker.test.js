@@ -34,7 +34,7 @@ test("a result, a failure and a question", async () => {
   const work = synod.queue.work(
     "work",
     async (task) => {
-      if (task.body === "fail") throw new Error("it cannot be done");
+      if (task.body === "fail") throw new FatalError("it cannot be done");
       if (task.body !== "ask") return task.body;
       const first = await task.ask("first?", ["yes", "no"]);
       await task.progress("half");
@@ -123,7 +123,7 @@ test("a worker goes on after too many failures", async (context) => {
   const work = synod.queue.work(
     "work",
     (task) => {
-      if (task.body === "fail") throw new FatalError("it cannot be done");
+      if (task.body === "fail") throw new Error("it cannot be done");
     },
     { signal: stop.signal, onError: () => undefined },
   );

@@ -148,6 +148,21 @@ def test_many_customers_with_kills_an_outage_and_bad_input(client: Client, desk:
     check_counts(desk, leaves)
 
 
+@only(*ADAPTERS if IS_LONG else ["pydantic_ai", "vercel"])
+def test_turns_succeed_behind_bad_input(client: Client, desk: Desk) -> None:
+    def turn(n: int, bad: int) -> float:
+        for m in range(bad):
+            push(client, "bad", "mallory")
+            push(client, {"no": "text"}, f"mallory-{n}-{m}")
+        begun = time.monotonic()
+        records = list(client.queue.follow(task := push(client, f"look {n}", f"c{n}")))
+        assert (records[-1].state, client.queue.show(task).attempts) == ("done", 1)
+        return time.monotonic() - begun
+
+    alone, beside = min(turn(n, 0) for n in range(2)), max(turn(n, 5) for n in range(2, 2 + CUSTOMERS))
+    print(f"{desk.adapter}: a turn takes {alone:.2f} s, and at most {beside:.2f} s behind ten bad messages")
+
+
 def test_a_tool_of_a_sub_agent_sleeps_spawns_and_asks(client: Client, desk: Desk) -> None:
     task = push(client, "pass errand")
     result, _ = follow(client, task, lambda one: "own" if one.task == task else "child's")

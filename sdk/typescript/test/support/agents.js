@@ -1,6 +1,6 @@
 // Runs real agents of the Vercel AI SDK with a scripted model, and counts their calls.
 //
-// `ai.test.js` starts it in a namespace, with the version as its argument. Without one, as under `node --test`, it does nothing.
+// `ai.test.js` starts it in a namespace, with the version as its argument.
 
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
@@ -15,7 +15,6 @@ import { all, ended, happens, latch, outcome, text } from "./steps.js";
 import { play, spaces, stops, working } from "./workers.js";
 
 const version = process.argv[2];
-if (!version) process.exit(0);
 const { APICallError, ToolLoopAgent, generateText, stepCountIs, streamText, tool } = await import("ai");
 const { durable } = await import("synod/ai");
 const mocks = await import("ai/test");

@@ -1,12 +1,11 @@
 // An agent with five subtasks and an approval, on one slot. It prints each point that it reaches, and waits for a line.
 //
-// The argument is the name of the worker. Without one, as under `node --test`, it does nothing.
+// The argument is the name of the worker.
 
 import { createInterface } from "node:readline";
 import { Synod } from "synod";
 
 const name = process.argv[2];
-if (!name) process.exit(0);
 const lines = createInterface({ input: process.stdin })[Symbol.asyncIterator]();
 
 await new Synod({ logger: { ...console, warn() {} } }).queue.work("work", async (task) => {
