@@ -45,6 +45,19 @@ jobs:
           name: logs
           path: target/logs
 
+  platforms:
+    if: github.event_name != 'schedule'
+    runs-on: ubuntu-24.04
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: mamba-org/setup-micromamba@v3
+        with:
+          init-shell: none
+      - run: cargo xtask platforms
+
   advisories:
     runs-on: ubuntu-24.04
     timeout-minutes: 20

@@ -1,6 +1,6 @@
 //! `console`: checks the web console and tests it in Chromium. Its files need no build.
 
-use super::sdk::{install, npm_in};
+use super::sdk::{CERTIFICATES, install, npm_in};
 use super::test::Step;
 use crate::needs;
 use crate::run::{self, Outcome, Tally, cargo, counted, root, target};
@@ -33,11 +33,12 @@ pub fn tests() -> Tally {
     let checked = install(FOLDER).and_then(|()| npm_in(FOLDER, &["run", "--silent", "check"]));
     let files = std::fs::read_dir(root().join(FOLDER).join("test")).into_iter().flatten().flatten();
     let files = files.map(|file| file.path()).filter(|file| file.to_string_lossy().ends_with(".test.js"));
-    super::test::one(checked) + counted(node("debug").arg("--test").args(files))
+    super::test::one(checked) + counted(node("debug").args(["--test", "--test-timeout=600000"]).args(files))
 }
 
 fn node(build: &str) -> Command {
     let mut node = Command::new("node");
     node.current_dir(root().join(FOLDER)).env("SYNOD", target().join(build).join("synod"));
+    node.env_remove(CERTIFICATES);
     node
 }

@@ -154,10 +154,10 @@ impl Packages {
     /// The SDK for TypeScript, and a package with the program that it depends on.
     fn npm(&self) -> Outcome {
         super::sdk::install("sdk/typescript")?;
-        npm(&["run", "--silent", "build"])?;
         let sdk = root().join("sdk/typescript");
         let (main, own) = (self.fresh("npm")?, self.fresh("npm-program")?);
-        run::run(Command::new("cp").arg("-r").args([sdk.join("dist"), sdk.join("bin")]).arg(&main))?;
+        npm(&["run", "--silent", "build", "--", "--outDir", &main.join("dist").to_string_lossy()])?;
+        run::run(Command::new("cp").arg("-r").arg(sdk.join("bin")).arg(&main))?;
         copy(&sdk.join("package.json"), &main.join("package.json"))?;
         let programs = PLATFORMS.map(|name| format!("optionalDependencies.synod-{name}={}", self.version));
         let mut depend = Command::new("npm");

@@ -1,6 +1,7 @@
 //! `platforms`: checks what can be checked of other platforms on Linux.
 //!
 //! It type-checks the workspace for macOS, and lints the workflows for GitHub.
+//! `--host` type-checks only `synod-host`, which has the code that differs between the platforms.
 
 use super::sdk::Python;
 use crate::needs::{self, CC, GIT, MICROMAMBA, PYTHON};
@@ -17,7 +18,12 @@ const TOOLS: [&str; 4] = ["rust=1.96.0", "rust-std-aarch64-apple-darwin=1.96.0",
 const ZIG: [&str; 2] = ["ziglang==0.17.1", "cargo-zigbuild==0.24.1"];
 
 /// Installs the tools below `target`, and runs them.
-pub fn run(_: &[String]) -> Outcome {
+pub fn run(args: &[String]) -> Outcome {
+    let targets: &[&str] = match args.join(" ").as_str() {
+        "" => &super::check::ALL_TARGETS,
+        "--host" => &["--package", "synod-host", "--all-targets"],
+        other => return Err(format!("unknown arguments `{other}`; `platforms` takes --host")),
+    };
     needs::require(&[&GIT, &CC, &PYTHON, &MICROMAMBA])?;
     let (folder, programs) = (target().join("platforms"), target().join("platforms/tools/bin"));
     if !programs.join("actionlint").exists() {
@@ -28,7 +34,7 @@ pub fn run(_: &[String]) -> Outcome {
     let mut lint = Command::new(programs.join("actionlint"));
     run::run(lint.arg("-shellcheck").arg(programs.join("shellcheck")).current_dir(root()))?;
     let mut check = with_zig(&["check", "--locked", "--keep-going", "--quiet", "--target", MACOS])?;
-    check.args(super::check::ALL_TARGETS);
+    check.args(targets);
     check.env("CARGO", programs.join("cargo")).env("RUSTC", programs.join("rustc"));
     // Programs for the build itself are linked as usual.
     let linker = format!("CARGO_TARGET_{}_UNKNOWN_LINUX_GNU_LINKER", std::env::consts::ARCH.to_uppercase());

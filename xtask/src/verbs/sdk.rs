@@ -2,12 +2,15 @@
 //!
 //! The tools are installed into `target/sdk`, `target/a2a-*` and `sdk/typescript/node_modules`, and again when their versions change.
 
-use super::test::Step;
+use super::test::{Step, one, side_by_side};
 use crate::needs;
 use crate::run::{self, Outcome, Tally, counted, root, target};
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
+
+const PYTHON: &str = "sdk/python";
+pub const TYPESCRIPT: &str = "sdk/typescript";
 
 /// The Python tests that run agent frameworks, and therefore get a namespace without a network.
 const FRAMEWORKS: [&str; 7] = [
@@ -32,7 +35,7 @@ const PEERS: [(&str, &[&str]); 2] = [
 ];
 
 /// Node.js parses these at each start, which then takes four times as long. Tests on loopback need none.
-const CERTIFICATES: &str = "NODE_EXTRA_CA_CERTS";
+pub const CERTIFICATES: &str = "NODE_EXTRA_CA_CERTS";
 
 /// Runs linters, type checkers and tests.
 pub fn run(_: &[String]) -> Outcome {
@@ -49,34 +52,44 @@ pub fn run(_: &[String]) -> Outcome {
 ///
 /// With `long`, they compare many more random histories of docs, and run the SDKs of earlier releases.
 pub fn tests(long: bool) -> Tally {
-    let mut tally = Tally::default();
-    let mut check = |outcome: Outcome| match outcome {
-        Ok(()) => tally.passed += 1,
-        Err(error) => {
-            eprintln!("{error}");
-            tally.failed += 1;
-        }
-    };
-    let target = target();
-    let synod = target.join("debug/synod");
-    check(install("sdk/typescript"));
-    for script in ["build", "check", "plugins"] {
-        check(npm(&["run", "--silent", script]));
-    }
-    let sdk = root().join("sdk/python");
-    let python = match Python::new(&target.join("sdk"), &["-r", "sdk/python/requirements.txt"]) {
+    let python = match set_up() {
         Ok(python) => python,
-        Err(error) => {
-            check(Err(error));
-            return tally;
-        }
+        Err(error) => return one(Err(error)),
     };
+    let suite = |command: &mut Command| {
+        command.env("SYNOD", target().join("debug/synod")).env_remove(CERTIFICATES);
+        counted(command.envs(long.then_some(("SYNOD_LONG", "1"))))
+    };
+    let pytest = |selection: &str| {
+        let mut pytest = python.command("pytest");
+        pytest.args(FRAMEWORKS.map(|file| format!("--ignore={file}"))).args(["--ignore", CHATS]);
+        suite(pytest.args(["-q", "-k", selection]).env("PYTHONPATH", "src").current_dir(root().join(PYTHON)))
+    };
+    // The longest come first, so that none runs alone at the end.
+    let parts: [&(dyn Fn() -> Tally + Sync); 6] = [
+        &|| pytest("not neo4j"),
+        &|| isolated(&python, &FRAMEWORKS, false),
+        &|| chats(false),
+        &|| pytest("neo4j"),
+        &|| suite(Command::new("npm").args(["test", "--silent"]).current_dir(root().join(TYPESCRIPT))),
+        &|| lint(&python),
+    ];
+    side_by_side(&parts, 2, |part| part())
+}
+
+fn set_up() -> Result<Python, String> {
+    install(TYPESCRIPT)?;
+    npm(&["run", "--silent", "build"])?;
     for (folder, packages) in PEERS {
-        check(Python::new(&target.join(folder), packages).map(drop));
+        Python::new(&target().join(folder), packages)?;
     }
+    Python::new(&target().join("sdk"), &["-r", "sdk/python/requirements.txt"])
+}
+
+fn lint(python: &Python) -> Tally {
     let clients = super::test::clients::FOLDER;
     let others = format!("../../{clients} ../../crates/synod/src/cli/agents/worktree");
-    for command in [
+    let of_python = [
         &format!("ruff check --quiet . ../../crates/synod/tests/redis ../../examples/any-language {others}"),
         &format!("ruff format --check --quiet . {others}"),
         "mypy",
@@ -84,39 +97,24 @@ pub fn tests(long: bool) -> Tally {
         "ruff check --quiet --config pyproject.toml ../bench ../judge ../../examples/assistant",
         "ruff format --check --quiet --config pyproject.toml ../bench ../judge ../../examples/assistant",
         "mypy ../bench/compare.py ../bench/long_runs.py ../bench/systems ../judge ../../examples/assistant",
-    ] {
-        let mut words = command.split(' ');
-        check(run::run(python.command(words.next().unwrap_or_default()).args(words).current_dir(&sdk)));
-    }
-    let mut node = Command::new("node");
-    node.args(["--test", "test/"]).current_dir(root().join("sdk/typescript"));
-    if long {
-        node.env("SYNOD_LONG", "1");
-    }
-    tally += counted(node.env("SYNOD", &synod).env_remove(CERTIFICATES));
-    let pytest = |selection: &str| {
-        let mut pytest = python.command("pytest");
-        pytest.args(FRAMEWORKS.map(|file| format!("--ignore={file}"))).args(["--ignore", CHATS]);
-        pytest.args(["-q", "-k", selection]).env("PYTHONPATH", "src").current_dir(&sdk);
-        if long {
-            pytest.env("SYNOD_LONG", "1");
-        }
-        counted(pytest.env("SYNOD", &synod).env_remove(CERTIFICATES))
-    };
-    // Two halves side by side, because most tests wait for processes.
-    std::thread::scope(|scope| {
-        let others = scope.spawn(|| pytest("neo4j") + isolated(&python, &FRAMEWORKS, false) + chats(false));
-        tally + pytest("not neo4j") + others.join().unwrap_or(Tally::FAILED)
-    })
+    ]
+    .map(|line| {
+        let mut words = line.split(' ');
+        run::run(
+            python.command(words.next().unwrap_or_default()).args(words).current_dir(root().join(PYTHON)),
+        )
+    });
+    let of_typescript = ["check", "plugins"].map(|script| npm(&["run", "--silent", script]));
+    of_python.into_iter().chain(of_typescript).map(one).sum()
 }
 
 /// Runs the adapters with the newest frameworks and real clients. With `long`, at full size.
 pub fn chats(long: bool) -> Tally {
-    let built = install("sdk/typescript")
-        .and_then(|()| if long { npm(&["run", "--silent", "build"]) } else { Ok(()) });
+    let built =
+        install(TYPESCRIPT).and_then(|()| if long { npm(&["run", "--silent", "build"]) } else { Ok(()) });
     match built.and_then(|()| Python::new(&target().join("assistant"), &NEWEST_PACKAGES)) {
         Ok(python) => isolated(&python, &NEWEST, long),
-        Err(error) => super::test::one(Err(error)),
+        Err(error) => one(Err(error)),
     }
 }
 
@@ -124,7 +122,7 @@ pub fn chats(long: bool) -> Tally {
 fn isolated(python: &Python, files: &[&str], long: bool) -> Tally {
     let mut command = python.command("python");
     command.args(["-B", "tests/isolated.py", "-q"]).args(files).envs(long.then_some(("SYNOD_LONG", "1")));
-    counted(command.env("SYNOD", target().join("debug/synod")).current_dir(root().join("sdk/python")))
+    counted(command.env("SYNOD", target().join("debug/synod")).current_dir(root().join(PYTHON)))
 }
 
 /// Installs the npm packages of a folder, unless they are there.
@@ -139,7 +137,7 @@ pub fn install(folder: &str) -> Outcome {
 
 /// Runs npm in the folder of the TypeScript SDK.
 pub fn npm(args: &[&str]) -> Outcome {
-    npm_in("sdk/typescript", args)
+    npm_in(TYPESCRIPT, args)
 }
 
 /// Runs npm in a folder of the repository.

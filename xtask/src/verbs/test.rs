@@ -2,7 +2,7 @@
 //!
 //! ```text
 //!   set-up ─▶ build ─▶ the areas with Rust tests, one by one ─▶ the other areas, two at a time
-//!                      in idle time: the build of chain; with --ci also `platforms` and `check`
+//!                      in idle time: the build of chain; with --ci also `check` and `platforms --host`
 //! ```
 //!
 //! Each area is a [job] with one line of output. A failure stops nothing, so that one run finds all failures.
@@ -18,7 +18,7 @@ mod runner;
 
 pub use areas::Step;
 
-use super::{chain, example};
+use super::{chain, example, sdk};
 use crate::needs::{self, ALLOW_SKIPS, CC, GIT, Need};
 use crate::run::{self, Outcome, Tally, cargo, spoken};
 use crate::tools::NEXTEST;
@@ -92,13 +92,17 @@ impl Plan {
             "set-up and build took {}; the output of each area goes to target/logs",
             spoken(start.elapsed())
         );
-        let has_chain =
-            self.areas.iter().any(|area| area.steps.contains(&Step::Chain)) && !runner.lacks(Step::Chain);
+        let has = |step| self.areas.iter().any(|area| area.steps.contains(&step)) && !runner.lacks(step);
+        // Otherwise both would install into one folder at the same time.
+        if has(Step::Sdks) && has(Step::Packages) {
+            sdk::install(sdk::TYPESCRIPT)?;
+        }
+        let has_chain = has(Step::Chain);
         Ok(std::thread::scope(|scope| {
             let idle = scope.spawn(|| {
                 has_chain.then(chain::build_in_idle_time);
-                let checks = ["platforms", "check"].into_iter().filter(|_| self.is_ci);
-                checks.map(|verb| job::run_in_idle_time(verb, &[verb])).sum()
+                let checks = [&["check"][..], &["platforms", "--host"]].into_iter().filter(|_| self.is_ci);
+                checks.map(|args| job::run_in_idle_time(args[0], args)).sum()
             });
             self.jobs() + idle.join().unwrap_or(Tally::FAILED)
         }))
@@ -121,16 +125,17 @@ impl Plan {
             if area.filter().is_some() { &mut alone } else { &mut paired }.push((area.name, args));
         }
         paired.extend(self.is_ci.then(|| ("clients", vec!["test", "clients", "core"])));
-        side_by_side(&alone, 1) + side_by_side(&paired, 2)
+        let run = |(name, args): &(&str, Vec<&str>)| job::run(name, args);
+        side_by_side(&alone, 1, run) + side_by_side(&paired, 2, run)
     }
 }
 
 /// Runs jobs in their order, this many at a time.
-fn side_by_side(jobs: &[(&str, Vec<&str>)], lanes: usize) -> Tally {
+pub fn side_by_side<Job: Sync>(jobs: &[Job], lanes: usize, run: impl Fn(&Job) -> Tally + Sync) -> Tally {
     let next = AtomicUsize::new(0);
     let lane = || {
         let own = std::iter::from_fn(|| jobs.get(next.fetch_add(1, Ordering::Relaxed)));
-        own.map(|(name, args)| job::run(name, args)).sum()
+        own.map(&run).sum()
     };
     std::thread::scope(|scope| {
         let lanes: Vec<_> = (0..lanes).map(|_| scope.spawn(lane)).collect();

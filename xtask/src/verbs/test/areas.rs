@@ -106,10 +106,11 @@ pub const AREAS: &[Area] = &[
         needs: &[&PYTHON, &NETWORK_TOOLS, &NAMESPACES, &TUN],
         steps: &[Step::Deployment],
     },
+    Area { name: "sdk", about: "the SDKs for Python and TypeScript", steps: &[Step::Sdks], ..EMPTY },
     Area {
-        name: "sdk",
-        about: "the SDKs for Python and TypeScript, and the packages",
-        steps: &[Step::Sdks, Step::Packages],
+        name: "packages",
+        about: "wheel, npm packages, archive, and installing from git",
+        steps: &[Step::Packages],
         ..EMPTY
     },
     Area {

@@ -9,7 +9,7 @@ use super::{job, one, releases};
 use crate::needs::{self, CC, GIT, HISTORY};
 use crate::run::{self, Outcome, Tally, cargo, git, root, target};
 use crate::tools::NEXTEST;
-use crate::verbs::{bench, example};
+use crate::verbs::{bench, example, platforms, sdk};
 use std::fs;
 use std::path::{Path, PathBuf};
 
@@ -27,6 +27,7 @@ const REST: Work = Work::Tests("all()");
 
 const PARTS: &[Part] = &[
     Part("interface", "core", Work::Check(releases::interface)),
+    Part("platforms", "core", Work::Check(|| platforms::run(&[]))),
     Part("fold", "core", Work::Tests("package(synod-core) & test(/^(properties|time)::/)")),
     Part(
         "queues",
@@ -49,7 +50,7 @@ const PARTS: &[Part] = &[
     Part(
         "chats",
         "sdk",
-        Work::Check(|| (crate::verbs::sdk::chats(true).failed == 0).then_some(()).ok_or_else(String::new)),
+        Work::Check(|| (sdk::chats(true).failed == 0).then_some(()).ok_or_else(String::new)),
     ),
     Part("messages", "core", Work::Check(|| bench::run(&["messages".into(), "--check".into()]))),
 ];
