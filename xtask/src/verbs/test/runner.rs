@@ -64,11 +64,12 @@ impl Runner {
         }
         let start = Instant::now();
         let tally = match step {
-            Step::IoThreads => self.nextest(
-                "binary_id(synod::http) | binary_id(synod::redis)",
-                false,
-                &[("SYNOD_IO_THREADS", "1".into())],
-            ),
+            Step::IoThreads => {
+                // The comparison with Redis takes as long as all the others, and has just run with the usual threads.
+                let rest = if self.size == Size::Long { "none()" } else { "test(random_sequences_)" };
+                let filter = format!("(binary_id(synod::http) | binary_id(synod::redis)) - {rest}");
+                self.nextest(&filter, false, &[("SYNOD_IO_THREADS", "1".into())])
+            }
             Step::DocTests => counted(&mut cargo(&["test", "--doc", "--quiet"])),
             Step::Sdks => sdk::tests(self.size == Size::Long),
             Step::Packages => one(package::pack("debug")),
