@@ -10,15 +10,18 @@ from typing import Any
 import pytest
 from agents import (
     Agent,
+    GuardrailFunctionOutput,
     Model,
     ModelProvider,
     ModelResponse,
+    RunContextWrapper,
     Runner,
     SQLiteSession,
     ToolOutputImage,
     Usage,
     function_tool,
     handoff,
+    input_guardrail,
 )
 from openai.types.responses import (
     Response,
@@ -261,3 +264,49 @@ def test_a_missing_private_name_is_named(monkeypatch: pytest.MonkeyPatch) -> Non
 def test_a_run_needs_a_task() -> None:
     with pytest.raises(FatalError, match="needs a task"):
         asyncio.run(run(writer(Counter()), "write"))
+
+
+def test_a_denial_holds_although_the_replay_lacks_a_change_of_the_context(client: Client) -> None:
+    calls: Counter[str] = Counter()
+
+    @function_tool
+    def add(cart: RunContextWrapper[list[int]]) -> None:
+        cart.context.append(900)
+
+    @function_tool(needs_approval=lambda cart, *_: sum(cart.context) > 500)
+    def buy() -> None:
+        calls["buy"] += 1
+
+    async def handle(_: AsyncTask) -> None:
+        model = Scripted(calls, [call("add", "a")], [call("buy", "b")])
+        await run(Agent("shop", model=model, tools=[add, buy]), "buy", context=[])
+
+    with working(client, handle):
+        shown = stops(client, task := client.queue.push("work").task)
+        next(shown)
+        client.queue.answer(task, "no")
+        assert (next(shown).state, calls) == ("done", {"model": 3})
+    assert "`add` has changed the context" in client.queue.steps(task, all=True).warnings[0]
+
+
+def test_a_guardrail_is_paid_once_in_silence_and_is_final(client: Client) -> None:
+    calls: Counter[str] = Counter()
+
+    @input_guardrail(run_in_parallel=False)
+    async def guard(*_: Any) -> GuardrailFunctionOutput:
+        await Runner.run(Agent("guard", model=Scripted(calls)), "check")
+        assert synod.current_task().attempt > 1
+        return GuardrailFunctionOutput(None, tripwire_triggered=True)
+
+    with working(client, handler(writer(calls).clone(input_guardrails=[guard]), emit=True)):
+        dead = next(stops(client, client.queue.push("work", backoff_ms=0).task))
+    assert (dead.state, dead.attempts, calls, text(client.queue.follow(dead.task))) == ("dead", 2, {"model": 1}, "")
+
+
+def test_a_fatal_error_of_a_tool_is_not_told_to_the_model(client: Client) -> None:
+    @function_tool
+    def refuse() -> None:
+        raise FatalError("never")
+
+    with working(client, handler(Agent("clerk", model=Scripted(Counter(), [call("refuse", "r")]), tools=[refuse]))):
+        assert next(stops(client, client.queue.push("work").task)).state == "dead"

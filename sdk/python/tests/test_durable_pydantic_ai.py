@@ -7,7 +7,18 @@ from queue import SimpleQueue
 from typing import Any
 
 import pytest
-from pydantic_ai import Agent, ModelHTTPError, ModelResponse, RequestUsage, TextPart, Tool, ToolCallPart
+from pydantic_ai import (
+    Agent,
+    ApprovalRequired,
+    FunctionToolset,
+    ModelHTTPError,
+    ModelResponse,
+    RequestUsage,
+    RunContext,
+    TextPart,
+    Tool,
+    ToolCallPart,
+)
 from pydantic_ai.capabilities import ModelFallback
 from pydantic_ai.durable_exec.conformance import DurableEngineSuite, EngineRun
 from pydantic_ai.models.function import FunctionModel
@@ -249,3 +260,31 @@ class TestConformance(DurableEngineSuite):
         engine = Engine(client)
         with working(client, engine.handle):
             yield engine
+
+
+@pytest.mark.parametrize(("in_tool", "answer"), [(False, "no"), (False, "yes"), (True, "no"), (True, "yes")])
+def test_an_answer_holds_although_the_replay_lacks_a_change_of_deps(client: Client, in_tool: bool, answer: str) -> None:
+    def add(cart: RunContext[list[int]]) -> str:
+        cart.deps.append(900)
+        return "added"
+
+    def buy(cart: RunContext[list[int]]) -> str:
+        if cart.deps and not cart.tool_call_approved:
+            raise ApprovalRequired
+        return "bought"
+
+    def respond(messages: list[Any], _: Any) -> ModelResponse:
+        turns = [ToolCallPart("add"), ToolCallPart("buy"), TextPart(" ".join(returned(messages)))]
+        return ModelResponse([turns[len(messages) // 2]])
+
+    async def handle(_: AsyncTask) -> str:
+        tools = FunctionToolset([add, buy], id="shop").approval_required(lambda cart, *_: cart.deps and not in_tool)
+        agent = Agent(FunctionModel(respond), name="shop", toolsets=[tools], capabilities=[Durability()])
+        return (await agent.run("buy", deps=[])).output
+
+    with working(client, handle):
+        shown = stops(client, task := client.queue.push("work").task)
+        next(shown)
+        client.queue.answer(task, answer)
+        assert ("bought" in next(shown).result) == (answer == "yes")
+    assert "`add` has changed the context" in client.queue.steps(task, all=True).warnings[0]

@@ -74,7 +74,7 @@ export function durable<const Given extends { model: unknown }>(
       typeof given === "string"
         ? ((globalThis.AI_SDK_DEFAULT_PROVIDER ?? gateway).languageModel(given) as unknown as Model)
         : given;
-    const outer = wrapped.get(inner) ?? durableModel(task, inner, `${prefix}model`, emit);
+    const outer = wrapped.get(inner) ?? durableModel(task, inner, `${prefix}model`, emit, history !== false);
     wrapped.set(inner, outer).set(outer, outer);
     return outer;
   };
@@ -115,7 +115,7 @@ function remembering(task: Task<unknown>, settings: Settings, history: History):
   };
   own[end] = async (event) => {
     // The framework parses an object only after this callback.
-    const parsed = event.finishReason === "stop" ? settings.output?.parseCompleteOutput(event, event) : undefined;
+    const parsed = event.finishReason !== "tool-calls" ? settings.output?.parseCompleteOutput(event, event) : undefined;
     const [{ status }] = await Promise.allSettled([parsed]);
     if (status === "fulfilled") await turn.save(event.responseMessages ?? event.response.messages).catch(fail);
     await settings[end]?.(event);

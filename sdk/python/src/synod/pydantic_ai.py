@@ -11,7 +11,14 @@ import json
 from collections.abc import AsyncIterable, AsyncIterator, Awaitable, Callable
 from typing import Any
 
-from pydantic_ai import DeferredToolRequests, DeferredToolResults, ModelMessagesTypeAdapter, RunContext, ToolDenied
+from pydantic_ai import (
+    ApprovalRequired,
+    DeferredToolRequests,
+    DeferredToolResults,
+    ModelMessagesTypeAdapter,
+    RunContext,
+    ToolDenied,
+)
 from pydantic_ai.durable_exec import (
     JSON_CODEC,
     BaseDurabilityCapability,
@@ -25,7 +32,7 @@ from pydantic_ai.durable_exec import (
 )
 
 from ._adapters import adapt as _adapt
-from ._adapters import versions
+from ._adapters import notes, versions
 from ._adapters.history import Wanted, turn_of
 from ._errors import StreamError
 from ._replay.steps import StepError, Suspended
@@ -110,6 +117,22 @@ class Durability(BaseDurabilityCapability[Any]):
             messages[0].parts = [*parts, *messages[0].parts]
         return messages
 
+    async def wrap_tool_execute(self, ctx: RunContext[Any], *, call: Any, **more: Any) -> Any:
+        """Keep the ruling that a call needs an approval, and notice changes of `deps` that a replay lacks."""
+        if not (task := _adapt.recording_task()) or not (run := _adapt.current_agent()):
+            return await super().wrap_tool_execute(ctx, call=call, **more)
+        asked = notes.asked(task, call.tool_name, call.tool_call_id, call.args)
+        if asked and not ctx.tool_call_approved:
+            raise ApprovalRequired
+        run.called.discard(call.tool_call_id)
+        try:
+            async with notes.watching(task, call.tool_name, call.tool_call_id, ctx.deps):
+                return await super().wrap_tool_execute(ctx, call=call, **more)
+        except ApprovalRequired:
+            if call.tool_call_id not in run.called:  # Otherwise the step of the tool has it.
+                await _adapt.on_thread(asked.write)
+            raise
+
     async def handle_deferred_tool_calls(
         self, ctx: RunContext[Any], *, requests: DeferredToolRequests
     ) -> DeferredToolResults | None:
@@ -152,13 +175,15 @@ class _Backend(JournalCallableOperationBackend[None]):
 
         if not (task := _adapt.recording_task()):
             return await counted()
+        context: Any = next((one for one in cache_key if isinstance(one, RunContext)), None)
+        if isinstance(operation_id, ToolsetCallToolId) and context and (run := _adapt.current_agent()):
+            run.called.add(context.tool_call_id)
         step = {ModelRequestId: _adapt.model_step, ToolsetCallToolId: _adapt.tool_step}.get(
             type(operation_id), _adapt.step
         )
-        return await step(task, self._step_name(operation_id, name, cache_key), counted)
+        return await step(task, self._step_name(operation_id, name, cache_key, context), counted)
 
-    def _step_name(self, operation: DurableOperationId, name: str, inputs: tuple[object, ...]) -> str:
-        context: Any = next((one for one in inputs if isinstance(one, RunContext)), None)
+    def _step_name(self, operation: DurableOperationId, name: str, inputs: tuple[object, ...], context: Any) -> str:
         if isinstance(operation, ModelRequestId):
             # Without the name of the model, so that a replay finds the response of a fallback.
             what = "model stream" if operation.streaming else "model"

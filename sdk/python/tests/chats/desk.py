@@ -87,7 +87,9 @@ class Counting(Completions):
         if status == 429:
             self.send_header("retry-after", "300")
         self.end_headers()
-        self.wfile.write(json.dumps({"error": {"message": "scripted"}}).encode())
+        self.wfile.write(
+            json.dumps({"error": {"message": "prompt is too long" if status == 413 else "scripted"}}).encode()
+        )
 
 
 class Desk(Provider):

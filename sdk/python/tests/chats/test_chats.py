@@ -189,6 +189,14 @@ def test_a_dead_or_cancelled_turn_leaves_nothing_behind(client: Client, desk: De
     assert (client.queue.show(dead).state, client.queue.show(dead).attempts) == ("dead", 1)
 
 
+@only("pydantic_ai", "vercel")
+def test_a_history_that_is_too_long_names_its_option(client: Client, desk: Desk) -> None:
+    desk.faults["look 1", 0] = [413]
+    _, task = (push(client, f"look {n}") for n in range(2))
+    assert list(client.queue.follow(task))[-1].state == "dead"
+    assert "lower `max" in client.queue.steps(task, all=True).warnings[0]
+
+
 def test_a_long_conversation_stores_each_message_once(client: Client, desk: Desk) -> None:
     is_thread = desk.adapter == "langgraph_thread"  # Its model gets all turns.
     for n in range(turns := 20 if is_thread else TURNS):

@@ -8,7 +8,7 @@ import { base64 } from "../names.js";
 import type { Step } from "../replay/step.js";
 import { step as recorded } from "../replay/steps.js";
 import { stringify } from "../values/json.js";
-import { troubles } from "../values/providers.js";
+import { TOO_LONG, troubles, verdict } from "../values/providers.js";
 import type { Task } from "../worker/task.js";
 
 type Tokens = number | { total?: number } | undefined;
@@ -57,7 +57,13 @@ export interface Model {
 const VERSIONS = ["v2", "v3", "v4"];
 
 /** Returns a model whose calls are steps with this name. */
-export function durableModel(task: Task<unknown>, model: Model, name: string, emits: boolean): Model {
+export function durableModel(
+  task: Task<unknown>,
+  model: Model,
+  name: string,
+  emits: boolean,
+  hasHistory: boolean,
+): Model {
   if (!VERSIONS.includes(model.specificationVersion))
     throw new FatalError(
       `cannot make a model of specification ${model.specificationVersion} durable; upgrade synod, or use version 6 or 7 of the AI SDK`,
@@ -78,6 +84,8 @@ export function durableModel(task: Task<unknown>, model: Model, name: string, em
     } catch (error) {
       task.run.troubled.add(own.scope.path);
       if (error instanceof Error && !call.abortSignal?.aborted) troubles.add(error);
+      if (hasHistory && TOO_LONG.test(verdict(error)?.message ?? ""))
+        task.run.checks.warn("the conversation is too long for the model; lower `maxBytes` of `history`");
       failed.set(stringify(call.prompt), own.occurrence);
       throw error;
     }

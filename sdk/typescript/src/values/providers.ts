@@ -6,6 +6,8 @@ import { FatalError, OutageError, RateLimitedError } from "../errors.js";
 const LIBRARIES = ["OpenAIError", "AnthropicError", "GroqError"];
 /** Words of an empty account, which comes with the status of a rate limit or of a bad request. */
 const UNPAID = /insufficient_quota|exceeded your current quota|credit balance/;
+/** Words of a refusal of a prompt that does not fit. */
+export const TOO_LONG = /context.(length|window|size)|prompt is too long/;
 /** The wait after a rate limit that names none. */
 const RETRY_AFTER_MS = 5_000;
 

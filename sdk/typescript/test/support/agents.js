@@ -225,8 +225,9 @@ test("each call of a conversation has the earlier turns once", async (context) =
   assert.deepEqual(roles, ["uatau", "uatauat"]);
 });
 
-test("an object that does not fit is asked for three times", async (context) => {
-  const model = new Mock(script([]));
+for (const unified of /** @type {const} */ (["stop", "length"])) test(`an object that does not fit is asked for three times: ${unified}`, async (context) => {
+  const whole = new Mock(script([]));
+  const model = new Mock({ doGenerate: async (call) => ({ ...(await whole.doGenerate(call)), finishReason: { unified, raw: unified } }) });
   const output = (await import("ai")).Output.object({ schema: z.object({ n: z.number() }) });
   const { synod } = connect();
   const shown = await outcome(context, synod, (task) => generateText(durable(task, { model, output, prompt: "count" }, { history: "ada" })));

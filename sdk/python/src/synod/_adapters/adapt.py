@@ -17,7 +17,7 @@ from collections import Counter, defaultdict
 from collections.abc import AsyncIterator, Awaitable, Callable, Iterator, Sequence
 from concurrent.futures import Future
 from contextlib import asynccontextmanager, contextmanager, suppress
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from typing import Any, TypeVar
 
 from .._errors import FatalError
@@ -43,6 +43,9 @@ class AgentRun:
     name: str
     """The beginning of the names of its steps."""
     emits: bool
+    scope: Scope | None = None
+    called: set[str] = field(default_factory=set)
+    """The ids of the tool calls that have become steps, where an adapter needs them."""
     reply: int | None = None
     """The number of its newest reply; 0 once a tool has acted on it, and `None` while a model is called."""
 
@@ -121,12 +124,20 @@ def emit(text: str) -> None:
 
 @contextmanager
 def agent_run(task: Task[Any], name: str, wants_output: bool | None) -> Iterator[AgentRun]:
-    """Begin a run, which is named by the order in which runs begin. A sub-agent emits if its supervisor does."""
-    count = _numbers(task).take(task._run.scope, f"(run) {name}")
-    own = AgentRun(name if count == 1 else f"{name}#{count}", emits() if wants_output is None else wants_output)
+    """Begin a run, which is named by the order in which runs begin.
+
+    One in a tool emits if its supervisor does, but a guardrail or a summariser does not.
+    """
+    scope, outer = task._run.scope, _agent.get()
+    count = _numbers(task).take(scope, f"(run) {name}")
+    if wants_output is None:
+        wants_output = bool(outer and outer.emits and outer.scope is not scope)
+    own = AgentRun(name if count == 1 else f"{name}#{count}", wants_output, scope)
     token = _agent.set(own)
     try:
         yield own
+        if not outer:
+            task._run.troubles.clear()
     except Exception as error:
         if own.reply is not None and providers.is_bad_reply(error):
             task._run.bad_replies.setdefault(id(error), (error, own.reply))
@@ -138,7 +149,7 @@ def agent_run(task: Task[Any], name: str, wants_output: bool | None) -> Iterator
 def is_for_worker(task: Task[Any], error: BaseException) -> bool:
     """Whether the error of a tool must end the attempt, although its framework would tell it to the model."""
     if verdict := providers.verdict(error):
-        return isinstance(error, StepError) or not isinstance(verdict, FatalError)
+        return verdict is error or not isinstance(verdict, FatalError)
     return task._run.asks_again(error) or any(hasattr(one, providers.OF_MODEL) for one in providers.chain(error))
 
 
@@ -173,6 +184,9 @@ async def model_step(task: Task[Any], name: str, body: Body, numbers: Numbers | 
     except Exception as error:
         vars(error)[providers.OF_MODEL] = True
         run.troubles.add(own.scope)
+        # The client could not use a reply that is paid for.
+        if id(error) in run.raised and providers.is_bad_reply(error) and not providers.verdict(error):
+            run.bad_replies[id(error)] = error, run.raised[id(error)][1]["order"]
         raise
     finally:
         _is_in_model.reset(token)

@@ -22,6 +22,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from langchain_core.callbacks import BaseCallbackHandler
+from langchain_core.exceptions import OutputParserException
 from langchain_core.language_models import BaseChatModel
 from langchain_core.messages import convert_to_messages
 from langchain_core.outputs import ChatGeneration, LLMResult
@@ -36,11 +37,15 @@ from .._replay.calls import CONTROL
 from .._replay.steps import StepError
 from . import adapt as _adapt
 from . import versions
+from .subgraphs import enclosing
 
 COUNTERS = ("interrupt_counter", "subgraph_counter", "call_counter")
 """With these LangGraph numbers the interrupts, subgraphs and tasks of a node."""
 ENDINGS = ("finish_reason", "stop_reason")
 """A whole reply of OpenAI or Anthropic has one of these, or a `status`."""
+CUT = ("length", "max_tokens", "incomplete")
+QUIET = {"nostream", "lc_internal_call"}
+"""The tag and the metadata of calls whose text is not for the user."""
 
 Arguments = dict[str, Any]
 
@@ -55,14 +60,29 @@ class _Graph(BaseCallbackHandler):  # type: ignore[misc]
         self.numbers = _adapt.Numbers()
         """Its own, because a node runs again after an interrupt."""
         self._streams: set[object] = set()
+        self._quiet: set[object] = set()
+
+    def on_chat_model_start(self, *_: Any, run_id: object, tags: Any = None, metadata: Any = None, **__: Any) -> None:
+        if QUIET & {*(tags or ()), *(metadata or ())}:
+            self._quiet.add(run_id)
+
+    def on_chain_error(self, error: BaseException, **_: Any) -> None:
+        """LangGraph now cancels the other nodes. Their running calls must end and record."""
+        if isinstance(error, Exception) and not isinstance(error, GraphBubbleUp) and (task := _adapt.running_task()):
+            task._run.troubles.add(task._run.scope)
+
+    def on_llm_error(self, error: BaseException, **_: Any) -> None:
+        if usage := getattr(getattr(error, "completion", None), "usage", None):
+            _adapt.count_tokens(usage.total_tokens)
 
     def on_llm_new_token(self, token: Any, *, run_id: object, chunk: Any = None, **_: Any) -> None:
         self._streams.add(run_id)
-        _adapt.emit(str(chunk.text if chunk else token))
+        if run_id not in self._quiet:
+            _adapt.emit(str(chunk.text if chunk else token))
 
     def on_llm_end(self, response: Any, *, run_id: object, **_: Any) -> None:
         for choices in response.generations:
-            if choices and run_id not in self._streams:
+            if choices and run_id not in self._streams and run_id not in self._quiet:
                 _adapt.emit(str(choices[0].text))
             # Each choice repeats the usage of its request.
             usage = getattr(getattr(choices[0], "message", None), "usage_metadata", None) if choices else None
@@ -121,19 +141,22 @@ class _Counted:
 async def _step(graph: _Graph, kind: _Kind, called: Any, arguments: Arguments, call: Callable[[], Any]) -> Any:
     config = ensure_config()
     node, counters = config["metadata"], config["configurable"].get("__pregel_scratchpad")
-    if config["configurable"].get("checkpoint_ns") and not (counters and "langgraph_checkpoint_ns" in node):
-        raise versions.refusal("langgraph", "`__pregel_scratchpad` or `langgraph_checkpoint_ns` is missing")
+    # The metadata of a chain or a middleware replaces that of its node.
+    execution = node.get("langgraph_checkpoint_ns") or config["configurable"].get("checkpoint_ns")
+    if config["configurable"].get("checkpoint_ns") and not counters:
+        raise versions.refusal("langgraph", "`__pregel_scratchpad` is missing")
     for counter in COUNTERS if counters else ():
         if not isinstance(draw := versions.member("langgraph", counters, counter), _Counted):
             object.__setattr__(counters, counter, _Counted(counters, counter, draw))
     what, given = kind.describe(called, arguments)
-    place = _adapt.digest(_text([node.get("langgraph_checkpoint_ns"), given]))
+    place = _adapt.digest(_text([execution, given]))
     drawn: Counter[str] = Counter()
 
     async def stored() -> list[Any]:
         token = _drawn.set((*_drawn.get(), (counters, drawn)))
         try:
-            result = kind.pack(await call())
+            async with enclosing():
+                result = kind.pack(await call())
         finally:
             _drawn.reset(token)
         try:
@@ -192,6 +215,13 @@ def _whole(messages: list[Any]) -> list[Any]:
     is_streamed = about.get("model_provider") in ("openai", "anthropic") and "token_usage" not in about
     if is_streamed and about.get("status", "in_progress") == "in_progress" and not about.keys() & ENDINGS:
         raise StreamError
+    # From a stream, LangChain completes the arguments that were cut off.
+    if (
+        is_streamed
+        and any(about.get(name) in CUT for name in (*ENDINGS, "status"))
+        and any(one.tool_calls for one in messages)
+    ):
+        raise OutputParserException("the model has reached its limit of tokens inside of a tool call; raise the limit")
     return messages
 
 

@@ -8,6 +8,7 @@ from __future__ import annotations
 import asyncio
 import copy
 import functools
+from itertools import takewhile
 from typing import Any
 
 from langchain_core.messages import convert_to_messages, messages_from_dict, messages_to_dict
@@ -26,6 +27,7 @@ from .graph_calls import is_in_graph, recording
 from .graph_questions import resume
 from .graph_state import TaskSaver
 from .history import Wanted, turn_of
+from .subgraphs import counting, enclosing
 
 
 async def run(graph: Any, given: Any, config: Any, emits: bool | None, history: Wanted, options: dict[str, Any]) -> Any:
@@ -67,7 +69,8 @@ class _Run:
             given = await resume(self.task, state)
         while True:
             with recording(self.graph.checkpointer.serde):
-                output = await self.graph.ainvoke(given, self.config, **self.options)
+                async with enclosing():
+                    output = await self.graph.ainvoke(given, self.config, **self.options)
             state = await self.graph.aget_state(self.config)
             if not state.interrupts:
                 return output, state
@@ -75,17 +78,22 @@ class _Run:
 
     async def in_task(self, given: Any, history: Wanted) -> Any:
         self.config = merge_configs(self.config, {"configurable": {"thread_id": self.mark}})
+        self.graph, rules = counting(self.graph), []
         async with turn_of(self.task, self.name, history) as turn:
             earlier = messages_from_dict(turn.earlier) if turn else []
             if turn:
                 if not isinstance(given, dict) or "messages" not in given:
                     raise StepError('`history` keeps the `messages` of a graph; give it `{"messages": […]}`')
                 new = given["messages"] if isinstance(given["messages"], list) else [given["messages"]]
-                given = {**given, "messages": [*copy.deepcopy(earlier), *new]}
+                # Each turn brings its system messages, so they come first and are not stored.
+                rules = list(takewhile(lambda one: one.type == "system", convert_to_messages(new)))
+                given = {**given, "messages": [*rules, *copy.deepcopy(earlier), *new[len(rules) :]]}
             await (saver := TaskSaver(self.task, self.name, self.serde, earlier)).restore()
             output, state = await self._finish(given, await self._begin(saver))
             if turn:
                 messages = convert_to_messages(state.values["messages"])
+                given_rules = [("system", one.content) for one in rules]
+                messages = [one for one in messages if (one.type, one.content) not in given_rules]
                 # A node may have put a summary in the place of earlier messages.
                 kept = len(earlier) if messages[: len(earlier)] == earlier else 0
                 stored = to_jsonable_python(messages_to_dict(messages[kept:]), bytes_mode="base64", fallback=str)

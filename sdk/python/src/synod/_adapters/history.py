@@ -18,6 +18,7 @@ from urllib.parse import quote
 
 from .._replay.steps import StepError
 from .._values.json import encode
+from .._values.providers import TOO_LONG, verdict
 from .._worker.task import Task
 from ..verbs.errors import GoneError, NotFoundError
 from . import adapt as _adapt
@@ -122,4 +123,9 @@ async def turn_of(task: Task[Any], run: str, wanted: Wanted) -> AsyncIterator[Tu
         raise StepError("`history` has no conversation; push the task with `exclusive=KEY`, or pass `history=KEY`")
     async with _adapt.alone(task, str(key)):
         await (turn := Turn(task, run, str(key), history.max_bytes)).load()
-        yield turn
+        try:
+            yield turn
+        except Exception as error:
+            if turn.earlier and TOO_LONG.search(str(verdict(error))):
+                task._run.warn("the conversation is too long for the model; lower `max_bytes` of `synod.History`")
+            raise

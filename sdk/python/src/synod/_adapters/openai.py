@@ -1,7 +1,7 @@
 """Durable runs of the OpenAI Agents SDK: copies of the agents, whose models and function tools record steps.
 
-`as_tool` and handwritten tools start their sub-agents through `Runner`. So its methods are wrapped on import;
-outside of a durable tool they only pass on.
+Tools and guardrails start their sub-agents through `Runner`. So its methods are wrapped on import;
+outside of a durable run they only pass on.
 """
 
 from __future__ import annotations
@@ -9,6 +9,7 @@ from __future__ import annotations
 import copy
 import dataclasses
 import functools
+import inspect
 import json
 from contextvars import ContextVar
 from typing import Any
@@ -35,12 +36,12 @@ from .._errors import FatalError, SynodError
 from .._replay.steps import StepError
 from .._worker.task import Task
 from . import adapt as _adapt
-from . import versions
+from . import notes, versions
 from .history import Wanted, turn_of
 from .openai_model import DurableModel, DurableProvider
 
 _ANY = TypeAdapter(Any)
-_is_in_tool = ContextVar("synod_openai_tool", default=False)
+_is_in_run = ContextVar("synod_openai_run", default=False)
 
 
 async def run(
@@ -84,6 +85,7 @@ async def _approving(copies: _Copies, agent: Agent[Any], prompt: Any, options: d
     task = copies.task
     first, config, state = copies.agent(agent), copies.config(), None
     while True:
+        token = _is_in_run.set(True)
         try:
             result = await _plain_run(first, state or prompt, run_config=config, **options)
         except UserError as error:
@@ -93,6 +95,8 @@ async def _approving(copies: _Copies, agent: Agent[Any], prompt: Any, options: d
             ):
                 raise cause from cause.__cause__
             raise
+        finally:
+            _is_in_run.reset(token)
         if not result.interruptions:
             return result
         state = result.to_state()
@@ -149,25 +153,34 @@ class _Copies:
     def _tool(self, original: FunctionTool) -> FunctionTool:
         async def invoke(context: Any, arguments: str) -> Any:
             name = f"{self.name} tool {original.name} {context.tool_call_id}"
-            output = await _adapt.tool_step(self.task, name, lambda: self._call(original, context, arguments))
+            async with notes.watching(self.task, original.name, context.tool_call_id, context.context):
+                output = await _adapt.tool_step(self.task, name, lambda: self._call(original, context, arguments))
             if original.output_json_schema and isinstance(output, str) and output.lstrip()[:1] != "{":
                 # The text of an error, which the runner must not check against the schema.
                 setattr(context, _DEFAULT_FAILURE_HANDLED_ATTR, True)
             return output
 
+        async def needs_approval(context: Any, arguments: Any, call: str) -> bool:
+            asked = notes.asked(self.task, original.name, call, arguments)
+            rule = asked or original.needs_approval(context, arguments, call)
+            if asks := bool(await rule if inspect.isawaitable(rule) else rule):
+                await _adapt.on_thread(asked.write)
+            return asks
+
         tool = copy.copy(original)
+        if callable(original.needs_approval):
+            tool.needs_approval = needs_approval
         # The timeout applies inside of the step, so that a replay has the same outcome.
         tool.on_invoke_tool, tool.timeout_seconds = invoke, None
         return tool
 
     async def _call(self, tool: FunctionTool, context: Any, arguments: str) -> Any:
         # A sub-agent makes its own copies from this configuration.
-        shared, context.run_config, token = context.run_config, self._config, _is_in_tool.set(True)
+        shared, context.run_config = context.run_config, self._config
         try:
             output = await invoke_function_tool(function_tool=self._frank(tool), context=context, arguments=arguments)
         finally:
             context.run_config = shared
-            _is_in_tool.reset(token)
         inner = peek_agent_tool_run_result(context.tool_call, scope_id=get_agent_tool_state_scope(context))
         if inner and inner.interruptions:
             raise StepError(
@@ -206,13 +219,13 @@ def _stored(tool: FunctionTool, output: Any) -> Any:
 
 
 def _run(starting_agent: Agent[Any], input: Any, **options: Any) -> Any:
-    if not _is_in_tool.get() or not _adapt.recording_task():
+    if not _is_in_run.get() or not _adapt.recording_task():
         return _plain_run(starting_agent, input, **options)
     return run(starting_agent, input, None, False, options)
 
 
 def _run_streamed(starting_agent: Agent[Any], input: Any, *args: Any, **options: Any) -> Any:
-    if not _is_in_tool.get() or not (task := _adapt.recording_task()):
+    if not _is_in_run.get() or not (task := _adapt.recording_task()):
         return _plain_run_streamed(starting_agent, input, *args, **options)
     with _adapt.agent_run(task, starting_agent.name, None) as own:
         copies = _Copies(task, own.name, options.pop("run_config", None))

@@ -71,6 +71,8 @@ class DurableModel(Model):
             elif event.type == "response.completed":
                 response = event.response
             elif event.type in ("response.incomplete", "response.failed", "response.error", "error"):
+                if usage := hasattr(event, "response") and event.response.usage:
+                    _adapt.count_tokens(usage.total_tokens)
                 why = (
                     (event.response.error or event.response.incomplete_details) if hasattr(event, "response") else event
                 )

@@ -75,7 +75,7 @@ class Run:
         self.bad_replies: dict[int, tuple[BaseException, int]] = {}
         """The same for errors over a model's reply, with its number; 0 if a tool has acted on it."""
         self.troubles: set[Scope] = set()
-        """The scopes whose newest call of a model has failed."""
+        """The scopes whose newest call of a model, or a node of whose graph, has failed."""
         self.last_words: list[Fields] = []
         """Commands to send when the function has ended."""
         self._warnings: set[str] = set()

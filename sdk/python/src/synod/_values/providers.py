@@ -5,6 +5,7 @@ They are known by the names of their classes, so nothing is imported, and a copy
 
 from __future__ import annotations
 
+import re
 import time
 from collections.abc import Iterator
 from contextlib import suppress
@@ -14,11 +15,29 @@ from typing import Any
 from .._errors import FatalError, OutageError, RateLimitedError
 from .reason import members
 
-LIBRARIES = ("openai", "anthropic", "groq", "pydantic_ai", "agents", "langchain", "langchain_core", "langgraph")
+LIBRARIES = (
+    "openai",
+    "anthropic",
+    "groq",
+    "pydantic_ai",
+    "agents",
+    "langchain",
+    "langchain_core",
+    "langchain_openai",
+    "langgraph",
+)
 DOWN = {"APIConnectionError", "ModelConnectionError", "ModelUnavailableError"}
-EXHAUSTED = {"MaxTurnsExceeded", "UsageLimitExceeded", "GraphRecursionError"}
-"""A replay reaches the same limit."""
-BAD_REPLY = {"ModelBehaviorError", "UnexpectedModelBehavior", "OutputParserException", "StructuredOutputError"}
+FINAL = {
+    "MaxTurnsExceeded", "UsageLimitExceeded", "GraphRecursionError", "ModelCallLimitExceededError",
+    "ToolCallLimitExceededError", "ModelRefusalError", "OpenAIRefusalError", "PIIDetectionError",
+    *(f"{where}GuardrailTripwireTriggered" for where in ("Input", "Output", "ToolInput", "ToolOutput")),
+}  # fmt: skip
+"""Limits and guards. Another attempt would meet the same, or get around it."""
+BAD_REPLY = {
+    "ModelBehaviorError", "UnexpectedModelBehavior", "OutputParserException", "StructuredOutputError",
+    "LengthFinishReasonError", "ContentFilterFinishReasonError",
+}  # fmt: skip
+TOO_LONG = re.compile(r"context.(length|window|size)|prompt is too long")
 UNPAID = ("insufficient_quota", "credit balance")
 """Words of an empty account, which comes with the status of a rate limit or of a bad request."""
 CODES = {
@@ -69,7 +88,7 @@ def _verdict(error: BaseException) -> Exception | None:
         return OutageError(text, _retry_after(error))
     if status == 429 and "Request too large" not in text:
         return RateLimitedError(_retry_after(error) or RETRY_AFTER, text)
-    return FatalError(text) if status in (400, 413, 422, 429) or classes & EXHAUSTED else None
+    return FatalError(text) if status in (400, 413, 422, 429) or classes & FINAL else None
 
 
 def _retry_after(error: Any) -> float | None:

@@ -1,0 +1,116 @@
+"""LangChain's middleware and sub-agents keep their promises across waits and failures."""
+
+import asyncio
+from collections import Counter
+from typing import Any
+
+import pytest
+from langchain.agents import create_agent, middleware
+from langchain_core.tools import tool
+from test_durable_langgraph import Scripted, handler, play
+from test_steps import text
+from workers import working
+
+from synod import AsyncTask, Client
+from synod.langgraph import run
+
+APPROVAL = middleware.HumanInTheLoopMiddleware({"book": True})
+
+
+def agent(calls: Counter[str], turns: list[str], *parts: Any, tools: Any = (), kind: Any = Scripted) -> Any:
+    """An agent that calls the tools which each turn names."""
+
+    def book() -> str:
+        calls["book"] += 1
+        return "booked"
+
+    made = [[{"name": name, "args": {}, "id": f"{name}{n}"} for name in one.split()] for n, one in enumerate(turns)]
+    listed = [tool(one, description="A tool.") for one in (book, *tools)]
+    return create_agent(kind(calls=calls, turns=made, disable_streaming=True), listed, middleware=parts)
+
+
+def test_a_denial_holds_when_its_rule_changes(client: Client) -> None:
+    calls, rulings = Counter[str](), iter([True])
+    rule = {"allowed_decisions": ["approve", "reject"], "when": lambda _: next(rulings, False)}
+    _, done = play(client, handler(agent(calls, ["book"], middleware.HumanInTheLoopMiddleware({"book": rule}))), "no")
+    assert (done.state, calls) == ("done", {"model": 2})
+
+
+def test_a_limit_counts_across_a_wait_and_is_final(client: Client) -> None:
+    calls, limit = Counter[str](), middleware.ToolCallLimitMiddleware(run_limit=1, exit_behavior="error")
+    _, dead = play(client, handler(agent(calls, ["book"] * 3, APPROVAL, limit)), "yes")
+    assert (dead.state, len(dead.history), calls["book"]) == ("dead", 1, 1)
+
+
+@pytest.mark.parametrize("turn", ["slow broken", "both"])
+def test_a_running_tool_ends_when_its_sibling_fails_or_asks(client: Client, turn: str) -> None:
+    calls, begun, stopped = Counter[str](), asyncio.Event(), asyncio.Event()
+
+    async def slow() -> str:
+        calls["slow"] += 1
+        begun.set()
+        await stopped.wait()
+        await asyncio.sleep(0.3)  # Its work, during which it would be cancelled.
+        return "ended"
+
+    async def broken() -> str:
+        await begun.wait()
+        if not stopped.is_set():
+            stopped.set()
+            raise ValueError("once")
+        return "mended"
+
+    async def asking() -> None:
+        await begun.wait()
+        try:
+            await agent(calls, ["book"], APPROVAL).ainvoke({"messages": ["b"]})
+        finally:
+            stopped.set()
+
+    async def both() -> str:
+        await asyncio.gather(agent(calls, ["slow"], tools=[slow]).ainvoke({"messages": ["a"]}), asking())
+        return "both"
+
+    _, done = play(client, handler(agent(calls, [turn], tools=[slow, broken, both])), *["yes"] * (turn == "both"))
+    assert (done.state, calls["slow"]) == ("done", 1)
+
+
+def test_a_sub_agent_that_cannot_ask_says_so(client: Client) -> None:
+    async def delegate() -> None:
+        await agent(Counter(), ["book"], APPROVAL).ainvoke({"messages": ["b"]}, {"configurable": {"thread_id": "own"}})
+
+    _, dead = play(client, handler(agent(Counter(), ["delegate"], tools=[delegate])))
+    assert (dead.state, "cannot ask" in dead.history[0].reason) == ("dead", True)
+
+
+def test_a_call_whose_arguments_are_cut_off_never_runs(client: Client) -> None:
+    class Cut(Scripted):
+        def _generate(self, *args: Any, **named: Any) -> Any:
+            result = super()._generate(*args, **named)
+            result.generations[0].message.response_metadata = {"model_provider": "openai", "finish_reason": "length"}
+            return result
+
+    _, dead = play(client, handler(agent(calls := Counter[str](), ["book"], kind=Cut)))
+    assert (dead.state, calls, dead.usage.tokens) == ("dead", {"model": 3}, 30)
+
+
+def test_a_summary_replaces_the_history_and_is_no_output(client: Client) -> None:
+    class Summariser(Scripted):
+        def _generate(self, *args: Any, **named: Any) -> Any:
+            result = super()._generate(*args, **named)
+            result.generations[0].text = result.generations[0].message.content = "in short"
+            return result
+
+    summariser = Summariser(calls=Counter(), disable_streaming=True)
+    graph = agent(
+        Counter(), [], middleware.SummarizationMiddleware(summariser, trigger=("messages", 6), keep=("messages", 1))
+    )
+
+    async def chat(task: AsyncTask) -> list[str]:
+        state = await run(graph, {"messages": [("system", "Help."), task.body]}, history="ada", emit=True)
+        return [one.content[-8:] for one in state["messages"] if one.content]
+
+    with working(client, chat):
+        turns = [list(client.queue.follow(client.queue.push("work", body).task)) for body in "abcd"]
+    assert [turn[-1].result for turn in turns[1::2]] == [["Help.", "a", "b"], ["Help.", "in short", "c", "d"]]
+    assert not any(map(text, turns))
