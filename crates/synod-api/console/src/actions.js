@@ -63,7 +63,10 @@ export function heldCommand(limits, { matter, subject }) {
 
 /** What the viewer may do with a thing of each kind. @type {Record<string, (view: View, thing: Row) => (Action | false)[]>} */
 const ACTIONS = {
-  task(view, { task, queue, state, holder, fence, question, question_id, details, schema, options, matter, command, tree }) {
+  task(
+    view,
+    { task, queue, state, holder, fence, question, question_id, details, schema, options, matter, command, tree },
+  ) {
     if (!view.mayChange("queue", queue)) return [];
     /** @type {Action["run"]} */
     const answer = async (send, answer) => {
