@@ -21,6 +21,7 @@ import time
 from collections import defaultdict
 from contextlib import suppress
 from pathlib import Path
+from urllib.parse import quote
 
 from oracle import Line, faults
 from programs import program, signals
@@ -53,6 +54,7 @@ class World:
         self.seeds: dict[int, int] = {}
         self.ended: set[int] = set()
         self.killed: set[int] = set()
+        self._interrupted: set[int] = set()
         self.accepted: defaultdict[int, set[str]] = defaultdict(set)
         self._signals: list[tuple[float, int, str]] = []
         self.client.space.set("rest_ms", 0)
@@ -74,6 +76,7 @@ class World:
                 fences[task] = event.data["fence"]
             elif "why" in event.data:
                 self.killed.add(fences[task])
+                self._interrupted.add(task)
             elif "question" in event.data:
                 shown = queue.show(task)
                 with suppress(synod.ConflictError):
@@ -114,6 +117,22 @@ class World:
                 self._start()
             time.sleep(0.01)
 
+    def _owed(self, task: int, lines: list[Line]) -> set[str]:
+        """Return the signals that a program must report, or leave unread.
+
+        A step can receive a signal and then lose its race. If a kill comes in between, no replay enters it to tell.
+        """
+        if not self.accepted[task] - {line.value for line in lines} or task not in self._interrupted:
+            return self.accepted[task]
+        steps = [(getattr(step, "inside", None), step) for step in self.client.queue.steps(task)]
+        ended = {
+            "/".join(filter(None, [inside, f"{quote(step.name, safe='')}#{step.occurrence}"]))
+            for inside, step in steps
+            if step.kind == "step"
+        }
+        lost = {step.result for inside, step in steps if step.kind == "signal" and inside and inside not in ended}
+        return self.accepted[task] - lost
+
     def verdicts(self) -> dict[int, list[str]]:
         """Return the faults of each wrong task."""
         lines: dict[int, list[Line]] = {task: [] for task in self.seeds}
@@ -125,7 +144,7 @@ class World:
             why = self.client.queue.why(task)
             said = "; ".join(why.because)
             unread = re.search(r"has not received: (\d+)", said)
-            found = list(faults(own, self.killed, self.accepted[task], int(unread[1]) if unread else 0))
+            found = list(faults(own, self.killed, self._owed(task, own), int(unread[1]) if unread else 0))
             if (task in self.seeds and why.state != "done") or ("warning" in said and why.state == "done"):
                 found.append(f"it is {why.state}: {said}")
             if found:

@@ -129,6 +129,15 @@ class Desk(Provider):
             assert self.changed.wait_for(lambda: len(self.requests) >= count, 120)
             return self.requests[count - 1]
 
+    def await_progress(self, count: int) -> Request:
+        """Wait for this many requests that repeat no earlier one."""
+        known = {(one.text, one.stage) for one in self.requests}
+        goal, seen = len(known) + count, len(self.requests)
+        while len(known) < goal:
+            last = self.await_requests(seen := seen + 1)
+            known.add((last.text, last.stage))
+        return last
+
     def end(self) -> None:
         self._parent.communicate()
         self.shutdown()

@@ -101,7 +101,8 @@ def disturb(client: Client, desk: Desk) -> None:
             desk.is_down = True
             desk.await_requests(len(desk.requests) + 3 * CUSTOMERS)
             desk.is_down = False
-        last = desk.await_requests(len(desk.requests) + dice.randint(CUSTOMERS, 2 * CUSTOMERS) + 3)
+        # If repeats counted, the calls that one kill has interrupted would bring on the next, without end.
+        last = desk.await_progress(dice.randint(CUSTOMERS, 2 * CUSTOMERS) + 3)
         desk.kill(last.process if last.process in desk.workers else desk.workers[0])
         desk.start()
 
