@@ -124,13 +124,13 @@ class World:
         """
         if not self.accepted[task] - {line.value for line in lines} or task not in self._interrupted:
             return self.accepted[task]
-        steps = [(getattr(step, "inside", None), step) for step in self.client.queue.steps(task)]
+        steps = list(self.client.queue.steps(task, all=True))
         ended = {
-            "/".join(filter(None, [inside, f"{quote(step.name, safe='')}#{step.occurrence}"]))
-            for inside, step in steps
+            "/".join(filter(None, [step.inside, f"{quote(step.name, safe='')}#{step.occurrence}"]))
+            for step in steps
             if step.kind == "step"
         }
-        lost = {step.result for inside, step in steps if step.kind == "signal" and inside and inside not in ended}
+        lost = {step.result for step in steps if step.kind == "signal" and step.inside and step.inside not in ended}
         return self.accepted[task] - lost
 
     def verdicts(self) -> dict[int, list[str]]:
