@@ -227,4 +227,6 @@ test("a plain task costs no request but its claim and its result, and a step cos
   });
   for (const steps of [0, 2, 1]) await stops(synod, (await synod.queue.push("work", steps)).task)();
   assert.deepEqual(sent(), ["queue/finish", "space/me", "queue/step", "queue/step", "queue/finish", "queue/step", "queue/finish"]);
+  // One at the start of the worker, and one that waits for all three tasks.
+  assert.equal(post.calls.filter(({ arguments: [path] }) => path === "queue/attend").length, 2);
 });

@@ -50,13 +50,12 @@ def test_a_running_tool_ends_when_its_sibling_fails_or_asks(client: Client, turn
         calls["slow"] += 1
         begun.set()
         await stopped.wait()
-        await asyncio.sleep(0.3)  # Its work, during which it would be cancelled.
+        await asyncio.to_thread(client.space.show)  # Its work, during which it would be cancelled.
         return "ended"
 
     async def broken() -> str:
         await begun.wait()
         if not stopped.is_set():
-            stopped.set()
             raise ValueError("once")
         return "mended"
 
@@ -71,7 +70,21 @@ def test_a_running_tool_ends_when_its_sibling_fails_or_asks(client: Client, turn
         await asyncio.gather(agent(calls, ["slow"], tools=[slow]).ainvoke({"messages": ["a"]}), asking())
         return "both"
 
-    _, done = play(client, handler(agent(calls, [turn], tools=[slow, broken, both])), *["yes"] * (turn == "both"))
+    @middleware.wrap_tool_call
+    async def reporting(request: Any, call: Any) -> Any:
+        try:
+            return await call(request)
+        except ValueError:
+            await asyncio.to_thread(client.space.show)  # So the cancel does not follow the failure at once.
+            raise
+
+    async def handle(task: AsyncTask) -> Any:
+        try:
+            return await handler(agent(calls, [turn], reporting, tools=[slow, broken, both]))(task)
+        finally:
+            stopped.set()
+
+    _, done = play(client, handle, *["yes"] * (turn == "both"))
     assert (done.state, calls["slow"]) == ("done", 1)
 
 
