@@ -24,7 +24,12 @@ const FRAMEWORKS: [&str; 7] = [
 ];
 
 /// The tests that run with the newest frameworks, and the packages for them.
-const NEWEST: [&str; 3] = [CHATS, "tests/test_durable_openai_agents.py", "tests/test_durable_pydantic_ai.py"];
+const NEWEST: [&str; 4] = [
+    CHATS,
+    "tests/test_durable_langgraph.py",
+    "tests/test_durable_openai_agents.py",
+    "tests/test_durable_pydantic_ai.py",
+];
 const NEWEST_PACKAGES: [&str; 2] = ["-r", "sdk/python/requirements-newest.txt"];
 const CHATS: &str = "tests/chats";
 
