@@ -1,5 +1,5 @@
 # /// script
-# requires-python = ">=3.10"
+# requires-python = ">=3.11"
 # dependencies = ["synod-node[pydantic-ai]", "pydantic-ai-slim[openai]", "starlette", "uvicorn"]
 # [tool.uv.sources]
 # synod-node = { path = "../../sdk/python" }
@@ -30,6 +30,7 @@ def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--port", type=int, default=8000)
     parser.add_argument("--typescript", action="store_true", help="use worker.ts; run `npm install` here first")
+    parser.add_argument("--daily", default="1", metavar="DOLLARS", help="the budget of each customer for a day")
     args = parser.parse_args()
     command = ["node", f"{HERE}/dist/worker.js"] if args.typescript else [sys.executable, f"{HERE}/worker.py"]
     if not Path(command[1]).exists():
@@ -39,6 +40,8 @@ def main() -> None:
     os.environ.setdefault("OPENAI_API_KEY", "none")
     signal.signal(signal.SIGTERM, lambda *_: sys.exit())
     with socket.create_server(("127.0.0.1", args.port)) as port, Node() as node, subprocess.Popen(command) as worker:
+        node.client.fleet.budget("account", cost=f"${args.daily}", daily=True)
+        node.client.queue.limit("openai", key=True, requests=500, tokens=200_000)
         print(f"open http://127.0.0.1:{port.getsockname()[1]}", flush=True)
         print(f"see its runs with: synod open --data {node.data} --space {node.client.space_name}", flush=True)
         try:

@@ -41,7 +41,7 @@ async def page(request: Request) -> Response:
 async def send(request: Request) -> Response:
     """Push a message. Those of one conversation run one after the other."""
     chat, text = chat_of(request), str((await request.json())["text"])
-    pushed = await client.queue.push("chat", text, exclusive=chat)
+    pushed = await client.queue.push("chat", text, exclusive=chat, account=chat, budget=0.10, unattended=True)
     turn = {"task": pushed.task, "text": text}
     await client.journal.append(chat, [{"type": "Sent", "data": turn}])
     return JSONResponse(turn)
@@ -63,6 +63,7 @@ async def follow(request: Request) -> Response:
     async def events() -> AsyncIterator[str]:
         async for record in records:
             shown = {"kind": record.kind, "text": record.data, "inside": record.inside, "state": record.state}
+            shown["spent"] = "is used up" in (record.reason or "")
             questions = record.stall.questions if record.stall else []
             shown["questions"] = [{"task": one.task, "id": one.question_id, "text": one.question} for one in questions]
             yield f"id: {record.cursor}\ndata: {json.dumps(shown)}\n\n"

@@ -21,7 +21,6 @@ import time
 from collections import defaultdict
 from contextlib import suppress
 from pathlib import Path
-from urllib.parse import quote
 
 from oracle import Line, faults
 from programs import program, signals
@@ -37,6 +36,8 @@ INTERPRETERS: dict[str, tuple[list[str | Path], list[str]]] = {
     "rust": ([SYNOD.parent / "examples/interpreter"], ["hold"]),
 }
 """The command of each, and the ops that it lacks."""
+REPORTS = ("has not received", "before it was withdrawn")
+"""The words with which `why` counts the signals that a program may not have had."""
 OPEN_MAX = 48
 LINES_TO_LIVE = 800
 """About how many lines a worker reports before it is killed or replaced."""
@@ -54,7 +55,6 @@ class World:
         self.seeds: dict[int, int] = {}
         self.ended: set[int] = set()
         self.killed: set[int] = set()
-        self._interrupted: set[int] = set()
         self.accepted: defaultdict[int, set[str]] = defaultdict(set)
         self._signals: list[tuple[float, int, str]] = []
         self.client.space.set("rest_ms", 0)
@@ -76,7 +76,6 @@ class World:
                 fences[task] = event.data["fence"]
             elif "why" in event.data:
                 self.killed.add(fences[task])
-                self._interrupted.add(task)
             elif "question" in event.data:
                 shown = queue.show(task)
                 with suppress(synod.ConflictError):
@@ -117,22 +116,6 @@ class World:
                 self._start()
             time.sleep(0.01)
 
-    def _owed(self, task: int, lines: list[Line]) -> set[str]:
-        """Return the signals that a program must report, or leave unread.
-
-        A step can receive a signal and then lose its race. If a kill comes in between, no replay enters it to tell.
-        """
-        if not self.accepted[task] - {line.value for line in lines} or task not in self._interrupted:
-            return self.accepted[task]
-        steps = list(self.client.queue.steps(task, all=True))
-        ended = {
-            "/".join(filter(None, [step.inside, f"{quote(step.name, safe='')}#{step.occurrence}"]))
-            for step in steps
-            if step.kind == "step"
-        }
-        lost = {step.result for step in steps if step.kind == "signal" and step.inside and step.inside not in ended}
-        return self.accepted[task] - lost
-
     def verdicts(self) -> dict[int, list[str]]:
         """Return the faults of each wrong task."""
         lines: dict[int, list[Line]] = {task: [] for task in self.seeds}
@@ -143,8 +126,8 @@ class World:
         for task, own in lines.items():
             why = self.client.queue.why(task)
             said = "; ".join(why.because)
-            unread = re.search(r"has not received: (\d+)", said)
-            found = list(faults(own, self.killed, self._owed(task, own), int(unread[1]) if unread else 0))
+            unread, dropped = (sum(map(int, re.findall(rf"{words}: (\d+)", said))) for words in REPORTS)
+            found = list(faults(own, self.killed, self.accepted[task], unread, dropped))
             if (task in self.seeds and why.state != "done") or ("warning" in said and why.state == "done"):
                 found.append(f"it is {why.state}: {said}")
             if found:

@@ -20,7 +20,7 @@ class Line(NamedTuple):
     value: str
 
 
-def faults(lines: list[Line], killed: Set[int], accepted: Set[str], unread: int) -> Iterator[str]:
+def faults(lines: list[Line], killed: Set[int], accepted: Set[str], unread: int, dropped: int) -> Iterator[str]:
     """Name each broken promise. `killed` has the fences of the runs that have lost their leases."""
     fixed: dict[str, str] = {}
     did: dict[str, Line] = {}
@@ -40,5 +40,6 @@ def faults(lines: list[Line], killed: Set[int], accepted: Set[str], unread: int)
             yield f"the call at {site} has got the outcome {value}"
         if what == "signal" and receivers.setdefault(value, site) != site:
             yield f"the signal {value} was received twice"
-    if len(accepted - receivers.keys()) != unread:
+    # The loser of a race may or may not have told of its signal.
+    if not unread <= len(accepted - receivers.keys()) <= unread + dropped:
         yield f"of {len(accepted)} signals, {len(receivers)} were received and {unread} reported as unread"

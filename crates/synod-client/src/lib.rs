@@ -100,7 +100,7 @@ pub use mail::{Letter, Message, Nacked, Requested, Sent};
 pub use options::{Claim, Receive, Take};
 pub use pipeline::{Job, Kept};
 pub use queue::{Extended, Failed, Lease, Push, Pushed, Task};
-pub use run::{Failure, Ran, Run, RunOptions, RunningStep, StepOptions};
+pub use run::{Failure, Ran, Reservation, Run, RunOptions, RunningStep, StepOptions, dollars};
 pub use schedule::{Schedule, When};
 pub use space::{Agent, First, Join, Space, Synod};
 pub use subscription::Subscription;

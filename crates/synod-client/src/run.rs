@@ -9,6 +9,7 @@
 
 mod drive;
 mod machine;
+mod reserve;
 mod step;
 mod waits;
 
@@ -17,6 +18,7 @@ use crate::space::Space;
 use crate::verbs::queue::full::{self as queue, EmitChunk, StepsStep};
 pub use drive::{Ran, RunOptions};
 use machine::{Call, Replay};
+pub use reserve::{Reservation, dollars};
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 use std::future::{pending, poll_fn};
@@ -78,6 +80,8 @@ enum Ending {
 struct State {
     replay: Replay,
     ending: Option<Ending>,
+    /// The paths of the steps that have a reservation.
+    reserving: Vec<String>,
     /// A warning that the node does not have yet.
     warning: Option<String>,
     /// The reasons and numbers of the recorded failures that the function has got.

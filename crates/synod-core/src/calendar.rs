@@ -185,6 +185,13 @@ impl Cron {
     }
 }
 
+/// The number of the month that a time is in, in UTC.
+pub(crate) fn month(at: Millis) -> u64 {
+    let at = Timestamp::from_millisecond(at.0.try_into().unwrap_or(i64::MAX)).unwrap_or(Timestamp::MAX);
+    let date = TimeZone::UTC.to_datetime(at);
+    date.year() as u64 * 12 + date.month() as u64
+}
+
 /// A time in UTC, with its date if it is 12 hours or more from `now`.
 pub fn dated(at: Millis, now: Millis) -> String {
     let far = Timestamp::from_millisecond(at.0.try_into().unwrap_or(i64::MAX));

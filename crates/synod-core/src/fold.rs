@@ -32,12 +32,14 @@ mod deferred;
 mod enrolled;
 mod fleet;
 mod guards;
+mod holds;
 mod news;
 mod opened;
 mod parked;
 mod pending;
 mod react;
 mod request;
+mod runs;
 mod space;
 mod stored;
 pub(crate) mod succession;
@@ -54,7 +56,6 @@ use crate::ids::{Epoch, Index, Millis, Serial, Timestamp};
 use crate::lineage::Lineage;
 use crate::machine::{Caller, Out};
 use crate::machines::Rank;
-use crate::machines::fleet::At;
 use crate::pauses::Gap;
 use crate::registry::Machines;
 use crate::rights::Principal;
@@ -481,18 +482,6 @@ impl Fold {
             self.space.commit();
         }
         before
-    }
-
-    /// After an upgrade: applies new rules to the budgets and credentials that exist.
-    fn adapt(&mut self, before: Rules) {
-        if !before.budgets_by_counter() && self.settings().rules().budgets_by_counter() {
-            let moment = Timestamp { index: self.index.next(), time: self.time };
-            let (at, out) = (At::of(moment, self.space.settings.get()), &mut self.out);
-            self.machines.with_fleet(|fleet| fleet.review_all(at, out));
-            self.narrow_enrolled();
-            self.follow(moment);
-            self.commit();
-        }
     }
 
     /// Folds a malformed entry: it counts as one void request.

@@ -179,6 +179,8 @@ pub struct Out {
     pub(crate) refused: Vec<Index>,
     /// Questions that the fold puts to people at the end of the command.
     pub(crate) questions: Vec<Question>,
+    /// Tasks that would be ready but for a budget. The fold asks people, or ends their runs.
+    pub(crate) starved: Vec<Serial>,
 }
 
 /// A position in an [`Out`], for undo.
@@ -259,6 +261,7 @@ impl Out {
 
     pub(crate) fn cut(&mut self, mark: OutMark) {
         self.questions.clear();
+        self.starved.clear();
         self.effects.stream.truncate(mark.stream);
         self.effects.outcomes.truncate(mark.outcomes);
         (self.effects.events, self.effects.space) = (mark.events, mark.space);
@@ -526,6 +529,7 @@ impl Out {
             answers: Default::default(),
             refused: Default::default(),
             questions: Default::default(),
+            starved: Vec::new(),
         }
     }
 }

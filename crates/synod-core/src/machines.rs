@@ -33,7 +33,7 @@ pub(crate) use crate::name::{check_name, check_new};
 pub(crate) use crate::question::budget_subject;
 pub use crate::question::{Matter, Question};
 pub(crate) use crate::span::clock;
-pub use crate::usage::{COUNTERS, Of, Spent, Usage, amount};
+pub use crate::usage::{COUNTERS, Of, Spent, Usage, amount, dollars};
 pub(crate) use crate::usage::{LostLease, Sums};
 pub(crate) use breaker::{Breakers, LOOKS_MAX, Mishap, first_fresh};
 pub(crate) use common::{EVERY, Named, capability, forget_at, hold, let_go, passed, same};

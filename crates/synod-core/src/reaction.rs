@@ -36,6 +36,19 @@ impl Notice {
     }
 }
 
+crate::record! {
+    /// The budget that the push of a task has set.
+    pub struct Allowance {
+        total: Option<crate::usage::Usage>,
+        /// Whether the run ends without a question.
+        ends: bool,
+        /// Whether another task has led to it.
+        is_inner: bool,
+        /// Whether it may exceed the budget for each task.
+        by_admin: bool,
+    }
+}
+
 /// A change for the webhook of a call.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Hook {
@@ -161,6 +174,38 @@ pub enum Reaction {
         name: Box<str>,
         /// What was spent, if it is used up.
         used_up: Option<String>,
+    },
+    /// The figures of a used up budget have changed.
+    Overspent {
+        /// What the budget is for.
+        of: Of,
+        /// Its name.
+        name: Box<str>,
+        /// What was spent.
+        spent: String,
+    },
+    /// A used up budget gets no more: the runs that wait for it end.
+    NoMore {
+        /// What the budget is for.
+        of: Of,
+        /// Its name.
+        name: Box<str>,
+    },
+    /// A task was pushed with a budget.
+    Allowed {
+        /// The task.
+        task: Serial,
+        /// The budget.
+        allowance: Allowance,
+    },
+    /// A rate limit for calls has changed.
+    Paced,
+    /// A call has stopped waiting for a hold.
+    CallLeft {
+        /// Its task.
+        task: Serial,
+        /// Its ticket.
+        ticket: Serial,
     },
     /// A task waits for a person's answer.
     Asked {

@@ -16,6 +16,7 @@ mod docs;
 mod elections;
 mod golden;
 mod guards;
+mod holds;
 mod journals;
 mod locks;
 mod mailbox;

@@ -237,6 +237,9 @@ fn extremes(life: &Life, n: &dyn Fn(usize) -> u64) -> Vec<Vec<u8>> {
     };
     let usage = Usage { cost: Some(n(1)), tokens: Some(n(2)), ..Usage::default() };
     queue(queue::Command::Push(queue::Push {
+        budget: None,
+        account: None,
+        unattended: false,
         queue: "a",
         body: None,
         priority: Some(n(0) as u8),
@@ -265,6 +268,9 @@ fn extremes(life: &Life, n: &dyn Fn(usize) -> u64) -> Vec<Vec<u8>> {
         input: None,
     }));
     queue(queue::Command::Push(queue::Push {
+        budget: None,
+        account: None,
+        unattended: false,
         queue: "a",
         body: None,
         priority: None,
@@ -312,6 +318,7 @@ fn extremes(life: &Life, n: &dyn Fn(usize) -> u64) -> Vec<Vec<u8>> {
         last: false,
         strict: false,
         release: None,
+        settled: None,
     }));
     let wait = queue::Wait {
         details: None,
@@ -339,7 +346,15 @@ fn extremes(life: &Life, n: &dyn Fn(usize) -> u64) -> Vec<Vec<u8>> {
         stay: false,
     }));
     let (claims, per_ms, hold_ms) = (Some(n(0) as u32), Some(n(1)), Some(n(2)));
-    queue(queue::Command::Limit(queue::Limit { name: "r", claims, per_ms, key: true, hold_ms }));
+    queue(queue::Command::Limit(queue::Limit {
+        requests: None,
+        tokens: None,
+        name: "r",
+        claims,
+        per_ms,
+        key: true,
+        hold_ms,
+    }));
     queue(queue::Command::Throttle(queue::Throttle {
         task,
         fence,

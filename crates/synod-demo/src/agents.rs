@@ -25,7 +25,7 @@ use crate::process::{POLL, Supervisor};
 use crate::{Result, console, node};
 
 /// The budget of the run, in thousandths of a cent. It is used up by the step `write`.
-const BUDGET: u64 = 20_000;
+const BUDGET: u64 = 30_000;
 /// The budget of the space, for the chart in the console.
 const DAILY_BUDGET: u64 = 50_000;
 /// The name of the worker's process.
@@ -51,9 +51,8 @@ pub async fn run(out: &Path, pace_ms: u64) -> Result<bool> {
     let mut processes = Supervisor::new(&folder.dir, &folder.dir, true)?;
     processes.start_node().await?;
     let space = node::connect(&folder.dir, node::WORKER_PATIENCE)?;
-    let push = json!({"queue": QUEUE, "body": TOPIC, "backoff_ms": 0});
+    let push = json!({"queue": QUEUE, "body": TOPIC, "backoff_ms": 0, "budget": {"cost": BUDGET}});
     let task = space.call("queue", "push", &push).await?["task"].as_u64().unwrap_or_default();
-    space.call("fleet", "budget", &json!({"of": "task", "name": task.to_string(), "cost": BUDGET})).await?;
     space.call("fleet", "budget", &json!({"of": "space", "cost": DAILY_BUDGET, "daily": true})).await?;
     println!("An agent researches \"{TOPIC}\" with a scripted model, and a budget of {}.", dollars(BUDGET));
     console::offer_page(&folder.dir, &space, &format!("/task/{task}"), &mut processes).await?;
@@ -132,10 +131,8 @@ impl Demo {
             // The answer lets the run go on at once.
             let calls = self.model.different();
             let is_yes = self.ask(&parked).await?;
-            match (parked["matter"].is_null(), is_yes) {
-                (true, _) => {}
-                (false, true) => self.interruptions.push(calls),
-                (false, false) => self.space.queue().cancel(self.task, "its budget is used up").await?,
+            if is_yes && !parked["matter"].is_null() {
+                self.interruptions.push(calls);
             }
         }
     }
@@ -188,10 +185,12 @@ impl Demo {
             println!("  {name:<31} {calls:>11}  {}", dollars(cost));
         }
         let repeated = with.0 - self.model.different();
+        let booked = self.show(&self.task.into()).await?["usage"]["cost"].as_u64().unwrap_or(0);
         println!(
-            "Calls made twice with Synod: {repeated}. The killed call could not report its cost to the console."
+            "Calls made twice with Synod: {repeated}. The budget has counted {}, with the killed call.",
+            dollars(booked)
         );
-        let is_right = repeated == 1 && state != "dead";
+        let is_right = repeated == 1 && state != "dead" && booked == with.1;
         let summary =
             json!({"right": is_right, "state": state, "calls": with.0, "calls_without_synod": without.0});
         std::fs::write(folder.join("summary.json"), summary.to_string())?;

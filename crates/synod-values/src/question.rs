@@ -16,6 +16,8 @@ choice! {
         Pushes = "pushes",
         /// Whether more may be spent.
         Budget = "budget",
+        /// Whether a model without a price may be called under a budget for cost.
+        Price = "price",
     }
 }
 
@@ -50,6 +52,7 @@ impl Matter {
             Matter::Family => ["go on", "no more"],
             Matter::Pushes => ["go on for a day", "pause its agents"],
             Matter::Budget => ["go on with the same amount again", "no more"],
+            Matter::Price => ["go on for a day without counting its cost", "no more"],
         }
     }
 }

@@ -71,6 +71,16 @@ pub struct Field {
 }
 
 impl Field {
+    /// Whether it is a cost in thousandths of a cent, which requests may also write as `"$1.50"`.
+    pub fn is_money(&self) -> bool {
+        self.name == "cost" && self.about.contains("thousandths of a cent")
+    }
+
+    /// Whether it is a usage that requests may also write as a number of dollars.
+    pub fn is_budget(&self) -> bool {
+        self.name == "budget" && matches!(self.kind, Kind::Record(_))
+    }
+
     /// Whether the record's mask has a bit for it.
     pub const fn has_bit(&self) -> bool {
         self.optional && !self.late

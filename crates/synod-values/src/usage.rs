@@ -18,6 +18,10 @@ choice! {
         Credential = "credential",
         /// A task, with all tasks that it led to.
         Task = "task",
+        /// A customer, with all tasks that were pushed with its `account`.
+        Account = "account",
+        /// A model. It has sums, but no budget.
+        Model = "model",
     }
 }
 
@@ -73,12 +77,32 @@ impl Usage {
         Usage { tokens, cost, seconds, calls }
     }
 
+    /// The counters in their order; 0 where one was left out.
+    pub fn sums(&self) -> Sums {
+        self.counters().map(Option::unwrap_or_default)
+    }
+
+    /// Subtracts it from sums, down to 0.
+    pub fn take_from(&self, sums: &mut Sums) {
+        sums.iter_mut().zip(self.sums()).for_each(|(sum, amount)| *sum = sum.saturating_sub(amount));
+    }
+
     /// Adds it to sums.
     pub fn add_to(&self, sums: &mut Sums) {
         for (sum, amount) in sums.iter_mut().zip(self.counters()) {
             *sum = sum.saturating_add(amount.unwrap_or(0));
         }
     }
+}
+
+/// Thousandths of a cent, from `$1.50`.
+pub fn dollars(word: &str) -> Option<u64> {
+    let (whole, part) = word.strip_prefix('$')?.split_once('.').unwrap_or((&word[1..], ""));
+    let is_number = |text: &str| text.bytes().all(|byte| byte.is_ascii_digit());
+    if whole.is_empty() || part.len() > 5 || !is_number(whole) || !is_number(part) {
+        return None;
+    }
+    whole.parse::<u64>().ok()?.checked_mul(100_000)?.checked_add(format!("{part:0<5}").parse().ok()?)
 }
 
 /// An amount of the counter with this name, for people.

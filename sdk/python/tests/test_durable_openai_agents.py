@@ -310,3 +310,28 @@ def test_a_fatal_error_of_a_tool_is_not_told_to_the_model(client: Client) -> Non
 
     with working(client, handler(Agent("clerk", model=Scripted(Counter(), [call("refuse", "r")]), tools=[refuse]))):
         assert next(stops(client, client.queue.push("work").task)).state == "dead"
+
+
+@dataclass
+class Quote:
+    price: int
+
+
+def test_a_tool_that_ends_its_agent_keeps_its_type(client: Client) -> None:
+    calls, results = Counter[str](), []
+
+    @function_tool
+    def quote() -> Quote:
+        calls["quote"] += 1
+        return Quote(3)
+
+    model = Scripted(calls, [call("quote", "q")])
+    agent = Agent("seller", model=model, tools=[quote], output_type=Quote, tool_use_behavior="stop_on_first_tool")
+
+    async def handle(task: AsyncTask) -> None:
+        results.append((await run(agent, "sell")).final_output)
+        await task.sleep("pause", 0.5)
+
+    with working(client, handle):
+        client.queue.call("work", wait_ms=60_000)
+    assert (results, calls) == ([Quote(3)] * 2, {"model": 1, "quote": 1})

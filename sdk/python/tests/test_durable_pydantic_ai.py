@@ -13,8 +13,10 @@ from pydantic_ai import (
     FunctionToolset,
     ModelHTTPError,
     ModelResponse,
+    ModelRetry,
     RequestUsage,
     RunContext,
+    TextOutput,
     TextPart,
     Tool,
     ToolCallPart,
@@ -90,9 +92,9 @@ def test_a_failed_attempt_and_an_approval_repeat_no_call(client: Client, form: s
     assert calls == {"model": 3 + 1, "a": 1, "b": 1, "publish": 1}
     assert sorted((step.name, step.usage and step.usage.tokens) for step in steps(client, task)) == [
         *[("writer model", 10)] * 3,
-        ("writer tool look call-a", None),
-        ("writer tool look call-b", None),
-        ("writer tool publish call-p", None),
+        ("writer tool look call-a", 0),
+        ("writer tool look call-b", 0),
+        ("writer tool publish call-p", 0),
     ]
 
 
@@ -205,7 +207,7 @@ def test_an_agent_in_a_tool_has_its_own_steps(client: Client) -> None:
     with working(client, handler(outer)):
         task = client.queue.push("work").task
         assert next(stops(client, task)).result == "done"
-    used = [(step.name, step.inside) for step in client.queue.steps(task, all=True) if step.usage]
+    used = [(step.name, step.inside) for step in client.queue.steps(task, all=True) if step.usage.tokens]
     assert used == [("outer model", None), ("inner model", "outer tool delegate call#1"), ("outer model", None)]
     assert asyncio.run(outer.run("outside of a task")).output == "done"
 
@@ -288,3 +290,31 @@ def test_an_answer_holds_although_the_replay_lacks_a_change_of_deps(client: Clie
         client.queue.answer(task, answer)
         assert ("bought" in next(shown).result) == (answer == "yes")
     assert "`add` has changed the context" in client.queue.steps(task, all=True).warnings[0]
+
+
+@pytest.mark.parametrize("kind", ["tool", "text", "validator"])
+def test_output_functions_run_once(client: Client, kind: str) -> None:
+    booked, results = [], []
+
+    def book(text: str) -> Any:
+        booked.append(text)
+        if len(booked) == 1:
+            raise ModelRetry("taken")
+        return {len(booked)}
+
+    def respond(messages: list[Any], about: Any) -> ModelResponse:
+        parts = [ToolCallPart(tool.name, {"text": "a"}) for tool in about.output_tools]
+        return ModelResponse(parts or [TextPart("a")])
+
+    output = {"tool": book, "text": TextOutput(book), "validator": str}[kind]
+    agent = Agent(FunctionModel(respond), name="clerk", output_type=output, capabilities=[Durability()])
+    if kind == "validator":
+        agent.output_validator(book)
+
+    async def handle(task: AsyncTask) -> None:
+        results.append((await agent.run("book")).output)
+        await task.sleep("pause", 0.5)
+
+    with working(client, handle, strict=True):
+        client.queue.call("work", wait_ms=60_000)
+    assert (booked, results) == (["a"] * 2, [{2}] * 2)

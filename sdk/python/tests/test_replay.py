@@ -408,3 +408,50 @@ def test_a_compensation_that_fails_is_tried_again_and_not_its_cause(client: Clie
             task.step("refund", world.do, "refund", 1)
 
     assert (run(client, handle, strict=True).state, world) == ("dead", ["ship", "refund", "refund"])
+
+
+@both
+@pytest.mark.parametrize("is_plain", [True, False], ids=["plain", "step"])
+def test_a_plain_finally_around_a_wait_is_reported(client: Client, world: World, form: Form, is_plain: bool) -> None:
+    async def plain(task: Any, wait: Any) -> None:
+        try:
+            await wait(task.ask("Go on?", timeout=0.3))
+        except TimeoutError:
+            pass
+        finally:
+            world.do("release")
+
+    async def recorded(task: Any, wait: Any) -> None:
+        try:
+            await wait(task.sleep("pause", 0.3))
+        finally:
+            await wait(task.step("release", world.do, "release"))
+
+    done = run(client, form(plain if is_plain else recorded), strict=True)
+    assert (done.state, "the `finally` at test_replay.py" in why(client, done.task)) == ("done", is_plain)
+
+
+def test_a_failed_compensation_that_the_next_attempt_leaves_out_is_reported(
+    client: Client, world: World, caplog: pytest.LogCaptureFixture
+) -> None:
+    def handler(task: Task) -> None:
+        try:
+            task.step("ship", world.do, "ship", 1)
+        except DeclinedError:
+            task.step("refund", world.do, "refund", 1)
+
+    said = why(client, run(client, handler).task)
+    assert all("the step `refund` failed, and the run then took another way" in text for text in (said, caplog.text))
+
+
+def test_a_signal_of_a_step_that_loses_its_race_is_reported(client: Client) -> None:
+    async def handler(task: AsyncTask) -> None:
+        async def pair() -> Any:
+            return [await task.receive("part") for _ in range(2)]
+
+        await task.first(task.step("pair", pair), task.sleep("limit", 1))
+
+    task = push(client, signal_name="part")
+    with working(client, handler):
+        ended(client, task)
+    assert "before it was withdrawn: 1 (`part` in `pair#1`)" in why(client, task)

@@ -16,10 +16,14 @@ import { type History, type Message, Turn } from "./ai/history.js";
 import { type Model, durableModel } from "./ai/model.js";
 import { type Approval, type Tool, durableApproval, durableTools } from "./ai/tools.js";
 import { FatalError, SynodError } from "./errors.js";
+import { install } from "./meter/fetch.js";
 import { verdict } from "./values/providers.js";
 import type { Task } from "./worker/task.js";
 
 export type { History } from "./ai/history.js";
+
+// The clients of providers keep the `fetch` that exists when they are made.
+install();
 
 /** Options of `durable`. */
 export interface DurableOptions {
@@ -53,7 +57,7 @@ interface Settings {
 /**
  * Returns the settings of `generateText`, `streamText` or a `ToolLoopAgent` with a model and tools whose calls are steps.
  *
- * The tokens of each model call count as its usage. A tool that needs approval asks a person with `task.ask`; only `yes` allows the call.
+ * Each model call is metered. A tool that needs approval asks a person with `task.ask`; only `yes` allows the call.
  * An error in a stream fails the attempt.
  */
 export function durable<const Given extends { model: unknown }>(
@@ -61,6 +65,7 @@ export function durable<const Given extends { model: unknown }>(
   settings: Given,
   { name, emit = true, history = false }: DurableOptions = {},
 ): Given {
+  task.purse.isOn = true;
   const plain = settings as unknown as Settings;
   const given =
     history === false

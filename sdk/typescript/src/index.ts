@@ -24,6 +24,8 @@ export { type Pages, type Payload, type Reply } from "./handle.js";
 export type { Folded, Which } from "./client/handles.js";
 export { Award, Job, Mail, Message, Term } from "./worker/held.js";
 export type { Holding } from "./client/holding.js";
+export type { Estimate, Reservation } from "./meter/purse.js";
+export { type Amounts, dollars } from "./values/usage.js";
 export type { Rule, State } from "./values/merge.js";
 export { Scale } from "./values/scale.js";
 export { PayloadError, type Schema, type Shapes } from "./values/schema.js";

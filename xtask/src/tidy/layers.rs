@@ -6,9 +6,9 @@ use super::{File, Finding, finding};
 const LAYERS: [(&str, &[&str]); 2] = [
     (
         "sdk/python/src/synod/",
-        &["_adapters", "_worker", "_a2a", "_replay", "_client", "_transport", "_values"],
+        &["_adapters", "_worker", "_meter", "_a2a", "_replay", "_client", "_transport", "_values"],
     ),
-    ("sdk/typescript/src/", &["ai", "client", "worker", "a2a", "replay", "transport", "values"]),
+    ("sdk/typescript/src/", &["ai", "client", "worker", "meter", "a2a", "replay", "transport", "values"]),
 ];
 
 /// No folder imports from a higher one.

@@ -32,6 +32,7 @@ const NEWEST: [&str; 4] = [
 ];
 const NEWEST_PACKAGES: [&str; 2] = ["-r", "sdk/python/requirements-newest.txt"];
 const CHATS: &str = "tests/chats";
+const MONEY: &str = "tests/money";
 
 /// The official packages of A2A, whose two versions need an environment each.
 const PEERS: [(&str, &[&str]); 2] = [
@@ -67,15 +68,18 @@ pub fn tests(long: bool) -> Tally {
     };
     let pytest = |selection: &str| {
         let mut pytest = python.command("pytest");
-        pytest.args(FRAMEWORKS.map(|file| format!("--ignore={file}"))).args(["--ignore", CHATS]);
+        pytest
+            .args(FRAMEWORKS.map(|file| format!("--ignore={file}")))
+            .args(["--ignore", CHATS, "--ignore", MONEY]);
         suite(pytest.args(["-q", "-k", selection]).env("PYTHONPATH", "src").current_dir(root().join(PYTHON)))
     };
     // The longest come first, so that none runs alone at the end.
-    let parts: [&(dyn Fn() -> Tally + Sync); 6] = [
+    let parts: [&(dyn Fn() -> Tally + Sync); 7] = [
         &|| pytest("not neo4j"),
         &|| isolated(&python, &FRAMEWORKS, false),
         &|| chats(false),
         &|| pytest("neo4j"),
+        &|| money(false),
         &|| suite(Command::new("npm").args(["test", "--silent"]).current_dir(root().join(TYPESCRIPT))),
         &|| lint(&python),
     ];
@@ -101,7 +105,7 @@ fn lint(python: &Python) -> Tally {
         &format!("mypy {others}"),
         "ruff check --quiet --config pyproject.toml ../bench ../judge ../../examples/assistant",
         "ruff format --check --quiet --config pyproject.toml ../bench ../judge ../../examples/assistant",
-        "mypy ../bench/compare.py ../bench/long_runs.py ../bench/systems ../judge ../../examples/assistant",
+        "mypy ../bench/compare.py ../bench/long_runs.py ../bench/meter.py ../bench/systems ../judge ../../examples/assistant",
     ]
     .map(|line| {
         let mut words = line.split(' ');
@@ -121,6 +125,44 @@ pub fn chats(long: bool) -> Tally {
         Ok(python) => isolated(&python, &NEWEST, long),
         Err(error) => one(Err(error)),
     }
+}
+
+/// Judges budgets by the bill of a provider. With `long`: more trees, the frameworks without an adapter, and a real server.
+pub fn money(long: bool) -> Tally {
+    let group = |python: Result<Python, String>, selection: &str| match python {
+        Ok(python) => isolated(&python, &selection.split(',').collect::<Vec<_>>(), long),
+        Err(error) => one(Err(error)),
+    };
+    let each = format!("{MONEY}/test_each_framework.py");
+    let mut tally = Tally::default();
+    if long {
+        tally += group(set_up(), &format!("{each},-k,oldest"));
+        tally += group(set_up_large(), &format!("{each},{MONEY}/test_llama.py,-k,large or llama"));
+    }
+    let newest = Python::new(&target().join("assistant"), &NEWEST_PACKAGES);
+    tally + group(newest, &format!("{MONEY},-k,not (oldest or large or llama)"))
+}
+
+fn set_up_large() -> Result<Python, String> {
+    let python = Python::new(&target().join("frameworks"), &["-r", "sdk/python/requirements-large.txt"])?;
+    let (llama, model) = (target().join("llama"), target().join("llama/small.gguf"));
+    if !model.exists() {
+        let mut create = Command::new("micromamba");
+        create.args([
+            "create",
+            "--yes",
+            "--quiet",
+            "--channel",
+            "conda-forge",
+            "llama.cpp=9222=cpu*",
+            "--prefix",
+        ]);
+        run::run(create.arg(llama))?;
+        run::run(
+            python.command("python").arg(root().join(PYTHON).join(MONEY).join("small_model.py")).arg(model),
+        )?;
+    }
+    Ok(python)
 }
 
 /// Runs tests in a namespace without a network.

@@ -74,7 +74,7 @@ async function waits(view, run) {
   const parked = all.filter(({ state }) => state === "parked").slice(0, QUESTIONS);
   const asked = await Promise.all(parked.map(({ task }) => view.maybe("queue/show", { task })));
   const root = `task ${(run.above.at(-1) ?? top).task}`;
-  const isHeld = all.some(({ state, awaits }) => state === "waiting" && !awaits);
+  const isHeld = all.some(({ state, awaits }) => state === "leased" || (state === "waiting" && !awaits));
   const isOwn = (/** @type {Row} */ { matter, subject }) => matter && subject === root;
   asked.push(...(isHeld ? await view.all("queue/list", { state: "parked" }) : []).filter(isOwn));
   const fleet = asked.some(({ matter }) => matter === "command") ? await view.maybe("fleet/show") : {};
@@ -98,8 +98,8 @@ async function waits(view, run) {
   return cards.length + lines.length > 0 && section("Waits", lines.length > 0 && h("ul", {}, lines), cards);
 }
 
-/** @param {View} view @param {Tree} tree */
-function figures(view, tree) {
+/** @param {View} view @param {Tree} tree @param {Row} account */
+function figures(view, tree, { budget, held, estimated, unpriced }) {
   const { top, all } = tree;
   const sum = (/** @type {(task: Branch) => number} */ of) => all.reduce((total, task) => total + of(task), 0);
   // The total of a task leaves out those that it has pushed.
@@ -108,10 +108,14 @@ function figures(view, tree) {
       top.total?.[field] ?? 0,
       sum(({ usage }) => usage?.[field] ?? 0),
     );
+  const isUnknown = unpriced || (!budget && used("tokens") && !used("cost"));
   const most = costliest(tree);
   const pairs = Object.entries({
     Took: span((top.ended ?? view.time) - top.pushed),
-    Cost: dollars(used("cost")),
+    Cost: !isUnknown ? dollars(used("cost")) : used("cost") ? `${dollars(used("cost"))} + unknown` : "unknown",
+    Estimated: estimated && amount(estimated).split(", ")[0],
+    Held: held && amount(held).split(", ")[0],
+    Budget: budget,
     Tokens: count(used("tokens")),
     Tasks: `${count(all.length)}${tree.isCut ? "+" : ""}`,
     Steps: count(sum(({ steps, step, depth }) => steps - Number(Boolean(step && depth)))),
@@ -138,12 +142,13 @@ export async function run(view) {
   ]);
   if (!tree || !shown.task) return thing(view);
   const { top, all } = tree;
-  const [above, bars, failure, emitted, events] = await Promise.all([
+  const [above, bars, failure, emitted, events, spent] = await Promise.all([
     ancestors(view, shown),
     loadWaterfall(view, tree, limits),
     top.state === "dead" ? cause(view, top) : undefined,
     output(view, top),
     history(view, { of: [`task:${name}`] }),
+    view.maybe("fleet/spent", { of: "task", name }),
   ]);
   const [first, last] = bars.ends;
   const isOver = ["queue.finished", "queue.cancelled"].includes(last?.event) || last?.data.state === "dead";
@@ -175,7 +180,7 @@ export async function run(view) {
       ", pushed at ",
       when(view, top.pushed),
     ),
-    figures(view, tree),
+    figures(view, tree, spent.accounts?.[0] ?? {}),
     failed(view, run),
     h("div", { class: "columns" }, await waits(view, run), emitted && section("Output", emitted)),
     section(

@@ -130,6 +130,17 @@ test("the cause of a failure is the child that the parent names, in the words of
   }
 });
 
+test("a run shows its budget, what is held and estimated, and that a cost is unknown", async () => {
+  const { call, go } = await enter("money");
+  const { task } = await call("queue/push", { queue: "paid", budget: 1 });
+  const [{ fence }] = (await call("queue/claim", { queue: "paid" }, "scout")).tasks;
+  await call("fleet/settle", { task, usage: { tokens: 5 }, unpriced: true }, "scout");
+  await go(`task/${task}`, "Cost\nunknown");
+  await call("fleet/reserve", { task, fence, usage: { cost: "$0.20" } }, "scout");
+  await call("fleet/settle", { task, usage: { cost: "$0.10" }, estimated: true }, "scout");
+  await browser.sees("Cost\n$0.10 + unknown\nEstimated\n$0.10\nHeld\n$0.20\nBudget\n$1.00");
+});
+
 test("a wide run is folded and paged, and the costliest step is one click away", async () => {
   const { call, go } = await enter("wide");
   const { task } = await call("queue/push", { queue: "wide" });

@@ -48,6 +48,7 @@ impl StepOptions {
 pub struct RunningStep {
     key: Key,
     used: Arc<Used>,
+    settled: Arc<Mutex<[u64; 4]>>,
 }
 
 /// What a step has used. The task reports what no record takes.
@@ -68,6 +69,11 @@ impl Drop for Used {
 
 fn add(sums: &mut [u64; 4], more: [u64; 4]) {
     sums.iter_mut().zip(more).for_each(|(sum, more)| *sum = sum.saturating_add(more));
+}
+
+fn count(sums: &Mutex<[u64; 4]>, FinishUsage { tokens, cost, seconds, calls }: FinishUsage) {
+    let more = [tokens, cost, seconds, calls].map(Option::unwrap_or_default);
+    add(&mut sums.lock().unwrap_or_else(PoisonError::into_inner), more);
 }
 
 pub(super) fn usage(sums: [u64; 4]) -> Option<FinishUsage> {
@@ -125,8 +131,11 @@ impl Run {
             for tries in first.. {
                 self.with(|state| state.replay.begin_try(&call));
                 let used = Arc::new(Used(self.clone(), Mutex::default()));
-                let (step, began) =
-                    (RunningStep { key: call.key.clone(), used: used.clone() }, Instant::now());
+                let settled = Arc::<Mutex<[u64; 4]>>::default();
+                let (step, began) = (
+                    RunningStep { key: call.key.clone(), used: used.clone(), settled: settled.clone() },
+                    Instant::now(),
+                );
                 let one = async {
                     if tries > 0 && options.retries > Some(0) {
                         self.pause().await?;
@@ -151,6 +160,7 @@ impl Run {
                 };
                 (record.usage, record.took_ms) =
                     (usage(used.take()), Some(began.elapsed().as_millis() as u64));
+                record.settled = usage(*settled.lock().unwrap_or_else(PoisonError::into_inner));
                 let goes_on = record.retry_ms.is_some();
                 if let Err(failure) = self.write(self.clone().record(call.clone(), record)).await {
                     return self.end_with(failure).await;
@@ -239,9 +249,20 @@ impl RunningStep {
 
     /// Counts what the step has used, for budgets.
     pub fn used(&self, usage: FinishUsage) {
-        let FinishUsage { tokens, cost, seconds, calls } = usage;
-        let more = [tokens, cost, seconds, calls].map(Option::unwrap_or_default);
-        add(&mut self.used.1.lock().unwrap_or_else(PoisonError::into_inner), more);
+        count(&self.used.1, usage);
+    }
+
+    pub(super) fn settled(&self, usage: FinishUsage) {
+        count(&self.settled, usage);
+    }
+
+    pub(super) fn run(&self) -> &Run {
+        &self.used.0
+    }
+
+    /// What the paths of the steps inside of it begin with.
+    pub(super) fn path(&self) -> String {
+        self.key.path() + "/"
     }
 
     /// Appends output, which is withdrawn unless the step succeeds. Each call is one request.

@@ -6,6 +6,9 @@ mod records;
 use super::*;
 pub use records::*;
 
+#[path = "full/fleet.rs"]
+pub mod full;
+
 verb! { "Pause the space, or one queue, agent or credential: it gets no new work, and what it holds comes back. For people, and for an agent that wants to stop itself. Only the one who paused, or an admin, can resume."
 "fleet" "pause" Pause -> PauseReply {
     queue: Option<String> = "Pause only this queue.",
@@ -27,7 +30,7 @@ verb! { "Limit what may be spent. At the limit nothing more is handed out there,
     of: String = "The kind of thing that it applies to.",
     name: Option<String> = "The name; for a task its number. If left out, the budget applies to each one of this kind.",
     tokens: Option<u64> = "Tokens of language models.",
-    cost: Option<u64> = "Cost in thousandths of a cent: 100000 is one dollar.",
+    cost: Option<u64> = "Cost in thousandths of a cent: 100000 is one dollar, and so is the text `$1`.",
     seconds: Option<u64> = "Time of computers or people, in seconds.",
     calls: Option<u64> = "Calls of tools or other services.",
     daily: bool = "For each day, which begins at midnight UTC, instead of altogether.",
@@ -57,6 +60,31 @@ verb! { "Report what you have used, also after a task has ended or without one. 
     task: Option<u64> = "The task that it was used for. If you hold it or have worked on it, the usage also counts for it and its queue.",
 } }
 
+verb! { "Hold the estimate of a paid call in all its budgets and rate limits. Make the call only if the reply has a `hold`, and then settle that. Use it before paid work, so that parallel calls stay within their budgets."
+"fleet" "reserve" Reserve -> ReserveReply {
+    usage: SpendUsage = "The most that the call will use, such as `{\"tokens\":1200,\"cost\":3500}`.",
+    task: Option<u64> = "The task or job that the call is for. The hold of a task is lost with its lease.",
+    fence: Option<u64> = "The fence that came with the claim.",
+    wait_ms: Option<u64> = "How long to wait for other holds and for rate limits, in milliseconds. Default: not at all.",
+    patient: bool = "Also wait for the answer of a person.",
+    if_lost: Option<SpendUsage> = "What counts if the hold is lost. Default: `usage`.",
+    ttl_ms: Option<u64> = "Without a task: when the hold is lost, in milliseconds. Default: ten minutes.",
+    model: Option<String> = "The model, for its sums. It is also a rate key.",
+    rate_keys: Vec<String> = "Further keys whose limits for requests and tokens apply, such as a provider.",
+    unpriced: Option<String> = "The cost is unknown: a sentence on how to set a price. Under a budget for cost, a person is asked.",
+    covered: bool = "The call is part of one that has a hold, so it does not wait for holds.",
+} }
+
+verb! { "Report what a call has used. That replaces its hold, or the estimate of a lost hold. Use it after each call that you have reserved."
+"fleet" "settle" Settle -> SettleReply {
+    usage: SpendUsage = "What it has used; `{}` if it was not made.",
+    hold: Option<u64> = "Its hold. It can be settled once.",
+    task: Option<u64> = "Without a hold: the task that the call was for.",
+    model: Option<String> = "Without a hold: the model.",
+    estimated: bool = "The usage is an estimate, because the call was cut off.",
+    unpriced: bool = "Its cost is unknown.",
+} }
+
 verb! { "Show pauses, budgets, protected commands and who gets alerts. Use it to see why work is not handed out."
 "fleet" "show" Show -> ShowReply {
 } }
@@ -84,6 +112,10 @@ unprotect(command: &str) -> () = send Unprotect { command: command.into(), ..Def
 alert(agent: &str) -> () = send Alert { agent: agent.into(), ..Default::default() };
 "Report what you have used, also after a task has ended or without one."
 spend(usage: SpendUsage) -> () = send Spend { usage, ..Default::default() };
+"Hold the estimate of a paid call in all its budgets and rate limits. Make the call only if the reply has a `hold`, and then settle that."
+reserve(usage: SpendUsage) -> ReserveReply = send Reserve { usage, ..Default::default() };
+"Report what a call has used. That replaces its hold, or the estimate of a lost hold."
+settle(usage: SpendUsage) -> SettleReply = send Settle { usage, ..Default::default() };
 "Show pauses, budgets, protected commands and who gets alerts."
 show() -> ShowReply = send Show {  };
 "List what was spent, and by whom."
@@ -91,13 +123,15 @@ spent() -> SpentReply = send Spent { ..Default::default() };
 }
 
 replayed! {
-    "pause" Pause,
-    "resume" Resume,
-    "budget" Budget,
-    "protect" Protect,
-    "unprotect" Unprotect,
-    "alert" Alert,
-    "spend" Spend,
-    "show" Show,
-    "spent" Spent,
+    "pause" full::Pause,
+    "resume" full::Resume,
+    "budget" full::Budget,
+    "protect" full::Protect,
+    "unprotect" full::Unprotect,
+    "alert" full::Alert,
+    "spend" full::Spend,
+    "reserve" full::Reserve,
+    "settle" full::Settle,
+    "show" full::Show,
+    "spent" full::Spent,
 }

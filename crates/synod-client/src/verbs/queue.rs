@@ -159,12 +159,12 @@ verb! { "Continue a task that you hold in another task: when you finish it, the 
     continuation: u64 = "The task in which the work goes on.",
 } }
 
-verb! { "Limit the rate of claims from a queue, or of tasks with a rate key, across all workers. Use it to keep all workers together below the rate limit of a provider."
+verb! { "Limit the rate of claims or of paid calls, for a queue or a rate key, across all workers. Use it to keep all workers together below the rate limit of a provider."
 "queue" "limit" Limit -> LimitReply {
     name: String = "The name of the queue, or the rate key.",
     claims: Option<u64> = "Maximum number of claims in any span of `per_ms`; 0 removes the limit. Default: as before.",
     per_ms: Option<u64> = "That span, in milliseconds. Default: a minute.",
-    key: bool = "The name is a `rate_key` of tasks, not a queue.",
+    key: bool = "The name is a rate key, not a queue: that of tasks, or for calls also a model or a provider.",
     hold_ms: Option<u64> = "Allow no claim at all for this time; 0 ends such a hold.",
 } }
 
@@ -380,7 +380,7 @@ resume(queue: &str) -> PauseReply = send Resume { queue: queue.into() };
 purge(queue: &str) -> PurgeReply = send Purge { queue: queue.into(), ..Default::default() };
 "Continue a task that you hold in another task: when you finish it, the tasks that wait for it wait for that one."
 continue_(task: u64, fence: u64, continuation: u64) -> ReleaseReply = send Continue { task, fence, continuation };
-"Limit the rate of claims from a queue, or of tasks with a rate key, across all workers."
+"Limit the rate of claims or of paid calls, for a queue or a rate key, across all workers."
 limit(name: &str) -> LimitReply = send Limit { name: name.into(), ..Default::default() };
 "Release a task that a provider has refused for its rate, and hold back its rate key, or without one its queue. The attempt does not count."
 throttle(task: u64, fence: u64, for_ms: u64) -> LimitReply = send Throttle { task, fence, for_ms, ..Default::default() };

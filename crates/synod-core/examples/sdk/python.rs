@@ -112,6 +112,10 @@ fn reply(machine: &Machine, record: &Record) -> String {
         };
         text += &format!("\n    {}: {kind}{missing}\n    \"\"\"{}\"\"\"\n", ident(member.name), member.about);
     }
+    if record.members.iter().map(|member| member.name).eq(synod_core::machines::COUNTERS) {
+        text += "\n    @property\n    def dollars(self) -> float:\n";
+        text += "        \"\"\"The cost in dollars.\"\"\"\n        return (self.cost or 0) / 100_000\n";
+    }
     text
 }
 
@@ -233,7 +237,11 @@ fn kind(member: &Member) -> String {
     if !member.choices.is_empty() {
         return format!("Literal{:?}", member.choices);
     }
-    of(&member.holds)
+    match &member.holds {
+        Holds::Record(name) if member.takes_dollars => format!("{name} | float | str"),
+        _ if member.takes_dollars => "int | str".into(),
+        holds => of(holds),
+    }
 }
 
 fn of(holds: &Holds) -> String {

@@ -7,7 +7,11 @@ use super::specs::{Holds, Machine, Member};
 /// Machine, struct, and the members that it has got since it was released.
 const ADDED: &[(&str, &str, &str)] = &[
     ("space", "MeReply", "space_id"),
-    ("queue", "Push", "exclusive unique_for_ms deadline_ms signal_name signal_body inside seen input"),
+    (
+        "queue",
+        "Push",
+        "exclusive unique_for_ms deadline_ms signal_name signal_body inside seen input budget account unattended",
+    ),
     ("queue", "Finish", "restart_unread"),
     ("queue", "Fail", "causes strict outage discard"),
     ("queue", "Claim", "process"),
@@ -18,11 +22,11 @@ const ADDED: &[(&str, &str, &str)] = &[
     ("queue", "Cancel", "force"),
     ("queue", "Retry", "inside"),
     ("queue", "Throttle", "causes"),
-    ("queue", "Step", "inside seen input form failed causes retry_ms last strict release"),
+    ("queue", "Step", "inside seen input form failed causes retry_ms last strict release settled"),
     ("queue", "Suspend", "ordered stay"),
     ("queue", "Steps", "all inside since news wait_ms"),
     ("queue", "PushReply", "order"),
-    ("queue", "PushAllTask", "exclusive unique_for_ms deadline_ms"),
+    ("queue", "PushAllTask", "exclusive unique_for_ms deadline_ms budget account unattended"),
     ("queue", "ExtendAllReply", "unread"),
     ("queue", "FinishReply", "unread"),
     ("queue", "CancelReply", "compensating"),
@@ -30,9 +34,15 @@ const ADDED: &[(&str, &str, &str)] = &[
     ("queue", "SuspendWait", "question options to hold cancel inside seen input details schema"),
     ("queue", "SuspendReply", "news left_ms cancelling"),
     ("queue", "EmitChunk", "inside"),
-    ("queue", "ShowReply", "question_id details schema exclusive"),
+    ("queue", "ShowReply", "question_id details schema exclusive account"),
     ("queue", "StepsStep", "number order input inside form tries reopened hold_fence"),
     ("queue", "StepsReply", "warnings cancel_grace_ms waiting"),
+    ("queue", "Limit", "requests tokens"),
+    ("queue", "LimitsLimit", "requests tokens"),
+    ("space", "PendingReply", "own_cost shared_cost kept"),
+    ("fleet", "Budget", "monthly unattended"),
+    ("fleet", "ShowBudget", "monthly unattended"),
+    ("fleet", "SpentAccount", "month held estimated unpriced budget"),
 ];
 
 /// The members with which a struct was released.

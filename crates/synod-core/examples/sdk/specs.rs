@@ -51,6 +51,8 @@ pub struct Member {
     pub past: bool,
     /// The possible values of a text; empty if any text is valid.
     pub choices: &'static [&'static str],
+    /// Whether it also takes dollars: a cost as text, or a budget as a number.
+    pub takes_dollars: bool,
 }
 
 /// The type of a member in JSON.
@@ -128,7 +130,17 @@ impl Walk<'_> {
                 // In replies, the value of something that does not exist is null.
                 let required = field.required() || self.reply && matches!(field.kind, Kind::Json);
                 let choices = if let Kind::Choice(words) = field.kind { words } else { &[] };
-                members.push(Member { name: field.name, about, holds, required, past: false, choices });
+                let takes_dollars =
+                    !self.reply && (field.is_money() && base == "Budget" || field.is_budget());
+                members.push(Member {
+                    name: field.name,
+                    about,
+                    holds,
+                    required,
+                    past: false,
+                    choices,
+                    takes_dollars,
+                });
                 continue;
             };
             // The fields of the earlier message replace this field.
@@ -139,6 +151,7 @@ impl Walk<'_> {
                 required: true,
                 past: true,
                 choices: &[],
+                takes_dollars: false,
             };
             let mut past = vec![
                 sent("from", "The agent that sent it.", Holds::Text),
@@ -167,6 +180,11 @@ impl Walk<'_> {
                 Holds::List(Box::new(Holds::Record(self.inner(name, field, fields))))
             }
             Kind::List(of) => Holds::List(Box::new(self.holds(base, field, *of))),
+            // It was released under the name of a later verb.
+            Kind::Record(fields) if field.is_budget() => {
+                let (name, about) = ("FinishUsage", "What a task has used, or may use.");
+                Holds::Record(self.record(name, name.into(), about.into(), fields))
+            }
             Kind::Record(fields) => {
                 Holds::Record(self.inner(format!("{base}{}", camel(field.name)), field, fields))
             }

@@ -192,7 +192,11 @@ fn kind(member: &Member) -> String {
         let choices: Vec<String> = member.choices.iter().map(|choice| format!("\"{choice}\"")).collect();
         return choices.join(" | ");
     }
-    of(&member.holds)
+    match &member.holds {
+        Holds::Record(name) if member.takes_dollars => format!("{name} | number | `$${{number}}`"),
+        _ if member.takes_dollars => "number | `$${number}`".into(),
+        holds => of(holds),
+    }
 }
 
 fn of(holds: &Holds) -> String {

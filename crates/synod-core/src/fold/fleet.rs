@@ -14,15 +14,41 @@ use crate::machines::{Of, Question, Rank, Spent, lock, queue};
 use crate::reaction::Reaction;
 use crate::refusal::{self, Code, Consequence, Reason, Refusal};
 use crate::registry::Command;
+use crate::rules::Rules;
 use crate::spec::Spec;
 
 impl Fold {
+    /// After an upgrade: applies new rules to the budgets and credentials that exist.
+    pub(super) fn adapt(&mut self, before: Rules) {
+        let rules = self.settings().rules();
+        let narrows = !before.budgets_by_counter() && rules.budgets_by_counter();
+        if narrows || !before.admits_calls() && rules.admits_calls() {
+            let moment = Timestamp { index: self.index.next(), time: self.time };
+            let (at, out) = (At::of(moment, self.space.settings.get()), &mut self.out);
+            self.machines.with_fleet(|fleet| fleet.review_all(at, out));
+            if narrows {
+                self.narrow_enrolled();
+            }
+            self.note_budgets();
+            self.follow(moment);
+            self.commit();
+        }
+    }
+
     /// Refuses to limit what does not exist: probably a typing error.
     pub(super) fn check_target(&self, command: &Command<'_>) -> Result<(), Refusal> {
         if let Command::Fleet(fleet::Command::Budget(budget)) = command
             && let (Of::Task, Some(Ok(task))) = (budget.of, budget.name.map(|name| name.parse().map(Serial)))
         {
             return match self.machines.queue.root_of(task) {
+                _ if self
+                    .machines
+                    .queue
+                    .payers(task)
+                    .contains(&(Of::Task as u32, task.to_string().into())) =>
+                {
+                    Ok(())
+                }
                 root if root != task => Err(refusal::conflict(format!(
                     "task {task} shares the budget of task {root}, which led to it; set that one"
                 ))),
@@ -77,10 +103,16 @@ impl Fold {
             if let Some(lost) = late {
                 self.machines.forget_lost(*lost);
             }
-            let accounts: Vec<_> = self.own_accounts().into_iter().chain(places.iter().cloned()).collect();
+            let accounts: Vec<_> = self
+                .own_accounts()
+                .into_iter()
+                .chain(places.iter().cloned())
+                .map(|(of, name)| (of as u32, name))
+                .collect();
             let at = At::of(moment, self.space.settings.get());
             let (name, out) = (&self.memo.caller.name, &mut self.out);
-            self.machines.with_fleet(|fleet| fleet.charge(&accounts, usage, name, at, out));
+            out.event(&fleet::UsageReported::of(name, usage.sums()));
+            self.machines.with_fleet(|fleet| fleet.charge(&accounts, usage, at, out));
         }
     }
 

@@ -50,8 +50,16 @@ impl Fold {
         let credential = machines.agent.principal_of(name).unwrap_or(principal);
         let (stop, recalled) = self.stop_for(name, credential);
         let queues = asked.queues.iter().copied().filter(|queue| rights.reaches("queue", queue));
-        let left = self.left_for(name, credential, queues, rights.prefixes.is_empty());
-        Ok(PendingShown { pending, stop: stop.map(Into::into), recalled, left })
+        let [left, own, shared] = self.left_for(name, credential, queues, rights.prefixes.is_empty());
+        Ok(PendingShown {
+            pending,
+            stop: stop.map(Into::into),
+            recalled,
+            left: Some(left).filter(|left| *left != Usage::default()),
+            own_cost: own.cost,
+            shared_cost: shared.cost,
+            kept: shared.cost.map(|_| machines.agent.kept_count()),
+        })
     }
 
     /// Answers `space.lost`.
@@ -81,14 +89,14 @@ impl Fold {
         Ok(())
     }
 
-    /// What an agent may still spend. A queue whose budget is used up hands out nothing, so it does not count.
+    /// What an agent may still spend: of all budgets, of its own, and of those that it shares. A queue whose budget is used up hands out nothing, so it does not count.
     fn left_for<'q>(
         &self,
         agent: &'q str,
         principal: &str,
         queues: impl Iterator<Item = &'q str>,
         sees_all: bool,
-    ) -> Option<Usage> {
+    ) -> [Usage; 3] {
         let (fleet, line) = (&self.machines.fleet, self.line_of(principal));
         let at = At::of(self.moment(), self.settings());
         let mut accounts = vec![(Of::Agent, agent)];
@@ -101,7 +109,8 @@ impl Fold {
             accounts.extend([(Of::Space, ""), (Of::Task, "")]);
             accounts.extend(line.iter().map(|name| (Of::Credential, &**name)));
         }
-        Some(fleet.left(&accounts, at)).filter(|left| *left != Usage::default())
+        let shared: Vec<_> = accounts[1..].iter().copied().filter(|(of, _)| *of != Of::Task).collect();
+        [&accounts, &accounts[..1], &shared].map(|accounts| fleet.left(accounts, at))
     }
 
     /// The pause or budget that stops an agent, and whether it takes back what the agent holds.

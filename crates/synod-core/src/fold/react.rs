@@ -2,14 +2,21 @@
 
 use super::{Fold, REACTIONS_DEEP, deferred};
 use crate::ids::Timestamp;
+use crate::machines::Matter;
 use crate::reaction::{Hook, HookChange, Reaction};
 
 impl Fold {
     /// Handles reactions, then grants, then their effects on waiting requests.
     pub(super) fn follow(&mut self, moment: Timestamp) {
-        for _ in 0..REACTIONS_DEEP {
+        // The end of a run loses holds, whose estimates can end further runs.
+        let rounds = if self.settings().rules().admits_calls() { 8 * REACTIONS_DEEP } else { REACTIONS_DEEP };
+        for _ in 0..rounds {
+            // The machines must know of all budgets and answers first.
+            if self.out.reactions.is_empty() && self.has_budget_news(moment) {
+                self.tend_budgets(moment);
+            }
             self.ask_open_questions(moment);
-            if self.out.reactions.is_empty() {
+            if self.out.reactions.is_empty() && !self.has_budget_news(moment) {
                 break;
             }
             for reaction in std::mem::take(&mut self.out.reactions) {
@@ -40,6 +47,9 @@ impl Fold {
                     Reaction::Hook(hook) => self.allowed(hook),
                     reaction => reaction,
                 };
+                if let Reaction::Decided { matter: Matter::Price, subject, yes: false, by } = &reaction {
+                    self.refuse_unpriced(subject, &by.agent, moment);
+                }
                 if let Reaction::SessionEnded { session, .. } = reaction {
                     self.end_waits_of(session);
                 }
@@ -51,6 +61,7 @@ impl Fold {
         if !self.out.reactions.is_empty() {
             self.follow_hooks(moment);
         }
+        self.out.starved.clear();
         self.close_answered();
     }
 

@@ -7,6 +7,7 @@ use crate::effects::{Outcome, What};
 use crate::entry::Envelope;
 use crate::ids::{Index, Serial, Timestamp};
 use crate::machine::{Caller, Context, Done, Verdict};
+use crate::machines::fleet::Command as Fleet;
 use crate::machines::{agent, schedule, space as verbs};
 use crate::refusal::{self, Reason, Refusal};
 use crate::registry::Command;
@@ -250,6 +251,8 @@ impl Fold {
         let Limits { needs_yes, stop, barred, late } = self.check_limits(command, may_wait)?;
         self.effort.spend(self.effort_of(command))?;
         match command {
+            Command::Fleet(Fleet::Reserve(reserve)) => return self.reserve(reserve, ticket, may_wait),
+            Command::Fleet(Fleet::Settle(settle)) => return self.settle_call(settle),
             Command::Lock(_) => self.machines.inherit_locks(&self.memo.caller, self.time),
             // The tasks of the run come from the task of the agent that fires it.
             Command::Schedule(schedule::Command::Fire(_)) if self.settings().rules().checks_causes() => {
@@ -275,6 +278,9 @@ impl Fold {
             Some(of_queue) => self.machines.apply(&cx, &of_queue, &mut self.out),
             None => self.machines.apply(&cx, command, &mut self.out),
         };
+        if let Command::Fleet(Fleet::Budget(_)) = command {
+            self.note_budgets();
+        }
         done.map_err(|refusal| self.explain(refusal, late))
     }
 

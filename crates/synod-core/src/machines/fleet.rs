@@ -3,6 +3,7 @@
 //! ```text
 //!   pause   space · agent · credential         no new work; what is held comes back, or is finished
 //!   budget  space · queue · agent · … · task   usage adds up ─▶ used up: nothing more is handed out, a person is asked
+//!   hold    the estimate of a call             granted while spent + held is below every limit
 //!   protect command · prefix                   carried out only after a person's yes
 //!   alert   agent                              gets a message for each question that people have to answer
 //! ```
@@ -12,25 +13,31 @@
 //!
 //! Handled elsewhere: limits for what one task or credential may push (`queue`), replies and failures of agents (`mail`, `queue`), limits of the space (settings).
 
+mod accounts;
 mod ask;
 mod budget;
+mod holds;
 mod pause;
 mod protect;
 mod vocabulary;
 
+pub(crate) use crate::reaction::Allowance;
+pub(crate) use accounts::{AccountKey, kind};
+pub(crate) use holds::Call;
 pub(crate) use pause::target;
 pub use vocabulary::*;
 
 use crate::deferred::Deferred;
-use crate::ids::{Millis, Serial, Timestamp};
-use crate::machine::{Context, Hooks, Out, Verdict, View};
+use crate::ids::{Index, Millis, Serial, Timestamp};
+use crate::machine::{Context, Hooks, Out, Unpark, Verdict, View};
 use crate::machines::{Halt, Matter, Of, Sums, Usage};
 use crate::reaction::Reaction;
 use crate::refusal::Refusal;
 use crate::rules::Rules;
 use crate::settings::Settings;
-use crate::tables::{Bodies, Body, Map, Table, Timers};
+use crate::tables::{Bodies, Body, Map, Ordered, Table, Timers};
 use crate::{machine, record, tables};
+use accounts::{Account, Tab};
 
 record! {
     /// A pause. Queues keep their own; it is listed here too.
@@ -56,19 +63,10 @@ record! {
         total: Option<Usage>,
         /// On one day.
         daily: Option<Usage>,
-    }
-    /// What was spent.
-    #[derive(Copy, Default)]
-    pub(crate) struct Account {
-        total: Sums,
-        /// Number of the day that `today` is about, since 1970.
-        day: u64,
-        /// The usage of that day.
-        today: Sums,
-        /// What people have allowed beyond the budget.
-        more: Sums,
-        /// The same for that day.
-        more_today: Sums,
+        /// In one month.
+        monthly: Option<Usage>,
+        /// Whether a run that needs more ends, without a question.
+        ends: bool,
     }
 }
 
@@ -99,6 +97,21 @@ tables! {
         decided_keys: Table<[u8; 16]>,
         /// Agents that get a message for each question.
         alerted: Map<Box<str>, ()>,
+    } later {
+        /// Months, holds and estimates of accounts.
+        tabs: Map<(u32, Box<str>), Tab>,
+        /// The budgets that pushes have set, by task.
+        allowances: Table<Allowance>,
+        /// Holds; lost ones stay for a late report.
+        holds: Table<Call>,
+        /// (fence, hold): the holds of each lease.
+        holds_of: Ordered<(Serial, Serial)>,
+        /// Calls that wait, by ticket.
+        line: Table<Call>,
+        /// When holds are lost or deleted, and when the line is served. The fold handles them.
+        lapses: Timers,
+        /// Until when people have allowed calls without a price, by model.
+        excused: Map<Box<str>, Millis>,
     }
 }
 
@@ -107,8 +120,8 @@ machine!(Fleet = 15 "fleet");
 /// The time and the rules by which budgets are judged.
 #[derive(Clone, Copy)]
 pub(crate) struct At {
-    now: Millis,
-    rules: Rules,
+    pub now: Millis,
+    pub rules: Rules,
 }
 
 impl At {
@@ -126,13 +139,21 @@ impl Hooks for Fleet {
     }
 
     fn due(&self) -> Option<Millis> {
-        self.tables.midnight.due()
+        self.tables.midnight.due().into_iter().chain(self.tables.lapses.due()).min()
+    }
+
+    fn unpark(&mut self, ticket: Index, why: Unpark, out: &mut Out) {
+        self.end_wait(ticket, why, out);
     }
 
     fn react(&mut self, reaction: &Reaction, moment: Timestamp, settings: &Settings, out: &mut Out) {
         match reaction {
             Reaction::Decided { matter, subject, yes, by } => {
                 self.decided(*matter, subject, *yes, by, At::of(moment, settings), out);
+            }
+            Reaction::Allowed { task, allowance } => self.tables.allowances.put(*task, allowance.clone()),
+            Reaction::Paced | Reaction::Unasked { matter: Matter::Budget | Matter::Price, .. } => {
+                self.serve_at(moment.time)
             }
             Reaction::QueuePaused { queue, halt, gently } => {
                 let key = (Of::Queue as u32, queue.clone());
@@ -165,6 +186,7 @@ impl Hooks for Fleet {
 
     #[cfg(debug_assertions)]
     fn check(&self) {
+        self.check_holds();
         let tables = &self.tables;
         assert_eq!(
             tables.midnight.is_empty(),

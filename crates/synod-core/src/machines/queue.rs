@@ -21,7 +21,7 @@
 //!
 //! Handled elsewhere: the meaning of a body (opaque here), the liveness of workers (`agent` reports ended sessions), retried pushes (request keys make every command idempotent).
 //!
-//! Modules, in the order of a task's life: `vocabulary`, `rows`, `push`, `origin` (limits for what tasks and credentials cause), `claim`, `hold` (commands of the holder), `life` (state transitions), `blame` (failing workers, outages), `presence` (killed workers), `limit` (rate limits), `run` (steps, waits, children, output), `continuation` (work that goes on in another task), `expose` (cards), `call` (tasks whose pusher can be asked and notified), `outsider` (the role `caller`), `keep` (what outlasts retention), `wake`, `manage` (commands for operators), `decide` (questions of guards), `ask`, `why`, `check`.
+//! Modules, in the order of a task's life: `vocabulary`, `rows`, `push`, `origin` (limits for what tasks and credentials cause), `claim`, `hold` (commands of the holder), `life` (state transitions), `blame` (failing workers, outages), `presence` (killed workers), `limit` and `pace` (rate limits for claims and for calls), `payers` (budgets of runs and customers), `run` (steps, waits, children, output), `continuation` (work that goes on in another task), `expose` (cards), `call` (tasks whose pusher can be asked and notified), `outsider` (the role `caller`), `keep` (what outlasts retention), `wake`, `manage` (commands for operators), `decide` (questions of guards), `ask`, `why`, `check`.
 
 mod ask;
 mod blame;
@@ -38,6 +38,8 @@ mod limit;
 mod manage;
 mod origin;
 mod outsider;
+mod pace;
+mod payers;
 mod presence;
 mod push;
 mod rows;
@@ -243,6 +245,27 @@ tables! {
         left: Ordered<Serial>,
         /// When the leases of withdrawn ones end.
         absent: Timers,
+    } later {
+        /// The customer and the pushed budgets that pay for a task.
+        payers: Table<Vec<(u32, Box<str>)>>,
+        /// The reverse.
+        payees: Map<((u32, Box<str>), Serial), ()>,
+        /// What used up budgets have spent, in words.
+        spent: Map<(u32, Box<str>), Box<str>>,
+        /// 1 if the fleet has budgets besides those of pushes.
+        has_budgets: Cell<u64>,
+        /// Tasks that a budget has cancelled, and that may still compensate.
+        winding_up: Ordered<Serial>,
+        /// What calls wait for, by task and ticket.
+        waiting_calls: Map<(Serial, Serial), Box<str>>,
+        /// The fences of leases with holds that this request has ended.
+        ended_leases: Ordered<Serial>,
+        /// The pushed budgets whose last task it has deleted.
+        deleted_runs: Ordered<Serial>,
+        /// The rate limits that count calls.
+        paces: Table<pace::Pace>,
+        /// Their newest calls, by limit and hold: until when each counts, and its tokens.
+        paced: Map<(Serial, Serial), (Millis, u64)>,
     }
 }
 
@@ -294,7 +317,7 @@ impl Hooks for Queues {
     }
 
     fn due(&self) -> Option<Millis> {
-        let orphans = (!self.tables.orphans.is_empty()).then_some(Millis(0));
+        let orphans = (!self.tables.orphans.is_empty() || self.has_ends()).then_some(Millis(0));
         let Tables { timers, keep, reopen, deadlines, unique_ends, absent, .. } = &self.tables;
         [orphans, timers.due(), keep.due(), reopen.due(), deadlines.due(), unique_ends.due(), absent.due()]
             .into_iter()
@@ -345,6 +368,9 @@ impl Hooks for Queues {
             }
             Reaction::Orphaned => self.sweep(moment.time, settings, &mut { settings.wake_max }, out),
             Reaction::Watched { task } => self.watch(*task, out),
+            Reaction::Overspent { of, name, spent } => self.note_spent(*of, name, Some(spent)),
+            Reaction::NoMore { of, name } => self.press_again(&(*of as u32, name.clone()), moment.time, out),
+            Reaction::CallLeft { task, ticket } => self.note_call(*task, *ticket, None, out),
             Reaction::Budget { of, name, used_up } => {
                 self.obey((*of, name), used_up.as_deref(), moment.time, settings, out)
             }

@@ -79,13 +79,18 @@ impl Machines {
         }
     }
 
-    fn places_of_task(&self, task: Serial) -> Places {
+    pub(crate) fn places_of_task(&self, task: Serial) -> Places {
         let mut places = vec![
             (Of::Queue, self.queue.queue_of(task).into()),
             (Of::Task, self.queue.root_of(task).to_string().into()),
         ];
         if let Some(caller) = self.queue.outsider_of(task) {
             places.extend([(Of::Agent, caller.into()), (Of::Credential, caller.into())]);
+        }
+        for payer in self.queue.payers(task).iter().map(|key| (fleet::kind(key), key.1.clone())) {
+            if !places.contains(&payer) {
+                places.push(payer);
+            }
         }
         places
     }

@@ -201,6 +201,7 @@ impl Life {
         };
         let principal = if how.is_multiple_of(41) { "red" } else { OWNER };
         let (name, json) = match what % 216 {
+            n @ (0..26 | 161..172) if (how / 19).is_multiple_of(5) => self.about_money(n % 8, how),
             n @ 0..26 => self.about_tasks(n, how),
             n @ 26..36 => keys::about_keys(n - 26, how),
             n @ 36..41 => about_agents(n - 36, how),

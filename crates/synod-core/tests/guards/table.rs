@@ -36,6 +36,7 @@ const COMMANDS: &[(&str, &str)] = &[
     ("", "queue.step queue.suspend queue.emit queue.restart queue.annotate queue.attend"),
     ("", "topic.ack topic.ack_all topic.nack topic.extend topic.leave"),
     ("", "fleet.pause fleet.resume fleet.budget fleet.protect fleet.unprotect fleet.alert fleet.spend"),
+    ("", "fleet.reserve fleet.settle"),
     (
         "",
         "space.txn space.set space.grant space.revoke space.accept_clock space.enroll space.redact space.upgrade",

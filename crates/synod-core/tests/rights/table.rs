@@ -81,6 +81,8 @@ pub const COMMANDS: &[Row] = &[
     ("fleet.protect", r#"{"command":"kv.put","prefix":"~/k"}"#, "* i - - - -"),
     ("fleet.unprotect", r#"{"command":"kv.put","prefix":"~/k"}"#, "* i - - - -"),
     ("fleet.spend", r#"{"usage":{"tokens":1}}"#, "* * * * - -"),
+    ("fleet.reserve", r#"{"usage":{"tokens":1}}"#, "* * * * - -"),
+    ("fleet.settle", r#"{"usage":{"tokens":1}}"#, "* * * * - -"),
     ("fleet.alert", r#"{"agent":"~/ann"}"#, "* i - - - -"),
     // journal
     ("journal.append", r#"{"journal":"~/j-1","events":[{"type":"T","data":1}]}"#, "* i * i - -"),

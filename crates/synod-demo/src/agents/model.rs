@@ -50,6 +50,14 @@ impl Model {
         Model { file, pace }
     }
 
+    /// The tokens and the cost that a call will have.
+    pub fn estimate(prompt: &str) -> (u64, u64) {
+        SCRIPT
+            .iter()
+            .find(|(own, ..)| *own == prompt)
+            .map_or((0, 0), |(_, tokens, _)| (*tokens, tokens * PRICE))
+    }
+
     pub fn call(&self, prompt: &str) -> io::Result<Answer> {
         let (_, tokens, text) =
             *SCRIPT.iter().find(|(own, ..)| *own == prompt).ok_or(io::ErrorKind::InvalidInput)?;

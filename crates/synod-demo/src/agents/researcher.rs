@@ -55,12 +55,11 @@ impl Researcher {
     /// One call of the model as a step. The report is emitted word by word.
     async fn think(&self, run: &Run, name: &str, prompt: &str) -> Result<String, Failure> {
         let call = |step: synod_client::RunningStep| async move {
+            let usage =
+                |tokens, cost| FinishUsage { tokens: Some(tokens), cost: Some(cost), ..Default::default() };
+            let (tokens, cost) = Model::estimate(prompt);
+            let hold = step.reserve(usage(tokens, cost)).await?;
             let answer = self.model.call(prompt)?;
-            step.used(FinishUsage {
-                tokens: Some(answer.tokens),
-                cost: Some(answer.cost),
-                ..Default::default()
-            });
             let words: Vec<&str> = answer.text.split_inclusive(' ').collect();
             for (nth, word) in words.iter().enumerate() {
                 tokio::time::sleep(answer.takes / words.len() as u32).await;
@@ -71,6 +70,7 @@ impl Researcher {
                     }
                 }
             }
+            hold.settle(usage(answer.tokens, answer.cost)).await?;
             Ok(answer.text.to_owned())
         };
         run.step(name, call).await

@@ -159,7 +159,10 @@ fn task(cx: &Cx, shown: &ShowReply, row: &Value) -> String {
             format!("leased to {} since {since}", word(shown.holder.as_deref().unwrap_or_default()))
         }
         ("parked", _) => format!(
-            "waits for a person to answer: {}",
+            "waits for a person to answer{}: {}",
+            row["question_id"]
+                .as_u64()
+                .map_or(String::new(), |id| format!(" (`synod answer {number} ANSWER --question {id}`)")),
             short(shown.question.as_deref().unwrap_or_default(), 200)
         ),
         ("done", Some(by)) => format!("done by {} at {}", word(by), at(shown.at)),

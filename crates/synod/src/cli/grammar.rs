@@ -46,11 +46,6 @@ pub fn spec(machine: &str, verb: &str) -> &'static Spec {
     catalogue::find(machine, verb).expect("the catalogue has the verbs that are called by name")
 }
 
-/// Whether a number is money, in thousandths of a cent.
-pub fn is_money(field: &Field) -> bool {
-    field.name == "cost" && field.about.contains("thousandths of a cent")
-}
-
 /// A catalogue name as spelled on the command line.
 pub fn spelling(name: &str) -> String {
     name.replace('_', "-")
@@ -229,7 +224,7 @@ fn about(field: &Field) -> String {
         Kind::Text | Kind::Bytes => " bytes",
         Kind::List(_) => " items",
         _ if field.name.ends_with("_ms") => " ms; also 30s, 5m, 2h",
-        _ if is_money(field) => "; also $1.50",
+        _ if field.is_money() => "; also $1.50",
         _ => "",
     };
     format!("{text} [{min} to {max}{unit}]")

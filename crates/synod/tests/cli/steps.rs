@@ -68,6 +68,19 @@ fn a_loop_stops_within_one_step_of_its_budget() {
 }
 
 #[test]
+fn parallel_steps_of_the_shell_reserve_first_and_may_settle_themselves() {
+    let house = House::open();
+    let task = house.ask("queue push q --budget $1 --unattended")["task"].to_string();
+    let script = r#"export real='{"cost":"$0.25"}'; for n in 1 2 3 4 5 6 7 8; do
+        synod step s$n --usage '{"cost":"$0.30"}' -- sh -c 'echo >> calls; synod fleet settle $real $SYNOD_HOLD' &
+    done; wait; exit 75"#;
+    drain(&house, script);
+    let shown = house.ask(&format!("queue show {task}"));
+    assert_eq!((house.lines("calls").len(), &shown["usage"]["cost"]), (4, &json!(100_000)));
+    assert_eq!(shown["state"], "cancelled");
+}
+
+#[test]
 fn the_overview_shows_steps_and_children() {
     let house = House::open();
     let task = push(&house);

@@ -41,6 +41,16 @@ fn no_turn_starts_on_a_budget_that_a_running_turn_has_used_up() {
 }
 
 #[test]
+fn parallel_turns_share_what_is_left() {
+    let house = House::open();
+    house.ask("fleet budget space --cost $1");
+    (0..4).for_each(|n| drop(house.ask(&format!("queue push work {n}"))));
+    let turn = "synod queue claim work; echo $SYNOD_COST_LEFT >> shares; exec sleep 100";
+    let _keeper = keep(&house, "wren --slots 4 --price input=3,output=15", turn);
+    assert_eq!(has_lines(&house, "shares", 4), ["25000"; 4]);
+}
+
+#[test]
 fn a_budget_for_cost_that_cannot_be_enforced_is_reported_at_the_start() {
     let shop = Shop::new();
     shop.sh("synod fleet budget space --cost '$1'");

@@ -80,6 +80,8 @@ fn scene() -> (Api, Vec<(&'static str, Value)>) {
     let index =
         run("journal.append", json!({"journal": "j-1", "events": [{"type": "a", "data": 0}]}))["index"]
             .take();
+    run("fleet.budget", json!({"of": "space", "calls": 1}));
+    run("fleet.reserve", json!({"usage": {"calls": 1}}));
     let mut waits = vec![
         ("agent.heartbeat", json!({})),
         ("auction.attend", json!({"market": "m"})),
@@ -87,6 +89,7 @@ fn scene() -> (Api, Vec<(&'static str, Value)>) {
         ("ballot.await", json!({"ballot": ballot})),
         ("election.campaign", json!({"election": "e"})),
         ("election.observe", json!({"election": "e", "after": term})),
+        ("fleet.reserve", json!({"usage": {}})),
         ("journal.all", json!({"pattern": "none*"})),
         ("journal.category", json!({"category": "j", "after": index.to_string()})),
         ("journal.read", json!({"journal": "j", "from": 1})),

@@ -35,6 +35,9 @@ from ._errors import (
     UnavailableError,
     UnknownError,
 )
+from ._meter.purse import Reservation
+from ._meter.recorded import step
+from ._meter.switch import meter
 from ._record import Page, Record, Reply
 from ._replay.steps import Child, StepError, Suspended, TaskCancelled
 from ._transport.events import Event, Events
@@ -106,6 +109,7 @@ __all__ = [
     "Record",
     "Refusal",
     "Reply",
+    "Reservation",
     "Rule",
     "Scale",
     "SetupError",
@@ -129,6 +133,8 @@ __all__ = [
     "group_worker",
     "leader",
     "mail_worker",
+    "meter",
     "run",
+    "step",
     "worker",
 ]

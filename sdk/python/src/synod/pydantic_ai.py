@@ -32,7 +32,7 @@ from pydantic_ai.durable_exec import (
 )
 
 from ._adapters import adapt as _adapt
-from ._adapters import notes, versions
+from ._adapters import metering, notes, outputs, versions
 from ._adapters.history import Wanted, turn_of
 from ._errors import StreamError
 from ._replay.steps import StepError, Suspended
@@ -133,6 +133,17 @@ class Durability(BaseDurabilityCapability[Any]):
                 await _adapt.on_thread(asked.write)
             raise
 
+    async def wrap_output_process(self, ctx: RunContext[Any], *, output_context: Any, output: Any, handler: Any) -> Any:
+        """Record what output functions and validators return."""
+        task, run = _adapt.recording_task(), _adapt.current_agent()
+        if not task or not run or ctx.partial_output:
+            return await handler(output)
+        if not output_context.has_function and not versions.member(
+            "pydantic-ai-slim", self.agent, "_output_validators"
+        ):
+            return await handler(output)
+        return await outputs.processed(task, run.name, output, handler)
+
     async def handle_deferred_tool_calls(
         self, ctx: RunContext[Any], *, requests: DeferredToolRequests
     ) -> DeferredToolResults | None:
@@ -168,7 +179,7 @@ class _Backend(JournalCallableOperationBackend[None]):
         async def counted() -> object:
             result = await body()
             if isinstance(operation_id, (ModelRequestId, ModelCompactMessagesId)):
-                _adapt.count_tokens(_tokens(result))
+                _count(result)
             if isinstance(operation_id, ModelRequestId) and operation_id.streaming and _is_cut(result):
                 raise StreamError
             return result
@@ -193,6 +204,12 @@ class _Backend(JournalCallableOperationBackend[None]):
             what = name.removeprefix(f"{self._agent}__")
         run = _adapt.current_agent()
         return " ".join(filter(None, [run.name if run else self._agent, what, context and context.tool_call_id]))
+
+
+def _count(encoded: Any) -> None:
+    response = encoded.get("response", encoded)
+    counts = ((response.get("usage") or {}).get(f"{kind}_tokens", 0) for kind in ("input", "output", "cache_read"))
+    metering.count(response.get("model_name"), *counts)
 
 
 def _tokens(encoded: Any) -> int:

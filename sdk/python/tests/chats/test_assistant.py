@@ -26,7 +26,7 @@ def url(request: Any, tmp_path: Path) -> Iterator[str]:
         (folder / "node_modules/synod").symlink_to(sdk)
         subprocess.run(["npm", "run", "prepare"], cwd=folder, check=True)
     env = {**os.environ, "PATH": f"{Path(os.environ['SYNOD']).parent}:{os.environ['PATH']}"}
-    command = [sys.executable, folder / "main.py", "--port", "0", *request.param]
+    command = [sys.executable, folder / "main.py", "--port", "0", "--daily", "0.00028", *request.param]
     with subprocess.Popen(command, env=env, cwd=folder, stdout=subprocess.PIPE, text=True) as main:
         try:
             yield main.stdout.readline().split()[1]
@@ -54,6 +54,9 @@ def test_a_chat_survives_reloads_and_asks_before_a_refund(url: str) -> None:
         page.get_by_role("button", name="yes").dblclick()
         expect(page.locator(".reply")).to_have_text([first, re.compile(r"Order 7 is refunded, .* else\?")])
         expect(page.locator(".aside")).to_have_count(2)
+        page.get_by_label("Message").fill("And order 8?")
+        page.keyboard.press("Enter")
+        expect(page.get_by_text("The budget for this chat is used up.")).to_be_visible()
         stranger, task = browser.new_page(), page.request.get(f"{url}/turns").json()[0]["task"]
         stranger.goto(url)
         assert stranger.request.get(f"{url}/turns/{task}").status == 404

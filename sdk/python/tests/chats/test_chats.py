@@ -245,3 +245,8 @@ def test_the_approval_of_langchain_takes_yes_no_and_an_edit(client: Client, desk
             client.queue.answer(task, {"type": "edit"})
         follow(client, task, lambda _, answer=answer: answer)
     assert [effect["input"] for effect in desk.effects] == ["refund 0", "less", "refund 3"]
+
+
+def test_a_turn_whose_last_call_uses_up_its_budget_is_finished(client: Client, desk: Desk) -> None:
+    result, _ = follow(client, push(client, "look", budget={"tokens": 150}, unattended=True))
+    assert (result, len(desk.requests)) == ("[look: found]", 2)

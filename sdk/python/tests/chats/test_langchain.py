@@ -6,6 +6,7 @@ from typing import Any
 
 import pytest
 from langchain.agents import create_agent, middleware
+from langchain_core.language_models import FakeListChatModel
 from langchain_core.tools import tool
 from test_durable_langgraph import Scripted, handler, play
 from test_steps import text
@@ -127,3 +128,32 @@ def test_a_summary_replaces_the_history_and_is_no_output(client: Client) -> None
         turns = [list(client.queue.follow(client.queue.push("work", body).task)) for body in "abcd"]
     assert [turn[-1].result for turn in turns[1::2]] == [["Help.", "a", "b"], ["Help.", "in short", "c", "d"]]
     assert not any(map(text, turns))
+
+
+def test_a_limit_in_a_thread_counts_across_a_wait_but_not_across_turns(client: Client) -> None:
+    calls, limit = Counter[str](), middleware.ModelCallLimitMiddleware(run_limit=2, exit_behavior="error")
+
+    def turn(thread: str, turns: list[str]) -> Any:
+        graph = agent(calls, turns, APPROVAL, limit)
+
+        async def chat(_: AsyncTask) -> None:
+            await run(graph, {"messages": ["a"]}, {"configurable": {"thread_id": thread}})
+
+        return chat
+
+    assert [play(client, turn("short", []))[1].state for _ in range(3)] == ["done"] * 3
+    _, dead = play(client, turn("long", ["book"] * 3), "yes", "yes")
+    assert (dead.state, calls["model"]) == ("dead", 5)
+
+
+def test_a_model_with_the_tag_nostream_is_quiet(client: Client) -> None:
+    async def think() -> str:
+        for word, tags in ("secret", ["nostream"]), ("aloud", []):
+            await FakeListChatModel(responses=[word]).ainvoke(word, {"tags": tags})
+        return ""
+
+    async def chat(_: AsyncTask) -> None:
+        await run(agent(Counter(), ["think"], tools=[think]), {"messages": ["a"]}, emit=True)
+
+    with working(client, chat):
+        assert text(list(client.queue.follow(client.queue.push("work").task))) == "aloud"

@@ -10,12 +10,9 @@ import { step as recorded } from "../replay/steps.js";
 import { stringify } from "../values/json.js";
 import { TOO_LONG, troubles, verdict } from "../values/providers.js";
 import type { Task } from "../worker/task.js";
+import { type Usage, metered } from "./metering.js";
 
-type Tokens = number | { total?: number } | undefined;
-interface Usage {
-  inputTokens?: Tokens;
-  outputTokens?: Tokens;
-}
+type Count = (usage?: Usage) => void;
 
 /** A part of a reply or of a stream. */
 interface Part {
@@ -70,14 +67,17 @@ export function durableModel(
     );
   // The framework repeats a failed call with the same prompt. That is the same step: a replay makes one call for both.
   const failed = new Map<string, number>();
-  const inStep = async <Result>(call: Call, carryOut: (call: Call, step: Step) => Promise<Result>): Promise<Result> => {
+  const inStep = async <Result>(
+    call: Call,
+    carryOut: (call: Call, step: Step, count: Count) => Promise<Result>,
+  ): Promise<Result> => {
     const prompt = failed.size ? stringify(call.prompt) : "";
     const own = task.run.call("step", "step", name, failed.get(prompt));
     failed.delete(prompt);
     try {
-      const reply = (await recorded(task.run, own, (step) => carryOut(endingWith(task, call), step), {
-        isAdapted: true,
-      })) as Result;
+      const body = (step: Step) =>
+        metered(step, model.modelId, (count) => carryOut(endingWith(task, call), step, count));
+      const reply = (await recorded(task.run, own, body, { isAdapted: true })) as Result;
       task.run.replies.set(own.scope.path, task.run.replay.records.byId.get(own.id)!.order!);
       task.run.troubled.delete(own.scope.path);
       return reply;
@@ -98,16 +98,18 @@ export function durableModel(
       return model.supportedUrls;
     },
     async doGenerate(call) {
-      const reply = await inStep(call, async (call, step) => storedReply(await model.doGenerate(call), step, emits));
+      const reply = await inStep(call, async (call, step, count) =>
+        storedReply(await model.doGenerate(call), step, emits, count),
+      );
       return { ...reply, content: reply.content.map(revived), response: reply.response && revived(reply.response) };
     },
     doStream: (call) =>
       new Promise((opened, refused) => {
         const relay = new Relay();
-        const parts = inStep(call, async (call, step) => {
+        const parts = inStep(call, async (call, step, count) => {
           const source = await model.doStream(call);
           opened({ ...source, stream: relay.stream });
-          return relay.read(source.stream, step, emits);
+          return relay.read(source.stream, step, emits, count);
         });
         parts.then(
           (parts) => (relay.end(parts), opened({ stream: relay.stream })),
@@ -125,14 +127,9 @@ export function endingWith<Options extends { abortSignal?: AbortSignal }>(
   return { ...options, abortSignal: options.abortSignal ? AbortSignal.any([options.abortSignal, signal]) : signal };
 }
 
-function count(step: Step, { inputTokens, outputTokens }: Usage = {}): void {
-  const total = (tokens: Tokens): number => (typeof tokens === "object" ? tokens.total : tokens) || 0;
-  step.used({ tokens: total(inputTokens) + total(outputTokens) });
-}
-
 /** The reply without the request and the raw response, which would store the conversation again in every step. */
-function storedReply(reply: Reply, step: Step, emits: boolean): Reply {
-  count(step, reply.usage);
+function storedReply(reply: Reply, step: Step, emits: boolean, count: Count): Reply {
+  count(reply.usage);
   for (const { type, text } of reply.content) if (emits && type === "text" && text) step.emit(text);
   const { id, modelId, timestamp } = reply.response ?? {};
   return { ...reply, content: reply.content.map(stored), request: undefined, response: { id, modelId, timestamp } };
@@ -184,13 +181,13 @@ class Relay {
   );
 
   /** Reads the stream of the provider, and returns the parts to record. */
-  async read(source: ReadableStream<Part>, step: Step, emits: boolean): Promise<Part[]> {
+  async read(source: ReadableStream<Part>, step: Step, emits: boolean, count: Count): Promise<Part[]> {
     const parts: Part[] = [];
     let isHeld = false;
     let broken: Part | undefined;
     for await (const part of source) {
       if (part.type === "error") broken ??= part;
-      if (part.type === "finish") count(step, part.usage);
+      if (part.type === "finish") count(part.usage);
       if (emits && part.type === "text-delta" && part.delta) step.emit(part.delta);
       isHeld ||= ["tool-call", "finish", "error"].includes(part.type);
       const last = parts.at(-1);

@@ -57,6 +57,7 @@ export function durableTools(
       const outcome = await task.step(
         cut(`${prefix}${toolName} ${call.toolCallId}`, NAME_MAX),
         (step) => {
+          task.purse.reports.tools.add(step.scope.path!);
           step.used({ calls: 1 });
           return outcomeOf(task, tool, input, endingWith(task, call));
         },

@@ -58,7 +58,7 @@ export class Scope {
   readonly counts = new Map<string, number>();
   /** Its calls that have no outcome yet. */
   readonly calls = new Set<Call>();
-  /** The ids of its questions, which are not taken in order. */
+  /** The ids of its questions and recorded answers, which are not taken in order. */
   readonly asked = new Set<string>();
 
   constructor(
@@ -79,6 +79,8 @@ export interface Call extends Identity {
   input?: number | undefined;
   /** Waits have these; steps and spawns have none. */
   terms?: SuspendWait;
+  /** Whether it only completes paid work, and so begins also when a budget is used up. */
+  isFree?: boolean;
   inner?: Scope;
 }
 

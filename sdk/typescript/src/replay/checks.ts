@@ -1,7 +1,7 @@
 // Notices where a run cannot keep the contract of replay. That is a warning, or under `strict` the end of the task.
 
 import { FatalError } from "../errors.js";
-import { type Call, shortened } from "./call.js";
+import { type Call, type Scope, isBookkeeping, shortened } from "./call.js";
 import type { Described } from "./failures.js";
 import { isActedOn } from "./machine.js";
 import { type Shown, repetitionOf } from "./records.js";
@@ -28,6 +28,8 @@ export class Checks {
   readonly copies = new Map<Shown, "property" | "class">();
   /** What the `lock.hold` around a wait has locked. */
   readonly locks = new WeakMap<Call, string>();
+  /** The scopes in which the call of a model has found no recorded answer. */
+  readonly paidIn = new Set<Scope>();
   private readonly warnings = new Set<string>();
 
   constructor(private readonly run: Run) {}
@@ -40,8 +42,12 @@ export class Checks {
   }
 
   warn(text: string): void {
-    const { task, terms } = this.run;
-    if (terms.strict) return this.run.abort(new FatalError(text));
+    if (this.run.terms.strict) this.run.abort(new FatalError(text));
+    else this.note(text);
+  }
+
+  private note(text: string): void {
+    const { task } = this.run;
     if (this.warnings.has(text) || this.warnings.add(text).size > WARNINGS_MAX) return;
     task.holder.logger.warn(`task ${task.id}: ${text}`);
     this.tell(task.holder.queue.annotate(task.id, task.fence, { warning: shortened(text, 1_000) }));
@@ -138,6 +144,19 @@ export class Checks {
 
   /** Looks for records that a handler has left out on its way to the end. */
   returned(): void {
+    const { task, replay } = this.run;
+    for (const [id, record] of replay.records.byId) {
+      if (record.kind !== "step" || isBookkeeping(record)) continue;
+      if (record.reopened)
+        task.holder.logger.warn(
+          `task ${task.id}: the step \`${record.name}\` failed, and the run then took another way; check whether it had its effect`,
+        );
+      for (const { path, asked } of record.name.startsWith("model ") ? this.paidIn : [])
+        if (path === record.inside && !asked.has(id))
+          this.note(
+            "calls were made again, although answers are recorded; their input has changed: wrap all tools in `step`, and take the time of a prompt from `task.now`",
+          );
+    }
     const unused = this.unusedAnswer;
     if (unused && !unused.inside && !this.run.task.questions.areRead)
       this.warn(`the answer to ${shown(unused)} was not used; ${ADVICE}`);

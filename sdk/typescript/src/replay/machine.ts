@@ -40,6 +40,8 @@ export class Replay {
   /** Steps and spawns that have no outcome, and have not begun. */
   readonly fresh = new Set<Call>();
   readonly running = new Set<Call>();
+  /** Running steps that deliver their outcomes themselves. */
+  readonly unordered = new Set<object>();
   /** Waits that have no outcome. */
   readonly waits = new Set<Call>();
   /** Whether the node has yet to hear of the waits, or may end one of them now. */
@@ -163,7 +165,8 @@ export class Replay {
   }
 
   need(): Need {
-    if (this.isBusy(false) || this.ready.size) return this.waits.size || this.hasNewWaits ? "watch" : "nothing";
+    if (this.isBusy(false) || this.unordered.size || this.ready.size)
+      return this.waits.size || this.hasNewWaits ? "watch" : "nothing";
     if (this.fresh.size && this.phase === "stopping") return "release";
     return this.waits.size || this.fresh.size ? "suspend" : "nothing";
   }

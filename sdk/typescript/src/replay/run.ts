@@ -178,11 +178,12 @@ export class Run {
   }
 
   get mayBegin(): boolean {
-    if (this.task.stop !== undefined || this.task.stopping?.aborted) this.replay.enter("stopping");
+    if ((this.task.stop !== undefined && !this.task.opened?.stays) || this.task.stopping?.aborted)
+      this.replay.enter("stopping");
     return this.replay.phase === "running";
   }
 
-  private wake(): void {
+  wake(): void {
     this.tick ??= turn().then(() => {
       this.tick = undefined;
       if (!this.replay.isOver && !this.writes && !this.request) this.move();
@@ -214,10 +215,11 @@ export class Run {
     const first = replay.first();
     if (first) return this.isBehind([first[0]]) ? undefined : this.deliver(...first);
     if (this.isBehind(replay.fresh) || (replay.hasNewWaits && this.isBehind(replay.waits))) return;
-    if (replay.fresh.size && this.mayBegin) {
+    const fresh = [...replay.fresh].filter((call) => this.mayBegin || (call.isFree && replay.phase === "stopping"));
+    if (fresh.length) {
       // Steps with records inside of them replay those before anything new happens.
-      const entered = [...replay.fresh].filter((call) => replay.records.isEntered(call));
-      for (const call of entered.length ? entered : [...replay.fresh]) this.begin(call);
+      const entered = fresh.filter((call) => replay.records.isEntered(call));
+      for (const call of entered.length ? entered : fresh) this.begin(call);
       // A step may have made its first calls already.
       if (entered.length || this.tick) return this.wake();
     }
@@ -335,7 +337,8 @@ export class Run {
   }
 
   heard(reply: { stop?: string; cancelling?: boolean }): void {
-    if (reply.stop !== undefined) this.replay.enter("stopping");
+    // Paid calls without a record wait for a budget in the worker.
+    if (reply.stop !== undefined && !this.task.opened?.stays) this.replay.enter("stopping");
     if (reply.cancelling) this.replay.enter("cancelling");
     this.task.heard(reply);
   }

@@ -5,7 +5,7 @@ import { Refusal } from "../errors.js";
 import type { Payload } from "../handle.js";
 import { blake3, hex } from "../values/blake3.js";
 import type { Schema } from "../values/schema.js";
-import { addUsage, nothing } from "../values/usage.js";
+import { type Amounts, addUsage, nothing } from "../values/usage.js";
 import type { FinishUsage } from "../verbs/queue.js";
 import { Branch, type Call, Scope, pathOf } from "./call.js";
 import { isFinal } from "./halt.js";
@@ -61,6 +61,8 @@ export class Step {
   readonly branch = new Branch();
   /** @internal */
   onAbandon?: () => unknown;
+  /** @internal What its calls have reported to the node themselves. */
+  settled?: Required<FinishUsage>;
   private usage?: Required<FinishUsage>;
   private controller?: AbortController;
 
@@ -105,13 +107,20 @@ export class Step {
   }
 
   /** Counts what the step uses, like `task.used`. It is recorded with the result. */
-  readonly used = (usage: FinishUsage): void => {
+  readonly used = (given: Amounts): void => {
+    const purse = this.run.task.opened;
+    const usage = purse?.reports.beyond(this, given, purse.isOn) ?? given;
     if (this.hasEnded || this.branch.isDropped || this.run.task.lost) this.run.task.count(usage);
     else addUsage((this.usage ??= nothing()), usage);
   };
 
   /** Appends output, like `task.emit`. It is withdrawn unless the step is recorded. */
   readonly emit = (data: Payload): void => this.run.emit(data, this);
+
+  /** @internal */
+  get hasCost(): boolean {
+    return Boolean(this.usage?.cost);
+  }
 
   /** @internal */
   takeUsage(): FinishUsage | undefined {

@@ -28,6 +28,7 @@ export interface Terms extends StepOptions {
   release?: number;
   /** Whether a framework makes the call: it gets plain JSON and the original error, and a repeated call replaces its failure. */
   isAdapted?: boolean;
+  isFree?: boolean;
 }
 
 /** What has been logged about lost classes. */
@@ -63,6 +64,7 @@ export async function step(run: Run, call: Call, body: (step: Step) => unknown, 
   if (schema) checkShapes({ result: schema });
   // The branches of a framework await more than calls.
   if (terms.isAdapted) run.checks.areOn = false;
+  call.isFree = terms.isFree ?? terms.release !== undefined;
   const tries = new Tries(run, call, body, terms);
   const record = await outcome(run, call, () => tries.carryOut());
   if (record.state === "failed" && !record.resultRedacted) throw failure(run, call, record, tries.thrown, terms);
@@ -137,6 +139,7 @@ class Tries {
     try {
       const value = await this.within(step, async () => {
         if (tries && terms.retries) await this.pause(step, tries);
+        if (run.task.stop !== undefined && run.task.opened?.stays && !call.isFree) await run.task.purse.awaitBudget();
         began = performance.now();
         return this.limited(step);
       });
@@ -235,7 +238,7 @@ class Tries {
     } = this;
     const { task, replay } = run;
     const { name, occurrence, inside } = call;
-    const fields = { ...own, ...fieldsOf(call), usage: step.takeUsage(), digest, release };
+    const fields = { ...own, ...fieldsOf(call), usage: step.takeUsage(), settled: step.settled, digest, release };
     const send = (more?: Fields) => task.holder.queue.step(task.id, task.fence, name, { ...fields, ...more });
     const asBlob = async (error?: Error) => {
       if (

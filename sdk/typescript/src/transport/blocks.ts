@@ -7,6 +7,8 @@
 
 import type { Synod } from "../client/client.js";
 import { isServer } from "../find.js";
+import type { ModelStep } from "../meter/exchange.js";
+import type { Reservation } from "../meter/purse.js";
 import type { Branch } from "../replay/call.js";
 import type { Step } from "../replay/step.js";
 import type { Held } from "../worker/held.js";
@@ -27,7 +29,16 @@ export interface Block {
   hasEnded?: boolean;
 }
 
-interface Scope {
+/** What the meter knows about the running code. */
+interface Paying {
+  /** The `task.reserve` around it. */
+  readonly covering?: Reservation;
+  readonly model?: ModelStep;
+  /** Whether it sends a request that is metered already. */
+  readonly isSending?: boolean;
+}
+
+interface Scope extends Paying {
   readonly blocks: Block[];
   readonly work?: Held;
   readonly step?: Step;
@@ -42,8 +53,21 @@ function scope(): Scope {
   return storage?.getStore() ?? { blocks: [] };
 }
 
+let newest: Held | undefined;
+
+/** The work whose handler was called last, and that whose handler has started the running code. */
+export const newestWork = (): Held | undefined => newest;
+export const workAround = (): Held | undefined => storage?.getStore()?.work;
+
+export const callAround = (): Paying => scope();
+
+export function inCall<T>(paying: Paying, call: () => T): T {
+  return storage ? storage.run({ ...scope(), ...paying }, call) : call();
+}
+
 /** Calls a handler, outside of all blocks. */
 export function handling<T>(work: Held, handler: () => T): T {
+  newest = work;
   return storage ? storage.run({ blocks: [], work }, handler) : handler();
 }
 

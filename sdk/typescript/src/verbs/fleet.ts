@@ -28,10 +28,32 @@ export interface SpendUsage {
   calls?: number | undefined;
 }
 
+/** The reply to `fleet.reserve`. */
+export interface ReserveReply extends Reply {
+  /** The hold; left out if the call must not begin. */
+  hold?: number;
+  /** Why there is none. */
+  because?: string;
+  /** Whether a budget or a rate limit applies, so that the next call needs a hold too. */
+  limited: boolean;
+  /** Whether a person has to decide. Ask again with `patient` to wait for that. */
+  asked: boolean;
+  /** Whether a budget is used up. If you release the task, it waits without a worker. */
+  usedUp: boolean;
+  /** Whether the call is refused for good, and its run cancelled. */
+  ended: boolean;
+}
+
+/** The reply to `fleet.settle`. */
+export interface SettleReply extends Reply {
+  /** Whether a budget or a rate limit applies, so that the next call needs a hold. */
+  limited: boolean;
+}
+
 /** Pauses. */
 export interface ShowPaused {
   /** The kind of thing that it applies to. */
-  of: "space" | "queue" | "pipeline" | "agent" | "credential" | "task";
+  of: "space" | "queue" | "pipeline" | "agent" | "credential" | "task" | "account" | "model";
   /** The name. */
   name?: string;
   /** The agent that ordered it. */
@@ -59,13 +81,17 @@ export interface ShowBudgetTotal {
 /** The budgets. */
 export interface ShowBudget {
   /** The kind of thing that it applies to. */
-  of: "space" | "queue" | "pipeline" | "agent" | "credential" | "task";
+  of: "space" | "queue" | "pipeline" | "agent" | "credential" | "task" | "account" | "model";
   /** What it is for; left out if it applies to each one. */
   name?: string;
   /** The limit in total. */
   total?: ShowBudgetTotal;
   /** The limit for each day. */
   daily?: ShowBudgetTotal;
+  /** The limit for each month. */
+  monthly?: ShowBudgetTotal;
+  /** Whether a run that needs more is cancelled without a question. */
+  unattended: boolean;
 }
 
 /** The protected. */
@@ -103,7 +129,7 @@ export interface ShowReply extends Reply {
 /** The accounts. */
 export interface SpentAccount {
   /** The kind of thing that it applies to. */
-  of: "space" | "queue" | "pipeline" | "agent" | "credential" | "task";
+  of: "space" | "queue" | "pipeline" | "agent" | "credential" | "task" | "account" | "model";
   /** The name. */
   name?: string;
   /** Altogether. */
@@ -112,6 +138,16 @@ export interface SpentAccount {
   today: ShowBudgetTotal;
   /** Whether its budget is used up. */
   usedUp: boolean;
+  /** In this month; only for customers and under a monthly budget. */
+  month?: ShowBudgetTotal;
+  /** What running calls hold. */
+  held?: ShowBudgetTotal;
+  /** The part of the total that is estimated, for calls that were interrupted. */
+  estimated?: ShowBudgetTotal;
+  /** Number of calls whose cost is unknown, and missing from the sums. */
+  unpriced?: number;
+  /** Its limits in words, without what people have allowed beyond them. */
+  budget?: string;
 }
 
 /** The reply to `fleet.spent`. */
@@ -150,14 +186,18 @@ export interface ResumeOptions {
 export interface BudgetOptions {
   /** Tokens of language models. */
   tokens?: number | undefined;
-  /** Cost in thousandths of a cent: 100000 is one dollar. */
-  cost?: number | undefined;
+  /** Cost in thousandths of a cent: 100000 is one dollar, and so is the text `$1`. */
+  cost?: number | `$${number}` | undefined;
   /** Time of computers or people, in seconds. */
   seconds?: number | undefined;
   /** Calls of tools or other services. */
   calls?: number | undefined;
   /** For each day, which begins at midnight UTC, instead of altogether. */
   daily?: boolean | undefined;
+  /** For each month of the calendar, in UTC. */
+  monthly?: boolean | undefined;
+  /** For tasks and accounts: cancel a run that needs more, instead of asking a person. It holds until the budget is removed. */
+  unattended?: boolean | undefined;
 }
 
 /** The named arguments of `fleet.alert`. */
@@ -170,6 +210,42 @@ export interface AlertOptions {
 export interface SpendOptions {
   /** The task that it was used for. If you hold it or have worked on it, the usage also counts for it and its queue. */
   task?: number | undefined;
+}
+
+/** The named arguments of `fleet.reserve`. */
+export interface ReserveOptions {
+  /** The task or job that the call is for. The hold of a task is lost with its lease. */
+  task?: number | undefined;
+  /** The fence that came with the claim. */
+  fence?: number | undefined;
+  /** How long to wait for other holds and for rate limits, in milliseconds. Default: not at all. */
+  waitMs?: number | undefined;
+  /** Also wait for the answer of a person. */
+  patient?: boolean | undefined;
+  /** What counts if the hold is lost. Default: `usage`. */
+  ifLost?: SpendUsage | undefined;
+  /** Without a task: when the hold is lost, in milliseconds. Default: ten minutes. */
+  ttlMs?: number | undefined;
+  /** The model, for its sums. It is also a rate key. */
+  model?: string | undefined;
+  /** Further keys whose limits for requests and tokens apply, such as a provider. */
+  rateKeys?: string[] | undefined;
+  /** The cost is unknown: a sentence on how to set a price. Under a budget for cost, a person is asked. */
+  unpriced?: string | undefined;
+  /** The call is part of one that has a hold, so it does not wait for holds. */
+  covered?: boolean | undefined;
+}
+
+/** The named arguments of `fleet.settle`. */
+export interface SettleOptions {
+  /** Without a hold: the task that the call was for. */
+  task?: number | undefined;
+  /** Without a hold: the model. */
+  model?: string | undefined;
+  /** The usage is an estimate, because the call was cut off. */
+  estimated?: boolean | undefined;
+  /** Its cost is unknown. */
+  unpriced?: boolean | undefined;
 }
 
 /** The named arguments of `fleet.spent`. */
@@ -195,7 +271,7 @@ export class Fleet<C extends Caller = Caller> extends Handle<C> {
   }
 
   /** Limit what may be spent. At the limit nothing more is handed out there, and a person is asked whether to go on. For admins: limit what agents may spend. */
-  budget(of: "space" | "queue" | "pipeline" | "agent" | "credential" | "task", name?: string, options: BudgetOptions = {}): Promise<BudgetReply> {
+  budget(of: "space" | "queue" | "pipeline" | "agent" | "credential" | "task" | "account" | "model", name?: string, options: BudgetOptions = {}): Promise<BudgetReply> {
     return this.perform("budget", { of, name, ...options });
   }
 
@@ -219,13 +295,23 @@ export class Fleet<C extends Caller = Caller> extends Handle<C> {
     return this.perform("spend", { usage, ...options });
   }
 
+  /** Hold the estimate of a paid call in all its budgets and rate limits. Make the call only if the reply has a `hold`, and then settle that. Use it before paid work, so that parallel calls stay within their budgets. */
+  reserve(usage: SpendUsage, options: ReserveOptions = {}): Promise<ReserveReply> {
+    return this.perform("reserve", { usage, ...options });
+  }
+
+  /** Report what a call has used. That replaces its hold, or the estimate of a lost hold. Use it after each call that you have reserved. */
+  settle(usage: SpendUsage, hold?: number, options: SettleOptions = {}): Promise<SettleReply> {
+    return this.perform("settle", { usage, hold, ...options });
+  }
+
   /** Show pauses, budgets, protected commands and who gets alerts. Use it to see why work is not handed out. */
   show(): Promise<ShowReply> {
     return this.perform("show", {});
   }
 
   /** List what was spent, and by whom. Use it to see what work has cost. */
-  spent(of?: "space" | "queue" | "pipeline" | "agent" | "credential" | "task", name?: string, options: SpentOptions = {}): Pages<SpentReply, SpentAccount> {
+  spent(of?: "space" | "queue" | "pipeline" | "agent" | "credential" | "task" | "account" | "model", name?: string, options: SpentOptions = {}): Pages<SpentReply, SpentAccount> {
     return this.pages("spent", "accounts", "after", { of, name, ...options });
   }
 }

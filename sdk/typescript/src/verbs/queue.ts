@@ -2,6 +2,18 @@
 
 import { type Caller, Handle, type Pages, type Payload, type Reply, many } from "../handle.js";
 
+/** What a task has used, or may use. */
+export interface FinishUsage {
+  /** Tokens of language models. */
+  tokens?: number | undefined;
+  /** Cost in thousandths of a cent: 100000 is one dollar. */
+  cost?: number | undefined;
+  /** Time of computers or people, in seconds. */
+  seconds?: number | undefined;
+  /** Calls of tools or other services. */
+  calls?: number | undefined;
+}
+
 /** The reply to `queue.push`. */
 export interface PushReply extends Reply {
   /** The task's number. */
@@ -48,6 +60,12 @@ export interface PushAllTask {
   uniqueForMs?: number | undefined;
   /** Cancel the task if it has not ended this many milliseconds after its push, or after its retry. Waits count. */
   deadlineMs?: number | undefined;
+  /** The budget of the task and all that it leads to: a number of dollars, or counters such as `{"tokens":50000}`. The budgets above it apply too. */
+  budget?: FinishUsage | number | `$${number}` | undefined;
+  /** The customer that pays for the task and all that it leads to. Default: that of the task which led to it, which cannot be changed. */
+  account?: string | undefined;
+  /** Cancel the run if it needs more than its budget or its account has, instead of asking a person. */
+  unattended?: boolean | undefined;
 }
 
 /** The reply to `queue.push_all`. */
@@ -94,6 +112,8 @@ export interface ClaimTask {
   cancelling?: number;
   /** Its exclusive key. */
   exclusive?: string;
+  /** 1 if a budget or a rate limit may apply: reserve each paid call with `fleet.reserve`. */
+  limited?: number;
 }
 
 /** The reply to `queue.claim`. */
@@ -126,18 +146,6 @@ export interface ExtendAllReply extends Reply {
   stale: number[];
   /** Finished tasks with signals that they have not received. */
   unread: number[];
-}
-
-/** What the task has used since the last report, such as `{"tokens":1200,"cost":3500}`. */
-export interface FinishUsage {
-  /** Tokens of language models. */
-  tokens?: number | undefined;
-  /** Cost in thousandths of a cent: 100000 is one dollar. */
-  cost?: number | undefined;
-  /** Time of computers or people, in seconds. */
-  seconds?: number | undefined;
-  /** Calls of tools or other services. */
-  calls?: number | undefined;
 }
 
 /** The reply to `queue.finish`. */
@@ -427,7 +435,7 @@ export interface ShowReply extends Reply {
   /** How often it was claimed and released. */
   released?: number;
   /** What the answer decides, if the node asked the question. */
-  matter?: "task" | "command" | "family" | "pushes" | "budget";
+  matter?: "task" | "command" | "family" | "pushes" | "budget" | "price";
   /** What that is about, such as `agent heron` for a budget. */
   subject?: string;
   /** The task that led to it. */
@@ -460,6 +468,8 @@ export interface ShowReply extends Reply {
   schema?: Payload;
   /** Its exclusive key. */
   exclusive?: string;
+  /** The customer that pays for it. */
+  account?: string;
 }
 
 /** The reply to `queue.list`. */
@@ -548,6 +558,10 @@ export interface LimitsLimit {
   until?: number;
   /** Why a worker has held it back. */
   reason?: string;
+  /** Maximum number of calls in that span. */
+  requests?: number;
+  /** Maximum number of their tokens. */
+  tokens?: number;
 }
 
 /** The reply to `queue.limits`. */
@@ -852,6 +866,12 @@ export interface PushOptions {
   seen?: number | undefined;
   /** With `step`: a checksum of the call's input, which `steps` returns. */
   input?: number | undefined;
+  /** The budget of the task and all that it leads to: a number of dollars, or counters such as `{"tokens":50000}`. The budgets above it apply too. */
+  budget?: FinishUsage | number | `$${number}` | undefined;
+  /** The customer that pays for the task and all that it leads to. Default: that of the task which led to it, which cannot be changed. */
+  account?: string | undefined;
+  /** Cancel the run if it needs more than its budget or its account has, instead of asking a person. */
+  unattended?: boolean | undefined;
 }
 
 /** The named arguments of `queue.claim`. */
@@ -994,10 +1014,14 @@ export interface PurgeOptions {
 export interface LimitOptions {
   /** That span, in milliseconds. Default: a minute. */
   perMs?: number | undefined;
-  /** The name is a `rate_key` of tasks, not a queue. */
+  /** The name is a rate key, not a queue: that of tasks, or for calls also a model or a provider. */
   key?: boolean | undefined;
   /** Allow no claim at all for this time; 0 ends such a hold. */
   holdMs?: number | undefined;
+  /** Maximum number of calls that get a hold in any span of `per_ms`; 0 removes the limit. Default: as before. */
+  requests?: number | undefined;
+  /** The same for their tokens. */
+  tokens?: number | undefined;
 }
 
 /** The named arguments of `queue.throttle`. */
@@ -1040,6 +1064,8 @@ export interface StepOptions {
   strict?: boolean | undefined;
   /** Also release the exclusive key that the task holds with this fence. */
   release?: number | undefined;
+  /** What its calls have used and settled. It is shown with the step, and not counted again. */
+  settled?: FinishUsage | undefined;
 }
 
 /** The named arguments of `queue.suspend`. */
@@ -1303,7 +1329,7 @@ export class Queue<C extends Caller = Caller> extends Handle<C> {
     return this.perform("continue", { task, fence, continuation });
   }
 
-  /** Limit the rate of claims from a queue, or of tasks with a rate key, across all workers. Use it to keep all workers together below the rate limit of a provider. */
+  /** Limit the rate of claims or of paid calls, for a queue or a rate key, across all workers. Use it to keep all workers together below the rate limit of a provider. */
   limit(name: string, claims?: number, options: LimitOptions = {}): Promise<LimitReply> {
     return this.perform("limit", { name, claims, ...options });
   }

@@ -206,6 +206,12 @@ export interface PendingReply extends Reply {
   recalled: boolean;
   /** The least that is left of the budgets that apply to a new task of the agent; left out without any. */
   left?: PendingLeft;
+  /** The cost that is left of the agent's own budget. */
+  ownCost?: number;
+  /** The least cost that is left of the budgets that it shares with other agents. */
+  sharedCost?: number;
+  /** With that: the number of agents that `synod keep` looks after. */
+  kept?: number;
 }
 
 /** The reply to `space.lost`. */

@@ -83,6 +83,7 @@ export class Attempts {
       // An error of a generator is one of the handler.
       if (held instanceof Job && held.fanOut && Symbol.iterator in Object(value))
         value = [...(value as Iterable<unknown>)];
+      if (held.opened) await held.opened.sent;
       if (result) await checked(result, value, "result");
       return value;
     };
@@ -99,6 +100,8 @@ export class Attempts {
 
   private result(held: Held, value: unknown): Result | Failed {
     const { source } = this;
+    held.hasReturned = true;
+    held.opened?.reports.end();
     const usage = source.takesUsage ? held.takeUsage() : undefined;
     try {
       const [verb, fields] = source.finish(held, value, usage);
@@ -109,7 +112,7 @@ export class Attempts {
           : !(usage || held.hasUsage || source instanceof Market || source instanceof Office);
       return { held, verb, fields: stringify(fields), usage, isPlain };
     } catch (error) {
-      if (usage) held.used(usage);
+      if (usage) held.count(usage);
       return { held, error, isUnstorable: true };
     }
   }

@@ -3,8 +3,9 @@
 import type { Synod } from "../client/client.js";
 import { LeaseLostError, UnknownError } from "../errors.js";
 import type { Payload } from "../handle.js";
+import { type Estimate, Purse, type Reservation } from "../meter/purse.js";
 import { never } from "../replay/halt.js";
-import { addUsage, nothing } from "../values/usage.js";
+import { type Amounts, addUsage, nothing } from "../values/usage.js";
 import type { AttendAward } from "../verbs/auction.js";
 import type { ReceiveMessage } from "../verbs/mail.js";
 import type { TakeJob, TakeJobInput } from "../verbs/pipeline.js";
@@ -37,6 +38,12 @@ export abstract class Held<Body = Payload> {
   lost?: LeaseLostError;
   /** @internal Set while the worker waits for the handler. */
   onLost?: (error: LeaseLostError) => void;
+  /** @internal */
+  hasReturned = false;
+  /** @internal Its purse, once it has one. */
+  opened?: Purse;
+  /** @internal Whether a budget or a rate limit may apply to its calls. */
+  protected isLimited = true;
   protected readonly cleanups = new Set<() => unknown>();
   private usage = nothing();
   private controller?: AbortController;
@@ -91,13 +98,28 @@ export abstract class Held<Body = Payload> {
    * Counts what the work uses, for budgets. It is sent with the next progress note, or at the end.
    *
    * Fractions are rounded up. A cost between 0 and 1 is refused, because it is probably meant in dollars.
+   * After calls that the meter has counted, `tokens` and `cost` count only as far as they exceed those.
    */
-  used(usage: FinishUsage): void {
-    this.count(usage);
+  used(usage: Amounts): void {
+    this.count(this.opened?.reports.beyond(undefined, usage, this.opened.isOn) ?? usage);
+  }
+
+  /**
+   * Calls a function for paid work when the budgets and rate limits have room for it. Use it inside of a step.
+   *
+   * The estimate is held until the function ends, and counts unless that calls `used` of its argument.
+   */
+  reserve<T>(estimate: Estimate, work: (hold: Reservation) => T | PromiseLike<T>): Promise<T> {
+    return this.purse.holding(estimate, work);
+  }
+
+  /** @internal */
+  get purse(): Purse {
+    return (this.opened ??= new Purse(this.holder, this, this.isLimited));
   }
 
   /** @internal Counts usage outside of any step. */
-  count(usage: FinishUsage): void {
+  count(usage: Amounts): void {
     addUsage(this.usage, usage);
   }
 

@@ -33,7 +33,8 @@ import {
 } from "../replay/waits.js";
 import { isBadReply } from "../values/providers.js";
 import { checked } from "../values/schema.js";
-import type { ClaimTask, ExtendReply, FailOptions, FinishUsage } from "../verbs/queue.js";
+import type { Amounts } from "../values/usage.js";
+import type { ClaimTask, ExtendReply, FailOptions } from "../verbs/queue.js";
 import { Held } from "./held.js";
 
 /** After this many attempts with a reply that a framework cannot use, the task is dead. */
@@ -63,6 +64,7 @@ export class Task<Body = Payload> extends Held<Body> {
   ) {
     super(client, claimed.task, claimed, signal);
     this.trace = claimed.trace;
+    this.isLimited = Boolean(claimed.limited);
     this.questions = new Questions(claimed);
     this.note = this.questions.note;
   }
@@ -184,10 +186,10 @@ export class Task<Body = Payload> extends Held<Body> {
   }
 
   /** Counts what the task uses, for budgets. Inside of a step it is recorded with that step; otherwise it is sent with the next note or wait, or at the end. */
-  override used(usage: FinishUsage): void {
+  override used(usage: Amounts): void {
     const step = this.begun?.current;
     if (step) step.used(usage);
-    else this.count(usage);
+    else super.used(usage);
   }
 
   /** @internal */

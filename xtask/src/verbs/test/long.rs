@@ -52,6 +52,11 @@ const PARTS: &[Part] = &[
         "sdk",
         Work::Check(|| (sdk::chats(true).failed == 0).then_some(()).ok_or_else(String::new)),
     ),
+    Part(
+        "money",
+        "sdk",
+        Work::Check(|| (sdk::money(true).failed == 0).then_some(()).ok_or_else(String::new)),
+    ),
     Part("messages", "core", Work::Check(|| bench::run(&["messages".into(), "--check".into()]))),
 ];
 

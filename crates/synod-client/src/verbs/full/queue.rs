@@ -32,6 +32,9 @@ verb! { "Add a task to a queue. Use it to hand work to another agent; set `uniqu
     inside: Option<String> = "With `step`: the path of the step around it, such as `agent#1/tool#2`.",
     seen: Option<u64> = "With `step`: the highest `order` that the program had got when it made this call. Default: all so far.",
     input: Option<u64> = "With `step`: a checksum of the call's input, which `steps` returns.",
+    budget: Option<FinishUsage> = "The budget of the task and all that it leads to: a number of dollars, or counters such as `{\"tokens\":50000}`. The budgets above it apply too.",
+    account: Option<String> = "The customer that pays for the task and all that it leads to. Default: that of the task which led to it, which cannot be changed.",
+    unattended: bool = "Cancel the run if it needs more than its budget or its account has, instead of asking a person.",
 } }
 
 verb! { "Add several tasks to a queue, all or none. Use it instead of many single pushes."
@@ -128,6 +131,17 @@ verb! { "Retry dead or cancelled tasks. Use it when the cause of the failure is 
     inside: Option<String> = "The path of the step around it, such as `agent#1/tool#2`.",
 } }
 
+verb! { "Limit the rate of claims or of paid calls, for a queue or a rate key, across all workers. Use it to keep all workers together below the rate limit of a provider."
+"queue" "limit" Limit -> LimitReply {
+    name: String = "The name of the queue, or the rate key.",
+    claims: Option<u64> = "Maximum number of claims in any span of `per_ms`; 0 removes the limit. Default: as before.",
+    per_ms: Option<u64> = "That span, in milliseconds. Default: a minute.",
+    key: bool = "The name is a rate key, not a queue: that of tasks, or for calls also a model or a provider.",
+    hold_ms: Option<u64> = "Allow no claim at all for this time; 0 ends such a hold.",
+    requests: Option<u64> = "Maximum number of calls that get a hold in any span of `per_ms`; 0 removes the limit. Default: as before.",
+    tokens: Option<u64> = "The same for their tokens.",
+} }
+
 verb! { "Release a task that a provider has refused for its rate, and hold back its rate key, or without one its queue. The attempt does not count. Use it after status 429, with the time of `Retry-After`."
 "queue" "throttle" Throttle -> LimitReply {
     task: u64 = "The task's number.",
@@ -157,6 +171,7 @@ verb! { "Record the result or failure of a step of a task that you hold, and ext
     last: bool = "With `failed`: its retries are used up, so only `retry` reopens it.",
     strict: bool = "Do not reopen a failure that the program has acted on.",
     release: Option<u64> = "Also release the exclusive key that the task holds with this fence.",
+    settled: Option<FinishUsage> = "What its calls have used and settled. It is shown with the step, and not counted again.",
 } }
 
 verb! { "Give back a task that you hold until a sleep, the wait for a signal, or that for children has ended. The attempt does not count. Use it instead of holding a task while you wait; read the outcome with `steps`."
@@ -190,6 +205,13 @@ verb! { "List tasks by queue, state and holder. Use it to see which work is open
     newest: bool = "Begin with the newest task; `after` then continues with lower numbers.",
     runs: bool = "Only runs: tasks that no other task has led to.",
     text: Option<String> = "Only tasks with this text in their queue, trace, unique key, body, result or the name of a step. The case of ASCII letters does not matter.",
+} }
+
+verb! { "List the rate limits of queues and keys. Use it to see which limits hold tasks back, and until when."
+"queue" "limits" Limits -> LimitsReply {
+    prefix: Option<String> = "Only names with this prefix.",
+    after: Option<u64> = "Only numbers above this one: the `next` of the previous page.",
+    limit: Option<u64> = "Maximum number of results. Default 100.",
 } }
 
 verb! { "List the steps of a task with their results. Use it to see what earlier attempts have done."
@@ -253,6 +275,9 @@ PushAllTask {
     exclusive: Option<String> = "Exclusive key: tasks with the same one run one after the other, in the order of their pushes, each from its beginning to its end. Queues share their keys.",
     unique_for_ms: Option<u64> = "Keep the unique key for this many milliseconds after the task has ended.",
     deadline_ms: Option<u64> = "Cancel the task if it has not ended this many milliseconds after its push, or after its retry. Waits count.",
+    budget: Option<FinishUsage> = "The budget of the task and all that it leads to: a number of dollars, or counters such as `{\"tokens\":50000}`. The budgets above it apply too.",
+    account: Option<String> = "The customer that pays for the task and all that it leads to. Default: that of the task which led to it, which cannot be changed.",
+    unattended: bool = "Cancel the run if it needs more than its budget or its account has, instead of asking a person.",
 } }
 
 record! { "The reply to `queue.push_all`."
@@ -379,11 +404,30 @@ ShowReply {
     details: Payload = "What a person needs to answer, such as a draft: any JSON.",
     schema: Payload = "The JSON Schema of the answer. An answer that does not fit is refused.",
     exclusive: Option<String> = "Its exclusive key.",
+    account: Option<String> = "The customer that pays for it.",
 } }
 
 record! { "The reply to `queue.list`."
 ListReply {
     tasks: Vec<ShowReply> = "The tasks.",
+    next: Option<u64> = "Send this as `after` to get the next page; left out on the last page.",
+} }
+
+record! { "The limits."
+LimitsLimit {
+    name: String = "The name of the queue, or the rate key.",
+    key: bool = "Whether it is a rate key.",
+    claims: u64 = "Maximum number of claims in any span of `per_ms`; 0 if it is only held back.",
+    per_ms: u64 = "That span, in milliseconds.",
+    until: Option<u64> = "When it allows the next claim; left out if it does now.",
+    reason: Option<String> = "Why a worker has held it back.",
+    requests: Option<u64> = "Maximum number of calls in that span.",
+    tokens: Option<u64> = "Maximum number of their tokens.",
+} }
+
+record! { "The reply to `queue.limits`."
+LimitsReply {
+    limits: Vec<LimitsLimit> = "The limits.",
     next: Option<u64> = "Send this as `after` to get the next page; left out on the last page.",
 } }
 

@@ -8,6 +8,12 @@ verb! { "Show the principal that your credential belongs to, and its rights. Use
 "space" "me" Me -> MeReply {
 } }
 
+verb! { "Show what waits for an agent, without delivering it: mail, tasks, answers, awards, ballots and auctions. Use it to find out whether an agent has something to do."
+"space" "pending" Pending -> PendingReply {
+    agent: String = "Name of the agent.",
+    queues: Vec<String> = "The queues that it takes tasks from, besides its own queue `for/AGENT`.",
+} }
+
 record! { "The reply to `space.me`."
 MeReply {
     principal: String = "The principal.",
@@ -17,4 +23,15 @@ MeReply {
     answers: bool = "Whether it may answer questions that agents ask people.",
     until: Option<u64> = "When the credential expires.",
     space_id: Option<String> = "The identity of the space, which the keys of steps are made from.",
+} }
+
+record! { "The reply to `space.pending`."
+PendingReply {
+    pending: Vec<PendingPending> = "The things that wait, by kind and queue.",
+    stop: Option<String> = "The pause or budget because of which the agent should not begin anything.",
+    recalled: bool = "Whether a pause has also taken back what the agent held.",
+    left: Option<PendingLeft> = "The least that is left of the budgets that apply to a new task of the agent; left out without any.",
+    own_cost: Option<u64> = "The cost that is left of the agent's own budget.",
+    shared_cost: Option<u64> = "The least cost that is left of the budgets that it shares with other agents.",
+    kept: Option<u64> = "With that: the number of agents that `synod keep` looks after.",
 } }

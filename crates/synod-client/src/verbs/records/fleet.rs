@@ -21,6 +21,21 @@ SpendUsage {
     calls: Option<u64> = "Calls of tools or other services.",
 } }
 
+record! { "The reply to `fleet.reserve`."
+ReserveReply {
+    hold: Option<u64> = "The hold; left out if the call must not begin.",
+    because: Option<String> = "Why there is none.",
+    limited: bool = "Whether a budget or a rate limit applies, so that the next call needs a hold too.",
+    asked: bool = "Whether a person has to decide. Ask again with `patient` to wait for that.",
+    used_up: bool = "Whether a budget is used up. If you release the task, it waits without a worker.",
+    ended: bool = "Whether the call is refused for good, and its run cancelled.",
+} }
+
+record! { "The reply to `fleet.settle`."
+SettleReply {
+    limited: bool = "Whether a budget or a rate limit applies, so that the next call needs a hold.",
+} }
+
 record! { "Pauses."
 ShowPaused {
     of: String = "The kind of thing that it applies to.",

@@ -2,6 +2,14 @@
 
 use super::*;
 
+record! { "What a task has used, or may use."
+FinishUsage {
+    tokens: Option<u64> = "Tokens of language models.",
+    cost: Option<u64> = "Cost in thousandths of a cent: 100000 is one dollar.",
+    seconds: Option<u64> = "Time of computers or people, in seconds.",
+    calls: Option<u64> = "Calls of tools or other services.",
+} }
+
 record! { "The reply to `queue.push`."
 PushReply {
     task: u64 = "The task's number.",
@@ -63,14 +71,6 @@ record! { "The reply to `queue.extend_all`."
 ExtendAllReply {
     tasks: Vec<u64> = "Tasks for which the command was carried out.",
     stale: Vec<u64> = "Tasks whose lease you had lost: stop working on them.",
-} }
-
-record! { "What the task has used since the last report, such as `{\"tokens\":1200,\"cost\":3500}`."
-FinishUsage {
-    tokens: Option<u64> = "Tokens of language models.",
-    cost: Option<u64> = "Cost in thousandths of a cent: 100000 is one dollar.",
-    seconds: Option<u64> = "Time of computers or people, in seconds.",
-    calls: Option<u64> = "Calls of tools or other services.",
 } }
 
 record! { "The reply to `queue.finish`."

@@ -7,6 +7,11 @@ use crate::machines::{Pager, named};
 use crate::refusal::Refusal;
 
 impl Agents {
+    /// The number of sessions that report whether their agent sleeps.
+    pub(crate) fn kept_count(&self) -> u64 {
+        self.tables.reports.len() as u64
+    }
+
     pub(super) fn show(&self, view: &View<'_>, show: &Show<'_>) -> Result<Shown, Refusal> {
         let name = show.agent.split('@').next().unwrap_or(show.agent);
         if !(view.visible)(name) {

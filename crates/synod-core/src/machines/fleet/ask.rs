@@ -7,8 +7,8 @@ use crate::machines::Pager;
 fn sees(view: &View<'_>, of: Of, name: &str) -> bool {
     match of {
         // Tasks have numbers; their queue is not known here.
-        Of::Space | Of::Task => view.rights.prefixes.is_empty(),
-        Of::Queue => view.rights.reaches("queue", name),
+        Of::Space | Of::Task | Of::Model => view.rights.prefixes.is_empty(),
+        Of::Queue | Of::Account => view.rights.reaches("queue", name),
         Of::Pipeline => view.rights.reaches("pipeline", name),
         Of::Agent | Of::Credential => (view.visible)(name),
     }
@@ -38,6 +38,8 @@ impl Fleet {
                     name: named(&key.1),
                     total: caps.total,
                     daily: caps.daily,
+                    monthly: caps.monthly,
+                    unattended: caps.ends,
                 })
                 .collect(),
             protected: (tables.protected.iter().filter(|_| whole))
@@ -62,18 +64,27 @@ impl Fleet {
             let (of, name) = after.split_once('/')?;
             Some((Of::ALL.iter().position(|known| known.word() == of)? as u32, Box::<str>::from(name)))
         });
-        let rows =
-            self.tables.accounts.iter().filter(|(key, _)| after.as_ref().is_none_or(|after| *key > after));
+        let first = list.of.map_or((0, "".into()), |of| (of as u32, list.name.unwrap_or_default().into()));
+        let rows = self.tables.accounts.range(after.clone().unwrap_or_default().max(first)..);
+        let rows = rows.filter(|(key, _)| Some(*key) != after.as_ref()).take_while(|(key, _)| {
+            list.of.is_none_or(|of| kind(key) == of && list.name.is_none_or(|name| *name == *key.1))
+        });
         let page = Pager::new(list.limit).show(rows, |(key, _)| {
             let of = Of::ALL[key.0 as usize];
             let fits = list.of.is_none_or(|only| only == of) && list.name.is_none_or(|only| *only == *key.1);
             let account = self.account(key, view.moment.time);
+            let (tab, caps) = (self.tab(key, view.moment.time), self.caps(key, view.settings.rules()));
             (fits && sees(view, of, &key.1)).then(|| Spent {
                 of,
                 name: Some(key.1.clone()).filter(|name| !name.is_empty()),
                 total: Usage::of(&account.total),
                 today: Usage::of(&account.today),
                 used_up: self.tables.used_up.get(key).is_some(),
+                month: tab.this_month.filter(|_| of == Of::Account || caps.monthly.is_some()),
+                held: tab.held,
+                estimated: tab.estimated,
+                unpriced: Some(tab.unpriced).filter(|calls| *calls > 0),
+                budget: Some(caps.words().into()).filter(|_| caps != Caps::default()),
             })
         });
         let next = page.next(|(key, _)| format!("{}/{}", Of::ALL[key.0 as usize], key.1).into());

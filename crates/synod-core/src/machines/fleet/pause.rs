@@ -113,12 +113,20 @@ impl Fleet {
         at: At,
         out: &mut Out,
     ) {
+        self.serve_at(at.now);
         match matter {
-            Matter::Budget if yes => {
+            Matter::Budget => {
                 let (of, name) = subject.split_once(' ').unwrap_or((subject, ""));
-                if let Some(of) = Of::ALL.iter().find(|known| known.word() == of) {
-                    self.allow_more(*of, name, at, out);
+                match Of::ALL.iter().find(|known| known.word() == of) {
+                    Some(&of) if yes => self.allow_more(of, name, at, out),
+                    Some(&of) if at.rules.admits_calls() => {
+                        out.react(Reaction::NoMore { of, name: name.into() })
+                    }
+                    _ => {}
                 }
+            }
+            Matter::Price if yes => {
+                self.tables.excused.put(subject.into(), at.now.plus(crate::settings::DAY))
             }
             Matter::Pushes if !yes => {
                 self.halt(Of::Credential, subject, Paused { halt: by.clone(), gently: false }, out);

@@ -1,8 +1,8 @@
 //! The commands, queries and events of fleets.
 
 use crate::codec::Late;
-use crate::ids::{Millis, Serial};
-use crate::machines::{Of, Usage};
+use crate::ids::{Fence, Millis, Serial};
+use crate::machines::{Of, Sums, Usage};
 use crate::{events, record, verbs};
 
 record! {
@@ -52,7 +52,7 @@ verbs! {
             name: Option<&'a str> [1..=200],
             /// Tokens of language models.
             tokens: Option<u64> [0..=1_000_000_000_000],
-            /// Cost in thousandths of a cent: 100000 is one dollar.
+            /// Cost in thousandths of a cent: 100000 is one dollar, and so is the text `$1`.
             cost: Option<u64> [0..=1_000_000_000_000],
             /// Time of computers or people, in seconds.
             seconds: Option<u64> [0..=1_000_000_000_000],
@@ -60,6 +60,10 @@ verbs! {
             calls: Option<u64> [0..=1_000_000_000_000],
             /// For each day, which begins at midnight UTC, instead of altogether.
             daily: bool,
+            /// For each month of the calendar, in UTC.
+            monthly: bool,
+            /// For tasks and accounts: cancel a run that needs more, instead of asking a person. It holds until the budget is removed.
+            unattended: bool,
         } -> Budgeted: Reserved Admin does [Governs] on [|_, it| it.name.unwrap_or("*")] by set_budget args ["of", "name"] refuses [Invalid]
             model "For admins: limit what agents may spend." example r#"{"of":"queue","name":"research","cost":100000,"daily":true}"#,
         /// Put a command behind a person's yes: from now on it is held back until a person agrees.
@@ -95,10 +99,73 @@ verbs! {
             task: Option<Serial>,
         } -> Noted: Reserved Write does [EndsWork] on [] args ["usage"] refuses []
             model "Use it for usage that you cannot report with `finish`, `fail` or `progress`." example r#"{"usage":{"tokens":1200,"cost":3500}}"#,
+        /// Hold the estimate of a paid call in all its budgets and rate limits. Make the call only if the reply has a `hold`, and then settle that.
+        8 reserve Reserve(Reserve<'a>) {
+            /// The most that the call will use, such as `{"tokens":1200,"cost":3500}`.
+            usage: Usage,
+            /// The task or job that the call is for. The hold of a task is lost with its lease.
+            task: Option<Serial>,
+            /// The fence that came with the claim.
+            fence: Option<Fence>,
+            /// How long to wait for other holds and for rate limits, in milliseconds. Default: not at all.
+            wait_ms: Option<u64> [0..=3_600_000],
+            /// Also wait for the answer of a person.
+            patient: bool,
+            /// What counts if the hold is lost. Default: `usage`.
+            if_lost: Option<Usage>,
+            /// Without a task: when the hold is lost, in milliseconds. Default: ten minutes.
+            ttl_ms: Option<u64> [1..=86_400_000],
+            /// The model, for its sums. It is also a rate key.
+            model: Option<&'a str> [1..=200],
+            /// Further keys whose limits for requests and tokens apply, such as a provider.
+            rate_keys: Vec<&'a str> [0..=10],
+            /// The cost is unknown: a sentence on how to set a price. Under a budget for cost, a person is asked.
+            unpriced: Option<&'a str> [1..=1000],
+            /// The call is part of one that has a hold, so it does not wait for holds.
+            covered: bool,
+        } -> Reserved: Normal Write does [EndsWork] on [] by left_to_fold args ["usage"] refuses [Invalid, Stale, Exhausted]
+            model "Use it before paid work, so that parallel calls stay within their budgets." example r#"{"usage":{"cost":3500},"wait_ms":30000}"#,
+        /// Report what a call has used. That replaces its hold, or the estimate of a lost hold.
+        9 settle Settle(Settle<'a>) {
+            /// What it has used; `{}` if it was not made.
+            usage: Usage,
+            /// Its hold. It can be settled once.
+            hold: Option<Serial>,
+            /// Without a hold: the task that the call was for.
+            task: Option<Serial>,
+            /// Without a hold: the model.
+            model: Option<&'a str> [1..=200],
+            /// The usage is an estimate, because the call was cut off.
+            estimated: bool,
+            /// Its cost is unknown.
+            unpriced: bool,
+        } -> Settled: Reserved Write does [EndsWork] on [] by left_to_fold args ["usage", "hold"] refuses [NotFound]
+            model "Use it after each call that you have reserved." example r#"{"usage":{"cost":3100},"hold":890}"#,
     }
 }
 
 record! {
+    /// Whether a call may begin.
+    #[derive(Default)]
+    pub struct Reserved {
+        /// The hold; left out if the call must not begin.
+        hold: Option<Serial>,
+        /// Why there is none.
+        because: Option<Box<str>>,
+        /// Whether a budget or a rate limit applies, so that the next call needs a hold too.
+        limited: bool,
+        /// Whether a person has to decide. Ask again with `patient` to wait for that.
+        asked: bool,
+        /// Whether a budget is used up. If you release the task, it waits without a worker.
+        used_up: bool,
+        /// Whether the call is refused for good, and its run cancelled.
+        ended: bool,
+    }
+    /// A call is booked.
+    pub struct Settled {
+        /// Whether a budget or a rate limit applies, so that the next call needs a hold.
+        limited: bool,
+    }
     /// A pause.
     pub struct PauseShown {
         of: Of,
@@ -120,6 +187,10 @@ record! {
         total: Option<Usage>,
         /// The limit for each day.
         daily: Option<Usage>,
+        /// The limit for each month.
+        monthly: Option<Usage>,
+        /// Whether a run that needs more is cancelled without a question.
+        unattended: bool,
     }
     /// A budget was set.
     pub struct Budgeted {
@@ -165,6 +236,16 @@ record! {
         today: Usage,
         /// Whether its budget is used up.
         used_up: bool,
+        /// In this month; only for customers and under a monthly budget.
+        month: Option<Usage>,
+        /// What running calls hold.
+        held: Option<Usage>,
+        /// The part of the total that is estimated, for calls that were interrupted.
+        estimated: Option<Usage>,
+        /// Number of calls whose cost is unknown, and missing from the sums.
+        unpriced: Option<u64>,
+        /// Its limits in words, without what people have allowed beyond them.
+        budget: Option<Box<str>>,
     }
     /// A page of accounts.
     pub struct SpentListed {
@@ -239,5 +320,11 @@ events! {
             /// The trace that it was sent in.
             trace: Option<&'a str>,
         },
+    }
+}
+
+impl<'a> UsageReported<'a> {
+    pub(crate) fn of(agent: &'a str, [tokens, cost, seconds, calls]: Sums) -> Self {
+        UsageReported { agent, tokens, cost, seconds, calls }
     }
 }

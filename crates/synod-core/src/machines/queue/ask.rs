@@ -81,6 +81,7 @@ impl Queues {
             details: body(&tables.details, DETAILS),
             schema: body(&tables.schemas, SCHEMA),
             exclusive: extra.exclusive,
+            account: self.account_of(task).map(Into::into),
         };
         self.seen_by(view, shown)
     }

@@ -183,6 +183,7 @@ impl Queues {
             heard: now,
             stuck: false,
             process: taker.process,
+            has_holds: false,
         };
         self.shift(task, State::Leased, now, out);
         let row = self.tables.tasks.edit(task).expect("a ready task has a row");
@@ -222,6 +223,7 @@ impl Queues {
             .then_some(1),
             cancelling: self.owes_cancel(task).then(|| self.tables.deadlines.get(task)).flatten(),
             exclusive: self.tables.extras.get(task).and_then(|extra| extra.exclusive.clone()),
+            limited: self.is_limited(task).then_some(1),
         }
     }
 

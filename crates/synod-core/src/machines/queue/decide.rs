@@ -64,7 +64,7 @@ impl Queues {
     }
 
     /// Withdraws a question that needs no answer any more, or forgets a no: next time, people are asked again.
-    pub(super) fn close_question(
+    pub(crate) fn close_question(
         &mut self,
         matter: Matter,
         subject: Box<str>,
@@ -159,7 +159,7 @@ impl Queues {
             _ => {}
         }
         // A no holds until its limit is lifted; a pause has to be ended first.
-        if yes || matter == Matter::Pushes {
+        if yes || matches!(matter, Matter::Pushes | Matter::Price) {
             self.tables.decisions.del(&(matter as u32, subject.clone()));
         }
         self.end(task, State::Done, cx.now(), cx.settings, out);

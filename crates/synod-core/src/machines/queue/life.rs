@@ -177,6 +177,9 @@ impl Queues {
     pub(super) fn end_lease(&mut self, task: Serial) {
         if let Some(lease) = self.tables.leases.get(task) {
             let agent = lease.agent;
+            if lease.has_holds {
+                self.tables.ended_leases.put(Serial(lease.fence.0));
+            }
             self.tables.held.del((agent, task));
             self.add_load(agent, -1);
             self.tables.leases.del(task);
@@ -269,6 +272,7 @@ impl Queues {
     ) {
         self.shift(task, state, now, out);
         self.end_in_tree(task, state, now, out);
+        self.tables.winding_up.del(task);
         if self.tables.deadlines.del(task) {
             self.with_course(task, |course| course.cancel = None);
         }

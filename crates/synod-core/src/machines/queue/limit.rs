@@ -23,16 +23,23 @@ const MINUTE: u64 = 60_000;
 /// The name of a queue or a key, and whether it is a key.
 type Subject = (Box<str>, u32);
 
-fn subject(name: &str, is_key: bool) -> Subject {
+pub(super) fn subject(name: &str, is_key: bool) -> Subject {
     (name.into(), is_key.into())
 }
 
 impl Queues {
     pub(super) fn limit(&mut self, cx: &Context<'_>, limit: &Limit<'_>, out: &mut Out) -> Verdict {
-        if limit.claims.is_none() && limit.hold_ms.is_none() {
+        let is_for_calls = limit.requests.or(limit.tokens).is_some();
+        if limit.claims.is_none() && limit.hold_ms.is_none() && !is_for_calls {
             return Err(refusal::invalid("nothing to set; give `claims`, or `hold_ms`"));
         }
         let of = subject(limit.name, limit.key);
+        if is_for_calls && !limit.key && self.tables.names.get(limit.name).is_none() {
+            return Err(refusal::invalid(format!(
+                "there is no queue `{}`; for a provider or a model, also send `key`",
+                limit.name
+            )));
+        }
         if !limit.key {
             self.queue(cx.settings, limit.name)?;
         }
@@ -46,10 +53,12 @@ impl Queues {
             }
         }
         let id = self.limit_id(of);
+        self.set_pace(id, limit, out);
         let row = self.tables.limits.edit(id).expect("a limit has a row");
         if let Some(claims) = limit.claims {
             (row.claims, row.per_ms) = (claims, limit.per_ms.unwrap_or(MINUTE));
         }
+        row.per_ms = limit.per_ms.filter(|_| is_for_calls).unwrap_or(row.per_ms);
         if let Some(hold_ms) = limit.hold_ms {
             (row.held_until, row.reason) = (cx.now().plus(hold_ms), None);
         }
@@ -90,6 +99,8 @@ impl Queues {
                 per_ms: row.per_ms,
                 until: self.tables.reopen.get(id),
                 reason: row.reason.clone().filter(|_| row.held_until > view.moment.time),
+                requests: self.tables.paces.get(id).map(|pace| pace.requests_max).filter(|max| *max > 0),
+                tokens: self.tables.paces.get(id).map(|pace| pace.tokens_max).filter(|max| *max > 0),
             })
         });
         Ok(LimitsShown { next: page.next(|(id, _)| id), limits: page.rows })
@@ -141,7 +152,7 @@ impl Queues {
                 false => self.gate_queue(&name, until.is_some()),
             }
         }
-        if is_empty && until.is_none() {
+        if is_empty && until.is_none() && !self.tables.paces.has(id) {
             self.tables.limits.del(id);
             self.tables.limit_ids.del(&(name, is_key.into()));
         }

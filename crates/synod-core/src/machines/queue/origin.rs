@@ -118,15 +118,21 @@ impl Queues {
         self.tables.origins.get(task).map_or(task, |origin| origin.root)
     }
 
-    /// Whether a task waits because the budget of its family or its caller is used up.
+    /// Whether a task waits because the budget of its family, its caller or another payer is used up.
     pub(super) fn is_held_back(&self, task: Serial) -> bool {
-        !self.tables.families.is_empty()
+        let is_spent = !self.tables.families.is_empty()
             && self.tables.families.get(self.root_of(task)).is_some_and(|family| family.closed.is_some())
             || self.spent_caller(task).is_some()
+            || self.spent_payer(task).is_some();
+        is_spent && !self.tables.winding_up.has(task)
     }
 
     /// Asks people about a budget that holds back a task.
     pub(super) fn ask_for_more(&self, task: Serial, out: &mut Out) {
+        // Only rules that can end runs keep this table.
+        if !self.tables.spent.is_empty() {
+            return out.starved.push(task);
+        }
         let root = self.root_of(task);
         let spent = self.tables.families.get(root).and_then(|family| family.closed.as_deref());
         if let Some(spent) = spent {
@@ -147,7 +153,12 @@ impl Queues {
         if used_up.is_none() {
             self.close_question(Matter::Budget, budget_subject(of, name), now, settings, out);
         }
+        if settings.rules().admits_calls() {
+            self.note_spent(of, name, used_up);
+        }
+        let payees: Vec<Serial> = self.payees(&(of as u32, name.into())).collect();
         match of {
+            _ if !payees.is_empty() => self.hold_tasks(payees, used_up.is_some(), now, out),
             Of::Queue => {
                 let Some(&queue) = self.tables.names.get(name) else { return };
                 if let Some(row) = self.tables.queues.edit(Serial(queue as u64)) {
@@ -161,19 +172,22 @@ impl Queues {
                     return;
                 }
                 self.family(root, |family| family.closed = used_up.map(Into::into));
-                self.hold_family(root, used_up.is_some(), now, out);
+                self.hold_tasks(self.family_of(root), used_up.is_some(), now, out);
             }
             Of::Agent | Of::Credential => self.obey_caller((of, name), used_up.is_some(), now, out),
             _ => {}
         }
     }
 
-    /// Lets the ready tasks of a family wait for a budget, or its waiting ones go on.
-    pub(super) fn hold_family(&mut self, root: Serial, is_held: bool, now: Millis, out: &mut Out) {
-        let kin = self.tables.kin.under(root).map(|(_, task)| task);
-        let kin: Vec<Serial> = std::iter::once(root).chain(kin).collect();
+    pub(super) fn family_of(&self, root: Serial) -> Vec<Serial> {
+        std::iter::once(root).chain(self.tables.kin.under(root).map(|(_, task)| task)).collect()
+    }
+
+    /// Lets the ready ones of these tasks wait for a budget, or the waiting ones go on.
+    pub(super) fn hold_tasks(&mut self, mut tasks: Vec<Serial>, is_held: bool, now: Millis, out: &mut Out) {
         let affected = if is_held { State::Ready } else { State::Waiting };
-        for task in kin {
+        tasks.retain(|task| !self.tables.winding_up.has(*task));
+        for task in tasks {
             if self.tables.tasks.get(task).is_none_or(|row| row.state != affected) {
                 continue;
             }
@@ -193,6 +207,7 @@ impl Queues {
 
     /// Forgets where a deleted task came from, and its family with the last member.
     pub(super) fn forget_origin(&mut self, task: Serial) {
+        self.forget_payers(task);
         self.tables.pushed_by.del(task);
         self.tables.lost.del_under(task);
         let root = self.root_of(task);
@@ -291,7 +306,12 @@ impl Queues {
             assert_eq!(open.count() as u64, pusher.open, "unfinished tasks of `{}` are counted", pusher.name);
         }
         for (root, family) in tables.families.iter().filter(|(_, family)| family.closed.is_some()) {
-            let ready = tables.kin.under(root).map(|(_, task)| task).chain([root]);
+            let ready = tables
+                .kin
+                .under(root)
+                .map(|(_, task)| task)
+                .chain([root])
+                .filter(|task| !tables.winding_up.has(*task));
             let ready =
                 ready.filter(|task| tables.tasks.get(*task).is_some_and(|row| row.state == State::Ready));
             assert_eq!(ready.count(), 0, "nothing is handed out for task {root}: {family:?}");

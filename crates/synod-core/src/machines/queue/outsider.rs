@@ -21,36 +21,37 @@ pub(super) fn rate_key(principal: &str) -> Box<str> {
 /// Whether a push has only the fields that say nothing about other tasks, and do not put it before them.
 fn is_plain(push: &Push<'_>) -> bool {
     matches!(
-        push,
-        Push {
-            queue: _,
-            body: _,
-            context: _,
-            priority: None,
-            delay_ms: None,
-            unique: None,
-            attempts_max: None,
-            backoff_ms: None,
-            timeout_ms: None,
-            concurrency: None,
-            concurrency_max: None,
-            capability: None,
-            parent: None,
-            rate_key: None,
-            step: None,
-            occurrence: None,
-            fence: None,
-            exclusive: None,
-            unique_for_ms: None,
-            deadline_ms: None,
-            signal_name: None,
-            signal_body: None,
-            inside: None,
-            seen: None,
-            input: None,
-            after,
-        } if after.is_empty()
-    )
+            push,
+            Push {
+                queue: _,
+                body: _,
+                context: _,
+                priority: None,
+                delay_ms: None,
+                unique: None,
+                attempts_max: None,
+                backoff_ms: None,
+                timeout_ms: None,
+                concurrency: None,
+                concurrency_max: None,
+                capability: None,
+                parent: None,
+                rate_key: None,
+                step: None,
+                occurrence: None,
+                fence: None,
+                exclusive: None,
+                unique_for_ms: None,
+                deadline_ms: None,
+                signal_name: None,
+                signal_body: None,
+                inside: None,
+                seen: None,
+                input: None,
+    budget: None, account: None, unattended: false,
+                after,
+            } if after.is_empty()
+        )
 }
 
 impl Queues {
@@ -152,6 +153,7 @@ impl Queues {
             children: None,
             awaits: None,
             usage: None,
+            account: None,
         })
     }
 
@@ -168,6 +170,11 @@ impl Queues {
         self.tables.spent_callers.range(accounts).next().map(|_| caller)
     }
 
+    pub(super) fn outside_calls(&self, caller: &str) -> Vec<Serial> {
+        let all = self.calls_of(caller, (0, Millis(0), Serial(0)), (u32::MAX, Millis(0), Serial(0)));
+        all.map(|(.., task)| task).filter(|task| self.outsider_of(*task).is_some()).collect()
+    }
+
     /// The budget of an agent or credential is used up, or there is one again: holds back or releases its calls.
     pub(super) fn obey_caller(
         &mut self,
@@ -176,14 +183,12 @@ impl Queues {
         now: Millis,
         out: &mut Out,
     ) {
-        let all = self.calls_of(name, (0, Millis(0), Serial(0)), (u32::MAX, Millis(0), Serial(0)));
-        let calls: Vec<Serial> =
-            all.map(|(.., task)| task).filter(|task| self.outsider_of(*task).is_some()).collect();
+        let calls = self.outside_calls(name);
         match is_used_up {
             true if calls.is_empty() => {}
             true => self.tables.spent_callers.put((name.into(), of as u32), ()),
             false => drop(self.tables.spent_callers.del(&(name.into(), of as u32))),
         }
-        calls.into_iter().for_each(|root| self.hold_family(root, is_used_up, now, out));
+        calls.into_iter().for_each(|root| self.hold_tasks(self.family_of(root), is_used_up, now, out));
     }
 }

@@ -39,6 +39,9 @@ impl Queues {
             exclusive: push.exclusive.or(turns.as_deref()),
             unique_for_ms: push.unique_for_ms,
             deadline_ms: push.deadline_ms,
+            budget: push.budget,
+            account: push.account,
+            unattended: push.unattended,
         };
         let mut pushed = match (push.step, push.fence) {
             (None, None) => self.add(cx, queue, push.queue, &task, out)?,
@@ -144,6 +147,7 @@ impl Queues {
                 self.tables.offspring.put((origin.parent, id));
             }
         }
+        self.add_payers(cx, id, task, origin.map(|origin| origin.parent), out)?;
         let mut state = self.enter(id, row, cx.now(), out);
         if cx.needs_yes {
             self.await_yes(id, cx, out);

@@ -247,6 +247,8 @@ record! {
         stuck: bool,
         /// The process that it ends with.
         process: Option<u64>,
+        /// Whether its holder has reserved a call.
+        has_holds: bool,
     }
 }
 

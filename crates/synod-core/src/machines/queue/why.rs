@@ -35,7 +35,11 @@ impl Queues {
                         )
                     }
                     None => {
-                        format!("answer with `synod queue answer {task} ANSWER`; the task then becomes ready")
+                        let id =
+                            self.question_id(task).map_or(String::new(), |id| format!(" --question-id {id}"));
+                        format!(
+                            "answer with `synod queue answer {task} ANSWER{id}`; the task then becomes ready"
+                        )
                     }
                 });
             }
@@ -63,6 +67,7 @@ impl Queues {
                 .into_iter()
                 .for_each(&mut say);
         }
+        self.why_unpaid(view, task, &mut say);
         self.why_run(task, &mut say);
         if view.settings.rules().numbers_outcomes() {
             self.why_course(view, task, &mut say);
@@ -118,11 +123,6 @@ impl Queues {
             say(format!(
                 "the budget of its caller `{caller}` is used up; a person can allow more in `synod inbox`"
             ));
-        } else if self.is_held_back(task) {
-            let root = self.root_of(task);
-            say(format!(
-                "the budget of task {root} and everything that it led to is used up; a person can allow more in `synod inbox`, or with a higher budget: `synod fleet budget task {root}`"
-            ));
         }
         if let Some(at) = self.tables.timers.get(task) {
             say(format!("it becomes ready at {}", view.clock(at)));
@@ -145,11 +145,6 @@ impl Queues {
         let queue = self.queue_name(row.queue);
         if self.tables.queues.get(Serial(row.queue as u64)).is_some_and(|row| row.paused) {
             say(format!("queue `{queue}` is paused; resume it with `synod queue resume {queue}`"));
-        }
-        if self.tables.queues.get(Serial(row.queue as u64)).is_some_and(|row| row.closed) {
-            say(format!(
-                "the budget of queue `{queue}` is used up; a person can allow more, see `synod inbox`"
-            ));
         }
         let better = self
             .tables

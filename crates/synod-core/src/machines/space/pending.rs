@@ -56,6 +56,12 @@ record! {
         recalled: bool,
         /// The least that is left of the budgets that apply to a new task of the agent; left out without any.
         left: Option<crate::machines::Usage>,
+        /// The cost that is left of the agent's own budget.
+        own_cost: Option<u64>,
+        /// The least cost that is left of the budgets that it shares with other agents.
+        shared_cost: Option<u64>,
+        /// With that: the number of agents that `synod keep` looks after.
+        kept: Option<u64>,
     }
 }
 record! {

@@ -1,8 +1,33 @@
 //! Random pauses, budgets and protections, and answers to the questions that follow.
 
 use super::{AGENTS, Life, pick};
+use serde_json::json;
 
 impl Life {
+    pub(super) fn about_money(&self, what: u32, how: u32) -> (&'static str, String) {
+        let (task, fence) = pick(&self.leases, how).map_or((1, 1), |(task, fence, _)| (*task, *fence));
+        let (usage, flag) = (json!({"cost": 1 + how % 40}), |n: u32| how >> n & 1 == 1);
+        let (name, fields) = match what {
+            0 | 1 => {
+                ("queue.push", json!({"queue": "a", "budget": usage, "account": "a", "unattended": flag(3)}))
+            }
+            2 if flag(1) => ("queue.limit", json!({"name": "m", "key": true, "requests": how % 3})),
+            2 => ("fleet.budget", json!({"of": "account", "cost": how % 90, "monthly": flag(3)})),
+            3 => {
+                let hold = flag(3).then_some(fence + 1 + u64::from(how % 3));
+                ("fleet.settle", json!({"usage": usage, "task": task, "hold": hold}))
+            }
+            _ => {
+                let fields = json!({
+                    "usage": usage, "task": task, "fence": fence, "model": "m", "wait_ms": how % 3 * 5_000,
+                    "patient": flag(3), "unpriced": (flag(4) && flag(5)).then_some("set a price"),
+                });
+                ("fleet.reserve", fields)
+            }
+        };
+        (name, fields.to_string())
+    }
+
     pub(super) fn about_fleet(&self, what: u32, how: u32) -> (&'static str, String) {
         let agent = AGENTS[how as usize / 3 % 4];
         let task = pick(&self.tasks, how / 7).copied().unwrap_or(1);

@@ -17,7 +17,7 @@
 {"task":2,"state":"ready","existing":false}
   agent.met {"agent":"heron","id":3}
   queue.claimed {"task":2,"fence":4,"agent":"heron","attempt":1}
-{"tasks":[{"task":2,"fence":4,"attempt":1,"until":31000,"priority":100}]}
+{"tasks":[{"task":2,"fence":4,"attempt":1,"until":31000,"priority":100,"limited":1}]}
   queue.pushed {"queue":"q","task":5,"state":"ready"}
   queue.pushed {"queue":"q","task":6,"state":"waiting"}
 {"tasks":[{"task":5,"state":"ready","existing":false},{"task":6,"state":"waiting","existing":false}]}
@@ -31,9 +31,9 @@
   queue.parked {"task":8,"question":"the budget of task 2 and everything that it led to is used up: $0.0015 of $0.001; shall it go on?"}
   agent.met {"agent":"wren","id":9}
   queue.claimed {"task":7,"fence":10,"agent":"wren","attempt":1}
-{"tasks":[{"task":7,"fence":10,"attempt":1,"until":31000,"priority":100}]}
+{"tasks":[{"task":7,"fence":10,"attempt":1,"until":31000,"priority":100,"limited":1}]}
 {"tasks":[]}
-{"state":"waiting","because":["the budget of task 2 and everything that it led to is used up; a person can allow more in `synod inbox`, or with a higher budget: `synod fleet budget task 2`"],"next":0}
+{"state":"waiting","because":["the budget of task 2 and everything that it led to is used up: $0.0015 of $0.001; a person can allow more in `synod inbox`, or with `synod fleet budget task 2`"],"next":0}
   queue.answered {"task":8}
   queue.finished {"task":8}
 {"state":"done"}
@@ -42,4 +42,4 @@
   queue.ready {"task":6}
   queue.claimed {"task":5,"fence":11,"agent":"wren","attempt":1}
   queue.claimed {"task":6,"fence":12,"agent":"wren","attempt":1}
-{"tasks":[{"task":5,"fence":11,"attempt":1,"until":32000,"priority":100},{"task":6,"fence":12,"attempt":1,"until":32000,"priority":100}]}
+{"tasks":[{"task":5,"fence":11,"attempt":1,"until":32000,"priority":100,"limited":1},{"task":6,"fence":12,"attempt":1,"until":32000,"priority":100,"limited":1}]}

@@ -20,7 +20,7 @@
   agent.met {"agent":"wren","id":4}
   queue.claimed {"task":2,"fence":5,"agent":"wren","attempt":1}
   queue.claimed {"task":3,"fence":6,"agent":"wren","attempt":1}
-{"tasks":[{"task":2,"fence":5,"attempt":1,"until":31000,"priority":100},{"task":3,"fence":6,"attempt":1,"until":31000,"priority":100}]}
+{"tasks":[{"task":2,"fence":5,"attempt":1,"until":31000,"priority":100,"limited":1},{"task":3,"fence":6,"attempt":1,"until":31000,"priority":100,"limited":1}]}
   queue.finished {"task":2}
   queue.pushed {"queue":"a","task":7,"state":"ready"}
   fleet.spent {"agent":"wren","tokens":0,"cost":100,"seconds":0,"calls":0}
@@ -32,7 +32,7 @@
   queue.parked {"task":9,"question":"the budget of task 3 and everything that it led to is used up: $0.001 of $0.001; shall it go on?"}
 {"tasks":[]}
   queue.claimed {"task":7,"fence":10,"agent":"wren","attempt":1}
-{"tasks":[{"task":7,"fence":10,"attempt":1,"until":31000,"priority":100}]}
+{"tasks":[{"task":7,"fence":10,"attempt":1,"until":31000,"priority":100,"limited":1}]}
   queue.pushed {"queue":"fleet","task":11,"state":"parked"}
   queue.parked {"task":11,"question":"task 2 of `q` has led to 1 generations of tasks; shall it lead to more?"}
 exhausted: command 2 (queue.push): task 2 of `q` has led to 1 generations of tasks, the maximum; push this one again when a person has agreed; a person has been asked (task 11)

@@ -25,7 +25,7 @@
 {"tasks":[{"task":2,"state":"ready","existing":false},{"task":3,"state":"ready","existing":false}]}
   agent.met {"agent":"wren","id":4}
   queue.claimed {"task":2,"fence":5,"agent":"wren","attempt":1}
-{"tasks":[{"task":2,"fence":5,"attempt":1,"until":31000,"priority":100}]}
+{"tasks":[{"task":2,"fence":5,"attempt":1,"until":31000,"priority":100,"limited":1}]}
   fleet.spent {"agent":"wren","tokens":0,"cost":900000,"seconds":0,"calls":0}
   fleet.used_up {"of":"agent","name":"wren","what":"the budget of the agent `wren` is used up: $9.00 of $5.00"}
   queue.finished {"task":2}
@@ -39,7 +39,7 @@ held: the budget of the agent `wren` is used up: $9.00 of $5.00; nothing is hand
   fleet.refilled {"of":"agent","name":"wren"}
 {"budget":"1000 tokens, $5.00, 9 calls"}
   queue.claimed {"task":3,"fence":7,"agent":"wren","attempt":1}
-{"tasks":[{"task":3,"fence":7,"attempt":1,"until":31000,"priority":100}]}
+{"tasks":[{"task":3,"fence":7,"attempt":1,"until":31000,"priority":100,"limited":1}]}
 {"budget":"1000 tokens, $20.00, 9 calls"}
 {"budget":""}
-{"paused":[],"budgets":[{"of":"agent","total":{"cost":500000}},{"of":"agent","name":"wren","total":{"tokens":1000,"cost":2000000,"calls":9}}],"protected":[],"held":[],"alerted":[]}
+{"paused":[],"budgets":[{"of":"agent","total":{"cost":500000},"unattended":false},{"of":"agent","name":"wren","total":{"tokens":1000,"cost":2000000,"calls":9},"unattended":false}],"protected":[],"held":[],"alerted":[]}

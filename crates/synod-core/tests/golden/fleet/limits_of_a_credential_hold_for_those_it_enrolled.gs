@@ -34,7 +34,7 @@ held: the credential `bot` was paused by `owner` at 00:00:01 UTC; wait until it 
 {"paused":false}
 {"budget":"1 calls"}
   queue.claimed {"task":4,"fence":8,"agent":"kid","attempt":1}
-{"tasks":[{"task":4,"fence":8,"attempt":1,"until":31000,"priority":100}]}
+{"tasks":[{"task":4,"fence":8,"attempt":1,"until":31000,"priority":100,"limited":1}]}
   fleet.spent {"agent":"kid","tokens":0,"cost":0,"seconds":0,"calls":1}
   fleet.used_up {"of":"credential","name":"bot","what":"the budget of the credential `bot` is used up: 1 of 1 calls"}
   queue.finished {"task":4}

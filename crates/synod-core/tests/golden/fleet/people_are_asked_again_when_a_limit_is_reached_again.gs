@@ -26,7 +26,7 @@
   queue.claimed {"task":3,"fence":8,"agent":"heron","attempt":1}
   queue.claimed {"task":4,"fence":9,"agent":"heron","attempt":1}
   queue.claimed {"task":5,"fence":10,"agent":"heron","attempt":1}
-{"tasks":[{"task":2,"fence":7,"attempt":1,"until":31000,"priority":100},{"task":3,"fence":8,"attempt":1,"until":31000,"priority":100},{"task":4,"fence":9,"attempt":1,"until":31000,"priority":100},{"task":5,"fence":10,"attempt":1,"until":31000,"priority":100}]}
+{"tasks":[{"task":2,"fence":7,"attempt":1,"until":31000,"priority":100,"limited":1},{"task":3,"fence":8,"attempt":1,"until":31000,"priority":100,"limited":1},{"task":4,"fence":9,"attempt":1,"until":31000,"priority":100,"limited":1},{"task":5,"fence":10,"attempt":1,"until":31000,"priority":100,"limited":1}]}
   fleet.spent {"agent":"heron","tokens":0,"cost":0,"seconds":0,"calls":1}
   fleet.used_up {"of":"agent","name":"heron","what":"the budget of the agent `heron` is used up: 1 of 1 calls"}
   queue.finished {"task":2}

@@ -23,15 +23,15 @@
 {"tasks":[{"task":2,"state":"ready","existing":false},{"task":3,"state":"ready","existing":false},{"task":4,"state":"ready","existing":false},{"task":5,"state":"ready","existing":false}]}
   agent.met {"agent":"heron","id":6}
   queue.claimed {"task":2,"fence":7,"agent":"heron","attempt":1}
-{"tasks":[{"task":2,"fence":7,"attempt":1,"until":31000,"priority":100}]}
+{"tasks":[{"task":2,"fence":7,"attempt":1,"until":31000,"priority":100,"limited":1}]}
   agent.met {"agent":"wren","id":8}
   queue.claimed {"task":3,"fence":9,"agent":"wren","attempt":1}
-{"tasks":[{"task":3,"fence":9,"attempt":1,"until":31000,"priority":100}]}
+{"tasks":[{"task":3,"fence":9,"attempt":1,"until":31000,"priority":100,"limited":1}]}
   fleet.spent {"agent":"heron","tokens":900,"cost":60000,"seconds":0,"calls":0}
   queue.finished {"task":2}
 {"state":"done","tasks":[]}
   queue.claimed {"task":4,"fence":10,"agent":"heron","attempt":1}
-{"tasks":[{"task":4,"fence":10,"attempt":1,"until":31000,"priority":100}]}
+{"tasks":[{"task":4,"fence":10,"attempt":1,"until":31000,"priority":100,"limited":1}]}
   queue.progressed {"task":4}
 {"until":31000}
   fleet.spent {"agent":"wren","tokens":0,"cost":60000,"seconds":0,"calls":0}
@@ -43,11 +43,11 @@
 held: the budget of the queue `q` is used up: $1.20 of $1.00; nothing is handed out until a person allows more [retry_after_ms 10000]
   queue.progressed {"task":4}
 {"until":31000,"stop":"the budget of the queue `q` is used up: $1.20 of $1.00; finish what you hold"}
-{"accounts":[{"of":"space","total":{"tokens":900,"cost":120000},"today":{"tokens":900,"cost":120000},"used_up":false},{"of":"queue","name":"q","total":{"tokens":900,"cost":120000},"today":{"tokens":900,"cost":120000},"used_up":true},{"of":"agent","name":"heron","total":{"tokens":900,"cost":60000},"today":{"tokens":900,"cost":60000},"used_up":false},{"of":"agent","name":"wren","total":{"cost":60000},"today":{"cost":60000},"used_up":false},{"of":"credential","name":"owner","total":{"tokens":900,"cost":120000},"today":{"tokens":900,"cost":120000},"used_up":false},{"of":"task","name":"2","total":{"tokens":900,"cost":60000},"today":{"tokens":900,"cost":60000},"used_up":false},{"of":"task","name":"3","total":{"cost":60000},"today":{"cost":60000},"used_up":false}]}
+{"accounts":[{"of":"space","total":{"tokens":900,"cost":120000},"today":{"tokens":900,"cost":120000},"used_up":false},{"of":"queue","name":"q","total":{"tokens":900,"cost":120000},"today":{"tokens":900,"cost":120000},"used_up":true,"budget":"$1.00"},{"of":"agent","name":"heron","total":{"tokens":900,"cost":60000},"today":{"tokens":900,"cost":60000},"used_up":false},{"of":"agent","name":"wren","total":{"cost":60000},"today":{"cost":60000},"used_up":false},{"of":"credential","name":"owner","total":{"tokens":900,"cost":120000},"today":{"tokens":900,"cost":120000},"used_up":false},{"of":"task","name":"2","total":{"tokens":900,"cost":60000},"today":{"tokens":900,"cost":60000},"used_up":false},{"of":"task","name":"3","total":{"cost":60000},"today":{"cost":60000},"used_up":false}]}
 {"tasks":[{"task":11,"queue":"fleet","state":"parked","priority":100,"attempts":0,"attempts_max":1,"pushed":1000,"at":1000,"stuck":false,"after":[],"question":"the budget of the queue `q` is used up: $1.20 of $1.00; shall it go on?","options":["go on with the same amount again","no more"],"history":[],"asked_by":"wren","matter":"budget","subject":"queue q"}]}
   queue.answered {"task":11}
   queue.finished {"task":11}
 {"state":"done"}
   fleet.refilled {"of":"queue","name":"q"}
   queue.claimed {"task":5,"fence":12,"agent":"wren","attempt":1}
-{"tasks":[{"task":5,"fence":12,"attempt":1,"until":31000,"priority":100}]}
+{"tasks":[{"task":5,"fence":12,"attempt":1,"until":31000,"priority":100,"limited":1}]}

@@ -11,7 +11,7 @@
 {"tasks":[{"task":2,"state":"ready","existing":false},{"task":3,"state":"ready","existing":false}]}
   agent.met {"agent":"heron","id":4}
   queue.claimed {"task":2,"fence":5,"agent":"heron","attempt":1}
-{"tasks":[{"task":2,"fence":5,"attempt":1,"until":31000,"priority":100}]}
+{"tasks":[{"task":2,"fence":5,"attempt":1,"until":31000,"priority":100,"limited":1}]}
   fleet.spent {"agent":"heron","tokens":0,"cost":0,"seconds":0,"calls":1}
   fleet.used_up {"of":"queue","name":"q","what":"the budget of the queue `q` is used up: 1 of 1 calls"}
   queue.finished {"task":2}

@@ -39,4 +39,4 @@
   fleet.refilled {"of":"task","name":"2"}
   queue.ready {"task":4}
   queue.claimed {"task":4,"fence":8,"agent":"heron","attempt":1}
-{"tasks":[{"task":4,"fence":8,"attempt":1,"until":31000,"priority":100,"steps":1}]}
+{"tasks":[{"task":4,"fence":8,"attempt":1,"until":31000,"priority":100,"steps":1,"limited":1}]}

@@ -8,7 +8,7 @@
 //!
 //! The keeper only looks: it receives and claims nothing. So nothing is lost or counts as read when it dies, or when a turn does nothing.
 //!
-//! Modules: `plan` options and the fleet file · `events` what happens in the space · `agent` decides when one agent runs · `pace` limits how often · `running` the tasks of its turns · `turn` one run of its command · `client` that command for a coding agent · `output`, `meter` and `booking` what it prints and uses · `token` and `home` the credential of turns.
+//! Modules: `plan` options and the fleet file · `events` what happens in the space · `agent` decides when one agent runs · `pace` limits how often · `running` the tasks of its turns · `turn` one run of its command · `client` that command for a coding agent · `output`, `meter` and `booking` what it prints and uses · `share` what it may spend · `token` and `home` the credential of turns.
 
 mod agent;
 mod booking;
@@ -20,6 +20,7 @@ mod output;
 mod pace;
 mod plan;
 mod running;
+mod share;
 mod token;
 mod turn;
 
@@ -163,8 +164,13 @@ async fn watch(
 async fn look(context: &Context, agents: &mut [Kept]) {
     agents.sort_by_key(Kept::last_start);
     let mut expected = agents.iter().flat_map(Kept::expected).collect();
-    for agent in agents {
-        if let Err(failure) = agent.look(context, &mut expected).await {
+    for nth in 0..agents.len() {
+        let others = agents[..nth]
+            .iter()
+            .chain(&agents[nth + 1..])
+            .fold(Default::default(), |sum, it| it.slots() + sum);
+        let agent = &mut agents[nth];
+        if let Err(failure) = agent.look(context, &mut expected, others).await {
             agent.complain(context, &failure.text);
             if failure.is_unauthenticated() {
                 agent.interrupt();

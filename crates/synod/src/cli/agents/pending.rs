@@ -48,13 +48,27 @@ pub struct Pending {
     /// Whether the agent has to stop at once.
     pub recalled: bool,
     /// What is left of its budgets for cost.
-    pub cost_left: Option<u64>,
+    pub cost_left: Left,
+}
+
+/// What is left of the budgets for cost, in thousandths of a cent.
+#[derive(Clone, Copy, Default)]
+pub struct Left {
+    /// The least of all.
+    pub least: Option<u64>,
+    /// Of the agent's own.
+    pub own: Option<u64>,
+    /// Of those that it shares with others.
+    pub shared: Option<u64>,
+    /// The number of agents of all keepers.
+    pub kept: u64,
 }
 
 impl Pending {
     /// Asks the node.
     pub async fn of(space: &Space, agent: &str, queues: &[String]) -> Result<Pending, Error> {
-        let reply = space.send(&space::Pending { agent: agent.into(), queues: queues.to_vec() }).await?;
+        let reply =
+            space.send(&space::full::Pending { agent: agent.into(), queues: queues.to_vec() }).await?;
         let item = |PendingPending { kind, queue, count, newest }| Item {
             kind,
             name: queue.unwrap_or_default(),
@@ -65,7 +79,12 @@ impl Pending {
             items: reply.pending.into_iter().map(item).collect(),
             stop: reply.stop,
             recalled: reply.recalled,
-            cost_left: reply.left.and_then(|left| left.cost),
+            cost_left: Left {
+                least: reply.left.and_then(|left| left.cost),
+                own: reply.own_cost,
+                shared: reply.shared_cost,
+                kept: reply.kept.unwrap_or(0),
+            },
         })
     }
 }

@@ -41,7 +41,7 @@ pub fn command() -> Command {
         .about("Run a part of a task once: a later attempt gets its recorded output")
         .arg(word("name", "NAME", "The step's name; with --ask, the question"))
         .arg(program("The program and its arguments"))
-        .arg(option("usage", "JSON", "What CMD uses, for budgets, such as {\"calls\":1}").requires("cmd"))
+        .arg(option("usage", "JSON", "What CMD uses, such as {\"cost\":\"$0.10\"}; budgets hold it first, and CMD may settle SYNOD_HOLD itself").requires("cmd"))
         .arg(flag("emit", "Also append each line of CMD to the output of the task").requires("cmd"))
         .arg(number("retries", "N", "Run CMD again up to N times if it fails; the program gets only the last failure").requires("cmd"))
         .arg(option("backoff", "MS", "The pause before the second try, which doubles; default 1s").requires("retries"))

@@ -207,5 +207,6 @@ pub fn answer(place: &Place, spec: &Spec, text: &str) -> Result<Exit, Failure> {
         };
         write!(out, "{shown}")?;
     }
-    Ok(if nothing.is_some() { Exit::Nothing } else { Exit::Done })
+    let is_denied = spec.name() == "fleet.reserve" && reply["hold"].is_null();
+    Ok(if nothing.is_some() || is_denied { Exit::Nothing } else { Exit::Done })
 }

@@ -16,6 +16,7 @@ use clap::parser::ValueSource;
 use serde_json::value::RawValue;
 use synod_core::catalogue::Spec;
 use synod_core::json::typed;
+use synod_core::machines::dollars;
 use synod_core::record::{Field, Kind};
 use synod_core::text;
 
@@ -110,7 +111,7 @@ fn list(field: &Field, of: &Kind, words: &[&String]) -> Result<String, Failure> 
 fn value(field: &Field, kind: Kind, word: &str) -> Result<String, Failure> {
     let name = grammar::spelling(field.name);
     match kind {
-        Kind::Number if grammar::is_money(field) && word.parse::<u64>().is_err() => {
+        Kind::Number if field.is_money() && word.parse::<u64>().is_err() => {
             let millicents = dollars(word).ok_or_else(|| {
                 Failure::usage(format!(
                     "`{}` takes thousandths of a cent, or dollars such as '$1.50', not `{word}`",
@@ -119,7 +120,7 @@ fn value(field: &Field, kind: Kind, word: &str) -> Result<String, Failure> {
             })?;
             Ok(millicents.to_string())
         }
-        Kind::Number if grammar::is_money(field) && word.len() <= 3 && word != "0" => {
+        Kind::Number if field.is_money() && word.len() <= 3 && word != "0" => {
             eprintln!("synod: `{name}` is {word} thousandths of a cent; for dollars, write '${word}'");
             value(field, Kind::Integer, word)
         }
@@ -140,19 +141,10 @@ fn value(field: &Field, kind: Kind, word: &str) -> Result<String, Failure> {
             Err(_) => Err(Failure::usage(format!("`{name}` takes a whole number, not `{word}`"))),
         },
         Kind::Text | Kind::Bytes | Kind::Array(_) | Kind::Choice(_) => Ok(quoted(word)),
+        Kind::Record(_) if field.is_budget() && word.starts_with('$') => Ok(quoted(word)),
         Kind::Bool => Ok((word == "true").to_string()),
         _ => json(field, source(word)?.as_deref().unwrap_or(word)),
     }
-}
-
-/// Thousandths of a cent, from `$1.50`.
-fn dollars(word: &str) -> Option<u64> {
-    let (whole, part) = word.strip_prefix('$')?.split_once('.').unwrap_or((&word[1..], ""));
-    let is_number = |text: &str| text.bytes().all(|byte| byte.is_ascii_digit());
-    if whole.is_empty() || part.len() > 5 || !is_number(whole) || !is_number(part) {
-        return None;
-    }
-    whole.parse::<u64>().ok()?.checked_mul(100_000)?.checked_add(format!("{part:0<5}").parse().ok()?)
 }
 
 fn json(field: &Field, word: &str) -> Result<String, Failure> {

@@ -21,13 +21,16 @@ from dataclasses import dataclass, field
 from typing import Any, TypeVar
 
 from .._errors import FatalError
+from .._meter.purse import UsedUp
 from .._replay import calls, results
+from .._replay.machine import Phase
 from .._replay.steps import NAME_MAX, Call, Key, Options, Scope, StepError, running
 from .._replay.steps import shortened as shortened
 from .._replay.threads import on_new_thread
 from .._transport.io import finish
 from .._values import providers
 from .._worker.task import AsyncTask, Task
+from . import metering
 
 T = TypeVar("T")
 
@@ -70,12 +73,6 @@ def required_task(caller: str) -> Task[Any]:
     if task := recording_task():
         return task
     raise StepError(f"`{caller}` needs a task; call it in the function of a worker")
-
-
-def count_tokens(tokens: int) -> None:
-    """Add tokens to the running step, or else to the running task."""
-    if tokens and (held := running.get()):
-        held.used(tokens=tokens)
 
 
 def digest(text: str) -> str:
@@ -128,6 +125,7 @@ def agent_run(task: Task[Any], name: str, wants_output: bool | None) -> Iterator
 
     One in a tool emits if its supervisor does, but a guardrail or a summariser does not.
     """
+    metering.turn_on(task)
     scope, outer = task._run.scope, _agent.get()
     count = _numbers(task).take(scope, f"(run) {name}")
     if wants_output is None:
@@ -179,8 +177,18 @@ async def model_step(task: Task[Any], name: str, body: Body, numbers: Numbers | 
     """Like `step`, for the call of a model."""
     run, agent, numbers = task._run, _agent.get() or AgentRun("", False), numbers or _numbers(task)
     own, token, agent.reply = _call(task, name, numbers), _is_in_model.set(True), None
+
+    async def metered() -> Any:
+        try:
+            return await metering.metered(task, agent.name, body)
+        except UsedUp as stop:
+            task._heard(str(stop))
+            run.replay.enter(Phase.STOPPING)
+        # No step begins now, so the task is given back here.
+        return await step(task, "(budget)", body, is_free=False)
+
     try:
-        reply = await _carry_out(task, own, body, numbers)
+        reply = await _carry_out(task, own, metered, numbers)
     except Exception as error:
         vars(error)[providers.OF_MODEL] = True
         run.troubles.add(own.scope)
@@ -199,16 +207,25 @@ async def tool_step(task: Task[Any], name: str, body: Body, numbers: Numbers | N
     """Like `step`, for the call of a tool."""
     if agent := _agent.get():
         agent.reply = None
-    result = await step(task, name, body, numbers)
+
+    async def counted() -> Any:
+        task._purse.reports.tools.add((scope := task._run.scope).path)
+        result = await body()
+        task._count({"calls": 0 if scope.usage and scope.usage["calls"] else 1}, scope)
+        return result
+
+    result = await step(task, name, counted, numbers, is_free=False)
     if agent:
         agent.reply = 0
     return result
 
 
-async def step(task: Task[Any], name: str, body: Body, numbers: Numbers | None = None) -> Any:
+async def step(task: Task[Any], name: str, body: Body, numbers: Numbers | None = None, *, is_free: bool = True) -> Any:
     """Return the JSON that `body` returns, or has returned in an earlier run."""
     numbers = numbers or _numbers(task)
-    return await _carry_out(task, _call(task, name, numbers), body, numbers)
+    own = _call(task, name, numbers)
+    own.is_free = is_free
+    return await _carry_out(task, own, body, numbers)
 
 
 def _call(task: Task[Any], name: str, numbers: Numbers) -> Call:

@@ -36,7 +36,7 @@ from .._errors import StreamError
 from .._replay.calls import CONTROL
 from .._replay.steps import StepError
 from . import adapt as _adapt
-from . import versions
+from . import metering, versions
 from .subgraphs import enclosing
 
 COUNTERS = ("interrupt_counter", "subgraph_counter", "call_counter")
@@ -71,10 +71,6 @@ class _Graph(BaseCallbackHandler):  # type: ignore[misc]
         if isinstance(error, Exception) and not isinstance(error, GraphBubbleUp) and (task := _adapt.running_task()):
             task._run.troubles.add(task._run.scope)
 
-    def on_llm_error(self, error: BaseException, **_: Any) -> None:
-        if usage := getattr(getattr(error, "completion", None), "usage", None):
-            _adapt.count_tokens(usage.total_tokens)
-
     def on_llm_new_token(self, token: Any, *, run_id: object, chunk: Any = None, **_: Any) -> None:
         self._streams.add(run_id)
         if run_id not in self._quiet:
@@ -85,8 +81,9 @@ class _Graph(BaseCallbackHandler):  # type: ignore[misc]
             if choices and run_id not in self._streams and run_id not in self._quiet:
                 _adapt.emit(str(choices[0].text))
             # Each choice repeats the usage of its request.
-            usage = getattr(getattr(choices[0], "message", None), "usage_metadata", None) if choices else None
-            _adapt.count_tokens(usage["total_tokens"] if usage else 0)
+            if usage := getattr(getattr(choices[0], "message", None), "usage_metadata", None) if choices else None:
+                model, made = choices[0].message.response_metadata.get("model_name"), usage["output_tokens"]
+                metering.count(model, max(usage["total_tokens"] - made, 0), made)
 
     def is_this_thread(self) -> bool:
         try:

@@ -101,7 +101,7 @@ class _Run:
             return output
 
     async def in_thread(self, given: Any) -> Any:
-        saver = self.graph.checkpointer
+        self.graph, saver = counting(self.graph, self.mark), self.graph.checkpointer
         state = await self._begin(
             Checkpointer(serde=self.serde) if not self.serde or isinstance(saver, InMemorySaver) else saver
         )

@@ -34,12 +34,14 @@ from pydantic import TypeAdapter
 
 from .._errors import FatalError, SynodError
 from .._replay.steps import StepError
+from .._values.tagged import pack, unpack
 from .._worker.task import Task
 from . import adapt as _adapt
 from . import notes, versions
 from .history import Wanted, turn_of
 from .openai_model import DurableModel, DurableProvider
 
+TYPED = "synod:typed"
 _ANY = TypeAdapter(Any)
 _is_in_run = ContextVar("synod_openai_run", default=False)
 
@@ -134,7 +136,9 @@ class _Copies:
         # The tools of MCP servers are known only here.
         async def get_all_tools(context: Any) -> list[Any]:
             tools = await original.get_all_tools(context)
-            return [self._tool(tool) if isinstance(tool, FunctionTool) else tool for tool in tools]
+            return [
+                self._tool(tool, _may_end(original, tool)) if isinstance(tool, FunctionTool) else tool for tool in tools
+            ]
 
         agent.get_all_tools = get_all_tools
         agent.model = self._model(original.model)
@@ -150,11 +154,12 @@ class _Copies:
 
         return dataclasses.replace(original, on_invoke_handoff=invoke)
 
-    def _tool(self, original: FunctionTool) -> FunctionTool:
+    def _tool(self, original: FunctionTool, may_end: bool) -> FunctionTool:
         async def invoke(context: Any, arguments: str) -> Any:
             name = f"{self.name} tool {original.name} {context.tool_call_id}"
             async with notes.watching(self.task, original.name, context.tool_call_id, context.context):
-                output = await _adapt.tool_step(self.task, name, lambda: self._call(original, context, arguments))
+                call = functools.partial(self._call, original, context, arguments, may_end)
+                output = _restored(await _adapt.tool_step(self.task, name, call))
             if original.output_json_schema and isinstance(output, str) and output.lstrip()[:1] != "{":
                 # The text of an error, which the runner must not check against the schema.
                 setattr(context, _DEFAULT_FAILURE_HANDLED_ATTR, True)
@@ -174,7 +179,7 @@ class _Copies:
         tool.on_invoke_tool, tool.timeout_seconds = invoke, None
         return tool
 
-    async def _call(self, tool: FunctionTool, context: Any, arguments: str) -> Any:
+    async def _call(self, tool: FunctionTool, context: Any, arguments: str, may_end: bool) -> Any:
         # A sub-agent makes its own copies from this configuration.
         shared, context.run_config = context.run_config, self._config
         try:
@@ -186,7 +191,7 @@ class _Copies:
             raise StepError(
                 f"cannot ask for an approval inside of tool `{tool.name}`; use `emit` in place of `on_stream`"
             )
-        return _stored(tool, output)
+        return _stored(tool, output, may_end)
 
     def _frank(self, tool: FunctionTool) -> FunctionTool:
         """Return a tool that does not turn an outage of its sub-agent into a text for the model."""
@@ -205,17 +210,33 @@ class _Copies:
         return tool
 
 
-def _stored(tool: FunctionTool, output: Any) -> Any:
-    """Return JSON from which the model reads the same as from the output of a tool."""
+def _may_end(agent: Agent[Any], tool: FunctionTool) -> bool:
+    """Whether the program gets the output of a tool as an object."""
+    rule = agent.tool_use_behavior
+    stops = tool.name in rule["stop_at_tool_names"] if isinstance(rule, dict) else rule == "stop_on_first_tool"
+    return callable(rule) or (stops and agent.output_type not in (None, str))
+
+
+def _stored(tool: FunctionTool, output: Any, may_end: bool) -> Any:
+    """Return JSON from which the model reads the same. An output that can become the result keeps its type."""
     parts = output if isinstance(output, (list, tuple)) else [output]
     has_media = any(isinstance(part, (ToolOutputText, ToolOutputImage, ToolOutputFileContent)) for part in parts)
-    if has_media or tool.output_json_schema is not None:
+    if has_media or (tool.output_json_schema is not None and not may_end):
         return _ANY.dump_python(output, mode="json", by_alias=True)
     try:
         is_json = str(json.loads(json.dumps(output, allow_nan=False))) == str(output)
     except (TypeError, ValueError):
         is_json = False
-    return output if is_json else str(output)
+    if is_json:
+        return output
+    try:
+        return {TYPED: pack(output, "the output")} if may_end else str(output)
+    except TypeError as error:
+        raise StepError(f"the tool `{tool.name}` can end its agent, but {error}") from None
+
+
+def _restored(stored: Any) -> Any:
+    return unpack(stored[TYPED]) if isinstance(stored, dict) and TYPED in stored else stored
 
 
 def _run(starting_agent: Agent[Any], input: Any, **options: Any) -> Any:

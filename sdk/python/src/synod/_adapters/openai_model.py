@@ -15,6 +15,7 @@ from openai.types.responses import Response, ResponseCompletedEvent
 from .._errors import StreamError
 from .._worker.task import Task
 from . import adapt as _adapt
+from . import metering
 
 _COUNTS = ("input_tokens", "output_tokens", "total_tokens", "input_tokens_details", "output_tokens_details")
 
@@ -36,13 +37,17 @@ class DurableModel(Model):
     async def get_response(self, *args: Any, **named: Any) -> ModelResponse:
         return await self._recorded(None, args, named)
 
+    def _count(self, usage: Any) -> None:
+        model = getattr(self._inner, "model", type(self._inner).__name__)
+        metering.count(model, max(usage.total_tokens - usage.output_tokens, usage.input_tokens), usage.output_tokens)
+
     async def _recorded(self, listener: Listener, args: Any, named: Any) -> ModelResponse:
         async def call() -> dict[str, Any]:
             is_streamed = listener or _adapt.emits()
             response = await (
                 self._streamed(listener, args, named) if is_streamed else self._inner.get_response(*args, **named)
             )
-            _adapt.count_tokens(response.usage.total_tokens)
+            self._count(response.usage)
             return {
                 "output": [item.model_dump(mode="json", by_alias=True, exclude_unset=True) for item in response.output],
                 "usage": serialize_usage(response.usage),
@@ -72,7 +77,7 @@ class DurableModel(Model):
                 response = event.response
             elif event.type in ("response.incomplete", "response.failed", "response.error", "error"):
                 if usage := hasattr(event, "response") and event.response.usage:
-                    _adapt.count_tokens(usage.total_tokens)
+                    self._count(usage)
                 why = (
                     (event.response.error or event.response.incomplete_details) if hasattr(event, "response") else event
                 )

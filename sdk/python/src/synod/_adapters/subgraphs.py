@@ -42,9 +42,19 @@ async def enclosing() -> AsyncIterator[None]:
         _ends.reset(token)
 
 
-def counting(graph: Any) -> Any:
-    """Return a graph whose limits go on counting after a wait or a failure. Its checkpoints must be of one run."""
-    kept = {name: LastValue(Any, name) for name in COUNTS if isinstance(graph.channels.get(name), UntrackedValue)}
+def counting(graph: Any, mark: str = "") -> Any:
+    """Return a graph whose limits go on counting after a wait or a failure. In a thread, `mark` names the run."""
+
+    class OfRun(LastValue):  # type: ignore[misc]
+        def checkpoint(self) -> Any:
+            return [mark, self.get()] if self.is_available() else super().checkpoint()
+
+        def from_checkpoint(self, checkpoint: Any) -> Any:
+            is_own = isinstance(checkpoint, list) and checkpoint[0] == mark
+            return super().from_checkpoint(checkpoint[1]) if is_own else OfRun(Any, self.key)
+
+    kind = OfRun if mark else LastValue
+    kept = {name: kind(Any, name) for name in COUNTS if isinstance(graph.channels.get(name), UntrackedValue)}
     return graph.copy({"channels": {**graph.channels, **kept}}) if kept else graph
 
 

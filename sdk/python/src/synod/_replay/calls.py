@@ -109,6 +109,8 @@ async def _try(run: Run, call: Call, function: Callable[[], Any], options: Optio
         if tries and options.retries:
             await _pause(run, tries)
             began = time.monotonic()
+        if run.task.stop and run.stays and not call.is_free:
+            await run.blocking(run.task._purse.await_budget)
         value = await run.apply(scope, function, options.timeout, left + 1)
         if scope.is_cut_off:
             raise StepError(f"step `{name}` went on after it was interrupted; do not catch BaseException")
@@ -135,7 +137,12 @@ async def _try(run: Run, call: Call, function: Callable[[], Any], options: Optio
             with run.changed:
                 run.drop(run.replay.withdraw_inside(scope))
     took_ms = int((time.monotonic() - began) * 1000)
-    for field, own in ("digest", options.digest), ("release", options.release), ("took_ms", took_ms):
+    for field, own in (
+        ("digest", options.digest),
+        ("release", options.release),
+        ("took_ms", took_ms),
+        ("settled", scope.settled),
+    ):
         if own:
             fields[field] = own
     await _record(run, call, fields, run.task._take_usage(scope))

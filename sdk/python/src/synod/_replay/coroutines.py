@@ -12,14 +12,16 @@ from __future__ import annotations
 import asyncio
 import contextvars
 import inspect
-from collections.abc import Callable, Coroutine, Sequence
+from collections.abc import Callable, Coroutine, Iterator, Sequence
 from contextlib import suppress
 from dataclasses import dataclass
+from types import FrameType
 from typing import TYPE_CHECKING, Any, NoReturn, TypeVar
 
 from .._errors import SynodError
 from .._transport.io import Blocking, Native
 from .calls import OverdueError
+from .cleanups import awaiting
 from .machine import Need, Phase
 from .records import withdrawal_of
 from .run import STILL, Request, Run
@@ -219,6 +221,11 @@ class OrderedRun(Run):
     def is_awaited(self, call: Call) -> bool:
         return not self._waiters[call].future.done()
 
+    def frames(self) -> Iterator[FrameType]:
+        for branch in {self.task._coroutine, *(waiter.branch for waiter in self._waiters.values())}:
+            if isinstance(branch, asyncio.Task):
+                yield from awaiting(branch.get_coro())
+
     # Rest.
 
     def stir(self) -> None:
@@ -284,10 +291,10 @@ class OrderedRun(Run):
             [*replay.fresh, *(replay.waits if replay.has_new_waits else ())]
         ):
             return
-        if replay.fresh and self.may_begin():
+        if fresh := list(filter(self.may_begin, replay.fresh)):
             # Steps with records inside of them replay those before anything new happens.
-            entered = [one for one in replay.fresh if self.records.entered and one.key.path in self.records.entered]
-            for call in entered or list(replay.fresh):
+            entered = [one for one in fresh if self.records.entered and one.key.path in self.records.entered]
+            for call in entered or fresh:
                 self._begin(call)
             if entered:
                 return self._wake()

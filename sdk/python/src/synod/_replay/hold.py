@@ -40,4 +40,5 @@ class Hold:
         run, name = self._run, shortened(f"(release {self._fence}) {self._name}", NAME_MAX)
         with run.changed:
             call = run.replay.call_as(run.scope, Key(run.scope.path, "step", name, 1))
+        call.is_free = True
         await calls.step(run, call, type(None), Options(release=self._fence))

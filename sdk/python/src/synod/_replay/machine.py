@@ -57,6 +57,8 @@ class Replay:
         self.fresh: dict[Call, None] = {}
         """Steps and spawns that have no outcome, and have not begun."""
         self.running: set[Call] = set()
+        self.unordered: set[Call] = set()
+        """Running steps that deliver their outcomes themselves."""
         self.waits: dict[Call, None] = {}
         """Waits that have no outcome."""
         self.ready: dict[Call, Outcome] = {}
@@ -187,7 +189,7 @@ class Replay:
 
     def need(self) -> Need:
         # A step that only awaits the calls inside of it does not keep the task.
-        is_busy = any(not (call.inner and call.inner.calls) for call in self.running)
+        is_busy = any(not (call.inner and call.inner.calls) for call in (*self.running, *self.unordered))
         if is_busy or self.ready or (self.fresh and self.phase is Phase.RUNNING):
             return Need.WATCH if self.waits or self.has_new_waits else Need.NOTHING
         if self.fresh and self.phase is Phase.STOPPING:

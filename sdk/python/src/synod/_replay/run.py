@@ -7,12 +7,14 @@ A task makes its run when it has records or makes its first call, so plain tasks
 from __future__ import annotations
 
 import threading
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field
+from types import FrameType
 from typing import TYPE_CHECKING, Any, NoReturn, TypeVar
 
 from .._errors import Refusal, is_final
+from .._record import encoded
 from .._transport.http import log
 from .._transport.io import Blocking
 from .._transport.lease import LeaseLostError
@@ -20,7 +22,7 @@ from .._values.json import encode
 from .._values.providers import chain
 from .._values.reason import members
 from ..verbs.errors import StaleError
-from . import questions
+from . import cleanups, questions
 from .machine import Need, Phase, Replay
 from .output import Output
 from .records import Records, repetition_of
@@ -67,7 +69,8 @@ class Run:
         self.output = Output(self._emit, claimed.emitted or 0)
         self.changed = threading.Condition()
         """Guards the machine against threads."""
-        self.is_checked = self.is_strict or not about.get("warnings")
+        self._earlier_warnings: list[str] = about.get("warnings", [])
+        self.is_checked = self.is_strict or all(one.startswith(cleanups.WARNING) for one in self._earlier_warnings)
         """Whether a departure from the records is still reported."""
         self.has_branches = False
         self.raised: dict[int, tuple[BaseException, Fields]] = {}
@@ -76,6 +79,8 @@ class Run:
         """The same for errors over a model's reply, with its number; 0 if a tool has acted on it."""
         self.troubles: set[Scope] = set()
         """The scopes whose newest call of a model, or a node of whose graph, has failed."""
+        self.paid_in: set[str] = set()
+        """The paths of the scopes in which a step that is named by its input has found no record."""
         self.last_words: list[Fields] = []
         """Commands to send when the function has ended."""
         self._warnings: set[str] = set()
@@ -124,6 +129,10 @@ class Run:
         """Whether the program still waits for an open call."""
         return True
 
+    def frames(self) -> Iterator[FrameType]:
+        """Give the frames of the code that waits."""
+        raise NotImplementedError
+
     def stir(self) -> None:
         """Look at the machine again, from any thread."""
         raise NotImplementedError
@@ -146,10 +155,15 @@ class Run:
     def _count(self, kind: str, name: str, input: int | None) -> Call:
         return self.replay.call_with(self.scope, kind, name, input)
 
-    def may_begin(self) -> bool:
-        if self.task.stop or self.task._is_stopping:
+    @property
+    def stays(self) -> bool:
+        """Whether the task waits for a budget in its worker, because paid calls have no record."""
+        return "_purse" in vars(self.task) and self.task._purse.stays
+
+    def may_begin(self, call: Call | None = None) -> bool:
+        if (self.task.stop and not self.stays) or self.task._is_stopping:
             self.replay.enter(Phase.STOPPING)
-        return self.replay.phase is Phase.RUNNING
+        return self.replay.phase is Phase.RUNNING or bool(call and call.is_free and self.replay.phase is Phase.STOPPING)
 
     @property
     def is_over(self) -> bool:
@@ -183,7 +197,11 @@ class Run:
         """Say that the contract cannot be kept. Under `strict` this ends the run."""
         if self.is_strict:
             self.abort(StepError(text))
-        elif text not in self._warnings and len(self._warnings) < WARNINGS_MAX:
+        else:
+            self._note(text)
+
+    def _note(self, text: str) -> None:
+        if text not in self._warnings and len(self._warnings) < WARNINGS_MAX:
             self._warnings.add(text)
             log.warning("task %s: %s", self.task.id, text)
             self.last_words.insert(0, self.command("annotate", warning=shortened(text, 1_000)))
@@ -263,8 +281,8 @@ class Run:
 
     def heard(self, reply: Fields) -> None:
         if stop := reply.get("stop"):
-            self.replay.enter(Phase.STOPPING)
             self.task._heard(stop)
+            self.may_begin()
         if reply.get("cancelling"):
             self.replay.enter(Phase.CANCELLING)
 
@@ -275,25 +293,37 @@ class Run:
             return LeaseLostError(refusal.detail)
         return StepError(f"cannot {what}: {refusal}") if is_final(refusal) else refusal
 
-    def _tell(self, verb: str, what: str, **fields: Any) -> None:
+    def _tell(self, verb: str, what: str, **fields: Any) -> Fields:
         try:
-            self.heard(
-                self.task._client._send(f"queue/{verb}", {"task": self.task.id, "fence": self.task.fence, **fields})
-            )
+            reply = self.task._client._send(f"queue/{verb}", {"task": self.task.id, "fence": self.task.fence, **fields})
         except Refusal as refusal:
             raise self.explained(refusal, what) from None
+        self.heard(reply)
+        return reply
 
     def _emit(self, chunks: list[Fields]) -> None:
         self._tell("emit", "emit output", chunks=chunks)
 
     def store(self, key: Key, result: Any) -> None:
         """Record JSON that no call waits for, and block."""
-        fields = {"name": key.name, "occurrence": key.occurrence, "result": result, "seen": 0}
-        sent = in_blob(self.task._client, fields) if len(encode(result)) > BODY_MAX else fields
+        if not self.replay.is_over:
+            self.record(key, {"result": result, "seen": 0})
+
+    def record(self, key: Key, outcome: Fields) -> Fields | None:
+        """Record a step that the machine does not deliver, and block. Return its record, unless the task is gone."""
+        fields, result = {"name": key.name, "occurrence": key.occurrence, **outcome}, outcome["result"]
+        if key.inside:
+            fields["inside"] = key.inside
+        is_large = len(result if isinstance(result, bytes) else encode(result).encode()) > BODY_MAX
+        sent = in_blob(self.task._client, fields) if is_large else encoded(dict(fields))
         with self._sending:
-            if not self.replay.is_over:
-                self._tell("step", f"record step `{key.name}`", **sent)
-                self.records.by_key[key] = {**fields, "kind": "step", "state": "done"}
+            if self.replay.phase is Phase.GONE:
+                return None
+            order = self._tell("step", f"record step `{key.name}`", **sent)["order"]
+        record = {**fields, "kind": "step", "state": "failed" if "failed" in fields else "done", "order": order}
+        if "failed" not in fields:
+            self.records.by_key[key] = record
+        return record
 
     def request(self, need: Need) -> Request | None:
         """Prepare the request for a need, unless the open waits end the run."""
@@ -306,6 +336,8 @@ class Run:
 
     def check_waits(self) -> None:
         """Warn about what does not last while the task is given back."""
+        if (text := cleanups.warning(self.task, self.frames())) and text not in self._earlier_warnings:
+            self._note(text)
         for call in self.replay.waits:
             if call.locks:
                 self.warn(
@@ -361,11 +393,23 @@ class Run:
             questions.check_last(self)
             if skipped := self.records.unclaimed("", lambda one: one["state"] != "failed" and one["kind"] != "answer"):
                 self.report_skipped(None, skipped)
+            for record in self.records.abandoned():
+                log.warning(
+                    "task %s: the step `%s` failed, and the run then took another way; check whether it had its effect",
+                    self.task.id,
+                    record["name"],
+                )
         self.replay.enter(Phase.CLOSED)
 
     def end(self, error: BaseException | None) -> None:
         """Send the rest of the output, and the last commands."""
         self.keep_usage()
+        for path in self.paid_in if error is None or self.task._is_halted else ():
+            if unused := self.records.unclaimed(path, lambda one: one["state"] == "done" and one["kind"] == "step"):
+                self._note(
+                    f"calls were made again, although `{unused['name']}` is recorded; their input has changed: "
+                    "decorate all tools with `synod.step`, and take the time of a prompt from `task.now`"
+                )
         holds = self.replay.phase is not Phase.GONE and not self.task.lost
         self.replay.enter(Phase.GONE)
         if holds:

@@ -83,6 +83,10 @@ class Scope:
     calls: dict[Call, None] = field(default_factory=dict)
     """Those that have no outcome yet."""
     usage: Counter[str] | None = None
+    settled: Counter[str] | None = None
+    """What its calls have reported to the node themselves."""
+    memos: set[Key] = field(default_factory=set)
+    """Its steps that are named by their input."""
     has_calls: bool = False
     has_ended: bool = False
     is_cut_off: bool = False
@@ -121,6 +125,8 @@ class Call:
     inner: Scope | None = None
     error: BaseException | None = None
     """What it has raised in this run."""
+    is_free: bool = False
+    """Whether it only completes paid work, and so begins also when a budget is used up."""
     locks: Sequence[str] = ()
     """The names of the `lock.hold` blocks around a wait."""
 
@@ -180,13 +186,14 @@ def digest_of(value: Any) -> str:
     return hashlib.sha256(sent if isinstance(sent, bytes) else json.dumps(sent, sort_keys=True).encode()).hexdigest()
 
 
-def _data(value: Any) -> Any:
+def data_of(value: Any) -> Any:
+    """Return what stands for a value in JSON; `None` for one that is not data."""
     if isinstance(value, (datetime.date, Decimal, Enum, PurePath, UUID)):
         return str(value)
     return attributes(value)
 
 
-_plain_parts = json.JSONEncoder(ensure_ascii=False, separators=(",", ":"), skipkeys=True, default=_data).encode
+_plain_parts = json.JSONEncoder(ensure_ascii=False, separators=(",", ":"), skipkeys=True, default=data_of).encode
 
 
 def checksum(value: Any) -> int | None:

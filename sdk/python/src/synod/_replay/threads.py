@@ -10,8 +10,10 @@ import contextvars
 import inspect
 import threading
 import time
-from collections.abc import Callable, Sequence
+import traceback
+from collections.abc import Callable, Iterator, Sequence
 from concurrent.futures import Future, wait
+from types import FrameType
 from typing import TYPE_CHECKING, Any, TypeVar
 
 from .._transport.io import Blocking
@@ -102,7 +104,7 @@ class ThreadedRun(Run):
                     self.changed.wait(LOOK)
                 elif call in replay.ready and not replay.ready[call][1].get("reopened"):
                     return replay.deliver(call)
-                elif call in replay.ready or (call.work and self.may_begin()):
+                elif call in replay.ready or (call.work and self.may_begin(call)):
                     replay.begin(call)
                     return None
                 else:
@@ -168,6 +170,9 @@ class ThreadedRun(Run):
 
     def drop(self, calls: Sequence[Call]) -> None:
         self.stir()
+
+    def frames(self) -> Iterator[FrameType]:
+        return (frame for frame, _ in traceback.walk_stack(inspect.currentframe()))
 
     def stir(self) -> None:
         with self.changed:

@@ -10,6 +10,7 @@ function ─┬─ returns ───────────────▶ a re
 from __future__ import annotations
 
 import asyncio
+import functools
 import inspect
 import math
 import threading
@@ -23,6 +24,7 @@ from typing import Any
 
 from .._client.blocking import Client
 from .._errors import FatalError, Fault, OutageError, RateLimitedError, Refusal, SynodError
+from .._meter.place import Settings
 from .._replay.sets import order_asyncio
 from .._replay.steps import Suspended, TaskCancelled, running
 from .._transport import trace as _trace
@@ -54,6 +56,12 @@ class Result:
     """Whether it can share a request with others."""
 
 
+class _Stray(Held[None]):
+    """Stands for the work of a model call that has none."""
+
+    _kind = "call"
+
+
 class Attempts:
     """Calls the function of a worker: a coroutine function in the event loop, any other on threads."""
 
@@ -77,6 +85,8 @@ class Attempts:
 
     def start(self, held: Held) -> None:
         """Call the function. There are as many threads as calls have run at the same time."""
+        if Settings.is_on:
+            Settings.stray = functools.partial(_Stray, held._agent, 0, 0, None, 1)
         if self.is_stopping:
             held._is_stopping = True
         if self._is_coroutine:
@@ -179,7 +189,7 @@ class Attempts:
         held._coroutine = None
         if run := held.__dict__.get("_run"):
             await run.settle(error)
-        if run and (run.last_words or run.output.needs_flush):
+        if run and (run.last_words or run.paid_in or run.output.needs_flush):
             self._ended(await self._loop.run_in_executor(held._async_client._threads, self._result, held, value, error))
         else:
             self._ended(self._result(held, value, error))
@@ -191,6 +201,9 @@ class Attempts:
             error = asked
         if error is not None:
             return Result(held, error=error)
+        held._has_returned = True
+        if purse := held.__dict__.get("_purse"):
+            purse.reports.end()
         source = self._source
         try:
             value = self._shapes.write_result(value)

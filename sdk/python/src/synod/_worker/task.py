@@ -8,19 +8,17 @@ from __future__ import annotations
 
 import asyncio
 import base64
-import math
 import threading
 from collections import Counter
 from collections.abc import Iterator, Mapping
 from contextlib import contextmanager
-from decimal import Decimal
-from numbers import Real
 from typing import TYPE_CHECKING, Any, Generic, TypeVar
 
 from .._client.asynchronous import AsyncClient
 from .._client.blocking import Client, Transaction
-from .._errors import FatalError, Refusal, UnknownError
+from .._errors import Refusal, UnknownError
 from .._lazy import Lazy
+from .._meter.purse import Purse, Reservation
 from .._record import encoded
 from .._replay.coroutines import OrderedRun
 from .._replay.durable import AsyncSteps, Steps
@@ -33,6 +31,7 @@ from .._replay.threads import ThreadedRun
 from .._transport.http import log
 from .._transport.io import Native, finish
 from .._transport.lease import Interrupt
+from .._values.usage import USAGE_MAX, amounts
 from ..verbs.pipeline import TakeJob
 from ..verbs.queue import ClaimTask
 
@@ -45,14 +44,6 @@ else:
     Body = TypeVar("Body")
 
 
-USAGE_MAX = 10**12
-"""The largest amount of a usage that the node takes."""
-
-
-class UsageError(FatalError, ValueError):
-    """An amount cannot be counted. Another attempt would pay for the work again, and fail in the same way."""
-
-
 class Held(Generic[Body]):
     """What a worker holds: a task, a job, a message, an award or a term."""
 
@@ -60,6 +51,9 @@ class Held(Generic[Body]):
     _recorder: Recorder | None = None
     """Sends its steps together with those of other tasks."""
     _is_stopping = _is_parked = False
+    _has_returned = False
+    _is_limited = True
+    """Whether a budget or a rate limit may apply to its calls."""
     _needs_run = False
     """Whether its run has to be made before its function is called."""
     _ends_itself = False
@@ -101,6 +95,7 @@ class Held(Generic[Body]):
 
     _client: Lazy[Client] = Lazy(lambda held: held._own_client())
     """For the calls of the worker itself."""
+    _purse: Lazy[Purse] = Lazy(Purse)
     _for_function: Lazy[Client] = Lazy(lambda held: held._function_client())
     _async_client: Lazy[AsyncClient] = Lazy(lambda held: held._agent._derived(held._for_function))
 
@@ -116,19 +111,42 @@ class Held(Generic[Body]):
         """A client for this work. Its locks and request keys belong to it; so do the trace and pushes of a task."""
         return self._for_function
 
-    def used(self, *, tokens: float = 0, cost: float = 0, seconds: float = 0, calls: float = 0) -> None:
+    def used(
+        self, *, tokens: float = 0, cost: float = 0, seconds: float = 0, calls: float = 0, dollars: float = 0
+    ) -> None:
         """Count what the work uses, for budgets. It is sent with its step, the next note, or at the end.
 
         Fractions are rounded up. A cost between 0 and 1 is refused, because it is probably meant in dollars.
+        After calls that the meter has counted, `tokens` and `cost` count only as far as they exceed those.
 
         Args:
             tokens: Tokens of language models.
             cost: Cost in thousandths of a cent: 100000 is one dollar.
             seconds: Time of computers or people, in seconds.
             calls: Calls of tools or other services.
+            dollars: A cost in dollars, for anything but metered calls.
         """
-        given = {"tokens": tokens, "cost": cost, "seconds": seconds, "calls": calls}
-        self._count({name: _whole(name, amount) for name, amount in given.items()}, self._step())
+        usage, step = amounts(tokens=tokens, cost=cost, seconds=seconds, calls=calls), self._step()
+        if purse := vars(self).get("_purse"):
+            with purse.lock:
+                usage = purse.reports.beyond(step, usage, has_adapter=purse.is_on)
+        self._count(usage + amounts(dollars=dollars) if dollars else usage, step)
+
+    def reserve(
+        self,
+        *,
+        dollars: float = 0,
+        tokens: float = 0,
+        seconds: float = 0,
+        calls: float = 0,
+        rate_key: str | None = None,
+    ) -> Reservation:
+        """Return a block for paid work, which begins when the budgets and rate limits have room for it.
+
+        The amounts are held until the block ends, and count unless its `used` names others. Use it inside of a step.
+        """
+        estimate = amounts(dollars=dollars, tokens=tokens, seconds=seconds, calls=calls)
+        return Reservation(self._purse, self._step(), estimate, rate_keys=[rate_key] if rate_key else [])
 
     def _step(self) -> Scope | None:
         """Return the step that the caller is in."""
@@ -146,6 +164,8 @@ class Held(Generic[Body]):
         """Return what a step has used. The task counts what comes later."""
         with self._usage_lock:
             usage, step.usage, step.has_ended = step.usage, None, True
+        if usage and "_purse" in vars(self) and step.path in self._purse.reports.tools:
+            usage.setdefault("tokens", 0)  # Programs sum the tokens of all steps of an agent that have a usage.
         return {name: min(amount, USAGE_MAX) for name, amount in usage.items()} if usage else {}
 
     def _adopt_usage(self, step: Scope) -> None:
@@ -195,14 +215,6 @@ class Held(Generic[Body]):
         """Called when the function has ended. If its task waits, raise `Suspended`, or why it could not wait."""
 
 
-def _whole(name: str, amount: Any) -> int:
-    is_number = isinstance(amount, (Real, Decimal)) and 0 <= float(amount) <= USAGE_MAX
-    if not is_number or (name == "cost" and 0 < float(amount) < 1):
-        unit = "; 100000 is one dollar" if name == "cost" else ""
-        raise UsageError(f"{name} takes a whole number from 0 to {USAGE_MAX}, not {amount!r}{unit}")
-    return math.ceil(round(float(amount), 6))  # 0.07 * 100 is a little more than 7.
-
-
 class Task(Steps, Held[Body]):
     """A task, as a worker gets it. `Task[Review]` makes its body a `Review`."""
 
@@ -215,6 +227,7 @@ class Task(Steps, Held[Body]):
         self._claimed, self._questions = claimed, Questions(claimed)
         self._terms = terms = terms or Terms()
         self._needs_run = bool(claimed.steps or terms.cancel_grace)
+        self._is_limited = bool(claimed.limited)
         self._failure: BaseException | None = None
         """The error that has ended its run, and that the function could not catch."""
         self.note: Any = self._questions.note

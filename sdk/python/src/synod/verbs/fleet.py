@@ -44,10 +44,39 @@ class SpendUsage(TypedDict):
     """Calls of tools or other services."""
 
 
+class ReserveReply(Reply):
+    """The reply to `fleet.reserve`."""
+
+    hold: int | None = None
+    """The hold; left out if the call must not begin."""
+
+    because: str | None = None
+    """Why there is none."""
+
+    limited: bool = False
+    """Whether a budget or a rate limit applies, so that the next call needs a hold too."""
+
+    asked: bool = False
+    """Whether a person has to decide. Ask again with `patient` to wait for that."""
+
+    used_up: bool = False
+    """Whether a budget is used up. If you release the task, it waits without a worker."""
+
+    ended: bool = False
+    """Whether the call is refused for good, and its run cancelled."""
+
+
+class SettleReply(Reply):
+    """The reply to `fleet.settle`."""
+
+    limited: bool = False
+    """Whether a budget or a rate limit applies, so that the next call needs a hold."""
+
+
 class ShowPaused(Record):
     """Pauses."""
 
-    of: Literal["space", "queue", "pipeline", "agent", "credential", "task"]
+    of: Literal["space", "queue", "pipeline", "agent", "credential", "task", "account", "model"]
     """The kind of thing that it applies to."""
 
     name: str | None = None
@@ -81,13 +110,18 @@ class ShowBudgetTotal(Record):
     calls: int | None = None
     """Calls of tools or other services."""
 
+    @property
+    def dollars(self) -> float:
+        """The cost in dollars."""
+        return (self.cost or 0) / 100_000
+
 
 class ShowBudget(Record):
     """The budgets."""
 
-    _records = {"total": ShowBudgetTotal, "daily": ShowBudgetTotal}
+    _records = {"total": ShowBudgetTotal, "daily": ShowBudgetTotal, "monthly": ShowBudgetTotal}
 
-    of: Literal["space", "queue", "pipeline", "agent", "credential", "task"]
+    of: Literal["space", "queue", "pipeline", "agent", "credential", "task", "account", "model"]
     """The kind of thing that it applies to."""
 
     name: str | None = None
@@ -98,6 +132,12 @@ class ShowBudget(Record):
 
     daily: ShowBudgetTotal | None = None
     """The limit for each day."""
+
+    monthly: ShowBudgetTotal | None = None
+    """The limit for each month."""
+
+    unattended: bool = False
+    """Whether a run that needs more is cancelled without a question."""
 
 
 class ShowProtected(Record):
@@ -147,9 +187,9 @@ class ShowReply(Reply):
 class SpentAccount(Record):
     """The accounts."""
 
-    _records = {"total": ShowBudgetTotal, "today": ShowBudgetTotal}
+    _records = {"total": ShowBudgetTotal, "today": ShowBudgetTotal, "month": ShowBudgetTotal, "held": ShowBudgetTotal, "estimated": ShowBudgetTotal}
 
-    of: Literal["space", "queue", "pipeline", "agent", "credential", "task"]
+    of: Literal["space", "queue", "pipeline", "agent", "credential", "task", "account", "model"]
     """The kind of thing that it applies to."""
 
     name: str | None = None
@@ -163,6 +203,21 @@ class SpentAccount(Record):
 
     used_up: bool = False
     """Whether its budget is used up."""
+
+    month: ShowBudgetTotal | None = None
+    """In this month; only for customers and under a monthly budget."""
+
+    held: ShowBudgetTotal | None = None
+    """What running calls hold."""
+
+    estimated: ShowBudgetTotal | None = None
+    """The part of the total that is estimated, for calls that were interrupted."""
+
+    unpriced: int | None = None
+    """Number of calls whose cost is unknown, and missing from the sums."""
+
+    budget: str | None = None
+    """Its limits in words, without what people have allowed beyond them."""
 
 
 class SpentReply(Page["SpentAccount"]):
@@ -225,14 +280,16 @@ class Fleet(Handle):
 
     def budget(
         self,
-        of: Literal["space", "queue", "pipeline", "agent", "credential", "task"],
+        of: Literal["space", "queue", "pipeline", "agent", "credential", "task", "account", "model"],
         name: str | None = None,
         *,
         tokens: int | None = None,
-        cost: int | None = None,
+        cost: int | str | None = None,
         seconds: int | None = None,
         calls: int | None = None,
         daily: bool = False,
+        monthly: bool = False,
+        unattended: bool = False,
     ) -> BudgetReply:
         """Limit what may be spent. At the limit nothing more is handed out there, and a person is asked whether to go on.
 
@@ -242,12 +299,14 @@ class Fleet(Handle):
             of: The kind of thing that it applies to.
             name: The name; for a task its number. If left out, the budget applies to each one of this kind.
             tokens: Tokens of language models.
-            cost: Cost in thousandths of a cent: 100000 is one dollar.
+            cost: Cost in thousandths of a cent: 100000 is one dollar, and so is the text `$1`.
             seconds: Time of computers or people, in seconds.
             calls: Calls of tools or other services.
             daily: For each day, which begins at midnight UTC, instead of altogether.
+            monthly: For each month of the calendar, in UTC.
+            unattended: For tasks and accounts: cancel a run that needs more, instead of asking a person. It holds until the budget is removed.
         """
-        return self._call("budget", BudgetReply, {"of": of}, name=name, tokens=tokens, cost=cost, seconds=seconds, calls=calls, daily=daily or None)
+        return self._call("budget", BudgetReply, {"of": of}, name=name, tokens=tokens, cost=cost, seconds=seconds, calls=calls, daily=daily or None, monthly=monthly or None, unattended=unattended or None)
 
     def protect(
         self,
@@ -311,6 +370,64 @@ class Fleet(Handle):
         """
         return self._call("spend", Reply, {"usage": usage}, task=task)
 
+    def reserve(
+        self,
+        usage: SpendUsage,
+        *,
+        task: int | None = None,
+        fence: int | None = None,
+        wait_ms: int | None = None,
+        patient: bool = False,
+        if_lost: SpendUsage | None = None,
+        ttl_ms: int | None = None,
+        model: str | None = None,
+        rate_keys: Sequence[str] | None = None,
+        unpriced: str | None = None,
+        covered: bool = False,
+    ) -> ReserveReply:
+        """Hold the estimate of a paid call in all its budgets and rate limits. Make the call only if the reply has a `hold`, and then settle that.
+
+        Use it before paid work, so that parallel calls stay within their budgets.
+
+        Args:
+            usage: The most that the call will use, such as `{"tokens":1200,"cost":3500}`.
+            task: The task or job that the call is for. The hold of a task is lost with its lease.
+            fence: The fence that came with the claim.
+            wait_ms: How long to wait for other holds and for rate limits, in milliseconds. Default: not at all.
+            patient: Also wait for the answer of a person.
+            if_lost: What counts if the hold is lost. Default: `usage`.
+            ttl_ms: Without a task: when the hold is lost, in milliseconds. Default: ten minutes.
+            model: The model, for its sums. It is also a rate key.
+            rate_keys: Further keys whose limits for requests and tokens apply, such as a provider.
+            unpriced: The cost is unknown: a sentence on how to set a price. Under a budget for cost, a person is asked.
+            covered: The call is part of one that has a hold, so it does not wait for holds.
+        """
+        return self._call("reserve", ReserveReply, {"usage": usage}, task=task, fence=fence, wait_ms=wait_ms, patient=patient or None, if_lost=if_lost, ttl_ms=ttl_ms, model=model, rate_keys=rate_keys, unpriced=unpriced, covered=covered or None)
+
+    def settle(
+        self,
+        usage: SpendUsage,
+        hold: int | None = None,
+        *,
+        task: int | None = None,
+        model: str | None = None,
+        estimated: bool = False,
+        unpriced: bool = False,
+    ) -> SettleReply:
+        """Report what a call has used. That replaces its hold, or the estimate of a lost hold.
+
+        Use it after each call that you have reserved.
+
+        Args:
+            usage: What it has used; `{}` if it was not made.
+            hold: Its hold. It can be settled once.
+            task: Without a hold: the task that the call was for.
+            model: Without a hold: the model.
+            estimated: The usage is an estimate, because the call was cut off.
+            unpriced: Its cost is unknown.
+        """
+        return self._call("settle", SettleReply, {"usage": usage}, hold=hold, task=task, model=model, estimated=estimated or None, unpriced=unpriced or None)
+
     def show(
         self,
     ) -> ShowReply:
@@ -322,7 +439,7 @@ class Fleet(Handle):
 
     def spent(
         self,
-        of: Literal["space", "queue", "pipeline", "agent", "credential", "task"] | None = None,
+        of: Literal["space", "queue", "pipeline", "agent", "credential", "task", "account", "model"] | None = None,
         name: str | None = None,
         *,
         after: str | None = None,
@@ -370,17 +487,19 @@ class AsyncFleet(AsyncHandle):
 
     async def budget(
         self,
-        of: Literal["space", "queue", "pipeline", "agent", "credential", "task"],
+        of: Literal["space", "queue", "pipeline", "agent", "credential", "task", "account", "model"],
         name: str | None = None,
         *,
         tokens: int | None = None,
-        cost: int | None = None,
+        cost: int | str | None = None,
         seconds: int | None = None,
         calls: int | None = None,
         daily: bool = False,
+        monthly: bool = False,
+        unattended: bool = False,
     ) -> BudgetReply:
         """Limit what may be spent. At the limit nothing more is handed out there, and a person is asked whether to go on. See `Fleet.budget`."""
-        return await self._call("budget", BudgetReply, {"of": of}, name=name, tokens=tokens, cost=cost, seconds=seconds, calls=calls, daily=daily or None)
+        return await self._call("budget", BudgetReply, {"of": of}, name=name, tokens=tokens, cost=cost, seconds=seconds, calls=calls, daily=daily or None, monthly=monthly or None, unattended=unattended or None)
 
     async def protect(
         self,
@@ -416,6 +535,37 @@ class AsyncFleet(AsyncHandle):
         """Report what you have used, also after a task has ended or without one. See `Fleet.spend`."""
         return await self._call("spend", Reply, {"usage": usage}, task=task)
 
+    async def reserve(
+        self,
+        usage: SpendUsage,
+        *,
+        task: int | None = None,
+        fence: int | None = None,
+        wait_ms: int | None = None,
+        patient: bool = False,
+        if_lost: SpendUsage | None = None,
+        ttl_ms: int | None = None,
+        model: str | None = None,
+        rate_keys: Sequence[str] | None = None,
+        unpriced: str | None = None,
+        covered: bool = False,
+    ) -> ReserveReply:
+        """Hold the estimate of a paid call in all its budgets and rate limits. Make the call only if the reply has a `hold`, and then settle that. See `Fleet.reserve`."""
+        return await self._call("reserve", ReserveReply, {"usage": usage}, task=task, fence=fence, wait_ms=wait_ms, patient=patient or None, if_lost=if_lost, ttl_ms=ttl_ms, model=model, rate_keys=rate_keys, unpriced=unpriced, covered=covered or None)
+
+    async def settle(
+        self,
+        usage: SpendUsage,
+        hold: int | None = None,
+        *,
+        task: int | None = None,
+        model: str | None = None,
+        estimated: bool = False,
+        unpriced: bool = False,
+    ) -> SettleReply:
+        """Report what a call has used. That replaces its hold, or the estimate of a lost hold. See `Fleet.settle`."""
+        return await self._call("settle", SettleReply, {"usage": usage}, hold=hold, task=task, model=model, estimated=estimated or None, unpriced=unpriced or None)
+
     async def show(
         self,
     ) -> ShowReply:
@@ -424,7 +574,7 @@ class AsyncFleet(AsyncHandle):
 
     async def spent(
         self,
-        of: Literal["space", "queue", "pipeline", "agent", "credential", "task"] | None = None,
+        of: Literal["space", "queue", "pipeline", "agent", "credential", "task", "account", "model"] | None = None,
         name: str | None = None,
         *,
         after: str | None = None,

@@ -11,6 +11,22 @@ if TYPE_CHECKING:
     from typing_extensions import NotRequired
 
 
+class FinishUsage(TypedDict):
+    """What a task has used, or may use."""
+
+    tokens: NotRequired[int]
+    """Tokens of language models."""
+
+    cost: NotRequired[int]
+    """Cost in thousandths of a cent: 100000 is one dollar."""
+
+    seconds: NotRequired[int]
+    """Time of computers or people, in seconds."""
+
+    calls: NotRequired[int]
+    """Calls of tools or other services."""
+
+
 class PushReply(Reply):
     """The reply to `queue.push`."""
 
@@ -77,6 +93,15 @@ class PushAllTask(TypedDict):
 
     deadline_ms: NotRequired[int]
     """Cancel the task if it has not ended this many milliseconds after its push, or after its retry. Waits count."""
+
+    budget: NotRequired[FinishUsage | float | str]
+    """The budget of the task and all that it leads to: a number of dollars, or counters such as `{"tokens":50000}`. The budgets above it apply too."""
+
+    account: NotRequired[str]
+    """The customer that pays for the task and all that it leads to. Default: that of the task which led to it, which cannot be changed."""
+
+    unattended: NotRequired[bool]
+    """Cancel the run if it needs more than its budget or its account has, instead of asking a person."""
 
 
 class PushAllReply(Reply):
@@ -145,6 +170,9 @@ class ClaimTask(Record):
     exclusive: str | None = None
     """Its exclusive key."""
 
+    limited: int | None = None
+    """1 if a budget or a rate limit may apply: reserve each paid call with `fleet.reserve`."""
+
 
 class ClaimReply(Reply):
     """The reply to `queue.claim`."""
@@ -186,22 +214,6 @@ class ExtendAllReply(Reply):
 
     unread: Sequence[int] = ()
     """Finished tasks with signals that they have not received."""
-
-
-class FinishUsage(TypedDict):
-    """What the task has used since the last report, such as `{"tokens":1200,"cost":3500}`."""
-
-    tokens: NotRequired[int]
-    """Tokens of language models."""
-
-    cost: NotRequired[int]
-    """Cost in thousandths of a cent: 100000 is one dollar."""
-
-    seconds: NotRequired[int]
-    """Time of computers or people, in seconds."""
-
-    calls: NotRequired[int]
-    """Calls of tools or other services."""
 
 
 class FinishReply(Reply):
@@ -509,6 +521,11 @@ class ShowUsage(Record):
     calls: int | None = None
     """Calls of tools or other services."""
 
+    @property
+    def dollars(self) -> float:
+        """The cost in dollars."""
+        return (self.cost or 0) / 100_000
+
 
 class ShowReply(Reply):
     """The reply to `queue.show`."""
@@ -599,7 +616,7 @@ class ShowReply(Reply):
     released: int | None = None
     """How often it was claimed and released."""
 
-    matter: Literal["task", "command", "family", "pushes", "budget"] | None = None
+    matter: Literal["task", "command", "family", "pushes", "budget", "price"] | None = None
     """What the answer decides, if the node asked the question."""
 
     subject: str | None = None
@@ -649,6 +666,9 @@ class ShowReply(Reply):
 
     exclusive: str | None = None
     """Its exclusive key."""
+
+    account: str | None = None
+    """The customer that pays for it."""
 
 
 class ListReply(Page["ShowReply"]):
@@ -775,6 +795,12 @@ class LimitsLimit(Record):
 
     reason: str | None = None
     """Why a worker has held it back."""
+
+    requests: int | None = None
+    """Maximum number of calls in that span."""
+
+    tokens: int | None = None
+    """Maximum number of their tokens."""
 
 
 class LimitsReply(Page["LimitsLimit"]):
@@ -1190,6 +1216,9 @@ class Queue(Handle):
         inside: str | None = None,
         seen: int | None = None,
         input: int | None = None,
+        budget: FinishUsage | float | str | None = None,
+        account: str | None = None,
+        unattended: bool = False,
     ) -> PushReply:
         """Add a task to a queue.
 
@@ -1222,8 +1251,11 @@ class Queue(Handle):
             inside: With `step`: the path of the step around it, such as `agent#1/tool#2`.
             seen: With `step`: the highest `order` that the program had got when it made this call. Default: all so far.
             input: With `step`: a checksum of the call's input, which `steps` returns.
+            budget: The budget of the task and all that it leads to: a number of dollars, or counters such as `{"tokens":50000}`. The budgets above it apply too.
+            account: The customer that pays for the task and all that it leads to. Default: that of the task which led to it, which cannot be changed.
+            unattended: Cancel the run if it needs more than its budget or its account has, instead of asking a person.
         """
-        return self._call("push", PushReply, {"queue": queue}, body=body, priority=priority, delay_ms=delay_ms, unique=unique, after=after, attempts_max=attempts_max, backoff_ms=backoff_ms, timeout_ms=timeout_ms, concurrency=concurrency, concurrency_max=concurrency_max, capability=capability, parent=parent, rate_key=rate_key, step=step, occurrence=occurrence, fence=fence, context=context, exclusive=exclusive, unique_for_ms=unique_for_ms, deadline_ms=deadline_ms, signal_name=signal_name, signal_body=signal_body, inside=inside, seen=seen, input=input)
+        return self._call("push", PushReply, {"queue": queue}, body=body, priority=priority, delay_ms=delay_ms, unique=unique, after=after, attempts_max=attempts_max, backoff_ms=backoff_ms, timeout_ms=timeout_ms, concurrency=concurrency, concurrency_max=concurrency_max, capability=capability, parent=parent, rate_key=rate_key, step=step, occurrence=occurrence, fence=fence, context=context, exclusive=exclusive, unique_for_ms=unique_for_ms, deadline_ms=deadline_ms, signal_name=signal_name, signal_body=signal_body, inside=inside, seen=seen, input=input, budget=budget, account=account, unattended=unattended or None)
 
     def push_all(
         self,
@@ -1579,8 +1611,10 @@ class Queue(Handle):
         per_ms: int | None = None,
         key: bool = False,
         hold_ms: int | None = None,
+        requests: int | None = None,
+        tokens: int | None = None,
     ) -> LimitReply:
-        """Limit the rate of claims from a queue, or of tasks with a rate key, across all workers.
+        """Limit the rate of claims or of paid calls, for a queue or a rate key, across all workers.
 
         Use it to keep all workers together below the rate limit of a provider.
 
@@ -1588,10 +1622,12 @@ class Queue(Handle):
             name: The name of the queue, or the rate key.
             claims: Maximum number of claims in any span of `per_ms`; 0 removes the limit. Default: as before.
             per_ms: That span, in milliseconds. Default: a minute.
-            key: The name is a `rate_key` of tasks, not a queue.
+            key: The name is a rate key, not a queue: that of tasks, or for calls also a model or a provider.
             hold_ms: Allow no claim at all for this time; 0 ends such a hold.
+            requests: Maximum number of calls that get a hold in any span of `per_ms`; 0 removes the limit. Default: as before.
+            tokens: The same for their tokens.
         """
-        return self._call("limit", LimitReply, {"name": name}, claims=claims, per_ms=per_ms, key=key or None, hold_ms=hold_ms)
+        return self._call("limit", LimitReply, {"name": name}, claims=claims, per_ms=per_ms, key=key or None, hold_ms=hold_ms, requests=requests, tokens=tokens)
 
     def throttle(
         self,
@@ -1636,6 +1672,7 @@ class Queue(Handle):
         last: bool = False,
         strict: bool = False,
         release: int | None = None,
+        settled: FinishUsage | None = None,
     ) -> StepReply:
         """Record the result or failure of a step of a task that you hold, and extend its lease.
 
@@ -1660,8 +1697,9 @@ class Queue(Handle):
             last: With `failed`: its retries are used up, so only `retry` reopens it.
             strict: Do not reopen a failure that the program has acted on.
             release: Also release the exclusive key that the task holds with this fence.
+            settled: What its calls have used and settled. It is shown with the step, and not counted again.
         """
-        return self._call("step", StepReply, {"task": task, "fence": fence, "name": name}, result=result, occurrence=occurrence, usage=usage, digest=digest, took_ms=took_ms, inside=inside, seen=seen, input=input, form=form, failed=failed or None, causes=causes, retry_ms=retry_ms, last=last or None, strict=strict or None, release=release)
+        return self._call("step", StepReply, {"task": task, "fence": fence, "name": name}, result=result, occurrence=occurrence, usage=usage, digest=digest, took_ms=took_ms, inside=inside, seen=seen, input=input, form=form, failed=failed or None, causes=causes, retry_ms=retry_ms, last=last or None, strict=strict or None, release=release, settled=settled)
 
     def suspend(
         self,
@@ -2104,9 +2142,12 @@ class AsyncQueue(AsyncHandle):
         inside: str | None = None,
         seen: int | None = None,
         input: int | None = None,
+        budget: FinishUsage | float | str | None = None,
+        account: str | None = None,
+        unattended: bool = False,
     ) -> PushReply:
         """Add a task to a queue. See `Queue.push`."""
-        return await self._call("push", PushReply, {"queue": queue}, body=body, priority=priority, delay_ms=delay_ms, unique=unique, after=after, attempts_max=attempts_max, backoff_ms=backoff_ms, timeout_ms=timeout_ms, concurrency=concurrency, concurrency_max=concurrency_max, capability=capability, parent=parent, rate_key=rate_key, step=step, occurrence=occurrence, fence=fence, context=context, exclusive=exclusive, unique_for_ms=unique_for_ms, deadline_ms=deadline_ms, signal_name=signal_name, signal_body=signal_body, inside=inside, seen=seen, input=input)
+        return await self._call("push", PushReply, {"queue": queue}, body=body, priority=priority, delay_ms=delay_ms, unique=unique, after=after, attempts_max=attempts_max, backoff_ms=backoff_ms, timeout_ms=timeout_ms, concurrency=concurrency, concurrency_max=concurrency_max, capability=capability, parent=parent, rate_key=rate_key, step=step, occurrence=occurrence, fence=fence, context=context, exclusive=exclusive, unique_for_ms=unique_for_ms, deadline_ms=deadline_ms, signal_name=signal_name, signal_body=signal_body, inside=inside, seen=seen, input=input, budget=budget, account=account, unattended=unattended or None)
 
     async def push_all(
         self,
@@ -2305,9 +2346,11 @@ class AsyncQueue(AsyncHandle):
         per_ms: int | None = None,
         key: bool = False,
         hold_ms: int | None = None,
+        requests: int | None = None,
+        tokens: int | None = None,
     ) -> LimitReply:
-        """Limit the rate of claims from a queue, or of tasks with a rate key, across all workers. See `Queue.limit`."""
-        return await self._call("limit", LimitReply, {"name": name}, claims=claims, per_ms=per_ms, key=key or None, hold_ms=hold_ms)
+        """Limit the rate of claims or of paid calls, for a queue or a rate key, across all workers. See `Queue.limit`."""
+        return await self._call("limit", LimitReply, {"name": name}, claims=claims, per_ms=per_ms, key=key or None, hold_ms=hold_ms, requests=requests, tokens=tokens)
 
     async def throttle(
         self,
@@ -2342,9 +2385,10 @@ class AsyncQueue(AsyncHandle):
         last: bool = False,
         strict: bool = False,
         release: int | None = None,
+        settled: FinishUsage | None = None,
     ) -> StepReply:
         """Record the result or failure of a step of a task that you hold, and extend its lease. See `Queue.step`."""
-        return await self._call("step", StepReply, {"task": task, "fence": fence, "name": name}, result=result, occurrence=occurrence, usage=usage, digest=digest, took_ms=took_ms, inside=inside, seen=seen, input=input, form=form, failed=failed or None, causes=causes, retry_ms=retry_ms, last=last or None, strict=strict or None, release=release)
+        return await self._call("step", StepReply, {"task": task, "fence": fence, "name": name}, result=result, occurrence=occurrence, usage=usage, digest=digest, took_ms=took_ms, inside=inside, seen=seen, input=input, form=form, failed=failed or None, causes=causes, retry_ms=retry_ms, last=last or None, strict=strict or None, release=release, settled=settled)
 
     async def suspend(
         self,

@@ -278,6 +278,11 @@ class PendingLeft(Record):
     calls: int | None = None
     """Calls of tools or other services."""
 
+    @property
+    def dollars(self) -> float:
+        """The cost in dollars."""
+        return (self.cost or 0) / 100_000
+
 
 class PendingReply(Reply):
     """The reply to `space.pending`."""
@@ -295,6 +300,15 @@ class PendingReply(Reply):
 
     left: PendingLeft | None = None
     """The least that is left of the budgets that apply to a new task of the agent; left out without any."""
+
+    own_cost: int | None = None
+    """The cost that is left of the agent's own budget."""
+
+    shared_cost: int | None = None
+    """The least cost that is left of the budgets that it shares with other agents."""
+
+    kept: int | None = None
+    """With that: the number of agents that `synod keep` looks after."""
 
 
 class LostReply(Reply):

@@ -39,7 +39,7 @@ impl Queues {
         true
     }
 
-    pub(in super::super) fn is_cancelling(&self, task: Serial) -> bool {
+    pub(crate) fn is_cancelling(&self, task: Serial) -> bool {
         self.tables.courses.get(task).is_some_and(|course| course.cancel.is_some())
     }
 
@@ -96,16 +96,30 @@ impl Queues {
             return self.complete_cancel(task, now, settings, out);
         }
         self.tables.deadlines.del(task);
-        let reason = "its deadline has passed";
-        let is_leased = self.tables.leases.has(task);
+        let (reason, is_leased) = ("its deadline has passed", self.tables.leases.has(task));
         if !self.cancel_gently(task, Some(reason), now, settings, out) && !is_leased {
-            let attempt = PastAttempt {
-                attempt: 0,
-                agent: Serial(0),
-                at: now,
-                reason: format!("cancelled: {reason}").into(),
-            };
-            self.tables.past_attempts.put((task, out.fence()), attempt);
+            self.note_cancel(task, reason, now, out);
         }
+    }
+
+    /// Cancels a task so that its parent and its followers get the reason, also if no worker holds it.
+    pub(in super::super) fn cancel_for(
+        &mut self,
+        task: Serial,
+        reason: &str,
+        now: Millis,
+        settings: &Settings,
+        out: &mut Out,
+    ) {
+        if !self.tables.leases.has(task) {
+            self.note_cancel(task, reason, now, out);
+        }
+        self.cancel_gently(task, Some(reason), now, settings, out);
+    }
+
+    fn note_cancel(&mut self, task: Serial, reason: &str, at: Millis, out: &mut Out) {
+        let attempt =
+            PastAttempt { attempt: 0, agent: Serial(0), at, reason: format!("cancelled: {reason}").into() };
+        self.tables.past_attempts.put((task, out.fence()), attempt);
     }
 }

@@ -98,7 +98,7 @@ impl Queues {
     }
 
     /// The tasks that spawned this one, from its parent upwards.
-    pub(super) fn owners_of(&self, task: Serial) -> impl Iterator<Item = Serial> {
+    pub(in super::super) fn owners_of(&self, task: Serial) -> impl Iterator<Item = Serial> {
         let above = |task: &Serial| self.tables.owners.get(*task).map(|owner| owner.parent);
         std::iter::successors(above(&task), above)
     }

@@ -227,7 +227,35 @@ impl Queues {
             names.truncate(NAMED_MAX);
             say(format!("signals that it has not received: {count} (`{}`)", names.join("`, `")));
         }
+        if self.tables.tasks.get(task).is_some_and(|row| row.state == State::Done) {
+            self.why_abandoned(task, say);
+        }
         self.course(task).warnings.iter().for_each(|warning| say(format!("warning: {warning}")));
+    }
+
+    /// Sentences about what a finished run has left behind in steps that never ended.
+    fn why_abandoned(&self, task: Serial, say: &mut impl FnMut(String)) {
+        let rows = || self.steps_after(task, 0).map(|(_, row)| row);
+        let steps = || rows().filter(|row| row.kind == StepKind::Step);
+        for row in steps().filter(|row| row.is_again() && !row.name.starts_with('(')).take(NAMED_MAX) {
+            say(format!(
+                "the step `{}` failed, and the run then took another way; check whether the step had its effect",
+                row.name
+            ));
+        }
+        let ended: std::collections::BTreeSet<String> = steps().map(StepRow::path).collect();
+        let signals = rows().filter(|row| row.kind == StepKind::Signal && row.state == StepState::Done);
+        let lost: Vec<&StepRow> = signals
+            .filter(|row| row.scopes().any(|path| !path.is_empty() && !ended.contains(path)))
+            .collect();
+        if let Some(first) = lost.first() {
+            say(format!(
+                "signals that a step received before it was withdrawn: {} (`{}` in `{}`)",
+                lost.len(),
+                first.name,
+                first.audience()
+            ));
+        }
     }
 
     /// Sentences about the steps, children and costs of a task.

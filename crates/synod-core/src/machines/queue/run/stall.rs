@@ -30,6 +30,7 @@ impl Queues {
             }
             self.why_waiting(view, task, row, &mut say);
         }
+        self.why_unpaid(view, task, &mut say);
         let questions = self.questions_below(view, task);
         (!because.is_empty() || !questions.is_empty()).then_some(Stall { because, questions })
     }

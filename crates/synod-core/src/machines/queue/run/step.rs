@@ -5,7 +5,7 @@ use super::rows::{Details, Spot};
 use super::store::hash_in;
 use crate::codec::Late;
 use crate::entry::Payload;
-use crate::machines::Usage;
+use crate::machines::{Sums, Usage};
 use crate::refusal;
 
 /// The name of the sleep, inside of a step, before its next try.
@@ -46,7 +46,11 @@ impl Queues {
         failed: Option<u32>,
         out: &mut Out,
     ) -> Result<u32, Refusal> {
-        let Step { task, usage, form, .. } = *step;
+        let Step { task, mut usage, form, .. } = *step;
+        if let Some(mut sums) = step.settled.map(|settled| settled.sums()) {
+            usage.unwrap_or_default().add_to(&mut sums);
+            usage = Some(Usage::of(&sums));
+        }
         let tries = failed.and_then(|number| self.tables.steps.get(&(task, number))?.details.as_ref()?.tries);
         failed.into_iter().for_each(|number| self.delete_step(task, number));
         let mut details =
@@ -212,15 +216,19 @@ impl Queues {
 
     /// Adds usage to a task, and to the totals of those that spawned it.
     pub(crate) fn count_usage(&mut self, task: Serial, usage: &Usage) {
+        self.change_usage(task, |sums| usage.add_to(sums));
+    }
+
+    pub(crate) fn change_usage(&mut self, task: Serial, change: impl Fn(&mut Sums)) {
         let line: Vec<Serial> = std::iter::once(task).chain(self.owners_of(task)).collect();
         for member in line {
             if !self.tables.tasks.has(member) {
                 continue;
             }
             let mut used = self.tables.used.get(member).copied().unwrap_or_default();
-            usage.add_to(&mut used.total);
+            change(&mut used.total);
             if member == task {
-                usage.add_to(&mut used.own);
+                change(&mut used.own);
             }
             self.tables.used.put(member, used);
         }

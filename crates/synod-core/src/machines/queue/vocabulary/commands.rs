@@ -65,6 +65,12 @@ verbs! {
             seen: Option<u32> [0..=4_294_967_295],
             /// With `step`: a checksum of the call's input, which `steps` returns.
             input: Option<u32> [0..=4_294_967_295],
+            /// The budget of the task and all that it leads to: a number of dollars, or counters such as `{"tokens":50000}`. The budgets above it apply too.
+            budget: Option<Usage>,
+            /// The customer that pays for the task and all that it leads to. Default: that of the task which led to it, which cannot be changed.
+            account: Option<&'a str> [1..=200],
+            /// Cancel the run if it needs more than its budget or its account has, instead of asking a person.
+            unattended: bool,
         } -> Pushed: Normal Write does [Writes] on [queue] args ["queue", "body"] refuses [Invalid, NotFound, Exhausted, Stale, Conflict]
             model "Use it to hand work to another agent; set `unique` so that a repeated push adds no second task."
             example r#"{"queue":"q","body":{"n":1}}"#,
@@ -283,7 +289,7 @@ verbs! {
         } -> Moved: Reserved Write does [EndsWork] on [queue_of(task)] by continue_in args ["task", "fence", "continuation"] refuses [NotFound, Stale, Invalid]
             model "Use it when your result counts only after another task, such as a review or a merge."
             example r#"{"task":871,"fence":880,"continuation":890}"#,
-        /// Limit the rate of claims from a queue, or of tasks with a rate key, across all workers.
+        /// Limit the rate of claims or of paid calls, for a queue or a rate key, across all workers.
         20 limit Limit(Limit<'a>) {
             /// The name of the queue, or the rate key.
             name: &'a str [1..=200],
@@ -291,10 +297,14 @@ verbs! {
             claims: Option<u32> [0..=100_000],
             /// That span, in milliseconds. Default: a minute.
             per_ms: Option<u64> [1..=86_400_000],
-            /// The name is a `rate_key` of tasks, not a queue.
+            /// The name is a rate key, not a queue: that of tasks, or for calls also a model or a provider.
             key: bool,
             /// Allow no claim at all for this time; 0 ends such a hold.
             hold_ms: Option<u64> [0..=86_400_000],
+            /// Maximum number of calls that get a hold in any span of `per_ms`; 0 removes the limit. Default: as before.
+            requests: Option<u64> [0..=1_000_000],
+            /// The same for their tokens.
+            tokens: Option<u64> [0..=1_000_000_000_000],
         } -> Limited: Normal Write does [Writes] on [name] args ["name", "claims"] refuses [Invalid, Exhausted]
             model "Use it to keep all workers together below the rate limit of a provider."
             example r#"{"name":"q","claims":60,"per_ms":60000}"#,
@@ -351,6 +361,8 @@ verbs! {
             strict: bool,
             /// Also release the exclusive key that the task holds with this fence.
             release: Option<Fence>,
+            /// What its calls have used and settled. It is shown with the step, and not counted again.
+            settled: Option<Usage>,
         } -> Stepped: Reserved Write does [EndsWork] on [queue_of(task)] args ["task", "fence", "name"] refuses [NotFound, Stale, Invalid, Conflict, Exhausted]
             model "Use it after work that a later attempt should not repeat."
             example r#"{"task":871,"fence":880,"name":"plan","result":["a","b"]}"#,

@@ -121,6 +121,8 @@ record! {
         schema: Option<BodyOf>,
         /// Its exclusive key.
         exclusive: Option<Box<str>>,
+        /// The customer that pays for it.
+        account: Option<Box<str>>,
     }
     /// A page of tasks, by number.
     pub struct Listed {
@@ -178,6 +180,10 @@ record! {
         until: Option<Millis>,
         /// Why a worker has held it back.
         reason: Option<Box<str>>,
+        /// Maximum number of calls in that span.
+        requests: Option<u64>,
+        /// Maximum number of their tokens.
+        tokens: Option<u64>,
     }
     /// A page of rate limits, oldest first.
     pub struct LimitsShown {

@@ -69,6 +69,12 @@ record! {
         unique_for_ms: Option<u64> [1..=315_360_000_000],
         /// Cancel the task if it has not ended this many milliseconds after its push, or after its retry. Waits count.
         deadline_ms: Option<u64> [1..=315_360_000_000],
+        /// The budget of the task and all that it leads to: a number of dollars, or counters such as `{"tokens":50000}`. The budgets above it apply too.
+        budget: Option<Usage>,
+        /// The customer that pays for the task and all that it leads to. Default: that of the task which led to it, which cannot be changed.
+        account: Option<&'a str> [1..=200],
+        /// Cancel the run if it needs more than its budget or its account has, instead of asking a person.
+        unattended: bool,
     }
     /// A task was added, or one with the same unique key exists.
     pub struct Pushed {
@@ -124,6 +130,8 @@ record! {
         cancelling: Option<Millis>,
         /// Its exclusive key.
         exclusive: Option<Box<str>>,
+        /// 1 if a budget or a rate limit may apply: reserve each paid call with `fleet.reserve`.
+        limited: Option<u8>,
     }
     /// The time of an `attend` is over; send the next.
     pub struct Attended {}

@@ -7,6 +7,7 @@ use super::home::Home;
 use super::pace::Pace;
 use super::plan::{PRICE, Plan};
 use super::running::{self, Turn};
+use super::share::{Slots, share};
 use super::token::OwnToken;
 use super::turn::{Outcome, Run, Shared};
 use super::{Context, News};
@@ -19,6 +20,7 @@ use crate::cli::common::process;
 use crate::cli::common::session::Session;
 use crate::cli::show::{self, time};
 use serde_json::{Value, json};
+use std::sync::atomic::Ordering::SeqCst;
 use std::time::{Duration, Instant};
 use synod_client::verbs::lock;
 use synod_client::verbs::space::Me;
@@ -109,6 +111,11 @@ impl Kept {
         })
     }
 
+    pub fn slots(&self) -> Slots {
+        let promised = self.turns.iter().map(|turn| turn.shared.promised.load(SeqCst)).sum();
+        Slots { agents: 1, free: self.plan.slots.saturating_sub(self.turns.len()) as u64, promised }
+    }
+
     /// Ends its turns.
     pub fn interrupt(&self) {
         self.turns.iter().for_each(Turn::interrupt);
@@ -176,14 +183,19 @@ impl Kept {
     }
 
     /// Starts the turns that are due, and adds what they will take to `expected`.
-    pub async fn look(&mut self, context: &Context, expected: &mut Vec<Expected>) -> Result<(), Failure> {
+    pub async fn look(
+        &mut self,
+        context: &Context,
+        expected: &mut Vec<Expected>,
+        others: Slots,
+    ) -> Result<(), Failure> {
         let lock = self.lock(context)?;
         self.join(context).await?;
         self.tend_token(context).await?;
         self.assign_claims(context).await;
-        let Pending { mut items, stop, recalled, cost_left } = self.pending(context).await?;
-        self.left = cost_left;
-        if let Some(why) = self.plan.lacks_cost().filter(|_| cost_left.is_some()) {
+        let Pending { mut items, stop, recalled, mut cost_left } = self.pending(context).await?;
+        self.left = cost_left.least;
+        if let Some(why) = self.plan.lacks_cost().filter(|_| self.left.is_some()) {
             self.warn_of_cost(context, &why);
         }
         items.extend(self.free_lock(context).await);
@@ -207,7 +219,11 @@ impl Kept {
             obstacle = self.pace.obstacle(&self.plan, Instant::now(), newest > self.newest);
             // The turn that has just made this work ready may have used up a budget.
             if obstacle.is_none() && context.bookings.settle().await {
-                Pending { stop: obstacle, cost_left: self.left, .. } = self.pending(context).await?;
+                Pending { stop: obstacle, cost_left, .. } = self.pending(context).await?;
+            }
+            self.left = share(cost_left, self.slots(), self.slots() + others);
+            if obstacle.is_none() && self.left == Some(0) {
+                obstacle = Some("running turns have the rest of the budget".into());
             }
             if obstacle.is_none() {
                 let home = self.home(context).await?;
@@ -307,6 +323,7 @@ impl Kept {
         let place = home.as_ref().map_or_else(|| context.place.clone(), |home| home.place(&context.place));
         let agents = [place.space()?, context.space.clone()].map(|space| space.agent(&self.plan.name));
         let ((stop, stopped), since, shared) = (watch::channel(false), Instant::now(), Shared::new()?);
+        shared.promised.store(self.left.unwrap_or(0), SeqCst);
         self.print(context, "started", &self.cause(&items));
         self.pace.started(since);
         self.wanted.take_if(|_| items.iter().any(|item| item.kind == "lock"));
@@ -325,7 +342,8 @@ impl Kept {
         });
         let (plan, advice, news) =
             (self.plan.clone(), std::mem::take(&mut self.advice), context.news.clone());
-        let (name, env) = (plan.name.clone(), place.env(&plan.name));
+        let (name, mut env) = (plan.name.clone(), place.env(&plan.name));
+        env.extend(self.left.map(|left| ("SYNOD_COST_LEFT", left.to_string())));
         let run = Run { plan, slot, items, env, lock, shared, left: self.left, agents, advice };
         let (bookings, follower) = (context.bookings.clone(), context.follower.clone());
         spawn(async move {

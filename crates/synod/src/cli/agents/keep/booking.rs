@@ -103,6 +103,9 @@ impl Booking {
             Err(Error::Refused(_)) => self.agents[1].with_key(key).call("fleet", "spend", report).await?,
             sent => sent?,
         };
+        let rest =
+            self.shared.promised.load(SeqCst).saturating_sub(report["usage"]["cost"].as_u64().unwrap_or(0));
+        self.shared.promised.store(rest, SeqCst);
         self.open = None;
         Ok(())
     }

@@ -42,6 +42,8 @@ pub struct Shared {
     pub task: AtomicU64,
     /// A task that a person has taken back from it.
     pub taken_back: AtomicU64,
+    /// What it may still spend of its share of the budgets for cost.
+    pub promised: AtomicU64,
 }
 
 impl Shared {

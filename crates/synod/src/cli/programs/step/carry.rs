@@ -3,6 +3,8 @@
 use super::{SUSPENDED, Step, is_stopped, variable};
 use crate::cli::common::args::Typed;
 use crate::cli::common::exit::{Exit, Failure};
+use crate::cli::common::pages;
+use crate::cli::show;
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use clap::ArgMatches;
@@ -11,6 +13,7 @@ use std::io::Write;
 use std::process::Stdio;
 use std::time::{Duration, Instant};
 use synod_client::steps;
+use synod_client::verbs::fleet::ReserveReply;
 use synod_client::verbs::queue::full::{self as queue, EmitChunk, StepsStep, SuspendWait};
 use tokio::io::{AsyncBufReadExt, BufReader};
 
@@ -18,6 +21,8 @@ use tokio::io::{AsyncBufReadExt, BufReader};
 const OVERDUE: u8 = 124;
 /// The longest pause between two tries, as a multiple of the first.
 const PAUSE_MAX: u64 = 100;
+/// How long one request waits for a hold.
+const WAIT_MS: u64 = 300_000;
 
 fn pass_on(printed: &[u8], status: u8) -> Result<Exit, Failure> {
     std::io::stdout().write_all(printed)?;
@@ -58,21 +63,31 @@ impl Step<'_> {
             {
                 return Ok(Exit::Status(SUSPENDED));
             }
+            let hold = match &usage {
+                Some(usage) => self.reserve(usage).await?,
+                None => None,
+            };
+            if usage.is_some() && hold.is_none() {
+                return Ok(Exit::Status(SUSPENDED));
+            }
             let (began, mut printed) = (Instant::now(), Vec::new());
             let limit = matches.span("timeout")?.map_or(Duration::MAX, Duration::from_millis);
-            let status = tokio::time::timeout(limit, self.run(matches, &path, tries, &mut printed))
+            let status = tokio::time::timeout(limit, self.run(matches, &path, (tries, hold), &mut printed))
                 .await
-                .unwrap_or(Ok(OVERDUE))?;
+                .unwrap_or(Ok(OVERDUE));
             // A step inside of it has given the task back.
-            if status == SUSPENDED
-                && self.space.send(&queue::Extend { task, fence, lease_ms: None }).await.is_err()
-            {
+            let is_suspended = matches!(status, Ok(SUSPENDED))
+                && self.space.send(&queue::Extend { task, fence, lease_ms: None }).await.is_err();
+            let settled =
+                self.settle(hold, usage.as_ref().filter(|_| status.is_ok() && !is_suspended)).await?;
+            let status = status?;
+            if is_suspended {
                 return Ok(Exit::Status(SUSPENDED));
             }
             let goes_on = status != 0 && Some(tries) < retries;
             let record = json!({
                 "task": task, "fence": fence, "name": name, "occurrence": occurrence, "inside": self.inside,
-                "usage": usage, "input": input, "took_ms": began.elapsed().as_millis() as u64,
+                "settled": settled, "input": input, "took_ms": began.elapsed().as_millis() as u64,
                 "failed": status != 0, "last": retries.is_some() && !goes_on,
                 "retry_ms": goes_on.then(|| backoff_ms * 2u64.saturating_pow(tries as u32).min(PAUSE_MAX)),
             });
@@ -81,6 +96,40 @@ impl Step<'_> {
                 return pass_on(&printed, status);
             }
             tries += 1;
+        }
+    }
+
+    /// Waits for a hold. Without one, the task is given back or cancelled.
+    async fn reserve(&self, usage: &Value) -> Result<Option<u64>, Failure> {
+        let (task, fence, covered) = (self.task, self.fence, variable("SYNOD_HOLD").is_some());
+        let request =
+            json!({"usage": usage, "task": task, "fence": fence, "covered": covered, "wait_ms": WAIT_MS});
+        loop {
+            let reply: ReserveReply =
+                pages::parse(&self.space.call("fleet", "reserve", &request).await?.to_string())?;
+            if reply.hold.is_some() {
+                return Ok(reply.hold);
+            }
+            show::note(show::harmless(&reply.because.unwrap_or_default()));
+            if reply.used_up {
+                return match self.space.queue().release(task, fence).await {
+                    Err(error) if !error.is("stale") => Err(error.into()),
+                    _ => Ok(None),
+                };
+            }
+        }
+    }
+
+    /// Returns what has replaced a hold, unless the program has settled it.
+    async fn settle(&self, hold: Option<u64>, usage: Option<&Value>) -> Result<Option<Value>, Failure> {
+        let Some(hold) = hold else { return Ok(None) };
+        match self
+            .space
+            .call("fleet", "settle", &json!({"hold": hold, "usage": usage.unwrap_or(&json!({}))}))
+            .await
+        {
+            Err(error) if error.is("not_found") => Ok(None),
+            settled => Ok(settled.map(|_| usage.cloned())?),
         }
     }
 
@@ -123,7 +172,7 @@ impl Step<'_> {
         &self,
         matches: &ArgMatches,
         path: &str,
-        tries: u64,
+        (tries, hold): (u64, Option<u64>),
         printed: &mut Vec<u8>,
     ) -> Result<u8, Failure> {
         let Step { task, fence, name, occurrence, ref inside, .. } = *self;
@@ -137,6 +186,7 @@ impl Step<'_> {
             .env("SYNOD_STEP_TRY", format!("{path} {tries} "))
             .env("SYNOD_STEP_FENCE", fence.to_string())
             .env_remove("SYNOD_FENCE")
+            .envs(hold.map(|hold| ("SYNOD_HOLD", hold.to_string())))
             .stdout(Stdio::piped())
             .kill_on_drop(true)
             .spawn();

@@ -1,0 +1,99 @@
+//! Holds for paid calls: reserved before the call, and settled once after it.
+
+use super::{Failure, RunningStep};
+use crate::space::Space;
+use crate::verbs::fleet::{Reserve, ReserveReply, Settle, SpendUsage};
+use crate::verbs::queue::FinishUsage;
+
+/// How long one request waits for a hold.
+const WAIT_MS: u64 = 300_000;
+
+/// The estimate of a call, held in its budgets. If it is dropped without [`settle`](Self::settle), the estimate counts.
+#[derive(Debug)]
+#[must_use = "settle it after the call"]
+pub struct Reservation {
+    step: RunningStep,
+    hold: Option<u64>,
+    estimate: FinishUsage,
+}
+
+fn sent(&FinishUsage { tokens, cost, seconds, calls }: &FinishUsage) -> SpendUsage {
+    SpendUsage { tokens, cost, seconds, calls }
+}
+
+/// An amount of dollars in the unit of costs.
+pub fn dollars(amount: f64) -> u64 {
+    (amount * 100_000.0).round() as u64
+}
+
+async fn wait_for_hold(space: &Space, request: Reserve) -> Result<u64, Failure> {
+    loop {
+        match space.send(&request).await? {
+            ReserveReply { hold: Some(hold), .. } => return Ok(hold),
+            ReserveReply { ended: true, because, .. } => {
+                return Err(Failure::fatal(because.unwrap_or_default()));
+            }
+            _ => {}
+        }
+    }
+}
+
+impl RunningStep {
+    /// Waits until the budgets and rate limits of the task have room for a call. The task keeps its lease while a person is asked.
+    ///
+    /// A reservation in a step that has one, or inside of such a step, does not wait for holds.
+    pub async fn reserve(&self, estimate: FinishUsage) -> Result<Reservation, Failure> {
+        let (run, path) = (self.run(), self.path());
+        let request = Reserve {
+            usage: sent(&estimate),
+            task: Some(run.task.task),
+            fence: Some(run.task.fence),
+            patient: true,
+            wait_ms: Some(WAIT_MS),
+            covered: run.with(|state| state.reserving.iter().any(|outer| path.starts_with(outer))),
+            ..Default::default()
+        };
+        let step = self.clone();
+        // If the caller is dropped, a hold that comes later is freed.
+        let granted = tokio::spawn(async move {
+            let hold = wait_for_hold(&step.run().space, request).await?;
+            step.run().with(|state| state.reserving.push(step.path()));
+            Ok::<_, Failure>(Reservation { step, hold: Some(hold), estimate: FinishUsage::default() })
+        });
+        let mut reservation = granted.await??;
+        reservation.estimate = estimate;
+        Ok(reservation)
+    }
+}
+
+impl Reservation {
+    /// Reports what the call has used.
+    pub async fn settle(mut self, usage: FinishUsage) -> Result<(), Failure> {
+        let settle = Settle { usage: sent(&usage), hold: self.hold, ..Default::default() };
+        self.estimate = usage.clone();
+        self.step.run().space.send(&settle).await?;
+        self.hold = None;
+        self.step.settled(usage);
+        Ok(())
+    }
+}
+
+impl Drop for Reservation {
+    fn drop(&mut self) {
+        let (run, path) = (self.step.run(), self.step.path());
+        run.with(|state| {
+            state.reserving.iter().position(|own| *own == path).map(|at| state.reserving.remove(at))
+        });
+        if let (Some(_), Ok(runtime)) = (self.hold, tokio::runtime::Handle::try_current()) {
+            let settle = Settle {
+                usage: sent(&self.estimate),
+                hold: self.hold,
+                estimated: true,
+                ..Default::default()
+            };
+            let space = run.space.clone();
+            // Otherwise the end of the lease does the same.
+            runtime.spawn(async move { drop(space.send(&settle).await) });
+        }
+    }
+}

@@ -1,0 +1,234 @@
+//! Holds: the estimates of calls that are under way.
+//!
+//! ```text
+//!   reserve ─▶ in line ─▶ held ── settle ───────────────────────────▶ spent
+//!                           └── its lease ends ─▶ estimated ── settle ──┘
+//! ```
+//!
+//! A call may begin while *spent + held* is below each limit. Its own amount need not fit, so only one call crosses a limit.
+//! The fold admits calls ([`fold/holds`](crate::fold)), because that also takes the leases and rate limits of queues.
+
+use super::budget::Period;
+use super::*;
+use crate::ids::{Fence, Index};
+use crate::refusal;
+
+/// How long a report can replace the estimate of a lost hold.
+const LATE_MS: u64 = 3_600_000;
+
+/// The key of the timer for the line.
+pub(super) const LINE: Serial = Serial(0);
+
+record! {
+    /// A call that waits for a hold, or has one.
+    pub(crate) struct Call {
+        agent: Serial,
+        /// The agent's name.
+        name: Box<str>,
+        /// The accounts that it counts for.
+        accounts: Vec<AccountKey>,
+        /// Its estimate.
+        usage: Usage,
+        /// What counts if it is never settled.
+        if_lost: Usage,
+        /// How long its hold lasts without a lease.
+        ttl_ms: u64,
+        /// The task and the fence of its lease.
+        lease: Option<(Serial, Fence)>,
+        model: Option<Box<str>>,
+        /// The rate limits that it counts for.
+        limits: Vec<Serial>,
+        /// How to set a price, if it has none.
+        unpriced: Option<Box<str>>,
+        /// Whether it is part of a call that has a hold.
+        is_covered: bool,
+        /// Whether it also waits for a person.
+        is_patient: bool,
+        /// When its estimate was booked.
+        lost: Option<Millis>,
+        /// What it waits for.
+        because: Option<Box<str>>,
+        /// The rate limit, if it waits for one.
+        paced_by: Option<Serial>,
+    }
+}
+
+impl Call {
+    pub fn task(&self) -> Option<Serial> {
+        self.lease.map(|(task, _)| task)
+    }
+}
+
+impl Fleet {
+    pub(super) fn left_to_fold<T>(&mut self, _: &Context<'_>, _: &T, _: &mut Out) -> Verdict {
+        Err(refusal::unsupported("a hold belongs to an agent; send this command as one"))
+    }
+
+    pub(crate) fn hold_count(&self) -> u64 {
+        (self.tables.holds.len() + self.tables.line.len()) as u64
+    }
+
+    /// The calls that wait, by ticket.
+    pub(crate) fn line(&self) -> impl Iterator<Item = (Serial, &Call)> {
+        self.tables.line.iter()
+    }
+
+    pub(crate) fn stand_in_line(&mut self, ticket: Serial, call: Call) {
+        self.tables.line.put(ticket, call);
+    }
+
+    pub(crate) fn leave_line(&mut self, ticket: Serial) {
+        self.tables.line.del(ticket);
+    }
+
+    /// Has the line served at this time at the latest.
+    pub(crate) fn serve_at(&mut self, at: Millis) {
+        if !self.tables.line.is_empty() && self.tables.lapses.get(LINE).is_none_or(|due| at < due) {
+            self.tables.lapses.set(LINE, at);
+        }
+    }
+
+    pub(super) fn end_wait(&mut self, ticket: Index, why: Unpark, out: &mut Out) {
+        let Some(Call { because, lease, .. }) = self.tables.line.get(Serial(ticket.0)).cloned() else {
+            return;
+        };
+        if let Some((task, _)) = lease {
+            out.react(Reaction::CallLeft { task, ticket: Serial(ticket.0) });
+        }
+        self.leave_line(Serial(ticket.0));
+        self.serve_at(Millis(0));
+        if why != Unpark::Withdrawn {
+            out.answer(ticket, &Reserved { because, limited: true, ..Reserved::default() });
+        }
+    }
+
+    /// Takes a passed timer: a hold that is lost now, or `None` for the line.
+    pub(crate) fn next_due(&mut self, now: Millis) -> Option<Option<Serial>> {
+        loop {
+            let (_, key) = self.tables.lapses.first().filter(|(at, _)| *at <= now)?;
+            self.tables.lapses.del(key);
+            match self.tables.holds.get(key) {
+                Some(Call { lost: Some(_), .. }) => drop(self.tables.holds.del(key)),
+                call => return Some(call.map(|_| key)),
+            }
+        }
+    }
+
+    pub(crate) fn has_due(&self, now: Millis) -> bool {
+        self.tables.lapses.due().is_some_and(|at| at <= now)
+    }
+
+    /// Lets the holds of a lease fall due, and has its waiting calls refused.
+    pub(crate) fn end_holds(&mut self, fence: Serial, now: Millis) {
+        for (_, hold) in self.tables.holds_of.under(fence) {
+            self.tables.lapses.set(hold, now);
+        }
+        self.serve_at(now);
+    }
+
+    pub(crate) fn grant(&mut self, call: Call, at: At, out: &mut Out) -> Serial {
+        let hold = out.serial();
+        for key in &call.accounts {
+            self.with_tab(key, at.now, |tab| tab.held = plus(tab.held, &call.usage));
+        }
+        match call.lease {
+            Some((_, fence)) => drop(self.tables.holds_of.put((Serial(fence.0), hold))),
+            None => self.tables.lapses.set(hold, at.now.plus(call.ttl_ms)),
+        }
+        self.tables.holds.put(hold, Call { because: None, ..call });
+        hold
+    }
+
+    /// Deletes a hold, and takes back what was held or estimated for it. The next charge reviews its accounts.
+    pub(crate) fn take_hold(&mut self, hold: Serial, now: Millis) -> Option<Call> {
+        let call = self.tables.holds.get(hold)?.clone();
+        self.tables.holds.del(hold);
+        self.tables.lapses.del(hold);
+        if let Some((_, fence)) = call.lease {
+            self.tables.holds_of.del((Serial(fence.0), hold));
+        }
+        for key in &call.accounts {
+            match call.lost {
+                None => self.with_tab(key, now, |tab| tab.held = minus(tab.held, &call.usage)),
+                Some(then) => self.refund(key, &call, then, now),
+            }
+        }
+        self.serve_at(now);
+        Some(call)
+    }
+
+    fn refund(&mut self, key: &AccountKey, call: &Call, then: Millis, now: Millis) {
+        let is_same = |period: Period| period.number(then) == period.number(now);
+        let mut account = self.account(key, now);
+        call.if_lost.take_from(&mut account.total);
+        if is_same(Period::Day) {
+            call.if_lost.take_from(&mut account.today);
+        }
+        self.store(key.clone(), account);
+        self.with_tab(key, now, |tab| {
+            tab.estimated = minus(tab.estimated, &call.if_lost);
+            tab.unpriced = tab.unpriced.saturating_sub(call.unpriced.is_some().into());
+            if is_same(Period::Month) {
+                tab.this_month = minus(tab.this_month, &call.if_lost);
+            }
+        });
+    }
+
+    /// Keeps a hold whose estimate is booked, for a late report.
+    pub(crate) fn keep_lost(&mut self, hold: Serial, call: Call, now: Millis) {
+        self.tables.holds.put(hold, Call { lost: Some(now), ..call });
+        self.tables.lapses.set(hold, now.plus(LATE_MS));
+    }
+
+    /// Notes that a charge is an estimate, or lacks its cost.
+    pub(crate) fn doubt(
+        &mut self,
+        accounts: &[AccountKey],
+        estimate: &Usage,
+        is_unpriced: bool,
+        now: Millis,
+    ) {
+        for key in accounts.iter().filter(|_| is_unpriced || *estimate != Usage::default()) {
+            self.with_tab(key, now, |tab| {
+                tab.estimated = plus(tab.estimated, estimate);
+                tab.unpriced += u64::from(is_unpriced);
+            });
+        }
+    }
+
+    /// Whether a person has allowed calls of this model without a price.
+    pub(crate) fn is_excused(&self, model: &str, now: Millis) -> bool {
+        self.tables.excused.get(model).is_some_and(|until| now < *until)
+    }
+
+    #[cfg(debug_assertions)]
+    pub(super) fn check_holds(&self) {
+        let mut held = std::collections::BTreeMap::new();
+        for (hold, call) in self.tables.holds.iter() {
+            let is_leased = call.lease.is_some_and(|it| self.tables.holds_of.has((Serial(it.1.0), hold)));
+            assert!(is_leased || self.tables.lapses.get(hold).is_some(), "hold {hold} has an end");
+            for key in call.accounts.iter().filter(|_| call.lost.is_none()) {
+                let sum = held.entry(key).or_default();
+                *sum = plus(*sum, &call.usage);
+            }
+        }
+        for (key, tab) in self.tables.tabs.iter() {
+            assert_eq!(held.remove(key).flatten(), tab.held, "an account holds the sum of its holds");
+        }
+        assert!(held.values().all(Option::is_none));
+    }
+}
+
+fn changed(usage: Option<Usage>, change: impl FnOnce(&mut Sums)) -> Option<Usage> {
+    let mut sums = usage.unwrap_or_default().sums();
+    change(&mut sums);
+    (sums != Sums::default()).then(|| Usage::of(&sums))
+}
+
+pub(super) fn plus(sum: Option<Usage>, more: &Usage) -> Option<Usage> {
+    changed(sum, |sums| more.add_to(sums))
+}
+
+fn minus(sum: Option<Usage>, less: &Usage) -> Option<Usage> {
+    changed(sum, |sums| less.take_from(sums))
+}

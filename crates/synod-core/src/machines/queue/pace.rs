@@ -1,0 +1,114 @@
+//! Rate limits for calls: at most so many requests and tokens in any span of time, counted with their holds.
+//!
+//! A call counts with its estimate until it is settled. One that exceeds the limit by itself goes alone.
+
+use super::*;
+use crate::{record, span};
+
+/// A request reaches its provider some time after its grant, so it counts for this much longer.
+const MARGIN_MS: u64 = 1_000;
+
+record! {
+    /// What a rate limit allows calls in its span, and what it has counted.
+    #[derive(Copy, Default)]
+    pub(crate) struct Pace {
+        /// Requests; 0 for any number.
+        requests_max: u64,
+        /// Tokens; 0 for any number.
+        tokens_max: u64,
+        requests: u64,
+        tokens: u64,
+    }
+}
+
+impl Queues {
+    pub(super) fn set_pace(&mut self, id: Serial, limit: &Limit<'_>, out: &mut Out) {
+        let before = self.tables.paces.get(id).copied();
+        let mut pace = before.unwrap_or_default();
+        pace.requests_max = limit.requests.unwrap_or(pace.requests_max);
+        pace.tokens_max = limit.tokens.unwrap_or(pace.tokens_max);
+        if (pace.requests_max, pace.tokens_max) == (0, 0) {
+            self.tables.paces.del(id);
+            self.tables.paced.del_under(id);
+        } else {
+            self.tables.paces.put(id, pace);
+        }
+        if before.is_some() {
+            out.react(Reaction::Paced);
+        }
+    }
+
+    pub(crate) fn limits_calls(&self) -> bool {
+        !self.tables.paces.is_empty()
+    }
+
+    /// The limits for a call: those of these keys, and of the queue and the rate key of its task.
+    pub(crate) fn limits_of_call<'q>(
+        &'q self,
+        task: Option<Serial>,
+        keys: impl Iterator<Item = &'q str>,
+    ) -> Vec<Serial> {
+        let keys = keys.chain(task.and_then(|task| self.rate_key(task))).map(|key| limit::subject(key, true));
+        let all = keys.chain(task.map(|task| limit::subject(self.queue_of(task), false)));
+        let ids = all.filter_map(|of| self.tables.limit_ids.get(&of).copied());
+        ids.filter(|id| self.tables.paces.has(*id))
+            .collect::<std::collections::BTreeSet<_>>()
+            .into_iter()
+            .collect()
+    }
+
+    /// When a limit allows a call with so many tokens; `None` if it does now.
+    pub(crate) fn call_opens(&self, id: Serial, tokens: u64, now: Millis) -> Option<Millis> {
+        let (mut pace, row) = (*self.tables.paces.get(id)?, self.tables.limits.get(id)?);
+        let mut opens = row.held_until;
+        for (_, (ends, counted)) in self.tables.paced.under(id) {
+            let fits = |sum: u64, max: u64| max == 0 || sum <= max;
+            if fits(pace.requests + 1, pace.requests_max) && fits(pace.tokens + tokens, pace.tokens_max) {
+                break;
+            }
+            (pace.requests, pace.tokens, opens) =
+                (pace.requests - 1, pace.tokens - counted, opens.max(*ends));
+        }
+        Some(opens).filter(|opens| *opens > now)
+    }
+
+    pub(crate) fn count_call(&mut self, limits: &[Serial], hold: Serial, tokens: u64, now: Millis) {
+        let Tables { paces, paced, limits: rows, .. } = &mut self.tables;
+        for &id in limits {
+            let Some((pace, row)) = paces.edit(id).zip(rows.get(id)) else { continue };
+            let over = paced.under(id).take_while(|(_, (ends, _))| *ends <= now);
+            for (key, counted) in over.map(|(key, (_, counted))| (*key, *counted)).collect::<Vec<_>>() {
+                (pace.requests, pace.tokens) = (pace.requests - 1, pace.tokens - counted);
+                paced.del(&key);
+            }
+            (pace.requests, pace.tokens) = (pace.requests + 1, pace.tokens + tokens);
+            paced.put((id, hold), (now.plus(row.per_ms + MARGIN_MS.min(row.per_ms / 2)), tokens));
+        }
+    }
+
+    /// Replaces the estimate of a call with its tokens.
+    pub(crate) fn correct_call(&mut self, limits: &[Serial], hold: Serial, tokens: u64) {
+        for &id in limits {
+            if let Some((pace, (_, counted))) =
+                self.tables.paces.edit(id).zip(self.tables.paced.edit(&(id, hold)))
+            {
+                pace.tokens = pace.tokens - std::mem::replace(counted, tokens) + tokens;
+            }
+        }
+    }
+
+    pub(crate) fn rate_words(&self, id: Serial) -> String {
+        let Some((pace, row)) = self.tables.paces.get(id).zip(self.tables.limits.get(id)) else {
+            return String::new();
+        };
+        let limits = [(pace.requests_max, "requests"), (pace.tokens_max, "tokens")];
+        let limits: Vec<String> =
+            limits.iter().filter(|it| it.0 > 0).map(|(max, of)| format!("{max} {of}")).collect();
+        format!(
+            "the rate limit of `{}` is reached: {} in {}",
+            row.name,
+            limits.join(" and "),
+            span::exact(row.per_ms)
+        )
+    }
+}

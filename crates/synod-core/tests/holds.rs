@@ -1,0 +1,196 @@
+//! Judges holds by the bill of a provider, which knows only the calls that were made.
+
+use crate::common::play::{array, games, number};
+use crate::common::{OWNER, World};
+use proptest::prelude::*;
+use serde_json::{Value, json};
+use std::collections::BTreeMap;
+
+const CALL_MAX: u64 = 40;
+const RUNS: usize = 3;
+const SPAN: u64 = 2_000;
+
+#[derive(Clone, Copy)]
+struct Call {
+    run: usize,
+    fence: u64,
+    estimate: u64,
+    cost: u64,
+}
+
+struct Fleet {
+    world: World,
+    runs: BTreeMap<u64, usize>,
+    leases: Vec<(u64, u64)>,
+    waiting: BTreeMap<u64, Call>,
+    running: Vec<(u64, Call)>,
+    /// Each call that was made, and when.
+    bill: Vec<(u64, Call)>,
+}
+
+impl Fleet {
+    fn send(&mut self, name: &str, fields: Value) -> Value {
+        let reply = self.world.try_as("wren", name, fields).unwrap_or_default();
+        self.listen();
+        reply
+    }
+
+    fn listen(&mut self) {
+        for (ticket, record) in self.world.answers() {
+            let call = self.waiting.remove(&ticket).expect("only calls wait");
+            self.begin(&self.world.decode("fleet.reserve", &record), call);
+        }
+        for (ticket, _) in &self.world.fold.effects().refusals {
+            self.waiting.remove(&ticket.0);
+        }
+    }
+
+    fn begin(&mut self, reply: &Value, call: Call) {
+        if let Some(hold) = reply["hold"].as_u64() {
+            self.running.push((hold, call));
+            self.bill.push((self.world.time, call));
+        }
+    }
+
+    fn settle(&mut self, nth: usize) {
+        let (hold, call) = self.running.swap_remove(nth % self.running.len());
+        let fields = json!({"hold": hold, "usage": {"cost": call.cost, "tokens": call.cost}});
+        assert!(self.send("fleet.settle", fields.clone()).is_object());
+        assert!(self.send("fleet.settle", fields).is_null(), "a hold is settled once");
+    }
+
+    fn act(&mut self, what: u8, nth: usize, estimate: u64) {
+        let claimed = self.send("queue.claim", json!({"queue": "q", "max": 9, "lease_ms": 3_000_000}));
+        self.leases
+            .extend(array(&claimed["tasks"]).iter().map(|it| (number(&it["task"]), number(&it["fence"]))));
+        let Some(&(task, fence)) = self.leases.get(nth % self.leases.len().max(1)) else { return };
+        let run = self.runs[&task];
+        match what {
+            0..6 => {
+                let call = Call { run, fence, estimate, cost: estimate - nth as u64 % estimate };
+                let usage = json!({"cost": estimate, "tokens": estimate});
+                let fields =
+                    json!({"task": task, "fence": fence, "usage": usage, "model": "m", "wait_ms": 3_000_000});
+                match self.send("fleet.reserve", fields) {
+                    Value::Null if self.world.refused().is_none() => {
+                        self.waiting.insert(self.world.fold.index().0, call);
+                    }
+                    reply => self.begin(&reply, call),
+                }
+            }
+            6..9 if !self.running.is_empty() => self.settle(nth),
+            9 => {
+                let budget = nth.is_multiple_of(2).then(|| json!({"cost": 3 * estimate}));
+                let child = json!({"queue": "q", "parent": task, "fence": fence, "step": nth.to_string(), "budget": budget});
+                let child = self.send("queue.push", child)["task"].as_u64();
+                self.runs.extend(child.map(|child| (child, run)));
+            }
+            10 => {
+                self.send("queue.release", json!({"task": task, "fence": fence}));
+                self.leases.retain(|lease| lease.1 != fence);
+                // A killed worker reports nothing, and a slow one reports late.
+                self.running.retain(|(_, call)| call.fence != fence || call.estimate != call.cost);
+            }
+            11 if nth.is_multiple_of(4) => {
+                self.world.save_load();
+                self.world.restart();
+                self.waiting.clear();
+            }
+            _ => self.world.time += 20 * estimate,
+        }
+    }
+
+    fn paid(&self, run: Option<usize>) -> u64 {
+        self.bill
+            .iter()
+            .filter(|(_, call)| run.is_none_or(|run| call.run == run))
+            .map(|(_, call)| call.cost)
+            .sum()
+    }
+}
+
+proptest! {
+    #![proptest_config(games(96))]
+
+    #[test]
+    fn the_bill_exceeds_a_budget_by_at_most_one_call(
+        (of_run, of_account, unattended, is_paced) in (20..300u64, 50..700u64, any::<bool>(), any::<bool>()),
+        acts in prop::collection::vec((0..13u8, 0..1_000usize, 1..=CALL_MAX), 1..150),
+    ) {
+        let mut world = World::new();
+        world.run_as(OWNER, "fleet.budget", json!({"of": "account", "cost": of_account, "monthly": true}));
+        if is_paced {
+            world.run_as(OWNER, "queue.limit", json!({"name": "m", "key": true, "requests": 6, "tokens": 100, "per_ms": SPAN}));
+        }
+        let push = json!({"queue": "q", "account": "ann", "budget": {"cost": of_run}, "unattended": unattended});
+        let roots = [(); RUNS].map(|()| number(&world.run_as(OWNER, "queue.push", &push)["task"]));
+        let runs = roots.into_iter().zip(0..).collect();
+        let mut fleet = Fleet { world, runs, leases: Vec::new(), waiting: BTreeMap::new(), running: Vec::new(), bill: Vec::new() };
+        acts.iter().for_each(|&(what, nth, estimate)| fleet.act(what, nth, estimate));
+        for _ in 0..acts.len() {
+            while !fleet.running.is_empty() {
+                fleet.settle(0);
+            }
+            if !fleet.waiting.is_empty() {
+                fleet.world.time += 2 * SPAN;
+                fleet.world.pulse();
+                fleet.listen();
+            }
+        }
+        prop_assert!(fleet.waiting.is_empty(), "no call waits when none runs");
+        let mut accounts = vec![("account", "ann".into(), None, of_account), ("model", "m".into(), None, of_account)];
+        accounts.extend((0..RUNS).map(|run| ("task", roots[run].to_string(), Some(run), of_run)));
+        for (of, name, run, budget) in accounts {
+            let shown = fleet.world.asked("fleet.spent", json!({"of": of, "name": name}))["accounts"][0].clone();
+            prop_assert!(fleet.paid(run) < budget + CALL_MAX, "{} of {budget}", fleet.paid(run));
+            prop_assert_eq!((shown["total"]["cost"].as_u64().unwrap_or(0), &shown["held"]), (fleet.paid(run), &Value::Null));
+        }
+        for (from, _) in fleet.bill.iter().filter(|_| is_paced) {
+            let span = fleet.bill.iter().filter(|(at, _)| (*from..from + SPAN).contains(at));
+            prop_assert!(span.clone().count() <= 6 && span.map(|(_, call)| call.cost).sum::<u64>() <= 100);
+        }
+        let asked = fleet.world.asked("queue.list", json!({"state": "parked"}));
+        prop_assert!(!unattended || array(&asked["tasks"]).is_empty());
+        fleet.world.check_replay();
+    }
+}
+
+#[test]
+fn a_monthly_budget_begins_again_with_the_month() {
+    const DAY: u64 = 86_400_000;
+    let mut world = World::new();
+    world.run_as(OWNER, "fleet.budget", json!({"of": "account", "cost": "$1", "monthly": true}));
+    let push = |world: &mut World| {
+        world.run_as(OWNER, "queue.push", json!({"queue": "q", "account": "ann"}))["task"].take()
+    };
+    let first = push(&mut world);
+    world.run_as("wren", "queue.claim", json!({"queue": "q"}));
+    world.run_as("wren", "fleet.settle", json!({"task": first, "usage": {"cost": "$1"}}));
+    let second = push(&mut world);
+    for (day, state) in [(30, "waiting"), (31, "ready")] {
+        world.time = day * DAY;
+        world.run_as("wren", "fleet.spend", json!({"usage": {"calls": 1}}));
+        assert_eq!(world.asked("queue.show", json!({"task": second}))["state"], state);
+    }
+}
+
+#[test]
+fn budgets_from_before_an_upgrade_need_holds_and_end_runs() {
+    let mut world = World::under(14);
+    world.run_as(OWNER, "fleet.budget", json!({"of": "task", "calls": 1}));
+    world.run_as(OWNER, "queue.push_all", json!({"queue": "q", "tasks": [{}, {}]}));
+    let claim =
+        |world: &mut World| world.run_as("wren", "queue.claim", json!({"queue": "q"}))["tasks"][0].take();
+    let first = claim(&mut world);
+    world.run_as(
+        "wren",
+        "queue.fail",
+        json!({"task": first["task"], "fence": first["fence"], "retry_ms": 0, "usage": {"calls": 1}}),
+    );
+    world.version = 15;
+    assert_eq!((&first["limited"], &claim(&mut world)["limited"]), (&Value::Null, &json!(1)));
+    let question = world.asked("queue.list", json!({"state": "parked"}))["tasks"][0]["task"].take();
+    world.run_as(OWNER, "queue.answer", json!({"task": question, "answer": "no", "choice": 2}));
+    assert_eq!(world.asked("queue.show", json!({"task": first["task"]}))["state"], "cancelled");
+    world.check_replay();
+}

@@ -1,0 +1,64 @@
+"""Meters the step of a model. If the meter sees no call in it, the usage of the framework counts."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Awaitable, Callable
+from typing import Any
+
+from .._meter import prices
+from .._meter.apis import Tokens, assumed_output
+from .._meter.exchange import reservation_for, settle
+from .._meter.libraries import install
+from .._meter.place import ModelStep, Place, model_step
+from .._meter.purse import UsedUp
+from .._replay.steps import running
+from .._replay.threads import on_new_thread
+from .._worker.task import Task
+
+_unseen: dict[tuple[str, str], tuple[str, Tokens]] = {}
+"""For a queue and an agent: its newest call that the meter has not seen, from which the next is estimated."""
+
+
+def turn_on(task: Task[Any]) -> None:
+    install(imports=False)
+    task._purse.is_on = True
+
+
+def count(model: object, input: int, output: int, cached: int = 0) -> None:
+    """Take the tokens of a call according to its framework."""
+    if step := model_step.get():
+        step.reported += [(str(model or "unnamed"), Tokens(input, output, cached))] * bool(input + output)
+    elif held := running.get():
+        held.used(tokens=input + output)
+
+
+async def metered(task: Task[Any], agent: str, body: Callable[[], Awaitable[Any]]) -> Any:
+    """Call a model. Raise `UsedUp` if the call has not been made, whatever the framework has turned that into."""
+    turn_on(task)
+    step, key = ModelStep(), (task.queue, agent.partition("#")[0])
+    place, token = Place(task, task._step(), step), model_step.set(step)
+    try:
+        if key in _unseen:
+            model, last = _unseen[key]
+            most = Tokens(2 * last.input, max(assumed_output(model), last.output))
+            step.reservation = own = reservation_for(place, model, most, last, None)
+            await own._awaiting(lambda: own._reserve(leaves=True))
+        return await body()
+    finally:
+        model_step.reset(token)
+        if step.reservation or (step.reported and not step.is_seen):
+            await asyncio.wrap_future(on_new_thread(lambda: _book_unseen(place, step, key)))
+        if step.used_up:
+            raise UsedUp(step.used_up)
+
+
+def _book_unseen(place: Place, step: ModelStep, key: tuple[str, str]) -> None:
+    has_cost = bool(place.step and place.step.usage and place.step.usage["cost"])
+    for model, tokens in () if step.is_seen else step.reported:
+        _unseen[key], own = (model, tokens), step.reservation
+        if not own or own._is_settled or own._terms["model"] != model:
+            own = reservation_for(place, model, tokens, tokens, None)
+        settle(place, own, model, tokens, 0 if has_cost else prices.dollars(model, tokens))
+    if step.reservation:
+        step.reservation._settle({})

@@ -1,0 +1,190 @@
+"""The four APIs of providers: how to recognise a request, estimate it, and find the usage in its answer."""
+
+from __future__ import annotations
+
+import json
+import re
+from collections.abc import Callable
+from contextlib import suppress
+from dataclasses import dataclass
+from typing import Any, NamedTuple
+from urllib.parse import urlsplit
+
+Json = dict[str, Any]
+
+OUTPUT = 4_096
+"""The tokens that an answer is assumed to have, until a longer one is seen."""
+MEDIUM = 1_600
+"""The same for an image or a file."""
+CONTEXT = 8_000
+"""The same for a conversation that the provider keeps, and that this process has not seen."""
+RESPONSES_MAX = 10_000
+
+_LIMITS = ("max_completion_tokens", "max_output_tokens", "max_tokens", "maxOutputTokens")
+_MEDIA = re.compile(
+    rb'(?:;base64,|"data": ?")[\w+/=\\-]{200,}|"(?:url|image_url|file_url|fileUri)": ?"(?:http|gs)|"file_id"'
+)
+_EVENT_END = re.compile(rb"\r?\n\r?\n")
+_LAST = ("message_stop", "response.completed", "response.incomplete", "response.failed")
+
+_longest: dict[str, int] = {}
+_responses: dict[str, int] = {}
+"""The tokens of the newest responses, for requests that continue them."""
+
+
+class Tokens(NamedTuple):
+    """The tokens of a call. The cached ones are part of the input."""
+
+    input: int
+    output: int
+    cached: int = 0
+
+
+class Api(NamedTuple):
+    """Its names in genai-prices, the end of its path, and the fields of which a request has one."""
+
+    provider: str
+    flavor: str
+    path: str
+    fields: tuple[str, ...]
+
+
+CHAT = Api("openai", "chat", "/chat/completions", ("messages",))
+RESPONSES = Api("openai", "responses", "/responses", ("input", "prompt"))
+MESSAGES = Api("anthropic", "default", "/messages", ("messages",))
+GEMINI = Api("google", "default", "enerateContent", ("contents",))
+
+
+def assumed_output(model: str) -> int:
+    return _longest.get(model, OUTPUT)
+
+
+@dataclass
+class Request:
+    """The call of a model. Its `url` has neither query nor credentials."""
+
+    api: Api
+    url: str
+    model: str
+    body: bytes
+    fields: Json
+
+    @staticmethod
+    def of(url: str, read: Callable[[], Any]) -> Request | None:
+        """Return the call that a POST request is, if it is one."""
+        parts = urlsplit(url)
+        api = next((api for api in (CHAT, RESPONSES, MESSAGES, GEMINI) if parts.path.endswith(api.path)), None)
+        if not api or not isinstance(body := read(), (bytes, str)):
+            return None
+        try:
+            fields = json.loads(body)
+        except ValueError:
+            return None
+        if not isinstance(fields, dict) or not fields.keys() & api.fields:
+            return None
+        named = re.search(r"/(?:models|deployments)/([^:/]+)", parts.path)
+        model = fields.get("model") or (named and named[1]) or (api is CHAT and "default")
+        url = f"{parts.scheme}://{parts.netloc.rpartition('@')[2]}{parts.path}"
+        data = body.encode() if isinstance(body, str) else body
+        return Request(api, url, model, data, fields) if isinstance(model, str) else None
+
+    def estimates(self) -> tuple[Tokens, Tokens]:
+        """Return the most that it may use, and what counts if its answer is lost."""
+        text, media = _MEDIA.subn(b"", self.body)
+        given = len(text) // 3 + media * MEDIUM
+        if earlier := self.fields.get("previous_response_id") or self.fields.get("conversation"):
+            given += _responses.get(str(earlier), CONTEXT)
+        terms = {**self.fields, **(self.fields.get("generationConfig") or {})}
+        numbers = {name: value for name, value in terms.items() if isinstance(value, int) and value > 0}
+        usual, choices = assumed_output(self.model), numbers.get("n", numbers.get("candidateCount", 1))
+        limit = next((numbers[name] for name in _LIMITS if name in numbers), usual)
+        return Tokens(given, limit * choices), Tokens(given, min(limit, usual) * choices)
+
+    def asking_for_usage(self) -> bytes | None:
+        """Return another body, if the stream of this one would lack its usage."""
+        options = self.fields.get("stream_options") or {}
+        if self.api is not CHAT or not self.fields.get("stream") or options.get("include_usage"):
+            return None
+        return json.dumps({**self.fields, "stream_options": {**options, "include_usage": True}}).encode()
+
+
+class Reading:
+    """Reads an answer as it comes."""
+
+    def __init__(self, request: Request, *, is_stream: bool, hides_usage: bool) -> None:
+        self._request, self.is_stream, self._hides_usage, self._rest = request, is_stream, hides_usage, b""
+        self.summary: Json = {}
+        """The fields of all events, as those of one answer."""
+        self.is_whole = self.is_over = False
+        """Whether the model has finished, and whether the last event has come."""
+
+    def feed(self, data: bytes) -> bytes:
+        """Return what the program gets now: of a stream, all complete events."""
+        self._rest += data
+        if not self.is_stream:
+            return data
+        passed, start = [], 0
+        for end in _EVENT_END.finditer(self._rest, max(len(self._rest) - len(data) - 3, 0)):
+            passed.append(self._event(self._rest[start : end.end()]))
+            start = end.end()
+        self._rest = self._rest[start:]
+        return b"".join(passed)
+
+    def end(self) -> bytes:
+        """Return the rest, after the last byte."""
+        if self.is_stream:
+            return self._event(self._rest)
+        with suppress(ValueError, TypeError, AttributeError):
+            whole = json.loads(self._rest)
+            for part in whole if isinstance(whole, list) else [whole]:
+                self._add(part)
+            self.is_whole = True
+        return b""
+
+    def _event(self, event: bytes) -> bytes:
+        data = b"".join(line[5:] for line in event.splitlines() if line.startswith(b"data:")).strip()
+        self.is_over |= data == b"[DONE]"
+        with suppress(ValueError, TypeError, AttributeError):
+            self._add(fields := json.loads(data))
+            if self._hides_usage and fields.get("usage") and not fields.get("choices"):
+                return b""
+        return event
+
+    def _add(self, event: Json) -> None:
+        choices = event.get("choices") or event.get("candidates") or ()
+        self.is_over |= event.get("type") in _LAST
+        self.is_whole |= self.is_over or any(one.get("finish_reason") or one.get("finishReason") for one in choices)
+        inner = event.get("message") or event.get("response")
+        fields = inner if isinstance(inner, dict) else event
+        # Later counts are totals, not increments.
+        counts = {name: count for name, count in (fields.get("usage") or {}).items() if count is not None}
+        self.summary.update(fields, usage={**self.summary.get("usage", {}), **counts})
+
+    def tokens(self) -> Tokens | None:
+        """Return the tokens that a whole answer reports, and remember them for later estimates."""
+        api, model = self._request.api, self._request.model
+        usage = self.summary.get("usageMetadata" if api is GEMINI else "usage")
+        if not usage or not (self.is_whole or self.is_over):
+            return None
+        usage = {**usage, **(usage.get("prompt_tokens_details") or usage.get("input_tokens_details") or {})}
+        tokens = Tokens(*(sum(int(usage.get(name) or 0) for name in names.split()) for names in _COUNTS[api]))
+        _longest[model] = max(assumed_output(model), tokens.output)
+        if api is RESPONSES:
+            if len(_responses) >= RESPONSES_MAX:
+                _responses.clear()
+            key = self._request.fields.get("conversation") or self.summary.get("id")
+            _responses[str(key)] = tokens.input + tokens.output
+        return tokens
+
+
+_COUNTS = {
+    CHAT: ("prompt_tokens", "completion_tokens", "cached_tokens"),
+    RESPONSES: ("input_tokens", "output_tokens", "cached_tokens"),
+    MESSAGES: (
+        "input_tokens cache_read_input_tokens cache_creation_input_tokens", "output_tokens", "cache_read_input_tokens",
+    ),
+    GEMINI: (
+        "promptTokenCount toolUsePromptTokenCount", "candidatesTokenCount thoughtsTokenCount",
+        "cachedContentTokenCount",
+    ),
+}  # fmt: skip

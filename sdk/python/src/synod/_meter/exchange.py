@@ -1,0 +1,175 @@
+"""One call of a model, whichever library sends it. Of its request, only the names of model and host reach the node.
+
+begin ─┬─ a recorded answer
+       └─ reserve ─▶ send ─┬─ not sent, or an error status ─▶ the hold is freed
+                           ├─ a whole answer ─▶ its usage counts
+                           └─ cut off ─▶ the estimate counts
+"""
+
+from __future__ import annotations
+
+import functools
+import math
+import threading
+from collections.abc import Callable
+from contextvars import ContextVar
+from typing import Any
+from urllib.parse import urlsplit
+
+from .._replay.steps import Fields, shortened
+from .._transport.http import log
+from .._values.usage import DOLLAR, USAGE_MAX
+from . import prices
+from .apis import Reading, Request, Tokens
+from .place import Place, Settings, here
+from .purse import Reservation, UsedUp, covering
+from .recorded import Memo
+
+is_sending = ContextVar("synod_sending", default=False)
+"""Set while a library sends a metered request, perhaps through another library."""
+_strict_hosts: set[str] = set()
+"""The URLs that have refused the option for the usage of a stream."""
+
+
+@functools.lru_cache(1024)
+def _warn_once(text: str) -> None:
+    log.warning("%s", text)
+
+
+def _is_unknown(place: Place, model: str, dollars: float | None) -> bool:
+    """Whether nobody will report the cost of a call."""
+    if dollars is not None or covering.get() or (not Settings.is_on and place.held._purse.reports.expect_cost()):
+        return False
+    _warn_once(f"the cost of `{model}` is unknown; {prices.advice(model)}")
+    return True
+
+
+def reservation_for(place: Place, model: str, most: Tokens, if_lost: Tokens, request: Request | None) -> Reservation:
+    """Prepare the hold of a call."""
+    purse, name, url = place.held._purse, shortened(model, 200), request.url if request else ""
+    if not purse.is_limited:
+        return Reservation(purse, place.step, {}, model=name)
+
+    def estimate(tokens: Tokens) -> Fields:
+        dollars = prices.dollars(model, tokens, request)
+        cost = {} if dollars is None else {"cost": min(math.ceil(round(dollars * DOLLAR, 6)), USAGE_MAX)}
+        return {"tokens": min(tokens.input + tokens.output, USAGE_MAX), **cost}
+
+    usage, keys = estimate(most), list(filter(None, [prices.provider_of(model, url), urlsplit(url).hostname]))
+    lost = None if if_lost == most else estimate(if_lost)
+    advice = prices.advice(model) if _is_unknown(place, model, usage.get("cost")) else None
+    return Reservation(purse, place.step, usage, model=name, if_lost=lost, rate_keys=keys, unpriced=advice)
+
+
+def settle(place: Place, own: Reservation, model: str, tokens: Tokens, dollars: float | None, **marks: bool) -> None:
+    """Book a call, and block."""
+    purse = place.held._purse
+    usage = {"tokens": tokens.input + tokens.output, **({} if dollars is None else {"cost": purse.cost(dollars)})}
+    with purse.lock:
+        # No program reports the tokens of an adapter's steps.
+        purse.reports.book(place.step, {**usage, "tokens": 0} if place.model_step else usage)
+        if not place.model_step:
+            purse.unrecorded.add(place.step)
+    if (outer := covering.get()) and dollars is not None:
+        outer.used()  # Its estimate was for these calls.
+    own._settle(usage, unpriced=_is_unknown(place, model, dollars), **marks)
+
+
+class Exchange:
+    """A request and its answer. `reserve` and `end` block."""
+
+    def __init__(self, place: Place, request: Request) -> None:
+        self._place, self._request = place, request
+        self.body = (request.url not in _strict_hosts and request.asking_for_usage()) or request.body
+        """What to send."""
+        self._memo = Memo.of_model(place, request) if Settings.replays and not place.model_step else None
+        most, self._if_lost = request.estimates()
+        self._reservation = reservation_for(place, request.model, most, self._if_lost, request)
+        self._passed: list[bytes] = []
+        self._ending, self._has_ended, self._type = threading.Lock(), False, ""
+        self.reading = Reading(request, is_stream=False, hides_usage=False)
+
+    @staticmethod
+    def of(method: str, url: object, body: Callable[[], Any]) -> Exchange | None:
+        """Return the exchange for a request, unless that passes untouched."""
+        place = here()
+        if method.upper() != "POST" or is_sending.get() or not (place.is_metered if place else Settings.is_on):
+            return None
+        if not (request := Request.of(str(url), body)):
+            return None
+        if not place:
+            counts = "counts only for the worker" if Settings.stray else "is not counted"
+            _warn_once(f"a call of `{request.model}` has no task, and {counts}; use the threads of a pool")
+            place = Place(Settings.stray(), None, None) if Settings.stray else None
+        return place and Exchange(place, request)
+
+    def recorded(self) -> tuple[str, bytes] | None:
+        """Return the media type and the content of the answer in an earlier run."""
+        if not self._memo or not self._memo.record:
+            return None
+        answer = self._memo.result()
+        return answer["type"], answer["body"].encode()
+
+    def reserve(self) -> None:
+        step = self._place.model_step
+        if step and step.reservation:
+            step.reservation._settle({})
+        try:
+            self._reservation._reserve(leaves=bool(step and not step.is_seen))
+        except UsedUp as stop:
+            assert step
+            step.used_up = str(stop)
+            raise
+        if self._memo:
+            self._memo.begin()
+
+    async def reserve_async(self) -> None:
+        await self._reservation._awaiting(self.reserve)
+
+    def asks_again(self, status: int, content: bytes) -> bool:
+        """Whether a provider has refused only the option that the meter has added."""
+        if self.body is self._request.body or status not in (400, 422) or b"stream_options" not in content:
+            return False
+        self.body = self._request.body
+        return True
+
+    def answered(self, media_type: str) -> None:
+        """Begin to read an answer with a status of success."""
+        self._type, hides = media_type, self.body is not self._request.body
+        if not hides and self._request.asking_for_usage():
+            _strict_hosts.add(self._request.url)
+        is_stream = "event-stream" in media_type or (self._request.fields.get("stream") and "json" not in media_type)
+        self.reading = Reading(self._request, is_stream=bool(is_stream), hides_usage=hides)
+        if step := self._place.model_step:
+            step.is_seen = True
+
+    def feed(self, data: bytes | None) -> bytes:
+        """Take a part of the answer, or its end. Return what the program gets."""
+        passed = self.reading.end() if data is None else self.reading.feed(data)
+        self._passed.append(passed)
+        return passed
+
+    def end(self, *, is_free: bool = False) -> None:
+        """Record and book the call, once."""
+        with self._ending:
+            if self._has_ended:
+                return
+            self._has_ended, reading = True, self.reading
+            content, (model, tokens) = b"".join(self._passed), (self._request.model, reading.tokens())
+            assumed = self._if_lost
+            if reading.is_whole:
+                assumed = assumed._replace(output=min(assumed.output, len(content) // 3))
+            dollars = prices.dollars(model, tokens or assumed, self._request, tokens and reading.summary)
+            try:
+                if self._memo and reading.is_whole and not reading.summary.get("error"):
+                    with self._place.held._purse.lock:
+                        self._place.held._purse.unrecorded.add(self._place.step)
+                    shown = {"tokens": sum((tokens or assumed)[:2]), "cost": round((dollars or 0) * DOLLAR)}
+                    self._memo.write({"result": {"type": self._type, "body": content.decode()}, "settled": shown})
+                elif self._memo:
+                    self._memo.give_back()
+            finally:
+                if is_free:
+                    self._reservation._settle({})
+                else:
+                    settle(self._place, self._reservation, model, tokens or assumed, dollars, estimated=not tokens)

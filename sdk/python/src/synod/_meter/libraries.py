@@ -1,0 +1,192 @@
+"""Puts the meter below the HTTP libraries that the clients of providers use."""
+
+from __future__ import annotations
+
+import asyncio
+import datetime
+import functools
+import importlib
+import io
+import sys
+import threading
+from contextlib import suppress
+from typing import Any
+
+from .exchange import Exchange
+from .place import carry_into_pools
+from .relay import AsyncRelay, Part, Relay, ended, sending, sending_async
+
+_wrapping = threading.Lock()
+
+
+def install(*, imports: bool) -> None:
+    """Wrap the libraries that are loaded; with `imports`, all that are installed."""
+    with _wrapping:
+        carry_into_pools()
+        for name, wrap in ("httpx", _httpx), ("httpx2", _httpx), ("aiohttp", _aiohttp), ("requests", _requests):
+            if imports or name in sys.modules:
+                with suppress(ImportError):
+                    wrap(importlib.import_module(name))
+
+
+@functools.cache
+def _httpx(httpx: Any) -> None:
+    plain, plain_async = httpx.Client.send, httpx.AsyncClient.send
+    relay = type("Relay", (Relay, httpx.SyncByteStream), {})
+    async_relay = type("AsyncRelay", (AsyncRelay, httpx.AsyncByteStream), {})
+
+    def exchange_of(request: Any) -> Exchange | None:
+        is_read = isinstance(request.stream, httpx.ByteStream)
+        return Exchange.of(request.method, request.url, request.read) if is_read else None
+
+    def sent(request: Any, exchange: Exchange) -> Any:
+        if exchange.body is request.content:
+            return request
+        headers = {**request.headers, "content-length": str(len(exchange.body))}
+        return httpx.Request("POST", request.url, headers=headers, content=exchange.body, extensions=request.extensions)
+
+    def made(request: Any, headers: Any, **parts: Any) -> Any:
+        own = [(name, value) for name, value in headers if name not in ("content-encoding", "content-length")]
+        response = httpx.Response(200, headers=own, request=request, **parts)
+        response.elapsed = datetime.timedelta()
+        return response
+
+    @functools.wraps(plain)
+    def send(client: Any, request: Any, **options: Any) -> Any:
+        if not (exchange := exchange_of(request)):
+            return plain(client, request, **options)
+        if recorded := exchange.recorded():
+            return made(request, [("content-type", recorded[0])], content=recorded[1])
+        with sending(exchange):
+            while not (response := plain(client, sent(request, exchange), **options)).is_success:
+                if not exchange.asks_again(response.status_code, response.read()):
+                    exchange.end(is_free=True)
+                    return response
+        exchange.answered(response.headers.get("content-type", ""))
+        headers, extensions = response.headers.multi_items(), response.extensions
+        if options.get("stream"):
+            body = relay(exchange, response.iter_bytes(), response.close)
+            return made(request, headers, stream=body, extensions=extensions)
+        content = exchange.feed(response.content) + exchange.feed(None)
+        exchange.end()
+        return response if content == response.content else made(request, headers, content=content)
+
+    @functools.wraps(plain_async)
+    async def send_async(client: Any, request: Any, **options: Any) -> Any:
+        if not (exchange := exchange_of(request)):
+            return await plain_async(client, request, **options)
+        if recorded := exchange.recorded():
+            return made(request, [("content-type", recorded[0])], content=recorded[1])
+        async with sending_async(exchange):
+            while not (response := await plain_async(client, sent(request, exchange), **options)).is_success:
+                if not exchange.asks_again(response.status_code, await response.aread()):
+                    await ended(exchange, is_free=True)
+                    return response
+        exchange.answered(response.headers.get("content-type", ""))
+        headers, extensions = response.headers.multi_items(), response.extensions
+        if options.get("stream"):
+            body = async_relay(exchange, response.aiter_bytes(), response.aclose)
+            return made(request, headers, stream=body, extensions=extensions)
+        content = exchange.feed(response.content) + exchange.feed(None)
+        await ended(exchange)
+        return response if content == response.content else made(request, headers, content=content)
+
+    httpx.Client.send, httpx.AsyncClient.send = send, send_async
+
+
+@functools.cache
+def _requests(requests: Any) -> None:
+    plain = requests.adapters.HTTPAdapter.send
+
+    def sent(request: Any, exchange: Exchange) -> Any:
+        request = request.copy()
+        request.body, request.headers["content-length"] = exchange.body, str(len(exchange.body))
+        return request
+
+    @functools.wraps(plain)
+    def send(adapter: Any, request: Any, *args: Any, **options: Any) -> Any:
+        if not (exchange := Exchange.of(request.method, request.url, lambda: request.body)):
+            return plain(adapter, request, *args, **options)
+        own = requests.Response()
+        if recorded := exchange.recorded():
+            own.status_code, own.headers["content-type"], own.raw = 200, recorded[0], io.BytesIO(recorded[1])
+            own.request, own.url = request, request.url
+            own.encoding = requests.utils.get_encoding_from_headers(own.headers)
+            return own
+        with sending(exchange):
+            while (response := plain(adapter, sent(request, exchange), *args, **options)).status_code >= 300:
+                if not exchange.asks_again(response.status_code, response.content):
+                    exchange.end(is_free=True)
+                    return response
+        exchange.answered(response.headers.get("content-type", ""))
+        vars(own).update(vars(response))
+        own.raw = Relay(exchange, response.iter_content(requests.models.ITER_CHUNK_SIZE), response.close)
+        return own
+
+    requests.adapters.HTTPAdapter.send = send
+
+
+class _NoProtocol:
+    """Stands for the connection of a reader of aiohttp that has none."""
+
+    connected, _reading_paused = True, False
+
+    def __getattr__(self, _: str) -> Any:
+        return lambda *_, **__: None
+
+
+@functools.cache
+def _aiohttp(aiohttp: Any) -> None:
+    plain, multidict = aiohttp.ClientSession._request, importlib.import_module("multidict")
+
+    class Content(aiohttp.StreamReader):  # type: ignore[misc]
+        def __init__(self) -> None:
+            super().__init__(_NoProtocol(), 1 << 26, loop=asyncio.get_running_loop())
+            self.relay: AsyncRelay | None = None
+
+        def put(self, part: Part) -> None:
+            if isinstance(part, BaseException):
+                super().set_exception(part)
+            else:
+                self.feed_eof() if part is None else self.feed_data(part)
+
+        def set_exception(self, *args: Any) -> None:
+            """The response is closed."""
+            super().set_exception(*args)
+            if self.relay:
+                self.relay.abandon()
+
+    class Recorded(aiohttp.ClientResponse):  # type: ignore[misc]
+        def __init__(self, url: Any, media_type: str, body: bytes) -> None:
+            self.method, self.status, self.reason, self.content = "POST", 200, "OK", Content()
+            headers = multidict.CIMultiDictProxy(multidict.CIMultiDict({"Content-Type": media_type}))
+            self.__dict__.update(_url=url, _real_url=url, _headers=headers, _cache={}, _traces=[], _loop=None)
+            self.content.put(body)
+            self.content.put(None)
+
+    @functools.wraps(plain)
+    async def request(session: Any, method: str, str_or_url: Any, **options: Any) -> Any:
+        def body() -> Any:
+            return options.get("data") if options.get("json") is None else session._json_serialize(options["json"])
+
+        if not (exchange := Exchange.of(method, str_or_url, body)):
+            return await plain(session, method, str_or_url, **options)
+        if recorded := exchange.recorded():
+            return Recorded(session._build_url(str_or_url), *recorded)
+        headers = multidict.CIMultiDict(options.get("headers") or {})
+        headers.setdefault("Content-Type", "application/json")
+        headers.popall("Content-Length", None)
+        async with sending_async(exchange):
+            while True:
+                options.update(headers=headers, data=exchange.body, json=None)
+                if (response := await plain(session, method, str_or_url, **options)).status < 300:
+                    break
+                if not exchange.asks_again(response.status, await response.read()):
+                    await ended(exchange, is_free=True)
+                    return response
+        exchange.answered(response.headers.get("content-type", ""))
+        source, response.content = response.content, Content()
+        response.content.relay = AsyncRelay(exchange, source.iter_any(), lambda: asyncio.sleep(0), response.content.put)
+        return response
+
+    aiohttp.ClientSession._request = request

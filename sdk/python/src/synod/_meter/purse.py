@@ -1,0 +1,198 @@
+"""The holds of one attempt. All requests block; coroutines make them on a thread, so that a cancel loses no hold.
+
+reserve ─┬─ no budget or limit applies ─▶ no request
+         ├─ a hold, perhaps after a wait for other holds or a rate limit
+         └─ a person is asked ─┬─ the call is a step of an adapter ─▶ the task is given back
+                               └─ otherwise ─▶ it waits here, so that nothing is repeated
+"""
+
+from __future__ import annotations
+
+import asyncio
+import math
+import threading
+from collections import Counter
+from collections.abc import Callable, Iterator
+from contextlib import suppress
+from contextvars import ContextVar
+from typing import TYPE_CHECKING, Any, TypeVar
+
+from .._errors import FatalError, Fault, Refusal
+from .._replay.steps import Fields, Scope, TaskCancelled
+from .._replay.threads import on_new_thread
+from .._transport.http import log
+from .._transport.lease import LeaseLostError
+from .._values.usage import DOLLAR, amounts
+from ..verbs.errors import StaleError
+from .reports import Reports
+
+if TYPE_CHECKING:
+    from .._worker.task import Held
+
+T = TypeVar("T")
+
+WAIT_MS = 300_000
+
+covering: ContextVar[Reservation | None] = ContextVar("synod_reservation", default=None)
+"""The block of `task.reserve` around the running code."""
+_awaited: dict[Reservation, asyncio.AbstractEventLoop] = {}
+"""The open reservations of coroutines."""
+
+
+class UsedUp(BaseException):
+    """Ends a call whose task will be given back. Clients and frameworks would retry after an `Exception`."""
+
+
+class Purse:
+    """What the calls of a task, a job or a message share."""
+
+    def __init__(self, held: Held) -> None:
+        self.held, self.lock, self.reports = held, threading.Lock(), Reports(held)
+        self.is_on = False
+        """Whether an adapter has turned the meter on."""
+        self.is_limited = held._is_limited
+        self.unrecorded: set[Scope | None] = set()
+        """The steps that have paid for a call of their own; `None` for the function."""
+        self._surplus = 0.0
+        self._unsent: list[Fields] = []
+
+    @property
+    def stays(self) -> bool:
+        """Whether paid calls would be repeated if the task were given back."""
+        with self.lock:
+            self.unrecorded = {step for step in self.unrecorded if not (step and step.has_ended)}
+            return bool(self.unrecorded)
+
+    def cost(self, dollars: float) -> int:
+        """Round up, and let the next call have the difference: many calls cost less than a few units."""
+        with self.lock:
+            exact = dollars * DOLLAR - self._surplus
+            self._surplus = (whole := max(math.ceil(round(exact, 6)), 0)) - exact
+        return whole
+
+    def replies(self, fields: Fields) -> Iterator[Fields]:
+        """Ask for a hold again and again."""
+        held, fields = self.held, {**fields, "wait_ms": WAIT_MS}
+        if held._kind in ("task", "job") and not held._has_returned:
+            fields.update(task=held.id, fence=held.fence)
+        self.flush()
+        while True:
+            try:
+                reply = held._client._send("fleet/reserve", fields)
+            except StaleError as stale:
+                raise LeaseLostError(stale.detail) from None
+            if reply["ended"]:
+                raise (TaskCancelled if held._kind == "task" else FatalError)(reply["because"])
+            self._heard(reply)
+            yield reply
+            if reply["asked"]:
+                log.warning("%s %s waits for a person: %s", held._kind, held.id, reply["because"])
+                fields["patient"] = True
+
+    def _heard(self, reply: Fields) -> None:
+        # Only a hold ties the usage of a job to its pipeline.
+        self.is_limited = reply["limited"] or self.held._kind == "job"
+
+    def await_budget(self) -> None:
+        """Wait until no budget is used up."""
+        self.is_limited = True
+        with Reservation(self, None, {}, covered=True):
+            self.held.stop = None
+
+    def flush(self, *reports: Fields) -> None:
+        """Send reports. The program gets no error, because it has paid for its answer."""
+        with self.lock:
+            unsent, self._unsent = [*self._unsent, *reports], []
+        for fields in unsent:
+            try:
+                self._heard(self.held._client._send("fleet/settle", fields))
+            except (Fault, Refusal) as error:
+                log.warning("%s %s: cannot report a call: %s", self.held._kind, self.held.id, error)
+                if "hold" not in fields:
+                    self.held._count(fields["usage"])
+                elif isinstance(error, Fault):
+                    self._unsent.append(fields)
+
+
+class Reservation:
+    """What `task.reserve` returns: a block for `with` or `async with`, in which an estimate is held."""
+
+    def __init__(self, purse: Purse, step: Scope | None, estimate: Fields, **terms: Any) -> None:
+        self._purse, self._step, self._estimate, self._terms = purse, step, estimate, terms
+        self._hold: int | None = None
+        self._used: Counter[str] | None = None
+        self._is_settled = False
+
+    def used(self, *, dollars: float = 0, tokens: float = 0, seconds: float = 0, calls: float = 0) -> None:
+        """Say what the work has used. Without this, the estimate counts."""
+        self._used = (self._used or Counter()) + amounts(dollars=dollars, tokens=tokens, seconds=seconds, calls=calls)
+
+    def _reserve(self, *, leaves: bool = False) -> None:
+        """Wait for a hold. With `leaves`, raise `UsedUp` instead of waiting for a person."""
+        purse, outer = self._purse, covering.get()
+        if not purse.is_limited:
+            return
+        # The holds around this call, and those of an event loop that it blocks, cannot end before it.
+        is_covered = bool(outer and not outer._is_settled)
+        with suppress(RuntimeError):
+            is_covered |= asyncio.get_running_loop() in _awaited.copy().values()
+        for reply in purse.replies({"usage": self._estimate, "covered": is_covered, **self._terms}):
+            with purse.lock:
+                self._hold, is_withdrawn = reply.get("hold"), self._is_settled
+            if is_withdrawn and self._hold:
+                purse.flush({"usage": {}, "hold": self._hold})
+            if is_withdrawn or self._hold:
+                return
+            if reply["used_up"] and leaves and not purse.stays:
+                raise UsedUp(reply["because"])
+
+    async def _awaiting(self, reserve: Callable[[], T]) -> T:
+        """Call a function that reserves. After a cancel, its hold is freed."""
+        if not self._purse.is_limited:
+            return reserve()
+        _awaited[self] = asyncio.get_running_loop()
+        try:
+            return await asyncio.wrap_future(on_new_thread(reserve))
+        except BaseException:
+            on_new_thread(lambda: self._settle({}))
+            raise
+
+    def _settle(self, usage: Fields, **marks: bool) -> None:
+        """Replace the hold, once."""
+        purse, step = self._purse, self._step
+        with purse.lock:
+            if self._is_settled:
+                return
+            self._is_settled, hold = True, self._hold
+            if step:
+                step.settled = (step.settled or Counter()) + Counter(usage)
+        _awaited.pop(self, None)
+        if hold:
+            purse.flush({"usage": usage, "hold": hold, **marks})
+        elif usage:
+            task = purse.held.id if purse.held._kind == "task" else None
+            purse.flush({"usage": usage, "task": task, "model": self._terms.get("model"), **marks})
+
+    def _end(self, kind: type[BaseException] | None) -> None:
+        if usage := self._estimate if self._used is None else self._used:
+            with self._purse.lock:
+                self._purse.unrecorded.add(self._step)
+        self._settle(usage, estimated=kind is not None and self._used is None)
+
+    def __enter__(self) -> Reservation:
+        self._reserve()
+        self._token = covering.set(self)
+        return self
+
+    def __exit__(self, kind: type[BaseException] | None, *_: object) -> None:
+        covering.reset(self._token)
+        self._end(kind)
+
+    async def __aenter__(self) -> Reservation:
+        await self._awaiting(self._reserve)
+        self._token = covering.set(self)
+        return self
+
+    async def __aexit__(self, kind: type[BaseException] | None, *_: object) -> None:
+        covering.reset(self._token)
+        await asyncio.wrap_future(on_new_thread(lambda: self._end(kind)))

@@ -1,0 +1,175 @@
+"""Steps for any framework: answers of models and results of tools, found by their input and not by their position.
+
+Frameworks call from any thread, and also block their event loop. So these steps have no order, and their records block.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import functools
+import hashlib
+import inspect
+import itertools
+import json
+import time
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
+from typing import Any, TypeVar, cast
+from urllib.parse import urlsplit
+
+from .._replay import failures, results
+from .._replay.calls import CONTROL
+from .._replay.run import Run
+from .._replay.steps import Call, Fields, Key, Scope, current, data_of, running, shortened
+from .._replay.threads import on_new_thread
+from .apis import Request
+from .place import Place, here
+
+F = TypeVar("F", bound=Callable[..., Any])
+
+CONTEXTS = ("Context", "ContextWrapper", "Runtime")
+"""The ends of the names of the classes that frameworks pass to tools besides their input."""
+
+
+class Memo:
+    """One such step."""
+
+    def __init__(self, place: Place, name: str, content: bytes) -> None:
+        self._run: Run = cast("Any", place.held)._run
+        run, name = self._run, f"{shortened(name, 180)} {hashlib.sha256(content).hexdigest()[:16]}"
+        scope, run.is_checked = place.step or run.replay.root, False
+        run.check()
+        with run.changed:
+            keys = (Key(scope.path, "step", name, n) for n in itertools.count(1))
+            self._key = next(key for key in keys if key not in scope.memos)
+            scope.memos.add(self._key)
+            run.records.claim(self._key)
+        self._call, self._began = Call(self._key, scope, scope.seen), time.monotonic()
+        record = run.records.by_key.get(self._key)
+        self.record = record if record and not record.get("reopened") else None
+
+    @staticmethod
+    def of_model(place: Place, request: Request) -> Memo | None:
+        """Return the step for an answer, unless a step of `task.step` is around it: its retry wants a new answer."""
+        if not _records(place) or (place.step and place.step.call and place.step.call.work):
+            return None
+        return Memo(place, f"model {request.model}", urlsplit(request.url).path.encode() + request.body)
+
+    def result(self, function: Any = None) -> Any:
+        """Return the recorded result, or raise the recorded exception."""
+        assert self.record
+        if self.record["state"] != "failed":
+            return results.result(self._run.task.id, self.record, function)
+        error = failures.copied(results.result(self._run.task.id, self.record))[0]
+        self._run.raised[id(error)] = error, self.record
+        raise error
+
+    def begin(self) -> None:
+        self._run.replay.unordered.add(self._call)
+        self._run.paid_in.add(self._key.inside)
+        self._began = time.monotonic()
+
+    def give_back(self) -> None:
+        """End without a record. A client repeats a failed request, and a replay makes one for both."""
+        self._call.scope.memos.discard(self._key)
+        self._end()
+
+    def _end(self) -> None:
+        self._run.replay.unordered.discard(self._call)
+        self._run.stir()
+
+    def write(self, fields: Fields) -> None:
+        run, took_ms = self._run, round((time.monotonic() - self._began) * 1000)
+        if scope := self._call.inner:
+            fields.update(usage=run.task._take_usage(scope) or None, settled=scope.settled)
+        try:
+            run.output.flush()
+            self.record = run.record(self._key, {**fields, "took_ms": took_ms})
+        except Exception as error:  # A framework would take it for a failure of the call.
+            run.abort(error)
+        finally:
+            self._end()
+
+    @contextmanager
+    def running(self) -> Iterator[None]:
+        """Run a tool, and record its exception."""
+        run = self._run
+        scope = self._call.inner = Scope(run.task, self._call, self._call.seen)
+        tokens = running.set(run.task), current.set(scope)
+        self.begin()
+        try:
+            yield
+        except BaseException as error:
+            if isinstance(error, Exception) and not isinstance(error, tuple(CONTROL)) and not run.is_over:
+                causes = [record["order"] for record in run.causes(error)]
+                self.write({"result": failures.described(error), "failed": True, "causes": causes})
+            if self.record:
+                run.raised[id(error)] = error, self.record
+            else:
+                run.task._adopt_usage(scope)
+                self.give_back()
+            raise
+        finally:
+            running.reset(tokens[0])
+            current.reset(tokens[1])
+
+    def returned(self, function: Any, value: Any) -> Any:
+        """Record the result of a tool, and return it as a replay will."""
+        try:
+            self.write(results.stored(function, value, self._key.name, True, self._run.warn))
+        except Exception as error:
+            self._run.abort(error)
+            self._end()
+        self._run.check()
+        return self.result(function)
+
+
+def _records(place: Place) -> bool:
+    return place.held._kind == "task" and not place.held._has_returned
+
+
+def _data(value: Any) -> Any:
+    if isinstance(value, (set, frozenset)):
+        return sorted(map(repr, value))
+    return value.hex() if isinstance(value, bytes) else data_of(value)
+
+
+def step(function: F) -> F:
+    """Make each call of a function a step of the running task, named by the function and its arguments.
+
+    Put it below the decorator of a framework's tool. Outside of a task the function runs as before.
+    """
+    signature = inspect.signature(function)
+    if inspect.isgeneratorfunction(function) or inspect.isasyncgenfunction(function):
+        raise TypeError(f"`{function.__name__}` is a generator, which `synod.step` cannot record; return a list")
+
+    def memo_of(args: Any, named: Any) -> Memo | None:
+        if not (place := here()) or not _records(place):
+            return None
+        given = {
+            name: value
+            for name, value in signature.bind(*args, **named).arguments.items()
+            if name not in ("self", "cls") and not type(value).__name__.endswith(CONTEXTS)
+        }
+        name = function.__qualname__.rpartition("<locals>.")[2]
+        return Memo(place, name, json.dumps(given, default=_data, skipkeys=True).encode())
+
+    def blocking(*args: Any, **named: Any) -> Any:
+        if not (memo := memo_of(args, named)):
+            return function(*args, **named)
+        if memo.record:
+            return memo.result(function)
+        with memo.running():
+            value = function(*args, **named)
+        return memo.returned(function, value)
+
+    async def awaited(*args: Any, **named: Any) -> Any:
+        if not (memo := memo_of(args, named)):
+            return await function(*args, **named)
+        if memo.record:
+            return memo.result(function)
+        with memo.running():
+            value = await function(*args, **named)
+        return await asyncio.wrap_future(on_new_thread(lambda: memo.returned(function, value)))
+
+    return cast("F", functools.wraps(function)(awaited if inspect.iscoroutinefunction(function) else blocking))

@@ -1,0 +1,162 @@
+"""Sends an exchange, and passes its answer on as it comes.
+
+The answer is read ahead: a reader that makes another call must not wait for the hold of this one.
+The last event is passed on after the call is booked, because the task may end right after it.
+"""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import AsyncIterable, AsyncIterator, Awaitable, Callable, Iterable, Iterator
+from concurrent.futures import wait
+from contextlib import asynccontextmanager, contextmanager
+from queue import SimpleQueue
+
+from .._replay.threads import on_new_thread
+from .exchange import Exchange, is_sending
+
+USAGE_WAIT = 5.0
+"""How long the usage may follow the end of the text, if the program reads no further; in seconds."""
+UNSENT = {
+    "ConnectError", "ConnectTimeout", "PoolTimeout", "ProxyError", "UnsupportedProtocol", "LocalProtocolError",
+    "HTTPStatusError", "ClientConnectorError", "ConnectionTimeoutError", "ClientResponseError", "MaxRetryError",
+}  # fmt: skip
+"""Errors of HTTP libraries for a request that no provider has accepted."""
+
+Part = bytes | BaseException | None
+_pumps: set[asyncio.Task[None]] = set()
+
+
+def _is_unsent(error: BaseException) -> bool:
+    return any(kind.__name__ in UNSENT for one in (error, *error.args) for kind in type(one).__mro__)
+
+
+def ended(exchange: Exchange, *, is_free: bool = False) -> asyncio.Future[None]:
+    """End an exchange from a coroutine. A cancel does not stop that."""
+    return asyncio.wrap_future(on_new_thread(lambda: exchange.end(is_free=is_free)))
+
+
+@contextmanager
+def sending(exchange: Exchange) -> Iterator[None]:
+    """Reserve a call, and end it if the block fails."""
+    exchange.reserve()
+    token = is_sending.set(True)
+    try:
+        yield
+    except BaseException as error:
+        exchange.end(is_free=_is_unsent(error))
+        raise
+    finally:
+        is_sending.reset(token)
+
+
+@asynccontextmanager
+async def sending_async(exchange: Exchange) -> AsyncIterator[None]:
+    """The same in a coroutine."""
+    await exchange.reserve_async()
+    token = is_sending.set(True)
+    try:
+        yield
+    except BaseException as error:
+        await ended(exchange, is_free=_is_unsent(error))
+        raise
+    finally:
+        is_sending.reset(token)
+
+
+class Relay:
+    """The body of an answer, read by a thread."""
+
+    def __init__(self, exchange: Exchange, source: Iterable[bytes], close: Callable[[], object]) -> None:
+        self._exchange, self._is_closed = exchange, False
+        self._parts: SimpleQueue[Part] = SimpleQueue()
+        self._pump = on_new_thread(lambda: self._read(source, close))
+
+    def _read(self, source: Iterable[bytes], close: Callable[[], object]) -> None:
+        exchange = self._exchange
+        try:
+            try:
+                for data in source:
+                    if self._is_closed:
+                        break
+                    passed = exchange.feed(data)
+                    if exchange.reading.is_over:
+                        exchange.end()
+                    self._parts.put(passed)
+                rest = exchange.feed(None)
+            finally:
+                close()
+                exchange.end()
+            self._parts.put(rest)
+            self._parts.put(None)
+        except BaseException as error:
+            self._parts.put(error)
+
+    def __iter__(self) -> Iterator[bytes]:
+        while (part := self._parts.get()) is not None:
+            if isinstance(part, BaseException):
+                raise part
+            if part:
+                yield part
+
+    def stream(self, *_: object, **__: object) -> Iterator[bytes]:
+        """As in urllib3."""
+        return iter(self)
+
+    def close(self) -> None:
+        if self._exchange.reading.is_whole and not self._exchange.reading.is_over:
+            wait([self._pump], USAGE_WAIT)
+        self._is_closed = True
+        self._exchange.end()
+
+
+class AsyncRelay:
+    """The same in an event loop. Its parts go to `put`, or else to those who iterate it."""
+
+    def __init__(
+        self,
+        exchange: Exchange,
+        source: AsyncIterable[bytes],
+        close: Callable[[], Awaitable[object]],
+        put: Callable[[Part], object] | None = None,
+    ) -> None:
+        self._exchange, self._close, self._parts = exchange, close, asyncio.Queue[Part]()
+        self._pump = asyncio.create_task(self._read(source, put or self._parts.put_nowait))
+        _pumps.add(self._pump)
+        self._pump.add_done_callback(_pumps.discard)
+
+    async def _read(self, source: AsyncIterable[bytes], put: Callable[[Part], object]) -> None:
+        exchange, is_booked = self._exchange, False
+        try:
+            try:
+                async for data in source:
+                    passed = exchange.feed(data)
+                    if is_booked := exchange.reading.is_over:
+                        await ended(exchange)
+                    put(passed)
+                rest = exchange.feed(None)
+            finally:
+                if not is_booked:
+                    await ended(exchange)
+                await self._close()
+            put(rest)
+            put(None)
+        except BaseException as error:
+            put(error)
+
+    async def __aiter__(self) -> AsyncIterator[bytes]:
+        while (part := await self._parts.get()) is not None:
+            if isinstance(part, BaseException):
+                raise part
+            yield part
+
+    def abandon(self) -> None:
+        """Stop reading. A task that is cancelled before its start would not end the exchange."""
+        reading = self._exchange.reading
+        if not self._pump.done():
+            self._pump.get_loop().call_later(USAGE_WAIT if reading.is_whole else 0, self._pump.cancel)
+
+    async def aclose(self) -> None:
+        self.abandon()
+        if not self._pump.done() and not self._exchange.reading.is_over:
+            await asyncio.wait([self._pump])

@@ -1,0 +1,66 @@
+// Meters the step of a model. If the meter sees no call in it, the usage of the framework counts.
+
+import { type Tokens, assumedOutput } from "../meter/apis.js";
+import { Exchange, type ModelStep } from "../meter/exchange.js";
+import { dollarsOf, loadPrices } from "../meter/prices.js";
+import type { Step } from "../replay/step.js";
+import { step as recorded } from "../replay/steps.js";
+import { inCall } from "../transport/blocks.js";
+
+type Count = number | { total?: number; cacheRead?: number } | undefined;
+
+/** The usage of a reply in any version of the AI SDK. */
+export interface Usage {
+  inputTokens?: Count;
+  outputTokens?: Count;
+}
+
+/** The newest call of each model that the meter has not seen, from which the next is estimated. */
+const unseen = new Map<string, Tokens>();
+
+const total = (count: Count): number => (typeof count === "object" ? count.total : count) || 0;
+
+/** Calls a model. The function tells the usage that the framework reports. */
+export async function metered<T>(
+  step: Step,
+  model: string,
+  call: (count: (usage?: Usage) => void) => Promise<T>,
+): Promise<T> {
+  const {
+    run,
+    run: {
+      task: { purse },
+    },
+  } = step;
+  const leave = (stop: string): Promise<unknown> => {
+    run.task.heard({ stop });
+    run.replay.enter("stopping");
+    // No step begins now, so the task is given back here.
+    return recorded(run, run.replay.call(step.scope, "step", "(budget)"), () => undefined, {});
+  };
+  const own: ModelStep = { purse, leave };
+  return inCall({ model: own }, async () => {
+    const last = unseen.get(model);
+    const tokens = { input: 0, output: 0, cached: 0 };
+    if (last) {
+      const most = { input: 2 * last.input, output: Math.max(assumedOutput(model), last.output) };
+      await (own.unseen = new Exchange(purse, model, [most, last])).reservation.reserve(undefined, leave);
+    }
+    try {
+      return await call(({ inputTokens, outputTokens } = {}) => {
+        [tokens.input, tokens.output] = [total(inputTokens), total(outputTokens)];
+        tokens.cached = (typeof inputTokens === "object" && inputTokens.cacheRead) || 0;
+      });
+    } finally {
+      if (own.isSeen) unseen.delete(model);
+      else if (tokens.input + tokens.output) {
+        await loadPrices();
+        unseen.set(model, tokens);
+        const exchange =
+          own.unseen?.reservation.isSettled === false ? own.unseen : new Exchange(purse, model, [tokens, tokens]);
+        await exchange.book(tokens, step.hasCost ? 0 : dollarsOf(model, tokens));
+      }
+      await own.unseen?.reservation.settle({});
+    }
+  });
+}

@@ -1,0 +1,202 @@
+// The four APIs of providers: how to recognise a request, estimate it, and find the usage in its answer.
+
+import type { Payload } from "../handle.js";
+
+export type Json = Record<string, Payload>;
+
+/** The tokens that an answer is assumed to have, until a longer one is seen. */
+const OUTPUT = 4_096;
+/** The same for an image or a file. */
+const MEDIUM = 1_600;
+/** The same for a conversation that the provider keeps, and that this process has not seen. */
+const CONTEXT = 8_000;
+const RESPONSES_MAX = 10_000;
+
+const LIMITS = ["max_completion_tokens", "max_output_tokens", "max_tokens", "maxOutputTokens"];
+const MEDIA =
+  /(?:;base64,|"data": ?")[\w+/=\\-]{200}[^"]*|"(?:url|image_url|file_url|fileUri)": ?"(?:http|gs)|"file_id"/g;
+const LAST = ["message_stop", "response.completed", "response.incomplete", "response.failed"];
+
+const longest = new Map<string, number>();
+/** The tokens of the newest responses, for requests that continue them. */
+const responses = new Map<string, number>();
+
+/** The tokens of a call. The cached ones are part of the input. */
+export interface Tokens {
+  input: number;
+  output: number;
+  cached?: number;
+}
+
+/** For each: its names in genai-prices, the end of its path, the fields of which a request has one, and those of its tokens. */
+const APIS = [
+  {
+    provider: "openai",
+    flavor: "chat",
+    path: "/chat/completions",
+    fields: ["messages"],
+    counts: ["prompt_tokens", "completion_tokens", "cached_tokens"],
+  },
+  {
+    provider: "openai",
+    flavor: "responses",
+    path: "/responses",
+    fields: ["input", "prompt"],
+    counts: ["input_tokens", "output_tokens", "cached_tokens"],
+  },
+  {
+    provider: "anthropic",
+    flavor: "default",
+    path: "/messages",
+    fields: ["messages"],
+    counts: [
+      "input_tokens cache_read_input_tokens cache_creation_input_tokens",
+      "output_tokens",
+      "cache_read_input_tokens",
+    ],
+  },
+  {
+    provider: "google",
+    flavor: "default",
+    path: "enerateContent",
+    fields: ["contents"],
+    counts: [
+      "promptTokenCount toolUsePromptTokenCount",
+      "candidatesTokenCount thoughtsTokenCount",
+      "cachedContentTokenCount",
+    ],
+  },
+];
+type Api = (typeof APIS)[number];
+
+export const apiOf = (path: string): Api | undefined => APIS.find((api) => path.endsWith(api.path));
+export const assumedOutput = (model: string): number => longest.get(model) ?? OUTPUT;
+
+function parsed(text: string): Json | undefined {
+  try {
+    const value: unknown = JSON.parse(text);
+    return typeof value === "object" && value ? value : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+/** The call of a model. Its `url` has neither query nor credentials. */
+export class Call {
+  private constructor(
+    readonly api: Api,
+    readonly url: URL,
+    readonly model: string,
+    readonly body: string,
+    readonly fields: Json,
+  ) {}
+
+  /** Returns the call that a POST request is, if it is one. */
+  static of({ origin, pathname }: URL, body: string): Call | undefined {
+    const [api, fields] = [apiOf(pathname), parsed(body)];
+    if (!fields || !api?.fields.some((name) => name in fields)) return undefined;
+    const named = /\/(?:models|deployments)\/([^:/]+)/.exec(pathname)?.[1];
+    const model: unknown = fields.model || named || (api.flavor === "chat" && "default");
+    return typeof model === "string" ? new Call(api, new URL(origin + pathname), model, body, fields) : undefined;
+  }
+
+  /** The most that it may use, and what counts if its answer is lost. */
+  estimates(): [Tokens, Tokens] {
+    const earlier: unknown = this.fields.previous_response_id ?? this.fields.conversation;
+    let input = earlier ? (responses.get(JSON.stringify(earlier)) ?? CONTEXT) : 0;
+    const text = this.body.replace(MEDIA, () => ((input += MEDIUM), ""));
+    input += Math.floor(new TextEncoder().encode(text).length / 3);
+    const terms = { ...this.fields, ...(this.fields.generationConfig as Json) };
+    const first = (names: string[]) =>
+      names.map((name) => terms[name] as number).find((n) => Number.isInteger(n) && n > 0);
+    const [usual, choices] = [assumedOutput(this.model), first(["n", "candidateCount"]) ?? 1];
+    const limit = first(LIMITS) ?? usual;
+    return [
+      { input, output: limit * choices },
+      { input, output: Math.min(limit, usual) * choices },
+    ];
+  }
+
+  /** Another body, if the stream of this one would lack its usage. */
+  askingForUsage(): string | undefined {
+    const options = this.fields.stream_options as Json | undefined;
+    if (this.api.flavor !== "chat" || !this.fields.stream || options?.include_usage) return undefined;
+    return JSON.stringify({ ...this.fields, stream_options: { ...options, include_usage: true } });
+  }
+}
+
+/** Reads an answer as it comes. */
+export class Reading {
+  /** The fields of all events, as those of one answer. */
+  summary: Json = {};
+  /** Whether the model has finished, and whether the last event has come. */
+  isWhole = false;
+  isOver = false;
+  /** All that the program has got. */
+  text = "";
+  private rest = "";
+  private readonly decoder = new TextDecoder();
+
+  constructor(
+    private readonly call: Call,
+    private readonly isStream = false,
+    private readonly hidesUsage = false,
+  ) {}
+
+  /** Takes a part of the answer, or its end. Returns what the program gets now: of a stream, all complete events. */
+  feed(data?: Uint8Array): string {
+    let passed = this.decoder.decode(data, { stream: Boolean(data) });
+    if (this.isStream) {
+      const events = `${this.rest}${passed} `.split(/(?<=\n\r?\n)/);
+      this.rest = events.pop()!.slice(0, -1);
+      passed = (data ? events : [...events, this.rest]).filter((event) => this.passes(event)).join("");
+    }
+    this.text += passed;
+    const whole = !data && !this.isStream && parsed(this.text);
+    for (const part of whole ? [whole].flat() : []) this.add(part);
+    this.isWhole ||= Boolean(whole);
+    return passed;
+  }
+
+  private passes(event: string): boolean {
+    const data = event
+      .split("\n")
+      .flatMap((line) => (line.startsWith("data:") ? line.slice(5) : []))
+      .join("")
+      .trim();
+    const fields = parsed(data);
+    this.isOver ||= data === "[DONE]";
+    if (fields) this.add(fields);
+    return !(this.hidesUsage && fields?.usage && !(fields.choices as Json[] | undefined)?.length);
+  }
+
+  private add(event: Json): void {
+    const choices = [event.choices ?? event.candidates].flat() as (Json | undefined)[];
+    this.isOver ||= LAST.includes(event.type as string);
+    this.isWhole ||= this.isOver || choices.some((one) => one?.finish_reason ?? one?.finishReason);
+    const fields = [event.message, event.response, event].find((one) => one && typeof one === "object") as Json;
+    // Later counts are totals, not increments.
+    const counts = Object.entries((fields.usage ?? {}) as Json).filter(([, count]) => count !== null);
+    this.summary = {
+      ...this.summary,
+      ...fields,
+      usage: { ...(this.summary.usage as Json), ...Object.fromEntries(counts) },
+    };
+  }
+
+  /** Returns the tokens that a whole answer reports, and remembers them for later estimates. */
+  tokens(): Tokens | undefined {
+    const { api, model, fields } = this.call;
+    const given = (this.summary[api.provider === "google" ? "usageMetadata" : "usage"] ?? {}) as Json;
+    if (!Object.keys(given).length || !(this.isWhole || this.isOver)) return undefined;
+    const usage = { ...given, ...((given.prompt_tokens_details ?? given.input_tokens_details) as Json) };
+    const [input = 0, output = 0, cached] = api.counts.map((names) =>
+      names.split(" ").reduce((sum, name) => sum + (Number(usage[name]) || 0), 0),
+    );
+    longest.set(model, Math.max(assumedOutput(model), output));
+    if (responses.size >= RESPONSES_MAX) responses.clear();
+    if (api.flavor === "responses")
+      responses.set(JSON.stringify(fields.conversation ?? this.summary.id), input + output);
+    return { input, output, cached };
+  }
+}

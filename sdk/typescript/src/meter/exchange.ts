@@ -1,0 +1,72 @@
+// The hold and the booking of one call of a model. Of its request, only the names of model and host reach the node.
+
+import { NAME_MAX, shortened } from "../replay/call.js";
+import { callAround } from "../transport/blocks.js";
+import { addUsage, nothing } from "../values/usage.js";
+import type { FinishUsage } from "../verbs/queue.js";
+import type { Call, Tokens } from "./apis.js";
+import { advice, dollarsOf, listed } from "./prices.js";
+import { type Purse, Reservation } from "./purse.js";
+
+/** What `meter` has turned on. */
+export const settings = { isOn: false, replays: false };
+
+/** What the meter and an adapter tell each other during the step of a model. */
+export interface ModelStep {
+  readonly purse: Purse;
+  /** Gives the task back. */
+  readonly leave: (why: string) => Promise<unknown>;
+  /** Whether the meter has had an answer. */
+  isSeen?: boolean;
+  /** For a model that the meter may not see. */
+  unseen?: Exchange;
+}
+
+const warned = new Set<string>();
+
+export function warnOnce(logger: { warn(text: string): void }, text: string): void {
+  if (warned.size < 1_000 && warned.size < warned.add(text).size) logger.warn(text);
+}
+
+/** Make it where the call is made, after the prices are loaded. */
+export class Exchange {
+  readonly reservation: Reservation;
+  private readonly around = callAround();
+
+  constructor(
+    private readonly purse: Purse,
+    private readonly model: string,
+    [most, ifLost]: [Tokens, Tokens],
+    call?: Call,
+  ) {
+    const estimate = (tokens: Tokens): FinishUsage => {
+      const dollars = dollarsOf(model, tokens, call);
+      return { tokens: tokens.input + tokens.output, cost: dollars && addUsage(nothing(), { dollars }).cost };
+    };
+    const usage = estimate(most);
+    this.reservation = new Reservation(purse, usage, {
+      model: shortened(model, NAME_MAX),
+      ifLost: most.output === ifLost.output ? undefined : estimate(ifLost),
+      rateKeys: [listed(model, call?.url)?.[1] ?? [], call?.url.hostname ?? []].flat(),
+      unpriced: purse.isLimited && this.isUnknown(usage.cost) ? advice(model) : undefined,
+    });
+  }
+
+  /** Whether nobody will report the cost. */
+  private isUnknown(cost?: number): boolean {
+    if (cost !== undefined || this.around.covering || (!settings.isOn && this.purse.reports.expectCost())) return false;
+    warnOnce(this.purse.client.logger, `the cost of \`${this.model}\` is unknown; ${advice(this.model)}`);
+    return true;
+  }
+
+  book(tokens: Tokens, dollars: number | undefined, estimated = false): Promise<void> {
+    const { purse, reservation, around } = this;
+    const usage = { tokens: tokens.input + tokens.output, cost: dollars && purse.cost(dollars) };
+    // No program reports the tokens of an adapter's steps.
+    purse.reports.book(reservation.step?.scope.path ?? "", around.model ? { cost: usage.cost } : usage);
+    if (!around.model) purse.unrecorded.add(reservation.step);
+    // Its estimate was for these calls.
+    if (dollars !== undefined) around.covering?.used({});
+    return reservation.settle(usage, { estimated, unpriced: this.isUnknown(dollars) });
+  }
+}

@@ -1,0 +1,183 @@
+// A `fetch` that meters the calls of models.
+//
+//   request ─┬─ a recorded answer
+//            └─ reserve ─▶ send ─┬─ not sent, or an error status ─▶ the hold is freed
+//                                ├─ a whole answer ─▶ its usage counts
+//                                └─ cut off ─▶ the estimate counts
+//
+// The answer is read ahead: a reader that makes another call must not wait for the hold of this one.
+// The last event is passed on after the call is booked, because the task may end right after it.
+
+import { FatalError } from "../errors.js";
+import { isServer } from "../find.js";
+import { callAround, inCall, newestWork, workAround } from "../transport/blocks.js";
+import { atMost } from "../transport/http.js";
+import { chain } from "../values/providers.js";
+import type { Task } from "../worker/task.js";
+import { Call, Reading, apiOf } from "./apis.js";
+import { Exchange, settings, warnOnce } from "./exchange.js";
+import { dollarsOf, loadPrices } from "./prices.js";
+import { Purse, Reservation } from "./purse.js";
+import { Memo } from "./recorded.js";
+
+type Fetch = typeof globalThis.fetch;
+
+/** How long the usage may follow the end of the text, if the program reads no further. */
+const USAGE_WAIT_MS = 5_000;
+/** Codes of errors for a request that no provider has accepted. */
+const UNSENT = /ECONNREFUSED|ENOTFOUND|EAI_AGAIN|UNREACH|CONNECT_TIMEOUT|CERT|ConnectionRefused/;
+
+/** The URLs that have refused the option for the usage of a stream. */
+const strictHosts = new Set<string>();
+let installed: Fetch | undefined;
+
+/** Replaces the global `fetch`, once. */
+export function install(): Fetch {
+  if (installed) return installed;
+  const plain = globalThis.fetch;
+  if (isServer) process.getBuiltinModule?.("node:diagnostics_channel").subscribe("undici:request:create", noteEscape);
+  return (globalThis.fetch = installed =
+    (input, init) => {
+      const [address, method] = input instanceof Request ? [input.url, input.method] : [String(input), "GET"];
+      const isMetered = (settings.isOn || purseAround()) && !callAround().isSending;
+      const url =
+        isMetered && (init?.method ?? method).toUpperCase() === "POST" && URL.canParse(address) && new URL(address);
+      return url && apiOf(url.pathname)
+        ? inCall({ isSending: true }, () => metered(plain, url, input, init))
+        : plain(input, init);
+    });
+}
+
+function purseAround(): Purse | undefined {
+  const work = workAround();
+  return callAround().model?.purse ?? (settings.isOn || work?.opened?.isOn ? work?.purse : undefined);
+}
+
+/** Reports a call that a client sends with an earlier `fetch`. */
+function noteEscape(message: unknown): void {
+  const { method, path } = (message as { request: { method: string; path: string } }).request;
+  const isCall =
+    method === "POST" && /(\/chat\/completions|\/v1\/(messages|responses)|enerateContent)($|\?)/.test(path);
+  const { isSending, model, covering } = callAround();
+  const purse = isCall && !isSending && !model && !covering && purseAround();
+  if (!purse || (!settings.isOn && purse.reports.expectCost())) return;
+  const text =
+    "the meter cannot see the calls of a client that was made before it; import synod/meter first, or give the client its `fetch`";
+  warnOnce(purse.client.logger, text);
+  // It has left already, so only the end of the run can keep a budget.
+  if (settings.isOn && purse.isLimited && purse.held?.kind === "task")
+    (purse.held as Task).run.abort(new FatalError(text));
+  void new Reservation(purse, {}, {}).settle({}, { unpriced: true });
+}
+
+function strayPurse(model: string): Purse | undefined {
+  const client = newestWork()?.holder;
+  warnOnce(
+    client?.logger ?? console,
+    `a call of \`${model}\` has no task, and ${client ? "counts only for the worker" : "is not counted"}`,
+  );
+  return client && new Purse(client);
+}
+
+async function metered(plain: Fetch, url: URL, ...[input, init]: Parameters<Fetch>): Promise<Response> {
+  const request = input instanceof Request ? input : undefined;
+  const given = init?.body ?? (await request?.clone().text());
+  const text = given instanceof Uint8Array ? new TextDecoder().decode(given) : given;
+  const call = typeof text === "string" && Call.of(url, text);
+  const purse = call && (purseAround() ?? strayPurse(call.model));
+  if (!call || !purse) return plain(input, init);
+  const step = callAround().model;
+  const memo = settings.replays && !step ? Memo.of(purse, call) : undefined;
+  const recorded = await memo?.answer();
+  if (recorded) return recorded;
+  await Promise.all([loadPrices(), step?.unseen?.reservation.settle({}), purse.held?.unlessHalted()]);
+  const estimates = call.estimates();
+  const exchange = new Exchange(purse, call.model, estimates, call);
+  let [reading, type] = [new Reading(call), ""];
+  let ended: Promise<unknown> | undefined;
+  const free = () => (ended ??= (memo?.giveBack(), exchange.reservation.settle({})));
+  const book = async (): Promise<void> => {
+    const [tokens, { input, output }] = [reading.tokens(), estimates[1]];
+    const counted = tokens ?? {
+      input,
+      output: reading.isWhole ? Math.min(output, Math.ceil(reading.text.length / 3)) : output,
+    };
+    const dollars = dollarsOf(call.model, counted, call, tokens && reading.summary);
+    if (!reading.isWhole || reading.summary.error) memo?.giveBack();
+    else if (memo) await memo.write(type, reading.text, { tokens: counted.input + counted.output, dollars });
+    await exchange.book(counted, dollars, !tokens);
+  };
+  const end = () => (ended ??= book());
+  const send = async (body?: string): Promise<Response> => {
+    const headers = new Headers(init?.headers ?? request?.headers);
+    headers.delete("content-length");
+    const response = await plain(input, body ? { ...init, headers, body } : init);
+    if (body && [400, 422].includes(response.status) && (await response.clone().text()).includes("stream_options"))
+      return send();
+    if (response.ok && !body && call.askingForUsage()) strictHosts.add(call.url.href);
+    type = response.headers.get("content-type") ?? "";
+    reading = new Reading(
+      call,
+      type.includes("event-stream") || (call.fields.stream === true && !type.includes("json")),
+      Boolean(body),
+    );
+    return response;
+  };
+  await exchange.reservation
+    .reserve(init?.signal ?? request?.signal, step?.isSeen ? undefined : step?.leave)
+    .catch(async (error: Error) => {
+      await free();
+      throw error;
+    });
+  const response = await send(strictHosts.has(call.url.href) ? undefined : call.askingForUsage()).catch(
+    async (error: Error) => {
+      await (chain(error).some(({ code }) => UNSENT.test(`${code}`)) ? free() : end());
+      throw error;
+    },
+  );
+  if (!response.ok || !response.body) return (await free(), response);
+  if (step) step.isSeen = true;
+  return Object.defineProperty(new Response(relay(response.body, reading, end), response), "url", {
+    value: response.url,
+  });
+}
+
+function relay(
+  source: ReadableStream<Uint8Array>,
+  reading: Reading,
+  end: () => Promise<unknown>,
+): ReadableStream<Uint8Array> {
+  const [reader, encoder] = [source.getReader(), new TextEncoder()];
+  const ready: string[] = [];
+  let outcome: { error?: unknown } | undefined;
+  let wake: (() => void) | undefined;
+  const pump = async (): Promise<void> => {
+    for (let isDone = false; !isDone; wake?.()) {
+      const { value, done } = await reader.read();
+      const passed = reading.feed(value);
+      if ((isDone = done) || reading.isOver) await end();
+      if (passed) ready.push(passed);
+    }
+  };
+  const pumped = pump()
+    .then(
+      () => ({}),
+      async (error: unknown) => (await end().catch(() => undefined), { error }),
+    )
+    .then((how) => ((outcome = how), wake?.()));
+  return new ReadableStream(
+    {
+      async pull(out) {
+        while (!ready.length && !outcome) await new Promise<void>((done) => (wake = done));
+        if (ready.length) out.enqueue(encoder.encode(ready.shift()));
+        else if ("error" in outcome!) out.error(outcome.error);
+        else out.close();
+      },
+      async cancel(reason) {
+        if (reading.isWhole && !reading.isOver) await atMost(USAGE_WAIT_MS, pumped);
+        await Promise.allSettled([reader.cancel(reason), pumped]);
+      },
+    },
+    { highWaterMark: 0 },
+  );
+}

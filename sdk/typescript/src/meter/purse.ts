@@ -1,0 +1,181 @@
+// The holds of one attempt.
+//
+//   reserve ─┬─ no budget or limit applies ─▶ no request
+//            ├─ a hold, perhaps after a wait for other holds or a rate limit
+//            └─ a person is asked ─┬─ the call is a step of an adapter ─▶ the task is given back
+//                                  └─ otherwise ─▶ it waits here, so that nothing is repeated
+
+import type { Synod } from "../client/client.js";
+import { FatalError, Refusal, TaskCancelled } from "../errors.js";
+import type { Step } from "../replay/step.js";
+import { callAround, inCall, stepAround } from "../transport/blocks.js";
+import { type Amounts, DOLLAR, addUsage, nothing } from "../values/usage.js";
+import type { ReserveOptions, SettleOptions } from "../verbs/fleet.js";
+import type { FinishUsage } from "../verbs/queue.js";
+import type { Held } from "../worker/held.js";
+import { Reports } from "./reports.js";
+
+const WAIT_MS = 300_000;
+
+/** What `task.reserve` holds. */
+export interface Estimate extends Amounts {
+  /** A key whose limit for requests and tokens applies too. */
+  rateKey?: string | undefined;
+}
+
+/** What the calls of a task, a job or a message share. Without one, they count for the agent. */
+export class Purse {
+  /** Whether an adapter has turned the meter on. */
+  isOn = false;
+  readonly reports: Reports;
+  /** The steps that have paid for a call of their own; `undefined` for the handler. */
+  readonly unrecorded = new Set<Step | undefined>();
+  /** Reports that are on their way. */
+  sent: Promise<unknown> = Promise.resolve();
+  private surplus = 0;
+  private readonly unsent: (() => Promise<unknown>)[] = [];
+
+  constructor(
+    readonly client: Synod,
+    readonly held?: Held,
+    public isLimited = true,
+  ) {
+    this.reports = new Reports(held);
+  }
+
+  /** The step that the running code is in. */
+  get step(): Step | undefined {
+    const step = stepAround();
+    return step?.run.task === this.held && !step?.hasEnded ? step : undefined;
+  }
+
+  /** Whether paid calls would be repeated if the task were given back. */
+  get stays(): boolean {
+    for (const step of this.unrecorded) if (step?.hasEnded) this.unrecorded.delete(step);
+    return this.unrecorded.size > 0;
+  }
+
+  /** Rounds up, and lets the next call have the difference: many calls cost less than a few units. */
+  cost(dollars: number): number {
+    const exact = dollars * DOLLAR - this.surplus;
+    const whole = Math.max(Math.ceil(Number(exact.toFixed(6))), 0);
+    this.surplus = whole - exact;
+    return whole;
+  }
+
+  heard({ limited }: { limited: boolean }): void {
+    // Only a hold ties the usage of a job to its pipeline.
+    this.isLimited = limited || this.held?.kind === "job";
+  }
+
+  /** Waits until no budget is used up. */
+  async awaitBudget(): Promise<void> {
+    this.isLimited = true;
+    const probe = new Reservation(this, {}, { covered: true });
+    await probe.reserve();
+    this.held!.stop = undefined;
+    await probe.settle({});
+  }
+
+  /** Calls a function while an estimate is held. */
+  async holding<T>({ rateKey, ...amounts }: Estimate, work: (hold: Reservation) => T | PromiseLike<T>): Promise<T> {
+    const estimate = addUsage(nothing(), amounts);
+    const own = new Reservation(this, estimate, { rateKeys: rateKey ? [rateKey] : undefined });
+    await own.reserve();
+    let hasFailed = true;
+    try {
+      const result = await inCall({ covering: own }, () => work(own));
+      hasFailed = false;
+      return result;
+    } finally {
+      this.unrecorded.add(own.step);
+      await own.settle(own.usage ?? estimate, { estimated: hasFailed && !own.usage });
+    }
+  }
+
+  /** Sends a report. The program gets no error, because it has paid for its answer. */
+  async report(usage: FinishUsage, hold: number | undefined, options: SettleOptions): Promise<void> {
+    const own = this.client.fleet.settle(usage, hold, options).then(
+      (reply) => this.heard(reply),
+      (error: Error) => {
+        this.client.logger.warn(`cannot report a call: ${error.message}`);
+        if (!hold) this.held?.count(usage);
+        else if (!(error instanceof Refusal)) this.unsent.push(() => this.report(usage, hold, options));
+      },
+    );
+    this.sent = this.sent.then(() => own);
+    await own;
+  }
+
+  async flush(): Promise<void> {
+    for (const send of this.unsent.splice(0)) await send();
+  }
+}
+
+/** An estimate that is held, as the function of `task.reserve` gets it. */
+export class Reservation {
+  /** @internal */
+  readonly step: Step | undefined;
+  /** @internal */
+  usage?: Required<FinishUsage>;
+  /** @internal */
+  isSettled = false;
+  private hold?: number;
+
+  /** @internal */
+  constructor(
+    private readonly purse: Purse,
+    private readonly estimate: FinishUsage,
+    private readonly terms: ReserveOptions,
+  ) {
+    this.step = purse.step;
+  }
+
+  /** Says what the work has used. Without this, the estimate counts. */
+  readonly used = (usage: Amounts): void => void addUsage((this.usage ??= nothing()), usage);
+
+  /** @internal Waits for a hold. With `leave`, it calls that instead of waiting for a person. After an abort, a late hold is freed. */
+  async reserve(signal?: AbortSignal | null, leave?: (why: string) => Promise<unknown>): Promise<void> {
+    signal?.throwIfAborted();
+    if (!this.purse.isLimited) return;
+    let abort = (): void => undefined;
+    await new Promise<void>((done, fail) => {
+      signal?.addEventListener("abort", (abort = () => (void this.settle({}), fail(signal.reason as Error))));
+      this.ask(leave).then(done, fail);
+    }).finally(() => signal?.removeEventListener("abort", abort));
+  }
+
+  private async ask(leave?: (why: string) => Promise<unknown>): Promise<void> {
+    const {
+      purse,
+      purse: { client, held },
+    } = this;
+    const lease = (held?.kind === "task" || held?.kind === "job") &&
+      !held.hasReturned && { task: held.id, fence: held.fence };
+    // The hold around this call cannot end before it.
+    const options = { ...lease, covered: callAround().covering?.isSettled === false, ...this.terms, waitMs: WAIT_MS };
+    await purse.flush();
+    while (!this.isSettled && !this.hold) {
+      const send = () => client.fleet.reserve(this.estimate, options);
+      const { because = "", ...reply } = await (held?.unlessHalted(send) ?? send());
+      if (reply.ended) throw new (held?.kind === "task" ? TaskCancelled : FatalError)(because);
+      purse.heard(reply);
+      if ((this.hold = reply.hold) && this.isSettled) await purse.report({}, reply.hold, {});
+      if (reply.usedUp && !purse.stays && !this.isSettled) await leave?.(because);
+      if (reply.asked)
+        client.logger.warn(`${held ? `${held.kind} ${held.id}` : "a call"} waits for a person: ${because}`);
+      options.patient ||= reply.asked;
+    }
+  }
+
+  /** @internal Replaces the hold, once. */
+  async settle(usage: FinishUsage, marks: SettleOptions = {}): Promise<void> {
+    if (this.isSettled) return;
+    this.isSettled = true;
+    const { purse, step, hold } = this;
+    const isAny = Object.values(usage).some(Boolean);
+    if (step && isAny) addUsage((step.settled ??= nothing()), usage);
+    const task = purse.held?.kind === "task" ? purse.held.id : undefined;
+    if (hold || isAny || marks.unpriced) await purse.report(usage, hold, { task, model: this.terms.model, ...marks });
+  }
+}

@@ -1,0 +1,100 @@
+// The meter and holds. `sdk/python/tests/money` has the random trees and the real clients.
+
+import assert from "node:assert/strict";
+import { once } from "node:events";
+import { createServer } from "node:http";
+import { json } from "node:stream/consumers";
+import { after, beforeEach, test } from "node:test";
+import { dollars } from "synod";
+import { ended, latch } from "./support/steps.js";
+import { spaces, working } from "./support/workers.js";
+
+const plain = fetch;
+const { meter } = await import("synod/meter");
+const connect = spaces();
+meter();
+
+/** The costs of the calls so far. A stream waits after its first event. */
+let [bill, goesOn] = [0, latch()];
+beforeEach(() => void ([bill, goesOn] = [0, latch()]));
+const provider = createServer((request, response) => {
+  void json(request).then(async (/** @type {import("synod").Payload} */ asked) => {
+    if (asked.messages === "refused") return response.writeHead(500).end();
+    bill += 600;
+    const usage = { prompt_tokens: 400, completion_tokens: 500 };
+    const usageMetadata = { promptTokenCount: 400, candidatesTokenCount: 400, thoughtsTokenCount: 100 };
+    if (!asked.stream) return response.end(JSON.stringify({ usage, usageMetadata }));
+    response.writeHead(200, { "content-type": "text/event-stream" }).write('data: {"choices":[{}]}\n\n');
+    await goesOn.opened;
+    return response.end(`data: {"choices":[{"finish_reason":"stop"}]}\n\ndata: ${JSON.stringify({ choices: [], usage })}\n\ndata: [DONE]\n\n`);
+  });
+}).listen(0, "127.0.0.1");
+await once(provider, "listening");
+after(() => provider.close().closeAllConnections());
+const { port } = /** @type {import("node:net").AddressInfo} */ (provider.address());
+
+const call = (fields = {}, send = fetch, path = "chat/completions") =>
+  send(`http://127.0.0.1:${port}/v1/${path}`, { method: "POST", body: JSON.stringify({ model: "gpt-4o", messages: "", max_tokens: 500, ...fields }) });
+
+/** Runs one task, and shows it with its account. @param {import("node:test").TestContext} context @param {import("synod").Handler} handler */
+async function ran(context, handler, terms = {}) {
+  const { synod } = connect();
+  working(context, synod, handler);
+  const { task } = await synod.queue.push("work", null, { budget: 1, unattended: true, attemptsMax: 1, ...terms });
+  const { state, history } = await ended(synod, task);
+  return { state, reason: `${history.at(-1)?.reason}`, ...(await synod.fleet.spent("task", `${task}`)).accounts[0] };
+}
+
+test("a stream is passed on at once, and without the usage that the meter has asked for", async (context) => {
+  let text = "";
+  const { state, total } = await ran(context, async () => {
+    for await (const part of (await call({ stream: true })).body ?? []) {
+      text += Buffer.from(part).toString();
+      goesOn.open();
+    }
+  });
+  assert.deepEqual([state, total?.cost, text.match(/data:|usage/g)], ["done", bill, ["data:", "data:", "data:"]]);
+});
+
+test("a stream that is left counts as its estimate, and a refused call not at all", async (context) => {
+  const { total, estimated, held } = await ran(context, async () => {
+    await call({ messages: "refused" });
+    await (await call({ stream: true })).body?.cancel();
+  });
+  assert.deepEqual([total?.cost, estimated?.cost, held], [506, 506, undefined]);
+});
+
+test("the thoughts of Gemini count", async (context) => {
+  const { total } = await ran(context, async () => (await call({ model: undefined, contents: "" }, fetch, "models/gemini-2.5-flash:generateContent")).json());
+  assert.deepEqual([total?.tokens, dollars(total)], [900, 0.00137]);
+});
+
+test("a model without a price is not called under a budget for cost", async (context) => {
+  const { reason } = await ran(context, () => call({ model: "mine" }));
+  assert.deepEqual([reason.includes('meter({ prices: { "mine"'), bill], [true, 0]);
+});
+
+test("without that budget its cost is unknown", async (context) => {
+  const { state, total, unpriced } = await ran(context, async () => (await call({ model: "mine" })).json(), { budget: undefined });
+  assert.deepEqual([state, total?.cost, unpriced], ["done", undefined, 1]);
+});
+
+test("a report of the same call does not count twice", async (context) => {
+  const { total } = await ran(context, async (task) => {
+    await task.step("think", async ({ used }) => (await (await call()).json(), used({ cost: 600, tokens: 900, dollars: 0.001 })));
+    await task.step("search", ({ used }) => used({ cost: 7 }));
+  });
+  assert.deepEqual([total?.cost, total?.tokens], [707, 900]);
+});
+
+test("a client with an earlier fetch is not free", async (context) => {
+  const { state, reason } = await ran(context, async () => (await call({}, plain)).json());
+  assert.deepEqual([state, reason.includes("import synod/meter first")], ["dead", true]);
+});
+
+test("parallel reservations stay within a budget", async (context) => {
+  const search = (/** @type {import("synod").Task} */ task) =>
+    task.step("search", () => task.reserve({ dollars: 0.3 }, ({ used }) => (bill++, used({ dollars: 0.25 }))));
+  const { state, total } = await ran(context, (task) => Promise.all(Array.from({ length: 50 }, () => search(task))));
+  assert.deepEqual([state, dollars(total), bill], ["cancelled", 1, 4]);
+});
