@@ -43,6 +43,14 @@ record! {
 /// A lease that was taken from its holder: task or job, fence, holder.
 pub type LostLease = (Serial, Serial, Serial);
 
+/// The kind ([`Of`]) and the name of an account.
+pub type AccountKey = (u32, Box<str>);
+
+/// The kind of an account.
+pub fn kind(key: &AccountKey) -> Of {
+    Of::ALL[key.0 as usize]
+}
+
 /// The accounts of the work itself; those of the agent are known to the fold.
 pub type Places = Vec<(Of, Box<str>)>;
 
@@ -105,6 +113,17 @@ pub fn dollars(word: &str) -> Option<u64> {
     whole.parse::<u64>().ok()?.checked_mul(100_000)?.checked_add(format!("{part:0<5}").parse().ok()?)
 }
 
+/// The same from a number of JSON, such as `0.30000000000000004` or `5e-05`, rounded.
+pub fn dollars_of_number(number: &str) -> Option<u64> {
+    let (digits, exponent) = number.split_once(['e', 'E']).unwrap_or((number, "0"));
+    let (whole, part) = digits.split_once('.').unwrap_or((digits, ""));
+    let digits: u128 = format!("{whole}{part}").parse().ok()?;
+    let shift = i64::from(exponent.parse::<i8>().ok()?) + 5 - part.len() as i64;
+    let scale = 10u128.checked_pow(shift.unsigned_abs().try_into().ok()?)?;
+    let cost = if shift < 0 { digits.checked_add(scale / 2)? / scale } else { digits.checked_mul(scale)? };
+    cost.try_into().ok()
+}
+
 /// An amount of the counter with this name, for people.
 pub fn amount(counter: &str, amount: u64) -> String {
     match counter {
@@ -116,4 +135,10 @@ pub fn amount(counter: &str, amount: u64) -> String {
         "seconds" => crate::span::about(amount.saturating_mul(1_000)),
         name => format!("{amount} {name}"),
     }
+}
+
+#[test]
+fn any_number_of_json_is_read_as_dollars() {
+    let read = ["1", "0.29999999999999993", "5e-05", "2E+1", "-1", "", "1e99"].map(dollars_of_number);
+    assert_eq!(read, [Some(100_000), Some(30_000), Some(5), Some(2_000_000), None, None, None]);
 }

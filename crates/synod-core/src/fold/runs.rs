@@ -59,7 +59,7 @@ impl Fold {
         true
     }
 
-    /// Whether nobody is asked about this account: by its own terms, or by those of the run.
+    /// Whether no person is asked about this account: by its own terms, or by those of the run.
     pub(super) fn is_unattended(&self, task: Option<Serial>, key: &AccountKey, at: At) -> bool {
         let runs = task.into_iter().flat_map(|task| self.machines.queue.payers(task));
         runs.filter(|key| kind(key) == Of::Task)

@@ -46,7 +46,7 @@ impl Known for Catalogue {
         let spec = catalogue::command(record.byte()?, record.byte()?).ok_or(Malformed("verb"))?;
         let mut text = format!("{{\"{}\":", spec.name());
         match is_shown {
-            true => Render::new(&NoBodies).object_from(spec.fields, record, &mut text)?,
+            true => Render::new(&NoBodies).for_stored().object_from(spec.fields, record, &mut text)?,
             false => text.push_str("{}"),
         }
         text.push('}');

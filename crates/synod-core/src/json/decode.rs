@@ -85,12 +85,25 @@ pub struct Render<'b> {
     grants: Cell<bool>,
     /// How many commands enclose the current one.
     depth: Cell<u8>,
+    /// The flags that are left out when they are false.
+    quiet: &'static [&'static str],
 }
 
 impl<'b> Render<'b> {
     /// Uses the bodies in `bodies`.
     pub fn new(bodies: &'b dyn Bodies) -> Self {
-        Render { bodies, holes: RefCell::default(), grants: Cell::default(), depth: Cell::default() }
+        Render {
+            bodies,
+            holes: RefCell::default(),
+            grants: Cell::default(),
+            depth: Cell::default(),
+            quiet: &[],
+        }
+    }
+
+    /// The same for the text of a stored command, which stays as it was before its verb got these flags.
+    pub(crate) fn for_stored(self) -> Self {
+        Render { quiet: &["unattended", "monthly"], ..self }
     }
 
     /// The placeholders to fill from the log, in the order of the text.
@@ -151,6 +164,7 @@ impl<'b> Render<'b> {
         out: &mut String,
     ) -> Result<bool, Malformed> {
         match (field.kind, present) {
+            (Kind::Bool, false) if self.quiet.contains(&field.name) => return Ok(false),
             (Kind::Bool, _) => key(field.name, out).push_str(if present { "true" } else { "false" }),
             (Kind::List(_), false) => key(field.name, out).push_str("[]"),
             (_, false) => return Ok(false),

@@ -120,10 +120,9 @@ impl Encoder<'_> {
                 self.value(field, kind, &cost.to_string(), of)?;
             }
             Kind::Record(_) if field.is_budget() && !raw.starts_with('{') => {
-                let dollars =
-                    raw.trim_matches('"').trim_start_matches('$').parse::<f64>().ok().filter(|it| *it >= 0.0);
-                let dollars = dollars.ok_or_else(|| wrong(field, "dollars, or an object with counters"))?;
-                self.value(field, kind, &format!(r#"{{"cost":"${dollars:.5}"}}"#), of)?;
+                let cost = crate::usage::dollars_of_number(raw.trim_matches('"').trim_start_matches('$'));
+                let cost = cost.ok_or_else(|| wrong(field, "dollars, or an object with counters"))?;
+                self.value(field, kind, &format!(r#"{{"cost":{cost}}}"#), of)?;
             }
             Kind::Number => {
                 let n: u64 = parse(field, raw, "a whole number from 0").map_err(|no| scale(no, raw))?;

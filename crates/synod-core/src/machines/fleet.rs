@@ -22,7 +22,7 @@ mod protect;
 mod vocabulary;
 
 pub(crate) use crate::reaction::Allowance;
-pub(crate) use accounts::{AccountKey, kind};
+pub(crate) use crate::usage::{AccountKey, kind};
 pub(crate) use holds::Call;
 pub(crate) use pause::target;
 pub use vocabulary::*;

@@ -40,8 +40,9 @@ async function call(model, content, inner = "") {
   }
 }
 
-/** @param {Task} task @param {import("synod").Payload[]} op @returns {Promise<unknown>} */
-async function tree(task, [kind, name, ...parts]) {
+/** @param {Task} task @param {unknown} op @returns {Promise<unknown>} */
+async function tree(task, op) {
+  const [kind, name, ...parts] = /** @type {[string, string, string, string, string]} */ (op);
   if (kind === "children") return task.gather(await Promise.all(parts.map((part) => task.spawn("work", part, { name, backoffMs: 0 }))));
   if (kind === "all") return Promise.all(parts.map((part) => tree(task, part)));
   return task.step(name, () => (kind === "agent" ? agent(task, parts[0]) : call(parts[0], parts[1], parts[2])));
@@ -50,7 +51,7 @@ async function tree(task, [kind, name, ...parts]) {
 /** @type {Record<string, (task: Task) => unknown>} */
 const handlers = {
   "trees.js": (task) => (meter(), tree(task, task.body)),
-  "vercel.js": (task) => streamText(durable(task, settings(task.body, order))).text,
+  "vercel.js": (task) => streamText(durable(task, settings(task.text, order))).text,
   "openai.js"({ body: content }) {
     meter({ replay: true });
     const own = { name: "order", description: "", parameters: {}, parse: JSON.parse, function: step("order", order) };

@@ -10,13 +10,6 @@ const KEEP_DAYS: u64 = 30;
 /// How many old accounts are looked at with each report: more than one, so that their number falls.
 const SWEPT: usize = 2;
 
-/// The kind ([`Of`]) and the name of an account.
-pub(crate) type AccountKey = (u32, Box<str>);
-
-pub(crate) fn kind(key: &AccountKey) -> Of {
-    Of::ALL[key.0 as usize]
-}
-
 record! {
     /// What was spent.
     #[derive(Copy, Default)]

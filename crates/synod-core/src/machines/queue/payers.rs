@@ -4,9 +4,10 @@
 //! The amounts are in the machine `fleet`.
 
 use super::*;
-use crate::machines::fleet::{AccountKey, Allowance, kind};
 use crate::machines::{Matter, Of, Usage, budget_subject, check_name};
+use crate::reaction::Allowance;
 use crate::refusal;
+use crate::usage::{AccountKey, kind};
 
 /// How many payers a task may have: each report is added to all.
 const PAYERS_MAX: usize = 32;

@@ -25,7 +25,7 @@ unsupported: a schedule cannot contain `schedule.fire`; put the commands of that
   schedule.set {"schedule":"b","agent":"heron","next":4000}
   schedule.paused {"schedule":"c","agent":"heron"}
 {"schedules":[{"schedule":"b","state":"running","every_ms":2000,"zone":"UTC","agent":"heron","next":4000,"next_local":"Thu 1970-01-01 00:00:04 +00:00","fired":1,"refused":0,"last":{"tick":2000,"at":2000,"index":7}},{"schedule":"c","state":"paused","every_ms":1000,"zone":"UTC","agent":"heron","fired":1,"refused":0,"last":{"tick":2000,"at":2000,"index":7}}]}
-{"schedule":"b","state":"running","every_ms":2000,"anchor":2000,"zone":"UTC","missed":"once","late_ms":60000,"agent":"heron","principal":"owner","since":2000,"commands":["{\"queue.push\":{\"queue\":\"q\",\"body\":\"from b\",\"after\":[],\"unattended\":false}}"],"next":[{"at":4000,"local":"Thu 1970-01-01 00:00:04 +00:00"}],"fired":1,"refused":0,"left_out":0,"last":{"tick":2000,"at":2000,"index":7}}
+{"schedule":"b","state":"running","every_ms":2000,"anchor":2000,"zone":"UTC","missed":"once","late_ms":60000,"agent":"heron","principal":"owner","since":2000,"commands":["{\"queue.push\":{\"queue\":\"q\",\"body\":\"from b\",\"after\":[]}}"],"next":[{"at":4000,"local":"Thu 1970-01-01 00:00:04 +00:00"}],"fired":1,"refused":0,"left_out":0,"last":{"tick":2000,"at":2000,"index":7}}
   schedule.fired {"schedule":"b","tick":4000,"at":4000,"missed":0}
   queue.pushed {"queue":"q","task":7,"state":"ready"}
   agent.met {"agent":"wren","id":8}
