@@ -3,7 +3,7 @@
 import asyncio
 import re
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import suppress
+from contextlib import contextmanager, suppress
 from dataclasses import dataclass
 from pathlib import Path
 from threading import Barrier, Thread
@@ -429,6 +429,22 @@ def test_a_plain_finally_around_a_wait_is_reported(client: Client, world: World,
 
     done = run(client, form(plain if is_plain else recorded), strict=True)
     assert (done.state, "the `finally` at test_replay.py" in why(client, done.task)) == ("done", is_plain)
+
+
+@both
+def test_the_finally_of_a_context_manager_is_reported(client: Client, world: World, form: Form) -> None:
+    @contextmanager
+    def seat() -> Any:
+        try:
+            yield
+        finally:
+            world.do("release")
+
+    async def handler(task: Any, wait: Any) -> None:
+        with seat():
+            await wait(task.sleep("pause", 0.3))
+
+    assert "the `finally` at test_replay.py" in why(client, run(client, form(handler)).task)
 
 
 def test_a_failed_compensation_that_the_next_attempt_leaves_out_is_reported(

@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import { once } from "node:events";
+import { readFileSync } from "node:fs";
 import { createServer } from "node:http";
 import { json } from "node:stream/consumers";
 import { after, beforeEach, test } from "node:test";
@@ -14,19 +15,30 @@ const { meter } = await import("synod/meter");
 const connect = spaces();
 meter();
 
+/** @type {import("synod").Payload[]} */
+const ANSWERS = readFileSync(new URL("../../python/tests/money/answers.jsonl", import.meta.url), "utf8")
+  .trim()
+  .split("\n")
+  .map((line) => JSON.parse(line));
+
 /** The costs of the calls so far. A stream waits after its first event. */
 let [bill, goesOn] = [0, latch()];
 beforeEach(() => void ([bill, goesOn] = [0, latch()]));
 const provider = createServer((request, response) => {
   void json(request).then(async (/** @type {import("synod").Payload} */ asked) => {
     if (asked.messages === "refused") return response.writeHead(500).end();
+    const answer = ANSWERS[Number(request.headers.answer)]?.answer;
+    if (typeof answer === "string") return response.writeHead(200, { "content-type": "text/event-stream" }).end(answer);
+    if (answer) return response.end(JSON.stringify(answer));
     bill += 600;
     const usage = { prompt_tokens: 400, completion_tokens: 500 };
     const usageMetadata = { promptTokenCount: 400, candidatesTokenCount: 400, thoughtsTokenCount: 100 };
     if (!asked.stream) return response.end(JSON.stringify({ usage, usageMetadata }));
     response.writeHead(200, { "content-type": "text/event-stream" }).write('data: {"choices":[{}]}\n\n');
     await goesOn.opened;
-    return response.end(`data: {"choices":[{"finish_reason":"stop"}]}\n\ndata: ${JSON.stringify({ choices: [], usage })}\n\ndata: [DONE]\n\n`);
+    return response.end(
+      `data: {"choices":[{"finish_reason":"stop"}]}\n\ndata: ${JSON.stringify({ choices: [], usage })}\n\ndata: [DONE]\n\n`,
+    );
   });
 }).listen(0, "127.0.0.1");
 await once(provider, "listening");
@@ -34,7 +46,10 @@ after(() => provider.close().closeAllConnections());
 const { port } = /** @type {import("node:net").AddressInfo} */ (provider.address());
 
 const call = (fields = {}, send = fetch, path = "chat/completions") =>
-  send(`http://127.0.0.1:${port}/v1/${path}`, { method: "POST", body: JSON.stringify({ model: "gpt-4o", messages: "", max_tokens: 500, ...fields }) });
+  send(`http://127.0.0.1:${port}/v1/${path}`, {
+    method: "POST",
+    body: JSON.stringify({ model: "gpt-4o", messages: "", max_tokens: 500, ...fields }),
+  });
 
 /** Runs one task, and shows it with its account. @param {import("node:test").TestContext} context @param {import("synod").Handler} handler */
 async function ran(context, handler, terms = {}) {
@@ -64,8 +79,21 @@ test("a stream that is left counts as its estimate, and a refused call not at al
   assert.deepEqual([total?.cost, estimated?.cost, held], [506, 506, undefined]);
 });
 
+for (const [n, { name, path, request, tokens }] of ANSWERS.entries())
+  test(`all tokens count: ${name}`, async (context) => {
+    const init = { method: "POST", headers: { answer: `${n}` }, body: JSON.stringify(request) };
+    const { total } = await ran(
+      context,
+      async () => (await fetch(`http://127.0.0.1:${port}/v1/${path}`, init)).text(),
+      { budget: { tokens: 100_000 } },
+    );
+    assert.equal(total?.tokens, tokens);
+  });
+
 test("the thoughts of Gemini count", async (context) => {
-  const { total } = await ran(context, async () => (await call({ model: undefined, contents: "" }, fetch, "models/gemini-2.5-flash:generateContent")).json());
+  const { total } = await ran(context, async () =>
+    (await call({ model: undefined, contents: "" }, fetch, "models/gemini-2.5-flash:generateContent")).json(),
+  );
   assert.deepEqual([total?.tokens, dollars(total)], [900, 0.00137]);
 });
 
@@ -75,13 +103,18 @@ test("a model without a price is not called under a budget for cost", async (con
 });
 
 test("without that budget its cost is unknown", async (context) => {
-  const { state, total, unpriced } = await ran(context, async () => (await call({ model: "mine" })).json(), { budget: undefined });
+  const { state, total, unpriced } = await ran(context, async () => (await call({ model: "mine" })).json(), {
+    budget: undefined,
+  });
   assert.deepEqual([state, total?.cost, unpriced], ["done", undefined, 1]);
 });
 
 test("a report of the same call does not count twice", async (context) => {
   const { total } = await ran(context, async (task) => {
-    await task.step("think", async ({ used }) => (await (await call()).json(), used({ cost: 600, tokens: 900, dollars: 0.001 })));
+    await task.step(
+      "think",
+      async ({ used }) => (await (await call()).json(), used({ cost: 600, tokens: 900, dollars: 0.001 })),
+    );
     await task.step("search", ({ used }) => used({ cost: 7 }));
   });
   assert.deepEqual([total?.cost, total?.tokens], [707, 900]);

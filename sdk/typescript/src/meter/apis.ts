@@ -28,26 +28,26 @@ export interface Tokens {
   cached?: number;
 }
 
-/** For each: its names in genai-prices, the end of its path, the fields of which a request has one, and those of its tokens. */
+/** For each: its names in genai-prices, the ends of its paths, the fields of which a request has one, and those of its tokens. */
 const APIS = [
   {
     provider: "openai",
     flavor: "chat",
-    path: "/chat/completions",
+    paths: ["/chat/completions"],
     fields: ["messages"],
     counts: ["prompt_tokens", "completion_tokens", "cached_tokens"],
   },
   {
     provider: "openai",
     flavor: "responses",
-    path: "/responses",
+    paths: ["/responses", "/responses/compact"],
     fields: ["input", "prompt"],
     counts: ["input_tokens", "output_tokens", "cached_tokens"],
   },
   {
     provider: "anthropic",
     flavor: "default",
-    path: "/messages",
+    paths: ["/messages", "awPredict"],
     fields: ["messages"],
     counts: [
       "input_tokens cache_read_input_tokens cache_creation_input_tokens",
@@ -58,7 +58,7 @@ const APIS = [
   {
     provider: "google",
     flavor: "default",
-    path: "enerateContent",
+    paths: ["enerateContent"],
     fields: ["contents"],
     counts: [
       "promptTokenCount toolUsePromptTokenCount",
@@ -69,7 +69,7 @@ const APIS = [
 ];
 type Api = (typeof APIS)[number];
 
-export const apiOf = (path: string): Api | undefined => APIS.find((api) => path.endsWith(api.path));
+export const apiOf = (path: string): Api | undefined => APIS.find((api) => api.paths.some((end) => path.endsWith(end)));
 export const assumedOutput = (model: string): number => longest.get(model) ?? OUTPUT;
 
 function parsed(text: string): Json | undefined {
@@ -95,8 +95,9 @@ export class Call {
   static of({ origin, pathname }: URL, body: string): Call | undefined {
     const [api, fields] = [apiOf(pathname), parsed(body)];
     if (!fields || !api?.fields.some((name) => name in fields)) return undefined;
-    const named = /\/(?:models|deployments)\/([^:/]+)/.exec(pathname)?.[1];
-    const model: unknown = fields.model || named || (api.flavor === "chat" && "default");
+    const named = /\/(?:models|deployments)\/([^:/@]+)/.exec(pathname)?.[1];
+    const isImplied = api.flavor === "chat" || fields.prompt instanceof Object;
+    const model: unknown = fields.model || named || (isImplied && "default");
     return typeof model === "string" ? new Call(api, new URL(origin + pathname), model, body, fields) : undefined;
   }
 
@@ -184,15 +185,34 @@ export class Reading {
     };
   }
 
-  /** Returns the tokens that a whole answer reports, and remembers them for later estimates. */
-  tokens(): Tokens | undefined {
-    const { api, model, fields } = this.call;
+  /** The tokens so far. Those that a provider lists apart are added to the summary, for the price. */
+  private reported(): Tokens {
+    const { api } = this.call;
     const given = (this.summary[api.provider === "google" ? "usageMetadata" : "usage"] ?? {}) as Json;
-    if (!Object.keys(given).length || !(this.isWhole || this.isOver)) return undefined;
+    const rounds = (given.iterations ?? []) as Json[];
+    for (const name of rounds.length ? api.counts.join(" ").split(" ") : [])
+      given[name] = rounds.reduce<number>((sum, one) => sum + (Number(one[name]) || 0), 0);
+    const withReasoning = Number(given.total_tokens) - Number(given.prompt_tokens);
+    if (withReasoning > Number(given.completion_tokens)) given.completion_tokens = withReasoning;
     const usage = { ...given, ...((given.prompt_tokens_details ?? given.input_tokens_details) as Json) };
     const [input = 0, output = 0, cached] = api.counts.map((names) =>
       names.split(" ").reduce((sum, name) => sum + (Number(usage[name]) || 0), 0),
     );
+    return { input, output, cached };
+  }
+
+  /** What counts for an answer that lacks its usage. */
+  assumed(): Tokens {
+    const [[most, ifLost], { input, cached }] = [this.call.estimates(), this.reported()];
+    if (["queued", "in_progress"].includes(this.summary.status as string) && this.call.fields.background) return most;
+    const output = this.isWhole ? Math.min(ifLost.output, Math.floor(this.text.length / 3)) : ifLost.output;
+    return { input: Math.max(most.input, input), output, cached };
+  }
+
+  /** Returns the tokens that a whole answer reports, and remembers them for later estimates. */
+  tokens(): Tokens | undefined {
+    const [{ api, model, fields }, { input, output, cached }] = [this.call, this.reported()];
+    if (!(input + output) || !(this.isWhole || this.isOver)) return undefined;
     longest.set(model, Math.max(assumedOutput(model), output));
     if (responses.size >= RESPONSES_MAX) responses.clear();
     if (api.flavor === "responses")

@@ -86,22 +86,23 @@ async function metered(plain: Fetch, url: URL, ...[input, init]: Parameters<Fetc
   const call = typeof text === "string" && Call.of(url, text);
   const purse = call && (purseAround() ?? strayPurse(call.model));
   if (!call || !purse) return plain(input, init);
+  if (purse.held?.hasReturned)
+    warnOnce(
+      purse.client.logger,
+      "a model call counts for a task that has returned; make each call in the task that pays for it",
+    );
   const step = callAround().model;
   const memo = settings.replays && !step ? Memo.of(purse, call) : undefined;
   const recorded = await memo?.answer();
   if (recorded) return recorded;
   await Promise.all([loadPrices(), step?.unseen?.reservation.settle({}), purse.held?.unlessHalted()]);
-  const estimates = call.estimates();
-  const exchange = new Exchange(purse, call.model, estimates, call);
+  const exchange = new Exchange(purse, call.model, call.estimates(), call);
   let [reading, type] = [new Reading(call), ""];
   let ended: Promise<unknown> | undefined;
   const free = () => (ended ??= (memo?.giveBack(), exchange.reservation.settle({})));
   const book = async (): Promise<void> => {
-    const [tokens, { input, output }] = [reading.tokens(), estimates[1]];
-    const counted = tokens ?? {
-      input,
-      output: reading.isWhole ? Math.min(output, Math.ceil(reading.text.length / 3)) : output,
-    };
+    const tokens = reading.tokens();
+    const counted = tokens ?? reading.assumed();
     const dollars = dollarsOf(call.model, counted, call, tokens && reading.summary);
     if (!reading.isWhole || reading.summary.error) memo?.giveBack();
     else if (memo) await memo.write(type, reading.text, { tokens: counted.input + counted.output, dollars });

@@ -18,12 +18,28 @@ import type { Purse } from "./purse.js";
 /** A longer answer may not fit into `body_max_bytes`, in characters. */
 const TEXT_MAX = 300_000;
 
+/** Clients take quadratic time for the events of one part, in bytes. */
+const PART_MAX = 16_384;
+
 const tools = new WeakSet<Step>();
 
 const taskOf = (held?: Held): Task | undefined =>
   held?.kind === "task" && !held.hasReturned ? (held as Task) : undefined;
 const named = (name: string, input: string): string =>
   `${shortened(name, 180)} ${hex(blake3(new TextEncoder().encode(input))).slice(0, 16)}`;
+
+/** Timers run between the parts, so that the lease is renewed. */
+function inParts(text: string): ReadableStream<Uint8Array> {
+  const bytes = new TextEncoder().encode(text);
+  let start = 0;
+  return new ReadableStream({
+    async pull(out) {
+      if (start) await new Promise((done) => setTimeout(done));
+      out.enqueue(bytes.slice(start, (start += PART_MAX)));
+      if (start >= bytes.length) out.close();
+    },
+  });
+}
 
 /** The step for one answer. It has no order among the calls of the run. */
 export class Memo {
@@ -52,7 +68,7 @@ export class Memo {
     const record = run.replay.records.byId.get(idOf(this.own));
     if (!record) return (run.replay.unordered.add(this), void run.checks.paidIn.add(this.scope));
     const { type, body } = (await resultOf(run, record)) as Record<"type" | "body", string>;
-    return new Response(body, { headers: { "content-type": type } });
+    return new Response(inParts(body), { headers: { "content-type": type } });
   }
 
   /** Ends without a record. A client repeats a failed request, and a replay makes one for both. */

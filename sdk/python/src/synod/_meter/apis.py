@@ -41,18 +41,18 @@ class Tokens(NamedTuple):
 
 
 class Api(NamedTuple):
-    """Its names in genai-prices, the end of its path, and the fields of which a request has one."""
+    """Its names in genai-prices, the ends of its paths, and the fields of which a request has one."""
 
     provider: str
     flavor: str
-    path: str
+    paths: tuple[str, ...]
     fields: tuple[str, ...]
 
 
-CHAT = Api("openai", "chat", "/chat/completions", ("messages",))
-RESPONSES = Api("openai", "responses", "/responses", ("input", "prompt"))
-MESSAGES = Api("anthropic", "default", "/messages", ("messages",))
-GEMINI = Api("google", "default", "enerateContent", ("contents",))
+CHAT = Api("openai", "chat", ("/chat/completions",), ("messages",))
+RESPONSES = Api("openai", "responses", ("/responses", "/responses/compact"), ("input", "prompt"))
+MESSAGES = Api("anthropic", "default", ("/messages", "awPredict"), ("messages",))
+GEMINI = Api("google", "default", ("enerateContent",), ("contents",))
 
 
 def assumed_output(model: str) -> int:
@@ -73,7 +73,7 @@ class Request:
     def of(url: str, read: Callable[[], Any]) -> Request | None:
         """Return the call that a POST request is, if it is one."""
         parts = urlsplit(url)
-        api = next((api for api in (CHAT, RESPONSES, MESSAGES, GEMINI) if parts.path.endswith(api.path)), None)
+        api = next((api for api in (CHAT, RESPONSES, MESSAGES, GEMINI) if parts.path.endswith(api.paths)), None)
         if not api or not isinstance(body := read(), (bytes, str)):
             return None
         try:
@@ -82,8 +82,9 @@ class Request:
             return None
         if not isinstance(fields, dict) or not fields.keys() & api.fields:
             return None
-        named = re.search(r"/(?:models|deployments)/([^:/]+)", parts.path)
-        model = fields.get("model") or (named and named[1]) or (api is CHAT and "default")
+        named = re.search(r"/(?:models|deployments)/([^:/@]+)", parts.path)
+        is_implied = api is CHAT or isinstance(fields.get("prompt"), dict)
+        model = fields.get("model") or (named and named[1]) or (is_implied and "default")
         url = f"{parts.scheme}://{parts.netloc.rpartition('@')[2]}{parts.path}"
         data = body.encode() if isinstance(body, str) else body
         return Request(api, url, model, data, fields) if isinstance(model, str) else None
@@ -160,14 +161,31 @@ class Reading:
         counts = {name: count for name, count in (fields.get("usage") or {}).items() if count is not None}
         self.summary.update(fields, usage={**self.summary.get("usage", {}), **counts})
 
+    def _reported(self) -> Tokens:
+        """Return the tokens so far. Those that a provider lists apart are added to the summary, for the price."""
+        api = self._request.api
+        usage = self.summary.get("usageMetadata" if api is GEMINI else "usage") or {}
+        if rounds := usage.get("iterations"):
+            usage.update({name: sum(one.get(name) or 0 for one in rounds) for name in " ".join(_COUNTS[api]).split()})
+        if api is CHAT and usage.get("prompt_tokens"):
+            with_reasoning = int(usage.get("total_tokens") or 0) - int(usage["prompt_tokens"])
+            usage["completion_tokens"] = max(int(usage.get("completion_tokens") or 0), with_reasoning)
+        usage = {**usage, **(usage.get("prompt_tokens_details") or usage.get("input_tokens_details") or {})}
+        return Tokens(*(sum(int(usage.get(name) or 0) for name in names.split()) for names in _COUNTS[api]))
+
+    def assumed(self, length: int) -> Tokens:
+        """Return what counts for an answer of this many bytes that lacks its usage."""
+        (most, if_lost), so_far = self._request.estimates(), self._reported()
+        if self.summary.get("status") in ("queued", "in_progress") and self._request.fields.get("background"):
+            return most
+        output = min(if_lost.output, length // 3) if self.is_whole else if_lost.output
+        return Tokens(max(most.input, so_far.input), output, so_far.cached)
+
     def tokens(self) -> Tokens | None:
         """Return the tokens that a whole answer reports, and remember them for later estimates."""
         api, model = self._request.api, self._request.model
-        usage = self.summary.get("usageMetadata" if api is GEMINI else "usage")
-        if not usage or not (self.is_whole or self.is_over):
+        if not any(tokens := self._reported()) or not (self.is_whole or self.is_over):
             return None
-        usage = {**usage, **(usage.get("prompt_tokens_details") or usage.get("input_tokens_details") or {})}
-        tokens = Tokens(*(sum(int(usage.get(name) or 0) for name in names.split()) for names in _COUNTS[api]))
         _longest[model] = max(assumed_output(model), tokens.output)
         if api is RESPONSES:
             if len(_responses) >= RESPONSES_MAX:

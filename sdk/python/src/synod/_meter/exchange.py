@@ -83,8 +83,7 @@ class Exchange:
         self.body = (request.url not in _strict_hosts and request.asking_for_usage()) or request.body
         """What to send."""
         self._memo = Memo.of_model(place, request) if Settings.replays and not place.model_step else None
-        most, self._if_lost = request.estimates()
-        self._reservation = reservation_for(place, request.model, most, self._if_lost, request)
+        self._reservation = reservation_for(place, request.model, *request.estimates(), request)
         self._passed: list[bytes] = []
         self._ending, self._has_ended, self._type = threading.Lock(), False, ""
         self.reading = Reading(request, is_stream=False, hides_usage=False)
@@ -101,6 +100,8 @@ class Exchange:
             counts = "counts only for the worker" if Settings.stray else "is not counted"
             _warn_once(f"a call of `{request.model}` has no task, and {counts}; use the threads of a pool")
             place = Place(Settings.stray(), None, None) if Settings.stray else None
+        elif place.held._has_returned:
+            _warn_once("a model call counts for a task that has returned; make each call in the task that pays for it")
         return place and Exchange(place, request)
 
     def recorded(self) -> tuple[str, bytes] | None:
@@ -156,15 +157,13 @@ class Exchange:
                 return
             self._has_ended, reading = True, self.reading
             content, (model, tokens) = b"".join(self._passed), (self._request.model, reading.tokens())
-            assumed = self._if_lost
-            if reading.is_whole:
-                assumed = assumed._replace(output=min(assumed.output, len(content) // 3))
-            dollars = prices.dollars(model, tokens or assumed, self._request, tokens and reading.summary)
+            counted = tokens or reading.assumed(len(content))
+            dollars = prices.dollars(model, counted, self._request, tokens and reading.summary)
             try:
                 if self._memo and reading.is_whole and not reading.summary.get("error"):
                     with self._place.held._purse.lock:
                         self._place.held._purse.unrecorded.add(self._place.step)
-                    shown = {"tokens": sum((tokens or assumed)[:2]), "cost": round((dollars or 0) * DOLLAR)}
+                    shown = {"tokens": sum(counted[:2]), "cost": round((dollars or 0) * DOLLAR)}
                     self._memo.write({"result": {"type": self._type, "body": content.decode()}, "settled": shown})
                 elif self._memo:
                     self._memo.give_back()
@@ -172,4 +171,4 @@ class Exchange:
                 if is_free:
                     self._reservation._settle({})
                 else:
-                    settle(self._place, self._reservation, model, tokens or assumed, dollars, estimated=not tokens)
+                    settle(self._place, self._reservation, model, counted, dollars, estimated=not tokens)

@@ -4,11 +4,12 @@ from __future__ import annotations
 
 import ast
 import functools
+import inspect
 import re
 from collections.abc import Iterable, Iterator
 from contextlib import suppress
 from pathlib import Path
-from types import FrameType
+from types import CodeType, FrameType
 from typing import Any
 
 from .._values.source import own_source
@@ -39,6 +40,31 @@ def _blocks(file: str) -> list[tuple[range, int, set[str]]]:
     return found
 
 
+@functools.cache
+def _withs(file: str) -> list[tuple[range, list[str]]]:
+    """Return for each call in a `with` the lines of the block, and the parts of the function's name."""
+    with suppress(SyntaxError):
+        return [
+            (range(node.lineno, (node.end_lineno or 0) + 1), ast.unparse(item.context_expr.func).split("."))
+            for node in ast.walk(ast.parse(own_source(file)))
+            if isinstance(node, (ast.With, ast.AsyncWith))
+            for item in node.items
+            if isinstance(item.context_expr, ast.Call)
+        ]
+    return []
+
+
+def _managers(frame: FrameType) -> Iterator[CodeType]:
+    """Give the generators of `contextmanager` that are open in a frame. They are not on the stack."""
+    for lines, (first, *names) in _withs(frame.f_code.co_filename):
+        if frame.f_lineno in lines:
+            function = frame.f_locals.get(first, frame.f_globals.get(first))
+            for name in (*names, "__wrapped__"):
+                function = inspect.getattr_static(function, name, None)
+            if inspect.isfunction(function):
+                yield function.__code__
+
+
 def awaiting(coroutine: Any) -> Iterator[FrameType]:
     """Give the frames of a coroutine that waits."""
     while frame := getattr(coroutine, "cr_frame", None):
@@ -49,8 +75,10 @@ def awaiting(coroutine: Any) -> Iterator[FrameType]:
 def warning(task: object, frames: Iterable[FrameType]) -> str | None:
     """Return the warning for the frames of a wait. A function that gets the task is taken to make steps."""
     for frame in frames:
-        for lines, line, passed in _blocks(file := frame.f_code.co_filename):
-            if frame.f_lineno in lines and not any(frame.f_locals.get(name) is task for name in passed):
-                where = f"{Path(file).name}:{line}"
-                return f"{WARNING}{where} runs at every wait, not only at the end; put its effects into a step"
+        places = [(code.co_filename, {line for *_, line in code.co_lines()}) for code in _managers(frame)]
+        for file, around in [(frame.f_code.co_filename, {frame.f_lineno}), *places]:
+            for lines, line, passed in _blocks(file):
+                if around.intersection(lines) and not any(frame.f_locals.get(name) is task for name in passed):
+                    where = f"{Path(file).name}:{line}"
+                    return f"{WARNING}{where} runs at every wait, not only at the end; put its effects into a step"
     return None

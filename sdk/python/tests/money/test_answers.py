@@ -1,0 +1,25 @@
+"""Answers whose usage is not in the usual place. The tests of TypeScript read the same file."""
+
+import json
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+from synod._meter.apis import Reading, Request
+
+CASES = [json.loads(line) for line in Path(__file__).with_name("answers.jsonl").read_text().splitlines()]
+
+
+def text(value: Any) -> bytes:
+    return (value if isinstance(value, str) else json.dumps(value, separators=(",", ":"))).encode()
+
+
+@pytest.mark.parametrize("case", CASES, ids=lambda case: case["name"])
+def test_all_tokens_count(case: Any) -> None:
+    request = Request.of(f"http://127.0.0.1/v1/{case['path']}", lambda: text(case["request"]))
+    assert request
+    reading = Reading(request, is_stream=isinstance(case["answer"], str), hides_usage=False)
+    passed = reading.feed(text(case["answer"])) + reading.end()
+    tokens = reading.tokens() or reading.assumed(len(passed))
+    assert (request.model, tokens.input + tokens.output) == (case["model"], case["tokens"])
