@@ -53,7 +53,7 @@ impl Fold {
             return false;
         };
         let why = format!(
-            "{spent}{no}; to go on, raise it with `synod fleet budget {subject}`, and retry the task"
+            "{spent}{no}; to go on, set a higher limit for the same period (see `synod fleet budget --help`), and retry the task"
         );
         self.end_run(task, Some(key), &why, moment);
         true

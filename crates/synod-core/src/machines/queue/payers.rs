@@ -173,9 +173,10 @@ impl Queues {
             else {
                 continue;
             };
-            let raise = format!("`synod fleet budget {}`", subject.trim_end());
+            // Not the bare command with its subject: that removes the budget.
+            let raise = "a higher limit for the same period (see `synod fleet budget --help`)";
             say(match self.declined_by(Matter::Budget, &subject) {
-                Some(by) => format!("`{by}` has said no: {spent}; raise it with {raise}"),
+                Some(by) => format!("`{by}` has said no: {spent}; it goes on with {raise}"),
                 None => format!("{spent}; a person can allow more in `synod inbox`, or with {raise}"),
             });
         }

@@ -37,4 +37,4 @@ denied: the task that leads to this one belongs to the account `ann`; leave out 
   queue.cancelled {"task":8}
   queue.pushed {"queue":"q","task":10,"state":"ready"}
 {"task":10,"state":"ready","existing":false}
-{"state":"cancelled","reason":"cancelled: the budget of the account `ann` is used up: $1.00 of $1.00 for today; to go on, raise it with `synod fleet budget account ann`, and retry the task","waiting":false}
+{"state":"cancelled","reason":"cancelled: the budget of the account `ann` is used up: $1.00 of $1.00 for today; to go on, set a higher limit for the same period (see `synod fleet budget --help`), and retry the task","waiting":false}

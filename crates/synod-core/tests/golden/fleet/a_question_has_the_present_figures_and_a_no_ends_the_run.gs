@@ -49,7 +49,7 @@ answer to #7: {"because":"the budget of task 2 and everything that it led to is 
   queue.finished {"task":7}
 {"state":"done"}
   queue.cancelled {"task":2}
-{"state":"cancelled","reason":"cancelled: the budget of task 2 and everything that it led to is used up: $1.20 of $1.00, and `owner` has said no; to go on, raise it with `synod fleet budget task 2`, and retry the task","waiting":false}
+{"state":"cancelled","reason":"cancelled: the budget of task 2 and everything that it led to is used up: $1.20 of $1.00, and `owner` has said no; to go on, set a higher limit for the same period (see `synod fleet budget --help`), and retry the task","waiting":false}
   fleet.refilled {"of":"task","name":"2"}
 {"budget":"$2.00"}
   queue.retried {"task":2}
