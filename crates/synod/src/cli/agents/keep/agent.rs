@@ -111,7 +111,15 @@ impl Kept {
         })
     }
 
+    /// A service such as the lander would keep its share for good, and spend nothing.
+    fn takes_a_share(&self) -> bool {
+        !self.plan.restart || self.plan.client.is_some() || self.plan.price.is_some()
+    }
+
     pub fn slots(&self) -> Slots {
+        if !self.takes_a_share() {
+            return Slots { agents: 1, ..Slots::default() };
+        }
         let promised = self.turns.iter().map(|turn| turn.shared.promised.load(SeqCst)).sum();
         Slots { agents: 1, free: self.plan.slots.saturating_sub(self.turns.len()) as u64, promised }
     }
@@ -221,7 +229,8 @@ impl Kept {
             if obstacle.is_none() && context.bookings.settle().await {
                 Pending { stop: obstacle, cost_left, .. } = self.pending(context).await?;
             }
-            self.left = share(cost_left, self.slots(), self.slots() + others);
+            self.left =
+                share(cost_left, self.slots(), self.slots() + others).filter(|_| self.takes_a_share());
             if obstacle.is_none() && self.left == Some(0) {
                 obstacle = Some("running turns have the rest of the budget".into());
             }
