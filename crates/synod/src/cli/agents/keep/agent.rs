@@ -113,7 +113,7 @@ impl Kept {
 
     /// A service such as the lander would keep its share for good, and spend nothing.
     fn takes_a_share(&self) -> bool {
-        !self.plan.restart || self.plan.client.is_some() || self.plan.price.is_some()
+        !self.plan.restart || self.plan.client.is_some()
     }
 
     pub fn slots(&self) -> Slots {
