@@ -52,7 +52,7 @@ export class Exchange {
     });
   }
 
-  /** Whether nobody will report the cost. */
+  /** Whether the call has no price, and the program does not report its cost. */
   private isUnknown(cost?: number): boolean {
     if (cost !== undefined || this.around.covering || (!settings.isOn && this.purse.reports.expectCost())) return false;
     warnOnce(this.purse.client.logger, `the cost of \`${this.model}\` is unknown; ${advice(this.model)}`);

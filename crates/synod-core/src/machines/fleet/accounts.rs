@@ -43,7 +43,7 @@ record! {
 }
 
 impl Fleet {
-    /// The fold has charged the usage, as it does for every command that carries some.
+    /// The fold has already added the `usage` of this command to the accounts.
     pub(super) fn spend(&mut self, _: &Context<'_>, _: &Spend, out: &mut Out) -> Verdict {
         out.reply(&Noted {})
     }

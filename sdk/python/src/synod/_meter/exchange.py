@@ -37,7 +37,7 @@ def _warn_once(text: str) -> None:
 
 
 def _is_unknown(place: Place, model: str, dollars: float | None) -> bool:
-    """Whether nobody will report the cost of a call."""
+    """Whether a call has no price, and the program does not report its cost."""
     if dollars is not None or covering.get() or (not Settings.is_on and place.held._purse.reports.expect_cost()):
         return False
     _warn_once(f"the cost of `{model}` is unknown; {prices.advice(model)}")
