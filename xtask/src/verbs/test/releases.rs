@@ -102,18 +102,14 @@ pub fn interface() -> Outcome {
     Err(format!("the Rust interface does not pass the comparison with {version}; see the report above"))
 }
 
-/// Whether all findings are new choices of a verb, or new fields in the generated structs of `full`, which programs fill with `..Default::default()`.
+/// Whether all findings are new fields in the generated structs of `full`, which programs fill with `..Default::default()`.
 fn only_verbs_have_grown(report: &str) -> bool {
     let is_allowed = |finding: &str| {
         let places = finding.split_once("Failed in:\n").map_or("", |(_, places)| places);
         let mut places = places.lines().take_while(|line| !line.is_empty()).peekable();
-        let files: &[&str] = match finding.split(':').next() {
-            Some("constructible_struct_adds_field") => &["synod-client/src/verbs/full/"],
-            // Choices of the catalogue, which the SDK has as texts.
-            Some("enum_variant_added") => &["synod-values/src/usage.rs", "synod-values/src/question.rs"],
-            _ => &[],
-        };
-        places.peek().is_some() && places.all(|place| files.iter().any(|file| place.contains(file)))
+        finding.starts_with("constructible_struct_adds_field:")
+            && places.peek().is_some()
+            && places.all(|place| place.contains("synod-client/src/verbs/full/"))
     };
     report.contains("--- failure ") && report.split("--- failure ").skip(1).all(is_allowed)
 }
