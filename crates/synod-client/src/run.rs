@@ -80,8 +80,8 @@ enum Ending {
 struct State {
     replay: Replay,
     ending: Option<Ending>,
-    /// The paths of the steps that have a reservation.
-    reserving: Vec<String>,
+    /// Its reservations, the oldest first.
+    reserving: Vec<reserve::Open>,
     /// A warning that the node does not have yet.
     warning: Option<String>,
     /// The reasons and numbers of the recorded failures that the function has got.

@@ -156,6 +156,46 @@ proptest! {
 }
 
 #[test]
+fn calls_inside_of_holds_wait_for_each_other_but_not_for_those() {
+    let mut world = World::new();
+    world.run_as(OWNER, "fleet.budget", json!({"of": "space", "cost": 100}));
+    let mut reserve = |cost: u64, within: Option<u64>| {
+        world.run_as("wren", "fleet.reserve", json!({"usage": {"cost": cost}, "within": within}))["hold"]
+            .as_u64()
+    };
+    let outer = [reserve(60, None), reserve(60, None)];
+    let inner: Vec<_> = (0..20).filter_map(|n| reserve(10, outer[n % 2])).collect();
+    assert_eq!((inner.len(), reserve(1, None)), (10, None));
+    assert!(reserve(10, Some(inner[0])).is_some(), "at any depth");
+    world.check_replay();
+}
+
+#[test]
+fn a_no_to_a_missing_price_reaches_a_call_between_two_requests() {
+    let mut world = World::new();
+    world.run_as(OWNER, "fleet.budget", json!({"of": "space", "cost": "$1"}));
+    let call = json!({"usage": {}, "model": "m", "unpriced": "set one"});
+    assert_eq!(world.run_as("wren", "fleet.reserve", &call)["ended"], false);
+    let question = world.asked("queue.list", json!({"state": "parked"}))["tasks"][0]["task"].take();
+    world.run_as(OWNER, "queue.answer", json!({"task": question, "answer": "no", "choice": 2}));
+    assert_eq!(world.run_as("wren", "fleet.reserve", &call)["ended"], true);
+}
+
+#[test]
+fn the_question_about_a_budget_ends_with_its_last_task() {
+    let mut world = World::new();
+    world.run_as(OWNER, "fleet.budget", json!({"of": "account", "calls": 1}));
+    let push = json!({"queue": "q", "account": "ann"});
+    let tasks = [(); 2].map(|()| world.run_as(OWNER, "queue.push", &push)["task"].take());
+    world.run_as("wren", "queue.claim", json!({"queue": "q"}));
+    world.run_as("wren", "fleet.settle", json!({"task": tasks[0], "usage": {"calls": 1}}));
+    for (task, open) in tasks.iter().zip([1, 0]) {
+        world.run_as(OWNER, "queue.cancel", json!({"tasks": [task]}));
+        assert_eq!(array(&world.asked("queue.list", json!({"state": "parked"}))["tasks"]).len(), open);
+    }
+}
+
+#[test]
 fn a_monthly_budget_begins_again_with_the_month() {
     const DAY: u64 = 86_400_000;
     let mut world = World::new();

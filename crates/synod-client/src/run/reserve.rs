@@ -4,6 +4,7 @@ use super::{Failure, RunningStep};
 use crate::space::Space;
 use crate::verbs::fleet::{Reserve, ReserveReply, Settle, SpendUsage};
 use crate::verbs::queue::FinishUsage;
+use std::task::{Poll, Waker};
 
 /// How long one request waits for a hold.
 const WAIT_MS: u64 = 300_000;
@@ -13,8 +14,24 @@ const WAIT_MS: u64 = 300_000;
 #[must_use = "settle it after the call"]
 pub struct Reservation {
     step: RunningStep,
-    hold: Option<u64>,
+    hold: u64,
+    is_settled: bool,
     estimate: FinishUsage,
+}
+
+/// Where a hold was taken. The waker tells apart the futures of one step.
+#[derive(Debug)]
+pub(super) struct Open {
+    hold: u64,
+    path: String,
+    waker: Waker,
+}
+
+/// The hold that may be waiting for a new one: the newest of the same future, or else the oldest of the nearest step.
+fn around(open: &[Open], path: &str, waker: &Waker) -> Option<u64> {
+    let outer = open.iter().rev().filter(|it| path == it.path || path.starts_with(&format!("{}/", it.path)));
+    let own = outer.clone().find(|it| it.waker.data() == waker.data());
+    own.or(outer.max_by_key(|it| it.path.len())).map(|it| it.hold)
 }
 
 fn sent(&FinishUsage { tokens, cost, seconds, calls }: &FinishUsage) -> SpendUsage {
@@ -41,24 +58,25 @@ async fn wait_for_hold(space: &Space, request: Reserve) -> Result<u64, Failure> 
 impl RunningStep {
     /// Waits until the budgets and rate limits of the task have room for a call. The task keeps its lease while a person is asked.
     ///
-    /// A reservation in a step that has one, or inside of such a step, does not wait for holds.
+    /// A reservation in a step that has one, or inside of such a step, does not wait for that one.
     pub async fn reserve(&self, estimate: FinishUsage) -> Result<Reservation, Failure> {
         let (run, path) = (self.run(), self.path());
+        let waker = std::future::poll_fn(|cx| Poll::Ready(cx.waker().clone())).await;
         let request = Reserve {
             usage: sent(&estimate),
             task: Some(run.task.task),
             fence: Some(run.task.fence),
             patient: true,
             wait_ms: Some(WAIT_MS),
-            covered: run.with(|state| state.reserving.iter().any(|outer| path.starts_with(outer))),
+            within: run.with(|state| around(&state.reserving, &path, &waker)),
             ..Default::default()
         };
         let step = self.clone();
         // If the caller is dropped, a hold that comes later is freed.
         let granted = tokio::spawn(async move {
             let hold = wait_for_hold(&step.run().space, request).await?;
-            step.run().with(|state| state.reserving.push(step.path()));
-            Ok::<_, Failure>(Reservation { step, hold: Some(hold), estimate: FinishUsage::default() })
+            step.run().with(|state| state.reserving.push(Open { hold, path, waker }));
+            Ok::<_, Failure>(Reservation { step, hold, is_settled: false, estimate: FinishUsage::default() })
         });
         let mut reservation = granted.await??;
         reservation.estimate = estimate;
@@ -69,10 +87,10 @@ impl RunningStep {
 impl Reservation {
     /// Reports what the call has used.
     pub async fn settle(mut self, usage: FinishUsage) -> Result<(), Failure> {
-        let settle = Settle { usage: sent(&usage), hold: self.hold, ..Default::default() };
+        let settle = Settle { usage: sent(&usage), hold: Some(self.hold), ..Default::default() };
         self.estimate = usage.clone();
         self.step.run().space.send(&settle).await?;
-        self.hold = None;
+        self.is_settled = true;
         self.step.settled(usage);
         Ok(())
     }
@@ -80,14 +98,12 @@ impl Reservation {
 
 impl Drop for Reservation {
     fn drop(&mut self) {
-        let (run, path) = (self.step.run(), self.step.path());
-        run.with(|state| {
-            state.reserving.iter().position(|own| *own == path).map(|at| state.reserving.remove(at))
-        });
-        if let (Some(_), Ok(runtime)) = (self.hold, tokio::runtime::Handle::try_current()) {
+        let run = self.step.run();
+        run.with(|state| state.reserving.retain(|open| open.hold != self.hold));
+        if let (false, Ok(runtime)) = (self.is_settled, tokio::runtime::Handle::try_current()) {
             let settle = Settle {
                 usage: sent(&self.estimate),
-                hold: self.hold,
+                hold: Some(self.hold),
                 estimated: true,
                 ..Default::default()
             };

@@ -72,7 +72,8 @@ verb! { "Hold the estimate of a paid call in all its budgets and rate limits. Ma
     model: Option<String> = "The model, for its sums. It is also a rate key.",
     rate_keys: Vec<String> = "Further keys whose limits for requests and tokens apply, such as a provider.",
     unpriced: Option<String> = "The cost is unknown: a sentence on how to set a price. Under a budget for cost, a person is asked.",
-    covered: bool = "The call is part of one that has a hold, so it does not wait for holds.",
+    covered: bool = "Wait for no hold: the caller blocks the calls that have them.",
+    within: Option<u64> = "The hold of the work that this call is part of. It then waits only for holds without such parts.",
 } }
 
 verb! { "Report what a call has used. That replaces its hold, or the estimate of a lost hold. Use it after each call that you have reserved."

@@ -35,7 +35,11 @@ enum Admission {
 
 impl Fold {
     pub(super) fn reserve(&mut self, it: &Reserve<'_>, ticket: Index, may_wait: bool) -> Verdict {
-        let (call, moment) = (self.call_of(it)?, self.moment());
+        let (mut call, moment) = (self.call_of(it)?, self.moment());
+        if let Some(outer) = it.within {
+            call.is_inner =
+                self.machines.with_fleet(|fleet| fleet.enter_hold(outer, call.agent, moment.time));
+        }
         let (settings, out) = (self.space.settings.get(), &mut self.out);
         self.machines.with_queue(|queues| {
             call.task().into_iter().for_each(|task| queues.watch_lease(task));
@@ -84,6 +88,8 @@ impl Fold {
             limits: machines.queue.limits_of_call(task, it.rate_keys.iter().copied().chain(it.model)),
             unpriced: it.unpriced.map(Into::into),
             is_covered: it.covered,
+            is_inner: false,
+            is_outer: false,
             is_patient: it.patient,
             lost: None,
             because: None,
@@ -110,7 +116,9 @@ impl Fold {
             Some((Obstacle::Unpriced(key.clone()), text))
         };
         let held = || {
-            let full = accounts().filter(|_| !call.is_covered).find_map(|key| fleet.held_up(key, at))?;
+            let full = accounts()
+                .filter(|_| !call.is_covered)
+                .find_map(|key| fleet.held_up(key, call.is_inner, at))?;
             Some((Obstacle::Holds, full))
         };
         let paced = || {
@@ -131,7 +139,7 @@ impl Fold {
     /// Grants a hold, or else asks a person or ends the run where that is due.
     fn admit_call(&mut self, call: &Call, busy: &BTreeSet<Serial>, moment: Timestamp) -> Admission {
         let at = At::of(moment, self.settings());
-        let Some((obstacle, because)) = self.obstacle(call, busy, at) else {
+        let Some((obstacle, mut because)) = self.obstacle(call, busy, at) else {
             let (limited, out) = (self.is_limited(&call.accounts, at), &mut self.out);
             let hold = self.machines.with_fleet(|fleet| fleet.grant(call.clone(), at, out));
             let tokens = call.usage.tokens.unwrap_or(0);
@@ -139,6 +147,7 @@ impl Fold {
             return Admission::Reply(Reserved { hold: Some(hold), limited, ..Reserved::default() });
         };
         let is_cancelling = call.task().is_some_and(|task| self.machines.queue.is_cancelling(task));
+        let model = call.model.clone().unwrap_or_default();
         let ended = match &obstacle {
             Obstacle::Holds | Obstacle::Rate(..) => return Admission::Waits(obstacle, because.into()),
             _ if is_cancelling => true,
@@ -147,15 +156,18 @@ impl Fold {
                 call.task().into_iter().for_each(|task| self.end_run(task, Some(key), &because, moment));
                 true
             }
-            Obstacle::Unpriced(_) => {
-                let model = call.model.clone().unwrap_or_default();
-                self.out.questions.push(Question::of(
-                    Matter::Price,
-                    model,
-                    format!("{because}; shall it go on?"),
-                ));
-                false
-            }
+            Obstacle::Unpriced(_) => match self.machines.queue.declined_by(Matter::Price, &model) {
+                Some(by) => {
+                    because = format!("`{by}` has said no: {because}");
+                    call.task().into_iter().for_each(|task| self.end_run(task, None, &because, moment));
+                    true
+                }
+                None => {
+                    let text = format!("{because}; shall it go on?");
+                    self.out.questions.push(Question::of(Matter::Price, model, text));
+                    false
+                }
+            },
         };
         match call.is_patient && !ended {
             true => Admission::Waits(obstacle, because.into()),
@@ -217,21 +229,6 @@ impl Fold {
                     }
                     self.keep_waiting(ticket, call, &obstacle, because);
                 }
-            }
-        }
-    }
-
-    /// A person has refused calls of this model without a price.
-    pub(super) fn refuse_unpriced(&mut self, model: &str, by: &str, moment: Timestamp) {
-        let at = At::of(moment, self.settings());
-        for (ticket, call) in self.waiting_calls() {
-            if call.model.as_deref().unwrap_or_default() == model
-                && let Some((obstacle @ Obstacle::Unpriced(_), why)) =
-                    self.obstacle(&call, &BTreeSet::new(), at)
-            {
-                let why = format!("`{by}` has said no: {why}");
-                call.task().into_iter().for_each(|task| self.end_run(task, None, &why, moment));
-                self.end_call(ticket, &call, Ok(Reserved { ended: true, ..obstacle.reply(why.into()) }));
             }
         }
     }

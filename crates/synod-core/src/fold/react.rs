@@ -2,7 +2,6 @@
 
 use super::{Fold, REACTIONS_DEEP, deferred};
 use crate::ids::Timestamp;
-use crate::machines::Matter;
 use crate::reaction::{Hook, HookChange, Reaction};
 
 impl Fold {
@@ -47,9 +46,6 @@ impl Fold {
                     Reaction::Hook(hook) => self.allowed(hook),
                     reaction => reaction,
                 };
-                if let Reaction::Decided { matter: Matter::Price, subject, yes: false, by } = &reaction {
-                    self.refuse_unpriced(subject, &by.agent, moment);
-                }
                 if let Reaction::SessionEnded { session, .. } = reaction {
                     self.end_waits_of(session);
                 }

@@ -21,7 +21,12 @@ impl Fold {
         }
         for task in starved {
             for (of, name) in self.machines.places_of_task(task) {
-                self.starve(task, &(of as u32, name), moment);
+                let key = (of as u32, name);
+                self.starve(task, &key, moment);
+                if matches!(of, Of::Task | Of::Account) && !self.machines.queue.is_unfinished(task) {
+                    let (settings, out) = (self.space.settings.get(), &mut self.out);
+                    self.machines.with_queue(|queues| queues.drop_idle_question(&key, at.now, settings, out));
+                }
             }
         }
         let ((leases, runs), out) = (self.machines.with_queue(|queues| queues.take_ends()), &mut self.out);

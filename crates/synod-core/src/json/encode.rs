@@ -125,7 +125,8 @@ impl Encoder<'_> {
                 self.value(field, kind, &format!(r#"{{"cost":{cost}}}"#), of)?;
             }
             Kind::Number => {
-                let n: u64 = parse(field, raw, "a whole number from 0").map_err(|no| scale(no, raw))?;
+                let n: u64 =
+                    parse(field, raw, "a whole number from 0").map_err(|no| scale(no, raw, field))?;
                 within(field, n, n, "")?;
                 if n > NUMBER_MAX {
                     return Err(wrong(field, "a number below 2^53"));
@@ -348,11 +349,13 @@ pub(super) fn parse<'j, T: serde::de::Deserialize<'j>>(
 }
 
 /// Adds what to do if the value is a fraction.
-fn scale(mut refusal: Refusal, raw: &str) -> Refusal {
+fn scale(mut refusal: Refusal, raw: &str, field: &Field) -> Refusal {
     if raw.starts_with(|first: char| first.is_ascii_digit()) && raw.contains('.') {
-        refusal.text =
-            format!("{}; round it, or count in smaller units, such as 0.93 as 93 hundredths", refusal.text)
-                .into();
+        let advice = match field.is_money() {
+            true => format!("it counts thousandths of a cent; write dollars as the text \"${raw}\""),
+            false => "round it, or count in smaller units, such as 0.93 as 93 hundredths".into(),
+        };
+        refusal.text = format!("{}; {advice}", refusal.text).into();
     }
     refusal
 }

@@ -41,7 +41,10 @@ fn with_choice(mut said: Value, task: &Task) -> Option<String> {
     let answer = said.get("answer").filter(|_| said.get("choice").is_none())?.as_str()?;
     // An answered task has no options any more, but a retry has to be the same command.
     let is_meant = |matter: &&Matter| {
-        task.question.is_none() || task.matter.as_ref().is_none_or(|own| *own == matter.to_string())
+        // Those of a task, `yes` and `no`, fit every matter.
+        **matter == Matter::Task
+            || task.question.is_none()
+            || task.matter.as_ref().is_none_or(|own| *own == matter.to_string())
     };
     let place = Matter::ALL
         .iter()

@@ -62,7 +62,8 @@ fn a_loop_stops_within_one_step_of_its_budget() {
     drain(&house, script);
     assert_eq!(house.lines("calls"), ["1", "2", "3"]);
     let question = house.ask("queue list fleet --state parked")["tasks"][0]["task"].to_string();
-    assert_eq!(house.run(&["answer", &question, "1"]).exit, 0);
+    assert!(house.run(&["why", &task]).out.contains(&format!("synod answer {question} yes")));
+    assert_eq!(house.run(&["answer", &question, "yes"]).exit, 0);
     drain(&house, script);
     assert_eq!(house.lines("calls"), ["1", "2", "3", "4", "5"]);
 }
@@ -78,6 +79,24 @@ fn parallel_steps_of_the_shell_reserve_first_and_may_settle_themselves() {
     let shown = house.ask(&format!("queue show {task}"));
     assert_eq!((house.lines("calls").len(), &shown["usage"]["cost"]), (4, &json!(100_000)));
     assert_eq!(shown["state"], "cancelled");
+}
+
+#[test]
+fn a_task_is_given_back_only_after_its_parallel_steps() {
+    let stop = r#"synod step a --usage '{"cost":"$1"}' -- true; synod step b -- true 2> seen"#;
+    let wait = "synod step out -- synod step nap --sleep 1h";
+    for (other, seen) in [(stop, "grep -qs used seen"), (wait, "synod queue steps $SYNOD_TASK | grep -q nap")]
+    {
+        let house = House::open();
+        let task = house.ask("queue push q --budget $1")["task"].to_string();
+        let slow = format!("echo > begun; for n in $(seq 99999); do {seen} && break; done; printf paid");
+        drain(
+            &house,
+            &format!("mkfifo begun; synod step slow -- sh -c '{slow}' & cat begun; {other}; wait; exit 75"),
+        );
+        assert_eq!(house.ask(&format!("queue steps {task} --name slow"))["steps"][0]["result"], "paid");
+        assert_eq!(house.ask(&format!("queue show {task}"))["state"], "waiting");
+    }
 }
 
 #[test]
@@ -260,6 +279,29 @@ fn a_wait_in_rust_lets_running_steps_record_and_takes_early_signals() {
     });
     assert_eq!(house.ask(&format!("queue show {task}"))["result"], json!([1, 2, null]));
     assert_eq!(*calls.lock().unwrap(), 1);
+}
+
+#[test]
+fn parallel_reservations_in_rust_stay_within_a_budget_also_inside_of_another() {
+    let house = House::open();
+    let task = house.ask("queue push q --budget $1 --unattended")["task"].to_string();
+    let cost = |cost| FinishUsage { cost: Some(cost), ..Default::default() };
+    let function = |run: Run| async move {
+        run.step("all", |step| async move {
+            let outer = step.reserve(cost(200_000)).await?;
+            let (first, second) = (step.reserve(cost(200_000)).await?, step.reserve(cost(1)).await?);
+            tokio::try_join!(first.settle(cost(0)), second.settle(cost(0)))?;
+            let mut calls = tokio::task::JoinSet::new();
+            for step in vec![step; 20] {
+                calls.spawn(async move { step.reserve(cost(30_000)).await?.settle(cost(25_000)).await });
+            }
+            assert_eq!(calls.join_all().await.iter().flatten().count(), 4);
+            outer.settle(cost(0)).await.map(|()| Value::Null)
+        })
+        .await
+    };
+    block(work(&house.space().agent("heron"), function));
+    assert_eq!(house.ask(&format!("queue show {task}"))["state"], "cancelled");
 }
 
 const ORDER: &str = r#"

@@ -232,8 +232,10 @@ export interface ReserveOptions {
   rateKeys?: string[] | undefined;
   /** The cost is unknown: a sentence on how to set a price. Under a budget for cost, a person is asked. */
   unpriced?: string | undefined;
-  /** The call is part of one that has a hold, so it does not wait for holds. */
+  /** Wait for no hold: the caller blocks the calls that have them. */
   covered?: boolean | undefined;
+  /** The hold of the work that this call is part of. It then waits only for holds without such parts. */
+  within?: number | undefined;
 }
 
 /** The named arguments of `fleet.settle`. */

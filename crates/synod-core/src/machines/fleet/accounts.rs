@@ -39,6 +39,8 @@ record! {
         held: Option<Usage>,
         /// The part of the total that is estimated.
         estimated: Option<Usage>,
+        /// The sum of its holds that have calls inside of them.
+        outer: Option<Usage>,
     }
 }
 

@@ -256,8 +256,10 @@ impl Fleet {
     }
 
     /// Why no further call may begin, if holds have the rest of a budget.
-    pub(crate) fn held_up(&self, key: &AccountKey, at: At) -> Option<String> {
-        let is_full = self.gauges(key, at).iter().any(|it| it.spent.saturating_add(it.held) >= it.limit);
+    pub(crate) fn held_up(&self, key: &AccountKey, is_inner: bool, at: At) -> Option<String> {
+        let outer = self.tab(key, at.now).outer.filter(|_| is_inner).unwrap_or_default().sums();
+        let taken = |it: &Gauge| it.spent.saturating_add(it.held.saturating_sub(outer[it.counter]));
+        let is_full = self.gauges(key, at).iter().any(|it| taken(it) >= it.limit);
         is_full.then(|| format!("running calls hold the rest of the budget of {}", whose(key)))
     }
 

@@ -6,6 +6,7 @@
 //! ```
 //!
 //! A call may begin while *spent + held* is below each limit. Its own amount need not fit, so only one call crosses a limit.
+//! A hold with calls inside of it cannot end before them, so such calls count only the holds that have none.
 //! The fold admits calls ([`fold/holds`](crate::fold)), because that also takes the leases and rate limits of queues.
 
 use super::budget::Period;
@@ -40,8 +41,12 @@ record! {
         limits: Vec<Serial>,
         /// How to set a price, if it has none.
         unpriced: Option<Box<str>>,
-        /// Whether it is part of a call that has a hold.
+        /// Whether it waits for no hold.
         is_covered: bool,
+        /// Whether it is part of work that has a hold.
+        is_inner: bool,
+        /// Whether other calls are part of it.
+        is_outer: bool,
         /// Whether it also waits for a person.
         is_patient: bool,
         /// When its estimate was booked.
@@ -139,6 +144,20 @@ impl Fleet {
         hold
     }
 
+    /// Notes that a call is made inside of a hold. False if the agent has no such hold.
+    pub(crate) fn enter_hold(&mut self, hold: Serial, agent: Serial, now: Millis) -> bool {
+        let outer = self.tables.holds.get(hold).filter(|call| call.agent == agent && call.lost.is_none());
+        let Some(outer) = outer.cloned() else { return false };
+        if !outer.is_outer {
+            for key in &outer.accounts {
+                self.with_tab(key, now, |tab| tab.outer = plus(tab.outer, &outer.usage));
+            }
+            self.tables.holds.put(hold, Call { is_outer: true, ..outer });
+            self.serve_at(now);
+        }
+        true
+    }
+
     /// Deletes a hold, and takes back what was held or estimated for it. The next charge reviews its accounts.
     pub(crate) fn take_hold(&mut self, hold: Serial, now: Millis) -> Option<Call> {
         let call = self.tables.holds.get(hold)?.clone();
@@ -149,7 +168,12 @@ impl Fleet {
         }
         for key in &call.accounts {
             match call.lost {
-                None => self.with_tab(key, now, |tab| tab.held = minus(tab.held, &call.usage)),
+                None => self.with_tab(key, now, |tab| {
+                    tab.held = minus(tab.held, &call.usage);
+                    if call.is_outer {
+                        tab.outer = minus(tab.outer, &call.usage);
+                    }
+                }),
                 Some(then) => self.refund(key, &call, then, now),
             }
         }
@@ -214,6 +238,7 @@ impl Fleet {
         }
         for (key, tab) in self.tables.tabs.iter() {
             assert_eq!(held.remove(key).flatten(), tab.held, "an account holds the sum of its holds");
+            assert_eq!(minus(tab.outer, &tab.held.unwrap_or_default()), None, "outer holds are holds");
         }
         assert!(held.values().all(Option::is_none));
     }

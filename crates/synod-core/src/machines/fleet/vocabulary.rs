@@ -121,8 +121,10 @@ verbs! {
             rate_keys: Vec<&'a str> [0..=10],
             /// The cost is unknown: a sentence on how to set a price. Under a budget for cost, a person is asked.
             unpriced: Option<&'a str> [1..=1000],
-            /// The call is part of one that has a hold, so it does not wait for holds.
+            /// Wait for no hold: the caller blocks the calls that have them.
             covered: bool,
+            /// The hold of the work that this call is part of. It then waits only for holds without such parts.
+            within: Option<Serial>,
         } -> Reserved: Normal Write does [EndsWork] on [] by left_to_fold args ["usage"] refuses [Invalid, Stale, Exhausted]
             model "Use it before paid work, so that parallel calls stay within their budgets." example r#"{"usage":{"cost":3500},"wait_ms":30000}"#,
         /// Report what a call has used. That replaces its hold, or the estimate of a lost hold.

@@ -159,7 +159,7 @@ impl Queues {
             _ => {}
         }
         // A no holds until its limit is lifted; a pause has to be ended first.
-        if yes || matches!(matter, Matter::Pushes | Matter::Price) {
+        if yes || matter == Matter::Pushes {
             self.tables.decisions.del(&(matter as u32, subject.clone()));
         }
         self.end(task, State::Done, cx.now(), cx.settings, out);

@@ -104,6 +104,10 @@ impl Queues {
         });
         if from.ended() != to.ended() {
             self.count_open(task, if to.ended() { -1 } else { 1 });
+            if to.ended() && !self.tables.spent.is_empty() {
+                // The question about its budget may be needless now.
+                out.starved.push(task);
+            }
         }
         if !self.tables.calls.is_empty() {
             self.follow_call(task, queue, to, now, out);

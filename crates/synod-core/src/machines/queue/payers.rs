@@ -21,7 +21,10 @@ impl Queues {
         self.payers(task).iter().find(|key| kind(key) == Of::Account).map(|key| &*key.1)
     }
 
-    pub(super) fn payees<'q>(&'q self, key: &AccountKey) -> impl Iterator<Item = Serial> + use<'q> {
+    pub(super) fn payees<'q>(
+        &'q self,
+        key: &AccountKey,
+    ) -> impl DoubleEndedIterator<Item = Serial> + use<'q> {
         let all = (key.clone(), Serial(0))..=(key.clone(), Serial(u64::MAX));
         self.tables.payees.range(all).map(|((_, task), ())| *task)
     }
@@ -101,9 +104,31 @@ impl Queues {
             return;
         };
         self.tables.spent.put(key, spent.into());
-        let asked = self.tables.decisions.get(&(Matter::Budget as u32, budget_subject(of, name))).copied();
-        if let Some(task) = asked.filter(|task| self.is_unfinished(*task)) {
+        if let Some(task) = self.budget_question(budget_subject(of, name)) {
             self.with_extra(task, |extra| extra.question = Some(format!("{spent}; shall it go on?").into()));
+        }
+    }
+
+    fn budget_question(&self, subject: Box<str>) -> Option<Serial> {
+        let asked = self.tables.decisions.get(&(Matter::Budget as u32, subject));
+        asked.copied().filter(|task| self.is_unfinished(*task))
+    }
+
+    /// Withdraws the question about a budget whose tasks have all ended.
+    pub(crate) fn drop_idle_question(
+        &mut self,
+        key: &AccountKey,
+        now: Millis,
+        settings: &Settings,
+        out: &mut Out,
+    ) {
+        let subject = budget_subject(kind(key), &key.1);
+        let is_open = |task| self.is_unfinished(task);
+        if self.budget_question(subject.clone()).is_some()
+            && !self.payees(key).rev().any(is_open)
+            && !self.covered_by(key).into_iter().any(is_open)
+        {
+            self.close_question(Matter::Budget, subject, now, settings, out);
         }
     }
 
@@ -159,7 +184,8 @@ impl Queues {
 
     /// Sentences about the budgets and calls that a task waits for.
     pub(super) fn why_unpaid(&self, view: &View<'_>, task: Serial, say: &mut impl FnMut(String)) {
-        if let Some((_, because)) = self.tables.waiting_calls.under(task).next_back() {
+        let waiting = self.tables.waiting_calls.under(task).next_back().map(|(_, because)| because);
+        if let Some(because) = waiting.filter(|because| self.spent_payer(task) != Some(because)) {
             say(format!("a call waits: {because}"));
         }
         if self.tables.spent.is_empty() || !self.is_unfinished(task) {
@@ -175,9 +201,12 @@ impl Queues {
             };
             // Not the bare command with its subject: that removes the budget.
             let raise = "a higher limit for the same period (see `synod fleet budget --help`)";
-            say(match self.declined_by(Matter::Budget, &subject) {
-                Some(by) => format!("`{by}` has said no: {spent}; it goes on with {raise}"),
-                None => format!("{spent}; a person can allow more in `synod inbox`, or with {raise}"),
+            say(match (self.declined_by(Matter::Budget, &subject), self.budget_question(subject)) {
+                (Some(by), _) => format!("`{by}` has said no: {spent}; it goes on with {raise}"),
+                (_, Some(question)) => format!(
+                    "{spent}; a person can allow more in `synod inbox` (`synod answer {question} yes`), or with {raise}"
+                ),
+                _ => format!("{spent}; a person can allow more in `synod inbox`, or with {raise}"),
             });
         }
     }

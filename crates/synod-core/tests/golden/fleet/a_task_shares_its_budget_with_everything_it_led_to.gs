@@ -33,7 +33,7 @@
   queue.claimed {"task":7,"fence":10,"agent":"wren","attempt":1}
 {"tasks":[{"task":7,"fence":10,"attempt":1,"until":31000,"priority":100,"limited":1}]}
 {"tasks":[]}
-{"state":"waiting","because":["the budget of task 2 and everything that it led to is used up: $0.0015 of $0.001; a person can allow more in `synod inbox`, or with a higher limit for the same period (see `synod fleet budget --help`)"],"next":0}
+{"state":"waiting","because":["the budget of task 2 and everything that it led to is used up: $0.0015 of $0.001; a person can allow more in `synod inbox` (`synod answer 8 yes`), or with a higher limit for the same period (see `synod fleet budget --help`)"],"next":0}
   queue.answered {"task":8}
   queue.finished {"task":8}
 {"state":"done"}

@@ -7,6 +7,7 @@
 //!
 //! Each call is a process of its own, so the calls of one run are counted by files in `$SYNOD_STEPS`.
 
+mod branches;
 mod carry;
 
 use crate::cli::common::args::{Typed, flag, number, option, program, word};
@@ -15,6 +16,7 @@ use crate::cli::common::place::Place;
 use crate::cli::show;
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
+use branches::Branch;
 use clap::{ArgAction, ArgGroup, ArgMatches, Command};
 use serde_json::Value;
 use std::io::Write;
@@ -34,6 +36,8 @@ pub const FATAL_FILE: &str = "fatal";
 pub const STOP_FILE: &str = "stop";
 /// How long to wait for a node that is away.
 pub(super) const PATIENCE: Duration = Duration::from_secs(3_600);
+/// How long one request waits for news, next to running steps.
+const POLL_MS: u64 = 20_000;
 
 /// Defines the command.
 pub fn command() -> Command {
@@ -99,9 +103,18 @@ pub(super) async fn is_stopped(space: &Space, task: u64, fence: u64) -> Result<b
     let Some(stop) = extended["stop"].as_str().or(stops.then_some("the worker stops")) else {
         return Ok(false);
     };
-    space.queue().release(task, fence).await?;
     show::note(show::harmless(stop));
-    Ok(true)
+    release(space, task, fence).await.map(|()| true)
+}
+
+/// Gives the task back after its running steps, unless another branch does so first.
+async fn release(space: &Space, task: u64, fence: u64) -> Result<(), synod_client::Error> {
+    let branch = Branch::waiting();
+    branch.let_others_end().await;
+    match space.queue().release(task, fence).await {
+        Err(error) if !error.is("stale") => Err(error),
+        _ => Ok(()),
+    }
 }
 
 /// Runs the command.
@@ -258,9 +271,20 @@ impl Step<'_> {
 
     /// Suspends the task, unless the wait has ended.
     async fn has_ended(&self, wait: SuspendWait) -> Result<bool, Failure> {
-        let suspend =
-            queue::Suspend { task: self.task, fence: self.fence, waits: vec![wait], ..Default::default() };
-        Ok(self.space.send(&suspend).await?.state == "leased")
+        let (task, fence, branch) = (self.task, self.fence, Branch::waiting());
+        loop {
+            let stay = branch.others_are_busy();
+            let suspend =
+                queue::Suspend { task, fence, waits: vec![wait.clone()], stay, ..Default::default() };
+            let reply = self.space.send(&suspend).await?;
+            let news @ Some(_) = reply.news.filter(|_| stay) else { return Ok(reply.state == "leased") };
+            let wait_ms = Some(reply.left_ms.unwrap_or(POLL_MS).min(POLL_MS));
+            let watch = queue::Steps { task, news, wait_ms, ..Default::default() };
+            tokio::select! {
+                () = branch.let_others_end() => {}
+                changed = self.space.send(&watch) => drop(changed?),
+            }
+        }
     }
 
     async fn wait(&self, wait: SuspendWait) -> Result<Exit, Failure> {

@@ -384,6 +384,7 @@ class Fleet(Handle):
         rate_keys: Sequence[str] | None = None,
         unpriced: str | None = None,
         covered: bool = False,
+        within: int | None = None,
     ) -> ReserveReply:
         """Hold the estimate of a paid call in all its budgets and rate limits. Make the call only if the reply has a `hold`, and then settle that.
 
@@ -400,9 +401,10 @@ class Fleet(Handle):
             model: The model, for its sums. It is also a rate key.
             rate_keys: Further keys whose limits for requests and tokens apply, such as a provider.
             unpriced: The cost is unknown: a sentence on how to set a price. Under a budget for cost, a person is asked.
-            covered: The call is part of one that has a hold, so it does not wait for holds.
+            covered: Wait for no hold: the caller blocks the calls that have them.
+            within: The hold of the work that this call is part of. It then waits only for holds without such parts.
         """
-        return self._call("reserve", ReserveReply, {"usage": usage}, task=task, fence=fence, wait_ms=wait_ms, patient=patient or None, if_lost=if_lost, ttl_ms=ttl_ms, model=model, rate_keys=rate_keys, unpriced=unpriced, covered=covered or None)
+        return self._call("reserve", ReserveReply, {"usage": usage}, task=task, fence=fence, wait_ms=wait_ms, patient=patient or None, if_lost=if_lost, ttl_ms=ttl_ms, model=model, rate_keys=rate_keys, unpriced=unpriced, covered=covered or None, within=within)
 
     def settle(
         self,
@@ -549,9 +551,10 @@ class AsyncFleet(AsyncHandle):
         rate_keys: Sequence[str] | None = None,
         unpriced: str | None = None,
         covered: bool = False,
+        within: int | None = None,
     ) -> ReserveReply:
         """Hold the estimate of a paid call in all its budgets and rate limits. Make the call only if the reply has a `hold`, and then settle that. See `Fleet.reserve`."""
-        return await self._call("reserve", ReserveReply, {"usage": usage}, task=task, fence=fence, wait_ms=wait_ms, patient=patient or None, if_lost=if_lost, ttl_ms=ttl_ms, model=model, rate_keys=rate_keys, unpriced=unpriced, covered=covered or None)
+        return await self._call("reserve", ReserveReply, {"usage": usage}, task=task, fence=fence, wait_ms=wait_ms, patient=patient or None, if_lost=if_lost, ttl_ms=ttl_ms, model=model, rate_keys=rate_keys, unpriced=unpriced, covered=covered or None, within=within)
 
     async def settle(
         self,

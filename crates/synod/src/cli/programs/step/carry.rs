@@ -1,6 +1,6 @@
 //! Runs the program of a step, with its tries, and records its output or its failure.
 
-use super::{SUSPENDED, Step, is_stopped, variable};
+use super::{Branch, SUSPENDED, Step, is_stopped, release, variable};
 use crate::cli::common::args::Typed;
 use crate::cli::common::exit::{Exit, Failure};
 use crate::cli::common::pages;
@@ -58,9 +58,11 @@ impl Step<'_> {
                 seen: Some(0),
                 ..Default::default()
             };
-            if tries > 0 && retries.is_some() && !self.has_ended(pause).await?
-                || is_stopped(&self.space, task, fence).await?
-            {
+            if tries > 0 && retries.is_some() && !self.has_ended(pause).await? {
+                return Ok(Exit::Status(SUSPENDED));
+            }
+            let _running = Branch::running(&path);
+            if is_stopped(&self.space, task, fence).await? {
                 return Ok(Exit::Status(SUSPENDED));
             }
             let hold = match &usage {
@@ -101,9 +103,9 @@ impl Step<'_> {
 
     /// Waits for a hold. Without one, the task is given back or cancelled.
     async fn reserve(&self, usage: &Value) -> Result<Option<u64>, Failure> {
-        let (task, fence, covered) = (self.task, self.fence, variable("SYNOD_HOLD").is_some());
+        let (task, fence, within) = (self.task, self.fence, variable("SYNOD_HOLD"));
         let request =
-            json!({"usage": usage, "task": task, "fence": fence, "covered": covered, "wait_ms": WAIT_MS});
+            json!({"usage": usage, "task": task, "fence": fence, "within": within, "wait_ms": WAIT_MS});
         loop {
             let reply: ReserveReply =
                 pages::parse(&self.space.call("fleet", "reserve", &request).await?.to_string())?;
@@ -112,10 +114,8 @@ impl Step<'_> {
             }
             show::note(show::harmless(&reply.because.unwrap_or_default()));
             if reply.used_up {
-                return match self.space.queue().release(task, fence).await {
-                    Err(error) if !error.is("stale") => Err(error.into()),
-                    _ => Ok(None),
-                };
+                release(&self.space, task, fence).await?;
+                return Ok(None);
             }
         }
     }
