@@ -13,6 +13,7 @@
 
 import { gateway } from "ai";
 import { type History, type Message, Turn } from "./ai/history.js";
+import { turnOn } from "./ai/metering.js";
 import { type Model, durableModel } from "./ai/model.js";
 import { type Approval, type Tool, durableApproval, durableTools } from "./ai/tools.js";
 import { FatalError, SynodError } from "./errors.js";
@@ -65,7 +66,7 @@ export function durable<const Given extends { model: unknown }>(
   settings: Given,
   { name, emit = true, history = false }: DurableOptions = {},
 ): Given {
-  task.purse.isOn = true;
+  turnOn(task);
   const plain = settings as unknown as Settings;
   const given =
     history === false

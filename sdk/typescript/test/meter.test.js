@@ -8,7 +8,7 @@ import { json } from "node:stream/consumers";
 import { after, beforeEach, test } from "node:test";
 import { dollars } from "synod";
 import { ended, latch } from "./support/steps.js";
-import { spaces, working } from "./support/workers.js";
+import { first, spaces, working } from "./support/workers.js";
 
 const plain = fetch;
 const { meter } = await import("synod/meter");
@@ -45,8 +45,9 @@ await once(provider, "listening");
 after(() => provider.close().closeAllConnections());
 const { port } = /** @type {import("node:net").AddressInfo} */ (provider.address());
 
-const call = (fields = {}, send = fetch, path = "chat/completions") =>
+const call = (fields = {}, send = fetch, path = "chat/completions", init = {}) =>
   send(`http://127.0.0.1:${port}/v1/${path}`, {
+    ...init,
     method: "POST",
     body: JSON.stringify({ model: "gpt-4o", messages: "", max_tokens: 500, ...fields }),
   });
@@ -79,7 +80,7 @@ test("a stream that is left counts as its estimate, and a refused call not at al
   assert.deepEqual([total?.cost, estimated?.cost, held], [506, 506, undefined]);
 });
 
-for (const [n, { name, path, request, tokens }] of ANSWERS.entries())
+for (const [n, { name, path, request, tokens, dollars: price }] of ANSWERS.entries())
   test(`all tokens count: ${name}`, async (context) => {
     const init = { method: "POST", headers: { answer: `${n}` }, body: JSON.stringify(request) };
     const { total } = await ran(
@@ -88,6 +89,7 @@ for (const [n, { name, path, request, tokens }] of ANSWERS.entries())
       { budget: { tokens: 100_000 } },
     );
     assert.equal(total?.tokens, tokens);
+    if (price) assert.equal(dollars(total), price);
   });
 
 test("the thoughts of Gemini count", async (context) => {
@@ -130,4 +132,80 @@ test("parallel reservations stay within a budget", async (context) => {
     task.step("search", () => task.reserve({ dollars: 0.3 }, ({ used }) => (bill++, used({ dollars: 0.25 }))));
   const { state, total } = await ran(context, (task) => Promise.all(Array.from({ length: 50 }, () => search(task))));
   assert.deepEqual([state, dollars(total), bill], ["cancelled", 1, 4]);
+});
+
+const think = async (init = {}) => (await call({ max_tokens: 600 }, fetch, undefined, init)).json();
+const question = async (/** @type {import("synod").Synod} */ synod) =>
+  Number((await first(synod.events({ after: "0", event: "queue.parked" }))).data.task);
+
+test("parallel calls inside of a reservation stay within a budget", async (context) => {
+  const all = () => Promise.allSettled(Array.from({ length: 20 }, () => think()));
+  const { state } = await ran(context, (task) => task.reserve({ dollars: 0.001 }, all), { budget: 0.03 });
+  assert.deepEqual([state, bill], ["cancelled", 3_000]);
+});
+
+test("a report between two calls counts for the second", async (context) => {
+  const { state } = await ran(context, (task) => task.step("all", async () => (await think(), task.used({ dollars: 1 }), think())));
+  assert.deepEqual([state, bill], ["cancelled", 600]);
+});
+
+test("a report after a step stops the next one, and counts once", async (context) => {
+  const { synod } = connect();
+  working(context, synod, async (task) => {
+    for (let n = 0; n < 5; n++) {
+      await task.step("search", () => bill++);
+      task.used({ dollars: 0.01 });
+      if (n % 4 === 0) await task.sleep("pause", 100);
+    }
+  });
+  const { task } = await synod.queue.push("work", null, { budget: 0.03 });
+  const asked = await question(synod);
+  assert.equal(bill, 3);
+  await synod.queue.answer(asked, "yes");
+  assert.deepEqual([dollars((await ended(synod, task)).usage), bill], [0.05, 5]);
+});
+
+test("a call that waits for a person takes no slot, and one retry of its client", async (context) => {
+  const [{ synod }, timeout] = [connect(), new AbortController()];
+  let retries = 0;
+  working(context, synod, async () => [await think(), await think({ signal: timeout.signal }).catch(() => (retries++, think()))]);
+  const { task } = await synod.queue.push("work", null, { budget: 0.006 });
+  await ended(synod, (await synod.queue.push("work")).task);
+  timeout.abort();
+  const asked = await question(synod);
+  assert.equal(retries, 0);
+  await synod.queue.answer(asked, "yes");
+  assert.deepEqual([(await ended(synod, task)).state, retries, bill], ["done", 1, 2_400]);
+});
+
+test("waiting for a hold does not count for a timeout", async (context) => {
+  const { synod } = connect();
+  const { task } = await synod.queue.push("work", null, { attemptsMax: 1 });
+  await synod.queue.limit("work", { requests: 1, perMs: 4_000 });
+  working(context, synod, async (task) => {
+    const search = () => task.step("search", () => task.reserve({ calls: 1 }, () => 1));
+    await search();
+    await task.step("outer", search, { timeoutMs: 3_000 });
+  });
+  assert.equal((await ended(synod, task)).state, "done");
+});
+
+test("a loop that outlives its task gets an error", async (context) => {
+  let late = Promise.resolve();
+  await ran(context, () => void (late = goesOn.opened.then(async () => void (await think()))));
+  goesOn.open();
+  await assert.rejects(late, /whose task has ended/);
+});
+
+test("a recorded stream that is left early is paid once", async (context) => {
+  meter({ replay: true });
+  context.after(() => meter({ replay: false }));
+  const { state, estimated } = await ran(context, async (task) => {
+    const leaving = new AbortController();
+    await (await call({ stream: true }, fetch, undefined, { signal: leaving.signal })).body?.cancel();
+    leaving.abort();
+    goesOn.open();
+    await task.sleep("pause", 500);
+  });
+  assert.deepEqual([state, estimated, bill], ["done", undefined, 600]);
 });

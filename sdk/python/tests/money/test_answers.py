@@ -6,6 +6,7 @@ from typing import Any
 
 import pytest
 
+from synod._meter import prices
 from synod._meter.apis import Reading, Request
 
 CASES = [json.loads(line) for line in Path(__file__).with_name("answers.jsonl").read_text().splitlines()]
@@ -21,5 +22,7 @@ def test_all_tokens_count(case: Any) -> None:
     assert request
     reading = Reading(request, is_stream=isinstance(case["answer"], str), hides_usage=False)
     passed = reading.feed(text(case["answer"])) + reading.end()
-    tokens = reading.tokens() or reading.assumed(len(passed))
+    tokens = reading.tokens() or reading.assumed(passed)
     assert (request.model, tokens.input + tokens.output) == (case["model"], case["tokens"])
+    if "dollars" in case:
+        assert prices.dollars(request.model, tokens, request, reading.summary) == pytest.approx(case["dollars"])

@@ -47,6 +47,7 @@ def billing(monkeypatch: pytest.MonkeyPatch) -> Iterator[Billing]:
     Settings.is_on = Settings.replays = False
     prices._own.clear()
     reports._reporting.clear()
+    Settings.queues.clear()
 
 
 def fields(words: str = "", path: str = CHAT, **more: Any) -> Any:

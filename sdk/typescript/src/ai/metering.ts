@@ -1,11 +1,12 @@
 // Meters the step of a model. If the meter sees no call in it, the usage of the framework counts.
 
 import { type Tokens, assumedOutput } from "../meter/apis.js";
-import { Exchange, type ModelStep } from "../meter/exchange.js";
+import { Exchange, type ModelStep, settings } from "../meter/exchange.js";
 import { dollarsOf, loadPrices } from "../meter/prices.js";
 import type { Step } from "../replay/step.js";
 import { step as recorded } from "../replay/steps.js";
 import { inCall } from "../transport/blocks.js";
+import type { Task } from "../worker/task.js";
 
 type Count = number | { total?: number; cacheRead?: number } | undefined;
 
@@ -19,6 +20,14 @@ export interface Usage {
 const unseen = new Map<string, Tokens>();
 
 const total = (count: Count): number => (typeof count === "object" ? count.total : count) || 0;
+
+export function turnOn({ purse, queue }: Task<unknown>): void {
+  if (purse.hasMissed && !purse.isOn && !purse.reports.expectCost()) {
+    settings.queues.add(queue);
+    purse.reportUnknown("it has called a model before its first agent; call `meter()` of synod/meter at the start");
+  }
+  purse.isOn = true;
+}
 
 /** Calls a model. The function tells the usage that the framework reports. */
 export async function metered<T>(

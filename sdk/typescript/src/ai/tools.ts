@@ -58,8 +58,7 @@ export function durableTools(
         cut(`${prefix}${toolName} ${call.toolCallId}`, NAME_MAX),
         (step) => {
           task.purse.reports.tools.add(step.scope.path!);
-          step.used({ calls: 1 });
-          return outcomeOf(task, tool, input, endingWith(task, call));
+          return outcomeOf(task, tool, input, endingWith(task, call)).finally(() => step.used({ calls: 1 }));
         },
         ADAPTED as object,
       );

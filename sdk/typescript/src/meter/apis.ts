@@ -15,6 +15,7 @@ const RESPONSES_MAX = 10_000;
 const LIMITS = ["max_completion_tokens", "max_output_tokens", "max_tokens", "maxOutputTokens"];
 const MEDIA =
   /(?:;base64,|"data": ?")[\w+/=\\-]{200}[^"]*|"(?:url|image_url|file_url|fileUri)": ?"(?:http|gs)|"file_id"/g;
+const TEXT = /(?:content|text|delta|thinking|reasoning|arguments|partial_json)": ?"([^"\\]*(?:\\.[^"\\]*)*)/g;
 const LAST = ["message_stop", "response.completed", "response.incomplete", "response.failed"];
 
 const longest = new Map<string, number>();
@@ -206,7 +207,9 @@ export class Reading {
     const [[most, ifLost], { input, cached }] = [this.call.estimates(), this.reported()];
     if (["queued", "in_progress"].includes(this.summary.status as string) && this.call.fields.background) return most;
     const output = this.isWhole ? Math.min(ifLost.output, Math.floor(this.text.length / 3)) : ifLost.output;
-    return { input: Math.max(most.input, input), output, cached };
+    const streamed = [...this.text.matchAll(TEXT)].map(([, text]) => text).join("");
+    const least = Math.floor(new TextEncoder().encode(streamed).length / 4);
+    return { input: Math.max(most.input, input), output: Math.max(output, least), cached };
   }
 
   /** Returns the tokens that a whole answer reports, and remembers them for later estimates. */

@@ -9,7 +9,12 @@ import { advice, dollarsOf, listed } from "./prices.js";
 import { type Purse, Reservation } from "./purse.js";
 
 /** What `meter` has turned on. */
-export const settings = { isOn: false, replays: false };
+export const settings = {
+  isOn: false,
+  replays: false,
+  /** Those whose tasks call models before they run an agent, and so are metered from their start. */
+  queues: new Set<string | undefined>(),
+};
 
 /** What the meter and an adapter tell each other during the step of a model. */
 export interface ModelStep {

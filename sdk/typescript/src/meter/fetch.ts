@@ -27,6 +27,9 @@ const USAGE_WAIT_MS = 5_000;
 /** Codes of errors for a request that no provider has accepted. */
 const UNSENT = /ECONNREFUSED|ENOTFOUND|EAI_AGAIN|UNREACH|CONNECT_TIMEOUT|CERT|ConnectionRefused/;
 
+const LATE =
+  "a model is called by code whose task has ended, such as a loop that tasks share, so no budget can tell who pays; make and await each call in the task that pays for it";
+
 /** The URLs that have refused the option for the usage of a stream. */
 const strictHosts = new Set<string>();
 let installed: Fetch | undefined;
@@ -50,16 +53,23 @@ export function install(): Fetch {
 
 function purseAround(): Purse | undefined {
   const work = workAround();
-  return callAround().model?.purse ?? (settings.isOn || work?.opened?.isOn ? work?.purse : undefined);
+  return (
+    callAround().model?.purse ??
+    (settings.isOn || work?.opened?.isOn || settings.queues.has((work as Task | undefined)?.queue)
+      ? work?.purse
+      : undefined)
+  );
 }
 
-/** Reports a call that a client sends with an earlier `fetch`. */
+/** Reports a call that a client sends with an earlier `fetch`, or before an adapter has turned the meter on. */
 function noteEscape(message: unknown): void {
   const { method, path } = (message as { request: { method: string; path: string } }).request;
   const isCall =
     method === "POST" && /(\/chat\/completions|\/v1\/(messages|responses)|enerateContent)($|\?)/.test(path);
   const { isSending, model, covering } = callAround();
-  const purse = isCall && !isSending && !model && !covering && purseAround();
+  if (!isCall || isSending || model || covering) return;
+  const [purse, work] = [purseAround(), workAround()];
+  if (work && !purse) work.purse.hasMissed = true;
   if (!purse || (!settings.isOn && purse.reports.expectCost())) return;
   const text =
     "the meter cannot see the calls of a client that was made before it; import synod/meter first, or give the client its `fetch`";
@@ -86,11 +96,10 @@ async function metered(plain: Fetch, url: URL, ...[input, init]: Parameters<Fetc
   const call = typeof text === "string" && Call.of(url, text);
   const purse = call && (purseAround() ?? strayPurse(call.model));
   if (!call || !purse) return plain(input, init);
-  if (purse.held?.hasReturned)
-    warnOnce(
-      purse.client.logger,
-      "a model call counts for a task that has returned; make each call in the task that pays for it",
-    );
+  if (purse.held?.hasReturned) {
+    warnOnce(purse.client.logger, LATE);
+    if (settings.isOn && purse.isLimited) throw new FatalError(LATE);
+  }
   const step = callAround().model;
   const memo = settings.replays && !step ? Memo.of(purse, call) : undefined;
   const recorded = await memo?.answer();
@@ -109,6 +118,10 @@ async function metered(plain: Fetch, url: URL, ...[input, init]: Parameters<Fetc
     await exchange.book(counted, dollars, !tokens);
   };
   const end = () => (ended ??= book());
+  // A replay needs a whole answer, so one that has begun is read to its end, also if the program leaves it.
+  const [signal, early] = [init?.signal ?? request?.signal, new AbortController()];
+  const abortEarly = () => early.abort(signal?.reason);
+  if (memo) init = { ...init, signal: AbortSignal.any([early.signal, purse.held!.signal]) };
   const send = async (body?: string): Promise<Response> => {
     const headers = new Headers(init?.headers ?? request?.headers);
     headers.delete("content-length");
@@ -124,21 +137,20 @@ async function metered(plain: Fetch, url: URL, ...[input, init]: Parameters<Fetc
     );
     return response;
   };
-  await exchange.reservation
-    .reserve(init?.signal ?? request?.signal, step?.isSeen ? undefined : step?.leave)
+  await exchange.reservation.reserve(signal, step?.isSeen ? undefined : step?.leave).catch(async (error: Error) => {
+    await free();
+    throw error;
+  });
+  signal?.addEventListener("abort", abortEarly);
+  const response = await send(strictHosts.has(call.url.href) ? undefined : call.askingForUsage())
+    .finally(() => signal?.removeEventListener("abort", abortEarly))
     .catch(async (error: Error) => {
-      await free();
-      throw error;
-    });
-  const response = await send(strictHosts.has(call.url.href) ? undefined : call.askingForUsage()).catch(
-    async (error: Error) => {
       await (chain(error).some(({ code }) => UNSENT.test(`${code}`)) ? free() : end());
       throw error;
-    },
-  );
+    });
   if (!response.ok || !response.body) return (await free(), response);
   if (step) step.isSeen = true;
-  return Object.defineProperty(new Response(relay(response.body, reading, end), response), "url", {
+  return Object.defineProperty(new Response(relay(response.body, reading, end, memo && { signal }), response), "url", {
     value: response.url,
   });
 }
@@ -147,17 +159,21 @@ function relay(
   source: ReadableStream<Uint8Array>,
   reading: Reading,
   end: () => Promise<unknown>,
+  recorded?: { signal?: AbortSignal | null },
 ): ReadableStream<Uint8Array> {
   const [reader, encoder] = [source.getReader(), new TextEncoder()];
   const ready: string[] = [];
   let outcome: { error?: unknown } | undefined;
   let wake: (() => void) | undefined;
+  const signal = recorded?.signal;
+  const leave = (): void => ((outcome ??= { error: signal?.reason }), wake?.());
+  signal?.addEventListener("abort", leave);
   const pump = async (): Promise<void> => {
     for (let isDone = false; !isDone; wake?.()) {
       const { value, done } = await reader.read();
       const passed = reading.feed(value);
       if ((isDone = done) || reading.isOver) await end();
-      if (passed) ready.push(passed);
+      if (passed && !outcome) ready.push(passed);
     }
   };
   const pumped = pump()
@@ -165,7 +181,7 @@ function relay(
       () => ({}),
       async (error: unknown) => (await end().catch(() => undefined), { error }),
     )
-    .then((how) => ((outcome = how), wake?.()));
+    .then((how) => ((outcome ??= how), wake?.(), signal?.removeEventListener("abort", leave)));
   return new ReadableStream(
     {
       async pull(out) {
@@ -175,6 +191,7 @@ function relay(
         else out.close();
       },
       async cancel(reason) {
+        if (recorded && !reading.isWhole) return;
         if (reading.isWhole && !reading.isOver) await atMost(USAGE_WAIT_MS, pumped);
         await Promise.allSettled([reader.cancel(reason), pumped]);
       },

@@ -53,6 +53,16 @@ export function listed(model: string, url?: URL): [string, string] | undefined {
   return undefined;
 }
 
+/** Counts the searches that OpenAI and Google have run. They have a fee, and are not part of the usage. */
+function searches({ output, candidates }: Json): Record<string, number> {
+  const items = (output ?? []) as { type: string; action?: { type: string } }[];
+  const count = (kind: string) =>
+    items.filter(({ type, action }) => type === kind && (action?.type ?? "search") === "search").length;
+  const found = (candidates ?? []) as { groundingMetadata?: { webSearchQueries?: string[] } }[];
+  const isGrounded = found.some((one) => one.groundingMetadata?.webSearchQueries?.length);
+  return { web_searches: count("web_search_call") + Number(isGrounded), storage_searches: count("file_search_call") };
+}
+
 /** The cost of a call, unless its model has no price. An answer has more exact counts. */
 export function dollarsOf(
   model: string,
@@ -77,7 +87,7 @@ export function dollarsOf(
         answer,
         call.api.flavor,
       );
-      return library.calcPrice(usage, name, options)?.total_price;
+      return library.calcPrice({ ...searches(answer), ...usage }, name, options)?.total_price;
     }
   } catch {
     // Another provider of the same API has fewer fields.

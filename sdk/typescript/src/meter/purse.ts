@@ -3,7 +3,7 @@
 //   reserve ─┬─ no budget or limit applies ─▶ no request
 //            ├─ a hold, perhaps after a wait for other holds or a rate limit
 //            └─ a person is asked ─┬─ the call is a step of an adapter ─▶ the task is given back
-//                                  └─ otherwise ─▶ it waits here, so that nothing is repeated
+//                                  └─ otherwise ─▶ it waits here, so that nothing is repeated, and lends its slot
 
 import type { Synod } from "../client/client.js";
 import { FatalError, Refusal, TaskCancelled } from "../errors.js";
@@ -27,11 +27,15 @@ export interface Estimate extends Amounts {
 export class Purse {
   /** Whether an adapter has turned the meter on. */
   isOn = false;
+  /** Whether a call has passed before that. */
+  hasMissed = false;
   readonly reports: Reports;
   /** The steps that have paid for a call of their own; `undefined` for the handler. */
   readonly unrecorded = new Set<Step | undefined>();
   /** Reports that are on their way. */
   sent: Promise<unknown> = Promise.resolve();
+  /** The calls that wait for a person. */
+  private readonly asking = new Set<Reservation>();
   private surplus = 0;
   private readonly unsent: (() => Promise<unknown>)[] = [];
 
@@ -66,6 +70,19 @@ export class Purse {
   heard({ limited }: { limited: boolean }): void {
     // Only a hold ties the usage of a job to its pipeline.
     this.isLimited = limited || this.held?.kind === "job";
+  }
+
+  noteAsking(own: Reservation, asks: boolean): void {
+    const before = Math.sign(this.asking.size);
+    this.asking[asks ? "add" : "delete"](own);
+    const change = Math.sign(this.asking.size) - before;
+    if (change && this.held?.kind === "task") this.held.lend?.(change);
+  }
+
+  /** Says that the cost of a task lacks calls. */
+  reportUnknown(why: string): void {
+    this.client.logger.warn(`the cost of task ${this.held?.id} is unknown: ${why}`);
+    void this.report({}, undefined, { task: this.held?.id, unpriced: true });
   }
 
   /** Waits until no budget is used up. */
@@ -107,8 +124,13 @@ export class Purse {
     await own;
   }
 
-  async flush(): Promise<void> {
+  /** Sends what the code before a call has reported, so that it counts for its hold. */
+  async catchUp(step?: Step): Promise<void> {
     for (const send of this.unsent.splice(0)) await send();
+    if (this.held?.kind !== "task") return;
+    this.held.count({ cost: step?.takeCost() });
+    const usage = this.held.takeUsage();
+    if (usage) await this.report(usage, undefined, { task: this.held.id });
   }
 }
 
@@ -121,6 +143,7 @@ export class Reservation {
   /** @internal */
   isSettled = false;
   private hold?: number;
+  private isPatient = false;
 
   /** @internal */
   constructor(
@@ -139,10 +162,24 @@ export class Reservation {
     signal?.throwIfAborted();
     if (!this.purse.isLimited) return;
     let abort = (): void => undefined;
-    await new Promise<void>((done, fail) => {
-      signal?.addEventListener("abort", (abort = () => (void this.settle({}), fail(signal.reason as Error))));
-      this.ask(leave).then(done, fail);
-    }).finally(() => signal?.removeEventListener("abort", abort));
+    const leaveLine = (): void => this.purse.noteAsking(this, false);
+    const forget = this.purse.held?.atHalt(leaveLine);
+    this.step?.countWaiting(1);
+    try {
+      await new Promise<void>((done, fail) => {
+        // The timeout of a client would use up its retries before a person answers, so it hears of it afterwards.
+        abort = () => (this.isPatient && !this.step?.branch.isDropped ? undefined : done());
+        signal?.addEventListener("abort", abort);
+        this.ask(leave).then(done, fail);
+      });
+    } finally {
+      signal?.removeEventListener("abort", abort);
+      this.step?.countWaiting(-1);
+      leaveLine();
+      forget?.();
+    }
+    if (signal?.aborted) await this.settle({});
+    signal?.throwIfAborted();
   }
 
   private async ask(leave?: (why: string) => Promise<unknown>): Promise<void> {
@@ -152,9 +189,8 @@ export class Reservation {
     } = this;
     const lease = (held?.kind === "task" || held?.kind === "job") &&
       !held.hasReturned && { task: held.id, fence: held.fence };
-    // The hold around this call cannot end before it.
-    const options = { ...lease, covered: callAround().covering?.isSettled === false, ...this.terms, waitMs: WAIT_MS };
-    await purse.flush();
+    const options = { ...lease, within: callAround().covering?.hold, ...this.terms, waitMs: WAIT_MS };
+    await purse.catchUp(this.step);
     while (!this.isSettled && !this.hold) {
       const send = () => client.fleet.reserve(this.estimate, options);
       const { because = "", ...reply } = await (held?.unlessHalted(send) ?? send());
@@ -164,7 +200,8 @@ export class Reservation {
       if (reply.usedUp && !purse.stays && !this.isSettled) await leave?.(because);
       if (reply.asked)
         client.logger.warn(`${held ? `${held.kind} ${held.id}` : "a call"} waits for a person: ${because}`);
-      options.patient ||= reply.asked;
+      options.patient = this.isPatient ||= reply.asked;
+      purse.noteAsking(this, this.isPatient && !this.isSettled);
     }
   }
 

@@ -48,6 +48,7 @@ export class Reports {
   private readonly booked = new Map<string, Required<FinishUsage>>();
   private readonly task: Task | undefined;
   private isOwed = false;
+  private hasReported = false;
   private hasEarlier = false;
 
   constructor(private readonly held?: Held) {
@@ -56,13 +57,15 @@ export class Reports {
 
   /** Returns whether the program reports the cost of a call that has no price. */
   expectCost(): boolean {
-    this.isOwed = true;
-    return reporting.get(this.task?.queue) ?? (hasSource ??= sourceReports());
+    const isExpected = reporting.get(this.task?.queue) ?? (hasSource ??= sourceReports());
+    this.isOwed ||= isExpected;
+    return isExpected;
   }
 
-  /** After the handler has returned. */
-  end(): void {
+  /** After the handler has returned: whether the report that was expected is missing. */
+  end(): boolean {
     if (this.isOwed && !reporting.has(this.task?.queue)) reporting.set(this.task?.queue, false);
+    return this.isOwed && !this.hasReported;
   }
 
   book(path: string, usage: FinishUsage): void {
@@ -80,6 +83,7 @@ export class Reports {
     let own = [...this.booked].filter(([where]) => isInside(where, path));
     // A step of its own keeps a replay from repeating the report.
     if (!own.length && hasAdapter && ![...this.tools].some((tool) => isInside(path, tool))) own = [...this.booked];
+    this.hasReported ||= report.cost > 0;
     if (own.length && report.cost) reporting.set(this.task?.queue, true);
     for (const [, usage] of own)
       for (const name of ["tokens", "cost"] as const) {

@@ -60,6 +60,8 @@ export class Scope {
   readonly calls = new Set<Call>();
   /** The ids of its questions and recorded answers, which are not taken in order. */
   readonly asked = new Set<string>();
+  /** Whether its newest outcome is that of a step. */
+  followsStep = false;
 
   constructor(
     readonly path?: string,

@@ -116,6 +116,7 @@ export class Replay {
 
   deliver(call: Call): void {
     call.scope.seen = Math.max(call.scope.seen, this.ready.get(call)!.order);
+    call.scope.followsStep = this.ready.get(call)!.record.kind === "step";
     call.stage = "delivered";
     this.ready.delete(call);
     call.scope.calls.delete(call);

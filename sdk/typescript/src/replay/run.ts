@@ -14,6 +14,7 @@ import { atMost, sleep, turn } from "../transport/http.js";
 import { StaleError } from "../verbs/errors.js";
 import type { ClaimTask, EmitChunk, StepsOptions, StepsReply } from "../verbs/queue.js";
 import type { Task } from "../worker/task.js";
+import { Between } from "./between.js";
 import { type Call, type Kind, NAME_MAX, type Scope, isBookkeeping } from "./call.js";
 import { Checks } from "./checks.js";
 import type { ErrorClass } from "./failures.js";
@@ -59,6 +60,7 @@ interface Waiter {
 export class Run {
   readonly replay = new Replay();
   readonly checks = new Checks(this);
+  readonly between = new Between(this);
   /** Set until the records of earlier runs are read. */
   loading: Promise<void> | undefined;
   /** Why the run has ended before its handler. */
@@ -267,7 +269,8 @@ export class Run {
   private ask(need: Need): void {
     const { task, replay } = this;
     if (need === "nothing" || (need === "watch" && (!replay.hasNewWaits || this.isBefore(this.nextRequest)))) return;
-    if (need === "release") return void this.endWith((txn) => txn.queue.release(task.id, task.fence));
+    if (need === "release")
+      return void this.endWith(({ queue }) => [this.between.mark(queue), queue.release(task.id, task.fence)]);
     this.checks.waits(need === "suspend");
     if (replay.isOver) return;
     this.poll?.abort();
@@ -288,6 +291,7 @@ export class Run {
       task.gate = this.request;
       for (const step of this.steps) step.abandon();
       if (task.hasUsage || task.questions.hasLoose) this.heard(await task.storeNote(task.note));
+      await this.between.mark(task.holder.queue);
     }
     const reply = await task.holder.queue.suspend(task.id, task.fence, waits, { ordered: true, stay });
     if (reply.state !== "leased") {

@@ -63,6 +63,11 @@ export class Step {
   onAbandon?: () => unknown;
   /** @internal What its calls have reported to the node themselves. */
   settled?: Required<FinishUsage>;
+  /** @internal The step around it. */
+  outer?: Step;
+  /** How many calls inside of it wait for a hold. Its clock stands at `mark` then, or else is behind by that. */
+  private waiting = 0;
+  private mark = 0;
   private usage?: Required<FinishUsage>;
   private controller?: AbortController;
 
@@ -116,6 +121,25 @@ export class Step {
 
   /** Appends output, like `task.emit`. It is withdrawn unless the step is recorded. */
   readonly emit = (data: Payload): void => this.run.emit(data, this);
+
+  /** @internal The time for its timeout. Waiting for a hold does not count. */
+  get clock(): number {
+    return this.waiting ? this.mark : performance.now() - this.mark;
+  }
+
+  /** @internal */
+  countWaiting(change: number): void {
+    const now = this.clock;
+    this.mark = (this.waiting += change) ? now : performance.now() - now;
+    this.outer?.countWaiting(change);
+  }
+
+  /** @internal Takes the cost so far, for a report of its own. */
+  takeCost(): number {
+    const cost = this.usage?.cost ?? 0;
+    if (cost) [this.usage!.cost, this.settled] = [0, addUsage(this.settled ?? nothing(), { cost })];
+    return cost;
+  }
 
   /** @internal */
   get hasCost(): boolean {

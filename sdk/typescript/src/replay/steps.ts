@@ -2,7 +2,7 @@
 
 import { FatalError, RateLimitedError, Refusal, TaskCancelled, UnknownError } from "../errors.js";
 import type { Payload } from "../handle.js";
-import { stepping } from "../transport/blocks.js";
+import { stepAround, stepping } from "../transport/blocks.js";
 import { verdict } from "../values/providers.js";
 import { checkShapes, fitted } from "../values/schema.js";
 import type { StepOptions as Fields } from "../verbs/queue.js";
@@ -15,6 +15,8 @@ import { type Run, checkText, explained } from "./run.js";
 import { Step, type StepOptions, spaceOf } from "./step.js";
 
 const DIGEST_MAX = 64;
+/** The shortest time between two looks at a timeout. */
+const LOOK_MS = 20;
 /** The longest pause between two tries, as a multiple of the first. */
 const PAUSE_MAX = 100;
 /** The default of `body_max_bytes`. A larger result goes to a blob without asking the node first. */
@@ -95,6 +97,11 @@ function failure(run: Run, call: Call, record: Shown, thrown: [unknown] | undefi
   return error;
 }
 
+/** Waits inside of a step until steps may begin. The task is given back for that. */
+async function mayBegin({ run, scope }: Step, name: string): Promise<void> {
+  if (!run.mayBegin) await step(run, run.replay.call(scope, "step", name), () => undefined, {});
+}
+
 function note({ task }: Run, text: string): void {
   if (noted.size < 1_000 && noted.size < noted.add(text).size) task.holder.logger.warn(`task ${task.id}: ${text}`);
 }
@@ -105,6 +112,7 @@ class Tries {
   thrown?: [unknown];
   /** Calls the function where the handler has made the call. */
   private readonly within = stepping();
+  private readonly outer = stepAround();
 
   constructor(
     private readonly run: Run,
@@ -118,7 +126,7 @@ class Tries {
     const space = await spaceOf(run.agent, Boolean(run.claimed.oldKeys) && !call.inside);
     for (let tries = run.replay.records.byId.get(call.id)?.tries ?? 0; call.stage === "running"; tries++) {
       const step = new Step(run, call, space);
-      call.inner = step.scope;
+      [call.inner, step.outer] = [step.scope, this.outer];
       run.steps.add(step);
       try {
         const fields = await this.attempt(step, tries);
@@ -139,6 +147,7 @@ class Tries {
     try {
       const value = await this.within(step, async () => {
         if (tries && terms.retries) await this.pause(step, tries);
+        if (run.between.isUnsent && !call.isFree) await run.between.send().then(() => mayBegin(step, "(budget)"));
         if (run.task.stop !== undefined && run.task.opened?.stays && !call.isFree) await run.task.purse.awaitBudget();
         began = performance.now();
         return this.limited(step);
@@ -160,9 +169,10 @@ class Tries {
   }
 
   /** Waits for the sleep that the node has begun, and then until a step may begin. */
-  private async pause({ run, scope }: Step, tries: number): Promise<void> {
+  private async pause(step: Step, tries: number): Promise<void> {
+    const { run, scope } = step;
     await outcome(run, Object.assign(run.replay.call(scope, "sleep", PAUSE), { terms: { sleep: PAUSE, forMs: 0 } }));
-    if (!run.mayBegin) await step(run, run.replay.call(scope, "step", `(try ${tries + 1})`), () => undefined, {});
+    await mayBegin(step, `(try ${tries + 1})`);
   }
 
   private async limited(step: Step): Promise<unknown> {
@@ -172,13 +182,14 @@ class Tries {
       timeoutMs === undefined
         ? never()
         : new Promise((_, fail) => {
-            timer = setTimeout(
-              () => {
-                fail(new DOMException(`the step \`${step.name}\` took longer than ${timeoutMs} ms`, "TimeoutError"));
-                step.branch.drop();
-              },
-              Math.min(timeoutMs, 2 ** 31 - 1),
-            );
+            const end = step.clock + timeoutMs;
+            const look = (): void => {
+              if (end - step.clock >= 1) return arm(Math.max(end - step.clock, LOOK_MS));
+              fail(new DOMException(`the step \`${step.name}\` took longer than ${timeoutMs} ms`, "TimeoutError"));
+              step.branch.drop();
+            };
+            const arm = (ms: number): void => void (timer = setTimeout(look, Math.min(ms, 2 ** 31 - 1)));
+            arm(timeoutMs);
           });
     step.onAbandon = () => this.run.replay.isOver && clearTimeout(timer);
     try {

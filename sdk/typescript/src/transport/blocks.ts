@@ -85,7 +85,7 @@ export function stepping(): <T>(step: Step, call: () => Promise<T>) => Promise<T
 }
 
 /** Binds a function to the present context. */
-export function here<T>(call: () => T): () => T {
+export function here<Args extends unknown[], T>(call: (...args: Args) => T): (...args: Args) => T {
   return hooks ? hooks.AsyncResource.bind(call) : call;
 }
 

@@ -83,6 +83,8 @@ export class Attempts {
       // An error of a generator is one of the handler.
       if (held instanceof Job && held.fanOut && Symbol.iterator in Object(value))
         value = [...(value as Iterable<unknown>)];
+      if (held.opened?.reports.end())
+        held.opened.reportUnknown("a model without a price was called, and no cost reported; use `meter({ prices })`");
       if (held.opened) await held.opened.sent;
       if (result) await checked(result, value, "result");
       return value;
@@ -101,7 +103,6 @@ export class Attempts {
   private result(held: Held, value: unknown): Result | Failed {
     const { source } = this;
     held.hasReturned = true;
-    held.opened?.reports.end();
     const usage = source.takesUsage ? held.takeUsage() : undefined;
     try {
       const [verb, fields] = source.finish(held, value, usage);

@@ -4,12 +4,13 @@
 //       ▲                                                   │ results gather while a report is on its way
 //       └── fewer tasks came ◀── one request: finish all, and claim as many ◀──┘
 //
-// A slot is free, asked for, or busy, so the worker never holds more than it has slots.
+// A slot is free, asked for, or busy, so the worker never begins more than it has slots.
 // A batch that is refused is sent again result by result, so one bad result fails only its own task.
 
 import type { Synod } from "../client/client.js";
 import { LeaseLostError, Refusal, UnknownError } from "../errors.js";
 import { isFinal } from "../replay/halt.js";
+import { here } from "../transport/blocks.js";
 import { sleep, turn } from "../transport/http.js";
 import { stringify } from "../values/json.js";
 import { ExhaustedError, HeldError, StaleError } from "../verbs/errors.js";
@@ -29,6 +30,8 @@ const BATCH_MAX = 200;
 const BATCH_BYTES = 256 << 10;
 /** How many results that need a request of their own are on their way at a time. */
 const ALONE_MAX = 64;
+/** How many tasks may lend their slots. */
+const LENT_MAX = 1_000;
 /** The shortest pause between two terms of the same worker. */
 const TERM_PAUSE_MS = 1_000;
 
@@ -42,11 +45,12 @@ export class Dispatcher {
   private isClaiming = false;
   private isReporting = false;
   private readonly results: Result[] = [];
-  /** Awards that came while no slot was free. */
+  /** Work that came while no slot was free. */
   private readonly backlog: Held[] = [];
   private readonly singles: (Result | Failed)[] = [];
   private senders = 0;
   private restsUntil = 0;
+  private lenders = 0;
 
   constructor(
     private readonly client: Synod,
@@ -84,7 +88,7 @@ export class Dispatcher {
 
   /** Whether a report should also claim. While a claim waits, there is nothing to get. */
   private get reportClaims(): boolean {
-    return !this.isClaiming && !this.stop.aborted;
+    return !this.isClaiming && !this.stop.aborted && !this.backlog.length && this.free >= 0;
   }
 
   /** Begins to wait for work, if a slot is free. */
@@ -123,12 +127,19 @@ export class Dispatcher {
     await sleep(pause, this.stop).catch(() => undefined);
   }
 
+  /** A task that waits for a person in the middle of a call lends its slot, and goes on without waiting to get it back. */
+  private readonly lend = here((change: number): void => {
+    const before = Math.min(this.lenders, LENT_MAX);
+    this.start([], Math.min((this.lenders += change), LENT_MAX) - before);
+  });
+
   /** Frees the slots that were asked for, and gives them to work. */
   private start(grants: Fields[], asked: number): void {
     this.free += asked;
     for (const grant of grants) {
       const held = this.source.hold(this.client, grant);
       this.restsUntil = 0;
+      held.lend = this.lend;
       this.watch.add(held, grant.until as number);
       this.backlog.push(held);
     }

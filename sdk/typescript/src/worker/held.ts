@@ -40,6 +40,8 @@ export abstract class Held<Body = Payload> {
   onLost?: (error: LeaseLostError) => void;
   /** @internal */
   hasReturned = false;
+  /** @internal Counts it among the tasks that wait for a person in their worker, and so take no slot. */
+  lend?: (change: number) => void;
   /** @internal Its purse, once it has one. */
   opened?: Purse;
   /** @internal Whether a budget or a rate limit may apply to its calls. */
@@ -95,13 +97,18 @@ export abstract class Held<Body = Payload> {
   }
 
   /**
-   * Counts what the work uses, for budgets. It is sent with the next progress note, or at the end.
+   * Counts what the work uses, for budgets. It is sent with its step, before the next one, or at the end.
    *
    * Fractions are rounded up. A cost between 0 and 1 is refused, because it is probably meant in dollars.
    * After calls that the meter has counted, `tokens` and `cost` count only as far as they exceed those.
    */
   used(usage: Amounts): void {
-    this.count(this.opened?.reports.beyond(undefined, usage, this.opened.isOn) ?? usage);
+    this.count(this.unmetered(usage));
+  }
+
+  /** @internal */
+  protected unmetered(usage: Amounts): Amounts {
+    return this.opened?.reports.beyond(undefined, usage, this.opened.isOn) ?? usage;
   }
 
   /**

@@ -33,7 +33,7 @@ import {
 } from "../replay/waits.js";
 import { isBadReply } from "../values/providers.js";
 import { checked } from "../values/schema.js";
-import type { Amounts } from "../values/usage.js";
+import { type Amounts, addUsage, nothing } from "../values/usage.js";
 import type { ClaimTask, ExtendReply, FailOptions } from "../verbs/queue.js";
 import { Held } from "./held.js";
 
@@ -189,7 +189,10 @@ export class Task<Body = Payload> extends Held<Body> {
   override used(usage: Amounts): void {
     const step = this.begun?.current;
     if (step) step.used(usage);
-    else super.used(usage);
+    else {
+      const own = addUsage(nothing(), this.unmetered(usage));
+      if (Object.values(own).some(Boolean) && (this.begun?.between.counts() ?? true)) this.count(own);
+    }
   }
 
   /** @internal */

@@ -10,11 +10,13 @@ from .._meter import prices
 from .._meter.apis import Tokens, assumed_output
 from .._meter.exchange import reservation_for, settle
 from .._meter.libraries import install
-from .._meter.place import ModelStep, Place, model_step
+from .._meter.place import ModelStep, Place, Settings, model_step
 from .._meter.purse import UsedUp
 from .._replay.steps import running
 from .._replay.threads import on_new_thread
 from .._worker.task import Task
+
+Settings.has_adapter = True
 
 _unseen: dict[tuple[str, str], tuple[str, Tokens]] = {}
 """For a queue and an agent: its newest call that the meter has not seen, from which the next is estimated."""
@@ -22,7 +24,11 @@ _unseen: dict[tuple[str, str], tuple[str, Tokens]] = {}
 
 def turn_on(task: Task[Any]) -> None:
     install(imports=False)
-    task._purse.is_on = True
+    purse = task._purse
+    has_missed, purse.has_missed, purse.is_on = purse.has_missed, False, True
+    if has_missed and not purse.reports.expect_cost():
+        Settings.queues.add(task.queue)
+        purse.report_unknown("it has called a model before its first agent; call `synod.meter()` at the start")
 
 
 def count(model: object, input: int, output: int, cached: int = 0) -> None:

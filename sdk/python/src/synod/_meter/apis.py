@@ -24,6 +24,7 @@ _LIMITS = ("max_completion_tokens", "max_output_tokens", "max_tokens", "maxOutpu
 _MEDIA = re.compile(
     rb'(?:;base64,|"data": ?")[\w+/=\\-]{200,}|"(?:url|image_url|file_url|fileUri)": ?"(?:http|gs)|"file_id"'
 )
+_TEXT = re.compile(rb'(?:content|text|delta|thinking|reasoning|arguments|partial_json)": ?"((?:[^"\\]|\\.)*)')
 _EVENT_END = re.compile(rb"\r?\n\r?\n")
 _LAST = ("message_stop", "response.completed", "response.incomplete", "response.failed")
 
@@ -173,12 +174,13 @@ class Reading:
         usage = {**usage, **(usage.get("prompt_tokens_details") or usage.get("input_tokens_details") or {})}
         return Tokens(*(sum(int(usage.get(name) or 0) for name in names.split()) for names in _COUNTS[api]))
 
-    def assumed(self, length: int) -> Tokens:
-        """Return what counts for an answer of this many bytes that lacks its usage."""
+    def assumed(self, content: bytes) -> Tokens:
+        """Return what counts for an answer that lacks its usage."""
         (most, if_lost), so_far = self._request.estimates(), self._reported()
         if self.summary.get("status") in ("queued", "in_progress") and self._request.fields.get("background"):
             return most
-        output = min(if_lost.output, length // 3) if self.is_whole else if_lost.output
+        output = min(if_lost.output, len(content) // 3) if self.is_whole else if_lost.output
+        output = max(output, sum(map(len, _TEXT.findall(content))) // 4)
         return Tokens(max(most.input, so_far.input), output, so_far.cached)
 
     def tokens(self) -> Tokens | None:

@@ -16,6 +16,7 @@ from contextvars import ContextVar
 from typing import Any
 from urllib.parse import urlsplit
 
+from .._errors import FatalError
 from .._replay.steps import Fields, shortened
 from .._transport.http import log
 from .._values.usage import DOLLAR, USAGE_MAX
@@ -24,6 +25,11 @@ from .apis import Reading, Request, Tokens
 from .place import Place, Settings, here
 from .purse import Reservation, UsedUp, covering
 from .recorded import Memo
+
+LATE = (
+    "a model is called by code whose task has ended, such as a loop that tasks share, so no budget can tell who pays; "
+    "make and await each call in the task that pays for it"
+)
 
 is_sending = ContextVar("synod_sending", default=False)
 """Set while a library sends a metered request, perhaps through another library."""
@@ -92,17 +98,27 @@ class Exchange:
     def of(method: str, url: object, body: Callable[[], Any]) -> Exchange | None:
         """Return the exchange for a request, unless that passes untouched."""
         place = here()
-        if method.upper() != "POST" or is_sending.get() or not (place.is_metered if place else Settings.is_on):
+        if method.upper() != "POST" or is_sending.get() or not (place or Settings.is_on):
             return None
         if not (request := Request.of(str(url), body)):
             return None
         if not place:
             counts = "counts only for the worker" if Settings.stray else "is not counted"
-            _warn_once(f"a call of `{request.model}` has no task, and {counts}; use the threads of a pool")
-            place = Place(Settings.stray(), None, None) if Settings.stray else None
-        elif place.held._has_returned:
-            _warn_once("a model call counts for a task that has returned; make each call in the task that pays for it")
-        return place and Exchange(place, request)
+            _warn_once(f"a call of `{request.model}` has no task, and {counts}; make it in the task that pays for it")
+            return Exchange(Place(Settings.stray(), None, None), request) if Settings.stray else None
+        if not place.is_metered:
+            place.held._purse.has_missed = True
+            return None
+        if place.held._has_ended:
+            _warn_once(LATE)
+            if Settings.is_on and place.held._purse.is_limited:
+                raise FatalError(LATE)
+        return Exchange(place, request)
+
+    @property
+    def is_recorded(self) -> bool:
+        """Whether its answer is read to the end, also if the program leaves it: a replay needs a whole one."""
+        return bool(self._memo)
 
     def recorded(self) -> tuple[str, bytes] | None:
         """Return the media type and the content of the answer in an earlier run."""
@@ -157,7 +173,7 @@ class Exchange:
                 return
             self._has_ended, reading = True, self.reading
             content, (model, tokens) = b"".join(self._passed), (self._request.model, reading.tokens())
-            counted = tokens or reading.assumed(len(content))
+            counted = tokens or reading.assumed(content)
             dollars = prices.dollars(model, counted, self._request, tokens and reading.summary)
             try:
                 if self._memo and reading.is_whole and not reading.summary.get("error"):

@@ -13,7 +13,7 @@ from contextlib import suppress
 from typing import Any
 
 from .exchange import Exchange
-from .place import carry_into_pools
+from .place import carry_into_threads
 from .relay import AsyncRelay, Part, Relay, ended, sending, sending_async
 
 _wrapping = threading.Lock()
@@ -22,7 +22,7 @@ _wrapping = threading.Lock()
 def install(*, imports: bool) -> None:
     """Wrap the libraries that are loaded; with `imports`, all that are installed."""
     with _wrapping:
-        carry_into_pools()
+        carry_into_threads()
         for name, wrap in ("httpx", _httpx), ("httpx2", _httpx), ("aiohttp", _aiohttp), ("requests", _requests):
             if imports or name in sys.modules:
                 with suppress(ImportError):

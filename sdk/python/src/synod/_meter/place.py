@@ -1,13 +1,14 @@
-"""Finds the work that a call belongs to, also on the threads of pools."""
+"""Finds the work that a call belongs to, also on other threads."""
 
 from __future__ import annotations
 
 import functools
+import threading
 from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 from contextvars import ContextVar
 from dataclasses import dataclass, field
-from typing import TYPE_CHECKING, Any, NamedTuple
+from typing import TYPE_CHECKING, Any, ClassVar, NamedTuple
 
 from .._replay.steps import Scope, running
 from .apis import Tokens
@@ -20,7 +21,9 @@ if TYPE_CHECKING:
 class Settings:
     """What `synod.meter` has turned on."""
 
-    is_on = replays = False
+    is_on = replays = has_adapter = False
+    queues: ClassVar[set[str]] = set()
+    """Those whose tasks call models before they run an agent, and so are metered from their start."""
     stray: Callable[[], Held] | None = None
     """Makes a stand-in of the newest worker, for a call without a task."""
 
@@ -45,10 +48,13 @@ class Place(NamedTuple):
     held: Held
     step: Scope | None
     model_step: ModelStep | None
+    is_thread: bool = False
+    """Whether the task has only started the thread, which may go on to serve others."""
 
     @property
     def is_metered(self) -> bool:
-        return Settings.is_on or ("_purse" in vars(self.held) and self.held._purse.is_on)
+        own = {} if self.is_thread and self.held._has_ended else vars(self.held)
+        return Settings.is_on or own.get("queue") in Settings.queues or ("_purse" in own and own["_purse"].is_on)
 
 
 model_step: ContextVar[ModelStep | None] = ContextVar("synod_model", default=None)
@@ -59,26 +65,38 @@ def here() -> Place | None:
     return Place(held, held._step(), model_step.get()) if (held := running.get()) else _carried.get()
 
 
+def _carrying(function: Callable[..., Any], *, is_thread: bool = False) -> Callable[..., Any]:
+    """Pass on only the place: with the whole context, the steps of other threads would get other keys."""
+    if not (place := here()) or not place.is_metered:
+        return function
+    outer = covering.get()
+
+    def carried(*args: Any, **named: Any) -> Any:
+        tokens = _carried.set(place._replace(is_thread=is_thread or place.is_thread)), covering.set(outer)
+        try:
+            return function(*args, **named)
+        finally:
+            _carried.reset(tokens[0])
+            covering.reset(tokens[1])
+
+    return carried
+
+
 @functools.cache
-def carry_into_pools() -> None:
-    """Pass on only the place: with the whole context, the steps of a pool's threads would get other keys."""
+def carry_into_threads() -> None:
     pools: Any = ThreadPoolExecutor
-    plain = pools.submit
+    threads: Any = threading.Thread
+    plain_submit, plain_start = pools.submit, threads.start
 
-    @functools.wraps(plain)
+    @functools.wraps(plain_submit)
     def submit(pool: ThreadPoolExecutor, function: Callable[..., Any], /, *args: Any, **named: Any) -> Any:
-        if not (place := here()) or not place.is_metered:
-            return plain(pool, function, *args, **named)
-        outer = covering.get()
+        return plain_submit(pool, _carrying(function), *args, **named)
 
-        def carried() -> Any:
-            tokens = _carried.set(place), covering.set(outer)
-            try:
-                return function(*args, **named)
-            finally:
-                _carried.reset(tokens[0])
-                covering.reset(tokens[1])
+    @functools.wraps(plain_start)
+    def start(thread: Any) -> None:
+        is_pooled = getattr(getattr(thread, "_target", None), "__module__", "") == pools.__module__
+        if here() and not is_pooled and not thread.name.startswith("synod"):
+            thread.run = _carrying(thread.run, is_thread=True)
+        plain_start(thread)
 
-        return plain(pool, carried)
-
-    pools.submit = submit
+    pools.submit, threads.start = submit, start

@@ -4,12 +4,15 @@ from __future__ import annotations
 
 import functools
 import importlib
+from collections import Counter
 from collections.abc import Mapping
 from contextlib import suppress
 from typing import Any
 
 from .._errors import SetupError
 from .apis import Json, Request, Tokens
+
+FEES = {"web_search_call": "web_searches", "file_search_call": "storage_searches"}
 
 _own: dict[str, Mapping[str, float]] = {}
 
@@ -50,6 +53,19 @@ def provider_of(model: str, url: str) -> str | None:
     return listed.provider.id if (listed := _listed(model, url)) else None
 
 
+def _searches(answer: Json) -> Counter[str]:
+    """Count the searches that OpenAI and Google have run. They have a fee, and are not part of the usage."""
+    items = (
+        item for item in answer.get("output") or () if (item.get("action") or {}).get("type", "search") == "search"
+    )
+    grounded = any(
+        (one.get("groundingMetadata") or {}).get("webSearchQueries") for one in answer.get("candidates") or ()
+    )
+    return Counter(FEES[item["type"]] for item in items if item.get("type") in FEES) + Counter(
+        web_searches=int(grounded)
+    )
+
+
 def dollars(model: str, tokens: Tokens, request: Request | None = None, answer: Json | None = None) -> float | None:
     """Return the cost of a call, or `None` if its model has no price. An answer has more exact counts."""
     about, url = answer or (request.fields if request else {}), request.url if request else ""
@@ -67,8 +83,9 @@ def dollars(model: str, tokens: Tokens, request: Request | None = None, answer: 
 
     if request and answer:
         counts = {name: answer.get(name) for name in ("usage", "usageMetadata")}
-        with suppress(LookupError, ValueError):
+        with suppress(LookupError, ValueError, AttributeError):
             api = request.api
-            return priced(_library().extract_usage(counts, provider_id=api.provider, api_flavor=api.flavor).usage)
+            usage = _library().extract_usage(counts, provider_id=api.provider, api_flavor=api.flavor).usage
+            return priced(usage + _library().Usage(**_searches(answer)))
     cached = min(tokens.cached, tokens.input)
     return priced(_library().Usage(input_tokens=tokens.input, output_tokens=tokens.output, cache_read_tokens=cached))

@@ -3,7 +3,7 @@
 reserve ─┬─ no budget or limit applies ─▶ no request
          ├─ a hold, perhaps after a wait for other holds or a rate limit
          └─ a person is asked ─┬─ the call is a step of an adapter ─▶ the task is given back
-                               └─ otherwise ─▶ it waits here, so that nothing is repeated
+                               └─ otherwise ─▶ it waits here, so that nothing is repeated, and lends its slot
 """
 
 from __future__ import annotations
@@ -50,9 +50,15 @@ class Purse:
         self.held, self.lock, self.reports = held, threading.Lock(), Reports(held)
         self.is_on = False
         """Whether an adapter has turned the meter on."""
+        self.has_missed = False
+        """Whether a call has passed before that."""
         self.is_limited = held._is_limited
+        self._waiting: dict[Reservation, bool] = {}
+        """The calls in line, and whether a person has to decide."""
         self.unrecorded: set[Scope | None] = set()
         """The steps that have paid for a call of their own; `None` for the function."""
+        self.stale: str | None = None
+        """Why a call has found the lease ended."""
         self._surplus = 0.0
         self._unsent: list[Fields] = []
 
@@ -70,6 +76,36 @@ class Purse:
             self._surplus = (whole := max(math.ceil(round(exact, 6)), 0)) - exact
         return whole
 
+    def note_wait(self, own: Reservation, *, waits: bool = True, for_person: bool = False) -> None:
+        """Stop the clocks of the steps around a call that waits, or let them go on."""
+        with self.lock:
+            count, has_lent = len(self._waiting), any(self._waiting.values())
+            self._waiting.pop(own, None)
+            if waits and not own._is_settled:
+                self._waiting[own] = for_person
+            if own._step:
+                own._step.count_waiting(len(self._waiting) - count)
+            if (change := any(self._waiting.values()) - has_lent) and self.held._kind == "task" and self.held._lend:
+                self.held._lend(change)
+
+    def catch_up(self, step: Scope | None) -> None:
+        """Send what the code before a call has reported, so that it counts for its hold."""
+        held = self.held
+        if held._kind != "task":
+            return
+        with self.lock, held._usage_lock:
+            usage, held._usage = held._usage, Counter()
+            if step and step.usage and (cost := step.usage.pop("cost", 0)):
+                usage["cost"] += cost
+                step.settled = (step.settled or Counter()) + Counter(cost=cost)
+        if +usage:
+            self.flush({"usage": +usage, "task": held.id})
+
+    def report_unknown(self, why: str) -> None:
+        """Say that the cost of a task lacks calls."""
+        log.warning("the cost of task %s is unknown: %s", self.held.id, why)
+        self.flush({"usage": {}, "task": self.held.id, "unpriced": True})
+
     def replies(self, fields: Fields) -> Iterator[Fields]:
         """Ask for a hold again and again."""
         held, fields = self.held, {**fields, "wait_ms": WAIT_MS}
@@ -80,6 +116,7 @@ class Purse:
             try:
                 reply = held._client._send("fleet/reserve", fields)
             except StaleError as stale:
+                self.stale = stale.detail
                 raise LeaseLostError(stale.detail) from None
             if reply["ended"]:
                 raise (TaskCancelled if held._kind == "task" else FatalError)(reply["because"])
@@ -96,7 +133,7 @@ class Purse:
     def await_budget(self) -> None:
         """Wait until no budget is used up."""
         self.is_limited = True
-        with Reservation(self, None, {}, covered=True):
+        with Reservation(self, self.held._step(), {}, covered=True):
             self.held.stop = None
 
     def flush(self, *reports: Fields) -> None:
@@ -132,19 +169,25 @@ class Reservation:
         purse, outer = self._purse, covering.get()
         if not purse.is_limited:
             return
-        # The holds around this call, and those of an event loop that it blocks, cannot end before it.
-        is_covered = bool(outer and not outer._is_settled)
-        with suppress(RuntimeError):
-            is_covered |= asyncio.get_running_loop() in _awaited.copy().values()
-        for reply in purse.replies({"usage": self._estimate, "covered": is_covered, **self._terms}):
-            with purse.lock:
-                self._hold, is_withdrawn = reply.get("hold"), self._is_settled
-            if is_withdrawn and self._hold:
-                purse.flush({"usage": {}, "hold": self._hold})
-            if is_withdrawn or self._hold:
-                return
-            if reply["used_up"] and leaves and not purse.stays:
-                raise UsedUp(reply["because"])
+        terms = {"usage": self._estimate, "within": outer and outer._hold, **self._terms}
+        with suppress(RuntimeError):  # The holds of an event loop that this call blocks cannot end before it.
+            terms.setdefault("covered", asyncio.get_running_loop() in _awaited.copy().values())
+        purse.catch_up(self._step)
+        purse.note_wait(self)
+        try:
+            for reply in purse.replies(terms):
+                with purse.lock:
+                    self._hold, is_withdrawn = reply.get("hold"), self._is_settled
+                if is_withdrawn and self._hold:
+                    purse.flush({"usage": {}, "hold": self._hold})
+                if is_withdrawn or self._hold:
+                    return
+                if reply["used_up"] and leaves and not purse.stays:
+                    raise UsedUp(reply["because"])
+                if reply["asked"]:
+                    purse.note_wait(self, for_person=True)
+        finally:
+            purse.note_wait(self, waits=False)
 
     async def _awaiting(self, reserve: Callable[[], T]) -> T:
         """Call a function that reserves. After a cancel, its hold is freed."""
@@ -167,6 +210,7 @@ class Reservation:
             if step:
                 step.settled = (step.settled or Counter()) + Counter(usage)
         _awaited.pop(self, None)
+        purse.note_wait(self, waits=False)
         if hold:
             purse.flush({"usage": usage, "hold": hold, **marks})
         elif usage:

@@ -104,6 +104,8 @@ class Relay:
         return iter(self)
 
     def close(self) -> None:
+        if self._exchange.is_recorded and not self._exchange.reading.is_whole:
+            return
         if self._exchange.reading.is_whole and not self._exchange.reading.is_over:
             wait([self._pump], USAGE_WAIT)
         self._is_closed = True
@@ -157,6 +159,8 @@ class AsyncRelay:
             self._pump.get_loop().call_later(USAGE_WAIT if reading.is_whole else 0, self._pump.cancel)
 
     async def aclose(self) -> None:
+        if self._exchange.is_recorded and not self._exchange.reading.is_whole:
+            return
         self.abandon()
         if not self._pump.done() and not self._exchange.reading.is_over:
             await asyncio.wait([self._pump])

@@ -49,13 +49,16 @@ class Reports:
 
     def expect_cost(self) -> bool:
         """Return whether the program reports the cost of a call that has no price."""
-        self._is_owed = True
-        return _reporting[self._queue] if self._queue in _reporting else _source_reports()
+        is_expected = _reporting[self._queue] if self._queue in _reporting else _source_reports()
+        self._is_owed |= is_expected
+        return is_expected
 
-    def end(self) -> None:
-        """After the function has returned."""
-        if self._is_owed and not self._has_reported:
+    def end(self) -> bool:
+        """After the function has returned: whether the report that was expected is missing."""
+        is_missing = self._is_owed and not self._has_reported
+        if is_missing:
             _reporting.setdefault(self._queue, False)
+        return is_missing
 
     def book(self, step: Scope | None, usage: Fields) -> None:
         self._booked[step.path if step else ""].update(usage)
@@ -72,8 +75,9 @@ class Reports:
         # A step of its own keeps a replay from repeating the report.
         if not own and has_adapter and not any(f"{path}/".startswith(f"{tool}/") for tool in self.tools.copy()):
             own = list(booked.values())
+        self._has_reported |= report["cost"] > 0
         if own and report["cost"]:
-            self._has_reported = _reporting[self._queue] = True
+            _reporting[self._queue] = True
         for usage in own:
             usage.subtract(common := usage & report)
             report -= common

@@ -109,6 +109,10 @@ async def _try(run: Run, call: Call, function: Callable[[], Any], options: Optio
         if tries and options.retries:
             await _pause(run, tries)
             began = time.monotonic()
+        if run.between.is_unsent and not call.is_free:
+            await run.blocking(run.send_usage)
+            if not run.may_begin():
+                await step(run, run.call("step", "(budget)"), type(None), Options())
         if run.task.stop and run.stays and not call.is_free:
             await run.blocking(run.task._purse.await_budget)
         value = await run.apply(scope, function, options.timeout, left + 1)

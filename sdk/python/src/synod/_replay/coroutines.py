@@ -344,7 +344,7 @@ class OrderedRun(Run):
             thread = self._loop.run_in_executor(
                 self.task._async_client._threads, contextvars.copy_context().run, function
             )
-            if timeout is not None and not await self._ends_within(thread, timeout * tries):
+            if timeout is not None and not await self._ends_within(scope, thread, timeout * tries):
                 raise OverdueError(is_last=True)
             if not inspect.isawaitable(value := await thread):
                 return value
@@ -352,7 +352,9 @@ class OrderedRun(Run):
         if scope.call and scope.call.stage is Stage.WITHDRAWN:
             self.drop([scope.call])
         try:
-            if timeout is not None and not await self._ends_within(value := asyncio.ensure_future(value), timeout):
+            if timeout is not None and not await self._ends_within(
+                scope, value := asyncio.ensure_future(value), timeout
+            ):
                 raise OverdueError(is_last=False)
             return await value
         finally:
@@ -360,15 +362,18 @@ class OrderedRun(Run):
             if timeout is not None:
                 value.cancel()
 
-    async def _ends_within(self, future: asyncio.Future[Any], seconds: float) -> bool:
+    async def _ends_within(self, scope: Scope, future: asyncio.Future[Any], seconds: float) -> bool:
         """Wait with a timer that is not one of the program."""
-        over = self._loop.create_future()
-        timer = self._loop.call_later(seconds, over.set_result, None, context=self._own)
-        try:
-            await asyncio.wait([future, over], return_when=asyncio.FIRST_COMPLETED)
-        finally:
-            timer.cancel()
-        return future.done()
+        for span in scope.spans(seconds):
+            over = self._loop.create_future()
+            timer = self._loop.call_later(span, over.set_result, None, context=self._own)
+            try:
+                await asyncio.wait([future, over], return_when=asyncio.FIRST_COMPLETED)
+            finally:
+                timer.cancel()
+            if future.done():
+                return True
+        return False
 
     async def write(self, send: Callable[[], Any]) -> Any:
         # A signal that a request takes must be the next outcome.

@@ -138,6 +138,7 @@ class Replay:
         number, record = self.ready.pop(call)
         call.stage, call.scope.seen = Stage.DELIVERED, max(call.scope.seen, number)
         del call.scope.calls[call]
+        call.scope.follows_step = record["kind"] == "step"
         return record
 
     def begin(self, call: Call) -> None:

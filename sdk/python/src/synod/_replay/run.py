@@ -13,7 +13,7 @@ from dataclasses import dataclass, field
 from types import FrameType
 from typing import TYPE_CHECKING, Any, NoReturn, TypeVar
 
-from .._errors import Refusal, is_final
+from .._errors import Refusal, SynodError, is_final
 from .._record import encoded
 from .._transport.http import log
 from .._transport.io import Blocking
@@ -23,6 +23,7 @@ from .._values.providers import chain
 from .._values.reason import members
 from ..verbs.errors import StaleError
 from . import cleanups, questions
+from .between import Between
 from .machine import Need, Phase, Replay
 from .output import Output
 from .records import Records, repetition_of
@@ -66,6 +67,7 @@ class Run:
         earlier, about = self.read() if claimed.steps else ([], {})
         self.records = Records(earlier)
         self.replay = Replay(task, self.records, is_ordered=self.is_ordered)
+        self.between = Between(self.replay)
         self.output = Output(self._emit, claimed.emitted or 0)
         self.changed = threading.Condition()
         """Guards the machine against threads."""
@@ -304,6 +306,15 @@ class Run:
     def _emit(self, chunks: list[Fields]) -> None:
         self._tell("emit", "emit output", chunks=chunks)
 
+    def send_usage(self) -> None:
+        """Send what was used outside of steps, and block."""
+        self.between.is_unsent = False
+        with suppress(SynodError), self.task._report() as usage:  # The next report has it.
+            if usage:
+                self._tell(
+                    "progress", "report usage", **encoded({"note": self.task._stored(self.task.note)}), usage=usage
+                )
+
     def store(self, key: Key, result: Any) -> None:
         """Record JSON that no call waits for, and block."""
         if not self.replay.is_over:
@@ -332,6 +343,8 @@ class Run:
             if call.inner and call.inner.usage:  # A step around a wait may never be recorded.
                 self.task._count(call.inner.usage)
                 call.inner.usage = None
+        if need is not Need.WATCH and (mark := self.between.mark()):
+            self.last_words.append(self.command("step", **mark))
         return None if self.is_over else Request(need, self.replay.terms(), self.records.highest)
 
     def check_waits(self) -> None:

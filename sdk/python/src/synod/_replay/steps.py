@@ -5,9 +5,10 @@ from __future__ import annotations
 import datetime
 import hashlib
 import json
+import time
 import zlib
 from collections import Counter
-from collections.abc import Callable, Coroutine, Sequence
+from collections.abc import Callable, Coroutine, Iterator, Sequence
 from contextvars import ContextVar
 from dataclasses import dataclass, field
 from decimal import Decimal
@@ -91,6 +92,27 @@ class Scope:
     has_ended: bool = False
     is_cut_off: bool = False
     """Whether it was interrupted, so that what it returns or raises is no outcome."""
+    follows_step: bool = False
+    """Whether its newest outcome is that of a step."""
+    line: tuple[int, float] = (0, 0.0)
+    """How many calls inside of it wait for a hold. Its clock stands at this time then, or else is behind by it."""
+
+    def _clock(self) -> float:
+        waiting, mark = self.line
+        return mark if waiting else time.monotonic() - mark
+
+    def count_waiting(self, change: int) -> None:
+        now, waiting = self._clock(), self.line[0] + change
+        self.line = waiting, now if waiting else time.monotonic() - now
+        if self.call:
+            self.call.scope.count_waiting(change)
+
+    def spans(self, timeout: float) -> Iterator[float]:
+        """Give times to wait until a timeout has passed. Waiting for a hold does not count."""
+        end = self._clock() + timeout
+        yield timeout
+        while (left := end - self._clock()) > 0:
+            yield max(left, 0.05)
 
     @property
     def path(self) -> str:

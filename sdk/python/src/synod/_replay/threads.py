@@ -144,7 +144,8 @@ class ThreadedRun(Run):
 
     async def apply(self, scope: Scope, function: Callable[[], Any], timeout: float | None, tries: int) -> Any:
         if timeout is not None:
-            if not wait([future := on_new_thread(function)], timeout * tries).done:
+            future = on_new_thread(function)
+            if not any(wait([future], span).done for span in scope.spans(timeout * tries)):
                 raise OverdueError(is_last=True)
             function = future.result
         if inspect.iscoroutine(value := function()):

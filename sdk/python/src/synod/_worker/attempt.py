@@ -24,6 +24,7 @@ from typing import Any
 
 from .._client.blocking import Client
 from .._errors import FatalError, Fault, OutageError, RateLimitedError, Refusal, SynodError
+from .._meter.libraries import install
 from .._meter.place import Settings
 from .._replay.sets import order_asyncio
 from .._replay.steps import Suspended, TaskCancelled, running
@@ -82,6 +83,8 @@ class Attempts:
         self._loop, self._ended = loop, ended
         if isinstance(self._source, Tasks):
             order_asyncio()
+            if Settings.has_adapter:
+                install(imports=False)
 
     def start(self, held: Held) -> None:
         """Call the function. There are as many threads as calls have run at the same time."""
@@ -199,11 +202,15 @@ class Attempts:
             held._end(error)
         except BaseException as asked:
             error = asked
+        held._has_ended, held._has_returned, purse = True, error is None, held.__dict__.get("_purse")
         if error is not None:
+            if purse and purse.stale and not held.lost:
+                held.lost, held._interrupt.why = True, purse.stale
             return Result(held, error=error)
-        held._has_returned = True
-        if purse := held.__dict__.get("_purse"):
-            purse.reports.end()
+        if purse and purse.reports.end():
+            purse.report_unknown(
+                "a model without a price was called, and no cost reported; use `synod.meter(prices=…)`"
+            )
         source = self._source
         try:
             value = self._shapes.write_result(value)

@@ -4,13 +4,15 @@
         ▲                                                   │ results gather while a report is on its way
         └── fewer tasks came ◀── one request: finish all, and claim as many ◀──┘
 
-A slot is free, asked for, or busy, so the worker never holds more than it has slots.
+A slot is free, asked for, or busy, so the worker never begins more than it has slots.
+A task that waits for a person in the middle of a call lends its slot, and goes on without waiting to get it back.
 A batch that is refused is sent again result by result, so one bad result fails only its own task.
 """
 
 from __future__ import annotations
 
 import asyncio
+import contextvars
 import time
 from collections import deque
 from collections.abc import Callable, Coroutine, Sequence
@@ -40,6 +42,8 @@ BATCH_BYTES = 256 << 10
 """The most results in one request, and their size."""
 ALONE_MAX = 64
 """How many results that need a request of their own are on their way at a time."""
+LENT_MAX = 1_000
+"""How many tasks may lend their slots."""
 UNREAD = "task %s has ended with signals that it has not received; see `synod why %s`, and the option `restart_unread`"
 TERM_PAUSE = 1.0
 """The shortest pause between two terms of the same worker, in seconds."""
@@ -61,7 +65,7 @@ class Rest:
 
 
 class Dispatcher:
-    """Gets work for the slots of a worker, and reports it. Only `stop`, `lose` and `watch` are for other threads."""
+    """Gets work for the slots of a worker, and reports it. Only `stop`, `lend` and `watch` are for other threads."""
 
     def __init__(
         self,
@@ -84,7 +88,8 @@ class Dispatcher:
         self._is_claiming = self._is_reporting = False
         self._results: deque[Result] = deque()
         self._backlog: deque[Held] = deque()
-        """Awards that came while no slot was free."""
+        """Work that came while no slot was free."""
+        self._lenders, self._context = 0, contextvars.copy_context()
         self._alone = asyncio.Semaphore(ALONE_MAX)
         self._tasks: set[asyncio.Task[None]] = set()
         self._recorder = Recorder(client, loop, self.watch.held, self._spawn)
@@ -96,6 +101,16 @@ class Dispatcher:
         self._attempts.is_stopping = True
         for held in self.watch.held.copy():
             held._is_stopping = True
+
+    def lend(self, change: int) -> None:
+        """Count tasks that lend their slots."""
+
+        def count() -> None:
+            before, self._lenders = self._lenders, self._lenders + change
+            self._start((), min(self._lenders, LENT_MAX) - min(before, LENT_MAX))
+
+        with suppress(RuntimeError):  # The loop is closed.
+            self._loop.call_soon_threadsafe(count, context=self._context)
 
     def cancel(self) -> None:
         """End all requests that still wait for the node."""
@@ -160,6 +175,7 @@ class Dispatcher:
             self._backlog.append(held := self._source.hold(self._for_work, grant))
             if not grant.get("trace"):  # A request has one trace.
                 held._recorder = self._recorder
+            held._lend = self.lend
             self.watch.add(held, grant["until"])
         if grants:
             self.presence.note_work()
@@ -195,7 +211,7 @@ class Dispatcher:
 
     def _wants_more(self) -> bool:
         """Whether a report should also claim. While a claim waits, there is nothing to get."""
-        return not self._is_claiming and not self._claims.cancelled
+        return not (self._is_claiming or self._claims.cancelled or self._backlog) and self._free >= 0
 
     async def _exchange(self, batch: list[Result]) -> tuple[Sequence[dict[str, Any]], Sequence[Result]]:
         """Report results in one request. Return new work, and the results that have to be sent alone."""
@@ -258,7 +274,7 @@ class Dispatcher:
             await self._explain(held, str(error))
         except SynodError as error:
             if isinstance(error, Refusal):
-                held.used(**result.usage or {})
+                held._count(result.usage or {})
             held._final = error if is_final(error) else None
             await self._attempts.report(held, error, is_released=False)
         else:

@@ -10,7 +10,7 @@ import asyncio
 import base64
 import threading
 from collections import Counter
-from collections.abc import Iterator, Mapping
+from collections.abc import Callable, Iterator, Mapping
 from contextlib import contextmanager
 from typing import TYPE_CHECKING, Any, Generic, TypeVar
 
@@ -50,8 +50,11 @@ class Held(Generic[Body]):
     _kind = "task"
     _recorder: Recorder | None = None
     """Sends its steps together with those of other tasks."""
+    _lend: Callable[[int], None] | None = None
+    """Counts it among the tasks that wait for a person in their worker, and so take no slot."""
     _is_stopping = _is_parked = False
-    _has_returned = False
+    _has_ended = _has_returned = False
+    """Whether its function has."""
     _is_limited = True
     """Whether a budget or a rate limit may apply to its calls."""
     _needs_run = False
@@ -114,7 +117,7 @@ class Held(Generic[Body]):
     def used(
         self, *, tokens: float = 0, cost: float = 0, seconds: float = 0, calls: float = 0, dollars: float = 0
     ) -> None:
-        """Count what the work uses, for budgets. It is sent with its step, the next note, or at the end.
+        """Count what the work uses, for budgets. It is sent with its step, before the next one, or at the end.
 
         Fractions are rounded up. A cost between 0 and 1 is refused, because it is probably meant in dollars.
         After calls that the meter has counted, `tokens` and `cost` count only as far as they exceed those.
@@ -130,7 +133,12 @@ class Held(Generic[Body]):
         if purse := vars(self).get("_purse"):
             with purse.lock:
                 usage = purse.reports.beyond(step, usage, has_adapter=purse.is_on)
-        self._count(usage + amounts(dollars=dollars) if dollars else usage, step)
+        usage = usage + amounts(dollars=dollars) if dollars else usage
+        if usage and not step and (run := vars(self).get("_run")):
+            with run.changed:
+                if not run.between.counts():
+                    return
+        self._count(usage, step)
 
     def reserve(
         self,

@@ -1,0 +1,141 @@
+"""Shapes of programs that must neither exceed a budget nor pay twice."""
+
+import asyncio
+import threading
+from concurrent.futures import Future
+from contextlib import suppress
+from typing import Any
+
+import pytest
+from billing import Billing, account, question
+from pydantic_ai import Agent
+from test_meter import CHAT, billing, call, fields, parts, ran
+from workers import working
+
+import synod
+from synod import AsyncTask, Client, Task
+from synod._meter import reports
+from synod.pydantic_ai import Durability
+
+__all__ = ["billing"]
+
+
+def on_threads(count: int) -> None:
+    def quietly() -> None:
+        with suppress(synod.SynodError, synod.FatalError, synod.LeaseLostError):
+            call()
+
+    for thread in [thread for _ in range(count) if not (thread := threading.Thread(target=quietly)).start()]:
+        thread.join()
+
+
+def inside_of_a_reservation(task: Task) -> None:
+    with task.reserve(dollars=0.001):
+        on_threads(20)
+
+
+def with_reports(task: Task) -> None:
+    for _ in range(20):
+        call()
+        task.used(dollars=0.009)
+
+
+@pytest.mark.parametrize(
+    ("work", "calls"), [(lambda _: on_threads(20), 5), (inside_of_a_reservation, 5), (with_reports, 2)]
+)
+def test_the_budget_holds(client: Client, billing: Billing, work: Any, calls: int) -> None:
+    synod.meter()
+    with working(client, lambda task: task.step("all", work, task)):
+        task = client.queue.push("work", budget=0.03, unattended=True).task
+        assert (client.queue.await_(task, wait_ms=60_000).state, len(billing.bill)) == ("cancelled", calls)
+
+
+def test_a_report_after_a_step_stops_the_next_one_and_counts_once(client: Client) -> None:
+    made = []
+
+    async def handler(task: AsyncTask) -> None:
+        for n in range(5):
+            await task.step("search", made.append, n)
+            task.used(dollars=0.01)
+            if n in (0, 4):
+                await task.sleep("pause", 0.1)
+
+    with working(client, handler):
+        task = client.queue.push("work", budget=0.03).task
+        asked = question(client)
+        assert made == [0, 1, 2]
+        client.queue.answer(asked.task, "yes")
+        assert client.queue.await_(task, wait_ms=60_000).state == "done"
+    assert (len(made), account(client, "task", task).total.dollars) == (5, 0.05)
+
+
+def test_a_customer_without_money_takes_no_slot(client: Client, billing: Billing) -> None:
+    synod.meter()
+    client.fleet.budget("account", "ada", cost="$0.01")
+    with working(client, lambda _: [call().text for _ in range(3)]):
+        first, second = (client.queue.push("work", account=name).task for name in ("ada", "bob"))
+        assert client.queue.await_(second, wait_ms=60_000).state == "done"
+        client.queue.answer(question(client).task, "yes")
+        for task in first, client.queue.push("work").task:
+            assert client.queue.await_(task, wait_ms=60_000).state == "done"
+    assert len(billing.bill) == 9
+
+
+@pytest.mark.parametrize("is_async", [False, True])
+def test_waiting_for_a_hold_does_not_count_for_a_timeout(client: Client, billing: Billing, is_async: bool) -> None:
+    client.queue.limit("shop", key=True, requests=1, per_ms=4_000)
+
+    def search(task: Task) -> None:
+        with task.reserve(calls=1), task.reserve(calls=1):
+            pass
+
+    def handler(task: Task) -> Any:
+        return task.with_options(timeout=3).step("search", search, task)
+
+    async def awaiting(task: Any) -> None:
+        await handler(task)
+
+    assert ran(client, awaiting if is_async else handler, rate_key="shop").total.calls == 2
+
+
+def test_a_loop_that_outlives_its_task_gets_an_error(client: Client, billing: Billing) -> None:
+    synod.meter()
+    has_ended, got = threading.Event(), Future[Exception]()
+
+    def loop() -> None:
+        has_ended.wait()
+        with pytest.raises(synod.FatalError) as raised:
+            call()
+        got.set_result(raised.value)
+
+    ran(client, lambda _: (call().text, threading.Thread(target=loop).start()))
+    has_ended.set()
+    assert ("whose task has ended" in str(got.result(60)), len(billing.bill)) == (True, 1)
+
+
+def test_a_call_before_the_first_agent_is_unknown_once_and_then_metered(client: Client, billing: Billing) -> None:
+    agent, reports._reporting["work"] = Agent("openai-chat:gpt-4o", name="a", capabilities=[Durability()]), False
+
+    async def handler(_: AsyncTask) -> None:
+        await asyncio.to_thread(call)
+        await agent.run("JOB<a 0>")
+
+    first, second = ran(client, handler), ran(client, handler)
+    assert (first.unpriced, second.unpriced, second.total.cost) == (1, None, billing.paid() // 2)
+
+
+def test_a_missing_report_leaves_the_cost_unknown(client: Client, billing: Billing) -> None:
+    agent, reports._reporting["work"] = Agent("openai-chat:mine", name="a", capabilities=[Durability()]), True
+    assert ran(client, lambda _: agent.run_sync("JOB<a 0>").output).unpriced == 1
+
+
+def test_a_recorded_stream_that_is_left_early_is_paid_once(client: Client, billing: Billing) -> None:
+    synod.meter(replay=True)
+
+    async def handler(task: AsyncTask) -> None:
+        await anext(left := parts("blocking httpx", billing.url + CHAT, fields("stall", stream=True)))
+        await left.aclose()
+        billing.goes_on.set()
+        await task.sleep("pause", 0.5)
+
+    assert (ran(client, handler).estimated, len(billing.bill)) == (None, 1)
