@@ -181,7 +181,7 @@ test("a call that waits for a person takes no slot, and one retry of its client"
 test("waiting for a hold does not count for a timeout", async (context) => {
   const { synod } = connect();
   const { task } = await synod.queue.push("work", null, { attemptsMax: 1 });
-  await synod.queue.limit("work", { requests: 1, perMs: 4_000 });
+  await synod.queue.limit("work", undefined, { requests: 1, perMs: 4_000 });
   working(context, synod, async (task) => {
     const search = () => task.step("search", () => task.reserve({ calls: 1 }, () => 1));
     await search();

@@ -130,7 +130,8 @@ export class Step {
   /** @internal */
   countWaiting(change: number): void {
     const now = this.clock;
-    this.mark = (this.waiting += change) ? now : performance.now() - now;
+    this.waiting += change;
+    this.mark = this.waiting ? now : performance.now() - now;
     this.outer?.countWaiting(change);
   }
 
