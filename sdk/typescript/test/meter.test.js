@@ -155,13 +155,17 @@ test("a report after a step stops the next one, and counts once", async (context
     for (let n = 0; n < 5; n++) {
       await task.step("search", () => bill++);
       task.used({ dollars: 0.01 });
-      if (n % 4 === 0) await task.sleep("pause", 100);
+      if (n % 4 === 0) await task.ask("Go on?");
     }
   });
   const { task } = await synod.queue.push("work", null, { budget: 0.03 });
-  const asked = await question(synod);
-  assert.equal(bill, 3);
-  await synod.queue.answer(asked, "yes");
+  const bills = [];
+  for await (const { data } of synod.events({ after: "0", event: "queue.parked" })) {
+    bills.push(bill);
+    await synod.queue.answer(Number(data.task), "yes");
+    if (bills.at(-1) === 5) break;
+  }
+  assert.deepEqual(bills, [1, 3, 5]);
   assert.deepEqual([dollars((await ended(synod, task)).usage), bill], [0.05, 5]);
 });
 
@@ -200,12 +204,37 @@ test("a loop that outlives its task gets an error", async (context) => {
 test("a recorded stream that is left early is paid once", async (context) => {
   meter({ replay: true });
   context.after(() => meter({ replay: false }));
-  const { state, estimated } = await ran(context, async (task) => {
+  const { synod } = connect();
+  working(context, synod, async (task) => {
     const leaving = new AbortController();
     await (await call({ stream: true }, fetch, undefined, { signal: leaving.signal })).body?.cancel();
     leaving.abort();
     goesOn.open();
-    await task.sleep("pause", 500);
+    await task.ask("Go on?");
   });
+  const { task } = await synod.queue.push("work", null, { budget: 1 });
+  await synod.queue.answer(await question(synod), "yes");
+  const { state } = await ended(synod, task);
+  const { estimated } = (await synod.fleet.spent("task", `${task}`)).accounts[0] ?? {};
   assert.deepEqual([state, estimated, bill], ["done", undefined, 600]);
+});
+
+test("work inside of a reservation is part of its estimate", async (context) => {
+  const { total } = await ran(context, (task) => task.reserve({ dollars: 0.1 }, () => (task.used({ dollars: 0.05 }), think())));
+  assert.equal(dollars(total), 0.1);
+});
+
+test("the cost of a reservation so far counts for a call inside of it", async (context) => {
+  const { state } = await ran(context, (task) => task.reserve({ dollars: 1 }, ({ used }) => (used({ dollars: 1 }), think())));
+  assert.deepEqual([state, bill], ["cancelled", 0]);
+});
+
+test("an approval is not taken for another reply", async (context) => {
+  meter({ replay: true });
+  context.after(() => meter({ replay: false }));
+  const { synod } = connect();
+  working(context, synod, async (task) => [await (await call({ messages: task.fence })).json(), await task.ask("Send it?")]);
+  const { task } = await synod.queue.push("work");
+  await synod.queue.answer(await question(synod), "yes");
+  assert.match(`${(await ended(synod, task)).history.at(-1)?.reason}`, /is about another reply/);
 });

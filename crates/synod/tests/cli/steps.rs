@@ -54,6 +54,10 @@ fn a_script_with_five_subtasks_a_crash_and_an_approval_makes_seven_calls() {
 
 #[test]
 fn a_loop_stops_within_one_step_of_its_budget() {
+    ["1", "yes"].into_iter().for_each(stop_and_go_on);
+}
+
+fn stop_and_go_on(answer: &str) {
     let house = House::open();
     let task = push(&house);
     house.ask(&format!("fleet budget task {task} --calls 3"));
@@ -63,7 +67,7 @@ fn a_loop_stops_within_one_step_of_its_budget() {
     assert_eq!(house.lines("calls"), ["1", "2", "3"]);
     let question = house.ask("queue list fleet --state parked")["tasks"][0]["task"].to_string();
     assert!(house.run(&["why", &task]).out.contains(&format!("synod answer {question} yes")));
-    assert_eq!(house.run(&["answer", &question, "yes"]).exit, 0);
+    assert_eq!(house.run(&["answer", &question, answer]).exit, 0);
     drain(&house, script);
     assert_eq!(house.lines("calls"), ["1", "2", "3", "4", "5"]);
 }

@@ -2,6 +2,7 @@
 
 import asyncio
 import threading
+from collections.abc import Iterator
 from concurrent.futures import Future
 from contextlib import suppress
 from typing import Any
@@ -20,6 +21,17 @@ from synod.pydantic_ai import Durability
 __all__ = ["billing"]
 
 
+def agreeing(client: Client) -> Iterator[Any]:
+    """Give each question, and then answer it with yes."""
+    for event in client.events(after="0", event="queue.parked,queue.finished,queue.failed"):
+        shown = client.queue.show(event.data["task"])
+        if "question" in event.data:
+            yield shown
+            client.queue.answer(shown.task, "yes")
+        elif shown.queue == "work":
+            return
+
+
 def on_threads(count: int) -> None:
     def quietly() -> None:
         with suppress(synod.SynodError, synod.FatalError, synod.LeaseLostError):
@@ -34,6 +46,12 @@ def inside_of_a_reservation(task: Task) -> None:
         on_threads(20)
 
 
+def after_its_own_cost(task: Task) -> None:
+    with task.reserve(dollars=0.03) as hold:
+        hold.used(dollars=0.03)
+        call()
+
+
 def with_reports(task: Task) -> None:
     for _ in range(20):
         call()
@@ -41,7 +59,8 @@ def with_reports(task: Task) -> None:
 
 
 @pytest.mark.parametrize(
-    ("work", "calls"), [(lambda _: on_threads(20), 5), (inside_of_a_reservation, 5), (with_reports, 2)]
+    ("work", "calls"),
+    [(lambda _: on_threads(20), 5), (inside_of_a_reservation, 5), (with_reports, 2), (after_its_own_cost, 0)],
 )
 def test_the_budget_holds(client: Client, billing: Billing, work: Any, calls: int) -> None:
     synod.meter()
@@ -58,13 +77,11 @@ def test_a_report_after_a_step_stops_the_next_one_and_counts_once(client: Client
             await task.step("search", made.append, n)
             task.used(dollars=0.01)
             if n in (0, 4):
-                await task.sleep("pause", 0.1)
+                await task.ask("Go on?")
 
     with working(client, handler):
         task = client.queue.push("work", budget=0.03).task
-        asked = question(client)
-        assert made == [0, 1, 2]
-        client.queue.answer(asked.task, "yes")
+        assert [list(made) for asked in agreeing(client) if asked.matter] == [[0, 1, 2]]
         assert client.queue.await_(task, wait_ms=60_000).state == "done"
     assert (len(made), account(client, "task", task).total.dollars) == (5, 0.05)
 
@@ -136,6 +153,28 @@ def test_a_recorded_stream_that_is_left_early_is_paid_once(client: Client, billi
         await anext(left := parts("blocking httpx", billing.url + CHAT, fields("stall", stream=True)))
         await left.aclose()
         billing.goes_on.set()
-        await task.sleep("pause", 0.5)
+        await task.ask("Go on?")
 
-    assert (ran(client, handler).estimated, len(billing.bill)) == (None, 1)
+    with working(client, handler):
+        task = client.queue.push("work", budget=1).task
+        assert (len(list(agreeing(client))), client.queue.show(task).state) == (1, "done")
+    assert (account(client, "task", task).estimated, len(billing.bill)) == (None, 1)
+
+
+@pytest.mark.parametrize("inside", [lambda _: call(), lambda task: task.used(dollars=0.1)])
+def test_work_inside_of_a_reservation_is_part_of_its_estimate(client: Client, billing: Billing, inside: Any) -> None:
+    synod.meter()
+
+    def handler(task: Task) -> None:
+        with task.reserve(dollars=0.1):
+            inside(task)
+
+    assert ran(client, handler).total.dollars == 0.1
+
+
+def test_an_approval_is_not_taken_for_another_reply(client: Client, billing: Billing) -> None:
+    synod.meter(replay=True)
+    with working(client, lambda task: (call(str(task.fence)).text, task.ask("Send it?"))):
+        task = client.queue.push("work").task
+        client.queue.answer(question(client).task, "yes")
+        assert "is about another reply" in client.queue.await_(task, wait_ms=60_000).reason

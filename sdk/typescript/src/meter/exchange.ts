@@ -70,8 +70,6 @@ export class Exchange {
     // No program reports the tokens of an adapter's steps.
     purse.reports.book(reservation.step?.scope.path ?? "", around.model ? { cost: usage.cost } : usage);
     if (!around.model) purse.unrecorded.add(reservation.step);
-    // Its estimate was for these calls.
-    if (dollars !== undefined) around.covering?.used({});
     return reservation.settle(usage, { estimated, unpriced: this.isUnknown(dollars) });
   }
 }

@@ -106,7 +106,13 @@ export class Purse {
       return result;
     } finally {
       this.unrecorded.add(own.step);
-      await own.settle(own.usage ?? estimate, { estimated: hasFailed && !own.usage });
+      const { cost, tokens } = own.inner;
+      const rest = {
+        ...estimate,
+        cost: Math.max(estimate.cost - cost, 0),
+        tokens: Math.max(estimate.tokens - tokens, 0),
+      };
+      await own.settle(own.usage ?? rest, { estimated: (hasFailed || cost + tokens > 0) && !own.usage });
     }
   }
 
@@ -142,6 +148,9 @@ export class Reservation {
   usage?: Required<FinishUsage>;
   /** @internal */
   isSettled = false;
+  /** @internal What is counted already of the work inside of it. */
+  readonly inner = nothing();
+  private readonly outer = callAround().covering;
   private hold?: number;
   private isPatient = false;
 
@@ -156,6 +165,22 @@ export class Reservation {
 
   /** Says what the work has used. Without this, the estimate counts. */
   readonly used = (usage: Amounts): void => void addUsage((this.usage ??= nothing()), usage);
+
+  /** @internal Takes what is counted elsewhere off the estimate. */
+  include(usage: Amounts): void {
+    addUsage(this.inner, usage);
+    this.outer?.include(usage);
+  }
+
+  /** Books its cost so far, before a call inside of it. */
+  private async sendCost(): Promise<void> {
+    const { usage, purse } = this;
+    if (!usage?.cost || this.isSettled || purse.held?.kind !== "task") return;
+    const { cost } = usage;
+    usage.cost = 0;
+    purse.unrecorded.add(this.step);
+    await new Reservation(purse, {}, {}).settle({ cost });
+  }
 
   /** @internal Waits for a hold. With `leave`, it calls that instead of waiting for a person. After an abort, a late hold is freed. */
   async reserve(signal?: AbortSignal | null, leave?: (why: string) => Promise<unknown>): Promise<void> {
@@ -189,7 +214,8 @@ export class Reservation {
     } = this;
     const lease = (held?.kind === "task" || held?.kind === "job") &&
       !held.hasReturned && { task: held.id, fence: held.fence };
-    const options = { ...lease, within: callAround().covering?.hold, ...this.terms, waitMs: WAIT_MS };
+    const options = { ...lease, within: this.outer?.hold, ...this.terms, waitMs: WAIT_MS };
+    await this.outer?.sendCost();
     await purse.catchUp(this.step);
     while (!this.isSettled && !this.hold) {
       const send = () => client.fleet.reserve(this.estimate, options);
@@ -209,6 +235,7 @@ export class Reservation {
   async settle(usage: FinishUsage, marks: SettleOptions = {}): Promise<void> {
     if (this.isSettled) return;
     this.isSettled = true;
+    this.outer?.include(usage);
     const { purse, step, hold } = this;
     const isAny = Object.values(usage).some(Boolean);
     if (step && isAny) addUsage((step.settled ??= nothing()), usage);

@@ -31,18 +31,18 @@ export class Between {
     return true;
   }
 
-  /** After an error, the next report has the usage. */
   async send(): Promise<void> {
     const { task } = this.run;
     this.isUnsent = false;
-    if (task.hasUsage)
-      await task.storeNote(task.note).then(
-        (reply) => this.run.heard(reply),
-        () => undefined,
-      );
+    try {
+      if (task.hasUsage) this.run.heard(await task.storeNote(task.note));
+      if (this.run.claimed.limited) await this.mark(task.holder.queue);
+    } catch {
+      // The next report has the usage.
+    }
   }
 
-  /** Records what was counted, before the task is given back. */
+  /** Records what was counted: before the task is given back, and under a budget before the next step. */
   mark(queue: Pick<Run["agent"]["queue"], "step">): Promise<unknown> | undefined {
     const [{ id, fence }, seen] = [this.run.task, this.newest];
     this.newest = 0;

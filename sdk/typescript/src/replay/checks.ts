@@ -1,7 +1,7 @@
 // Notices where a run cannot keep the contract of replay. That is a warning, or under `strict` the end of the task.
 
 import { FatalError } from "../errors.js";
-import { type Call, type Scope, isBookkeeping, shortened } from "./call.js";
+import { type Call, type Scope, idOf, isBookkeeping, shortened } from "./call.js";
 import type { Described } from "./failures.js";
 import { isActedOn } from "./machine.js";
 import { type Shown, repetitionOf } from "./records.js";
@@ -30,6 +30,8 @@ export class Checks {
   readonly locks = new WeakMap<Call, string>();
   /** The scopes in which the call of a model has found no recorded answer. */
   readonly paidIn = new Set<Scope>();
+  /** The highest number of a record of earlier runs. */
+  private earlier = 0;
   private readonly warnings = new Set<string>();
 
   constructor(private readonly run: Run) {}
@@ -37,8 +39,17 @@ export class Checks {
   /** Takes the newest warning and the records of earlier runs. */
   begin(warning: string | undefined, records: Shown[]): void {
     const { task, terms } = this.run;
+    this.earlier = records.reduce((most, { number = 0 }) => Math.max(most, number), 0);
     this.areOn = Boolean(terms.strict) || !warning;
     if (warning && records.some(({ reopened }) => reopened)) task.holder.logger.warn(`task ${task.id}: ${warning}`);
+  }
+
+  /** Whether a person has answered in an earlier run, whose reply of a model this one has replaced. */
+  isOutdated({ number = Infinity }: Shown, scope: Scope): boolean {
+    if (!this.paidIn.has(scope) || number > this.earlier) return false;
+    const isReplaced = (one: Shown): boolean =>
+      one.name.startsWith("model ") && one.number! < number && !scope.asked.has(idOf(one));
+    return Boolean(this.run.replay.records.unclaimed(scope.path, isReplaced));
   }
 
   warn(text: string): void {

@@ -113,8 +113,7 @@ export class Step {
 
   /** Counts what the step uses, like `task.used`. It is recorded with the result. */
   readonly used = (given: Amounts): void => {
-    const purse = this.run.task.opened;
-    const usage = purse?.reports.beyond(this, given, purse.isOn) ?? given;
+    const usage = this.run.task.unmetered(given, this);
     if (this.hasEnded || this.branch.isDropped || this.run.task.lost) this.run.task.count(usage);
     else addUsage((this.usage ??= nothing()), usage);
   };

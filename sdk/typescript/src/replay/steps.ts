@@ -40,6 +40,12 @@ const noted = new Set<string>();
 export async function outcome(run: Run, call: Call, work?: () => Promise<void>): Promise<Shown> {
   const record = await run.outcome(call, work);
   if (record.kind === "cancel") throw new TaskCancelled(`task ${run.task.id} was cancelled`);
+  if (record.kind === "answer" && run.checks.isOutdated(record, call.scope))
+    return run.fail(
+      new FatalError(
+        `a model was called anew before \`${call.name.slice(0, 60)}\`, so that answer is about another reply; put a call with a fallback or a changing prompt into \`task.step\`, and ${advice(run.task.id, record)}`,
+      ),
+    );
   return record;
 }
 

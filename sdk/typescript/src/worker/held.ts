@@ -5,6 +5,8 @@ import { LeaseLostError, UnknownError } from "../errors.js";
 import type { Payload } from "../handle.js";
 import { type Estimate, Purse, type Reservation } from "../meter/purse.js";
 import { never } from "../replay/halt.js";
+import type { Step } from "../replay/step.js";
+import { callAround } from "../transport/blocks.js";
 import { type Amounts, addUsage, nothing } from "../values/usage.js";
 import type { AttendAward } from "../verbs/auction.js";
 import type { ReceiveMessage } from "../verbs/mail.js";
@@ -106,9 +108,11 @@ export abstract class Held<Body = Payload> {
     this.count(this.unmetered(usage));
   }
 
-  /** @internal */
-  protected unmetered(usage: Amounts): Amounts {
-    return this.opened?.reports.beyond(undefined, usage, this.opened.isOn) ?? usage;
+  /** @internal Returns the part of a report that the meter has not counted. */
+  unmetered(given: Amounts, step?: Step): Amounts {
+    const usage = this.opened?.reports.beyond(step, given, this.opened.isOn) ?? given;
+    callAround().covering?.include(usage);
+    return usage;
   }
 
   /**

@@ -76,8 +76,6 @@ def settle(place: Place, own: Reservation, model: str, tokens: Tokens, dollars: 
         purse.reports.book(place.step, {**usage, "tokens": 0} if place.model_step else usage)
         if not place.model_step:
             purse.unrecorded.add(place.step)
-    if (outer := covering.get()) and dollars is not None:
-        outer.used()  # Its estimate was for these calls.
     own._settle(usage, unpriced=_is_unknown(place, model, dollars), **marks)
 
 

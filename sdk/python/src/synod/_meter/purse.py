@@ -159,10 +159,30 @@ class Reservation:
         self._hold: int | None = None
         self._used: Counter[str] | None = None
         self._is_settled = False
+        self._outer, self._inner = covering.get(), Counter[str]()
+        """The block around it, and what is counted already of the work inside of it."""
 
     def used(self, *, dollars: float = 0, tokens: float = 0, seconds: float = 0, calls: float = 0) -> None:
         """Say what the work has used. Without this, the estimate counts."""
-        self._used = (self._used or Counter()) + amounts(dollars=dollars, tokens=tokens, seconds=seconds, calls=calls)
+        usage = amounts(dollars=dollars, tokens=tokens, seconds=seconds, calls=calls)
+        with self._purse.lock:
+            self._used = (self._used or Counter()) + usage
+
+    def _include(self, usage: Fields) -> None:
+        """Take what is counted elsewhere off the estimate."""
+        with self._purse.lock:
+            self._inner.update({name: usage.get(name, 0) for name in ("cost", "tokens")})
+        if self._outer:
+            self._outer._include(usage)
+
+    def _send_cost(self) -> None:
+        """Book its cost so far, before a call inside of it."""
+        with self._purse.lock:
+            is_due = self._purse.held._kind == "task" and not self._is_settled
+            if not (cost := self._used.pop("cost", 0) if self._used and is_due else 0):
+                return
+            self._purse.unrecorded.add(self._step)
+        Reservation(self._purse, self._step, {})._settle({"cost": cost})
 
     def _reserve(self, *, leaves: bool = False) -> None:
         """Wait for a hold. With `leaves`, raise `UsedUp` instead of waiting for a person."""
@@ -172,6 +192,8 @@ class Reservation:
         terms = {"usage": self._estimate, "within": outer and outer._hold, **self._terms}
         with suppress(RuntimeError):  # The holds of an event loop that this call blocks cannot end before it.
             terms.setdefault("covered", asyncio.get_running_loop() in _awaited.copy().values())
+        if outer:
+            outer._send_cost()
         purse.catch_up(self._step)
         purse.note_wait(self)
         try:
@@ -210,6 +232,8 @@ class Reservation:
             if step:
                 step.settled = (step.settled or Counter()) + Counter(usage)
         _awaited.pop(self, None)
+        if self._outer:
+            self._outer._include(usage)
         purse.note_wait(self, waits=False)
         if hold:
             purse.flush({"usage": usage, "hold": hold, **marks})
@@ -218,12 +242,13 @@ class Reservation:
             purse.flush({"usage": usage, "task": task, "model": self._terms.get("model"), **marks})
 
     def _end(self, kind: type[BaseException] | None) -> None:
-        if usage := self._estimate if self._used is None else self._used:
+        if usage := Counter(self._estimate) - self._inner if self._used is None else self._used:
             with self._purse.lock:
                 self._purse.unrecorded.add(self._step)
-        self._settle(usage, estimated=kind is not None and self._used is None)
+        self._settle(usage, estimated=bool(kind or +self._inner) and self._used is None)
 
     def __enter__(self) -> Reservation:
+        self._outer = covering.get()
         self._reserve()
         self._token = covering.set(self)
         return self
@@ -233,6 +258,7 @@ class Reservation:
         self._end(kind)
 
     async def __aenter__(self) -> Reservation:
+        self._outer = covering.get()
         await self._awaiting(self._reserve)
         self._token = covering.set(self)
         return self

@@ -33,6 +33,6 @@ class Between:
         return True
 
     def mark(self) -> Fields | None:
-        """Return the step to record before the task is given back."""
+        """Return the step to record before the task is given back, and under a budget before the next step."""
         newest, self._newest = self._newest, 0
         return {"name": MARK, "occurrence": newest, "seen": newest} if newest else None

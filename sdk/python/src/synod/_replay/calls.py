@@ -292,4 +292,6 @@ async def wait(run: Run, call: Call, terms: Fields) -> Any:
     if record["state"] == "timed_out":
         what = {"signal": "no signal", "answer": "no answer to", "hold": "no hold of"}[kind]
         raise TimeoutError(f"task {run.task.id} got {what} `{name:.200}` in time")
+    if kind == "answer" and run.paid_in:
+        run.check_approval(record)
     return record["hold_fence"] if kind == "hold" else results.result(run.task.id, record)

@@ -66,6 +66,7 @@ class Run:
         self.task, self.is_strict, claimed = task, task._terms.strict, task._claimed
         earlier, about = self.read() if claimed.steps else ([], {})
         self.records = Records(earlier)
+        self._earlier = max((record["number"] for record in earlier), default=0)
         self.replay = Replay(task, self.records, is_ordered=self.is_ordered)
         self.between = Between(self.replay)
         self.output = Output(self._emit, claimed.emitted or 0)
@@ -309,11 +310,28 @@ class Run:
     def send_usage(self) -> None:
         """Send what was used outside of steps, and block."""
         self.between.is_unsent = False
-        with suppress(SynodError), self.task._report() as usage:  # The next report has it.
-            if usage:
-                self._tell(
-                    "progress", "report usage", **encoded({"note": self.task._stored(self.task.note)}), usage=usage
+        task = self.task
+        with suppress(SynodError):  # The next report has it.
+            with task._report() as usage:
+                if usage:
+                    self._tell("progress", "report usage", **encoded({"note": task._stored(task.note)}), usage=usage)
+            if task._is_limited and (mark := self.between.mark()):
+                self._tell("step", "report usage", **mark)
+
+    def check_approval(self, answer: Fields) -> None:
+        """End the run if a person has answered in an earlier one, whose reply of a model this one has replaced."""
+        path, number = answer.get("inside", ""), answer["number"]
+        if path not in self.paid_in or number > self._earlier:
+            return
+        if self.records.unclaimed(path, lambda one: one["name"].startswith("model ") and one["number"] < number):
+            self.abort(
+                StepError(
+                    f"a model was called anew before `{answer['name']:.60}`, so that answer is about another reply; "
+                    "put a call with a fallback or a changing prompt into `task.step`, "
+                    f"and {advice(self.task.id, answer)}"
                 )
+            )
+            self.check()
 
     def store(self, key: Key, result: Any) -> None:
         """Record JSON that no call waits for, and block."""

@@ -18,7 +18,7 @@ from .._client.asynchronous import AsyncClient
 from .._client.blocking import Client, Transaction
 from .._errors import Refusal, UnknownError
 from .._lazy import Lazy
-from .._meter.purse import Purse, Reservation
+from .._meter.purse import Purse, Reservation, covering
 from .._record import encoded
 from .._replay.coroutines import OrderedRun
 from .._replay.durable import AsyncSteps, Steps
@@ -134,6 +134,8 @@ class Held(Generic[Body]):
             with purse.lock:
                 usage = purse.reports.beyond(step, usage, has_adapter=purse.is_on)
         usage = usage + amounts(dollars=dollars) if dollars else usage
+        if outer := covering.get():
+            outer._include(usage)
         if usage and not step and (run := vars(self).get("_run")):
             with run.changed:
                 if not run.between.counts():
