@@ -26,7 +26,9 @@ let [bill, goesOn] = [0, latch()];
 beforeEach(() => void ([bill, goesOn] = [0, latch()]));
 const provider = createServer((request, response) => {
   void json(request).then(async (/** @type {import("synod").Payload} */ asked) => {
-    if (asked.messages === "refused") return response.writeHead(500).end();
+    if (asked.messages === "refused" || request.headers.trouble === "status") return response.writeHead(500).end();
+    if (request.headers.trouble === "connection") return response.destroy();
+    if (request.headers.trouble === "timeout") return undefined;
     const answer = ANSWERS[Number(request.headers.answer)]?.answer;
     if (typeof answer === "string") return response.writeHead(200, { "content-type": "text/event-stream" }).end(answer);
     if (answer) return response.end(JSON.stringify(answer));
@@ -237,4 +239,29 @@ test("an approval is not taken for another reply", async (context) => {
   const { task } = await synod.queue.push("work");
   await synod.queue.answer(await question(synod), "yes");
   assert.match(`${(await ended(synod, task)).history.at(-1)?.reason}`, /is about another reply/);
+});
+
+for (const trouble of ["status", "connection", "timeout"])
+  test(`a replay takes the same fallback: ${trouble}`, async (context) => {
+    meter({ replay: true });
+    context.after(() => meter({ replay: false }));
+    const handler = async (/** @type {import("synod").Task} */ { attempt }) => {
+      const init = () => ({ headers: attempt > 1 ? {} : { trouble }, signal: trouble === "timeout" ? AbortSignal.timeout(20) : null });
+      await think(init())
+        .catch(() => think(init()))
+        .catch(async () => (await call({ messages: "fallback" })).json());
+      assert.ok(attempt > 1);
+    };
+    assert.deepEqual([(await ran(context, handler, { attemptsMax: 2, backoffMs: 0 })).state, bill], ["done", 600]);
+  });
+
+test("the cost of a step counts while it runs, and once", async (context) => {
+  const { total } = await ran(context, (task) =>
+    task.step("search", async ({ used }) => {
+      used({ dollars: 0.25 });
+      await first(task.client.events({ after: "0", event: "fleet.spent" }));
+      used({ dollars: 0.5 });
+    }),
+  );
+  assert.equal(dollars(total), 0.75);
 });

@@ -2,6 +2,7 @@
 
 A prompt has `JOB<TAG ROUNDS WORDS>`. The model calls the tool `order` until it has read so many receipts.
 `cut` breaks its first stream off. `stall` holds a stream after its first event until the test lets it go on.
+`flaky` fails twice.
 """
 
 import json
@@ -116,6 +117,9 @@ class Handler(BaseHTTPRequestHandler):
         tag, rounds, *words = (job := re.search(r"JOB<(.*?)>", text)[1]).split()
         if "refused" in words or ("strict" in words and "stream_options" in asked):
             return self.send(400, "application/json", [json.dumps({"error": {"message": f"no {list(asked)}"}})])
+        if "flaky" in words and own.asked[job] < 2:
+            own.asked[job] += 1
+            return self.send(503, "application/json", [json.dumps({"error": {"message": "overloaded"}})])
         given, made = len(text) // 400 * 100, own.output()
         prices = PRICES.get(asked["model"], (1, 4))
         with own.changed:

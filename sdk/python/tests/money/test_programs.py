@@ -7,10 +7,14 @@ from concurrent.futures import Future
 from contextlib import suppress
 from typing import Any
 
+import httpx
+import httpx2
+import openai
 import pytest
 from billing import Billing, account, question
+from conftest import closed_port
 from pydantic_ai import Agent
-from test_meter import CHAT, billing, call, fields, parts, ran
+from test_meter import CHAT, LIBRARIES, billing, call, fields, parts, ran
 from workers import working
 
 import synod
@@ -112,7 +116,7 @@ def test_waiting_for_a_hold_does_not_count_for_a_timeout(client: Client, billing
     async def awaiting(task: Any) -> None:
         await handler(task)
 
-    assert ran(client, awaiting if is_async else handler, rate_key="shop").total.calls == 2
+    assert ran(client, awaiting if is_async else handler, rate_key="shop", timeout_ms=4_000).total.calls == 2
 
 
 def test_a_loop_that_outlives_its_task_gets_an_error(client: Client, billing: Billing) -> None:
@@ -178,3 +182,64 @@ def test_an_approval_is_not_taken_for_another_reply(client: Client, billing: Bil
         task = client.queue.push("work").task
         client.queue.answer(question(client).task, "yes")
         assert "is about another reply" in client.queue.await_(task, wait_ms=60_000).reason
+
+
+async def fetched(library: str, url: str, words: str) -> bytes:
+    return b"".join([part async for part in parts(library, url + CHAT, fields(words))])
+
+
+@pytest.mark.parametrize("library", LIBRARIES)
+def test_a_replay_gets_each_failure_again(client: Client, billing: Billing, library: str) -> None:
+    synod.meter(replay=True)
+    urls, got = [f"http://127.0.0.1:{closed_port()}", billing.url], []
+
+    async def handler(task: AsyncTask) -> None:
+        with pytest.raises((OSError, httpx.ConnectError, httpx2.ConnectError)):
+            await fetched(library, urls.pop(0), "first")
+        got.append([await fetched(library, billing.url, words) for words in ("flaky", "flaky", "fallback")])
+        assert task.attempt > 1
+
+    ran(client, handler, attempts_max=2)
+    assert (got[0], b"error" in got[1][1], len(billing.bill)) == (got[1], True, 1)
+
+
+def test_a_replay_lets_the_same_call_lose_a_race(client: Client, billing: Billing) -> None:
+    synod.meter(replay=True)
+    has_come = threading.Event()
+    billing.working = lambda: has_come.is_set() or has_come.set() or billing.goes_on.wait()
+
+    async def handler(task: AsyncTask) -> None:
+        slow = asyncio.ensure_future(fetched("httpx", billing.url, "slow"))
+        await asyncio.to_thread(has_come.wait)
+        await fetched("httpx", billing.url, "fast")
+        slow.cancel()
+        await asyncio.wait([slow])
+        await fetched("httpx", billing.url, "next")
+        assert task.attempt > 1
+
+    booked = ran(client, handler, attempts_max=2)
+    assert (len(billing.bill), booked.estimated.tokens < 2_000) == (3, True)
+
+
+@pytest.mark.parametrize("is_followed", [False, True])
+def test_a_failure_that_ends_the_attempt_is_not_replayed(client: Client, billing: Billing, is_followed: bool) -> None:
+    synod.meter(replay=True)
+
+    def handler(_: Task) -> None:
+        try:
+            openai.OpenAI(max_retries=1).chat.completions.create(**fields("flaky"))
+        finally:
+            if is_followed:
+                call()
+
+    ran(client, handler, attempts_max=2)
+    assert len(billing.bill) == 1 + is_followed
+
+
+def test_the_cost_of_a_step_counts_while_it_runs_and_once(client: Client) -> None:
+    def search(task: Task) -> None:
+        task.used(dollars=0.25)
+        next(iter(client.events(after="0", event="fleet.spent")))
+        task.used(dollars=0.5)
+
+    assert ran(client, lambda task: task.step("search", search, task)).total.dollars == 0.75

@@ -6,7 +6,7 @@ import { addUsage, nothing } from "../values/usage.js";
 import type { FinishUsage } from "../verbs/queue.js";
 import type { Call, Tokens } from "./apis.js";
 import { advice, dollarsOf, listed } from "./prices.js";
-import { type Purse, Reservation } from "./purse.js";
+import { type Purse, Reservation, warnOnce } from "./purse.js";
 
 /** What `meter` has turned on. */
 export const settings = {
@@ -25,12 +25,6 @@ export interface ModelStep {
   isSeen?: boolean;
   /** For a model that the meter may not see. */
   unseen?: Exchange;
-}
-
-const warned = new Set<string>();
-
-export function warnOnce(logger: { warn(text: string): void }, text: string): void {
-  if (warned.size < 1_000 && warned.size < warned.add(text).size) logger.warn(text);
 }
 
 /** Make it where the call is made, after the prices are loaded. */

@@ -15,9 +15,9 @@ import { atMost } from "../transport/http.js";
 import { chain } from "../values/providers.js";
 import type { Task } from "../worker/task.js";
 import { Call, Reading, apiOf } from "./apis.js";
-import { Exchange, settings, warnOnce } from "./exchange.js";
+import { Exchange, settings } from "./exchange.js";
 import { dollarsOf, loadPrices } from "./prices.js";
-import { Purse, Reservation } from "./purse.js";
+import { Purse, Reservation, warnOnce } from "./purse.js";
 import { Memo } from "./recorded.js";
 
 type Fetch = typeof globalThis.fetch;
@@ -102,9 +102,10 @@ async function metered(plain: Fetch, url: URL, ...[input, init]: Parameters<Fetc
   }
   const step = callAround().model;
   const memo = settings.replays && !step ? Memo.of(purse, call) : undefined;
-  const recorded = await memo?.answer();
+  const [signal, early] = [init?.signal ?? request?.signal, new AbortController()];
+  const recorded = await memo?.answer(signal);
   if (recorded) return recorded;
-  await Promise.all([loadPrices(), step?.unseen?.reservation.settle({}), purse.held?.unlessHalted()]);
+  await Promise.all([loadPrices(), step?.unseen?.reservation.settle({}, { unused: true }), purse.held?.unlessHalted()]);
   const exchange = new Exchange(purse, call.model, call.estimates(), call);
   let [reading, type] = [new Reading(call), ""];
   let ended: Promise<unknown> | undefined;
@@ -119,7 +120,6 @@ async function metered(plain: Fetch, url: URL, ...[input, init]: Parameters<Fetc
   };
   const end = () => (ended ??= book());
   // A replay needs a whole answer, so one that has begun is read to its end, also if the program leaves it.
-  const [signal, early] = [init?.signal ?? request?.signal, new AbortController()];
   const abortEarly = () => early.abort(signal?.reason);
   if (memo) init = { ...init, signal: AbortSignal.any([early.signal, purse.held!.signal]) };
   const send = async (body?: string): Promise<Response> => {
@@ -138,6 +138,7 @@ async function metered(plain: Fetch, url: URL, ...[input, init]: Parameters<Fetc
     return response;
   };
   await exchange.reservation.reserve(signal, step?.isSeen ? undefined : step?.leave).catch(async (error: Error) => {
+    if (signal?.aborted) await memo?.fail(error, true);
     await free();
     throw error;
   });
@@ -145,9 +146,11 @@ async function metered(plain: Fetch, url: URL, ...[input, init]: Parameters<Fetc
   const response = await send(strictHosts.has(call.url.href) ? undefined : call.askingForUsage())
     .finally(() => signal?.removeEventListener("abort", abortEarly))
     .catch(async (error: Error) => {
+      await memo?.fail(error, signal?.aborted);
       await (chain(error).some(({ code }) => UNSENT.test(`${code}`)) ? free() : end());
       throw error;
     });
+  if (!response.ok) await memo?.fail(response.clone());
   if (!response.ok || !response.body) return (await free(), response);
   if (step) step.isSeen = true;
   return Object.defineProperty(new Response(relay(response.body, reading, end, memo && { signal }), response), "url", {

@@ -16,6 +16,14 @@ import type { Held } from "../worker/held.js";
 import { Reports } from "./reports.js";
 
 const WAIT_MS = 300_000;
+const INCLUDED =
+  "the estimate of `task.reserve` is taken to include the calls inside of it; say with `hold.used` what the rest has cost";
+
+const warned = new Set<string>();
+
+export function warnOnce(logger: { warn(text: string): void }, text: string): void {
+  if (warned.size < 1_000 && warned.size < warned.add(text).size) logger.warn(text);
+}
 
 /** What `task.reserve` holds. */
 export interface Estimate extends Amounts {
@@ -91,7 +99,7 @@ export class Purse {
     const probe = new Reservation(this, {}, { covered: true });
     await probe.reserve();
     this.held!.stop = undefined;
-    await probe.settle({});
+    await probe.settle({}, { unused: true });
   }
 
   /** Calls a function while an estimate is held. */
@@ -107,6 +115,7 @@ export class Purse {
     } finally {
       this.unrecorded.add(own.step);
       const { cost, tokens } = own.inner;
+      if (cost && !own.usage && !hasFailed) warnOnce(this.client.logger, INCLUDED);
       const rest = {
         ...estimate,
         cost: Math.max(estimate.cost - cost, 0),
@@ -203,7 +212,7 @@ export class Reservation {
       leaveLine();
       forget?.();
     }
-    if (signal?.aborted) await this.settle({});
+    if (signal?.aborted) await this.settle({}, { unused: true });
     signal?.throwIfAborted();
   }
 
@@ -222,7 +231,7 @@ export class Reservation {
       const { because = "", ...reply } = await (held?.unlessHalted(send) ?? send());
       if (reply.ended) throw new (held?.kind === "task" ? TaskCancelled : FatalError)(because);
       purse.heard(reply);
-      if ((this.hold = reply.hold) && this.isSettled) await purse.report({}, reply.hold, {});
+      if ((this.hold = reply.hold) && this.isSettled) await purse.report({}, reply.hold, { unused: true });
       if (reply.usedUp && !purse.stays && !this.isSettled) await leave?.(because);
       if (reply.asked)
         client.logger.warn(`${held ? `${held.kind} ${held.id}` : "a call"} waits for a person: ${because}`);

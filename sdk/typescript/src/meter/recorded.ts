@@ -1,15 +1,21 @@
 // Steps for any framework: answers of models and results of tools, found by their input and not by their position.
+//
+// A request that has failed is recorded too, so that a replay takes the same fallback.
+// Clients repeat such a request: a replay lets it fail as often as before, and then sends it.
 
 import { SetupError } from "../errors.js";
 import { type Identity, type Scope, idOf, shortened } from "../replay/call.js";
+import type { Shown } from "../replay/records.js";
 import { inBlob } from "../replay/results.js";
 import type { Run } from "../replay/run.js";
 import type { Step } from "../replay/step.js";
 import { resultOf } from "../replay/steps.js";
 import { workAround } from "../transport/blocks.js";
+import { sleep } from "../transport/http.js";
 import { blake3, hex } from "../values/blake3.js";
 import { stringify } from "../values/json.js";
 import { type Amounts, addUsage, nothing } from "../values/usage.js";
+import type { StepOptions } from "../verbs/queue.js";
 import type { Held } from "../worker/held.js";
 import type { Task } from "../worker/task.js";
 import type { Call } from "./apis.js";
@@ -20,6 +26,22 @@ const TEXT_MAX = 300_000;
 
 /** Clients take quadratic time for the events of one part, in bytes. */
 const PART_MAX = 16_384;
+
+const KEPT_HEADERS = ["content-type", "x-should-retry", "retry-after", "retry-after-ms"];
+const ERROR_MAX = 10_000;
+/** How much later than before a replay expects the program to abort a request. */
+const ABORT_MARGIN_MS = 1_000;
+
+/** What is recorded of a request that has failed. Texts that may quote an API key are left out. */
+interface Failure {
+  message: string;
+  tries: number;
+  status?: number;
+  headers?: Record<string, string>;
+  body?: string;
+  code?: string;
+  abortedMs?: number;
+}
 
 const tools = new WeakSet<Step>();
 
@@ -44,6 +66,8 @@ function inParts(text: string): ReadableStream<Uint8Array> {
 /** The step for one answer. It has no order among the calls of the run. */
 export class Memo {
   private readonly own: Identity;
+  private readonly made = performance.now();
+  private readonly seen: number;
 
   private constructor(
     private readonly run: Run,
@@ -53,6 +77,7 @@ export class Memo {
     const own = (this.own = { inside: scope.path, kind: "step" as const, name, occurrence: 1 });
     while (scope.asked.has(idOf(own))) own.occurrence++;
     scope.asked.add(idOf(own));
+    this.seen = Math.max(run.replay.records.highest, run.newestOrder);
     run.checks.areOn = false;
   }
 
@@ -62,42 +87,90 @@ export class Memo {
     return run && new Memo(run, run.scope, named(`model ${call.model}`, call.url.pathname + call.body));
   }
 
-  /** Returns the answer of an earlier run. Without one, the step begins. */
-  async answer(): Promise<Response | undefined> {
+  /** Returns or throws what an earlier run has got. Without that, the step begins. */
+  async answer(signal?: AbortSignal | null): Promise<Response | undefined> {
     const { run } = this;
     const record = run.replay.records.byId.get(idOf(this.own));
-    if (!record) return (run.replay.unordered.add(this), void run.checks.paidIn.add(this.scope));
-    const { type, body } = (await resultOf(run, record)) as Record<"type" | "body", string>;
-    return new Response(inParts(body), { headers: { "content-type": type } });
+    if (record?.state === "done") {
+      const { type, body } = (await resultOf(run, record)) as Record<"type" | "body", string>;
+      return new Response(inParts(body), { headers: { "content-type": type } });
+    }
+    run.replay.unordered.add(this);
+    const again = record?.result && !record.reopened && (await this.failAgain(record, signal));
+    return again ? (again as Response) : void run.checks.paidIn.add(this.scope);
   }
 
-  /** Ends without a record. A client repeats a failed request, and a replay makes one for both. */
+  private get tries(): number {
+    return this.run.checks.failedRequests.get(idOf(this.own))?.tries ?? 0;
+  }
+
+  private countFailure(order?: number): void {
+    const [failed, tries] = [this.run.checks.failedRequests, this.tries + 1];
+    failed.delete(idOf(this.own));
+    failed.set(idOf(this.own), { ...this.own, order, tries });
+  }
+
+  private async failAgain({ result, order }: Shown, signal?: AbortSignal | null): Promise<Response | undefined> {
+    const { tries, status, headers, body, code, abortedMs } = result as Failure;
+    if (this.tries >= tries) return undefined;
+    this.countFailure(order);
+    if (abortedMs !== undefined) {
+      if (signal) await sleep(abortedMs + ABORT_MARGIN_MS, signal).catch(() => undefined);
+      if (!signal?.aborted) return undefined;
+    }
+    this.giveBack();
+    signal?.throwIfAborted();
+    if (!status) throw new TypeError("fetch failed", { cause: Object.assign(new Error(code), { code }) });
+    return new Response(body, {
+      status,
+      headers: { ...headers, ...(this.tries < tries && { "retry-after-ms": "1" }) },
+    });
+  }
+
+  async fail(why: Response | Error, isAborted = false): Promise<void> {
+    const result: Failure = { message: "the request has failed", tries: this.tries + 1 };
+    if (why instanceof Response) {
+      result.message = `status ${(result.status = why.status)}`;
+      result.headers = Object.fromEntries([...why.headers].filter(([name]) => KEPT_HEADERS.includes(name)));
+      result.body = [401, 403].includes(why.status) ? "{}" : (await why.text().catch(() => "")).slice(0, ERROR_MAX);
+    } else if (isAborted) result.abortedMs = Math.round(performance.now() - this.made);
+    else result.code = (why.cause as { code?: string } | undefined)?.code;
+    if (this.run.replay.isOver) return;
+    await this.record(async () => this.countFailure(await this.send({ result, failed: true, seen: 0 })));
+  }
+
+  /** Ends, and leaves its name to the next request with the same input. */
   giveBack(): void {
     this.scope.asked.delete(idOf(this.own));
     this.run.replay.unordered.delete(this);
     this.run.wake();
   }
 
-  async write(type: string, body: string, usage: Amounts): Promise<void> {
+  private async send(fields: StepOptions): Promise<number | undefined> {
     const {
       run,
       run: { task },
       own: { name, occurrence, inside },
     } = this;
-    const send = async (): Promise<void> => {
-      const stored =
-        body.length > TEXT_MAX ? await inBlob(task.holder, { result: { type, body } }) : { result: { type, body } };
-      run.heard(
-        await task.holder.queue.step(task.id, task.fence, name, {
-          ...stored,
-          occurrence,
-          inside,
-          settled: addUsage(nothing(), usage),
-        }),
-      );
-    };
-    task.purse.unrecorded.add(run.current);
-    await run.write(send).catch((error: Error) => run.abort(error));
+    const reply = await task.holder.queue.step(task.id, task.fence, name, { ...fields, occurrence, inside });
+    run.heard(reply);
+    run.newestOrder = Math.max(run.newestOrder, reply.order ?? 0);
+    return reply.order;
+  }
+
+  private record(send: () => Promise<void>): Promise<void> {
+    return this.run.write(send).catch((error: Error) => this.run.abort(error));
+  }
+
+  async write(type: string, body: string, usage: Amounts): Promise<void> {
+    const [{ run, seen }, result] = [this, { type, body }];
+    run.task.purse.unrecorded.add(run.current);
+    run.checks.failedRequests.delete(idOf(this.own));
+    run.replay.records.byId.delete(idOf(this.own));
+    await this.record(async () => {
+      const stored = body.length > TEXT_MAX ? await inBlob(run.task.holder, { result }) : { result };
+      await this.send({ ...stored, seen, settled: addUsage(nothing(), usage) });
+    });
     run.replay.unordered.delete(this);
     run.wake();
   }

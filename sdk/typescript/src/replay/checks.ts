@@ -1,6 +1,7 @@
 // Notices where a run cannot keep the contract of replay. That is a warning, or under `strict` the end of the task.
 
 import { FatalError } from "../errors.js";
+import { verdict } from "../values/providers.js";
 import { type Call, type Scope, idOf, isBookkeeping, shortened } from "./call.js";
 import type { Described } from "./failures.js";
 import { isActedOn } from "./machine.js";
@@ -30,6 +31,8 @@ export class Checks {
   readonly locks = new WeakMap<Call, string>();
   /** The scopes in which the call of a model has found no recorded answer. */
   readonly paidIn = new Set<Scope>();
+  /** The recorded requests to models that have failed in this run, with their `tries`, the newest last. */
+  readonly failedRequests = new Map<string, Shown>();
   /** The highest number of a record of earlier runs. */
   private earlier = 0;
   private readonly warnings = new Set<string>();
@@ -48,7 +51,7 @@ export class Checks {
   isOutdated({ number = Infinity }: Shown, scope: Scope): boolean {
     if (!this.paidIn.has(scope) || number > this.earlier) return false;
     const isReplaced = (one: Shown): boolean =>
-      one.name.startsWith("model ") && one.number! < number && !scope.asked.has(idOf(one));
+      one.name.startsWith("model ") && one.state === "done" && one.number! < number && !scope.asked.has(idOf(one));
     return Boolean(this.run.replay.records.unclaimed(scope.path, isReplaced));
   }
 
@@ -92,7 +95,9 @@ export class Checks {
       const members: unknown[] = "errors" in one && Array.isArray(one.errors) ? one.errors : [];
       for (const other of [one.cause, ...members]) if (other !== undefined) errors.add(other);
     }
-    return [...errors].flatMap((one) => this.thrown.get(one) ?? []).slice(0, CAUSES_MAX);
+    const found = [...errors].flatMap((one) => this.thrown.get(one) ?? []).slice(0, CAUSES_MAX);
+    // A client makes its own error from a status.
+    return found.length || !verdict(error) ? found : [...this.failedRequests.values()].slice(-1);
   }
 
   /** Ends the run if its handler has tripped over an incomplete copy: it fails before a record that had followed. */
@@ -162,7 +167,7 @@ export class Checks {
         task.holder.logger.warn(
           `task ${task.id}: the step \`${record.name}\` failed, and the run then took another way; check whether it had its effect`,
         );
-      for (const { path, asked } of record.name.startsWith("model ") ? this.paidIn : [])
+      for (const { path, asked } of record.name.startsWith("model ") && record.state === "done" ? this.paidIn : [])
         if (path === record.inside && !asked.has(id))
           this.note(
             "calls were made again, although answers are recorded; their input has changed: wrap all tools in `step`, and take the time of a prompt from `task.now`",

@@ -67,6 +67,8 @@ export class Run {
   cause?: Error;
   /** With a record, output that the node has refused would be missing permanently. */
   hasLostOutput = false;
+  /** The number of the newest outcome that the machine does not deliver. */
+  newestOrder = 0;
   outbox?: Outbox;
   readonly steps = new Set<Step>();
   /** For the path of each scope: the number of the newest reply of a model. */

@@ -11,6 +11,9 @@ import { Branch, type Call, Scope, pathOf } from "./call.js";
 import { isFinal } from "./halt.js";
 import type { Run } from "./run.js";
 
+/** How long a cost that a step has reported waits for the record of that step. */
+const REPORT_DELAY_MS = 100;
+
 /** Options of a step. */
 export interface StepOptions<Returned = Payload, Result = Returned> {
   /** A Standard Schema. The step returns what it makes of the JSON; a result that does not fit is a failure. */
@@ -63,12 +66,15 @@ export class Step {
   onAbandon?: () => unknown;
   /** @internal What its calls have reported to the node themselves. */
   settled?: Required<FinishUsage>;
+  /** @internal Settles when the node has its cost so far. */
+  reported?: Promise<unknown>;
   /** @internal The step around it. */
   outer?: Step;
   /** How many calls inside of it wait for a hold. Its clock stands at `mark` then, or else is behind by that. */
   private waiting = 0;
   private mark = 0;
   private usage?: Required<FinishUsage>;
+  private reporter?: ReturnType<typeof setTimeout>;
   private controller?: AbortController;
 
   /** @internal */
@@ -116,7 +122,14 @@ export class Step {
     const usage = this.run.task.unmetered(given, this);
     if (this.hasEnded || this.branch.isDropped || this.run.task.lost) this.run.task.count(usage);
     else addUsage((this.usage ??= nothing()), usage);
+    if (this.hasCost && this.run.claimed.limited) this.reporter ??= setTimeout(() => this.report(), REPORT_DELAY_MS);
   };
+
+  /** Sends the cost of a long step before its end: a kill would lose it, and parallel calls must count it. */
+  private report(): void {
+    this.reporter = undefined;
+    if (this.hasCost && !this.hasEnded) this.reported = Promise.all([this.reported, this.run.task.purse.catchUp(this)]);
+  }
 
   /** Appends output, like `task.emit`. It is withdrawn unless the step is recorded. */
   readonly emit = (data: Payload): void => this.run.emit(data, this);

@@ -136,6 +136,7 @@ class Tries {
       run.steps.add(step);
       try {
         const fields = await this.attempt(step, tries);
+        if (step.reported) await step.reported;
         if (fields) await run.write(() => this.record(step, fields));
         if (fields?.retryMs === undefined) return;
       } finally {

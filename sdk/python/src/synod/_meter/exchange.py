@@ -8,6 +8,7 @@ begin ─┬─ a recorded answer
 
 from __future__ import annotations
 
+import asyncio
 import functools
 import math
 import threading
@@ -18,13 +19,13 @@ from urllib.parse import urlsplit
 
 from .._errors import FatalError
 from .._replay.steps import Fields, shortened
-from .._transport.http import log
+from .._replay.threads import on_new_thread
 from .._values.usage import DOLLAR, USAGE_MAX
 from . import prices
+from .answers import Answer, Reply
 from .apis import Reading, Request, Tokens
 from .place import Place, Settings, here
-from .purse import Reservation, UsedUp, covering
-from .recorded import Memo
+from .purse import Reservation, UsedUp, covering, warn_once
 
 LATE = (
     "a model is called by code whose task has ended, such as a loop that tasks share, so no budget can tell who pays; "
@@ -37,16 +38,11 @@ _strict_hosts: set[str] = set()
 """The URLs that have refused the option for the usage of a stream."""
 
 
-@functools.lru_cache(1024)
-def _warn_once(text: str) -> None:
-    log.warning("%s", text)
-
-
 def _is_unknown(place: Place, model: str, dollars: float | None) -> bool:
     """Whether a call has no price, and the program does not report its cost."""
     if dollars is not None or covering.get() or (not Settings.is_on and place.held._purse.reports.expect_cost()):
         return False
-    _warn_once(f"the cost of `{model}` is unknown; {prices.advice(model)}")
+    warn_once(f"the cost of `{model}` is unknown; {prices.advice(model)}")
     return True
 
 
@@ -86,7 +82,7 @@ class Exchange:
         self._place, self._request = place, request
         self.body = (request.url not in _strict_hosts and request.asking_for_usage()) or request.body
         """What to send."""
-        self._memo = Memo.of_model(place, request) if Settings.replays and not place.model_step else None
+        self._memo = Answer.of(place, request) if Settings.replays and not place.model_step else None
         self._reservation = reservation_for(place, request.model, *request.estimates(), request)
         self._passed: list[bytes] = []
         self._ending, self._has_ended, self._type = threading.Lock(), False, ""
@@ -102,13 +98,13 @@ class Exchange:
             return None
         if not place:
             counts = "counts only for the worker" if Settings.stray else "is not counted"
-            _warn_once(f"a call of `{request.model}` has no task, and {counts}; make it in the task that pays for it")
+            warn_once(f"a call of `{request.model}` has no task, and {counts}; make it in the task that pays for it")
             return Exchange(Place(Settings.stray(), None, None), request) if Settings.stray else None
         if not place.is_metered:
             place.held._purse.has_missed = True
             return None
         if place.held._has_ended:
-            _warn_once(LATE)
+            warn_once(LATE)
             if Settings.is_on and place.held._purse.is_limited:
                 raise FatalError(LATE)
         return Exchange(place, request)
@@ -118,28 +114,33 @@ class Exchange:
         """Whether its answer is read to the end, also if the program leaves it: a replay needs a whole one."""
         return bool(self._memo)
 
-    def recorded(self) -> tuple[str, bytes] | None:
-        """Return the media type and the content of the answer in an earlier run."""
-        if not self._memo or not self._memo.record:
-            return None
-        answer = self._memo.result()
-        return answer["type"], answer["body"].encode()
+    def recorded(self) -> Reply | None:
+        """Return or raise what an earlier run has got."""
+        return self._memo.recorded() if self._memo else None
 
     def reserve(self) -> None:
         step = self._place.model_step
         if step and step.reservation:
-            step.reservation._settle({})
+            step.reservation._settle({}, unused=True)
         try:
             self._reservation._reserve(leaves=bool(step and not step.is_seen))
         except UsedUp as stop:
             assert step
             step.used_up = str(stop)
             raise
-        if self._memo:
-            self._memo.begin()
+        with self._ending:
+            if self._memo and not self._has_ended:
+                self._memo.begin()
 
     async def reserve_async(self) -> None:
-        await self._reservation._awaiting(self.reserve)
+        if self._memo:
+            await self._memo.await_cancel()
+        try:
+            await self._reservation._awaiting(self.reserve)
+        except asyncio.CancelledError as error:
+            if self._memo:
+                await asyncio.wrap_future(on_new_thread(functools.partial(self.end, error, is_free=True)))
+            raise
 
     def asks_again(self, status: int, content: bytes) -> bool:
         """Whether a provider has refused only the option that the meter has added."""
@@ -164,7 +165,7 @@ class Exchange:
         self._passed.append(passed)
         return passed
 
-    def end(self, *, is_free: bool = False) -> None:
+    def end(self, failure: Reply | BaseException | None = None, *, is_free: bool = False) -> None:
         """Record and book the call, once."""
         with self._ending:
             if self._has_ended:
@@ -178,11 +179,11 @@ class Exchange:
                     with self._place.held._purse.lock:
                         self._place.held._purse.unrecorded.add(self._place.step)
                     shown = {"tokens": sum(counted[:2]), "cost": round((dollars or 0) * DOLLAR)}
-                    self._memo.write({"result": {"type": self._type, "body": content.decode()}, "settled": shown})
+                    self._memo.succeed(self._type, content, shown)
                 elif self._memo:
-                    self._memo.give_back()
+                    self._memo.fail(failure)
             finally:
-                if is_free:
-                    self._reservation._settle({})
+                if is_free or isinstance(failure, Reply):
+                    self._reservation._settle({}, unused=isinstance(failure, asyncio.CancelledError))
                 else:
                     settle(self._place, self._reservation, model, counted, dollars, estimated=not tokens)

@@ -10,8 +10,10 @@ import io
 import sys
 import threading
 from contextlib import suppress
+from http.client import responses
 from typing import Any
 
+from .answers import Reply
 from .exchange import Exchange
 from .place import carry_into_threads
 from .relay import AsyncRelay, Part, Relay, ended, sending, sending_async
@@ -45,9 +47,9 @@ def _httpx(httpx: Any) -> None:
         headers = {**request.headers, "content-length": str(len(exchange.body))}
         return httpx.Request("POST", request.url, headers=headers, content=exchange.body, extensions=request.extensions)
 
-    def made(request: Any, headers: Any, **parts: Any) -> Any:
+    def made(request: Any, headers: Any, status: int = 200, **parts: Any) -> Any:
         own = [(name, value) for name, value in headers if name not in ("content-encoding", "content-length")]
-        response = httpx.Response(200, headers=own, request=request, **parts)
+        response = httpx.Response(status, headers=own, request=request, **parts)
         response.elapsed = datetime.timedelta()
         return response
 
@@ -56,11 +58,11 @@ def _httpx(httpx: Any) -> None:
         if not (exchange := exchange_of(request)):
             return plain(client, request, **options)
         if recorded := exchange.recorded():
-            return made(request, [("content-type", recorded[0])], content=recorded[1])
+            return made(request, recorded.headers.items(), recorded.status, content=recorded.body)
         with sending(exchange):
             while not (response := plain(client, sent(request, exchange), **options)).is_success:
                 if not exchange.asks_again(response.status_code, response.read()):
-                    exchange.end(is_free=True)
+                    exchange.end(Reply(response.status_code, response.headers, response.content))
                     return response
         exchange.answered(response.headers.get("content-type", ""))
         headers, extensions = response.headers.multi_items(), response.extensions
@@ -76,11 +78,11 @@ def _httpx(httpx: Any) -> None:
         if not (exchange := exchange_of(request)):
             return await plain_async(client, request, **options)
         if recorded := exchange.recorded():
-            return made(request, [("content-type", recorded[0])], content=recorded[1])
+            return made(request, recorded.headers.items(), recorded.status, content=recorded.body)
         async with sending_async(exchange):
             while not (response := await plain_async(client, sent(request, exchange), **options)).is_success:
                 if not exchange.asks_again(response.status_code, await response.aread()):
-                    await ended(exchange, is_free=True)
+                    await ended(exchange, Reply(response.status_code, response.headers, response.content))
                     return response
         exchange.answered(response.headers.get("content-type", ""))
         headers, extensions = response.headers.multi_items(), response.extensions
@@ -109,14 +111,15 @@ def _requests(requests: Any) -> None:
             return plain(adapter, request, *args, **options)
         own = requests.Response()
         if recorded := exchange.recorded():
-            own.status_code, own.headers["content-type"], own.raw = 200, recorded[0], io.BytesIO(recorded[1])
+            own.status_code, own.raw = recorded.status, io.BytesIO(recorded.body)
+            own.headers.update(recorded.headers)
             own.request, own.url = request, request.url
             own.encoding = requests.utils.get_encoding_from_headers(own.headers)
             return own
         with sending(exchange):
             while (response := plain(adapter, sent(request, exchange), *args, **options)).status_code >= 300:
                 if not exchange.asks_again(response.status_code, response.content):
-                    exchange.end(is_free=True)
+                    exchange.end(Reply(response.status_code, response.headers, response.content))
                     return response
         exchange.answered(response.headers.get("content-type", ""))
         vars(own).update(vars(response))
@@ -157,10 +160,11 @@ def _aiohttp(aiohttp: Any) -> None:
                 self.relay.abandon()
 
     class Recorded(aiohttp.ClientResponse):  # type: ignore[misc]
-        def __init__(self, url: Any, media_type: str, body: bytes) -> None:
-            self.method, self.status, self.reason, self.content = "POST", 200, "OK", Content()
-            headers = multidict.CIMultiDictProxy(multidict.CIMultiDict({"Content-Type": media_type}))
+        def __init__(self, url: Any, status: int, kept: Any, body: bytes) -> None:
+            self.method, self.status, self.reason, self.content = "POST", status, responses.get(status, ""), Content()
+            headers = multidict.CIMultiDictProxy(multidict.CIMultiDict(kept))
             self.__dict__.update(_url=url, _real_url=url, _headers=headers, _cache={}, _traces=[], _loop=None)
+            self._request_info, self._history = aiohttp.RequestInfo(url, "POST", {}, url), ()
             self.content.put(body)
             self.content.put(None)
 
@@ -182,7 +186,7 @@ def _aiohttp(aiohttp: Any) -> None:
                 if (response := await plain(session, method, str_or_url, **options)).status < 300:
                     break
                 if not exchange.asks_again(response.status, await response.read()):
-                    await ended(exchange, is_free=True)
+                    await ended(exchange, Reply(response.status, response.headers, await response.read()))
                     return response
         exchange.answered(response.headers.get("content-type", ""))
         source, response.content = response.content, Content()

@@ -9,6 +9,7 @@ reserve ─┬─ no budget or limit applies ─▶ no request
 from __future__ import annotations
 
 import asyncio
+import functools
 import math
 import threading
 from collections import Counter
@@ -32,11 +33,22 @@ if TYPE_CHECKING:
 T = TypeVar("T")
 
 WAIT_MS = 300_000
+REPORT_DELAY = 0.1
+"""How long a cost that a step has reported waits for the record of that step, in seconds."""
+INCLUDED = (
+    "the estimate of `task.reserve` is taken to include the calls inside of it; "
+    "say with `hold.used` what the rest has cost"
+)
 
 covering: ContextVar[Reservation | None] = ContextVar("synod_reservation", default=None)
 """The block of `task.reserve` around the running code."""
 _awaited: dict[Reservation, asyncio.AbstractEventLoop] = {}
 """The open reservations of coroutines."""
+
+
+@functools.lru_cache(1024)
+def warn_once(text: str) -> None:
+    log.warning("%s", text)
 
 
 class UsedUp(BaseException):
@@ -101,6 +113,23 @@ class Purse:
         if +usage:
             self.flush({"usage": +usage, "task": held.id})
 
+    def report_soon(self, step: Scope) -> None:
+        """Send the cost of a long step before its end: a kill would lose it, and parallel calls must count it."""
+
+        def send() -> None:
+            while not has_ended.wait(REPORT_DELAY) and not step.has_ended:
+                if (step.usage or Counter())["cost"]:
+                    self.catch_up(step)
+
+        def stop() -> None:
+            has_ended.set()
+            sender.result()
+
+        with self.lock:
+            if not step.stop_reports:
+                has_ended = threading.Event()
+                sender, step.stop_reports = on_new_thread(send), stop
+
     def report_unknown(self, why: str) -> None:
         """Say that the cost of a task lacks calls."""
         log.warning("the cost of task %s is unknown: %s", self.held.id, why)
@@ -133,8 +162,10 @@ class Purse:
     def await_budget(self) -> None:
         """Wait until no budget is used up."""
         self.is_limited = True
-        with Reservation(self, self.held._step(), {}, covered=True):
-            self.held.stop = None
+        probe = Reservation(self, self.held._step(), {}, covered=True)
+        probe._reserve()
+        self.held.stop = None
+        probe._settle({}, unused=True)
 
     def flush(self, *reports: Fields) -> None:
         """Send reports. The program gets no error, because it has paid for its answer."""
@@ -201,7 +232,7 @@ class Reservation:
                 with purse.lock:
                     self._hold, is_withdrawn = reply.get("hold"), self._is_settled
                 if is_withdrawn and self._hold:
-                    purse.flush({"usage": {}, "hold": self._hold})
+                    purse.flush({"usage": {}, "hold": self._hold, "unused": True})
                 if is_withdrawn or self._hold:
                     return
                 if reply["used_up"] and leaves and not purse.stays:
@@ -219,7 +250,7 @@ class Reservation:
         try:
             return await asyncio.wrap_future(on_new_thread(reserve))
         except BaseException:
-            on_new_thread(lambda: self._settle({}))
+            on_new_thread(lambda: self._settle({}, unused=True))
             raise
 
     def _settle(self, usage: Fields, **marks: bool) -> None:
@@ -242,6 +273,8 @@ class Reservation:
             purse.flush({"usage": usage, "task": task, "model": self._terms.get("model"), **marks})
 
     def _end(self, kind: type[BaseException] | None) -> None:
+        if self._used is None and self._inner["cost"] and not kind:
+            warn_once(INCLUDED)
         if usage := Counter(self._estimate) - self._inner if self._used is None else self._used:
             with self._purse.lock:
                 self._purse.unrecorded.add(self._step)

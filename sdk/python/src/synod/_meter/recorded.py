@@ -15,14 +15,12 @@ import time
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from typing import Any, TypeVar, cast
-from urllib.parse import urlsplit
 
 from .._replay import failures, results
 from .._replay.calls import CONTROL
 from .._replay.run import Run
 from .._replay.steps import Call, Fields, Key, Scope, current, data_of, running, shortened
 from .._replay.threads import on_new_thread
-from .apis import Request
 from .place import Place, here
 
 F = TypeVar("F", bound=Callable[..., Any])
@@ -45,15 +43,9 @@ class Memo:
             scope.memos.add(self._key)
             run.records.claim(self._key)
         self._call, self._began = Call(self._key, scope, scope.seen), time.monotonic()
+        self._made, self._seen = self._began, max(run.records.highest, run.newest_order)
         record = run.records.by_key.get(self._key)
         self.record = record if record and not record.get("reopened") else None
-
-    @staticmethod
-    def of_model(place: Place, request: Request) -> Memo | None:
-        """Return the step for an answer, unless a step of `task.step` is around it: its retry wants a new answer."""
-        if not _records(place) or (place.step and place.step.call and place.step.call.work):
-            return None
-        return Memo(place, f"model {request.model}", urlsplit(request.url).path.encode() + request.body)
 
     def result(self, function: Any = None) -> Any:
         """Return the recorded result, or raise the recorded exception."""
@@ -70,7 +62,7 @@ class Memo:
         self._began = time.monotonic()
 
     def give_back(self) -> None:
-        """End without a record. A client repeats a failed request, and a replay makes one for both."""
+        """End, and leave its key to the next call with the same input."""
         self._call.scope.memos.discard(self._key)
         self._end()
 
@@ -81,6 +73,8 @@ class Memo:
     def write(self, fields: Fields) -> None:
         run, took_ms = self._run, round((time.monotonic() - self._began) * 1000)
         if scope := self._call.inner:
+            if scope.stop_reports:
+                scope.stop_reports()
             fields.update(usage=run.task._take_usage(scope) or None, settled=scope.settled)
         try:
             run.output.flush()
@@ -124,7 +118,7 @@ class Memo:
         return self.result(function)
 
 
-def _records(place: Place) -> bool:
+def has_steps(place: Place) -> bool:
     return place.held._kind == "task" and not place.held._has_returned
 
 
@@ -144,7 +138,7 @@ def step(function: F) -> F:
         raise TypeError(f"`{function.__name__}` is a generator, which `synod.step` cannot record; return a list")
 
     def memo_of(args: Any, named: Any) -> Memo | None:
-        if not (place := here()) or not _records(place):
+        if not (place := here()) or not has_steps(place):
             return None
         given = {
             name: value

@@ -13,6 +13,7 @@ from contextlib import asynccontextmanager, contextmanager
 from queue import SimpleQueue
 
 from .._replay.threads import on_new_thread
+from .answers import Reply
 from .exchange import Exchange, is_sending
 
 USAGE_WAIT = 5.0
@@ -31,9 +32,11 @@ def _is_unsent(error: BaseException) -> bool:
     return any(kind.__name__ in UNSENT for one in (error, *error.args) for kind in type(one).__mro__)
 
 
-def ended(exchange: Exchange, *, is_free: bool = False) -> asyncio.Future[None]:
+def ended(
+    exchange: Exchange, failure: Reply | BaseException | None = None, *, is_free: bool = False
+) -> asyncio.Future[None]:
     """End an exchange from a coroutine. A cancel does not stop that."""
-    return asyncio.wrap_future(on_new_thread(lambda: exchange.end(is_free=is_free)))
+    return asyncio.wrap_future(on_new_thread(lambda: exchange.end(failure, is_free=is_free)))
 
 
 @contextmanager
@@ -44,7 +47,7 @@ def sending(exchange: Exchange) -> Iterator[None]:
     try:
         yield
     except BaseException as error:
-        exchange.end(is_free=_is_unsent(error))
+        exchange.end(error, is_free=_is_unsent(error))
         raise
     finally:
         is_sending.reset(token)
@@ -58,7 +61,7 @@ async def sending_async(exchange: Exchange) -> AsyncIterator[None]:
     try:
         yield
     except BaseException as error:
-        await ended(exchange, is_free=_is_unsent(error))
+        await ended(exchange, error, is_free=_is_unsent(error))
         raise
     finally:
         is_sending.reset(token)

@@ -141,6 +141,8 @@ async def _try(run: Run, call: Call, function: Callable[[], Any], options: Optio
             with run.changed:
                 run.drop(run.replay.withdraw_inside(scope))
     took_ms = int((time.monotonic() - began) * 1000)
+    if scope.stop_reports:
+        await run.blocking(scope.stop_reports)
     for field, own in (
         ("digest", options.digest),
         ("release", options.release),

@@ -19,7 +19,7 @@ from .._transport.http import log
 from .._transport.io import Blocking
 from .._transport.lease import LeaseLostError
 from .._values.json import encode
-from .._values.providers import chain
+from .._values.providers import chain, verdict
 from .._values.reason import members
 from ..verbs.errors import StaleError
 from . import cleanups, questions
@@ -84,6 +84,10 @@ class Run:
         """The scopes whose newest call of a model, or a node of whose graph, has failed."""
         self.paid_in: set[str] = set()
         """The paths of the scopes in which a step that is named by its input has found no record."""
+        self.failed_requests: dict[Key, tuple[int, Fields]] = {}
+        """How often each recorded request to a model has failed in this run, the newest last."""
+        self.newest_order = 0
+        """The number of the newest outcome that the machine does not deliver."""
         self.last_words: list[Fields] = []
         """Commands to send when the function has ended."""
         self._warnings: set[str] = set()
@@ -235,6 +239,8 @@ class Run:
                 if other is not None and id(other) not in known:
                     known.add(id(other))
                     errors.append(other)
+        if not found and self.failed_requests and verdict(error):  # A client has made it from an error status.
+            return [record for _, record in list(self.failed_requests.values())[-1:]]
         return found[:PAGE]
 
     def bad_reply(self, error: BaseException) -> int | None:
@@ -323,7 +329,9 @@ class Run:
         path, number = answer.get("inside", ""), answer["number"]
         if path not in self.paid_in or number > self._earlier:
             return
-        if self.records.unclaimed(path, lambda one: one["name"].startswith("model ") and one["number"] < number):
+        if self.records.unclaimed(
+            path, lambda one: one["name"].startswith("model ") and one["state"] == "done" and one["number"] < number
+        ):
             self.abort(
                 StepError(
                     f"a model was called anew before `{answer['name']:.60}`, so that answer is about another reply; "
@@ -348,7 +356,7 @@ class Run:
         with self._sending:
             if self.replay.phase is Phase.GONE:
                 return None
-            order = self._tell("step", f"record step `{key.name}`", **sent)["order"]
+            order = self.newest_order = self._tell("step", f"record step `{key.name}`", **sent)["order"]
         record = {**fields, "kind": "step", "state": "failed" if "failed" in fields else "done", "order": order}
         if "failed" not in fields:
             self.records.by_key[key] = record

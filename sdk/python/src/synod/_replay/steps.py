@@ -86,6 +86,8 @@ class Scope:
     usage: Counter[str] | None = None
     settled: Counter[str] | None = None
     """What its calls have reported to the node themselves."""
+    stop_reports: Callable[[], None] | None = None
+    """Ends the thread that sends its cost so far, and blocks."""
     memos: set[Key] = field(default_factory=set)
     """Its steps that are named by their input."""
     has_calls: bool = False

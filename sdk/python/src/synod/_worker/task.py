@@ -141,6 +141,8 @@ class Held(Generic[Body]):
                 if not run.between.counts():
                     return
         self._count(usage, step)
+        if step and usage["cost"] and self._is_limited:
+            self._purse.report_soon(step)
 
     def reserve(
         self,
