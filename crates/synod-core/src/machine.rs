@@ -474,6 +474,9 @@ pub trait Hooks: Machine {
     /// The space continues after a pause. The deadline of a lease moves to at least `now + min(its duration, grace)`, because no holder could extend it; a deadline for deletion by age moves by the length of the pause.
     fn revive(&mut self, _gap: &Gap, _settings: &Settings) {}
 
+    /// A setting has changed: moves the deadlines that follow from it.
+    fn retime(&mut self, _before: &Settings, _settings: &Settings, _now: Millis) {}
+
     /// Refuses as stale unless the caller holds what the guard names. Machines without guards keep this default.
     fn guard(&self, _cx: &Context<'_>, _guard: &Guard<'_>) -> Result<(), Refusal> {
         Err(crate::refusal::unsupported(format!("{} cannot be used as a guard; use a lock", Self::NAME)))

@@ -36,7 +36,7 @@ pub(crate) use crate::span::clock;
 pub use crate::usage::{COUNTERS, Of, Spent, Usage, amount, dollars};
 pub(crate) use crate::usage::{LostLease, Sums};
 pub(crate) use breaker::{Breakers, LOOKS_MAX, Mishap, first_fresh};
-pub(crate) use common::{EVERY, Named, capability, forget_at, hold, let_go, passed, same};
+pub(crate) use common::{EVERY, Named, capability, forget_at, hold, is_surplus, let_go, passed, same};
 pub(crate) use fence::{Mismatch, mismatch};
 pub(crate) use page::{Pager, behind, named};
 

@@ -221,6 +221,11 @@ macro_rules! machines {
                 }
             }
 
+            pub(crate) fn retime(&mut self, before: &Settings, settings: &Settings, now: Millis) {
+                self.concerned = u32::MAX;
+                $(self.$field.retime(before, settings, now);)*
+            }
+
             pub(crate) fn revive(&mut self, gap: &Gap, settings: &Settings) {
                 self.concerned = u32::MAX;
                 $(self.$field.revive(gap, settings);)*

@@ -4,12 +4,12 @@
 //! A node writes the newest version that it supports as soon as it leads. So the leader of a cluster is upgraded last: a member stops at an entry that it cannot read.
 //!
 //! A release with a new state machine also has a new version, so that older members stop instead of skipping its commands: version 4 has `text` and `agent.report`, version 5 has `redis`, version 6 has `ledger` and councils.
-//! So does one with new commands or fields: version 7 has fields of `lock.acquire`, version 8 has `queue.continue`, `lock.bind` and `fleet.spend`, version 9 has rate limits, version 10 has two options of `nack`, version 11 has steps, version 12 has calls, version 13 has more commands of Redis, version 14 has failed and nested steps, version 15 has holds and the accounts of customers.
+//! So does one with new commands or fields: version 7 has fields of `lock.acquire`, version 8 has `queue.continue`, `lock.bind` and `fleet.spend`, version 9 has rate limits, version 10 has two options of `nack`, version 11 has steps, version 12 has calls, version 13 has more commands of Redis, version 14 has failed and nested steps, version 15 has holds and the accounts of customers, version 16 has holds that are not used.
 //!
 //! Only this module compares versions: code that depends on the version calls one of the methods below, through [`Settings::rules`](crate::settings::Settings::rules).
 
 /// The newest version that this build supports.
-pub const NEWEST: u16 = 15;
+pub const NEWEST: u16 = 16;
 
 /// The rules of one version.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -159,5 +159,15 @@ impl Rules {
     /// Claims say whether calls need holds, accounts have months, a question shows the present figures, and a no ends its run.
     pub fn admits_calls(self) -> bool {
         self.0 >= 15
+    }
+
+    /// The clocks of an attempt stand while a call waits for a hold, and tokens without a cost get a warning.
+    pub fn excuses_waiting_calls(self) -> bool {
+        self.0 >= 16
+    }
+
+    /// A changed retention applies to what has ended already.
+    pub fn applies_retention_at_once(self) -> bool {
+        self.0 >= 16
     }
 }

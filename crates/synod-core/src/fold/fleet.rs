@@ -110,6 +110,12 @@ impl Fold {
                 .map(|(of, name)| (of as u32, name))
                 .collect();
             let at = At::of(moment, self.space.settings.get());
+            if let Some(task) = task.filter(|_| self.settings().rules().excuses_waiting_calls())
+                && usage.tokens > Some(0)
+                && accounts.iter().any(|key| self.machines.fleet.limits_cost(key, at))
+            {
+                self.machines.with_queue(|queues| queues.warn_of_missing_cost(task));
+            }
             let (name, out) = (&self.memo.caller.name, &mut self.out);
             out.event(&fleet::UsageReported::of(name, usage.sums()));
             self.machines.with_fleet(|fleet| fleet.charge(&accounts, usage, at, out));

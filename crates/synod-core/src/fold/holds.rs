@@ -187,8 +187,9 @@ impl Fold {
         };
         if call.because.as_ref() != Some(&because) {
             if let Some(task) = call.task() {
-                let out = &mut self.out;
-                self.machines.with_queue(|queues| queues.note_call(task, ticket, Some(&because), out));
+                let (now, settings, out) = (self.time, self.space.settings.get(), &mut self.out);
+                self.machines
+                    .with_queue(|queues| queues.note_call((task, ticket), &because, now, settings, out));
             }
             let call = Call { because: Some(because), paced_by, ..call };
             self.machines.with_fleet(|fleet| fleet.stand_in_line(ticket, call));
@@ -197,10 +198,10 @@ impl Fold {
     }
 
     fn end_call(&mut self, ticket: Serial, call: &Call, reply: Result<Reserved, Refusal>) {
-        let out = &mut self.out;
+        let (now, settings, out) = (self.time, self.space.settings.get(), &mut self.out);
         self.machines.with_fleet(|fleet| fleet.leave_line(ticket));
         if let Some(task) = call.task() {
-            self.machines.with_queue(|queues| queues.note_call(task, ticket, None, out));
+            self.machines.with_queue(|queues| queues.end_call_wait((task, ticket), now, settings));
         }
         match reply {
             Ok(reply) => out.answer(Index(ticket.0), &reply),
@@ -286,6 +287,9 @@ impl Fold {
                 booked.take_from(&mut news);
                 self.machines.with_queue(|queues| {
                     queues.correct_call(&call.limits, hold, it.usage.tokens.unwrap_or(0));
+                    if it.unused {
+                        queues.uncount_call(&call.limits, hold);
+                    }
                     if let Some(task) = call.task().filter(|_| call.lost.is_some()) {
                         queues.change_usage(task, |sums| booked.take_from(sums));
                     }

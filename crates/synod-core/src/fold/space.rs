@@ -151,6 +151,9 @@ impl Fold {
         }
         let mut all = self.space.settings.get().clone();
         all.set(set.name, set.value);
+        if all.rules().applies_retention_at_once() {
+            self.machines.retime(self.space.settings.get(), &all, self.time);
+        }
         self.space.settings.set(all);
         self.out.event(&verbs::SettingChanged { name: set.name, value: set.value });
         let matter = match set.name {

@@ -143,6 +143,13 @@ impl Hooks for Auctions {
         self.run_due(moment.time, settings, budget, out);
     }
 
+    fn retime(&mut self, before: &Settings, settings: &Settings, now: Millis) {
+        let Tables { keep, ended, .. } = &mut self.tables;
+        keep.respan(before.auction_keep_ms, settings.auction_keep_ms, |_| true);
+        let surplus = ended.len().saturating_sub(settings.auction_keep_max as usize);
+        ended.iter().take(surplus).for_each(|(_, auction)| keep.set(auction, now));
+    }
+
     fn due(&self) -> Option<Millis> {
         let Tables { timers, leases, keep, still, .. } = &self.tables;
         [timers.due(), leases.due(), keep.due()].into_iter().flatten().min().filter(|_| *still.get() == 0)

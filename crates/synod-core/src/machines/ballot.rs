@@ -94,6 +94,12 @@ impl Hooks for Ballots {
         }
     }
 
+    fn retime(&mut self, before: &Settings, settings: &Settings, _: Millis) {
+        let Tables { timers, counts, .. } = &mut self.tables;
+        let has_ended = |ballot| counts.get(ballot).is_some_and(|count| count.state != State::Open);
+        timers.respan(before.ballot_keep_ms, settings.ballot_keep_ms, has_ended);
+    }
+
     fn due(&self) -> Option<Millis> {
         self.tables.timers.due()
     }

@@ -90,6 +90,11 @@ pub(crate) fn forget_at(ended: Millis, keep_ms: u64, settings: &Settings) -> Mil
     Millis(settings.pauses.due(ended, keep_ms).0.div_ceil(MINUTE) * MINUTE)
 }
 
+/// Whether more ended things are kept than a setting allows, as after it was lowered.
+pub(crate) fn is_surplus(kept: u64, kept_max: u64, settings: &Settings) -> bool {
+    kept > kept_max && settings.rules().applies_retention_at_once()
+}
+
 impl Halt {
     /// A pause that the caller orders.
     pub fn by(cx: &Context<'_>, reason: Option<&str>) -> Halt {

@@ -179,6 +179,12 @@ impl Hooks for Mail {
         self.fall_due(moment.time, settings, budget, out);
     }
 
+    fn retime(&mut self, before: &Settings, settings: &Settings, now: Millis) {
+        if (before.mail_keep_ms, before.mail_keep_max) != (settings.mail_keep_ms, settings.mail_keep_max) {
+            self.tables.sweep.set(now);
+        }
+    }
+
     fn due(&self) -> Option<Millis> {
         let first = self.tables.timers.due();
         let sweep = Some(*self.tables.sweep.get()).filter(|at| at.0 > 0);

@@ -161,6 +161,12 @@ impl Hooks for Pipelines {
         }
     }
 
+    fn retime(&mut self, before: &Settings, settings: &Settings, now: Millis) {
+        if (before.item_keep_ms, before.item_keep_max) != (settings.item_keep_ms, settings.item_keep_max) {
+            self.tables.keep.change_all(|_, _| now);
+        }
+    }
+
     fn due(&self) -> Option<Millis> {
         [self.tables.timers.due(), self.tables.keep.due()].into_iter().flatten().min()
     }

@@ -316,6 +316,19 @@ impl Hooks for Queues {
         }
     }
 
+    fn retime(&mut self, before: &Settings, settings: &Settings, now: Millis) {
+        if (before.task_keep_ms, before.task_keep_max) != (settings.task_keep_ms, settings.task_keep_max) {
+            self.tables.keep.change_all(|_, _| now);
+        }
+        if (before.stuck_ms, before.stuck_requeue_ms) != (settings.stuck_ms, settings.stuck_requeue_ms) {
+            for (task, lease) in
+                self.tables.leases.iter().map(|(task, lease)| (task, *lease)).collect::<Vec<_>>()
+            {
+                self.arm_lease(task, &lease, StuckLimits::of(settings));
+            }
+        }
+    }
+
     fn due(&self) -> Option<Millis> {
         let orphans = (!self.tables.orphans.is_empty() || self.has_ends()).then_some(Millis(0));
         let Tables { timers, keep, reopen, deadlines, unique_ends, absent, .. } = &self.tables;
@@ -370,7 +383,9 @@ impl Hooks for Queues {
             Reaction::Watched { task } => self.watch(*task, out),
             Reaction::Overspent { of, name, spent } => self.note_spent(*of, name, Some(spent)),
             Reaction::NoMore { of, name } => self.press_again(&(*of as u32, name.clone()), moment.time, out),
-            Reaction::CallLeft { task, ticket } => self.note_call(*task, *ticket, None, out),
+            Reaction::CallLeft { task, ticket } => {
+                self.end_call_wait((*task, *ticket), moment.time, settings)
+            }
             Reaction::Budget { of, name, used_up } => {
                 self.obey((*of, name), used_up.as_deref(), moment.time, settings, out)
             }

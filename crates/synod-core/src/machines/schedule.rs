@@ -92,6 +92,12 @@ impl Hooks for Schedules {
         }
     }
 
+    fn retime(&mut self, before: &Settings, settings: &Settings, _: Millis) {
+        let Tables { timers, runs, .. } = &mut self.tables;
+        let is_over = |key| runs.get(key).is_some_and(|run| run.state == State::Over);
+        timers.respan(before.schedule_keep_ms, settings.schedule_keep_ms, is_over);
+    }
+
     fn due(&self) -> Option<Millis> {
         self.tables.timers.due().filter(|_| *self.tables.still.get() == 0)
     }

@@ -62,6 +62,21 @@ impl Timers {
         }
     }
 
+    /// Gives each key the deadline that a function makes of its present one.
+    pub fn change_all(&mut self, mut change: impl FnMut(Serial, Millis) -> Millis) {
+        for (at, key) in self.before(Millis(u64::MAX)).collect::<Vec<_>>() {
+            self.set(key, change(key, at));
+        }
+    }
+
+    /// Moves the deadlines of some keys, because the span before them has changed.
+    pub fn respan(&mut self, before_ms: u64, span_ms: u64, is_meant: impl Fn(Serial) -> bool) {
+        if before_ms != span_ms {
+            let moved = |at: Millis| Millis(at.plus(span_ms).0.saturating_sub(before_ms));
+            self.change_all(|key, at| if is_meant(key) { moved(at) } else { at });
+        }
+    }
+
     /// Cancels the deadline of `key`, and returns whether it existed.
     pub fn del(&mut self, key: Serial) -> bool {
         let Some(old) = self.disarm(key) else { return false };

@@ -141,6 +141,8 @@ verbs! {
             estimated: bool,
             /// Its cost is unknown.
             unpriced: bool,
+            /// No request was sent, so it does not count for rate limits.
+            unused: bool,
         } -> Settled: Reserved Write does [EndsWork] on [] by left_to_fold args ["usage", "hold"] refuses [NotFound]
             model "Use it after each call that you have reserved." example r#"{"usage":{"cost":3100},"hold":890}"#,
     }

@@ -1,7 +1,7 @@
 //! Changes caused by time: leases end, delays end, unread mail expires, old messages are deleted.
 
 use super::*;
-use crate::machines::{forget_at, passed};
+use crate::machines::{forget_at, is_surplus, passed};
 
 impl Mail {
     pub(super) fn fall_due(&mut self, now: Millis, settings: &Settings, budget: &mut u64, out: &mut Out) {
@@ -37,6 +37,9 @@ impl Mail {
             self.tables.ended.first((Millis(0), Serial(0)), (Millis(u64::MAX), Serial(0)))
         {
             next = forget_at(at, settings.mail_keep_ms, settings);
+            if is_surplus(self.tables.ended.len() as u64, settings.mail_keep_max, settings) {
+                next = next.min(at.plus(1));
+            }
             if next > now || *budget == 0 {
                 break;
             }

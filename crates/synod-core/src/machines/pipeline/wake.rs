@@ -1,7 +1,7 @@
 //! Timers: ends of delays and leases, deletion of ended items.
 
 use super::*;
-use crate::machines::forget_at;
+use crate::machines::{forget_at, is_surplus};
 
 impl Pipelines {
     pub(super) fn fall_due_one(&mut self, job: Serial, now: Millis, settings: &Settings, out: &mut Out) {
@@ -29,7 +29,8 @@ impl Pipelines {
         let oldest = |own: &Self| own.tables.ended.under(pipeline).next().map(|(_, at, _)| at);
         while let Some(at) = oldest(self) {
             let due = forget_at(at, settings.item_keep_ms, settings);
-            if due > now {
+            let kept = self.tables.kept.get(pipeline).copied().unwrap_or(0);
+            if due > now && !is_surplus(kept, settings.item_keep_max, settings) {
                 next = Some(due);
                 break;
             }

@@ -180,6 +180,7 @@ impl Queues {
             until,
             lease_ms: taker.lease_ms,
             timeout_at,
+            timeout_left_ms: None,
             heard: now,
             stuck: false,
             process: taker.process,

@@ -97,6 +97,18 @@ impl Queues {
         }
     }
 
+    /// Gives back the place of a call that was not made.
+    pub(crate) fn uncount_call(&mut self, limits: &[Serial], hold: Serial) {
+        for &id in limits {
+            if let Some((pace, &(_, counted))) =
+                self.tables.paces.edit(id).zip(self.tables.paced.get(&(id, hold)))
+            {
+                (pace.requests, pace.tokens) = (pace.requests - 1, pace.tokens - counted);
+                self.tables.paced.del(&(id, hold));
+            }
+        }
+    }
+
     pub(crate) fn rate_words(&self, id: Serial) -> String {
         let Some((pace, row)) = self.tables.paces.get(id).zip(self.tables.limits.get(id)) else {
             return String::new();

@@ -211,14 +211,54 @@ impl Queues {
         }
     }
 
-    /// Notes what a call of a task waits for, for its followers.
-    pub(crate) fn note_call(&mut self, task: Serial, ticket: Serial, because: Option<&str>, out: &mut Out) {
-        match because {
-            Some(because) => {
-                self.tables.waiting_calls.put((task, ticket), because.into());
-                out.event(&TaskProgressed { task });
-            }
-            None => drop(self.tables.waiting_calls.del(&(task, ticket))),
+    /// Notes what a call of a task waits for. Its timeout stands, because another attempt would pay again.
+    pub(crate) fn note_call(
+        &mut self,
+        (task, ticket): (Serial, Serial),
+        because: &str,
+        now: Millis,
+        settings: &Settings,
+        out: &mut Out,
+    ) {
+        self.tables.waiting_calls.put((task, ticket), because.into());
+        out.event(&TaskProgressed { task });
+        if settings.rules().excuses_waiting_calls()
+            && let Some(lease) = self.tables.leases.edit(task)
+            && let Some(at) = lease.timeout_at.take()
+        {
+            lease.timeout_left_ms = Some(at.since(now));
+        }
+    }
+
+    /// Lets the clocks of an attempt go on when its last call has left the line.
+    pub(crate) fn end_call_wait(
+        &mut self,
+        (task, ticket): (Serial, Serial),
+        now: Millis,
+        settings: &Settings,
+    ) {
+        self.tables.waiting_calls.del(&(task, ticket));
+        if settings.rules().excuses_waiting_calls()
+            && !self.has_waiting_call(task)
+            && let Some(lease) = self.tables.leases.edit(task)
+        {
+            lease.timeout_at = lease.timeout_left_ms.take().map(|left| now.plus(left)).or(lease.timeout_at);
+            (lease.heard, lease.stuck) = (now, false);
+            let lease = *lease;
+            self.arm_lease(task, &lease, StuckLimits::of(settings));
+        }
+    }
+
+    pub(super) fn has_waiting_call(&self, task: Serial) -> bool {
+        self.tables.waiting_calls.under(task).next().is_some()
+    }
+
+    /// Warns about a task under a budget for cost that has reported only tokens.
+    pub(crate) fn warn_of_missing_cost(&mut self, task: Serial) {
+        let used = self.tables.used.get(task).map(|used| crate::machines::Usage::of(&used.own));
+        if used.is_some_and(|used| used.cost.unwrap_or(0) == 0) {
+            self.begin_course(task);
+            self.warn(task, "tokens were reported without a cost, which a budget for cost cannot count; report `dollars` too, or turn the meter on");
         }
     }
 

@@ -249,6 +249,8 @@ record! {
         process: Option<u64>,
         /// Whether its holder has reserved a call.
         has_holds: bool,
+        /// What is left of its timeout, while a call waits for a hold.
+        timeout_left_ms: Option<u64>,
     }
 }
 

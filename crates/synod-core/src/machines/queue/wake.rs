@@ -1,7 +1,7 @@
 //! Timers: ends of delays and leases, stuck holders, deletion of ended tasks.
 
 use super::*;
-use crate::machines::forget_at;
+use crate::machines::{forget_at, is_surplus};
 
 /// How often in a row a task goes on at once after its worker was killed.
 const GONE_MAX: u16 = 3;
@@ -37,6 +37,10 @@ impl Queues {
         out: &mut Out,
     ) {
         let stuck_limits = StuckLimits::of(settings);
+        if settings.rules().excuses_waiting_calls() && self.has_waiting_call(task) {
+            (lease.heard, lease.stuck) = (now, false);
+            self.tables.leases.put(task, lease);
+        }
         if stuck_limits.next(&lease).is_some_and(|at| at <= now) {
             if lease.stuck {
                 return self.expire(task, "stuck", now, settings, out);
@@ -128,7 +132,8 @@ impl Queues {
         let mut next = None;
         while let Some((_, at, _)) = oldest(self) {
             let due = forget_at(at, settings.task_keep_ms, settings);
-            if due > now {
+            let kept = self.tables.tallies.get(key).map_or(0, |tally| tally.kept);
+            if due > now && !is_surplus(kept, settings.task_keep_max, settings) {
                 next = Some(due);
                 break;
             }

@@ -74,7 +74,7 @@ impl Queues {
         out.reply(&Moved { state: State::Leased })
     }
 
-    pub(super) fn warn(&mut self, task: Serial, warning: &str) {
+    pub(in super::super) fn warn(&mut self, task: Serial, warning: &str) {
         self.with_course(task, |Course { warnings, .. }| {
             warnings.retain(|known| **known != *warning);
             warnings.push(warning.into());
