@@ -234,3 +234,53 @@ fn budgets_from_before_an_upgrade_need_holds_and_end_runs() {
     assert_eq!(world.asked("queue.show", json!({"task": first["task"]}))["state"], "cancelled");
     world.check_replay();
 }
+
+/// A world with one leased task, and a request for a hold of it.
+fn leased(terms: Value) -> (World, Value) {
+    let mut world = World::new();
+    world.run_as(OWNER, "queue.push", terms);
+    let held = &world.run_as("wren", "queue.claim", json!({"queue": "q", "lease_ms": 900_000}))["tasks"][0];
+    let call = json!({"task": held["task"], "fence": held["fence"], "usage": {}, "wait_ms": 300_000});
+    world.run_as(OWNER, "queue.limit", json!({"name": "q", "requests": 1}));
+    (world, call)
+}
+
+#[test]
+fn the_clocks_of_an_attempt_stand_while_a_call_waits() {
+    let (mut world, call) = leased(json!({"queue": "q", "timeout_ms": 5_000, "attempts_max": 1}));
+    ["stuck_ms", "stuck_requeue_ms"].into_iter().for_each(|name| world.set(name, 9_000));
+    world.run_as("wren", "fleet.reserve", &call);
+    world.time += 2_000;
+    world.run_as("wren", "fleet.reserve", &call);
+    for (span, state) in
+        [(20_000, "leased"), (20_000, "leased"), (19_000, "leased"), (2_999, "leased"), (1, "dead")]
+    {
+        world.time += span;
+        world.pulse();
+        assert_eq!(world.asked("queue.show", json!({"task": call["task"]}))["state"], state);
+    }
+}
+
+#[test]
+fn only_an_unused_hold_gives_its_place_in_a_rate_limit_back() {
+    for unused in [false, true] {
+        let (mut world, call) = leased(json!({"queue": "q"}));
+        let hold = world.run_as("wren", "fleet.reserve", &call)["hold"].take();
+        world.run_as("wren", "fleet.reserve", &call);
+        world.run_as("wren", "fleet.settle", json!({"hold": hold, "usage": {}, "unused": unused}));
+        assert_eq!(world.answers().len(), usize::from(unused));
+    }
+}
+
+#[test]
+fn tokens_without_a_cost_get_a_warning_under_a_budget_for_cost() {
+    for (counter, cost, warns) in [("cost", 0, true), ("cost", 1, false), ("tokens", 0, false)] {
+        let (mut world, call) = leased(json!({"queue": "q", "budget": {counter: 100}}));
+        let (task, usage) = (&call["task"], json!({"tokens": 5, "cost": cost}));
+        world.run_as("wren", "queue.finish", json!({"task": task, "fence": call["fence"], "usage": usage}));
+        assert_eq!(
+            world.asked("queue.why", json!({"task": task})).to_string().contains("without a cost"),
+            warns
+        );
+    }
+}

@@ -84,6 +84,7 @@ verb! { "Report what a call has used. That replaces its hold, or the estimate of
     model: Option<String> = "Without a hold: the model.",
     estimated: bool = "The usage is an estimate, because the call was cut off.",
     unpriced: bool = "Its cost is unknown.",
+    unused: bool = "No request was sent, so it does not count for rate limits.",
 } }
 
 verb! { "Show pauses, budgets, protected commands and who gets alerts. Use it to see why work is not handed out."

@@ -191,7 +191,8 @@ async def fetched(library: str, url: str, words: str) -> bytes:
 @pytest.mark.parametrize("library", LIBRARIES)
 def test_a_replay_gets_each_failure_again(client: Client, billing: Billing, library: str) -> None:
     synod.meter(replay=True)
-    urls, got = [f"http://127.0.0.1:{closed_port()}", billing.url], []
+    closed = closed_port()
+    urls, got = [f"http://127.0.0.1:{closed.getsockname()[1]}", billing.url], []
 
     async def handler(task: AsyncTask) -> None:
         with pytest.raises((OSError, httpx.ConnectError, httpx2.ConnectError)):
@@ -199,7 +200,8 @@ def test_a_replay_gets_each_failure_again(client: Client, billing: Billing, libr
         got.append([await fetched(library, billing.url, words) for words in ("flaky", "flaky", "fallback")])
         assert task.attempt > 1
 
-    ran(client, handler, attempts_max=2)
+    with closed:
+        ran(client, handler, attempts_max=2)
     assert (got[0], b"error" in got[1][1], len(billing.bill)) == (got[1], True, 1)
 
 

@@ -248,6 +248,8 @@ export interface SettleOptions {
   estimated?: boolean | undefined;
   /** Its cost is unknown. */
   unpriced?: boolean | undefined;
+  /** No request was sent, so it does not count for rate limits. */
+  unused?: boolean | undefined;
 }
 
 /** The named arguments of `fleet.spent`. */

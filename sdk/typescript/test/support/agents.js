@@ -6,6 +6,7 @@ import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { readFileSync } from "node:fs";
+import { createServer } from "node:http";
 import { createInterface } from "node:readline";
 import { test } from "node:test";
 import { FatalError, RateLimitedError } from "synod";
@@ -270,4 +271,23 @@ test("the agent of the README repeats only the running call of a killed process"
   const { result, usage } = await ended(synod, task);
   await next.kill();
   assert.deepEqual([result, usage?.tokens, usage?.calls, await all(next.calls)], ['{"p":"published AB"}', 20, 1, ["1"]]);
+});
+
+test("a call before the first agent leaves the cost unknown once, and is then metered", async (context) => {
+  const { synod } = connect();
+  const answer = JSON.stringify({ usage: { prompt_tokens: 400, completion_tokens: 500 } });
+  const provider = createServer((_, response) => response.end(answer)).listen(0, "127.0.0.1");
+  await once(provider, "listening");
+  context.after(() => provider.close().closeAllConnections());
+  const { port } = /** @type {import("node:net").AddressInfo} */ (provider.address());
+  working(context, synod, async (task) => {
+    await (await fetch(`http://127.0.0.1:${port}/v1/chat/completions`, { method: "POST", body: '{"model":"m","messages":[]}' })).json();
+    durable(task, using(() => 1));
+  });
+  for (const tokens of [undefined, 900]) {
+    const { task } = await synod.queue.push("work", null, { budget: { tokens: 10_000 } });
+    await ended(synod, task);
+    const { total, unpriced } = (await synod.fleet.spent("task", `${task}`)).accounts[0] ?? {};
+    assert.deepEqual([total?.tokens, unpriced], [tokens, 1]);
+  }
 });

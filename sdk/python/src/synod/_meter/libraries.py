@@ -159,14 +159,23 @@ def _aiohttp(aiohttp: Any) -> None:
             if self.relay:
                 self.relay.abandon()
 
+    def filled(body: bytes) -> Content:
+        content = Content()
+        content.put(body)
+        content.put(None)
+        return content
+
     class Recorded(aiohttp.ClientResponse):  # type: ignore[misc]
         def __init__(self, url: Any, status: int, kept: Any, body: bytes) -> None:
-            self.method, self.status, self.reason, self.content = "POST", status, responses.get(status, ""), Content()
+            self.method, self.status, self.reason, self.content = (
+                "POST",
+                status,
+                responses.get(status, ""),
+                filled(body),
+            )
             headers = multidict.CIMultiDictProxy(multidict.CIMultiDict(kept))
             self.__dict__.update(_url=url, _real_url=url, _headers=headers, _cache={}, _traces=[], _loop=None)
             self._request_info, self._history = aiohttp.RequestInfo(url, "POST", {}, url), ()
-            self.content.put(body)
-            self.content.put(None)
 
     @functools.wraps(plain)
     async def request(session: Any, method: str, str_or_url: Any, **options: Any) -> Any:
@@ -185,8 +194,9 @@ def _aiohttp(aiohttp: Any) -> None:
                 options.update(headers=headers, data=exchange.body, json=None)
                 if (response := await plain(session, method, str_or_url, **options)).status < 300:
                     break
-                if not exchange.asks_again(response.status, await response.read()):
-                    await ended(exchange, Reply(response.status, response.headers, await response.read()))
+                if not exchange.asks_again(response.status, error := await response.read()):
+                    await ended(exchange, Reply(response.status, response.headers, error))
+                    response.content = filled(error)
                     return response
         exchange.answered(response.headers.get("content-type", ""))
         source, response.content = response.content, Content()

@@ -415,6 +415,7 @@ class Fleet(Handle):
         model: str | None = None,
         estimated: bool = False,
         unpriced: bool = False,
+        unused: bool = False,
     ) -> SettleReply:
         """Report what a call has used. That replaces its hold, or the estimate of a lost hold.
 
@@ -427,8 +428,9 @@ class Fleet(Handle):
             model: Without a hold: the model.
             estimated: The usage is an estimate, because the call was cut off.
             unpriced: Its cost is unknown.
+            unused: No request was sent, so it does not count for rate limits.
         """
-        return self._call("settle", SettleReply, {"usage": usage}, hold=hold, task=task, model=model, estimated=estimated or None, unpriced=unpriced or None)
+        return self._call("settle", SettleReply, {"usage": usage}, hold=hold, task=task, model=model, estimated=estimated or None, unpriced=unpriced or None, unused=unused or None)
 
     def show(
         self,
@@ -565,9 +567,10 @@ class AsyncFleet(AsyncHandle):
         model: str | None = None,
         estimated: bool = False,
         unpriced: bool = False,
+        unused: bool = False,
     ) -> SettleReply:
         """Report what a call has used. That replaces its hold, or the estimate of a lost hold. See `Fleet.settle`."""
-        return await self._call("settle", SettleReply, {"usage": usage}, hold=hold, task=task, model=model, estimated=estimated or None, unpriced=unpriced or None)
+        return await self._call("settle", SettleReply, {"usage": usage}, hold=hold, task=task, model=model, estimated=estimated or None, unpriced=unpriced or None, unused=unused or None)
 
     async def show(
         self,
