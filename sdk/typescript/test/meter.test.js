@@ -29,6 +29,8 @@ const provider = createServer((request, response) => {
     if (asked.messages === "refused" || request.headers.trouble === "status") return response.writeHead(500).end();
     if (request.headers.trouble === "connection") return response.destroy();
     if (request.headers.trouble === "timeout") return undefined;
+    if (request.headers.trouble === "cut") return response.writeHead(200, { "content-type": "application/json" }).write("{", () => response.destroy());
+    if (asked.messages === "slow") await goesOn.opened;
     const answer = ANSWERS[Number(request.headers.answer)]?.answer;
     if (typeof answer === "string") return response.writeHead(200, { "content-type": "text/event-stream" }).end(answer);
     if (answer) return response.end(JSON.stringify(answer));
@@ -241,7 +243,7 @@ test("an approval is not taken for another reply", async (context) => {
   assert.match(`${(await ended(synod, task)).history.at(-1)?.reason}`, /is about another reply/);
 });
 
-for (const trouble of ["status", "connection", "timeout"])
+for (const trouble of ["status", "connection", "timeout", "cut"])
   test(`a replay takes the same fallback: ${trouble}`, async (context) => {
     meter({ replay: true });
     context.after(() => meter({ replay: false }));
@@ -264,4 +266,21 @@ test("the cost of a step counts while it runs, and once", async (context) => {
     }),
   );
   assert.equal(dollars(total), 0.75);
+});
+
+test("a replay has the same winner of a race", async (context) => {
+  meter({ replay: true });
+  context.after(() => meter({ replay: false }));
+  /** @type {string[]} */
+  const winners = [];
+  const handler = async (/** @type {import("synod").Task} */ task) => {
+    const calls = ["slow", "fast"].map(async (messages) => (await (await call({ messages })).json(), messages));
+    winners.push(await Promise.race(calls));
+    await task.step("show", () => 1);
+    goesOn.open();
+    await Promise.all(calls);
+    assert.ok(task.attempt > 1);
+  };
+  await ran(context, handler, { attemptsMax: 2, backoffMs: 0 });
+  assert.deepEqual([winners, bill], [["fast", "fast"], 1_200]);
 });

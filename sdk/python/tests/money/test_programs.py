@@ -1,6 +1,7 @@
 """Shapes of programs that must neither exceed a budget nor pay twice."""
 
 import asyncio
+import random
 import threading
 from collections.abc import Iterator
 from concurrent.futures import Future
@@ -245,3 +246,90 @@ def test_the_cost_of_a_step_counts_while_it_runs_and_once(client: Client) -> Non
         task.used(dollars=0.5)
 
     assert ran(client, lambda task: task.step("search", search, task)).total.dollars == 0.75
+
+
+@pytest.mark.parametrize("seed", range(4))
+def test_parallel_branches_get_the_same_outcomes_in_a_replay(client: Client, billing: Billing, seed: int) -> None:
+    synod.meter(replay=True)
+    turns, effects, runs = random.Random(seed).sample(range(6), 6), [], []
+    may_end = [threading.Event() for _ in range(7)]
+    may_end[0].set()
+
+    @synod.step
+    async def look(branch: int) -> None:
+        await asyncio.to_thread(may_end[turns[branch]].wait)
+
+    @synod.step
+    async def mail(branch: int, ticket: str) -> None:
+        effects.append((branch, ticket))
+        may_end[turns[branch] + 1].set()
+
+    async def branch(n: int) -> None:
+        await look(n)
+        runs.append(n)
+        await mail(n, (await fetched("httpx", billing.url, "the same prompt")).decode())
+
+    async def handler(task: AsyncTask) -> None:
+        await asyncio.gather(*map(branch, range(6)))
+        assert task.attempt > 1
+
+    ran(client, handler, attempts_max=2)
+    assert (runs[:6], len(effects), len(billing.bill)) == (runs[6:], 6, 6)
+
+
+def test_a_tool_that_has_timed_out_does_not_run_again(client: Client, billing: Billing) -> None:
+    synod.meter(replay=True)
+    begun = []
+
+    @synod.step
+    async def hang() -> None:
+        begun.append(1)
+        await asyncio.Future()
+
+    async def handler(task: AsyncTask) -> None:
+        with pytest.raises(asyncio.TimeoutError):
+            await asyncio.wait_for(hang(), 0.01)
+        await task.ask("Go on?")
+
+    with working(client, handler):
+        task = client.queue.push("work").task
+        assert (len(list(agreeing(client))), client.queue.show(task).state, begun) == (1, "done", [1])
+
+
+@pytest.mark.parametrize("library", LIBRARIES)
+def test_a_stream_breaks_off_again_before_its_fallback(client: Client, billing: Billing, library: str) -> None:
+    synod.meter(replay=True)
+    errors = []
+
+    async def handler(task: AsyncTask) -> None:
+        try:
+            _ = [part async for part in parts(library, billing.url + CHAT, fields("cut", stream=True))]
+        except Exception as error:
+            errors.append(type(error))
+            call()
+        assert task.attempt > 1
+
+    ran(client, handler, attempts_max=2)
+    assert (errors[:1], len(billing.bill)) == (errors[1:], 2)
+
+
+@pytest.mark.parametrize(
+    ("more", "least"), [({}, 0.32), ({"system": "tea" * 80_000, "cache_control": {"ttl": "1h"}}, 0.72)]
+)
+def test_a_call_holds_and_after_a_timeout_counts_all_that_it_may_cost(
+    client: Client, billing: Billing, more: Any, least: float
+) -> None:
+    synod.meter()
+    held = Future[float]()
+
+    async def handler(task: AsyncTask) -> None:
+        billing.working = lambda: (
+            held.set_result(account(client, "task", task.id).held.dollars),
+            billing.goes_on.wait(),
+        )
+        slow = asyncio.ensure_future(anext(parts("httpx", billing.url + CHAT, fields(max_tokens=32_000, **more))))
+        await asyncio.wrap_future(held)
+        slow.cancel()
+        await asyncio.wait([slow])
+
+    assert (ran(client, handler).estimated.tokens > 32_000, held.result() >= least) == (True, True)

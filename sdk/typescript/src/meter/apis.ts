@@ -119,6 +119,11 @@ export class Call {
     ];
   }
 
+  /** How much more its input costs if the provider writes it to a cache. */
+  inputFactor(): number {
+    return !this.body.includes('"cache_control"') ? 1 : /"ttl":\s*"1h"/.test(this.body) ? 2 : 1.25;
+  }
+
   /** Another body, if the stream of this one would lack its usage. */
   askingForUsage(): string | undefined {
     const options = this.fields.stream_options as Json | undefined;
@@ -206,6 +211,8 @@ export class Reading {
   assumed(): Tokens {
     const [[most, ifLost], { input, cached }] = [this.call.estimates(), this.reported()];
     if (["queued", "in_progress"].includes(this.summary.status as string) && this.call.fields.background) return most;
+    // The provider goes on, and a timeout means a long answer.
+    if (!this.text && !this.call.fields.stream) return most;
     const output = this.isWhole ? Math.min(ifLost.output, Math.floor(this.text.length / 3)) : ifLost.output;
     const streamed = [...this.text.matchAll(TEXT)].map(([, text]) => text).join("");
     const least = Math.floor(new TextEncoder().encode(streamed).length / 4);

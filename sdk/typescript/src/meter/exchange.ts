@@ -39,7 +39,11 @@ export class Exchange {
     call?: Call,
   ) {
     const estimate = (tokens: Tokens): FinishUsage => {
-      const dollars = dollarsOf(model, tokens, call);
+      const dollars = dollarsOf(
+        model,
+        { ...tokens, input: Math.round(tokens.input * (call?.inputFactor() ?? 1)) },
+        call,
+      );
       return { tokens: tokens.input + tokens.output, cost: dollars && addUsage(nothing(), { dollars }).cost };
     };
     const usage = estimate(most);

@@ -110,15 +110,17 @@ async function metered(plain: Fetch, url: URL, ...[input, init]: Parameters<Fetc
   let [reading, type] = [new Reading(call), ""];
   let ended: Promise<unknown> | undefined;
   const free = () => (ended ??= (memo?.giveBack(), exchange.reservation.settle({})));
-  const book = async (): Promise<void> => {
+  const book = async (error?: Error): Promise<void> => {
     const tokens = reading.tokens();
     const counted = tokens ?? reading.assumed();
     const dollars = dollarsOf(call.model, counted, call, tokens && reading.summary);
-    if (!reading.isWhole || reading.summary.error) memo?.giveBack();
-    else if (memo) await memo.write(type, reading.text, { tokens: counted.input + counted.output, dollars });
+    if (!reading.isWhole || reading.summary.error) {
+      if (type) await memo?.fail(new Response(reading.text, { headers: { "content-type": type } }), error);
+      memo?.giveBack();
+    } else if (memo) await memo.write(type, reading.text, { tokens: counted.input + counted.output, dollars });
     await exchange.book(counted, dollars, !tokens);
   };
-  const end = () => (ended ??= book());
+  const end = (error?: Error) => (ended ??= book(error));
   // A replay needs a whole answer, so one that has begun is read to its end, also if the program leaves it.
   const abortEarly = () => early.abort(signal?.reason);
   if (memo) init = { ...init, signal: AbortSignal.any([early.signal, purse.held!.signal]) };
@@ -138,7 +140,7 @@ async function metered(plain: Fetch, url: URL, ...[input, init]: Parameters<Fetc
     return response;
   };
   await exchange.reservation.reserve(signal, step?.isSeen ? undefined : step?.leave).catch(async (error: Error) => {
-    if (signal?.aborted) await memo?.fail(error, true);
+    if (signal?.aborted) await memo?.fail(undefined, error, true);
     await free();
     throw error;
   });
@@ -146,7 +148,7 @@ async function metered(plain: Fetch, url: URL, ...[input, init]: Parameters<Fetc
   const response = await send(strictHosts.has(call.url.href) ? undefined : call.askingForUsage())
     .finally(() => signal?.removeEventListener("abort", abortEarly))
     .catch(async (error: Error) => {
-      await memo?.fail(error, signal?.aborted);
+      await memo?.fail(undefined, error, signal?.aborted);
       await (chain(error).some(({ code }) => UNSENT.test(`${code}`)) ? free() : end());
       throw error;
     });
@@ -161,7 +163,7 @@ async function metered(plain: Fetch, url: URL, ...[input, init]: Parameters<Fetc
 function relay(
   source: ReadableStream<Uint8Array>,
   reading: Reading,
-  end: () => Promise<unknown>,
+  end: (error?: Error) => Promise<unknown>,
   recorded?: { signal?: AbortSignal | null },
 ): ReadableStream<Uint8Array> {
   const [reader, encoder] = [source.getReader(), new TextEncoder()];
@@ -182,7 +184,7 @@ function relay(
   const pumped = pump()
     .then(
       () => ({}),
-      async (error: unknown) => (await end().catch(() => undefined), { error }),
+      async (error: Error) => (await end(error).catch(() => undefined), { error }),
     )
     .then((how) => ((outcome ??= how), wake?.(), signal?.removeEventListener("abort", leave)));
   return new ReadableStream(

@@ -10,6 +10,7 @@ import { inBlob } from "../replay/results.js";
 import type { Run } from "../replay/run.js";
 import type { Step } from "../replay/step.js";
 import { resultOf } from "../replay/steps.js";
+import { MARK, Turns } from "../replay/turns.js";
 import { workAround } from "../transport/blocks.js";
 import { sleep } from "../transport/http.js";
 import { blake3, hex } from "../values/blake3.js";
@@ -28,7 +29,6 @@ const TEXT_MAX = 300_000;
 const PART_MAX = 16_384;
 
 const KEPT_HEADERS = ["content-type", "x-should-retry", "retry-after", "retry-after-ms"];
-const ERROR_MAX = 10_000;
 /** How much later than before a replay expects the program to abort a request. */
 const ABORT_MARGIN_MS = 1_000;
 
@@ -43,6 +43,7 @@ interface Failure {
   abortedMs?: number;
 }
 
+const turns = new WeakMap<Scope, Turns>();
 const tools = new WeakSet<Step>();
 
 const taskOf = (held?: Held): Task | undefined =>
@@ -51,19 +52,23 @@ const named = (name: string, input: string): string =>
   `${shortened(name, 180)} ${hex(blake3(new TextEncoder().encode(input))).slice(0, 16)}`;
 
 /** Timers run between the parts, so that the lease is renewed. */
-function inParts(text: string): ReadableStream<Uint8Array> {
+function inParts(text: string, error?: Error): ReadableStream<Uint8Array> {
   const bytes = new TextEncoder().encode(text);
   let start = 0;
-  return new ReadableStream({
-    async pull(out) {
-      if (start) await new Promise((done) => setTimeout(done));
-      out.enqueue(bytes.slice(start, (start += PART_MAX)));
-      if (start >= bytes.length) out.close();
+  return new ReadableStream(
+    {
+      async pull(out) {
+        if (start) await new Promise((done) => setTimeout(done));
+        if (start && start >= bytes.length) return out.error(error);
+        out.enqueue(bytes.slice(start, (start += PART_MAX)));
+        if (start >= bytes.length && !error) out.close();
+      },
     },
-  });
+    { highWaterMark: 0 },
+  );
 }
 
-/** The step for one answer. It has no order among the calls of the run. */
+/** The step for one answer. */
 export class Memo {
   private readonly own: Identity;
   private readonly made = performance.now();
@@ -77,6 +82,8 @@ export class Memo {
     const own = (this.own = { inside: scope.path, kind: "step" as const, name, occurrence: 1 });
     while (scope.asked.has(idOf(own))) own.occurrence++;
     scope.asked.add(idOf(own));
+    run.replay.records.claim(idOf(own));
+    if (!turns.has(scope)) turns.set(scope, new Turns(run.replay.records, scope.path));
     this.seen = Math.max(run.replay.records.highest, run.newestOrder);
     run.checks.areOn = false;
   }
@@ -91,11 +98,20 @@ export class Memo {
   async answer(signal?: AbortSignal | null): Promise<Response | undefined> {
     const { run } = this;
     const record = run.replay.records.byId.get(idOf(this.own));
+    run.replay.unordered.add(this);
+    if (record && !record.reopened && (record.result as Failure | undefined)?.abortedMs === undefined)
+      await turns
+        .get(this.scope)!
+        .take(record, signal ?? undefined)
+        .catch((error: unknown) => {
+          this.giveBack();
+          throw error;
+        });
     if (record?.state === "done") {
+      this.end();
       const { type, body } = (await resultOf(run, record)) as Record<"type" | "body", string>;
       return new Response(inParts(body), { headers: { "content-type": type } });
     }
-    run.replay.unordered.add(this);
     const again = record?.result && !record.reopened && (await this.failAgain(record, signal));
     return again ? (again as Response) : void run.checks.paidIn.add(this.scope);
   }
@@ -120,28 +136,41 @@ export class Memo {
     }
     this.giveBack();
     signal?.throwIfAborted();
-    if (!status) throw new TypeError("fetch failed", { cause: Object.assign(new Error(code), { code }) });
-    return new Response(body, {
+    const cause = Object.assign(new Error(code), { code });
+    if (!status) throw new TypeError("fetch failed", { cause });
+    return new Response(inParts(body ?? "", code ? new TypeError("terminated", { cause }) : undefined), {
       status,
       headers: { ...headers, ...(this.tries < tries && { "retry-after-ms": "1" }) },
     });
   }
 
-  async fail(why: Response | Error, isAborted = false): Promise<void> {
+  /** Records what has come instead of a whole answer, and what has ended it. */
+  async fail(response?: Response, error?: Error, isAborted = false): Promise<void> {
     const result: Failure = { message: "the request has failed", tries: this.tries + 1 };
-    if (why instanceof Response) {
-      result.message = `status ${(result.status = why.status)}`;
-      result.headers = Object.fromEntries([...why.headers].filter(([name]) => KEPT_HEADERS.includes(name)));
-      result.body = [401, 403].includes(why.status) ? "{}" : (await why.text().catch(() => "")).slice(0, ERROR_MAX);
-    } else if (isAborted) result.abortedMs = Math.round(performance.now() - this.made);
-    else result.code = (why.cause as { code?: string } | undefined)?.code;
+    if (response) {
+      result.message = `no whole answer, with status ${(result.status = response.status)}`;
+      result.headers = Object.fromEntries([...response.headers].filter(([name]) => KEPT_HEADERS.includes(name)));
+      result.body = [401, 403].includes(response.status) ? "{}" : await response.text().catch(() => "");
+    }
+    if (isAborted) result.abortedMs = Math.round(performance.now() - this.made);
+    else if (error) result.code = (error.cause as { code?: string } | undefined)?.code ?? "UNKNOWN";
     if (this.run.replay.isOver) return;
-    await this.record(async () => this.countFailure(await this.send({ result, failed: true, seen: 0 })));
+    await this.record(async () =>
+      this.countFailure(await this.send({ ...(await this.stored(result)), failed: true, seen: 0 })),
+    );
+  }
+
+  private async stored(result: { body?: string }): Promise<StepOptions> {
+    return (result.body?.length ?? 0) > TEXT_MAX ? inBlob(this.run.task.holder, { result }) : { result };
   }
 
   /** Ends, and leaves its name to the next request with the same input. */
   giveBack(): void {
     this.scope.asked.delete(idOf(this.own));
+    this.end();
+  }
+
+  private end(): void {
     this.run.replay.unordered.delete(this);
     this.run.wake();
   }
@@ -152,7 +181,14 @@ export class Memo {
       run: { task },
       own: { name, occurrence, inside },
     } = this;
-    const reply = await task.holder.queue.step(task.id, task.fence, name, { ...fields, occurrence, inside });
+    const reply = await task.holder.queue.step(task.id, task.fence, name, {
+      ...fields,
+      occurrence,
+      inside,
+      input: this.seen,
+      digest: MARK,
+      tookMs: Math.round(performance.now() - this.made),
+    });
     run.heard(reply);
     run.newestOrder = Math.max(run.newestOrder, reply.order ?? 0);
     return reply.order;
@@ -168,11 +204,9 @@ export class Memo {
     run.checks.failedRequests.delete(idOf(this.own));
     run.replay.records.byId.delete(idOf(this.own));
     await this.record(async () => {
-      const stored = body.length > TEXT_MAX ? await inBlob(run.task.holder, { result }) : { result };
-      await this.send({ ...stored, seen, settled: addUsage(nothing(), usage) });
+      await this.send({ ...(await this.stored(result)), seen, settled: addUsage(nothing(), usage) });
     });
-    run.replay.unordered.delete(this);
-    run.wake();
+    this.end();
   }
 }
 

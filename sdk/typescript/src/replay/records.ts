@@ -61,6 +61,10 @@ export class Records {
     if (record) this.claimed.add(record);
   }
 
+  ofEarlierRuns(path: string | undefined): Shown[] {
+    return [...(this.earlier.get(path) ?? [])];
+  }
+
   isClaimed(record: Shown): boolean {
     return this.claimed.has(record);
   }

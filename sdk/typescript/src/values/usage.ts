@@ -24,10 +24,13 @@ export class UsageError extends SetupError {}
 /** @internal Checks a usage, and adds it to a sum. */
 export function addUsage(sum: Required<FinishUsage>, { dollars = 0, ...usage }: Amounts): Required<FinishUsage> {
   if (!(typeof dollars === "number" && dollars >= 0 && dollars * DOLLAR <= USAGE_MAX))
-    throw new UsageError(`dollars takes a number from 0 to ${USAGE_MAX / DOLLAR}, not ${dollars}`);
+    throw new UsageError(
+      `dollars takes a number from 0 to ${USAGE_MAX / DOLLAR}, not ${typeof dollars === "number" ? dollars : JSON.stringify(dollars)}`,
+    );
   const amounts = Object.entries(usage) as [keyof FinishUsage, number | undefined][];
   for (const [name, amount = 0] of amounts) {
-    if (!(name in sum)) throw new UsageError(`usage has no \`${name}\`; it has ${Object.keys(sum).join(", ")}`);
+    if (!(name in sum))
+      throw new UsageError(`usage has no \`${name}\`; it has dollars, ${Object.keys(sum).join(", ")}`);
     const isValid =
       typeof amount === "number" &&
       amount >= 0 &&

@@ -7,7 +7,6 @@ Clients repeat such a request: a replay lets it fail as often as before, and the
 from __future__ import annotations
 
 import asyncio
-import time
 from collections.abc import Mapping
 from typing import NamedTuple
 from urllib.parse import urlsplit
@@ -19,8 +18,6 @@ from .place import Place
 from .recorded import Memo, has_steps
 
 KEPT_HEADERS = ("content-type", "x-should-retry", "retry-after", "retry-after-ms")
-CANCEL_MARGIN = 1.0
-"""How much later than before a replay expects the program to cancel a request, in seconds."""
 
 
 class Reply(NamedTuple):
@@ -29,24 +26,23 @@ class Reply(NamedTuple):
     status: int
     headers: Mapping[str, str]
     body: bytes
+    error: Exception | None = None
+    """What has ended its stream."""
 
 
-def _described(why: Reply | BaseException) -> Fields:
+def _described(why: Reply | Exception) -> Fields:
     """Leave out the texts that may quote an API key."""
-    if isinstance(why, Reply):
-        body = "{}" if why.status in (401, 403) else why.body[: failures.PART_MAX].decode(errors="replace")
-        headers = {name: why.headers[name] for name in KEPT_HEADERS if name in why.headers}
-        return {"message": f"status {why.status}", "status": why.status, "headers": headers, "body": body}
-    if not isinstance(why, Exception):
-        return {"message": "the program has cancelled the request"}
-    text = "the request has failed"
-    return {**failures.described(why), "message": text, "args": [text], "fields": {}}
+    if isinstance(why, Exception):
+        text = "the request has failed"
+        return {**failures.described(why), "message": text, "args": [text], "fields": {}}
+    body = "{}" if why.status in (401, 403) else why.body.decode(errors="replace")
+    headers = {name: why.headers[name] for name in KEPT_HEADERS if name in why.headers}
+    error = _described(why.error) if why.error else {"message": f"no whole answer, with status {why.status}"}
+    return {**error, "status": why.status, "headers": headers, "body": body}
 
 
 class Answer(Memo):
     """One request."""
-
-    _cancelled_after: float | None = None
 
     @staticmethod
     def of(place: Place, request: Request) -> Answer | None:
@@ -65,7 +61,7 @@ class Answer(Memo):
 
     def recorded(self) -> Reply | None:
         """Return or raise what an earlier run has got."""
-        if not self.record:
+        if not self.record or not self.has_outcome:
             return None
         own = results.result(self._run.task.id, self.record)
         if self.record["state"] != "failed":
@@ -73,35 +69,24 @@ class Answer(Memo):
         if self._tries >= own["tries"]:
             return None
         self._count_failure(self.record)
-        if "status" not in own and "classes" not in own:
-            self._cancelled_after = own["took_ms"] / 1000
-            return None
         self.give_back()
-        if "classes" in own:
-            raise failures.copied(own)[0]
+        error = failures.copied(own)[0] if "classes" in own else None
+        if error and "status" not in own:
+            raise error
         at_once = {"retry-after-ms": "1"} if self._tries < own["tries"] else {}
-        return Reply(own["status"], {**own["headers"], **at_once}, own["body"].encode())
-
-    async def await_cancel(self) -> None:
-        """Let the program cancel a request again, as after its own timeout or in a race."""
-        if self._cancelled_after is not None:
-            self._run.replay.unordered.add(self._call)
-            try:
-                await asyncio.sleep(self._cancelled_after + CANCEL_MARGIN)
-            except BaseException:
-                self.give_back()
-                raise
-            self._end()
+        return Reply(own["status"], {**own["headers"], **at_once}, own["body"].encode(), error)
 
     def succeed(self, media_type: str, body: bytes, usage: Fields) -> None:
         self._run.failed_requests.pop(self._key, None)
         self.write({"result": {"type": media_type, "body": body.decode()}, "settled": usage, "seen": self._seen})
 
     def fail(self, why: Reply | BaseException | None) -> None:
-        """End without an answer, and block. An answer that has broken off leaves no record."""
-        if why is not None and not self._run.is_over:
-            about = {"tries": self._tries + 1, "took_ms": round((time.monotonic() - self._made) * 1000)}
-            self.write({"result": {**_described(why), **about}, "failed": True, "seen": 0})
+        """End without an answer, and block."""
+        if isinstance(why, asyncio.CancelledError) and not self._run.is_over:
+            self.write_cancel()
+            return
+        if isinstance(why, (Reply, Exception)) and not self._run.is_over:
+            self.write({"result": {**_described(why), "tries": self._tries + 1}, "failed": True, "seen": 0})
             if self.record:
                 self._count_failure(self.record)
         self.give_back()

@@ -102,6 +102,10 @@ class Request:
         limit = next((numbers[name] for name in _LIMITS if name in numbers), usual)
         return Tokens(given, limit * choices), Tokens(given, min(limit, usual) * choices)
 
+    def input_factor(self) -> float:
+        """Return how much more its input costs if the provider writes it to a cache."""
+        return 1 if b'"cache_control"' not in self.body else 2 if re.search(rb'"ttl":\s*"1h"', self.body) else 1.25
+
     def asking_for_usage(self) -> bytes | None:
         """Return another body, if the stream of this one would lack its usage."""
         options = self.fields.get("stream_options") or {}
@@ -178,6 +182,8 @@ class Reading:
         """Return what counts for an answer that lacks its usage."""
         (most, if_lost), so_far = self._request.estimates(), self._reported()
         if self.summary.get("status") in ("queued", "in_progress") and self._request.fields.get("background"):
+            return most
+        if not content and not self._request.fields.get("stream"):  # It goes on, and a timeout means a long answer.
             return most
         output = min(if_lost.output, len(content) // 3) if self.is_whole else if_lost.output
         output = max(output, sum(map(len, _TEXT.findall(content))) // 4)

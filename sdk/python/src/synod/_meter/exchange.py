@@ -53,7 +53,8 @@ def reservation_for(place: Place, model: str, most: Tokens, if_lost: Tokens, req
         return Reservation(purse, place.step, {}, model=name)
 
     def estimate(tokens: Tokens) -> Fields:
-        dollars = prices.dollars(model, tokens, request)
+        written = tokens._replace(input=round(tokens.input * (request.input_factor() if request else 1)))
+        dollars = prices.dollars(model, written, request)
         cost = {} if dollars is None else {"cost": min(math.ceil(round(dollars * DOLLAR, 6)), USAGE_MAX)}
         return {"tokens": min(tokens.input + tokens.output, USAGE_MAX), **cost}
 
@@ -85,6 +86,9 @@ class Exchange:
         self._memo = Answer.of(place, request) if Settings.replays and not place.model_step else None
         self._reservation = reservation_for(place, request.model, *request.estimates(), request)
         self._passed: list[bytes] = []
+        self._is_read = False
+        self.broken: Exception | None = None
+        """What has ended its stream."""
         self._ending, self._has_ended, self._type = threading.Lock(), False, ""
         self.reading = Reading(request, is_stream=False, hides_usage=False)
 
@@ -116,6 +120,13 @@ class Exchange:
 
     def recorded(self) -> Reply | None:
         """Return or raise what an earlier run has got."""
+        if self._memo:
+            self._memo.take_turn()
+        return self._memo.recorded() if self._memo else None
+
+    async def recorded_async(self) -> Reply | None:
+        if self._memo:
+            await self._memo.await_turn()
         return self._memo.recorded() if self._memo else None
 
     def reserve(self) -> None:
@@ -133,8 +144,6 @@ class Exchange:
                 self._memo.begin()
 
     async def reserve_async(self) -> None:
-        if self._memo:
-            await self._memo.await_cancel()
         try:
             await self._reservation._awaiting(self.reserve)
         except asyncio.CancelledError as error:
@@ -163,6 +172,7 @@ class Exchange:
         """Take a part of the answer, or its end. Return what the program gets."""
         passed = self.reading.end() if data is None else self.reading.feed(data)
         self._passed.append(passed)
+        self._is_read = data is None
         return passed
 
     def end(self, failure: Reply | BaseException | None = None, *, is_free: bool = False) -> None:
@@ -180,6 +190,8 @@ class Exchange:
                         self._place.held._purse.unrecorded.add(self._place.step)
                     shown = {"tokens": sum(counted[:2]), "cost": round((dollars or 0) * DOLLAR)}
                     self._memo.succeed(self._type, content, shown)
+                elif self._memo and self._type and (self.broken or self._is_read or reading.is_over):
+                    self._memo.fail(Reply(200, {"content-type": self._type}, content, self.broken))
                 elif self._memo:
                     self._memo.fail(failure)
             finally:

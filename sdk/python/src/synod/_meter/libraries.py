@@ -16,7 +16,7 @@ from typing import Any
 from .answers import Reply
 from .exchange import Exchange
 from .place import carry_into_threads
-from .relay import AsyncRelay, Part, Relay, ended, sending, sending_async
+from .relay import AsyncRelay, Part, Relay, Replayed, ended, sending, sending_async
 
 _wrapping = threading.Lock()
 
@@ -36,6 +36,7 @@ def _httpx(httpx: Any) -> None:
     plain, plain_async = httpx.Client.send, httpx.AsyncClient.send
     relay = type("Relay", (Relay, httpx.SyncByteStream), {})
     async_relay = type("AsyncRelay", (AsyncRelay, httpx.AsyncByteStream), {})
+    replayed = type("Replayed", (Replayed, httpx.SyncByteStream, httpx.AsyncByteStream), {})
 
     def exchange_of(request: Any) -> Exchange | None:
         is_read = isinstance(request.stream, httpx.ByteStream)
@@ -53,12 +54,16 @@ def _httpx(httpx: Any) -> None:
         response.elapsed = datetime.timedelta()
         return response
 
+    def again(request: Any, reply: Reply) -> Any:
+        body = {"stream": replayed(reply)} if reply.error else {"content": reply.body}
+        return made(request, reply.headers.items(), reply.status, **body)
+
     @functools.wraps(plain)
     def send(client: Any, request: Any, **options: Any) -> Any:
         if not (exchange := exchange_of(request)):
             return plain(client, request, **options)
         if recorded := exchange.recorded():
-            return made(request, recorded.headers.items(), recorded.status, content=recorded.body)
+            return again(request, recorded)
         with sending(exchange):
             while not (response := plain(client, sent(request, exchange), **options)).is_success:
                 if not exchange.asks_again(response.status_code, response.read()):
@@ -77,8 +82,8 @@ def _httpx(httpx: Any) -> None:
     async def send_async(client: Any, request: Any, **options: Any) -> Any:
         if not (exchange := exchange_of(request)):
             return await plain_async(client, request, **options)
-        if recorded := exchange.recorded():
-            return made(request, recorded.headers.items(), recorded.status, content=recorded.body)
+        if recorded := await exchange.recorded_async():
+            return again(request, recorded)
         async with sending_async(exchange):
             while not (response := await plain_async(client, sent(request, exchange), **options)).is_success:
                 if not exchange.asks_again(response.status_code, await response.aread()):
@@ -111,7 +116,10 @@ def _requests(requests: Any) -> None:
             return plain(adapter, request, *args, **options)
         own = requests.Response()
         if recorded := exchange.recorded():
-            own.status_code, own.raw = recorded.status, io.BytesIO(recorded.body)
+            own.status_code, own.raw = (
+                recorded.status,
+                Replayed(recorded) if recorded.error else io.BytesIO(recorded.body),
+            )
             own.headers.update(recorded.headers)
             own.request, own.url = request, request.url
             own.encoding = requests.utils.get_encoding_from_headers(own.headers)
@@ -159,19 +167,19 @@ def _aiohttp(aiohttp: Any) -> None:
             if self.relay:
                 self.relay.abandon()
 
-    def filled(body: bytes) -> Content:
+    def filled(body: bytes, error: Exception | None = None) -> Content:
         content = Content()
         content.put(body)
-        content.put(None)
+        content.put(error)
         return content
 
     class Recorded(aiohttp.ClientResponse):  # type: ignore[misc]
-        def __init__(self, url: Any, status: int, kept: Any, body: bytes) -> None:
+        def __init__(self, url: Any, status: int, kept: Any, body: bytes, error: Exception | None) -> None:
             self.method, self.status, self.reason, self.content = (
                 "POST",
                 status,
                 responses.get(status, ""),
-                filled(body),
+                filled(body, error),
             )
             headers = multidict.CIMultiDictProxy(multidict.CIMultiDict(kept))
             self.__dict__.update(_url=url, _real_url=url, _headers=headers, _cache={}, _traces=[], _loop=None)
@@ -184,7 +192,7 @@ def _aiohttp(aiohttp: Any) -> None:
 
         if not (exchange := Exchange.of(method, str_or_url, body)):
             return await plain(session, method, str_or_url, **options)
-        if recorded := exchange.recorded():
+        if recorded := await exchange.recorded_async():
             return Recorded(session._build_url(str_or_url), *recorded)
         headers = multidict.CIMultiDict(options.get("headers") or {})
         headers.setdefault("Content-Type", "application/json")

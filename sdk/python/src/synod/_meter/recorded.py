@@ -1,6 +1,7 @@
 """Steps for any framework: answers of models and results of tools, found by their input and not by their position.
 
-Frameworks call from any thread, and also block their event loop. So these steps have no order, and their records block.
+Frameworks call from any thread, and also block their event loop. So the machine does not deliver these steps:
+they take turns by themselves, and their records block.
 """
 
 from __future__ import annotations
@@ -12,8 +13,8 @@ import inspect
 import itertools
 import json
 import time
-from collections.abc import Callable, Iterator
-from contextlib import contextmanager
+from collections.abc import Callable, Generator, Iterator
+from contextlib import closing, contextmanager, suppress
 from typing import Any, TypeVar, cast
 
 from .._replay import failures, results
@@ -21,12 +22,15 @@ from .._replay.calls import CONTROL
 from .._replay.run import Run
 from .._replay.steps import Call, Fields, Key, Scope, current, data_of, running, shortened
 from .._replay.threads import on_new_thread
+from .._replay.turns import Turns
 from .place import Place, here
 
 F = TypeVar("F", bound=Callable[..., Any])
 
 CONTEXTS = ("Context", "ContextWrapper", "Runtime")
 """The ends of the names of the classes that frameworks pass to tools besides their input."""
+CANCEL_MARGIN = 1.0
+"""How much later than before a replay expects the program to cancel a call, in seconds."""
 
 
 class Memo:
@@ -42,10 +46,50 @@ class Memo:
             self._key = next(key for key in keys if key not in scope.memos)
             scope.memos.add(self._key)
             run.records.claim(self._key)
-        self._call, self._began = Call(self._key, scope, scope.seen), time.monotonic()
-        self._made, self._seen = self._began, max(run.records.highest, run.newest_order)
+            self._turns = run.turns.get(scope.path) or run.turns.setdefault(scope.path, Turns(run.records, scope.path))
+        self._call, self._made = Call(self._key, scope, scope.seen), time.monotonic()
+        self._seen = max(run.records.highest, run.newest_order)
         record = run.records.by_key.get(self._key)
         self.record = record if record and not record.get("reopened") else None
+
+    def take_turn(self) -> None:
+        """Wait until its recorded outcome is due, unless that would block an event loop and so the other branches."""
+        with suppress(RuntimeError):
+            asyncio.get_running_loop()
+            return
+        with closing(self._pauses()) as pauses:
+            for pause in pauses:
+                time.sleep(pause)
+
+    async def await_turn(self) -> None:
+        with closing(self._pauses()) as pauses:
+            for pause in pauses:
+                await asyncio.sleep(pause)
+
+    def _pauses(self) -> Generator[float, None, None]:
+        if self.record:
+            self._run.replay.unordered.add(self._call)
+            try:
+                if self._cancelled_after is None:
+                    yield from self._turns.pauses(self._key, self.record)
+                else:  # By its own timeout or in a race. Otherwise the call is made.
+                    yield self._cancelled_after + CANCEL_MARGIN
+            finally:
+                self._end()
+
+    @property
+    def _cancelled_after(self) -> float | None:
+        failure = self.record.get("result") if self.record and self.record["state"] == "failed" else None
+        return failure.get("cancelled_after") if isinstance(failure, dict) else None
+
+    @property
+    def has_outcome(self) -> bool:
+        return bool(self.record) and self._cancelled_after is None
+
+    def write_cancel(self) -> None:
+        """Record that the program has cancelled the call. Another one with the same input is the next occurrence."""
+        failure = {"message": "the program has cancelled it", "cancelled_after": time.monotonic() - self._made}
+        self.write({"result": failure, "failed": True, "seen": 0})
 
     def result(self, function: Any = None) -> Any:
         """Return the recorded result, or raise the recorded exception."""
@@ -59,7 +103,7 @@ class Memo:
     def begin(self) -> None:
         self._run.replay.unordered.add(self._call)
         self._run.paid_in.add(self._key.inside)
-        self._began = time.monotonic()
+        self.record = None
 
     def give_back(self) -> None:
         """End, and leave its key to the next call with the same input."""
@@ -71,14 +115,16 @@ class Memo:
         self._run.stir()
 
     def write(self, fields: Fields) -> None:
-        run, took_ms = self._run, round((time.monotonic() - self._began) * 1000)
+        run, took_ms = self._run, round((time.monotonic() - self._made) * 1000)
         if scope := self._call.inner:
             if scope.stop_reports:
                 scope.stop_reports()
             fields.update(usage=run.task._take_usage(scope) or None, settled=scope.settled)
         try:
             run.output.flush()
-            self.record = run.record(self._key, {**fields, "took_ms": took_ms})
+            self.record = run.record(
+                self._key, {**fields, "took_ms": took_ms, "input": self._seen, "digest": Turns.MARK}
+            )
         except Exception as error:  # A framework would take it for a failure of the call.
             run.abort(error)
         finally:
@@ -97,6 +143,8 @@ class Memo:
             if isinstance(error, Exception) and not isinstance(error, tuple(CONTROL)) and not run.is_over:
                 causes = [record["order"] for record in run.causes(error)]
                 self.write({"result": failures.described(error), "failed": True, "causes": causes})
+            elif isinstance(error, asyncio.CancelledError) and not run.is_over:
+                self.write_cancel()
             if self.record:
                 run.raised[id(error)] = error, self.record
             else:
@@ -151,7 +199,8 @@ def step(function: F) -> F:
     def blocking(*args: Any, **named: Any) -> Any:
         if not (memo := memo_of(args, named)):
             return function(*args, **named)
-        if memo.record:
+        memo.take_turn()
+        if memo.has_outcome:
             return memo.result(function)
         with memo.running():
             value = function(*args, **named)
@@ -160,7 +209,8 @@ def step(function: F) -> F:
     async def awaited(*args: Any, **named: Any) -> Any:
         if not (memo := memo_of(args, named)):
             return await function(*args, **named)
-        if memo.record:
+        await memo.await_turn()
+        if memo.has_outcome:
             return memo.result(function)
         with memo.running():
             value = await function(*args, **named)

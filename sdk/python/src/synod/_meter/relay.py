@@ -67,6 +67,29 @@ async def sending_async(exchange: Exchange) -> AsyncIterator[None]:
         is_sending.reset(token)
 
 
+class Replayed:
+    """The body of a recorded answer, with the error that has ended it."""
+
+    def __init__(self, reply: Reply) -> None:
+        self._reply = reply
+
+    def __iter__(self) -> Iterator[bytes]:
+        yield self._reply.body
+        if self._reply.error:
+            raise self._reply.error
+
+    async def __aiter__(self) -> AsyncIterator[bytes]:
+        for part in self:
+            yield part
+
+    def stream(self, *_: object, **__: object) -> Iterator[bytes]:
+        """As in urllib3."""
+        return iter(self)
+
+    def close(self) -> None:
+        """It has no connection."""
+
+
 class Relay:
     """The body of an answer, read by a thread."""
 
@@ -87,6 +110,9 @@ class Relay:
                         exchange.end()
                     self._parts.put(passed)
                 rest = exchange.feed(None)
+            except Exception as error:
+                exchange.broken = error
+                raise
             finally:
                 close()
                 exchange.end()
@@ -140,6 +166,9 @@ class AsyncRelay:
                         await ended(exchange)
                     put(passed)
                 rest = exchange.feed(None)
+            except Exception as error:
+                exchange.broken = error
+                raise
             finally:
                 if not is_booked:
                     await ended(exchange)

@@ -70,6 +70,9 @@ class Records:
         """Return the oldest such record of a scope that no call has asked for."""
         return next(filter(fits, unclaimed.values()), None) if (unclaimed := self._unclaimed.get(path)) else None
 
+    def all_unclaimed(self, path: str) -> list[tuple[Key, Fields]]:
+        return list(self._unclaimed.get(path, {}).items())
+
     def abandoned(self) -> list[Fields]:
         """Return the failed steps that were reopened, and not tried again."""
         steps = (record for key, record in self.by_key.copy().items() if key.kind == "step" and not key.is_bookkeeping)

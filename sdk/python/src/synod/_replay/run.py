@@ -29,6 +29,7 @@ from .output import Output
 from .records import Records, repetition_of
 from .results import BODY_MAX, advice, from_blob, in_blob
 from .steps import NAME_MAX, Call, Fields, Key, Scope, StepError, Suspended, shortened
+from .turns import Turns
 
 if TYPE_CHECKING:
     from .._worker.task import Task
@@ -86,6 +87,8 @@ class Run:
         """The paths of the scopes in which a step that is named by its input has found no record."""
         self.failed_requests: dict[Key, tuple[int, Fields]] = {}
         """How often each recorded request to a model has failed in this run, the newest last."""
+        self.turns: dict[str, Turns] = {}
+        """By the path of the scope."""
         self.newest_order = 0
         """The number of the newest outcome that the machine does not deliver."""
         self.last_words: list[Fields] = []
