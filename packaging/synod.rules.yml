@@ -17,6 +17,16 @@ groups:
         for: 5m
         annotations:
           summary: "A space has a problem; `synod status` shows it."
+      - alert: SynodRunsShort
+        expr: max by (instance) (synod_warnings) > 0
+        for: 5m
+        annotations:
+          summary: "{{ $labels.instance }} is nearly out of memory or disk; `synod status` says what to do."
+      - alert: SynodDiskFillsUp
+        expr: predict_linear(synod_disk_free_bytes[6h], 3 * 86400) < synod_disk_margin_bytes
+        for: 1h
+        annotations:
+          summary: "At this rate, the disk of {{ $labels.instance }} is full within three days."
       - alert: SynodOverloaded
         expr: increase(synod_overloaded_total[5m]) > 0
         annotations:

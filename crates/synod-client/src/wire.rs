@@ -34,6 +34,8 @@ use std::time::{Duration, Instant};
 
 /// The longest answer that is accepted, in bytes: far more than a page of the largest payloads.
 const ANSWER_MAX: usize = 1 << 30;
+/// How often a call is sent again while the node lacks memory or disk space.
+const SHORTAGE_PAUSE: Duration = Duration::from_secs(1);
 /// The timeout for a new connection.
 const CONNECT: Duration = Duration::from_secs(5);
 /// A connection that breaks after this time was accepted by a node that worked.
@@ -141,7 +143,12 @@ impl Wire {
         loop {
             let begun = Instant::now();
             let failure = match self.once(outgoing, wait).await {
-                Ok(answered) => return answered,
+                Ok(Some(answered)) => return answered,
+                Ok(None) => {
+                    tokio::time::sleep(SHORTAGE_PAUSE).await;
+                    patience = Patience::new(self.options.patience).at_most(outgoing.pause);
+                    continue;
+                }
                 // A retry does not help with a wrong configuration.
                 Err(Failure { fault: fault @ Fault::Setup(_), .. }) => return Err(fault.into()),
                 Err(failure) => failure,
@@ -172,11 +179,12 @@ impl Wire {
         }
     }
 
+    /// `None` during a shortage that the call waits out.
     fn once<'a>(
         &'a self,
         outgoing: &'a Outgoing,
         wait: Duration,
-    ) -> Boxed<'a, Result<Result<String, Error>, Failure>> {
+    ) -> Boxed<'a, Result<Option<Result<String, Error>>, Failure>> {
         Box::pin(async move {
             // A large request may have to cross slow links to several members: 8 s for each MB.
             let limit = self.options.timeout
@@ -192,7 +200,10 @@ impl Wire {
                     .map_err(|error| lost(format!("the answer broke off ({error})")))?;
                 let text = String::from_utf8(body.to_bytes().into())
                     .map_err(|_| lost("the answer is not text".into()))?;
-                judge(status, retry_after, text)
+                if !status.is_success() && outwaits(outgoing, &text) {
+                    return Ok(None);
+                }
+                judge(status, retry_after, text).map(Some)
             };
             let signs = Signs::default();
             tokio::select! {
@@ -336,6 +347,20 @@ fn request(
     request
         .body(Full::new(outgoing.body.clone()))
         .map_err(|error| Fault::Setup(format!("`{}` is not a valid address: {error}", target.base)))
+}
+
+/// Whether the node lacks memory or disk space for a call of work that is held. Giving up would lose its result.
+fn outwaits(outgoing: &Outgoing, problem: &str) -> bool {
+    fn has_fence(value: &serde_json::Value) -> bool {
+        let commands = value["commands"]
+            .as_array()
+            .into_iter()
+            .flatten()
+            .filter_map(|it| it.as_object()?.values().next());
+        value["fence"].is_u64() || value["tasks"][0]["fence"].is_u64() || commands.into_iter().any(has_fence)
+    }
+    serde_json::from_str(problem).is_ok_and(|it: serde_json::Value| it["shortage"] == true)
+        && serde_json::from_slice(&outgoing.body).is_ok_and(|it| has_fence(&it))
 }
 
 /// Sorts an answer into a reply, a refusal, or a failure that is worth a retry.

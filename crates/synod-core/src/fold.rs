@@ -36,6 +36,7 @@ mod holds;
 mod news;
 mod opened;
 mod parked;
+mod payloads;
 mod pending;
 mod react;
 mod request;
@@ -341,11 +342,6 @@ impl Fold {
     pub fn weight(&self) -> u64 {
         let own = self.space.weight() + self.aliases.weight() + self.council.weight();
         own + self.machines.weight() + self.window.bytes()
-    }
-
-    /// The oldest index that state refers to: history from there on must be kept.
-    pub fn oldest(&self) -> Option<Index> {
-        [self.machines.oldest(), self.aliases.oldest()].into_iter().flatten().min()
     }
 
     /// The payload behind an alias; `None` when the place is that of a request's own payload.

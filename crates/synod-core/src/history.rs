@@ -11,14 +11,20 @@
 //! ```
 //!
 //! `apply` never reads history, because it may be slow to reach or deleted.
-//! [`Recorded::keeps`] answers the reverse question: whether state still refers to a payload in an old entry.
+//! [`Needed`] answers the reverse question: whether state still refers to a payload in an old entry.
 
+mod declared;
 pub(crate) mod detach;
+mod needed;
+
+pub use declared::Declared;
+pub(crate) use declared::declared;
+pub use needed::{Needed, Use};
 
 use crate::codec::{Malformed, Reader, Wire};
 use crate::entry::{Detached, Entry, Envelope, Payload};
 pub use crate::fold::succession::Succession;
-use crate::ids::{Index, Millis};
+use crate::ids::Millis;
 use crate::json::{Hole, NoBodies, Render};
 use crate::machines::{blob, space};
 use crate::parts::PartId;
@@ -92,6 +98,10 @@ impl<'e> Recorded<'e> {
     pub fn show(&self, hole: &Hole, out: &mut String) -> Result<bool, Malformed> {
         use std::fmt::Write;
         let Hole { ordinal, at, is_anonymous, .. } = *hole;
+        if let Some(media) = hole.media {
+            crate::json::payload(hole.name, media, self.from.payload(ordinal as usize)?.bytes, out);
+            return Ok(true);
+        }
         let mut record = Vec::new();
         let Some(fields) = self.recall(ordinal, &mut record) else { return Ok(false) };
         let from =
@@ -114,12 +124,8 @@ impl<'e> Recorded<'e> {
         self.from.payload(ordinal as usize).ok()
     }
 
-    /// Whether the state of `machines` refers to this payload or may hold it. False only when a machine has released it.
-    pub fn keeps(&self, machines: &Machines, index: Index, ordinal: u32) -> bool {
-        let mut record = Vec::new();
-        self.commands
-            .iter()
-            .find(|command| Machines::recall(command, ordinal, &mut record).is_some())
-            .is_none_or(|command| machines.keeps(index, command, ordinal))
+    /// Its payloads with their places in its commands.
+    pub fn declared(&self) -> Vec<Declared<'e>> {
+        declared(self.from).unwrap_or_default()
     }
 }

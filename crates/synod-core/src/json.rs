@@ -8,10 +8,13 @@
 
 mod decode;
 mod encode;
+mod sift;
 mod words;
 
+pub(crate) use decode::payload;
 pub use decode::{Bodies, Hole, NoBodies, Render, fill, key, number};
 pub use encode::{Encoder, check, encode};
+pub use sift::sift;
 pub use synod_values::json::{exact, exact_text, is_payload, paired, portable, read, text_of, typed, write};
 pub use words::words;
 

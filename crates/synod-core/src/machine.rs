@@ -310,12 +310,31 @@ impl View<'_> {
 pub struct Scan {
     left: Cell<u64>,
     cut: Cell<bool>,
+    /// What is left of a search for the reader of the log.
+    pub sought: std::cell::OnceCell<Sought>,
+}
+
+/// A text that the rows of a list must contain.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Sought {
+    /// With its ASCII letters in lower case.
+    pub(crate) text: String,
+    /// The payloads that may have it.
+    pub(crate) fields: &'static [&'static str],
+    /// The positions of the rows for which that is undecided.
+    pub(crate) rows: Vec<usize>,
+}
+
+impl Sought {
+    pub(crate) fn is_in(&self, bytes: &[u8]) -> bool {
+        String::from_utf8_lossy(&bytes.to_ascii_lowercase()).contains(&self.text)
+    }
 }
 
 impl Scan {
     /// A limit of `rows`.
     pub fn of(rows: u64) -> Scan {
-        Scan { left: Cell::new(rows), cut: Cell::new(false) }
+        Scan { left: Cell::new(rows), cut: Cell::new(false), sought: Default::default() }
     }
 
     /// The limit for answers between two requests.
@@ -474,7 +493,7 @@ pub trait Hooks: Machine {
     /// The space continues after a pause. The deadline of a lease moves to at least `now + min(its duration, grace)`, because no holder could extend it; a deadline for deletion by age moves by the length of the pause.
     fn revive(&mut self, _gap: &Gap, _settings: &Settings) {}
 
-    /// A setting has changed: moves the deadlines that follow from it.
+    /// A setting has changed: applies it to what exists.
     fn retime(&mut self, _before: &Settings, _settings: &Settings, _now: Millis) {}
 
     /// Refuses as stale unless the caller holds what the guard names. Machines without guards keep this default.
@@ -491,7 +510,7 @@ pub trait Hooks: Machine {
         None
     }
 
-    /// Like [`Hooks::recall`], for replies. It also knows payloads that state both holds and refers to, which are never removed from the log.
+    /// Like [`Hooks::recall`], for replies. It also knows payloads that state both holds and refers to.
     fn quote(command: &Self::Command<'_>, ordinal: u32, record: &mut Vec<u8>) -> Option<&'static [Field]> {
         Self::recall(command, ordinal, record)
     }

@@ -21,7 +21,7 @@ use crate::record::Field;
 use crate::refusal::Refusal;
 use crate::settings::Settings;
 use crate::spec::{EventSpec, Right, Spec};
-use crate::tables::{Body, Moved};
+use crate::tables::{Body, BodyView, Moved};
 
 /// Methods of both [`Command`] and [`Query`].
 macro_rules! shared_methods {
@@ -248,7 +248,7 @@ macro_rules! machines {
             }
 
             /// Whether state still refers to the payload with this ordinal, which the command at this index carried.
-            pub fn keeps(&self, index: Index, command: &Command<'_>, ordinal: u32) -> bool {
+            pub(crate) fn keeps(&self, index: Index, command: &Command<'_>, ordinal: u32) -> bool {
                 match command {
                     Command::Space(_) => true,
                     $(Command::$variant(command) => self.$field.keeps(index, command, ordinal),)*
@@ -295,9 +295,14 @@ macro_rules! machines {
                 [own, held].concat()
             }
 
-            /// Erases the bytes of payloads that came at this index; returns how many are stored.
-            pub(crate) fn erase(&mut self, index: Index, ordinals: &[u32]) -> u64 {
-                0 $(+ self.$field.tables.erase(index, ordinals))*
+            /// Erases the bytes of some bodies; returns how many are stored.
+            pub(crate) fn erase(&mut self, meant: &dyn Fn(&BodyView<'_>) -> bool) -> u64 {
+                0 $(+ self.$field.tables.erase(meant))*
+            }
+
+            /// Visits the bodies of all machines.
+            pub fn each_body(&self, visit: &mut dyn FnMut(&BodyView<'_>)) {
+                $(self.$field.tables.each_body(visit);)*
             }
 
             /// Asserts every invariant of every machine. For tests.

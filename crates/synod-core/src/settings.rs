@@ -130,7 +130,7 @@ settings! {
     /// How long an agent may renew its leases without reporting progress before it counts as stuck.
     stuck_ms = 10 * MINUTE, 1_000, 30 * DAY;
     /// How long finished, dead and cancelled tasks are kept.
-    task_keep_ms = DAY, 0, 3650 * DAY;
+    task_keep_ms = 30 * DAY, 0, 3650 * DAY, before DAY;
     /// How many finished, dead and cancelled tasks are kept; the oldest are deleted first.
     task_keep_max = 100_000, 0, 100_000_000;
     /// Unfinished tasks in the space.
@@ -161,7 +161,7 @@ settings! {
     window_max_bytes = 32 * MIB, 65_536, 1 << 31;
     /// How long request keys are remembered, unless there are too many of them.
     window_ms = DAY, 1_000, 30 * DAY;
-    /// Bytes of the log to keep before the second newest checkpoint, for history and `--at`. Older entries are deleted. 0 keeps everything.
+    /// Bytes of the history of commands to keep, before compression, for events and `--at`. 0 keeps everything.
     retain_log_bytes = 0, 0, 1 << 50;
     /// Whether a stuck holder gets a message: 1 yes, 0 no.
     stuck_nudge = 1, 0, 1, before 0;
@@ -203,7 +203,7 @@ settings! {
     blobs_max_bytes = 65_536 * MIB, 1, 1 << 50;
     /// Blobs in the space.
     blobs_max = 1_000_000, 1, 100_000_000;
-    /// How long a blob is kept that nothing refers to, unless it was stored with another time.
+    /// How long a new blob is kept that nothing refers to, unless it is stored with another time.
     blob_keep_ms = 7 * DAY, 1_000, 3650 * DAY;
     /// How long an unfinished upload waits for its next part.
     blob_upload_ms = DAY, 1_000, 365 * DAY;
@@ -219,11 +219,11 @@ settings! {
     topics_max = 10_000, 1, 1_000_000;
     /// Messages in all topics; each takes some bytes of memory.
     topic_messages_max = 100_000_000, 1, 1 << 40;
-    /// How long a topic keeps messages, unless it was created with another time. 0: no limit.
+    /// How long a new topic keeps messages, unless it is created with another time. 0: no limit.
     topic_max_age_ms = 7 * DAY, 0, 3650 * DAY;
-    /// How many bytes of messages a topic keeps, unless it was created with another limit. 0: no limit.
+    /// How many bytes of messages a new topic keeps, unless it is created with another limit. 0: no limit.
     topic_max_bytes = 10_240 * MIB, 0, 1 << 50;
-    /// How many messages a topic keeps, unless it was created with another limit. 0: no limit.
+    /// How many messages a new topic keeps, unless it is created with another limit. 0: no limit.
     topic_max_count = 0, 0, 1 << 40;
     /// Consumer groups.
     topic_groups_max = 10_000, 1, 1_000_000;
@@ -335,10 +335,14 @@ settings! {
     gone_ms = 2_000, 0, 10 * MINUTE;
     /// How long a task waits out an outage before its attempts count again.
     outage_max_ms = 60 * MINUTE, 0, 30 * DAY;
+    /// How long the history of commands is kept, for events and `--at`. 0: no limit.
+    retain_log_ms = 0, 0, 3650 * DAY;
+    /// 1: the bodies, notes and results of deleted tasks stay in the history. 0: they are removed, as other payloads are.
+    retain_task_bodies = 0, 0, 1, before 1;
 }
 
 /// Each version that has added settings, and how many there are under it.
-const COUNTS: [(u16, usize); 4] = [(1, 96), (2, 107), (11, 109), (14, 112)];
+const COUNTS: [(u16, usize); 5] = [(1, 96), (2, 107), (11, 109), (14, 112), (16, 114)];
 const _: () = assert!(COUNTS[COUNTS.len() - 1].1 == ALL.len(), "a new setting needs a new fold version");
 
 /// The descriptions of version 1, a line for each setting.

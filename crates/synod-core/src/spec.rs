@@ -128,6 +128,7 @@ macro_rules! verbs {
     }) => {
         $(#[doc = $doc])*
         #[derive(Clone, Debug)]
+        #[allow(clippy::large_enum_variant)] // It lives on the stack for one request.
         pub enum $name<$lt> { $($(#[doc = $about])* $variant($ty),)* }
 
         impl<$lt> $name<$lt> {

@@ -35,7 +35,7 @@ mod sequences;
 mod slab;
 mod timers;
 
-pub use bodies::{Bodies, Body};
+pub use bodies::{Bodies, Body, Storage, View as BodyView};
 pub use cell::Cell;
 pub use key::{Key, Word};
 pub use map::Map;
@@ -47,7 +47,6 @@ pub use timers::Timers;
 
 use crate::codec::{Malformed, Reader};
 use crate::entry::Digest;
-use crate::ids::Index;
 
 /// The common operations of all tables.
 pub trait Journalled {
@@ -57,8 +56,10 @@ pub trait Journalled {
     fn undo_to(&mut self, mark: usize);
     /// Drops all previous values.
     fn commit(&mut self);
-    /// Erases the bytes of payloads that came at this index under these ordinals (all if none is given), and returns how many are held. Their canonical part stays, so this changes no outcome, and it is not undone.
-    fn erase(&mut self, _index: Index, _ordinals: &[u32]) -> u64 {
+    /// Visits every body.
+    fn each_body(&self, _visit: &mut dyn FnMut(&BodyView<'_>)) {}
+    /// Erases the bytes of some bodies, and returns how many are held. Their canonical part stays, so this changes no outcome, and it is not undone.
+    fn erase(&mut self, _meant: &dyn Fn(&BodyView<'_>) -> bool) -> u64 {
         0
     }
     /// Appends the canonical bytes: rows to `state`, erasable payloads to `bodies`.
@@ -187,9 +188,14 @@ macro_rules! tables {
                 $($crate::tables::Journalled::mentioned(&self.$field, mentioned);)*
             }
 
+            /// Visits the bodies of all tables.
+            pub fn each_body(&self, visit: &mut dyn FnMut(&$crate::tables::BodyView<'_>)) {
+                $($crate::tables::Journalled::each_body(&self.$field, visit);)*
+            }
+
             /// Erases payloads in every table, and returns how many are held.
-            pub fn erase(&mut self, index: $crate::ids::Index, ordinals: &[u32]) -> u64 {
-                0 $(+ $crate::tables::Journalled::erase(&mut self.$field, index, ordinals))*
+            pub fn erase(&mut self, meant: &dyn Fn(&$crate::tables::BodyView<'_>) -> bool) -> u64 {
+                0 $(+ $crate::tables::Journalled::erase(&mut self.$field, meant))*
             }
 
             /// The approximate memory used by all tables, in bytes.

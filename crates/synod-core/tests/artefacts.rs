@@ -375,7 +375,7 @@ impl Pair {
                 for ordinal in 0..recorded.payloads {
                     let Some(bytes) = self.written.get(&(index.0, ordinal as u64)) else { continue };
                     let shows = recorded.show(&hole(ordinal), &mut String::new()).unwrap();
-                    if shows && recorded.keeps(&self.world.fold.machines, index, ordinal) {
+                    if shows && self.world.keeps(&recorded, index, ordinal) {
                         kept += bytes.len() as u64;
                         assert!(self.world.fold.machines.oldest().is_some_and(|oldest| oldest <= index));
                     }

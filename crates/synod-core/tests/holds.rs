@@ -284,3 +284,26 @@ fn tokens_without_a_cost_get_a_warning_under_a_budget_for_cost() {
         );
     }
 }
+
+#[test]
+fn a_shorter_span_applies_to_the_calls_so_far() {
+    let (mut world, call) = leased(json!({"queue": "q"}));
+    (0..2).for_each(|_| drop(world.run_as("wren", "fleet.reserve", &call)));
+    world.run_as(OWNER, "queue.limit", json!({"name": "q", "requests": 1, "per_ms": 3_000}));
+    world.time += 4_000;
+    world.pulse();
+    assert_eq!(world.answers().len(), 1);
+}
+
+#[test]
+fn a_task_does_not_wait_for_the_reservation_around_its_push() {
+    for (model, is_granted) in [(None, true), (Some("m"), false)] {
+        let (mut world, mut call) = leased(json!({"queue": "q", "budget": 1}));
+        (call["usage"], call["model"]) = (json!({"cost": "$1"}), json!(model));
+        world.run_as("wren", "fleet.reserve", &call);
+        world.run_as("wren", "queue.push", json!({"queue": "below", "parent": call["task"]}));
+        let held = &world.run_as("lark", "queue.claim", json!({"queue": "below"}))["tasks"][0];
+        let inner = json!({"task": held["task"], "fence": held["fence"], "usage": {"cost": 1}});
+        assert_eq!(world.run_as("lark", "fleet.reserve", inner)["hold"].is_u64(), is_granted);
+    }
+}

@@ -497,7 +497,7 @@ impl Pair {
         }
         for snapshot in &self.model.snapshots {
             let index = Index(snapshot.index);
-            let keeps = self.world.recorded(index, |recorded| recorded.keeps(machines, index, 0));
+            let keeps = self.world.recorded(index, |recorded| self.world.keeps(recorded, index, 0));
             assert_eq!(keeps, snapshot.kept, "{snapshot:?}");
         }
         assert_eq!(
@@ -509,7 +509,7 @@ impl Pair {
 
     fn agree_on_payload(&self, recorded: &Recorded<'_>, index: Index, event: &Event) {
         for ordinal in event.ordinal..=event.ordinal + event.metadata as u32 {
-            assert_eq!(recorded.keeps(&self.world.fold.machines, index, ordinal), event.kept, "{event:?}");
+            assert_eq!(self.world.keeps(recorded, index, ordinal), event.kept, "{event:?}");
             let mut shown = "{".to_owned();
             assert!(recorded.show(&hole(ordinal), &mut shown).unwrap(), "each payload finds its event");
             assert!(shown.contains(&format!("\"data\":{}", event.data)), "{shown} is not {event:?}");

@@ -27,6 +27,7 @@ mod properties;
 mod rates;
 mod reference;
 mod refusals;
+mod retention;
 mod rights;
 mod schedules;
 mod skip;

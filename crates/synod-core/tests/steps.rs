@@ -217,8 +217,7 @@ fn results_take_no_memory_and_leave_the_log_with_their_task() {
     let ((small, _), (mut large, task)) = (record(json!("x")), record(json!("x".repeat(100_000))));
     assert!(large.fold.save().0.len() < small.fold.save().0.len() + 500);
     let last = large.fold.index();
-    let is_kept =
-        |world: &World| world.recorded(last, |request| request.keeps(&world.fold.machines, last, 0));
+    let is_kept = |world: &World| world.recorded(last, |request| world.keeps(request, last, 0));
     assert!(is_kept(&large));
     assert_eq!(large.fold.oldest(), Some(Index(last.0 - 49)));
     large.run_as(OWNER, "queue.cancel", json!({"tasks": [task]}));

@@ -546,3 +546,21 @@ proptest! {
         Pair::play(&actions);
     }
 }
+
+#[test]
+fn messages_that_expire_unnoticed_take_no_turn() {
+    let fetch = |max| Action::Fetch { group: 1, member: 0, max, lease_ms: 100, wait_ms: 0 };
+    let publish = |topic, count| Action::Publish { topic, keys: vec![0; count] };
+    Pair::play(&[
+        (0, Action::Join { group: 1, member: 0, place: Spot::Start }),
+        (0, publish(1, 5)),
+        (0, Action::Create { topic: 0, count: 0, bytes: 0, age: 100 }),
+        (0, fetch(1)),
+        (100, fetch(2)),
+        (0, publish(0, 1)),
+        (100, fetch(2)),
+        (0, publish(0, 1)),
+        (100, publish(1, 1)),
+        (0, fetch(1)),
+    ]);
+}

@@ -130,7 +130,15 @@ impl Remote for Proxy {
             match self.client.ask(&query, min_index, at).await.map(|agreed| agreed.said) {
                 Ok(Said::Replied(it)) => {
                     let (json, index, time) = (it.reply.get().to_owned(), Index(it.index), Millis(it.time));
-                    Ok(Answer { json, resp: Vec::new(), index, time, waiting: it.holds, cut: it.cut })
+                    Ok(Answer {
+                        json,
+                        resp: Vec::new(),
+                        index,
+                        time,
+                        waiting: it.holds,
+                        cut: it.cut,
+                        sought: None,
+                    })
                 }
                 Ok(Said::Refused(it)) => Err(AskError::Refused(it.refusal())),
                 Ok(_) => Err(Fault::Unknown.into()),

@@ -20,6 +20,7 @@
 //!
 //! A log reads no clock, uses no network, never retries a failed flush and never skips damage.
 
+pub mod compress;
 #[cfg(any(test, feature = "contract"))]
 pub mod contract;
 pub mod decorators;

@@ -42,6 +42,8 @@ pub struct Part {
     pub generation: u64,
     /// Whether its file may contain remains of an earlier use, after its entries.
     pub recycled: bool,
+    /// Whether it is compressed. Set this before a rewrite to have it compressed.
+    pub compressed: bool,
 }
 
 impl Part {

@@ -63,6 +63,8 @@ fn check(log: &mut DiskLog, through: u64) {
 }
 
 fn draft(log: &DiskLog, part: &Part) -> Result<Option<Draft>, Fault> {
+    // Both forms, next to each other.
+    let part = &Part { compressed: part.first.0 % 3 == 1, ..*part };
     log.rewriter().rewrite(part, &mut |position, old| redacted(position.0, old), &mut |_| ())
 }
 
@@ -435,4 +437,23 @@ fn a_viewer_reads_everything_during_repeated_rewrites() {
     over.store(true, std::sync::atomic::Ordering::Relaxed);
     assert!(readers.into_iter().all(|reader| reader.join().unwrap() > 0));
     assert_eq!(log.verify().unwrap(), 15_000);
+}
+
+#[test]
+fn a_compressed_segment_is_searched_and_each_flipped_bit_is_damage() {
+    let dir = tempfile::tempdir().unwrap();
+    let mut log = DiskLog::open(dir.path(), Options::default()).unwrap();
+    append(&mut log, 200).and_then(|()| log.turn()).unwrap();
+    rewrite_all(&mut log);
+    let holding = |text: &[u8]| Viewer::open(dir.path())?.compressed_with(|entry| entry.ends_with(text));
+    let [path] = &holding(b"200:redacted").unwrap()[..] else { panic!("one segment has it") };
+    let whole = std::fs::read(path).unwrap();
+    assert_eq!((whole.len(), holding(SECRET).unwrap().len()), (8 << 10, 0));
+    let turn = whole.windows(4).rposition(|it| it == b"SYNR").unwrap();
+    for at in (0..64).chain(4096..turn) {
+        let mut flipped = whole.clone();
+        flipped[at] ^= 1 << (at % 8);
+        std::fs::write(path, flipped).unwrap();
+        assert!(matches!(holding(SECRET), Err(Fault::Damaged { .. })), "byte {at}");
+    }
 }

@@ -83,6 +83,22 @@ struct Unreleased {
     mark: Option<Job>,
 }
 
+/// The time of the last mark, and the settings for the history then.
+struct MarkedUnder {
+    time: u64,
+    retention: [u64; 3],
+}
+
+impl MarkedUnder {
+    fn of(fold: &synod_core::fold::Fold) -> MarkedUnder {
+        let own = fold.settings();
+        MarkedUnder {
+            time: fold.time().0,
+            retention: [own.retain_log_bytes, own.retain_log_ms, own.retain_task_bodies],
+        }
+    }
+}
+
 /// The parts of a space.
 pub(crate) struct Setup {
     pub channel: LoopChannel,
@@ -117,6 +133,7 @@ pub(crate) struct Space {
     /// Make another checkpoint when the space is next idle: only data below the second newest checkpoint can be removed.
     trailing: bool,
     making: bool,
+    marked_under: MarkedUnder,
     rush: Rush,
     /// When the last mark was made, and until when there is no other: checkpoints must not take much of the processor.
     marked: Duration,
@@ -140,7 +157,9 @@ impl Space {
             lead: None,
             questions: VecDeque::new(),
             held: VecDeque::new(),
-            trailing: false,
+            // A compaction may have been interrupted.
+            trailing: parts.checkpoint.0 > 0 && shared.files.room.is_low(0),
+            marked_under: MarkedUnder::of(&parts.replica.fold),
             making: false,
             rush: Rush::new(parts.checkpoint.0),
             marked: Duration::ZERO,
@@ -158,7 +177,8 @@ impl Space {
     /// Starts the space. A single node leads at once; in a cluster it follows until it is elected.
     pub fn begin(&mut self) -> Result<(), Fatal> {
         // First, because a member may now fold entries that it missed, and orders follow the log.
-        std::mem::take(&mut self.parts.erasures).into_iter().for_each(|what| self.erase(what));
+        let begun = std::mem::take(&mut self.parts.erasures);
+        self.erase(begun);
         self.attend()?;
         self.begun = self.shared.source.elapsed();
         // In a cluster, a majority decides that entry later.
@@ -404,7 +424,7 @@ impl Space {
     /// Idle work: confirm the last frame and write the event log. If expired data can be removed or a checkpoint was deferred, a pulse triggers a checkpoint, because no request will.
     fn do_idle_work(&mut self) -> Result<(), Fatal> {
         self.busy = None;
-        let is_due = self.trailing || self.rush.is_owed || self.freed() >= self.worth_it();
+        let is_due = self.can_free() || self.rush.is_owed;
         if self.may_write() && !self.making && is_due {
             if self.may_mark() {
                 self.rush.end(self.shared.source.elapsed(), self.parts.replica.fold.index().0);

@@ -15,4 +15,5 @@ pub(crate) mod home;
 pub mod logs;
 pub(crate) mod parts;
 pub(crate) mod replay;
+pub(crate) mod room;
 pub(crate) mod seal;

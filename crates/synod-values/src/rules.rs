@@ -4,7 +4,7 @@
 //! A node writes the newest version that it supports as soon as it leads. So the leader of a cluster is upgraded last: a member stops at an entry that it cannot read.
 //!
 //! A release with a new state machine also has a new version, so that older members stop instead of skipping its commands: version 4 has `text` and `agent.report`, version 5 has `redis`, version 6 has `ledger` and councils.
-//! So does one with new commands or fields: version 7 has fields of `lock.acquire`, version 8 has `queue.continue`, `lock.bind` and `fleet.spend`, version 9 has rate limits, version 10 has two options of `nack`, version 11 has steps, version 12 has calls, version 13 has more commands of Redis, version 14 has failed and nested steps, version 15 has holds and the accounts of customers, version 16 has holds that are not used.
+//! So does one with new commands or fields: version 7 has fields of `lock.acquire`, version 8 has `queue.continue`, `lock.bind` and `fleet.spend`, version 9 has rate limits, version 10 has two options of `nack`, version 11 has steps, version 12 has calls, version 13 has more commands of Redis, version 14 has failed and nested steps, version 15 has holds and the accounts of customers, version 16 has labels.
 //!
 //! Only this module compares versions: code that depends on the version calls one of the methods below, through [`Settings::rules`](crate::settings::Settings::rules).
 
@@ -161,8 +161,13 @@ impl Rules {
         self.0 >= 15
     }
 
-    /// The clocks of an attempt stand while a call waits for a hold, and tokens without a cost get a warning.
+    /// The clocks of an attempt stand while a call waits for a hold, no call waits for a reservation around its task, and tokens without a cost get a warning.
     pub fn excuses_waiting_calls(self) -> bool {
+        self.0 >= 16
+    }
+
+    /// An ended task keeps only the places of its payloads, and the node may compress and trim files in ways that older ones cannot read.
+    pub fn seals_runs(self) -> bool {
         self.0 >= 16
     }
 

@@ -64,8 +64,8 @@ pub fn main(words: Vec<OsString>) -> ExitCode {
     let typed: Vec<String> = words.iter().skip(1).map(|word| word.to_string_lossy().into_owned()).collect();
     let is_hook = words.get(1).is_some_and(|word| word == "hook");
     let json = words.iter().take_while(|word| *word != "--").any(|word| word == "--json");
-    let command = command_with(&|machine| typed.iter().any(|word| word == machine));
-    let matches = match command.try_get_matches_from(words).map_err(as_documented) {
+    let mut command = command_with(&|machine| typed.iter().any(|word| word == machine));
+    let matches = match command.try_get_matches_from_mut(words).map_err(as_documented) {
         Ok(matches) => matches,
         Err(error) if is_hook => return hook_usage(&error),
         Err(error) if json && error.use_stderr() => return print_clap_json(&error),
@@ -82,7 +82,7 @@ pub fn main(words: Vec<OsString>) -> ExitCode {
     if let Some(("hook", matches)) = matches.subcommand() {
         return hook::main(matches);
     }
-    match dispatch(&matches) {
+    match common::local::check(&command, &matches).and_then(|()| dispatch(&matches)) {
         Ok(exit) => exit.into(),
         Err(mut failure) => {
             if failure.is_unauthenticated() && place::node(&matches).token.is_some() {
@@ -199,7 +199,7 @@ fn machines(wanted: &dyn Fn(&str) -> bool) -> Vec<Command> {
         "ballot" => ballot::command(machine),
         "blob" => blob::command(machine),
         "space" => machine.subcommand(space::delete_command()),
-        "queue" => verbs::runs::command(machine),
+        "queue" => verbs::matching::extend(verbs::runs::command(machine)),
         "topic" => subscribe::topics(machine),
         "journal" => subscribe::journals(machine),
         "doc" => doc::command(machine),
@@ -270,6 +270,9 @@ fn dispatch(matches: &ArgMatches) -> Result<Exit, Failure> {
         ("blob", "get") => Box::pin(blob::get(place, below)),
         ("blob", "put") if below.contains_id("file") => Box::pin(blob::put(place, below)),
         ("blob", "put") => Box::pin(blob::put_content(place, below)),
+        ("queue", "retry" | "cancel") if verbs::matching::is_meant(below) => {
+            Box::pin(verbs::matching::run(place, verb, below))
+        }
         ("queue", "follow") => Box::pin(verbs::runs::follow(place, below)),
         ("topic", "subscribe") => Box::pin(subscribe::topic(place, below)),
         ("journal", "subscribe") => Box::pin(subscribe::journal(place, below)),

@@ -83,7 +83,7 @@ const MAY: &[(&str, &[&str])] = &[
         ],
     ),
     ("synod-values", &["blake3", "memchr", "ropey", "serde", "serde_json", "unicode-normalization"]),
-    ("synod-log", &["crc32c", "rustix", "thiserror"]),
+    ("synod-log", &["crc32c", "rustix", "thiserror", "zstd"]),
     ("xtask", &[]),
 ];
 

@@ -93,6 +93,9 @@ impl Queues<'_> {
         let ended = tokio::select! {
             // All branches of the function reach their calls before the driver looks.
             biased;
+            () = std::future::ready(()), if run.task.body.redacted => {
+                Ok(Err(Failure::fatal("its body was redacted; send the work again")))
+            }
             result = function(run.clone()) => Ok(run.ended(result)),
             given_back = run.drive() => match given_back {
                 Ok(()) => Err(Ran::Suspended),

@@ -72,6 +72,11 @@ impl PayloadAliases {
         self.origins.iter().next().map(|(index, ..)| index)
     }
 
+    /// The payloads that have an alias.
+    pub fn places(&self) -> impl Iterator<Item = (Index, u32)> {
+        self.lent.iter().map(|(_, alias)| (alias.index, alias.ordinal))
+    }
+
     /// The number of ordinals used at an index, up to the last alias.
     pub fn count(&self, index: Index) -> u32 {
         let last = self.lent.range((index, 0)..=(index, u32::MAX)).next_back();
@@ -386,7 +391,7 @@ mod tests {
         assert_eq!(loaded.save().0, bytes);
         assert_eq!(loaded.lent(Index(3), LENT + 1), world.fold.lent(Index(3), LENT + 1));
         // Erasing the submitted payload erases every copy.
-        assert_eq!(world.fold.erase(Index(2), &[0]), 2);
+        assert_eq!(world.fold.erase([(Index(2), &[0][..])]), 2);
     }
 
     #[test]

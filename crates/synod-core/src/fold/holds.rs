@@ -40,6 +40,9 @@ impl Fold {
             call.is_inner =
                 self.machines.with_fleet(|fleet| fleet.enter_hold(outer, call.agent, moment.time));
         }
+        for (outer, agent) in call.task().map(|task| self.holds_around(task)).unwrap_or_default() {
+            call.is_inner |= self.machines.with_fleet(|fleet| fleet.enter_hold(outer, agent, moment.time));
+        }
         let (settings, out) = (self.space.settings.get(), &mut self.out);
         self.machines.with_queue(|queues| {
             call.task().into_iter().for_each(|task| queues.watch_lease(task));
@@ -57,6 +60,17 @@ impl Fold {
                 Ok(Done::Parked(moment.time.plus(span)))
             }
         }
+    }
+
+    /// The reservations during which the tasks above have pushed this one, and their agents. Those may be waiting for it.
+    fn holds_around(&self, task: Serial) -> Vec<(Serial, Serial)> {
+        let (queues, fleet) = (&self.machines.queue, &self.machines.fleet);
+        let line = queues.line_up_from(task).zip(queues.line_up_from(task).skip(1));
+        let leased = line.filter_map(|(pushed, above)| Some((pushed, queues.lease(above)?)));
+        let holds = leased.flat_map(|(pushed, (agent, fence))| {
+            fleet.reservations(fence, pushed).map(move |hold| (hold, agent))
+        });
+        holds.take_while(|_| self.settings().rules().excuses_waiting_calls()).collect()
     }
 
     fn call_of(&self, it: &Reserve<'_>) -> Result<Call, Refusal> {
@@ -163,7 +177,12 @@ impl Fold {
                     true
                 }
                 None => {
-                    let text = format!("{because}; shall it go on?");
+                    let who = if self.settings().rules().excuses_waiting_calls() {
+                        "all runs that call it"
+                    } else {
+                        "it"
+                    };
+                    let text = format!("{because}; shall {who} go on?");
                     self.out.questions.push(Question::of(Matter::Price, model, text));
                     false
                 }

@@ -283,41 +283,6 @@ impl Fold {
         )))
     }
 
-    /// Erases payloads from memory. Nothing that is compared or computed with changes, so a log in which they are already erased folds to the same state.
-    fn redact(&mut self, redact: &verbs::Redact<'_>) -> Verdict {
-        let verbs::Redact { index, ordinals, reason } = redact;
-        if self.memo.confined.is_some() {
-            return Err(refusal::denied(
-                "the payloads of a request may be outside your prefixes; ask an admin of the whole space to erase them",
-            ));
-        }
-        if *index >= self.index || index.0 == 0 {
-            return Err(refusal::not_found(format!(
-                "no request has the index {index}; give the index of the request that carried the payload (`synod log show` lists them)"
-            )));
-        }
-        if let Some((ordinal, alias)) =
-            ordinals.iter().find_map(|ordinal| Some((ordinal, self.aliases.get(*index, *ordinal)?)))
-        {
-            return Err(refusal::conflict(format!(
-                "{index}.{ordinal} stands for a payload of an earlier request; erase {}.{} instead",
-                alias.index, alias.ordinal
-            )));
-        }
-        let held = self.erase(*index, ordinals);
-        if self.settings().rules().marks_redacted_parts() {
-            self.machines.redact_parts(*index, ordinals);
-        }
-        let event = verbs::PayloadsErased { erased: *index, ordinals: ordinals.clone(), reason };
-        self.out.event(&event);
-        self.out.reply(&verbs::Erased { held })
-    }
-
-    /// Erases from state the bytes of payloads that came at this index (all if no ordinal is given), and returns how many state holds. Chains and canonical state do not change.
-    pub fn erase(&mut self, index: Index, ordinals: &[u32]) -> u64 {
-        self.machines.erase(index, ordinals) + self.space.erase(index, ordinals)
-    }
-
     /// When a credential expires: after `ttl_ms`, never for 0, and as before if that is left out.
     pub(super) fn expiry(
         &self,

@@ -2,14 +2,14 @@
 
 use super::Fold;
 use crate::catalogue;
-use crate::codec::{Malformed, Reader, Wire};
-use crate::content::Piece;
-use crate::entry::{Payload, Value};
+use crate::codec::{Malformed, Reader};
+use crate::entry::Payload;
+use crate::history::declared;
 use crate::ids::{Index, Serial};
 use crate::json::{Bodies, NoBodies, Render};
 use crate::machine::Out;
 use crate::machines::space::Commands;
-use crate::record::{Field, Kind, Stored};
+use crate::record::Kind;
 use crate::refusal::{Refusal, invalid, unsupported};
 use crate::registry::Command;
 use crate::spec::Spec;
@@ -82,60 +82,12 @@ impl Known for Catalogue {
                 );
                 return Err(no.within(&place()));
             }
-            one(record, &mut payloads).map_err(unreadable)?;
+            payloads.extend(declared(record).map_err(unreadable)?.into_iter().map(|it| it.payload));
         }
         payloads.sort_by_key(|payload| payload.ordinal);
         payloads.dedup_by_key(|payload| payload.ordinal);
         Ok(payloads)
     }
-}
-
-/// Collects the payloads of a command.
-fn one<'a>(mut from: Reader<'a>, payloads: &mut Vec<Payload<'a>>) -> Result<(), Malformed> {
-    let spec = catalogue::command(from.byte()?, from.byte()?).ok_or(Malformed("verb"))?;
-    walk(spec.fields, &mut from, payloads)
-}
-
-/// Collects the payloads of a record.
-fn walk<'a>(
-    fields: &[Field],
-    from: &mut Reader<'a>,
-    payloads: &mut Vec<Payload<'a>>,
-) -> Result<(), Malformed> {
-    Field::walk(fields, from, |field, present, from| match present && !matches!(field.kind, Kind::Bool) {
-        true => value(field.kind, from, payloads),
-        false => Ok(()),
-    })
-}
-
-fn value<'a>(kind: Kind, from: &mut Reader<'a>, payloads: &mut Vec<Payload<'a>>) -> Result<(), Malformed> {
-    match kind {
-        Kind::Bool | Kind::Choice(_) => drop(from.byte()?),
-        Kind::Number | Kind::Integer | Kind::Body => drop(from.varint()?),
-        Kind::Text | Kind::Json | Kind::Bytes | Kind::Replies => drop(from.bytes()?),
-        Kind::Array(len) => drop(from.take(len)?),
-        Kind::Held => drop(Stored::get(from)?),
-        Kind::Past(_) => drop((from.varint()?, from.varint()?)),
-        Kind::List(of) => {
-            for _ in 0..from.count()? {
-                value(*of, from, payloads)?;
-            }
-        }
-        Kind::Record(fields) => walk(fields, from, payloads)?,
-        Kind::Payload => payloads.push(Payload::get(from)?),
-        Kind::Piece => payloads.push(Piece::get(from)?.payload),
-        Kind::Value => {
-            if let Value::Payload(payload) = Value::get(from)? {
-                payloads.push(payload);
-            }
-        }
-        Kind::Commands => {
-            for command in Commands::get(from)?.each()? {
-                one(command, payloads)?;
-            }
-        }
-    }
-    Ok(())
 }
 
 impl Default for Out {

@@ -8,7 +8,7 @@ use crate::hex::hex;
 use crate::ids::{Index, Millis, Serial};
 use crate::reasons;
 use crate::record::{ANONYMOUS, Field, Kind, Stored};
-use crate::tables::Body;
+use crate::tables::{Body, BodyView, Storage};
 use crate::told::PayloadAlias;
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
@@ -56,6 +56,8 @@ pub struct Hole {
     pub at: Option<Millis>,
     /// Whether the name of the agent that sent it is left empty.
     pub is_anonymous: bool,
+    /// For a body, which is shown without a record around it: its media.
+    pub media: Option<u8>,
 }
 
 /// Replaces every placeholder by what `show` appends: members without braces. Where `show` returns false, the record no longer exists, and the text reports that.
@@ -85,7 +87,7 @@ pub struct Render<'b> {
     grants: Cell<bool>,
     /// How many commands enclose the current one.
     depth: Cell<u8>,
-    /// The flags that are left out when they are false.
+    /// The flags and lists that are left out when they are false or empty.
     quiet: &'static [&'static str],
 }
 
@@ -101,9 +103,9 @@ impl<'b> Render<'b> {
         }
     }
 
-    /// The same for the text of a stored command, which stays as it was before its verb got these flags.
+    /// The same for the text of a stored command, which stays as it was before its verb got these fields.
     pub(crate) fn for_stored(self) -> Self {
-        Render { quiet: &["unattended", "monthly"], ..self }
+        Render { quiet: &["unattended", "monthly", "labels"], ..self }
     }
 
     /// The placeholders to fill from the log, in the order of the text.
@@ -164,22 +166,20 @@ impl<'b> Render<'b> {
         out: &mut String,
     ) -> Result<bool, Malformed> {
         match (field.kind, present) {
-            (Kind::Bool, false) if self.quiet.contains(&field.name) => return Ok(false),
+            (_, false) if self.quiet.contains(&field.name) => return Ok(false),
             (Kind::Bool, _) => key(field.name, out).push_str(if present { "true" } else { "false" }),
             (Kind::List(_), false) => key(field.name, out).push_str("[]"),
             (_, false) => return Ok(false),
             (Kind::Body, true) => {
                 let key = Serial::get(from)?;
                 let Some(body) = self.bodies.body(key) else { return Ok(false) };
-                let view = body.view();
-                payload(field.name, view.media, view.bytes, out);
+                self.body(field.name, &body.view(), out);
             }
             (Kind::Held, true) => match Stored::get(from)? {
                 Stored::Number(n) => number(n, key(field.name, out)),
                 Stored::Body(key) => {
                     let Some(body) = self.bodies.body(key) else { return Ok(false) };
-                    let view = body.view();
-                    payload(field.name, view.media, view.bytes, out);
+                    self.body(field.name, &body.view(), out);
                 }
             },
             (Kind::Past(_), true) => {
@@ -189,9 +189,9 @@ impl<'b> Render<'b> {
                 write!(out, "\"{}_at\":\"{index}.{ordinal}\"", field.name).expect("writing to a string");
                 let (range, name) = (start..out.len(), field.name);
                 let hole = match self.bodies.lent(index, ordinal) {
-                    None => Hole { range, name, index, ordinal, at: None, is_anonymous },
+                    None => Hole { range, name, index, ordinal, at: None, is_anonymous, media: None },
                     Some(&PayloadAlias { index, ordinal, time }) => {
-                        Hole { range, name, index, ordinal, at: Some(time), is_anonymous }
+                        Hole { range, name, index, ordinal, at: Some(time), is_anonymous, media: None }
                     }
                 };
                 self.holes.borrow_mut().push(hole);
@@ -227,6 +227,24 @@ impl<'b> Render<'b> {
             }
         }
         Ok(true)
+    }
+
+    fn body(&self, name: &'static str, body: &BodyView<'_>, out: &mut String) {
+        let (&BodyView { index, ordinal, media, .. }, start) = (body, out.len());
+        if body.storage != Storage::Log {
+            return payload(name, media, body.bytes, out);
+        }
+        write!(out, "\"{name}_at\":\"{index}.{ordinal}\"").expect("writing to a string");
+        let (range, media) = (start..out.len(), Some(media));
+        self.holes.borrow_mut().push(Hole {
+            range,
+            name,
+            index,
+            ordinal,
+            at: None,
+            is_anonymous: false,
+            media,
+        });
     }
 
     fn value(&self, kind: Kind, from: &mut Reader<'_>, out: &mut String) -> Result<(), Malformed> {
@@ -305,7 +323,7 @@ impl<'b> Render<'b> {
     }
 }
 
-fn payload(name: &str, media: u8, bytes: Option<&[u8]>, out: &mut String) {
+pub(crate) fn payload(name: &str, media: u8, bytes: Option<&[u8]>, out: &mut String) {
     match bytes {
         None => out.extend(["\"", name, "_redacted\":true"]),
         Some(bytes) if media == JSON => {

@@ -106,6 +106,13 @@ impl Hooks for Keys {
         }
     }
 
+    fn retime(&mut self, before: &Settings, settings: &Settings, _: Millis) {
+        if settings.history_max < before.history_max {
+            let ids: Vec<Serial> = self.tables.rows.iter().map(|(id, _)| id).collect();
+            ids.into_iter().for_each(|id| self.trim(id, settings.history_max));
+        }
+    }
+
     fn due(&self) -> Option<Millis> {
         self.tables.timers.due()
     }

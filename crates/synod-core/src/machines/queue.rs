@@ -21,7 +21,7 @@
 //!
 //! Handled elsewhere: the meaning of a body (opaque here), the liveness of workers (`agent` reports ended sessions), retried pushes (request keys make every command idempotent).
 //!
-//! Modules, in the order of a task's life: `vocabulary`, `rows`, `push`, `origin` (limits for what tasks and credentials cause), `claim`, `hold` (commands of the holder), `life` (state transitions), `blame` (failing workers, outages), `presence` (killed workers), `limit` and `pace` (rate limits for claims and for calls), `payers` (budgets of runs and customers), `run` (steps, waits, children, output), `continuation` (work that goes on in another task), `expose` (cards), `call` (tasks whose pusher can be asked and notified), `outsider` (the role `caller`), `keep` (what outlasts retention), `wake`, `manage` (commands for operators), `decide` (questions of guards), `ask`, `why`, `check`.
+//! Modules, in the order of a task's life: `vocabulary`, `rows`, `push`, `origin` (limits for what tasks and credentials cause), `claim`, `hold` (commands of the holder), `life` (state transitions), `blame` (failing workers, outages), `presence` (killed workers), `limit` and `pace` (rate limits for claims and for calls), `payers` (budgets of runs and customers), `labels`, `run` (steps, waits, children, output), `continuation` (work that goes on in another task), `expose` (cards), `call` (tasks whose pusher can be asked and notified), `outsider` (the role `caller`), `keep` (what outlasts retention), `wake`, `manage` (commands for operators), `decide` (questions of guards), `ask`, `list`, `why`, `check`.
 
 mod ask;
 mod blame;
@@ -33,8 +33,10 @@ mod decide;
 mod expose;
 mod hold;
 mod keep;
+mod labels;
 mod life;
 mod limit;
+mod list;
 mod manage;
 mod origin;
 mod outsider;
@@ -266,6 +268,15 @@ tables! {
         paces: Table<pace::Pace>,
         /// Their newest calls, by limit and hold: until when each counts, and its tokens.
         paced: Map<(Serial, Serial), (Millis, u64)>,
+    } later {
+        /// The steps and chunks of ended tasks.
+        sealed: Table<run::Sealed>,
+        /// (index, task): the oldest payload of each.
+        sealed_from: Ordered<(Index, Serial)>,
+        /// Tasks that may be sealed when the request ends.
+        unsealed: Ordered<Serial>,
+        /// The labels of tasks, sorted. `payees` has the reverse.
+        labels: Table<Vec<Box<str>>>,
     }
 }
 
@@ -287,6 +298,9 @@ impl Hooks for Queues {
             self.note_absences(moment.time, settings);
         }
         self.offer(moment, settings, out);
+        if !self.tables.unsealed.is_empty() {
+            self.seal_ended(moment.time);
+        }
     }
 
     fn wake(&mut self, moment: Timestamp, settings: &Settings, budget: &mut u64, out: &mut Out) {
@@ -424,11 +438,12 @@ impl Hooks for Queues {
     }
 
     fn oldest(&self) -> Option<Index> {
-        self.tables.spots.iter().next().map(|(index, ..)| index)
+        let sealed = self.tables.sealed_from.iter().next().map(|(index, _)| index);
+        self.tables.spots.iter().next().map(|(index, ..)| index).into_iter().chain(sealed).min()
     }
 
     fn referred(&self) -> u64 {
-        *self.tables.spot_bytes.get()
+        self.tables.spot_bytes.get() + self.tables.bodies.logged_bytes() + self.tables.results.logged_bytes()
     }
 
     fn body(&self, key: Serial) -> Option<&Body> {
@@ -475,8 +490,13 @@ impl Queues {
         self.tables.leases.get(task).map(|lease| (lease.agent, lease.fence))
     }
 
+    /// Whether a task exists.
+    pub fn has(&self, task: Serial) -> bool {
+        self.tables.tasks.has(task)
+    }
+
     /// Whether a task exists and has not ended.
-    pub(crate) fn is_unfinished(&self, task: Serial) -> bool {
+    pub fn is_unfinished(&self, task: Serial) -> bool {
         self.tables.tasks.get(task).is_some_and(|row| !row.state.ended())
     }
 

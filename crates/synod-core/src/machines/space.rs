@@ -175,6 +175,15 @@ record! {
         ordinals: Vec<u32> [0..=1000],
         /// Why, for the event log. The reason is kept permanently, so it must not repeat erased content.
         reason: &'a str [1..=500],
+        /// Further requests, whose payloads are erased in the same pass over the files.
+        more: Vec<Erasable> [0..=20000],
+    }
+    /// Payloads of one request.
+    pub struct Erasable {
+        /// Index of the request that carried them.
+        index: Index,
+        /// Numbers of the payloads in that request, from 0. If left out: all of them.
+        ordinals: Vec<u32> [0..=1000],
     }
     /// Raise the version of the rules by which the space is folded, on every replica at the same index.
     pub struct Upgrade {

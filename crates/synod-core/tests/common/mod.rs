@@ -340,6 +340,12 @@ impl World {
         json
     }
 
+    /// Whether the log has to keep a payload.
+    pub fn keeps(&self, recorded: &Recorded<'_>, index: Index, ordinal: u32) -> bool {
+        self.fold.needed(index..index.next()).uses(recorded, index)[ordinal as usize]
+            != synod_core::history::Use::Dead
+    }
+
     /// Passes the request at an index, as recorded in the log, to `look`.
     pub fn recorded<T>(&self, index: Index, look: impl FnOnce(&Recorded<'_>) -> T) -> T {
         let at = self.firsts.partition_point(|first| *first <= index.0) - 1;
@@ -359,7 +365,7 @@ pub fn event(machine: u8, tag: u8, record: &[u8]) -> (String, String) {
 
 /// The placeholder for a payload of a request.
 pub fn hole(ordinal: u32) -> Hole {
-    Hole { range: 0..0, name: "", index: Index(0), ordinal, at: None, is_anonymous: false }
+    Hole { range: 0..0, name: "", index: Index(0), ordinal, at: None, is_anonymous: false, media: None }
 }
 
 /// Parses JSON that the space has written.

@@ -112,6 +112,8 @@ pub struct Letter {
 pub struct Share {
     pub cursor: u64,
     pub open: bool,
+    /// Whether it has messages that the group has not noticed. They may expire before it does.
+    pub has_news: bool,
     /// Whether the group has reached it: a group over a pattern does when a fetch finds a message.
     pub come: bool,
     /// Whether the topic was created after the group got its start position.
@@ -261,7 +263,7 @@ impl Model {
             topic.published += 1;
         }
         for group in self.readers(name) {
-            self.group(&group).shares.get_mut(name).unwrap().open = true;
+            self.group(&group).shares.get_mut(name).unwrap().has_news = true;
             self.touch(&group);
         }
         self.keep_bounds(name);
@@ -358,6 +360,7 @@ impl Model {
             let start = messages.first().map_or(published, |message| message.offset);
             let of = self.group(group);
             let share = of.shares.get_mut(&topic).unwrap();
+            share.open |= std::mem::take(&mut share.has_news) && share.cursor < published;
             if share.come {
                 continue;
             }

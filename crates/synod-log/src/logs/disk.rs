@@ -19,7 +19,7 @@
 //! - Pending entries always fit into the segment that is being written.
 //! - After the first failed write or flush every call fails.
 //!
-//! There is no compression, no encryption and no direct I/O.
+//! Only rewriting compresses. There is no encryption and no direct I/O.
 //! There is no thread for writing either: on small machines flushing inline was faster, except with deep pipelining.
 //!
 //! Modules: [`files`] system calls · `frame` and `segment` the format (`docs/reference/node/disk-format.md`) ·

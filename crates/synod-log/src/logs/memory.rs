@@ -197,6 +197,7 @@ impl Rewriter for MemoryRewriter {
             bytes: kept.bytes(),
             generation: 0,
             recycled: false,
+            compressed: false,
         };
         Ok(if kept.entries.is_empty() { Vec::new() } else { vec![part] })
     }

@@ -4,4 +4,5 @@ pub(crate) mod bootstrap;
 pub(crate) mod copying;
 pub(crate) mod invitation;
 pub(crate) mod join;
+mod missed;
 pub(crate) mod renewal;

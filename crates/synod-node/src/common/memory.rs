@@ -71,7 +71,7 @@ impl Bound {
 pub(crate) struct Memory {
     bounds: Vec<Bound>,
     /// The limit with the least free memory.
-    allowed: u64,
+    pub allowed: u64,
     /// What the process used when the node started.
     base: u64,
     /// The size of the state of all spaces, in bytes.
@@ -121,7 +121,7 @@ impl Memory {
     }
 
     /// The memory that the node needs with the current state.
-    fn needed(&self) -> u64 {
+    pub fn needed(&self) -> u64 {
         (self.base + BUFFERS).saturating_add(self.states.get().saturating_mul(HALVES) / 2)
     }
 
@@ -132,6 +132,21 @@ impl Memory {
             return None;
         }
         Some(Fault::Exhausted { used: needed.max(self.used()) / MIB, allowed: self.allowed / MIB })
+    }
+
+    /// Whether running work may still store something. It gets an eighth more, because only its end frees memory.
+    pub fn has_reserve(&self) -> bool {
+        let room = self.allowed.saturating_sub(self.base + BUFFERS);
+        self.needed() <= self.allowed.saturating_add(room / 8) && !self.is_tight()
+    }
+
+    /// The warning when state has taken four fifths of its room.
+    pub fn warning(&self) -> Option<String> {
+        let (needed, room) = (self.needed(), self.allowed.saturating_sub(self.base + BUFFERS));
+        (self.allowed - room / 5..=self.allowed).contains(&needed).then(|| format!(
+            "the node needs {} MiB including a checkpoint, and new work is refused above {} MiB; lower `task_keep_ms`, or raise the container's limit or --memory",
+            needed / MIB, self.allowed / MIB
+        ))
     }
 
     /// Checks the memory in use from time to time.
@@ -161,7 +176,7 @@ impl Memory {
 /// The memory used by the state of one space.
 #[derive(Debug, Default)]
 pub(crate) struct Weight {
-    now: Count,
+    pub now: Count,
     /// The part that its tables do not count, such as long names; known from the last checkpoint.
     uncounted: Count,
 }

@@ -49,6 +49,15 @@ pub struct Answer {
     pub waiting: bool,
     /// Whether the page ended early because the limit of scanned rows was reached.
     pub cut: bool,
+    /// What is left of its search until its payloads are read.
+    pub sought: Option<synod_core::machine::Sought>,
+}
+
+impl Answer {
+    /// Completes its search.
+    pub(crate) fn sift(&mut self) {
+        self.cut |= self.sought.take().is_some_and(|sought| synod_core::json::sift(&mut self.json, &sought));
+    }
 }
 
 /// A query in progress.

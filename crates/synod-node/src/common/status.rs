@@ -123,6 +123,8 @@ pub struct SpaceStatus {
     pub overloaded: u64,
     /// Requests rejected because the disk was full.
     pub full: u64,
+    /// Requests rejected because memory was used up.
+    pub exhausted: u64,
     /// Requests dropped because their deadline had passed.
     pub deadlines: u64,
     /// Open event listeners.
@@ -147,8 +149,22 @@ pub struct SpaceStatus {
     pub push_failed: u64,
     /// Deliveries with an unknown outcome.
     pub push_unknown: u64,
+    /// Parts of the log that running redactions have yet to read.
+    pub erasure_parts_left: u64,
+    /// The size of its state in memory.
+    pub state_bytes: u64,
+    /// The memory that the node needs for all its spaces, including a checkpoint.
+    pub memory_needed_bytes: u64,
+    /// Above this, new work is refused.
+    pub memory_limit_bytes: u64,
+    /// Free space on its disk.
+    pub disk_free_bytes: u64,
+    /// Below this, new work is refused.
+    pub disk_margin_bytes: u64,
     /// Problems that need an operator; empty if there are none.
     pub degraded: Vec<String>,
+    /// Shortages that are near.
+    pub warnings: Vec<String>,
 }
 
 /// Warnings that do not belong to a space, by subject. A raised warning expires unless it is raised again.

@@ -11,7 +11,29 @@ use serde_json::Map;
 use serde_json::Value;
 use std::io;
 use std::sync::Arc;
+use synod_core::codec::{put_bytes, put_varint};
 use synod_core::rights::Role;
+use synod_log::{Position, Read};
+
+/// Bytes of entries in one answer.
+const PIECE: usize = 1 << 20;
+
+impl Handle {
+    /// Entries of the log for another member: the first position, then each with its length. Empty if they are trimmed. Blocks.
+    pub fn entries_for_member(&self, first: u64, last: u64) -> io::Result<Vec<u8>> {
+        let mut piece = Vec::new();
+        if let Read::Entries(entries) =
+            self.shared.files.history.read(Position(first), PIECE).map_err(io::Error::other)?
+        {
+            put_varint(&mut piece, first);
+            entries
+                .iter()
+                .take_while(|it| it.position.0 <= last)
+                .for_each(|it| put_bytes(&mut piece, &it.entry));
+        }
+        Ok(piece)
+    }
+}
 
 /// The last restore of each restored space, by name.
 pub fn restores(node: &Node) -> Map<String, Value> {

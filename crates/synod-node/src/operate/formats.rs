@@ -49,7 +49,7 @@ pub fn look(space: &Path) -> io::Result<BTreeMap<Form, u64>> {
     for path in with_extension(&space.join("log"), "segment")? {
         let head: [u8; 64] = head(&path)?;
         let version = u32::from_le_bytes(*head[8..].first_chunk().unwrap_or(&[0; 4]));
-        // A node that runs alone writes version 1, a member of a cluster version 2.
+        // A node that runs alone writes version 1, a member of a cluster version 2; compressed files have version 3.
         let is_known = version <= disk::FORMAT;
         note("log files", format!("disk format {version}"), is_known, is_known);
         firsts.push(u64::from_le_bytes(*head[24..].first_chunk().unwrap_or(&[0; 8])));

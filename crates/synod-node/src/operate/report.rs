@@ -25,6 +25,11 @@ pub fn report(node: &Node) -> Value {
     let (mut report, (free, total)) =
         (json!(sum), crate::store::parts::disk(node.data()).unwrap_or_default());
     (report["free_bytes"], report["disk_bytes"]) = (free.into(), total.into());
+    let erased = |handle: &crate::handle::Handle| {
+        let status = handle.status();
+        (status.space, Value::from((status.erasures_under_way == 0).then_some(status.index)))
+    };
+    report["redacted_through"] = node.handles().iter().map(erased).collect();
     report["drained"] = (is_draining && sum.parts == 0).into();
     report
 }

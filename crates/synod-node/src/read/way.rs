@@ -117,6 +117,7 @@ impl Handle {
         let ask = |fold: &Fold| query::answer_at(&self.shared, fold, principal, query, spec);
         let (mut answer, holes) = past::with_fold_at(&self.shared, at, ask)?;
         self.shared.files.history.complete(&mut answer.json, &holes)?;
+        answer.sift();
         Ok(answer)
     }
 

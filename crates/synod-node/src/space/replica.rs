@@ -69,6 +69,7 @@ pub(crate) struct Opened {
 impl Replica {
     /// Loads the newest valid checkpoint and folds the entries after it.
     pub fn open(shared: &Arc<Shared>, log: &mut dyn Log) -> Result<Opened, StartError> {
+        shared.files.room.tend_ballast(0);
         let dir = shared.files.event_log_dir();
         let mut event_log = event_log::Writer::open(&dir).map_err(StartError::io("open", dir))?;
         let (fold, base) = begin(shared, log, &mut event_log)?;
@@ -92,6 +93,7 @@ impl Replica {
         erasures: &mut Vec<Erasure>,
     ) -> Result<(u64, u64, u64), StartError> {
         let name = self.shared.name.clone();
+        let mut known: std::collections::BTreeSet<_> = erasures.iter().map(Erasure::key).collect();
         let (mut entries, mut requests, mut bytes) = (0, 0, 0);
         loop {
             let read = log.read(reached.next(), CHUNK);
@@ -106,7 +108,7 @@ impl Replica {
                 let folded = self.apply(delivered).map_err(|what| lost(&self.shared, what))?;
                 // Started redactions are recorded in a file. Those ordered by the entries folded here may or may not be finished.
                 for ordered in folded.iter().flat_map(|folded| &folded.erased) {
-                    if !erasures.iter().any(|begun| begun.same(ordered)) {
+                    if known.insert(ordered.key()) {
                         erasures.push(ordered.clone());
                     }
                 }

@@ -4,3 +4,4 @@ pub(crate) mod checkpointer;
 pub(crate) mod compactor;
 pub(crate) mod redactor;
 pub(crate) mod rewriting;
+mod sieve;

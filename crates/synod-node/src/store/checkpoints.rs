@@ -8,6 +8,11 @@
 //!
 //! The newest two are always kept, and of the older ones one for each doubling of the distance to the newest.
 //! So a restart has a second checkpoint to fall back on, and reading past state never starts far below the requested index.
+//! The [retention](Retention) of the space adds and removes some.
+
+mod retention;
+
+pub(crate) use retention::Retention;
 
 use crate::support::files::{
     create_private_dir, found, replace_durably, wipe, with_extension, write_durably,
@@ -141,13 +146,20 @@ pub(crate) fn clear(dir: &Path) -> io::Result<()> {
 }
 
 /// Removes the checkpoints that need not be kept. Returns the remaining ones.
-pub(crate) fn thin(dir: &Path) -> io::Result<Vec<SavedCheckpoint>> {
-    let checkpoints = list(dir)?;
-    let kept = keep(&checkpoints);
-    for saved in checkpoints.iter().filter(|saved| !kept.contains(saved)) {
-        std::fs::remove_file(path_of(dir, saved.index))?;
-    }
-    Ok(kept)
+pub(crate) fn thin(dir: &Path, retention: &Retention, lacks_room: bool) -> io::Result<Vec<SavedCheckpoint>> {
+    let mut all = list(dir)?;
+    // Older ones only make reading the past faster.
+    let wanted = if lacks_room { all[all.len().saturating_sub(2)..].to_vec() } else { keep(&all) };
+    let kept = retention.choose(&all, wanted);
+    all.extract_if(.., |saved| !kept.contains(saved))
+        .try_for_each(|saved| std::fs::remove_file(path_of(dir, saved.index)))?;
+    Ok(all)
+}
+
+/// Removes the checkpoints from which a log that begins at this position cannot be folded.
+pub(crate) fn trim(dir: &Path, oldest: u64) -> io::Result<()> {
+    let mut useless = list(dir)?.into_iter().filter(|saved| saved.position + 1 < oldest);
+    useless.try_for_each(|saved| std::fs::remove_file(path_of(dir, saved.index)))
 }
 
 /// The newest two, and the oldest within each doubling of the distance to the newest.

@@ -14,8 +14,9 @@
 //! - An interrupted run leaves the previous copy intact.
 //! - Files that the copy no longer names are overwritten before they are removed.
 //!
-//! Modules: `files`: which files belong to a copy; `look`: where a stopped log ends; `folder`: the directory of the copy; `restore`: copying back.
+//! Modules: `files`: which files belong to a copy; `look`: where a stopped log ends; `folder`: the directory of the copy; `bucket`: the same in object storage; `restore`: copying back.
 
+mod bucket;
 pub(crate) mod files;
 pub(crate) mod folder;
 pub(crate) mod look;
@@ -26,6 +27,7 @@ pub use crate::operate::stopped::Stopped;
 #[doc(hidden)]
 pub use crate::operate::stopped::Stopped as Still;
 pub use crate::submit::backup::hold_redactions;
+pub use bucket::{Bucket, Objects, Write};
 pub use files::{Listed, of_part};
 pub use folder::{Folder, Kept, Manifest};
 pub use restore::{Restored, restore, restored};

@@ -16,6 +16,7 @@ pub(crate) struct Files {
     /// Whether the space is deleted. The checkpointer holds the lock while it works on its files.
     pub is_deleted: Mutex<bool>,
     pub history: History,
+    pub room: super::room::Room,
     /// The index of the event log; empty until it is searched.
     pub event_index: Mutex<super::event_log::Index>,
     /// The parts of artefacts on this node.
@@ -29,6 +30,7 @@ impl Files {
     pub fn new(dir: &Path, logs: Arc<dyn Logs>) -> Files {
         Files {
             history: History::new(logs.clone(), &dir.join("log")),
+            room: super::room::Room::new(dir),
             event_index: Mutex::default(),
             dir: dir.to_owned(),
             logs,

@@ -15,11 +15,12 @@
 //!
 //! Nothing here runs on a loop: a few threads per node, the payload readers, complete answers and send them.
 //! They take turns between answers, so a query with many scattered payloads delays only its own caller.
-//! Modules: `points`, `reader`, `ahead` (checks of numbers that the space never returned).
+//! Modules: `points`, `reader`, `retained` (what outlasts a trim), `ahead` (checks of numbers that the space never returned).
 
 mod ahead;
 pub(crate) mod points;
 mod reader;
+pub mod retained;
 
 pub(crate) use ahead::check_place;
 pub(crate) use points::{MAGIC, Points, append};
@@ -27,7 +28,8 @@ pub(crate) use points::{MAGIC, Points, append};
 use crate::common::fault::Fault;
 use crate::store::logs::Logs;
 use crate::support::mutex::locked;
-use reader::{Placed, Reader};
+use reader::Reader;
+use retained::{Placed, Retained};
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicU64, Ordering::SeqCst};
@@ -44,6 +46,7 @@ const IDLE_MAX: usize = 4;
 pub(crate) struct History {
     logs: Arc<dyn Logs>,
     dir: PathBuf,
+    pub retained: Retained,
     points: Mutex<Points>,
     idle: Mutex<Vec<Reader>>,
     /// How often the log was trimmed: an older reader may remember removed entries.
@@ -58,6 +61,7 @@ impl History {
         History {
             logs,
             dir: dir.to_owned(),
+            retained: Retained::new(dir.parent().unwrap_or(dir)),
             points: Mutex::default(),
             idle: Mutex::default(),
             trims: AtomicU64::new(0),
@@ -86,7 +90,7 @@ impl History {
     }
 
     /// The entry without its hidden payloads.
-    fn visible(&self, placed: &Placed) -> Option<Vec<u8>> {
+    pub fn visible(&self, placed: &Placed) -> Option<Vec<u8>> {
         let hidden = locked(&self.hidden);
         let range = placed.first..placed.first + placed.requests;
         hidden.range(range).next()?;
@@ -101,6 +105,18 @@ impl History {
         self.trims.fetch_add(1, SeqCst);
         locked(&self.idle).clear();
         locked(&self.points).trim(position);
+    }
+
+    /// Keeps only as many points among these positions as so many bytes need.
+    pub fn thin(&self, positions: std::ops::Range<u64>, bytes: u64) {
+        locked(&self.points).thin(positions, bytes);
+    }
+
+    /// Writes the file of points again, up to a position, if most of it is needless.
+    pub fn shorten(&self, path: &Path, position: u64) -> std::io::Result<()> {
+        let mut known = locked(&self.points).known().to_vec();
+        known.retain(|(_, at)| *at <= position);
+        points::shorten(path, &known)
     }
 
     /// Completes an answer. Blocks and reads from disk.
@@ -124,7 +140,7 @@ impl History {
                 if reader.read >= enough {
                     return Ok(false);
                 }
-                let Some(placed) = reader.find(hole.index.0, &self.points)? else {
+                let Some(placed) = reader.find_anywhere(hole.index.0, &self.points, &self.retained)? else {
                     shown.push(None);
                     continue;
                 };
@@ -154,6 +170,11 @@ impl History {
         self.look_at(index, |_| None, look)
     }
 
+    /// Reads entries as they are in the log. Blocks.
+    pub fn read(&self, from: synod_log::Position, max_bytes: usize) -> Result<synod_log::Read, Fault> {
+        self.with_reader(|reader| reader.view.read(from, max_bytes))
+    }
+
     /// The position of an entry at or slightly before an index. Blocks and may read from disk.
     pub fn before(&self, index: Index) -> Result<u64, Fault> {
         let near = self.with_reader(|reader| reader.near(index.0, &self.points))?;
@@ -172,7 +193,9 @@ impl History {
         look: impl FnOnce(&Recorded<'_>) -> T,
     ) -> Result<Option<T>, Fault> {
         self.with_reader(|reader| {
-            let Some(placed) = reader.find(index.0, &self.points)? else { return Ok(None) };
+            let Some(placed) = reader.find_anywhere(index.0, &self.points, &self.retained)? else {
+                return Ok(None);
+            };
             let visible = visible(placed);
             let entry = Entry::parse(visible.as_deref().unwrap_or(&placed.entry)).ok();
             let nth = (index.0 - placed.first) as usize;
@@ -198,6 +221,31 @@ impl History {
         }
         Ok(read)
     }
+}
+
+/// Visits the entries of a space that lie before a checkpoint, given by its index and position: those in the log, then those that are retained.
+pub fn each_before(
+    space: &Path,
+    (index, position): (u64, u64),
+    mut visit: impl FnMut(&Placed),
+) -> std::io::Result<()> {
+    let history = History::new(Arc::new(crate::store::logs::Disk::default()), &space.join("log"));
+    history.note(index + 1, position + 1, 0);
+    let read = history.with_reader(|reader| {
+        reader.near(0, &history.points)?;
+        let mut next = locked(&history.points).first().map_or(index + 1, |(first, _)| first);
+        while next <= index
+            && let Some(placed) = reader.find(next, &history.points)?
+        {
+            visit(placed);
+            next = placed.first + placed.requests;
+        }
+        Ok(next > index)
+    });
+    if !read.map_err(std::io::Error::other)? {
+        return Err(std::io::Error::other("the log was trimmed while it was read; run the command again"));
+    }
+    history.retained.list()?.iter().try_for_each(|indexes| history.retained.each(indexes, &mut visit))
 }
 
 /// Inserts the payloads that were found into the answer.

@@ -11,8 +11,14 @@ use crate::space::queues::verifier;
 use crate::space::shared::Shared;
 use std::sync::Arc;
 use std::sync::atomic::Ordering::Relaxed;
-use synod_core::catalogue::Class;
+use synod_core::catalogue::{Class, Spec};
+use synod_core::codec::{Reader, Wire};
+use synod_core::entry::{Envelope, Request};
+use synod_core::record::{Field, Kind};
 use tokio::sync::oneshot;
+
+/// A request of running work up to this size may use the last room of the disk.
+const SMALL_BYTES: usize = 2_048;
 
 impl Shared {
     /// Accepts a request, or returns a fault at once. It waits no longer than `until`, the end of its token.
@@ -51,11 +57,52 @@ impl Shared {
         if is_sent { Pending::new(settled, gone) } else { Pending::early(Self::stopped()) }
     }
 
-    /// The fault if memory is used up and this request would store something. Claims are still accepted, because they lead to tasks being finished.
-    fn exhausted(&self, submission: &Submission) -> Option<Fault> {
-        let takes = submission.spec.waits() && submission.request.payload_count == 0;
-        if submission.class == Class::Normal && !takes { self.memory.refusal() } else { None }
+    /// The fault if memory or disk are used up and this request would store something.
+    ///
+    /// Running work goes on longer than new work. Claims need no memory, and lead to tasks being finished.
+    fn exhausted(&self, Submission { spec, request, class, .. }: &Submission) -> Option<Fault> {
+        let has_lease = || spec.fields.iter().any(|field| field.name == "fence" && !field.optional);
+        let is_new = *class == Class::Normal && !has_lease();
+        let takes = spec.waits() && request.payload_count == 0;
+        let needs_disk =
+            self.proxy.is_none() && (is_new || request.payload_count > 0 && request.size() > SMALL_BYTES);
+        let full = needs_disk.then(|| self.files.room.refusal(is_new)).flatten();
+        let full =
+            full.and_then(
+                |full| if has_fence(spec, request) { self.files.room.refusal(false) } else { Some(full) },
+            );
+        if full.is_some() {
+            self.numbers.full.add(1);
+            return full;
+        }
+        let exhausted = (is_new && !takes).then(|| self.memory.refusal())??;
+        if (has_fence(spec, request) || !brings_data(spec.fields)) && self.memory.has_reserve() {
+            return None;
+        }
+        self.numbers.exhausted.add(1);
+        Some(exhausted)
     }
+}
+
+/// Whether a request comes from running work, as the push of a child does.
+fn has_fence(spec: &Spec, request: &Request) -> bool {
+    let (mut from, mut found) = (Reader::new(&request.bytes), false);
+    let read = Envelope::get(&mut from).and_then(|_| from.take(2)).and_then(|_| {
+        Field::walk(spec.fields, &mut from, |field, is_present, _| {
+            found |= is_present && field.name == "fence";
+            Ok(())
+        })
+    });
+    read.is_ok() && found
+}
+
+/// Whether a command can bring more than names and the parts of blobs. A worker needs the others to start and to record large results.
+fn brings_data(fields: &[Field]) -> bool {
+    fields.iter().any(|field| match field.kind {
+        Kind::Record(inner) | Kind::List(&Kind::Record(inner)) => brings_data(inner),
+        Kind::Payload | Kind::Value | Kind::Commands | Kind::List(&Kind::Payload) => true,
+        _ => false,
+    })
 }
 
 impl Handle {

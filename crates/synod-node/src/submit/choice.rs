@@ -49,7 +49,7 @@ fn with_choice(mut said: Value, task: &Task) -> Option<String> {
     let place = Matter::ALL
         .iter()
         .filter(is_meant)
-        .find_map(|matter| matter.options().iter().position(|option| *option == answer))?;
+        .find_map(|matter| matter.options().iter().position(|option| option.eq_ignore_ascii_case(answer)))?;
     said["choice"] = Value::from(place + 1);
     Some(said.to_string())
 }

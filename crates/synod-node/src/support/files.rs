@@ -64,7 +64,8 @@ pub(crate) fn write_new(path: &Path, parts: &[&[u8]], mode: u32) -> io::Result<(
 pub fn write_durably(path: &Path, parts: &[&[u8]], mode: u32) -> io::Result<()> {
     let unfinished = path.with_extension("unfinished");
     let _ = fs::remove_file(&unfinished);
-    write_new(&unfinished, parts, mode)?;
+    // On a full disk, half a file would keep the last room.
+    write_new(&unfinished, parts, mode).inspect_err(|_| drop(fs::remove_file(&unfinished)))?;
     fs::rename(&unfinished, path)?;
     sync_parent(path)
 }

@@ -5,6 +5,7 @@ pub(crate) mod exit;
 pub(crate) mod group;
 pub(crate) mod input;
 pub(crate) mod json;
+pub(crate) mod local;
 pub(crate) mod pages;
 pub(crate) mod place;
 pub(crate) mod process;

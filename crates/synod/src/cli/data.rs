@@ -8,6 +8,7 @@ pub(crate) mod log;
 pub(crate) mod redact;
 pub(crate) mod repair;
 pub(crate) mod restore;
+mod s3;
 pub(crate) mod upgrade;
 
 use std::io;

@@ -4,6 +4,7 @@ pub(crate) mod ballot;
 pub(crate) mod blob;
 pub(crate) mod doc;
 pub(crate) mod list;
+pub(crate) mod matching;
 pub mod mistake;
 pub(crate) mod pipeline;
 pub(crate) mod runs;

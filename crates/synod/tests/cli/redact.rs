@@ -59,6 +59,19 @@ fn a_text_is_found_and_erased_wherever_the_log_holds_it() {
 }
 
 #[test]
+fn the_files_of_another_node_select_nothing() {
+    let (here, there) = (confided("sk-live-4711"), confided("innocent"));
+    let words =
+        ["redact", "--containing", "sk-live-4711", "--reason", "leak", "--yes", "--url", &there.url()];
+    let said = here.command(&words).env("SYNOD_TOKEN", there.token()).output().unwrap();
+    assert!(
+        !said.status.success() && String::from_utf8_lossy(&said.stderr).contains("is not the log of"),
+        "{said:?}"
+    );
+    assert_eq!(there.json(&["kv", "get", "k"])["value"], "innocent");
+}
+
+#[test]
 fn a_redacted_blob_is_stored_again_only_after_it_is_deleted() {
     let house = House::open();
     std::fs::write(house.path().join("file"), "secret").unwrap();

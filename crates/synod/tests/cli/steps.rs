@@ -211,6 +211,15 @@ async fn work<Fut: Future<Output = Result<Value, Failure>>>(
 }
 
 #[test]
+fn a_task_whose_body_is_erased_dies_in_rust() {
+    let house = House::open();
+    let task = house.ask("queue push q secret")["task"].clone();
+    house.ask(&format!("redact --task {task} --reason leak --yes"));
+    block(work(&house.space().agent("heron"), |_| async { Ok(json!("done")) }));
+    assert_eq!(house.ask(&format!("queue show {task}"))["state"], "dead");
+}
+
+#[test]
 fn one_slot_in_rust_completes_a_tree_and_repeats_only_the_failed_step() {
     let house = House::open();
     let (space, calls) = (house.space().agent("heron"), &Mutex::new(0));

@@ -38,7 +38,10 @@ pub fn until<T>(what: &str, mut look: impl FnMut() -> Option<T>) -> T {
 pub fn address() -> String {
     let [.., a, b, c] = std::process::id().to_be_bytes();
     let host = if cfg!(target_os = "linux") { [127, 64 | a & 63, b, c] } else { [127, 0, 0, 1] };
-    TcpListener::bind((std::net::Ipv4Addr::from(host), 0)).unwrap().local_addr().unwrap().to_string()
+    static GIVEN: std::sync::Mutex<std::collections::BTreeSet<u16>> =
+        std::sync::Mutex::new(std::collections::BTreeSet::new());
+    let free = |_| TcpListener::bind((std::net::Ipv4Addr::from(host), 0)).unwrap().local_addr().unwrap();
+    (0..100).map(free).find(|it| GIVEN.lock().unwrap().insert(it.port())).unwrap().to_string()
 }
 
 fn host(machine: &str) -> usize {

@@ -80,6 +80,9 @@ fn every_index_is_found_before_and_after_restarts() {
 fn trimmed_indexes_are_not_found_and_the_rest_is() {
     let (mut bed, mut sent) = (Bed::new(), Sent::new());
     bed.say("owner", "space.set", r#"{"name":"retain_log_bytes","value":1000}"#);
+    // The bodies of tasks that are kept would outlast the trim.
+    bed.say("owner", "space.set", r#"{"name":"task_keep_max","value":0}"#);
+    bed.say("owner", "space.set", r#"{"name":"retain_task_bodies","value":1}"#);
     let first = field_of(&bed.say("heron", "queue.push", r#"{"queue":"q","body":0}"#), "index");
     for _ in 0..5 {
         fill(&bed, &mut sent);

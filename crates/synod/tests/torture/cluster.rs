@@ -274,11 +274,21 @@ fn spaces_that_are_created_during_a_join_have_all_members() {
 fn a_member_that_missed_too_much_copies_the_space_by_itself() {
     isolated(|| {
         let dir = tempfile::tempdir().unwrap();
-        misses_too_much(Cluster::start(dir.path()));
+        let cluster = Cluster::start(dir.path());
+        told(&cluster.dirs[0], &["space", "set", "retain_log_ms", "1000", "--space", "default"]);
+        misses_too_much(cluster, false);
     });
 }
 
-pub fn misses_too_much(mut cluster: Cluster) {
+#[test]
+fn a_member_fetches_only_what_it_missed_while_the_log_has_that() {
+    isolated(|| {
+        let dir = tempfile::tempdir().unwrap();
+        misses_too_much(Cluster::start(dir.path()), true);
+    });
+}
+
+pub fn misses_too_much(mut cluster: Cluster, keeps_its_files: bool) {
     let mut client = Client::new(&cluster.dirs[0], "heron");
     let late = (cluster.leader().unwrap() + 1) % 3;
     cluster.nodes[late].take().unwrap().kill();
@@ -296,10 +306,13 @@ pub fn misses_too_much(mut cluster: Cluster) {
     } else {
         until("a short journal", || {
             client.command("kv/increment", None, &json!({"key": "count"})).ok()?;
-            let first = cluster.dirs[cluster.leader()?].join("spaces/default/journal/0000000001.segment");
-            (!first.exists()).then_some(())
+            let space = cluster.dirs[cluster.leader()?].join("spaces/default");
+            let is_whole = |log| space.join(log).join("0000000001.segment").exists();
+            (!is_whole("journal") && is_whole("log") == keeps_its_files).then_some(())
         });
     }
+    let own = cluster.dirs[late].join("spaces/default/own");
+    std::fs::write(&own, "").unwrap();
     cluster.nodes[late] = Some(Process::start(&cluster.dirs[late]));
     let address = find(&cluster.dirs[late]).unwrap().0;
     until("a member that has caught up while a client writes", || {
@@ -315,6 +328,7 @@ pub fn misses_too_much(mut cluster: Cluster) {
     });
     assert_eq!(find(&cluster.dirs[late]).unwrap().0, address);
     until("no rest of the copy", || (!cluster.dirs[late].join("renewals").exists()).then_some(()));
+    assert_eq!(own.exists(), keeps_its_files);
     // It votes and leads like any other.
     let id = cluster_status(&cluster.dirs[late])["id"].to_string();
     told(&cluster.dirs[0], &["cluster", "transfer", &id]);
@@ -388,6 +402,14 @@ fn a_redacted_payload_is_in_no_file_of_any_member() {
         let redact = json!({"index": pushed["index"], "reason": "it leaked"});
         client.surely("space/redact", "redact", &redact).yes();
         until("no trace of the payload", || (!holds(&cluster.dirs, &secret)).then_some(()));
+        // The command returns when all members have done so.
+        client.surely("queue/push", "own", &json!({"queue": "r", "body": secret, "labels": ["ada"]})).yes();
+        let follower = &cluster.dirs[(cluster.leader().unwrap() + 1) % 3];
+        told(
+            follower,
+            &["redact", "--label", "ada", "--reason", "on request", "--yes", "--space", "default"],
+        );
+        assert!(!holds(&cluster.dirs, &secret));
         assert_eq!(client.ask("queue/stats?queue=q").number("pushed"), 2);
     });
 }

@@ -160,7 +160,7 @@ fn the_last_node_finds_spaces_that_it_missed_and_removes_the_lost_ones() {
 fn a_member_that_missed_more_than_the_stream_keeps_copies_the_space() {
     isolated(|| {
         let dir = tempfile::tempdir().unwrap();
-        misses_too_much(Cluster::with(dir.path(), Some(Servers::start(dir.path(), 1, &json!({})))));
+        misses_too_much(Cluster::with(dir.path(), Some(Servers::start(dir.path(), 1, &json!({})))), false);
     });
 }
 

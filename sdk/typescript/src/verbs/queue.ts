@@ -66,6 +66,8 @@ export interface PushAllTask {
   account?: string | undefined;
   /** Cancel the run if it needs more than its budget or its account has, instead of asking a person. */
   unattended?: boolean | undefined;
+  /** Labels to find it by, such as `order=17`. All tasks that it leads to get them too. They cannot be erased. */
+  labels?: string[] | undefined;
 }
 
 /** The reply to `queue.push_all`. */
@@ -470,6 +472,8 @@ export interface ShowReply extends Reply {
   exclusive?: string;
   /** The customer that pays for it. */
   account?: string;
+  /** Its labels, with those that it has inherited. */
+  labels: string[];
 }
 
 /** The reply to `queue.list`. */
@@ -872,6 +876,8 @@ export interface PushOptions {
   account?: string | undefined;
   /** Cancel the run if it needs more than its budget or its account has, instead of asking a person. */
   unattended?: boolean | undefined;
+  /** Labels to find it by, such as `order=17`. All tasks that it leads to get them too. They cannot be erased. */
+  labels?: string[] | undefined;
 }
 
 /** The named arguments of `queue.claim`. */
@@ -1130,8 +1136,14 @@ export interface ListOptions {
   newest?: boolean | undefined;
   /** Only runs: tasks that no other task has led to. */
   runs?: boolean | undefined;
-  /** Only tasks with this text in their queue, trace, unique key, body, result or the name of a step. The case of ASCII letters does not matter. */
+  /** Only tasks with this text in their queue, trace, unique key, labels, body, result or the name of a step. The case of ASCII letters does not matter. */
   text?: string | undefined;
+  /** Only tasks with this label. `account=NAME` stands for those of an account. */
+  label?: string | undefined;
+  /** Only tasks that were pushed at this time or later, in milliseconds since 1970. */
+  since?: number | undefined;
+  /** Only tasks that were pushed before this time, in milliseconds since 1970. */
+  until?: number | undefined;
 }
 
 /** The named arguments of `queue.queues`. */

@@ -28,6 +28,14 @@ export interface EnrollReply extends Reply {
   prefixes: string[];
 }
 
+/** Further requests, whose payloads are erased in the same pass over the files. */
+export interface RedactMore {
+  /** Index of the request that carried them. */
+  index: number;
+  /** Numbers of the payloads in that request, from 0. If left out: all of them. */
+  ordinals?: number[] | undefined;
+}
+
 /** The reply to `space.redact`. */
 export interface RedactReply extends Reply {
   /** Number of the request's payloads in state, including those erased before. */
@@ -254,6 +262,8 @@ export interface EnrollOptions {
 export interface RedactOptions {
   /** Why, for the event log. The reason is kept permanently, so it must not repeat erased content. */
   reason: string;
+  /** Further requests, whose payloads are erased in the same pass over the files. */
+  more?: RedactMore[] | undefined;
 }
 
 /** The named arguments of `space.show`. */

@@ -34,9 +34,15 @@ pub fn text(body: impl Into<bytes::Bytes>) -> Response<Body> {
 pub fn readyz(status: &NodeStatus, certified_until: Option<u64>) -> Response<Body> {
     let reasons: Vec<String> = status.degraded.iter().map(|reason| quoted(reason)).collect();
     let reasons = reasons.join(",");
-    let until = certified_until.map_or(String::new(), |ms| format!(",\"certified_until\":{ms}"));
+    let mut more = certified_until.map_or(String::new(), |ms| format!(",\"certified_until\":{ms}"));
+    // All spaces share the memory, and mostly the disk.
+    if let Some(space) =
+        status.spaces.iter().filter(|it| !it.warnings.is_empty()).max_by_key(|it| it.warnings.len())
+    {
+        more += &format!(",\"warnings\":{}", serde_json::json!(space.warnings));
+    }
     if status.ready {
-        return json(Body::full(format!("{{\"ready\":true,\"degraded\":[{reasons}]{until}}}\n")));
+        return json(Body::full(format!("{{\"ready\":true,\"degraded\":[{reasons}]{more}}}\n")));
     }
     let detail = if status.degraded.is_empty() {
         "the node is stopping".to_owned()
@@ -46,7 +52,7 @@ pub fn readyz(status: &NodeStatus, certified_until: Option<u64>) -> Response<Bod
     let problem = Problem::of("unavailable", detail).json();
     let problem = problem.strip_suffix('}').unwrap_or(&problem);
     let mut response =
-        json(Body::full(format!("{problem},\"ready\":false,\"degraded\":[{reasons}]{until}}}\n")));
+        json(Body::full(format!("{problem},\"ready\":false,\"degraded\":[{reasons}]{more}}}\n")));
     *response.status_mut() = StatusCode::SERVICE_UNAVAILABLE;
     response
 }

@@ -3,6 +3,7 @@
 //! ```text
 //!   /peer/raft/{space}            POST, a message to a group from release 0.2; members only
 //!   /peer/seed/{space}/{before}   GET, what a copy of a space needs to follow; members, or with an invitation
+//!   /peer/log/{space}/{generation}/{first}/{last}   GET, entries that a member has missed; members only
 //!   /peer/copy                    GET, like /copy; members, or with an invitation
 //!   /peer/change/{space}          POST, changes the members of a group; members only
 //!   /peer/reached/{space}         POST, how many entries are acknowledged; members only
@@ -185,6 +186,17 @@ impl Server {
                 }
                 let options = RequestOptions::read(&parts.headers, parts.uri.query())?;
                 return self.copy_of(&options, false).await;
+            }
+            ["log", space, generation, first, last] => {
+                members_only()?;
+                let [generation, first, last] =
+                    [generation, first, last].map(|it| it.parse().map_err(|_| invalid("no number")));
+                if generation? != cluster.facts().generation(space) {
+                    return Err(invalid("the space was deleted since"));
+                }
+                let (handle, first, last) = (handle(space)?, first?, last?);
+                let read = blocking(move || handle.entries_for_member(first, last)).await;
+                read.ok_or_else(|| unavailable("the node is stopping"))?.map_err(unavailable)?
             }
             ["seed", space, before] => {
                 if members_only().is_err() {

@@ -73,6 +73,8 @@ pub struct Details {
     pub reason: Option<Reason>,
     /// When to retry, in milliseconds from now.
     pub retry_after_ms: Option<u64>,
+    /// The node lacks memory or disk space. Running work waits until that has passed.
+    pub shortage: bool,
     /// The current holder.
     pub holder: Option<Box<str>>,
     /// The current revision.
@@ -192,6 +194,7 @@ impl Problem {
         member("next", next.map(quoted));
         member("reason", reason.map(|reason| quoted(reason.word())));
         member("retry_after_ms", retry_after_ms.map(|ms| ms.to_string()));
+        member("shortage", self.details.shortage.then(|| "true".to_owned()));
         member("holder", holder.as_deref().map(quoted));
         member("revision", revision.map(|n| n.to_string()));
         member("current", current.clone());
@@ -272,6 +275,7 @@ impl From<Fault> for Box<Problem> {
             _ => Problem::of(fault.code(), text),
         };
         problem.details.retry_after_ms = fault.retry_after_ms();
+        problem.details.shortage = matches!(fault, Fault::Full(_) | Fault::Exhausted { .. });
         problem
     }
 }

@@ -35,6 +35,7 @@ verb! { "Add a task to a queue. Use it to hand work to another agent; set `uniqu
     budget: Option<FinishUsage> = "The budget of the task and all that it leads to: a number of dollars, or counters such as `{\"tokens\":50000}`. The budgets above it apply too.",
     account: Option<String> = "The customer that pays for the task and all that it leads to. Default: that of the task which led to it, which cannot be changed.",
     unattended: bool = "Cancel the run if it needs more than its budget or its account has, instead of asking a person.",
+    labels: Vec<String> = "Labels to find it by, such as `order=17`. All tasks that it leads to get them too. They cannot be erased.",
 } }
 
 verb! { "Add several tasks to a queue, all or none. Use it instead of many single pushes."
@@ -204,7 +205,10 @@ verb! { "List tasks by queue, state and holder. Use it to see which work is open
     limit: Option<u64> = "Maximum number of results. Default 100.",
     newest: bool = "Begin with the newest task; `after` then continues with lower numbers.",
     runs: bool = "Only runs: tasks that no other task has led to.",
-    text: Option<String> = "Only tasks with this text in their queue, trace, unique key, body, result or the name of a step. The case of ASCII letters does not matter.",
+    text: Option<String> = "Only tasks with this text in their queue, trace, unique key, labels, body, result or the name of a step. The case of ASCII letters does not matter.",
+    label: Option<String> = "Only tasks with this label. `account=NAME` stands for those of an account.",
+    since: Option<u64> = "Only tasks that were pushed at this time or later, in milliseconds since 1970.",
+    until: Option<u64> = "Only tasks that were pushed before this time, in milliseconds since 1970.",
 } }
 
 verb! { "List the rate limits of queues and keys. Use it to see which limits hold tasks back, and until when."
@@ -278,6 +282,7 @@ PushAllTask {
     budget: Option<FinishUsage> = "The budget of the task and all that it leads to: a number of dollars, or counters such as `{\"tokens\":50000}`. The budgets above it apply too.",
     account: Option<String> = "The customer that pays for the task and all that it leads to. Default: that of the task which led to it, which cannot be changed.",
     unattended: bool = "Cancel the run if it needs more than its budget or its account has, instead of asking a person.",
+    labels: Vec<String> = "Labels to find it by, such as `order=17`. All tasks that it leads to get them too. They cannot be erased.",
 } }
 
 record! { "The reply to `queue.push_all`."
@@ -405,6 +410,7 @@ ShowReply {
     schema: Payload = "The JSON Schema of the answer. An answer that does not fit is refused.",
     exclusive: Option<String> = "Its exclusive key.",
     account: Option<String> = "The customer that pays for it.",
+    labels: Vec<String> = "Its labels, with those that it has inherited.",
 } }
 
 record! { "The reply to `queue.list`."

@@ -4,6 +4,14 @@
 
 pub use super::*;
 
+verb! { "Erase payloads of a request permanently. The command line's `synod redact` shows them first, and waits until they are gone from disk. For admins: only when a person has the right to have content erased."
+"space" "redact" Redact -> RedactReply {
+    index: u64 = "Index of the request that carried them.",
+    ordinals: Vec<u64> = "Numbers of the payloads in that request, from 0. If left out: all of them.",
+    reason: String = "Why, for the event log. The reason is kept permanently, so it must not repeat erased content.",
+    more: Vec<RedactMore> = "Further requests, whose payloads are erased in the same pass over the files.",
+} }
+
 verb! { "Show the principal that your credential belongs to, and its rights. Use it to find out what you are allowed to do."
 "space" "me" Me -> MeReply {
 } }

@@ -21,6 +21,12 @@ EnrollReply {
     prefixes: Vec<String> = "Names that it may access, like the caller; empty means all names.",
 } }
 
+record! { "Further requests, whose payloads are erased in the same pass over the files."
+RedactMore {
+    index: u64 = "Index of the request that carried them.",
+    ordinals: Vec<u64> = "Numbers of the payloads in that request, from 0. If left out: all of them.",
+} }
+
 record! { "The reply to `space.redact`."
 RedactReply {
     held: u64 = "Number of the request's payloads in state, including those erased before.",

@@ -98,6 +98,9 @@ fn list_of(state: queue::State, holder: Option<&str>) -> queue::List<'_> {
         newest: false,
         runs: false,
         text: None,
+        label: None,
+        since: None,
+        until: None,
     }
 }
 

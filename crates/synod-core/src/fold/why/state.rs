@@ -72,6 +72,9 @@ fn value_of(subject: &Subject<'_>, value: &Stored) -> Option<String> {
 /// The beginning of a payload of the machine with this tag; `None` if it was erased.
 pub(super) fn body_of(subject: &Subject<'_>, machine: u8, body: Serial) -> Option<String> {
     let body = subject.asker.fold.machines.body(machine, body)?.view();
+    if body.storage == crate::tables::Storage::Log {
+        return Some(span::bytes(body.len.into()));
+    }
     let text = std::str::from_utf8(body.bytes?).ok().filter(|_| body.media == JSON);
     Some(text.map_or_else(|| span::bytes(body.len.into()), |text| brief(text, VALUE_SHOWN)))
 }

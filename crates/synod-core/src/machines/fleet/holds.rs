@@ -144,6 +144,14 @@ impl Fleet {
         hold
     }
 
+    /// The holds of a lease below a number that are not for the call of a model.
+    pub(crate) fn reservations(&self, fence: Fence, below: Serial) -> impl Iterator<Item = Serial> {
+        let holds = self.tables.holds_of.under(Serial(fence.0)).map(|(_, hold)| hold);
+        holds.filter(move |hold| {
+            *hold < below && self.tables.holds.get(*hold).is_some_and(|call| call.model.is_none())
+        })
+    }
+
     /// Notes that a call is made inside of a hold. False if the agent has no such hold.
     pub(crate) fn enter_hold(&mut self, hold: Serial, agent: Serial, now: Millis) -> bool {
         let outer = self.tables.holds.get(hold).filter(|call| call.agent == agent && call.lost.is_none());

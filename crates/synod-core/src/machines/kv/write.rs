@@ -213,7 +213,7 @@ impl Keys {
     }
 
     /// Deletes older versions beyond `history_max`.
-    fn trim(&mut self, id: Serial, history_max: u64) {
+    pub(super) fn trim(&mut self, id: Serial, history_max: u64) {
         let kept = self.versions_of(id).rev().nth(history_max as usize).unwrap_or_default();
         while let Some(revision) = self.oldest(id).filter(|oldest| *oldest < kept) {
             self.drop_version(id, revision);

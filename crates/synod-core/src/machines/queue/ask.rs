@@ -1,12 +1,9 @@
-//! Queries of queues, except `why`.
+//! Queries of queues, except `list` and `why`.
 
 use super::*;
 use crate::machine::Machine as _;
-use crate::machines::{Pager, Usage, behind, named};
+use crate::machines::{Pager, Usage, named};
 use crate::record::BodyOf;
-
-/// Searching this many bytes counts as reading one row.
-const SEARCHED_BYTES: u64 = 64;
 
 impl Queues {
     pub(super) fn show(&self, view: &View<'_>, &Show { task }: &Show) -> Result<Task, Refusal> {
@@ -24,7 +21,7 @@ impl Queues {
         })
     }
 
-    fn shown(&self, view: &View<'_>, task: Serial) -> Option<Task> {
+    pub(super) fn shown(&self, view: &View<'_>, task: Serial) -> Option<Task> {
         let tables = &self.tables;
         let row = tables.tasks.get(task)?;
         let lease = tables.leases.get(task);
@@ -82,6 +79,7 @@ impl Queues {
             schema: body(&tables.schemas, SCHEMA),
             exclusive: extra.exclusive,
             account: self.account_of(task).map(Into::into),
+            labels: self.labels(task).to_vec(),
         };
         self.seen_by(view, shown)
     }
@@ -106,47 +104,6 @@ impl Queues {
                 reason: row.reason.clone(),
             })
             .collect()
-    }
-
-    pub(super) fn list(&self, view: &View<'_>, list: &List<'_>) -> Result<Listed, Refusal> {
-        let queue = match list.queue {
-            // A caller does not learn which queues exist.
-            Some(name) if view.rights.is_outsider() => {
-                Some(self.tables.names.get(name).copied().unwrap_or(0))
-            }
-            name => name.map(|name| self.find_queue(name)).transpose()?,
-        };
-        let rows: Box<dyn Iterator<Item = (Serial, &TaskRow)>> = match list.newest {
-            true => Box::new(self.tables.tasks.iter_back(list.after.unwrap_or(Serial(u64::MAX)))),
-            false => Box::new(self.tables.tasks.iter_from(behind(list.after))),
-        };
-        let page = Pager::new(list.limit).scanning(view.scan).weigh(rows, |(id, row)| {
-            let fits = queue.is_none_or(|queue| row.queue == queue)
-                && view.rights.reaches(Self::NAME, self.queue_name(row.queue))
-                && (!view.rights.is_outsider() || self.own_call(id, view.principal, view.rights).is_some())
-                && list.state.is_none_or(|state| {
-                    row.state == state || state == State::Parked && self.shows_question(id)
-                })
-                && list.holder.is_none_or(|holder| {
-                    self.tables.leases.get(id).is_some_and(|lease| self.worker_name(lease.agent) == holder)
-                })
-                && !(list.runs && self.tables.origins.has(id))
-                && list.text.is_none_or(|text| self.has_text(view, id, text));
-            fits.then(|| Some((self.shown_bytes(id), self.shown(view, id)?))).flatten()
-        });
-        let next = page.rest.map(|(id, _)| Serial(if list.newest { id.0 + 1 } else { id.0 - 1 }));
-        Ok(Listed { next, tasks: page.rows })
-    }
-
-    fn has_text(&self, view: &View<'_>, task: Serial, text: &str) -> bool {
-        let (extra, text) = (self.tables.extras.get(task), text.to_ascii_lowercase());
-        let names = extra.into_iter().flat_map(|extra| [&extra.trace, &extra.unique]).flatten();
-        let names = names.map(|name| &**name).chain(self.step_names(task));
-        let bodies = [&self.tables.bodies, &self.tables.results].map(|of| of.get(task)?.view().bytes);
-        names.chain([self.queue_of(task)]).map(str::as_bytes).chain(bodies.into_iter().flatten()).any(|own| {
-            view.scan.looks(1 + own.len() as u64 / SEARCHED_BYTES);
-            String::from_utf8_lossy(&own.to_ascii_lowercase()).contains(&text)
-        })
     }
 
     pub(super) fn stats(&self, _: &View<'_>, stats: &Stats<'_>) -> Result<Counts, Refusal> {

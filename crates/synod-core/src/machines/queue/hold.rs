@@ -362,7 +362,7 @@ impl Queues {
         self.forget_replies(task);
         if let Some(result) = result {
             let_go(&mut self.tables.results, &mut self.tables.bytes, task);
-            hold(&mut self.tables.results, &mut self.tables.bytes, task, Body::new(cx.moment.index, result));
+            hold(&mut self.tables.results, &mut self.tables.bytes, task, run::body_of(cx, result));
             self.hand_up(cx, task, result);
         }
         self.settle_output(task, true);

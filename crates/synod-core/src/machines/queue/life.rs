@@ -297,6 +297,9 @@ impl Queues {
                 self.release_concurrency_key(queue, key);
             }
         }
+        if settings.rules().seals_runs() {
+            self.begin_sealing(task);
+        }
         let kept = self.tables.tallies.get(Serial(queue as u64)).map_or(0, |tally| tally.kept);
         if kept > settings.task_keep_max {
             self.forget_oldest(queue, settings);

@@ -54,6 +54,9 @@ impl Queues {
         }
         let id = self.limit_id(of);
         self.set_pace(id, limit, out);
+        if let Some(per_ms) = limit.per_ms.filter(|_| cx.settings.rules().applies_retention_at_once()) {
+            self.shorten_pace(id, per_ms, cx.now());
+        }
         let row = self.tables.limits.edit(id).expect("a limit has a row");
         if let Some(claims) = limit.claims {
             (row.claims, row.per_ms) = (claims, limit.per_ms.unwrap_or(MINUTE));

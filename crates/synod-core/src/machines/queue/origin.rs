@@ -208,6 +208,7 @@ impl Queues {
     /// Forgets where a deleted task came from, and its family with the last member.
     pub(super) fn forget_origin(&mut self, task: Serial) {
         self.forget_payers(task);
+        self.forget_labels(task);
         self.tables.pushed_by.del(task);
         self.tables.lost.del_under(task);
         let root = self.root_of(task);

@@ -21,37 +21,40 @@ pub(super) fn rate_key(principal: &str) -> Box<str> {
 /// Whether a push has only the fields that say nothing about other tasks, and do not put it before them.
 fn is_plain(push: &Push<'_>) -> bool {
     matches!(
-            push,
-            Push {
-                queue: _,
-                body: _,
-                context: _,
-                priority: None,
-                delay_ms: None,
-                unique: None,
-                attempts_max: None,
-                backoff_ms: None,
-                timeout_ms: None,
-                concurrency: None,
-                concurrency_max: None,
-                capability: None,
-                parent: None,
-                rate_key: None,
-                step: None,
-                occurrence: None,
-                fence: None,
-                exclusive: None,
-                unique_for_ms: None,
-                deadline_ms: None,
-                signal_name: None,
-                signal_body: None,
-                inside: None,
-                seen: None,
-                input: None,
-    budget: None, account: None, unattended: false,
-                after,
-            } if after.is_empty()
-        )
+        push,
+        Push {
+            queue: _,
+            body: _,
+            context: _,
+            priority: None,
+            delay_ms: None,
+            unique: None,
+            attempts_max: None,
+            backoff_ms: None,
+            timeout_ms: None,
+            concurrency: None,
+            concurrency_max: None,
+            capability: None,
+            parent: None,
+            rate_key: None,
+            step: None,
+            occurrence: None,
+            fence: None,
+            exclusive: None,
+            unique_for_ms: None,
+            deadline_ms: None,
+            signal_name: None,
+            signal_body: None,
+            inside: None,
+            seen: None,
+            input: None,
+            budget: None,
+            account: None,
+            unattended: false,
+            labels,
+            after,
+        } if after.is_empty() && labels.is_empty()
+    )
 }
 
 impl Queues {
@@ -93,8 +96,8 @@ impl Queues {
                 Err(refusal::denied("a caller does not see who holds a task; leave out `holder`"))
             }
             // It would find the names of steps.
-            Query::List(List { text: Some(_), .. }) => {
-                Err(refusal::denied("a caller cannot search its tasks; leave out `text`"))
+            Query::List(List { text: Some(_), .. } | List { label: Some(_), .. }) => {
+                Err(refusal::denied("a caller cannot search its tasks; leave out `text` and `label`"))
             }
             _ => Ok(()),
         }
@@ -153,6 +156,7 @@ impl Queues {
             children: None,
             awaits: None,
             usage: None,
+            labels: Vec::new(),
             account: None,
         })
     }

@@ -38,6 +38,15 @@ impl Queues {
         }
     }
 
+    /// Lets no earlier call count for longer than a new span.
+    pub(super) fn shorten_pace(&mut self, id: Serial, per_ms: u64, now: Millis) {
+        let latest = now.plus(per_ms).plus(MARGIN_MS.min(per_ms / 2));
+        let late = self.tables.paced.under(id).filter(|(_, (ends, _))| *ends > latest);
+        for (key, tokens) in late.map(|(key, (_, tokens))| (*key, *tokens)).collect::<Vec<_>>() {
+            self.tables.paced.put(key, (latest, tokens));
+        }
+    }
+
     pub(crate) fn limits_calls(&self) -> bool {
         !self.tables.paces.is_empty()
     }
@@ -82,7 +91,7 @@ impl Queues {
                 paced.del(&key);
             }
             (pace.requests, pace.tokens) = (pace.requests + 1, pace.tokens + tokens);
-            paced.put((id, hold), (now.plus(row.per_ms + MARGIN_MS.min(row.per_ms / 2)), tokens));
+            paced.put((id, hold), (now.plus(row.per_ms).plus(MARGIN_MS.min(row.per_ms / 2)), tokens));
         }
     }
 

@@ -42,6 +42,7 @@ impl Queues {
             budget: push.budget,
             account: push.account,
             unattended: push.unattended,
+            labels: push.labels.clone(),
         };
         let mut pushed = match (push.step, push.fence) {
             (None, None) => self.add(cx, queue, push.queue, &task, out)?,
@@ -135,7 +136,7 @@ impl Queues {
         };
         self.add_extra(queue, id, task, after, cx, out)?;
         if let Some(body) = &task.body {
-            hold(&mut self.tables.bodies, &mut self.tables.bytes, id, Body::new(cx.moment.index, body));
+            hold(&mut self.tables.bodies, &mut self.tables.bytes, id, run::body_of(cx, body));
         }
         if let Some(pusher) = pusher {
             self.tables.pushed_by.put(id, pusher);
@@ -148,6 +149,7 @@ impl Queues {
             }
         }
         self.add_payers(cx, id, task, origin.map(|origin| origin.parent), out)?;
+        self.add_labels(id, &task.labels, origin.map(|origin| origin.parent))?;
         let mut state = self.enter(id, row, cx.now(), out);
         if cx.needs_yes {
             self.await_yes(id, cx, out);

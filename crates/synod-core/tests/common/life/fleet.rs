@@ -8,9 +8,10 @@ impl Life {
         let (task, fence) = pick(&self.leases, how).map_or((1, 1), |(task, fence, _)| (*task, *fence));
         let (usage, flag) = (json!({"cost": 1 + how % 40}), |n: u32| how >> n & 1 == 1);
         let (name, fields) = match what {
-            0 | 1 => {
-                ("queue.push", json!({"queue": "a", "budget": usage, "account": "a", "unattended": flag(3)}))
-            }
+            0 | 1 => (
+                "queue.push",
+                json!({"queue": "a", "budget": usage, "account": "a", "labels": ["l"], "body": "b".repeat(600), "unattended": flag(3)}),
+            ),
             2 if flag(1) => ("queue.limit", json!({"name": "m", "key": true, "requests": how % 3})),
             2 => ("fleet.budget", json!({"of": "account", "cost": how % 90, "monthly": flag(3)})),
             3 => {

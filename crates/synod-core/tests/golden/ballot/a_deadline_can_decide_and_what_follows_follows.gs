@@ -13,4 +13,4 @@
   ballot.decided {"ballot":3,"name":"n","choice":"yes","weight":1,"needed":1}
   queue.pushed {"queue":"ship","task":5,"state":"ready"}
   ballot.followed {"ballot":3,"name":"n","choice":"yes","refused":""}
-{"tasks":[{"task":5,"queue":"ship","state":"ready","priority":100,"attempts":0,"attempts_max":20,"pushed":2000,"at":0,"stuck":false,"after":[],"options":[],"history":[],"body":"1.4"}]}
+{"tasks":[{"task":5,"queue":"ship","state":"ready","priority":100,"attempts":0,"attempts_max":20,"pushed":2000,"at":0,"stuck":false,"after":[],"options":[],"history":[],"body":"1.4","labels":[]}]}

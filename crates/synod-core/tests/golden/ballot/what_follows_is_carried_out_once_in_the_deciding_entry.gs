@@ -21,7 +21,7 @@
   kv.put {"key":"shipping","revision":9}
   ballot.followed {"ballot":3,"name":"release","choice":"yes","refused":""}
 {"ballot":3,"name":"release","question":"ship?","options":[{"choice":"yes","votes":2,"weight":2},{"choice":"no","votes":0,"weight":0}],"rule":"majority","needed":2,"total":3,"seats":3,"votes":2,"changes":false,"signed":false,"shared_principals":false,"author":"heron","opened":1000,"deadline":3601000,"round":1,"terms":"0c7677b8e8d4b7c04151a3e1c65a87ae28a648eb745fc2febea4865530e5cf72","then_digest":"931d41e0674485f93016744cbd73997117232dd86e8001e70033a63b52f44b18","state":"decided","choice":"yes","ended":1000,"ended_at":9,"then":[{"choice":"yes","commands":["queue.push","kv.put"],"at":9},{"choice":"no","commands":["queue.push"]}],"contradictions":0}
-{"tasks":[{"task":8,"queue":"ship","state":"ready","priority":100,"attempts":0,"attempts_max":20,"pushed":1000,"at":0,"stuck":false,"after":[],"options":[],"history":[],"body":{"version":"1.4"}}]}
+{"tasks":[{"task":8,"queue":"ship","state":"ready","priority":100,"attempts":0,"attempts_max":20,"pushed":1000,"at":0,"stuck":false,"after":[],"options":[],"history":[],"body":{"version":"1.4"},"labels":[]}]}
 {"key":"shipping","value":"1.4","revision":9,"since":1000,"changed":1000,"agent":"heron"}
 
 # Neither a retry nor a replay nor a new life does it again.
@@ -35,7 +35,7 @@
 {"counted":true,"again":true,"state":"decided","choice":"yes"}
   space.epoch_opened {"epoch":2,"kept":0,"voided":0}
 conflict: ballot 3 was decided for `yes` at 00:00:01 UTC and accepts no votes; see `synod ballot show 3`
-{"tasks":[{"task":8,"queue":"ship","state":"ready","priority":100,"attempts":0,"attempts_max":20,"pushed":1000,"at":0,"stuck":false,"after":[],"options":[],"history":[],"body":{"version":"1.4"}}]}
+{"tasks":[{"task":8,"queue":"ship","state":"ready","priority":100,"attempts":0,"attempts_max":20,"pushed":1000,"at":0,"stuck":false,"after":[],"options":[],"history":[],"body":{"version":"1.4"},"labels":[]}]}
 not_found: there is no queue `mend`; push a task to create it, or list queues with `synod queue queues`
 
 # Nothing follows from what was called off.

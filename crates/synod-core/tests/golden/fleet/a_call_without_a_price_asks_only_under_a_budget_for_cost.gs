@@ -23,7 +23,7 @@
   queue.progressed {"task":2}
 parked as #8
   queue.pushed {"queue":"fleet","task":6,"state":"parked"}
-  queue.parked {"task":6,"question":"the cost of `m` is unknown, so no budget can count it; set a price; shall it go on?"}
+  queue.parked {"task":6,"question":"the cost of `m` is unknown, so no budget can count it; set a price; shall all runs that call it go on?"}
   queue.answered {"task":6}
   queue.finished {"task":6}
 {"state":"done"}
@@ -35,7 +35,7 @@ answer to #8: {"hold":7,"limited":true,"asked":false,"used_up":false,"ended":fal
   queue.progressed {"task":2}
 parked as #10
   queue.pushed {"queue":"fleet","task":8,"state":"parked"}
-  queue.parked {"task":8,"question":"the cost of `n` is unknown, so no budget can count it; set a price; shall it go on?"}
+  queue.parked {"task":8,"question":"the cost of `n` is unknown, so no budget can count it; set a price; shall all runs that call it go on?"}
   queue.answered {"task":8}
   queue.finished {"task":8}
 {"state":"done"}

@@ -32,7 +32,7 @@ exhausted: `loop` has pushed 2 tasks within a minute, the maximum; try again in 
   queue.pushed {"queue":"q","task":6,"state":"ready"}
 {"task":6,"state":"ready","existing":false}
 exhausted: `loop` has 3 unfinished tasks, the maximum; finish or cancel some; a person has been asked (task 5)
-{"tasks":[{"task":5,"queue":"fleet","state":"parked","priority":100,"attempts":0,"attempts_max":1,"pushed":1000,"at":1000,"stuck":false,"after":[],"question":"`loop` has pushed 2 tasks within a minute; shall it go on?","options":["go on for a day","pause its agents"],"history":[],"asked_by":"loop","matter":"pushes","subject":"loop"}]}
+{"tasks":[{"task":5,"queue":"fleet","state":"parked","priority":100,"attempts":0,"attempts_max":1,"pushed":1000,"at":1000,"stuck":false,"after":[],"question":"`loop` has pushed 2 tasks within a minute; shall it go on?","options":["go on for a day","pause its agents"],"history":[],"asked_by":"loop","matter":"pushes","subject":"loop","labels":[]}]}
   queue.answered {"task":5}
   queue.finished {"task":5}
 {"state":"done"}

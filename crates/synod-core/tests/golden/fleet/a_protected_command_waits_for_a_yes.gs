@@ -47,7 +47,7 @@ denied: kv.put needs a person's yes here, and is carried out as soon as a person
 denied: kv.put needs a person's yes here, and is carried out as soon as a person agrees; a person has been asked (task 12)
   kv.put {"key":"test/db","revision":13}
 {"revision":13}
-{"tasks":[{"task":9,"queue":"fleet","state":"parked","priority":100,"attempts":0,"attempts_max":1,"pushed":1000,"at":1000,"stuck":false,"after":[],"question":"`heron` wants to send kv.put about `prod/db`; may it?","options":["yes","no"],"history":[],"asked_by":"heron","matter":"command","subject":"8"},{"task":12,"queue":"fleet","state":"parked","priority":100,"attempts":0,"attempts_max":1,"pushed":1000,"at":1000,"stuck":false,"after":[],"question":"`heron` wants to send kv.put about `prod/db`; may it?","options":["yes","no"],"history":[],"asked_by":"heron","matter":"command","subject":"11"}]}
+{"tasks":[{"task":9,"queue":"fleet","state":"parked","priority":100,"attempts":0,"attempts_max":1,"pushed":1000,"at":1000,"stuck":false,"after":[],"question":"`heron` wants to send kv.put about `prod/db`; may it?","options":["yes","no"],"history":[],"asked_by":"heron","matter":"command","subject":"8","labels":[]},{"task":12,"queue":"fleet","state":"parked","priority":100,"attempts":0,"attempts_max":1,"pushed":1000,"at":1000,"stuck":false,"after":[],"question":"`heron` wants to send kv.put about `prod/db`; may it?","options":["yes","no"],"history":[],"asked_by":"heron","matter":"command","subject":"11","labels":[]}]}
 denied: command 1 (kv.put): kv.put needs a person's yes here, so it cannot be part of a transaction or a schedule; send it alone
   queue.answered {"task":9}
   queue.finished {"task":9}

@@ -36,7 +36,7 @@
 exhausted: task 3 of `q` has led to 2 generations of tasks, the maximum; push this one again when a person has agreed; a person has been asked (task 10)
 exhausted: task 3 of `q` has led to 2 generations of tasks, the maximum; push this one again when a person has agreed; a person has been asked (task 10)
 conflict: task 8 has no open question: it is leased; see `synod why 8`
-{"tasks":[{"task":10,"queue":"fleet","state":"parked","priority":100,"attempts":0,"attempts_max":1,"pushed":1000,"at":1000,"stuck":false,"after":[],"question":"task 3 of `q` has led to 2 generations of tasks; shall it lead to more?","options":["go on","no more"],"history":[],"asked_by":"wren","matter":"family","subject":"3"}]}
+{"tasks":[{"task":10,"queue":"fleet","state":"parked","priority":100,"attempts":0,"attempts_max":1,"pushed":1000,"at":1000,"stuck":false,"after":[],"question":"task 3 of `q` has led to 2 generations of tasks; shall it lead to more?","options":["go on","no more"],"history":[],"asked_by":"wren","matter":"family","subject":"3","labels":[]}]}
   queue.answered {"task":10}
   queue.finished {"task":10}
 {"state":"done"}

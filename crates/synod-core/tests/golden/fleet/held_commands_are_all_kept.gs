@@ -26,7 +26,7 @@ denied: kv.put needs a person's yes here, and is carried out as soon as a person
   queue.pushed {"queue":"fleet","task":6,"state":"parked"}
   queue.parked {"task":6,"question":"`heron` wants to send kv.put about `prod/b`; may it?"}
 denied: kv.put needs a person's yes here, and is carried out as soon as a person agrees; a person has been asked (task 6)
-{"tasks":[{"task":4,"queue":"fleet","state":"parked","priority":100,"attempts":0,"attempts_max":1,"pushed":1000,"at":1000,"stuck":false,"after":[],"question":"`heron` wants to send kv.put about `prod/a`; may it?","options":["yes","no"],"history":[],"asked_by":"heron","matter":"command","subject":"3"},{"task":6,"queue":"fleet","state":"parked","priority":100,"attempts":0,"attempts_max":1,"pushed":1000,"at":1000,"stuck":false,"after":[],"question":"`heron` wants to send kv.put about `prod/b`; may it?","options":["yes","no"],"history":[],"asked_by":"heron","matter":"command","subject":"5"}]}
+{"tasks":[{"task":4,"queue":"fleet","state":"parked","priority":100,"attempts":0,"attempts_max":1,"pushed":1000,"at":1000,"stuck":false,"after":[],"question":"`heron` wants to send kv.put about `prod/a`; may it?","options":["yes","no"],"history":[],"asked_by":"heron","matter":"command","subject":"3","labels":[]},{"task":6,"queue":"fleet","state":"parked","priority":100,"attempts":0,"attempts_max":1,"pushed":1000,"at":1000,"stuck":false,"after":[],"question":"`heron` wants to send kv.put about `prod/b`; may it?","options":["yes","no"],"history":[],"asked_by":"heron","matter":"command","subject":"5","labels":[]}]}
   queue.answered {"task":4}
   queue.finished {"task":4}
 {"state":"done"}

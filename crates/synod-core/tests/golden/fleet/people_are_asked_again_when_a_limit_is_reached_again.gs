@@ -48,7 +48,7 @@ held: the budget of the agent `heron` is used up: 1 of 1 calls; nothing is hande
   fleet.refilled {"of":"agent","name":"heron"}
 {"budget":"9 calls"}
   queue.cancelled {"task":12}
-{"tasks":[{"task":11,"queue":"fleet","state":"done","priority":100,"attempts":0,"attempts_max":1,"pushed":1000,"at":1000,"stuck":false,"after":[],"options":[],"history":[],"answer":"no more","answered_by":"owner","answered_as":"owner","matter":"budget","subject":"agent heron"},{"task":12,"queue":"fleet","state":"cancelled","priority":100,"attempts":0,"attempts_max":1,"pushed":1000,"at":1000,"stuck":false,"after":[],"question":"the budget of the agent `heron` is used up: 2 of 2 calls; shall it go on?","options":["go on with the same amount again","no more"],"history":[],"asked_by":"heron","matter":"budget","subject":"agent heron"}]}
+{"tasks":[{"task":11,"queue":"fleet","state":"done","priority":100,"attempts":0,"attempts_max":1,"pushed":1000,"at":1000,"stuck":false,"after":[],"options":[],"history":[],"answer":"no more","answered_by":"owner","answered_as":"owner","matter":"budget","subject":"agent heron","labels":[]},{"task":12,"queue":"fleet","state":"cancelled","priority":100,"attempts":0,"attempts_max":1,"pushed":1000,"at":1000,"stuck":false,"after":[],"question":"the budget of the agent `heron` is used up: 2 of 2 calls; shall it go on?","options":["go on with the same amount again","no more"],"history":[],"asked_by":"heron","matter":"budget","subject":"agent heron","labels":[]}]}
   fleet.used_up {"of":"agent","name":"heron","what":"the budget of the agent `heron` is used up: 2 of 1 calls"}
 {"budget":"1 calls"}
   queue.pushed {"queue":"fleet","task":13,"state":"parked"}

@@ -9,4 +9,4 @@
 {"tasks":[{"task":2,"state":"ready","existing":false},{"task":3,"state":"ready","existing":false},{"task":3,"state":"ready","existing":true}]}
 not_found: task 2: there is no task 999 to depend on; leave it out of `after` (ended tasks are deleted after `task_keep_ms`)
 {"ready":2,"leased":0,"waiting":0,"parked":0,"done":0,"dead":0,"cancelled":0,"pushed":2,"claimers":0,"paused":false,"oldest":1000}
-{"tasks":[{"task":2,"queue":"q","state":"ready","priority":1,"attempts":0,"attempts_max":20,"pushed":1000,"at":0,"stuck":false,"after":[],"options":[],"history":[],"body":1}],"next":2}
+{"tasks":[{"task":2,"queue":"q","state":"ready","priority":1,"attempts":0,"attempts_max":20,"pushed":1000,"at":0,"stuck":false,"after":[],"options":[],"history":[],"body":1,"labels":[]}],"next":2}

@@ -26,7 +26,7 @@
 {"state":"parked"}
   mail.sent {"to":"task-3@5","message":9,"from":"synod"}
 {"state":"parked","because":["it was parked at 00:00:01 UTC with a question for its caller `guest`: when?","answer with `synod queue answer 3 ANSWER --question-id 1`; the task then becomes ready"],"next":0}
-{"task":3,"queue":"q","state":"parked","priority":100,"attempts":0,"attempts_max":20,"pushed":1000,"at":1000,"stuck":false,"after":[],"question":"when?","options":["at 7"],"history":[],"body":"for two","caller":"guest","asked_of":"guest","question_id":1}
+{"task":3,"queue":"q","state":"parked","priority":100,"attempts":0,"attempts_max":20,"pushed":1000,"at":1000,"stuck":false,"after":[],"question":"when?","options":["at 7"],"history":[],"body":"for two","caller":"guest","asked_of":"guest","question_id":1,"labels":[]}
 {"calls":[{"task":3,"round":0,"context":"dinner","phase":"input_required","changed":1000,"question":"when?","options":["at 7"],"endings":[],"hooks":[{"id":"default","endpoint":"https://guest.example/hook"}],"body":"for two","question_id":1}],"total":1}
 
 > guest/guest queue.answer {"task":$t,"answer":"at 7"}

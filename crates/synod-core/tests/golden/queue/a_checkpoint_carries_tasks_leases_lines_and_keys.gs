@@ -21,4 +21,4 @@ parked as #6
 {"state":"done","tasks":[]}
   queue.claimed {"task":3,"fence":7,"agent":"robin","attempt":1}
 answer to #6: {"tasks":[{"task":3,"fence":7,"attempt":1,"until":31000,"priority":100,"body":2}]}
-{"tasks":[{"task":2,"queue":"q","state":"done","priority":9,"attempts":1,"attempts_max":20,"pushed":1000,"at":1000,"stuck":false,"unique":"u","after":[],"options":[],"history":[],"body":{"n":1},"result":"x","done_by":"wren"},{"task":3,"queue":"q","state":"leased","priority":100,"attempts":1,"attempts_max":20,"pushed":1000,"at":31000,"holder":"robin","fence":7,"held_since":1000,"stuck":false,"concurrency":"c","after":[],"options":[],"history":[],"body":2}]}
+{"tasks":[{"task":2,"queue":"q","state":"done","priority":9,"attempts":1,"attempts_max":20,"pushed":1000,"at":1000,"stuck":false,"unique":"u","after":[],"options":[],"history":[],"body":{"n":1},"result":"x","done_by":"wren","labels":[]},{"task":3,"queue":"q","state":"leased","priority":100,"attempts":1,"attempts_max":20,"pushed":1000,"at":31000,"holder":"robin","fence":7,"held_since":1000,"stuck":false,"concurrency":"c","after":[],"options":[],"history":[],"body":2,"labels":[]}]}

@@ -11,7 +11,7 @@
   queue.claimed {"task":2,"fence":4,"agent":"wren","attempt":1}
 {"tasks":[{"task":2,"fence":4,"attempt":1,"until":6000,"priority":100}]}
   queue.expired {"task":2,"agent":"wren","state":"waiting","why":"lease"}
-{"task":2,"queue":"q","state":"waiting","priority":100,"attempts":1,"attempts_max":20,"pushed":1000,"at":8000,"stuck":false,"after":[],"options":[],"history":[{"attempt":1,"agent":"wren","at":6000,"reason":"the lease expired"}]}
+{"task":2,"queue":"q","state":"waiting","priority":100,"attempts":1,"attempts_max":20,"pushed":1000,"at":8000,"stuck":false,"after":[],"options":[],"history":[{"attempt":1,"agent":"wren","at":6000,"reason":"the lease expired"}],"labels":[]}
 
 # The late worker is told to stop, before and after the next claim.
 > wren queue.finish {"task":$t,"fence":$f1}

@@ -13,7 +13,7 @@
 {"tasks":[{"task":2,"fence":4,"attempt":1,"until":31000,"priority":100}]}
   queue.parked {"task":2,"question":"delete the old index?"}
 {"state":"parked"}
-{"task":2,"queue":"q","state":"parked","priority":100,"attempts":0,"attempts_max":20,"pushed":1000,"at":1000,"stuck":false,"after":[],"question":"delete the old index?","options":["yes","no"],"history":[],"asked_by":"wren","question_id":1}
+{"task":2,"queue":"q","state":"parked","priority":100,"attempts":0,"attempts_max":20,"pushed":1000,"at":1000,"stuck":false,"after":[],"question":"delete the old index?","options":["yes","no"],"history":[],"asked_by":"wren","question_id":1,"labels":[]}
 {"state":"parked","because":["it was parked at 00:00:01 UTC with a question for a person: delete the old index?","answer with `synod queue answer 2 ANSWER --question-id 1`; the task then becomes ready"],"next":0}
 stale: cannot finish task 2: it is not leased to you (parked since 00:00:01 UTC); claim it again
 

@@ -13,6 +13,6 @@
   queue.claimed {"task":2,"fence":4,"agent":"wren","attempt":1}
 {"tasks":[{"task":2,"fence":4,"attempt":1,"until":4000,"priority":100}]}
   space.epoch_opened {"epoch":2,"kept":0,"voided":0}
-{"task":2,"queue":"q","state":"leased","priority":100,"attempts":1,"attempts_max":20,"pushed":1000,"at":604000,"holder":"wren","fence":4,"held_since":1000,"stuck":false,"after":[],"options":[],"history":[]}
+{"task":2,"queue":"q","state":"leased","priority":100,"attempts":1,"attempts_max":20,"pushed":1000,"at":604000,"holder":"wren","fence":4,"held_since":1000,"stuck":false,"after":[],"options":[],"history":[],"labels":[]}
   queue.finished {"task":2}
 {"state":"done","tasks":[]}

@@ -31,4 +31,4 @@
 {"tasks":[{"task":3,"fence":7,"attempt":1,"until":31000,"priority":100}]}
   queue.failed {"task":3,"state":"dead","reason":"second life"}
 {"state":"dead","at":0}
-{"task":3,"queue":"q","state":"dead","priority":100,"attempts":1,"attempts_max":1,"pushed":1000,"at":1000,"stuck":false,"concurrency":"c","after":[],"options":[],"history":[{"attempt":1,"agent":"wren","at":1000,"reason":"first life"},{"attempt":1,"agent":"wren","at":1000,"reason":"second life"}]}
+{"task":3,"queue":"q","state":"dead","priority":100,"attempts":1,"attempts_max":1,"pushed":1000,"at":1000,"stuck":false,"concurrency":"c","after":[],"options":[],"history":[{"attempt":1,"agent":"wren","at":1000,"reason":"first life"},{"attempt":1,"agent":"wren","at":1000,"reason":"second life"}],"labels":[]}

@@ -31,7 +31,7 @@
   mail.sent {"to":"heron","message":6,"from":"synod"}
 {"state":"leased","because":["leased to `heron` since 00:00:01 UTC under fence 5","`heron` renews its lease but has reported no progress for 60 s","without progress, `heron` loses the task at 00:01:31 UTC","the lease lasts as long as session 3"],"next":0}
   queue.expired {"task":4,"agent":"heron","state":"waiting","why":"stuck"}
-{"task":4,"queue":"q","state":"waiting","priority":100,"attempts":1,"attempts_max":20,"pushed":1000,"at":92000,"stuck":false,"after":[],"options":[],"history":[{"attempt":1,"agent":"heron","at":91000,"reason":"the holder reported no progress"}],"body":"think"}
+{"task":4,"queue":"q","state":"waiting","priority":100,"attempts":1,"attempts_max":20,"pushed":1000,"at":92000,"stuck":false,"after":[],"options":[],"history":[{"attempt":1,"agent":"heron","at":91000,"reason":"the holder reported no progress"}],"body":"think","labels":[]}
 
 # Late words are stale.
 > heron@$s queue.finish {"task":$t,"fence":$f}

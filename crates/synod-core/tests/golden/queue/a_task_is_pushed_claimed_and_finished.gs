@@ -15,6 +15,6 @@
 > ask queue.stats {"queue":"q"}
 > wren queue.finish {"task":$t,"fence":$f}
 ---
-{"task":2,"queue":"q","state":"done","priority":100,"attempts":1,"attempts_max":20,"pushed":1000,"at":1000,"stuck":false,"after":[],"options":[],"history":[],"body":{"n":1},"result":{"ok":true},"done_by":"wren"}
+{"task":2,"queue":"q","state":"done","priority":100,"attempts":1,"attempts_max":20,"pushed":1000,"at":1000,"stuck":false,"after":[],"options":[],"history":[],"body":{"n":1},"result":{"ok":true},"done_by":"wren","labels":[]}
 {"ready":0,"leased":0,"waiting":0,"parked":0,"done":1,"dead":0,"cancelled":0,"pushed":1,"claimers":0,"paused":false}
 stale: cannot finish task 2: it is not leased to you (done since 00:00:01 UTC); stop

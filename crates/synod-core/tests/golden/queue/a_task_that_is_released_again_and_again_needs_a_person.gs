@@ -25,6 +25,6 @@
   queue.parked {"task":3,"question":"it was claimed and released 2 times; shall it be tried again?"}
 {"state":"parked"}
 {"tasks":[]}
-{"task":3,"queue":"q","state":"parked","priority":100,"attempts":0,"attempts_max":20,"pushed":1000,"at":1000,"stuck":false,"after":[],"question":"it was claimed and released 2 times; shall it be tried again?","options":["yes","no"],"history":[],"asked_by":"wren","matter":"task","question_id":1}
+{"task":3,"queue":"q","state":"parked","priority":100,"attempts":0,"attempts_max":20,"pushed":1000,"at":1000,"stuck":false,"after":[],"question":"it was claimed and released 2 times; shall it be tried again?","options":["yes","no"],"history":[],"asked_by":"wren","matter":"task","question_id":1,"labels":[]}
 invalid: the question of task 3 can be answered only with `yes` or `no`; send one of them, or its number as `choice`
 {"tasks":[]}

@@ -12,7 +12,7 @@ parked as #3
 answer to #3: {"tasks":[{"task":3,"fence":4,"attempt":1,"until":31000,"priority":100}]}
   queue.released {"task":3}
 {"ended":0}
-{"task":3,"queue":"q","state":"ready","priority":100,"attempts":0,"attempts_max":20,"pushed":1000,"at":0,"stuck":false,"after":[],"options":[],"history":[]}
+{"task":3,"queue":"q","state":"ready","priority":100,"attempts":0,"attempts_max":20,"pushed":1000,"at":0,"stuck":false,"after":[],"options":[],"history":[],"labels":[]}
 
 # The same key asks anew.
 > wren key=k queue.claim {"queue":"q","wait_ms":60000}

@@ -34,5 +34,5 @@
 {"tasks":[{"task":2,"fence":6,"attempt":3,"until":34000,"priority":100}]}
   queue.failed {"task":2,"state":"dead","reason":"giving up"}
 {"state":"dead","at":0}
-{"task":2,"queue":"q","state":"dead","priority":100,"attempts":3,"attempts_max":3,"pushed":1000,"at":4000,"stuck":false,"after":[],"options":[],"history":[{"attempt":1,"agent":"wren","at":1000,"reason":"no network"},{"attempt":2,"agent":"wren","at":2000,"reason":"still none"},{"attempt":3,"agent":"wren","at":4000,"reason":"giving up"}]}
+{"task":2,"queue":"q","state":"dead","priority":100,"attempts":3,"attempts_max":3,"pushed":1000,"at":4000,"stuck":false,"after":[],"options":[],"history":[{"attempt":1,"agent":"wren","at":1000,"reason":"no network"},{"attempt":2,"agent":"wren","at":2000,"reason":"still none"},{"attempt":3,"agent":"wren","at":4000,"reason":"giving up"}],"labels":[]}
 {"ready":0,"leased":0,"waiting":0,"parked":0,"done":0,"dead":1,"cancelled":0,"pushed":1,"claimers":0,"paused":false}

@@ -20,7 +20,7 @@
 stale: cannot finish task 2: it is not leased to you (cancelled since 00:00:01 UTC); stop
 {"tasks":[],"ended":[2],"left":[],"compensating":[]}
 not_found: there is no task 999; list tasks with `synod queue list` (ended ones are deleted after `task_keep_ms`)
-{"task":2,"queue":"q","state":"cancelled","priority":100,"attempts":1,"attempts_max":20,"pushed":1000,"at":1000,"stuck":false,"unique":"u","after":[],"options":[],"history":[{"attempt":1,"agent":"wren","at":1000,"reason":"cancelled: not needed"}]}
+{"task":2,"queue":"q","state":"cancelled","priority":100,"attempts":1,"attempts_max":20,"pushed":1000,"at":1000,"stuck":false,"unique":"u","after":[],"options":[],"history":[{"attempt":1,"agent":"wren","at":1000,"reason":"cancelled: not needed"}],"labels":[]}
 
 # Tried again, it has its unique key again, unless another took it.
 > heron queue.retry {"tasks":[$t1]}

@@ -43,4 +43,4 @@ not_found: there is no task 3; list tasks with `synod queue list` (ended ones ar
 {"state":"done","tasks":[]}
   queue.finished {"task":9}
 {"state":"done","tasks":[]}
-{"tasks":[{"task":9,"queue":"p","state":"done","priority":100,"attempts":1,"attempts_max":20,"pushed":121000,"at":121000,"stuck":false,"after":[],"options":[],"history":[],"done_by":"robin"}]}
+{"tasks":[{"task":9,"queue":"p","state":"done","priority":100,"attempts":1,"attempts_max":20,"pushed":121000,"at":121000,"stuck":false,"after":[],"options":[],"history":[],"done_by":"robin","labels":[]}]}

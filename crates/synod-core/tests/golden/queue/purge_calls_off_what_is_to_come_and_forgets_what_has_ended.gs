@@ -24,5 +24,5 @@
   queue.forgotten {"tasks":4}
 {"tasks":4}
 {"ready":0,"leased":1,"waiting":0,"parked":0,"done":0,"dead":0,"cancelled":4,"pushed":5,"claimers":0,"paused":false}
-{"tasks":[{"task":2,"queue":"q","state":"leased","priority":100,"attempts":1,"attempts_max":20,"pushed":1000,"at":31000,"holder":"wren","fence":8,"held_since":1000,"stuck":false,"after":[],"options":[],"history":[]}]}
+{"tasks":[{"task":2,"queue":"q","state":"leased","priority":100,"attempts":1,"attempts_max":20,"pushed":1000,"at":31000,"holder":"wren","fence":8,"held_since":1000,"stuck":false,"after":[],"options":[],"history":[],"labels":[]}]}
 not_found: there is no queue `nothing`; push a task to create it, or list queues with `synod queue queues`

@@ -48,7 +48,7 @@
   queue.finished {"task":2}
 {"state":"done","tasks":[]}
 {"key":"k","value_redacted":true,"revision":3,"since":1000,"changed":1000,"agent":"heron"}
-{"task":2,"queue":"q","state":"done","priority":100,"attempts":1,"attempts_max":20,"pushed":1000,"at":1000,"stuck":false,"after":[],"options":[],"history":[],"body_redacted":true,"result":"done without it","done_by":"heron"}
+{"task":2,"queue":"q","state":"done","priority":100,"attempts":1,"attempts_max":20,"pushed":1000,"at":1000,"stuck":false,"after":[],"options":[],"history":[],"body_redacted":true,"result":"done without it","done_by":"heron","labels":[]}
   kv.put {"key":"k","revision":10}
 {"revision":10}
 {"key":"k","value":"new","revision":10,"since":1000,"changed":1000,"agent":"wren"}

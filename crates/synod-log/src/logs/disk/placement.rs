@@ -92,8 +92,7 @@ impl DiskLog {
     ///
     /// With a pool the file is only allocated: filling it would block all callers, and the pool is already filling one.
     fn make(&self, bytes: u64) -> io::Result<Spare> {
-        let planned = bytes.max(self.planned());
-        let size = if self.spares.is_modest(planned) { planned } else { bytes.max(self.options.segment_min) };
+        let size = self.spares.modest(self.planned()).max(bytes).max(self.options.segment_min);
         if self.options.pool.is_running() { self.spares.allocate(size) } else { self.spares.make(size) }
     }
 
@@ -129,6 +128,7 @@ impl DiskLog {
             log: self.active().head.log,
             recycled: spare.recycled,
             rewritten: false,
+            compressed: false,
             shared: self.shared,
         };
         let next = self.make_segment(&spare, head)?;
@@ -204,6 +204,7 @@ pub(super) fn first_head(spare: &Spare) -> Head {
         log: random(),
         recycled: spare.recycled,
         rewritten: false,
+        compressed: false,
         shared: false,
     }
 }

@@ -30,6 +30,7 @@ use super::spares::{Spare, Spares, write_zeros};
 use super::viewer::look;
 use super::walk::{Step, Walker};
 use super::{DiskLog, random};
+use crate::compress::{BLOCK, compress};
 use crate::rewrite::{Edit, Pace, check_edit};
 use crate::{Adopted, Draft, Fault, Part, Position, Rewriter, Waste};
 
@@ -58,13 +59,14 @@ struct Made {
 impl Rewriter for DiskRewriter {
     fn parts(&mut self) -> Result<Vec<Part>, Fault> {
         let _busy = self.spares.enter().ok_or(Fault::Closed)?;
-        let segments = look(self.spares.dir(), self.spares.files(), Vec::new())?;
+        let segments = look(self.spares.dir(), self.spares.files(), Vec::new(), 0)?;
         let parts = segments.windows(2).map(|pair| Part {
             first: Position(pair[0].head.first),
             next: Position(pair[1].head.first),
             bytes: pair[0].head.length,
             generation: pair[0].head.salt,
             recycled: pair[0].head.recycled,
+            compressed: pair[0].head.compressed,
         });
         Ok(parts.collect())
     }
@@ -72,14 +74,18 @@ impl Rewriter for DiskRewriter {
     fn rewrite(&mut self, part: &Part, edit: Edit<'_>, pace: Pace<'_>) -> Result<Option<Draft>, Fault> {
         let busy = self.spares.enter().ok_or(Fault::Closed)?;
         let (dir, files) = (self.spares.dir(), self.spares.files());
-        let segments = look(dir, files, Vec::new())?;
+        let segments = look(dir, files, Vec::new(), 0)?;
         let old = segments.into_iter().find(|segment| segment.head.salt == part.generation);
         let Some(old) = old else { return Ok(None) };
         let path = dir.join(segment::name(old.head.seq)).with_extension(&ENDING[1..]);
-        if files.free(dir).map_err(|error| Fault::io("look at", dir, error))? < old.head.length {
+        // The draft may be much smaller than the segment.
+        if files.free(dir).map_err(|error| Fault::io("look at", dir, error))?
+            < old.head.length.min(PIECE as u64)
+        {
             return Err(full(dir));
         }
-        let mut writer = SegmentWriter::new(&**files, &path, &old.head)?;
+        let mut writer =
+            SegmentWriter::new(&**files, &path, &Head { compressed: part.compressed, ..old.head })?;
         match writer.copy(&old, part, edit, &mut |piece| busy.goes_on(pace, piece)) {
             Ok(true) => {}
             // The owner waits for us; the next opening removes the file.
@@ -126,8 +132,9 @@ impl SegmentWriter {
             frame: vec![0; HEADER],
             count: 0,
             first: old.first,
-            offset: START,
-            piece: Vec::new(),
+            // The head comes last. A hole in its place could not be written on a full disk.
+            offset: 0,
+            piece: vec![0; START as usize],
             changed: 0,
         })
     }
@@ -152,16 +159,18 @@ impl SegmentWriter {
                     return Err(Fault::damaged(&old.path, walker.offset(), what));
                 }
             };
-            let Some(entries) = record.entries().filter(|_| record.header.kind == Kind::Frame) else {
+            if record.header.kind != Kind::Frame {
                 continue;
-            };
+            }
+            let what = "a frame whose entries do not match its length";
+            let entries = record.entries().ok_or_else(|| Fault::damaged(&old.path, record.offset, what))?;
             for delivered in entries {
                 let new = edit(delivered.position, &delivered.entry);
                 if let Some(new) = &new {
                     check_edit(&delivered.entry, new)?;
                     self.changed += 1;
                 }
-                self.push(new.as_deref().unwrap_or(&delivered.entry));
+                self.push(new.as_deref().unwrap_or(&delivered.entry))?;
             }
             next = record.header.next();
             if self.piece.len() >= PIECE && !self.write(go_on)? {
@@ -171,21 +180,30 @@ impl SegmentWriter {
         self.finish(go_on)
     }
 
-    fn push(&mut self, entry: &[u8]) {
-        if self.count > 0 && self.frame.len() + frame::entry_span(entry.len()) > FRAME {
-            self.close_frame();
+    fn push(&mut self, entry: &[u8]) -> Result<(), Fault> {
+        let most = if self.head.compressed { BLOCK } else { FRAME };
+        if self.count > 0 && self.frame.len() + frame::entry_span(entry.len()) > most {
+            self.close_frame()?;
         }
         frame::push_entry(&mut self.frame, entry);
         self.count += 1;
+        Ok(())
     }
 
-    fn close_frame(&mut self) {
+    fn close_frame(&mut self) -> Result<(), Fault> {
+        if self.head.compressed {
+            let packed =
+                compress(&self.frame[HEADER..]).map_err(|error| Fault::io("compress", &self.path, error))?;
+            self.frame.truncate(HEADER);
+            self.frame.extend_from_slice(&packed);
+        }
         let at = self.offset + self.piece.len() as u64;
         let header = frame::close(&mut self.frame, self.first - 1, self.count, self.head.salt, at);
         self.piece.extend_from_slice(&self.frame);
         self.frame.truncate(HEADER);
         self.first = header.next();
         self.count = 0;
+        Ok(())
     }
 
     /// Writes and flushes the collected records; false when it should stop.
@@ -203,7 +221,7 @@ impl SegmentWriter {
     /// Writes the last frame, a turn, zeros up to a full page, and the head.
     fn finish(&mut self, go_on: &mut dyn FnMut(usize) -> bool) -> Result<bool, Fault> {
         if self.count > 0 {
-            self.close_frame();
+            self.close_frame()?;
         }
         let at = self.offset + self.piece.len() as u64;
         self.piece.extend_from_slice(&Header::note(Kind::Turn, self.first - 1).encode(self.head.salt, at));
@@ -246,7 +264,11 @@ pub fn wipe_file(files: &dyn Files, path: &Path, go_on: &mut dyn FnMut(usize) ->
 
 /// Overwrites a file with zeros; false when `go_on` stopped it before the end.
 fn wipe_bytes(file: &dyn File, go_on: &mut dyn FnMut(usize) -> bool) -> io::Result<bool> {
-    write_zeros(file, file.len()?, go_on)
+    match write_zeros(file, file.len()?, go_on) {
+        // Zeros that need new blocks would not replace the old bytes anyway.
+        Err(error) if error.kind() == io::ErrorKind::StorageFull => Ok(true),
+        done => done,
+    }
 }
 
 /// Waste that is a file in the log's directory.
@@ -277,7 +299,7 @@ fn blank(spares: &Arc<Spares>, spare: Spare) -> Waste {
         let files = spares.files();
         let failed = |error| Fault::io("overwrite", &spare.path, error);
         let file = files.open(&spare.path).map_err(failed)?;
-        let whole = wipe_bytes(&*file, &mut |piece| busy.goes_on(pace, piece));
+        let whole = write_zeros(&*file, spare.bytes, &mut |piece| busy.goes_on(pace, piece));
         if whole.map_err(failed)? {
             spares.put(Spare { recycled: false, ..spare.clone() });
         }

@@ -24,15 +24,19 @@ pub const START: u64 = 4096;
 pub const TAIL_ROOM: u64 = 128;
 /// The format of a node that runs alone.
 const ALONE: u32 = 1;
-/// The newest format that this build reads: the same bytes, written by a member of a cluster.
+/// The same bytes, written by a member of a cluster.
 /// An older build would let the node run alone, and its log would no longer be that of the others. So it has to refuse the log.
-pub const VERSION: u32 = 2;
+const MEMBER: u32 = 2;
+/// The newest format that this build reads: a rewritten segment in which the payload of each frame is compressed.
+pub const VERSION: u32 = 3;
 const MAGIC: [u8; 8] = *b"SYNODLOG";
 /// Set when the file was a segment before: old records may follow the last one.
 const RECYCLED: u32 = 1;
 /// Set when the segment was rewritten: the file is as long as its records, and ends with a turn.
 /// Only for information; readers treat it like any other segment.
 const REWRITTEN: u32 = 2;
+/// Set in a compressed segment that had the format of a member.
+const SHARED: u32 = 4;
 /// The distance between two index points in bytes. A random read scans half of it on average.
 const INDEX_EVERY: u64 = 64 << 10;
 
@@ -55,6 +59,8 @@ pub struct Head {
     pub rewritten: bool,
     /// A member of a cluster began the segment.
     pub shared: bool,
+    /// The payloads of its frames are compressed.
+    pub compressed: bool,
 }
 
 impl Head {
@@ -62,8 +68,11 @@ impl Head {
     pub fn encode(&self) -> Vec<u8> {
         let mut page = vec![0; START as usize];
         page[0..8].copy_from_slice(&MAGIC);
-        page[8..12].copy_from_slice(&(if self.shared { VERSION } else { ALONE }).to_le_bytes());
-        let flags = u32::from(self.recycled) * RECYCLED + u32::from(self.rewritten) * REWRITTEN;
+        let plain = if self.shared { MEMBER } else { ALONE };
+        page[8..12].copy_from_slice(&(if self.compressed { VERSION } else { plain }).to_le_bytes());
+        let flags = u32::from(self.recycled) * RECYCLED
+            + u32::from(self.rewritten) * REWRITTEN
+            + u32::from(self.shared && self.compressed) * SHARED;
         page[12..16].copy_from_slice(&flags.to_le_bytes());
         for (at, value) in
             [(16, self.seq), (24, self.first), (32, self.salt), (40, self.length), (48, self.log)]
@@ -91,7 +100,8 @@ impl Head {
         if found > VERSION {
             return Err(Fault::Newer { file: path.to_owned(), found, known: VERSION });
         }
-        let [recycled, rewritten] = [RECYCLED, REWRITTEN].map(|flag| u32_at(&page, 12) & flag != 0);
+        let [recycled, rewritten, shared] =
+            [RECYCLED, REWRITTEN, SHARED].map(|flag| u32_at(&page, 12) & flag != 0);
         let [seq, first, salt, stated, log] = [16, 24, 32, 40, 48].map(|at| u64_at(&page, at));
         if seq == 0 || first == 0 {
             return Err(Fault::damaged(path, 16, "the segment's head has the number 0"));
@@ -100,7 +110,17 @@ impl Head {
             let what = format!("the segment has {length} bytes instead of {stated}");
             return Err(Fault::damaged(path, length.min(stated), what));
         }
-        Ok(Head { seq, first, salt, length, log, recycled, rewritten, shared: found > ALONE })
+        Ok(Head {
+            seq,
+            first,
+            salt,
+            length,
+            log,
+            recycled,
+            rewritten,
+            shared: shared || found == MEMBER,
+            compressed: found == VERSION,
+        })
     }
 }
 

@@ -171,9 +171,9 @@ impl Spares {
         }
     }
 
-    /// Whether this many bytes are at most half of the free space.
-    pub fn is_modest(&self, bytes: u64) -> bool {
-        self.files.free(&self.dir).is_ok_and(|free| free / 2 >= bytes)
+    /// A planned size, or less if that would take more than a sixth of the free space, which rewriting needs too.
+    pub fn modest(&self, bytes: u64) -> u64 {
+        bytes.min(self.files.free(&self.dir).unwrap_or(0) / 6 / 4096 * 4096)
     }
 
     /// Records that a spare is ordered; false when one already is, or the log was dropped.
@@ -187,8 +187,8 @@ impl Spares {
     /// Carries out an order: fills a file, and calls `pace` after each piece.
     pub fn fill_order(&self, bytes: u64, pace: &mut dyn FnMut(usize)) {
         let Some(busy) = self.enter() else { return };
-        // Filling ahead takes at most half of the free space, because the log's current needs come first.
-        let modest = self.is_modest(bytes);
+        // Filling ahead needs plenty of free space, because the log's current needs come first.
+        let modest = self.modest(bytes) == bytes;
         let made = modest.then(|| self.fill(bytes, &mut |piece| busy.goes_on(pace, piece)));
         let mut state = self.lock();
         state.ordered = false;

@@ -13,7 +13,7 @@
 //! The owner may also replace a segment by a rewritten one and overwrite the old file. The viewer then finds a bad
 //! record, lists the directory again, finds another salt under the same number, and continues there.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, VecDeque};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
@@ -38,7 +38,7 @@ struct Place {
     walker: Walker,
     /// The position after the last frame that was decoded.
     next: u64,
-    /// Entries before this position were already returned, from the segment before it was rewritten.
+    /// Entries before this position are not wanted, or were returned from the segment before it was rewritten.
     seen: u64,
     left: VecDeque<Delivered>,
     /// The segment ended too early and is read once more.
@@ -64,7 +64,7 @@ impl Viewer {
     /// Opens a log on another file system.
     pub fn open_on(dir: impl AsRef<Path>, files: Arc<dyn Files>) -> Result<Viewer, Fault> {
         let dir = dir.as_ref().to_owned();
-        let segments = look(&dir, &files, Vec::new())?;
+        let segments = look(&dir, &files, Vec::new(), 0)?;
         Ok(Viewer { dir, files, segments, place: None })
     }
 
@@ -72,7 +72,7 @@ impl Viewer {
     pub fn read(&mut self, from: Position, max_bytes: usize) -> Result<Read, Fault> {
         let from = from.0.max(1);
         let mut place = match self.place.take() {
-            Some(place) if place.next == from && place.left.is_empty() => place,
+            Some(place) if place.next == from && place.seen <= from && place.left.is_empty() => place,
             Some(place) if place.left.front().is_some_and(|entry| entry.position.0 == from) => place,
             _ => match self.place_of(from)? {
                 Ok(place) => place,
@@ -98,6 +98,25 @@ impl Viewer {
         }
     }
 
+    /// The compressed segments that have such an entry. A search of their bytes would miss it.
+    pub fn compressed_with(&mut self, is_meant: impl Fn(&[u8]) -> bool) -> Result<Vec<PathBuf>, Fault> {
+        let pairs = self.segments.windows(2).filter(|pair| pair[0].head.compressed);
+        let (all, mut found): (Vec<_>, _) =
+            (pairs.map(|it| (it[0].head, it[1].head.first)).collect(), Vec::new());
+        for (Head { seq, first: mut next, .. }, end) in all {
+            while next < end
+                && let Read::Entries(entries) = self.read(Position(next), 1 << 20)?
+            {
+                if entries.iter().any(|it| it.position.0 < end && is_meant(&it.entry)) {
+                    found.push(self.path(seq));
+                    break;
+                }
+                next = entries.last().map_or(end, |last| last.position.0 + 1);
+            }
+        }
+        Ok(found)
+    }
+
     /// The oldest position.
     fn oldest(&self) -> Position {
         Position(self.segments.first().map_or(1, |segment| segment.head.first))
@@ -108,22 +127,22 @@ impl Viewer {
         // Before the last known segment the list is still right, or a bad record will show that it is not.
         let known = self.segments.partition_point(|segment| segment.head.first <= from);
         if known == 0 || known == self.segments.len() {
-            self.look()?;
+            self.look(0)?;
         }
         match self.segments.iter().rev().find(|segment| segment.head.first <= from) {
-            Some(segment) => Ok(Ok(Place::near(segment, from))),
+            Some(segment) => Ok(Ok(Place { seen: from, ..Place::near(segment, from) })),
             None if self.segments.is_empty() => Ok(Err(Read::Entries(Vec::new()))),
             None => Ok(Err(Read::Trimmed { oldest: self.oldest() })),
         }
     }
 
     fn was_trimmed(&mut self, from: u64) -> Result<bool, Fault> {
-        self.look()?;
+        self.look(0)?;
         Ok(from < self.oldest().0)
     }
 
-    fn look(&mut self) -> Result<(), Fault> {
-        self.segments = look(&self.dir, &self.files, std::mem::take(&mut self.segments))?;
+    fn look(&mut self, doubted: u64) -> Result<(), Fault> {
+        self.segments = look(&self.dir, &self.files, std::mem::take(&mut self.segments), doubted)?;
         Ok(())
     }
 
@@ -148,11 +167,13 @@ impl Viewer {
                     return Err(Fault::damaged(&self.path(place.seq), record.offset, what));
                 }
                 Step::Record(record) if record.header.kind == Kind::Frame => {
-                    let Some(entries) = record.entries() else {
-                        let what = "a frame whose entries do not match its length";
-                        return Err(Fault::damaged(&self.path(place.seq), record.offset, what));
-                    };
-                    place.left.extend(entries.filter(|entry| entry.position.0 >= place.seen));
+                    if record.header.next() > place.seen {
+                        let Some(entries) = record.entries() else {
+                            let what = "a frame whose entries do not match its length";
+                            return Err(Fault::damaged(&self.path(place.seq), record.offset, what));
+                        };
+                        place.left.extend(entries.filter(|entry| entry.position.0 >= place.seen));
+                    }
                     self.note(place, record.header.first, record.offset);
                     place.next = record.header.next();
                     place.again = false;
@@ -169,12 +190,12 @@ impl Viewer {
 
     /// Moves into the next segment; false when the log ends here for now.
     fn turn(&mut self, place: &mut Place) -> Result<bool, Fault> {
-        self.look()?;
+        self.look(place.seq)?;
         place.walker.forget();
         let find = |seq| self.segments.iter().find(|segment| segment.head.seq == seq);
         let next = find(place.seq + 1);
         if let Some(next) = next.filter(|next| next.head.first == place.next) {
-            *place = Place::near(next, place.next);
+            *place = Place { seen: place.seen, ..Place::near(next, place.next) };
             return Ok(true);
         }
         if let Some(rewritten) = find(place.seq).filter(|segment| segment.head.salt != place.salt) {
@@ -203,26 +224,38 @@ impl Viewer {
 }
 
 /// Lists the segments in order, and reuses the `known` ones that have not changed. A segment that disappears in between was trimmed.
-pub fn look(dir: &Path, files: &Arc<dyn Files>, known: Vec<Segment>) -> Result<Vec<Segment>, Fault> {
+///
+/// Of those it reads only the last and the `doubted` one again: a log can have thousands, and a bad record reveals a change.
+pub fn look(
+    dir: &Path,
+    files: &Arc<dyn Files>,
+    known: Vec<Segment>,
+    doubted: u64,
+) -> Result<Vec<Segment>, Fault> {
     let names = files.list(dir).map_err(|error| Fault::io("list", dir, error))?;
-    let mut found = Vec::<Segment>::new();
+    let last = known.last().map_or(0, |segment| segment.head.seq);
+    let mut known: BTreeMap<u64, Segment> = known.into_iter().map(|it| (it.head.seq, it)).collect();
+    let (mut found, mut is_open) = (Vec::<Segment>::new(), false);
     for name in names {
         let Some(seq) = segment::seq_of(&name) else { continue };
-        let path = dir.join(&name);
+        found.last_mut().filter(|_| is_open).into_iter().for_each(|older| older.close(files));
+        let old = known.remove(&seq);
+        is_open = old.is_none() || seq == last || seq == doubted;
+        if !is_open {
+            found.extend(old);
+            continue;
+        }
         // A file that was reused between opening and reading has another number.
-        found.last_mut().into_iter().for_each(|older| older.close(files));
-        found.extend(open(&**files, &path)?.filter(|segment| segment.head.seq == seq));
+        let Some(new) = open(&**files, &dir.join(&name))?.filter(|it| it.head.seq == seq) else { continue };
+        found.push(match old.filter(|old| old.head.salt == new.head.salt) {
+            Some(mut same) => {
+                same.file = new.file;
+                same
+            }
+            None => new,
+        });
     }
     found.sort_by_key(|segment| segment.head.seq);
-    for mut known in known {
-        let place = found.binary_search_by_key(&known.head.seq, |segment| segment.head.seq);
-        if let Some(same) = place.ok().map(|at| &mut found[at])
-            && same.head.salt == known.head.salt
-        {
-            known.file = same.file.clone();
-            *same = known;
-        }
-    }
     Ok(found)
 }
 

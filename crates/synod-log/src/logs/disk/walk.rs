@@ -30,17 +30,22 @@ pub struct Record {
     pub header: Header,
     pub offset: u64,
     payload: Entry,
+    is_compressed: bool,
 }
 
 impl Record {
     /// The entries with their positions. `None` means a bug in the writer, because the checksum was right.
     pub fn entries(&self) -> Option<impl Iterator<Item = Delivered> + '_> {
-        let ranges = frame::entry_ranges(&self.payload, self.header.count)?;
+        let payload = match self.is_compressed {
+            true => Entry::from(crate::compress::expand(&self.payload)?),
+            false => self.payload.clone(),
+        };
+        let ranges = frame::entry_ranges(&payload, self.header.count)?;
         let positions = (self.header.first..).map(Position);
         Some(
             positions
                 .zip(ranges)
-                .map(|(position, range)| Delivered { position, entry: self.payload.slice(range) }),
+                .map(move |(position, range)| Delivered { position, entry: payload.slice(range) }),
         )
     }
 }
@@ -50,6 +55,7 @@ pub struct Walker {
     file: Arc<dyn File>,
     path: PathBuf,
     salt: u64,
+    is_compressed: bool,
     offset: u64,
     /// The walker reads nothing at or after this offset.
     pub limit: u64,
@@ -64,6 +70,7 @@ impl Walker {
             file: segment.file.clone(),
             path: segment.path.clone(),
             salt: segment.head.salt,
+            is_compressed: segment.head.compressed,
             offset,
             limit,
             chunk: Arc::default(),
@@ -96,7 +103,7 @@ impl Walker {
         let payload = rest.slice(0..header.length as usize);
         let offset = self.offset;
         self.offset += header.span();
-        Ok(Step::Record(Record { header, offset, payload }))
+        Ok(Step::Record(Record { header, offset, payload, is_compressed: self.is_compressed }))
     }
 
     /// The offset of the first valid header after the current one, if there is one.

@@ -71,6 +71,15 @@ impl Remote {
         Err(refusal(status, &bytes))
     }
 
+    /// The same; `None` from a member of a release that lacks this path.
+    pub fn optional(&self, path: &str) -> io::Result<Option<Vec<u8>>> {
+        match self.ask(path, None)? {
+            (StatusCode::OK, bytes) => Ok(Some(bytes)),
+            (status, _) if status.is_client_error() => Ok(None),
+            (status, bytes) => Err(refusal(status, &bytes)),
+        }
+    }
+
     /// Copies to `dir/copy`. An interrupted copy is continued.
     pub fn copy(&mut self, dir: &Path, mut progress: impl FnMut(u64, u64)) -> io::Result<Copied> {
         // A space may be deleted, or its journal shortened, between the copy and the question for its place.

@@ -1,4 +1,6 @@
-//! Copies a space again if this member missed more entries than the others keep in their journals, or has lost its files.
+//! Brings a member up to date that missed more entries than the others keep in their journals, or has lost its files.
+//!
+//! It fetches only the [missed](super::missed) entries if the log of the leader still has them. Otherwise it copies the space:
 //!
 //! ```text
 //!   running:      behind ─▶ copy from the leader ─▶ DATA/renewals/NAME/data ─▶ …/ready ─▶ the node restarts
@@ -9,6 +11,7 @@
 //! The journal stays, because it has the member's vote; without it the member could vote twice in a term.
 
 use super::copying::Remote;
+use super::missed;
 use crate::cluster::groups::known;
 use crate::cluster::{Cluster, SEED};
 use crate::parts::FOLDER as PARTS;
@@ -39,8 +42,7 @@ pub(crate) fn watch(cluster: &Weak<Cluster>, data: &Path) {
             let each = |space: &String| copy(&cluster, space, &data.join(FOLDER).join(space));
             let copies: Vec<_> = cluster.to_copy().iter().map(each).collect();
             if copies.iter().any(Result::is_ok) {
-                let why =
-                    "this machine was too far behind and has copied a space; starting again with the copy";
+                let why = "this machine was too far behind and has copied a space, or what it lacked of it; starting again with that";
                 cluster.restart.send_replace(Some(why));
             }
             *locked(&cluster.uncopied) =
@@ -88,6 +90,10 @@ fn copy(cluster: &Arc<Cluster>, space: &str, dir: &Path) -> io::Result<()> {
     fs::create_dir_all(dir)?;
     let (runtime, peers) = (cluster.runtime.handle().clone(), cluster.peers.clone());
     let mut leader = Remote { runtime, peers, member, secret: None, only: Some(space.to_owned()) };
+    let has_log = cluster.orderer.is_none() && !cluster.lacks(space);
+    if has_log && missed::fetch(&mut leader, space, &cluster.data.join("spaces").join(space), dir)? {
+        return Ok(());
+    }
     leader.copy(dir, |_, _| {})?.unpack(dir)?;
     fs::rename(dir.join("data").join("spaces").join(space), dir.join("ready"))?;
     sync_dir(dir)
@@ -101,6 +107,11 @@ pub(crate) fn adopt(data: &Path, logs: Option<&dyn Logs>) -> io::Result<()> {
     for renewal in entries(&data.join(FOLDER))? {
         let (dir, space) = (renewal.path(), data.join("spaces").join(renewal.file_name()));
         let (ready, journal) = (dir.join("ready"), space.join("journal"));
+        if let Some(logs) = logs.filter(|_| dir.join(SEED).exists())
+            && is_behind(&journal, &dir.join(SEED), logs)?
+        {
+            missed::adopt(&dir, &space, logs)?;
+        }
         // Once the journal has moved, the copy is used.
         let is_decided = ready.join("journal").exists();
         let generation = known::Begun::read(&ready)?.map(|begun| begun.generation);

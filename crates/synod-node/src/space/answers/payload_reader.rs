@@ -102,6 +102,7 @@ impl Completion {
                     Some(fault) => Err(AskError::Fault(fault)),
                     None => {
                         fill_in(&mut answer.json, &holes, shown);
+                        answer.sift();
                         Ok(answer)
                     }
                 });

@@ -83,7 +83,10 @@ fn answer_with(
         let is_free = |(name, _): &(&str, u64)| reply.iter().all(|field| field.name != *name);
         close_with(&mut json, [("index", index.0), ("time", time.0)].into_iter().filter(is_free));
     }
-    Ok((Answer { json, resp, index, time, waiting, cut: scan.cut() }, holes))
+    Ok((
+        Answer { json, resp, index, time, waiting, cut: scan.cut(), sought: scan.sought.get().cloned() },
+        holes,
+    ))
 }
 
 /// Whether a boolean field of a record is true.

@@ -29,8 +29,10 @@ pub(crate) struct Numbers {
     pub given_back: Count,
     pub dead_bytes: Count,
     pub erasures: Count,
+    pub erasure_parts: Count,
     pub overloaded: Count,
     pub full: Count,
+    pub exhausted: Count,
     pub deadlines: Count,
     pub listeners: Count,
     pub restart_requests: Count,
@@ -44,6 +46,13 @@ impl Shared {
         let pushes = *self.news.pushes.borrow();
         let mut degraded = locked(&self.degraded).clone();
         degraded.extend(self.memory.refusal().map(|exhausted| format!("memory: {exhausted}")));
+        let room = &self.files.room;
+        if let Some(full) = room.refusal(true) {
+            degraded.retain(|line| !line.starts_with("disk"));
+            degraded.push(format!("disk: {full}"));
+        }
+        let warnings = [("memory", self.memory.warning()), ("disk", room.warning(n.log_bytes.get()))];
+        let (disk_free_bytes, disk_margin_bytes) = room.measure();
         SpaceStatus {
             space: self.name.clone(),
             index: n.index.get(),
@@ -76,6 +85,7 @@ impl Shared {
             artefact_parts_damaged: self.files.parts.damaged.load(std::sync::atomic::Ordering::Relaxed),
             overloaded: n.overloaded.get(),
             full: n.full.get(),
+            exhausted: n.exhausted.get(),
             deadlines: n.deadlines.get(),
             listeners: n.listeners.get(),
             restart_requests: n.restart_requests.get(),
@@ -88,7 +98,17 @@ impl Shared {
             push_delivered: pushes.delivered,
             push_failed: pushes.failed,
             push_unknown: pushes.unknown,
+            erasure_parts_left: n.erasure_parts.get(),
+            state_bytes: self.weight.now.get(),
+            memory_needed_bytes: self.memory.needed(),
+            memory_limit_bytes: self.memory.allowed,
+            disk_free_bytes,
+            disk_margin_bytes,
             degraded,
+            warnings: warnings
+                .into_iter()
+                .filter_map(|(about, why)| Some(format!("{about}: {}", why?)))
+                .collect(),
         }
     }
 }

@@ -5,7 +5,7 @@ use crate::space::shared::news::Published;
 use crate::space::shared::rights::Rights;
 use crate::space::upkeep::rewriting::Rewriting;
 use crate::space::{
-    Erasure, Fatal, GROWTH_MIN, Job, Made, Order, REST_MAX, REST_MIN, RESTS, Space, Unreleased,
+    Erasure, Fatal, GROWTH_MIN, Job, Made, MarkedUnder, Order, REST_MAX, REST_MIN, RESTS, Space, Unreleased,
 };
 use crate::store::checkpoints::SavedCheckpoint;
 use crate::support::hex::hex;
@@ -15,6 +15,8 @@ use synod_log::{Delivered, Position};
 
 /// How many digests are kept for members that compare them later.
 const MARKS: usize = 16;
+/// The pause after a checkpoint that had no room.
+const RETRY: Duration = Duration::from_secs(30);
 
 impl Space {
     /// Folds decided entries, makes them durable and releases their results.
@@ -92,6 +94,7 @@ impl Space {
         self.marked = self.shared.source.elapsed();
         // The removable data lies below this checkpoint, but the compactor works only below the second newest one.
         self.trailing = released >= GROWTH_MIN;
+        self.marked_under = MarkedUnder::of(&self.parts.replica.fold);
         (self.parts.grown, self.parts.referred) = (0, job.referred);
         job
     }
@@ -109,13 +112,15 @@ impl Space {
         if self.held.iter().take(ripe).any(|held| held.folded.rights) {
             self.shared.publish_rights(Rights::of(&self.parts.replica.fold));
         }
+        // A reader that sees the new index must see neither redacted payloads, nor that their removal is over.
+        self.held.iter().take(ripe).for_each(|held| self.hide(&held.folded.erased));
         self.note(index, position);
+        self.shared.files.room.state.set(self.shared.weight.now.get());
         for _ in 0..ripe {
             let Some(Unreleased { folded, answers, mark }) = self.held.pop_front() else { break };
             self.shared.numbers.requests.add(folded.requests);
             self.shared.numbers.entries_written.add(1);
-            // Hide redacted payloads from history before callers get the answer.
-            folded.erased.into_iter().for_each(|what| self.erase(what));
+            self.order_erasure(folded.erased);
             // Payload readers and the checkpointer read the files.
             if mark.is_some() || answers.iter().any(Ready::needs_log) {
                 self.parts.log.sync().map_err(|fault| self.fatal(fault))?;
@@ -133,14 +138,27 @@ impl Space {
     }
 
     /// Hides redacted payloads and starts their removal from the files.
-    pub(crate) fn erase(&mut self, what: Erasure) {
-        self.shared.files.history.hide(what.index, &what.ordinals);
+    pub(crate) fn erase(&mut self, all: Vec<Erasure>) {
+        self.hide(&all);
+        self.order_erasure(all);
+    }
+
+    fn hide(&self, all: &[Erasure]) {
+        for what in all {
+            self.shared.files.history.hide(what.index, &what.ordinals);
+            self.shared.numbers.erasures.add(1);
+        }
+    }
+
+    fn order_erasure(&mut self, all: Vec<Erasure>) {
+        if all.is_empty() {
+            return;
+        }
         self.shared.answers.projections.forget();
-        self.shared.numbers.erasures.add(1);
         let (shared, channel) = (self.shared.clone(), self.parts.channel.clone());
         let (rewriter, journal) = (self.parts.log.rewriter(), self.parts.sequencer.journal());
         let rewriting = Rewriting { shared, channel, rewriter, journal };
-        self.order(Order::Erase(rewriting, what));
+        self.order(Order::Erase(rewriting, all));
     }
 
     fn note(&self, index: u64, position: u64) {
@@ -195,6 +213,7 @@ impl Space {
         let (index, bytes) = self.parts.checkpoint;
         self.shared.numbers.checkpoint_index.set(index);
         self.shared.numbers.checkpoint_bytes.set(bytes);
+        self.shared.files.room.checkpoint.set(bytes);
         self.publish()
     }
 
@@ -205,22 +224,28 @@ impl Space {
         // Only processor time counts as work: on a busy machine, the checkpointer mostly waits.
         let took = now.saturating_sub(self.marked).min(worked);
         self.rests_until = now + (took * RESTS).clamp(REST_MIN, REST_MAX);
-        if self.trailing || self.freed() >= self.worth_it() {
+        if self.can_free() {
             // Schedule idle work again: data released during this checkpoint needs another one.
             self.busy = Some(self.shared.source.elapsed());
         }
         match made {
-            Made::Saved { index, bytes, checkpoints, oldest } => {
+            Made::Saved { index, bytes, floor, oldest } => {
                 self.parts.checkpoint = (index, bytes);
                 let numbers = &self.shared.numbers;
                 numbers.checkpoint_index.set(index);
                 numbers.checkpoint_bytes.set(bytes);
                 numbers.checkpoints_made.add(1);
                 self.shared.degrade("checkpoint", None);
-                self.trim_log(&checkpoints, oldest)
+                self.shared.files.room.checkpoint.set(bytes);
+                self.trim_log(floor, oldest)
             }
             Made::Failed(why) => {
                 self.shared.degrade("checkpoint", Some(why));
+                // A full disk may get no further request, and needs a checkpoint to free anything.
+                if self.shared.files.room.is_low(0) {
+                    self.rests_until = self.rests_until.max(now + RETRY);
+                    (self.trailing, self.busy) = (true, Some(now));
+                }
                 Ok(())
             }
             Made::Diverged(why) => Err(self.fatal(why)),
@@ -230,16 +255,9 @@ impl Space {
     /// Trims the log and the event log below a checkpoint that is not the newest, as far as the settings allow.
     ///
     /// Nothing is removed above any of three limits: the durable position; the position of that checkpoint, below which no restart reads; and `oldest`, the first position whose payloads state still refers to.
-    fn trim_log(&mut self, checkpoints: &[SavedCheckpoint], oldest: Option<u64>) -> Result<(), Fatal> {
-        let fold = &self.parts.replica.fold;
-        let keep = if fold.council().is_some() { 0 } else { fold.settings().retain_log_bytes };
-        let Some(newest) = checkpoints.last().filter(|_| keep > 0) else { return Ok(()) };
-        let enough = |saved: &&SavedCheckpoint| saved.log_bytes + keep <= newest.log_bytes;
-        let older = &checkpoints[..checkpoints.len().saturating_sub(1)];
-        let Some(floor) = older.iter().rev().find(enough).filter(|floor| floor.position > self.trimmed)
-        else {
-            return Ok(());
-        };
+    /// The compactor trims the rest up to the checkpoint, after it has copied those payloads.
+    fn trim_log(&mut self, floor: Option<SavedCheckpoint>, oldest: Option<u64>) -> Result<(), Fatal> {
+        let Some(floor) = floor.filter(|floor| floor.position > self.trimmed) else { return Ok(()) };
         self.trimmed = floor.position;
         let before = Position(oldest.unwrap_or(u64::MAX).min(floor.position + 1));
         self.parts.log.trim(before).map_err(|fault| self.fatal(fault))?;

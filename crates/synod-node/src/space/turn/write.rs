@@ -5,7 +5,8 @@ use crate::common::clock::SharedClock;
 use crate::common::request::own;
 use crate::space::queues::replies::Waiter;
 use crate::space::shared::Shared;
-use crate::space::{Fatal, Fault, GROWTH_MIN, Item, Space};
+use crate::space::{Fatal, Fault, GROWTH_MIN, Item, MarkedUnder, Space};
+use crate::store::checkpoints::Retention;
 use crate::store::parts::disk;
 use std::time::Instant;
 use synod_core::catalogue::Class;
@@ -88,8 +89,18 @@ impl Space {
         let (now, index) = (self.shared.source.elapsed(), self.parts.replica.fold.index().0);
         self.rush.look(now, index, || disk(&self.shared.files.log_dir()).map_or(0, |(free, _)| free));
         let is_due = self.may_mark()
-            && (self.trailing || self.rush.is_owed || self.parts.grown + self.freed() >= self.worth_it());
+            && (self.can_free() || self.rush.is_owed || self.parts.grown + self.freed() >= self.worth_it());
         is_due && !self.rush.defers(index, self.parts.grown)
+    }
+
+    /// Whether a checkpoint would let disk space be freed, also if the log has not grown.
+    pub(crate) fn can_free(&self) -> bool {
+        let (fold, freed) = (&self.parts.replica.fold, self.freed());
+        self.trailing
+            || freed >= self.worth_it()
+            || freed >= GROWTH_MIN && self.shared.files.room.is_low(0)
+            || self.parts.checkpoint.0 > 0 && self.marked_under.retention != MarkedUnder::of(fold).retention
+            || Retention::is_due(fold, self.marked_under.time)
     }
 
     /// Whether the checkpointer is free and has rested.

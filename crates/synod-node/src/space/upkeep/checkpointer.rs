@@ -11,7 +11,7 @@
 //! There is one such thread per node, with a low scheduling priority.
 //! It also rewrites old parts of the log, in the order of the requests: redactions at once, compaction when it is otherwise idle.
 
-use super::compactor::{Compactor, Looked};
+use super::compactor::{Bounds, Compactor, Looked};
 use super::redactor::{Erasing, Erasure};
 use super::rewriting::Rewriting;
 use crate::common::fault::Trouble;
@@ -19,7 +19,7 @@ use crate::space::answers::past;
 use crate::space::answers::past::{Replayed, Walk};
 use crate::space::queues::channel::{LoopChannel, Message};
 use crate::space::shared::Shared;
-use crate::store::checkpoints::SavedCheckpoint;
+use crate::store::checkpoints::{Retention, SavedCheckpoint};
 use crate::store::{checkpoints, event_log, history};
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -27,14 +27,14 @@ use std::sync::mpsc::{Receiver, RecvTimeoutError, TryRecvError};
 use std::time::{Duration, Instant};
 use synod_core::entry::Digest;
 use synod_core::fold::Fold;
-use synod_log::Rewriter;
+use synod_log::{Position, Read, Rewriter};
 
 /// A message to the checkpointer.
 pub(crate) enum Order {
     /// Make a checkpoint.
     Checkpoint(Job),
     /// Remove redacted payloads from the files.
-    Erase(Rewriting, Erasure),
+    Erase(Rewriting, Vec<Erasure>),
     /// Other work that rewrites the log, which only one thread may do.
     Rewrite(Arc<Shared>, Box<dyn FnOnce() + Send>),
     /// Drop what is left of a deleted space.
@@ -65,8 +65,8 @@ pub(crate) enum Made {
     Saved {
         index: u64,
         bytes: u64,
-        /// All existing checkpoints, oldest first.
-        checkpoints: Vec<SavedCheckpoint>,
+        /// The checkpoint up to which the settings let the log be trimmed.
+        floor: Option<SavedCheckpoint>,
         /// The log position of the oldest payload that state refers to; `None` if there is none.
         oldest: Option<u64>,
     },
@@ -83,6 +83,8 @@ const AGAIN: Duration = Duration::from_secs(10);
 const BUSY: u128 = 2;
 /// Compaction of a busy space rests this many times as long as it has worked.
 const RESTS: u32 = 20;
+/// How often it looks whether the space is still busy.
+const NAP: Duration = Duration::from_millis(500);
 
 /// The state of the checkpointer's thread.
 #[derive(Default)]
@@ -94,8 +96,9 @@ pub(crate) struct Checkpointer {
     /// Running compactions, by space.
     compactors: HashMap<String, Compactor>,
     looked: HashMap<String, Looked>,
-    /// The pause before the next step of a compaction.
+    /// The pause before the next step of a compaction, and the requests of its space before that.
     rest: Duration,
+    requests: u64,
 }
 
 /// Handles orders until the channel closes.
@@ -109,7 +112,7 @@ pub(crate) fn run(orders: &Receiver<Order>) {
                 orders.try_recv().map_err(|error| error == TryRecvError::Disconnected)
             }
             true => orders
-                .recv_timeout(std::mem::take(&mut checkpointer.rest))
+                .recv_timeout(checkpointer.rest.min(NAP))
                 .map_err(|error| error == RecvTimeoutError::Disconnected),
             false if checkpointer.erasing.is_empty() => orders.recv().map_err(|_| true),
             false => orders.recv_timeout(AGAIN).map_err(|error| error == RecvTimeoutError::Disconnected),
@@ -157,10 +160,10 @@ impl Checkpointer {
         let released = job.released;
         let (made, kept) = make(job)?;
         self.looked.entry(space.to_owned()).or_default().owe(released);
-        if let Some(ToCompact { rewriting, fold, floor }) = kept {
+        if let Some(ToCompact { rewriting, fold, bounds }) = kept {
             let looked = self.looked.entry(space.to_owned()).or_default();
             // If the parts cannot be read now, the next checkpoint tries again.
-            if let Ok(compactor) = Compactor::new(rewriting, fold, floor, looked) {
+            if let Ok(compactor) = Compactor::new(rewriting, fold, bounds, looked) {
                 self.compactors.insert(space.to_owned(), compactor);
             }
         }
@@ -191,8 +194,16 @@ impl Checkpointer {
         let looked = self.looked.entry(space.clone()).or_default();
         let (begun, worked, requests) =
             (Instant::now(), shared.source.worked(), shared.numbers.requests.get());
+        let recent = requests.abs_diff(std::mem::replace(&mut self.requests, requests));
+        let is_busy = u128::from(recent) > NAP.as_millis() * BUSY && !compactor.is_urgent();
+        self.rest = if is_busy { self.rest.saturating_sub(NAP) } else { Duration::ZERO };
+        if !self.rest.is_zero() {
+            return;
+        }
         let stepped = shared.files.with_files(|| compactor.step(looked)).unwrap_or(Err(Trouble::Over));
-        if u128::from(shared.numbers.requests.get() - requests) > begun.elapsed().as_millis().max(1) * BUSY {
+        if u128::from(shared.numbers.requests.get() - requests) > begun.elapsed().as_millis().max(1) * BUSY
+            && !compactor.is_urgent()
+        {
             self.rest = (shared.source.worked().saturating_sub(worked) * RESTS).min(AGAIN);
         }
         let (continues, why) = match stepped {
@@ -211,8 +222,7 @@ impl Checkpointer {
 struct ToCompact {
     rewriting: Rewriting,
     fold: Fold,
-    /// The position of the second newest checkpoint: nothing above it is rewritten.
-    floor: u64,
+    bounds: Bounds,
 }
 
 fn make(job: Job) -> Result<(Made, Option<ToCompact>), String> {
@@ -222,7 +232,9 @@ fn make(job: Job) -> Result<(Made, Option<ToCompact>), String> {
     let (fold, base) =
         past::base(shared, |saved| saved.index <= job.index).map_err(|error| error.to_string())?;
     let from = base.as_ref().map_or(0, |saved| saved.index);
-    let log = shared.files.logs.view(&shared.files.log_dir()).map_err(|fault| fault.to_string())?;
+    let mut log = shared.files.logs.view(&shared.files.log_dir()).map_err(|fault| fault.to_string())?;
+    let is_whole = matches!(log.read(Position(1), 1), Ok(Read::Entries(_)));
+    shared.files.room.tend_ballast(shared.numbers.log_bytes.get());
     let mut walk = Walk::new(fold, log, base.as_ref());
     walk.reach(job.position).map_err(|why| why.to_string())?;
     let points = std::mem::take(&mut walk.points);
@@ -241,20 +253,24 @@ fn make(job: Job) -> Result<(Made, Option<ToCompact>), String> {
     let saved = SavedCheckpoint { index: job.index, position, time: fold.time().0, log_bytes, bytes: 0 };
     let saved = checkpoints::save(&dir, &fold, saved).map_err(|error| error.to_string())?;
     shared.weight.written(fold.weight(), saved.bytes);
-    let checkpoints = checkpoints::thin(&dir).map_err(|error| error.to_string())?;
+    let retention = Retention::of(&fold, is_whole);
+    let checkpoints = checkpoints::thin(&dir, &retention, shared.files.room.is_low(0))
+        .map_err(|error| error.to_string())?;
     let oldest = match fold.oldest() {
         Some(oldest) => Some(shared.files.history.before(oldest).map_err(|fault| fault.to_string())?),
         None => None,
     };
-    let floor = checkpoints.len().checked_sub(2).map(|second| checkpoints[second].position);
-    let made = Made::Saved { index: saved.index, bytes: saved.bytes, checkpoints, oldest };
+    let floor = retention.floor(&checkpoints).cloned();
+    let second = checkpoints.iter().nth_back(1).map_or(0, |second| second.position);
+    let bounds = Bounds { floor: floor.as_ref().map_or(0, |floor| floor.position), second, newest: position };
+    let made = Made::Saved { index: saved.index, bytes: saved.bytes, floor, oldest };
     drop(copy);
     let Job { shared, channel, rewriter, .. } = job;
     // The members of a council vote on whole entries, and newcomers check them all.
-    let kept = floor.filter(|_| fold.council().is_none()).map(|floor| ToCompact {
+    let kept = fold.council().is_none().then(|| ToCompact {
         rewriting: Rewriting { shared, channel, rewriter, journal: None },
         fold,
-        floor,
+        bounds,
     });
     Ok((made, kept))
 }

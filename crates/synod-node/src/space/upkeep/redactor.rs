@@ -24,6 +24,7 @@ use super::rewriting::{Rewriting, pace};
 use crate::common::fault::Trouble;
 use crate::space::shared::Shared;
 use crate::store::checkpoints;
+use crate::store::history::retained::Draft;
 use crate::support::files::{found, write_durably};
 use crate::support::hex::{hex, unhex};
 use std::collections::BTreeMap;
@@ -50,9 +51,9 @@ impl Erasure {
         Erasure { index: index.0, ordinals, hashes: Vec::new() }
     }
 
-    /// Whether both refer to the same payloads.
-    pub fn same(&self, other: &Erasure) -> bool {
-        (self.index, &self.ordinals) == (other.index, &other.ordinals)
+    /// Equal for two that refer to the same payloads.
+    pub fn key(&self) -> (u64, Vec<u32>) {
+        (self.index, self.ordinals.clone())
     }
 
     /// Whether it refers to this payload of its request.
@@ -116,9 +117,9 @@ impl Erasing {
         Erasing { rewriting, tasks: Vec::new() }
     }
 
-    /// Adds a redaction.
-    pub fn push(&mut self, what: Erasure) {
-        self.tasks.push(Task { what, noted: false, is_out: false });
+    /// Adds redactions.
+    pub fn push(&mut self, all: Vec<Erasure>) {
+        self.tasks.extend(all.into_iter().map(|what| Task { what, noted: false, is_out: false }));
     }
 
     /// Records the redactions durably before any of them is applied.
@@ -130,8 +131,9 @@ impl Erasing {
         }
         self.rewriting.channel.flush_log(shared);
         let mut all = begun(&shared.files.dir).map_err(Trouble::later)?;
+        let known: BTreeMap<_, _> = all.iter().map(|what| (what.key(), what.clone())).collect();
         for task in fresh {
-            match all.iter().find(|other| other.same(&task.what)) {
+            match known.get(&task.what.key()) {
                 Some(known) => task.what = known.clone(),
                 None => {
                     find(shared, task)?;
@@ -151,11 +153,13 @@ impl Erasing {
         if !self.tasks.iter().all(|task| task.is_out) {
             self.clear_log()?;
         }
+        self.clear_retained().map_err(Trouble::later)?;
         self.clear_checkpoints()?;
         redact(&self.rewriting, self.tasks.iter().map(|task| &task.what))?;
         let shared = &self.rewriting.shared;
         let mut left = begun(&shared.files.dir).map_err(Trouble::later)?;
-        left.retain(|other| !self.tasks.iter().any(|task| task.what.same(other)));
+        let done: BTreeSet<_> = self.tasks.iter().map(|task| task.what.key()).collect();
+        left.retain(|other| !done.contains(&other.key()));
         write(&shared.files.dir, &left).map_err(Trouble::later)?;
         shared.numbers.erasures.sub(self.tasks.len() as u64);
         self.tasks.clear();
@@ -172,6 +176,7 @@ impl Erasing {
         rewriting.shed()?;
         let parts = rewriting.parts()?;
         for (nth, part) in parts.iter().enumerate() {
+            rewriting.shared.numbers.erasure_parts.set((parts.len() - nth) as u64);
             let mut found = false;
             if !hashes.is_empty() {
                 rewriting.read(part, |_, bytes| {
@@ -187,10 +192,27 @@ impl Erasing {
                 rewriting.rewrite(part, |_, bytes| entry::erase(bytes, goes))?;
             }
         }
+        rewriting.shared.numbers.erasure_parts.set(0);
         if let Some(journal) = rewriting.journal.as_ref().filter(|_| !hashes.is_empty()) {
             journal.erase(&|bytes| entry::erase(bytes, goes), &mut pace)?;
         }
         Ok(())
+    }
+
+    /// Erases the payloads from the entries that have outlasted a trim. Those have no copies.
+    fn clear_retained(&self) -> io::Result<()> {
+        let history = &self.rewriting.shared.files.history;
+        let meant: BTreeSet<u64> = self.tasks.iter().map(|task| task.what.index).collect();
+        for indexes in
+            history.retained.list()?.iter().filter(|it| meant.range((*it).clone()).next().is_some())
+        {
+            let mut draft = Draft::default();
+            history.retained.each(indexes, |it| {
+                draft.push(it.first, it.requests, history.visible(it).as_deref().unwrap_or(&it.entry));
+            })?;
+            history.retained.write(indexes, draft)?;
+        }
+        history.retained.clear()
     }
 
     /// Erases the payloads from every checkpoint made after the requests.
@@ -198,14 +220,10 @@ impl Erasing {
         let dir = self.rewriting.shared.files.checkpoint_dir();
         for saved in checkpoints::list(&dir).map_err(Trouble::later)? {
             self.rewriting.goes_on()?;
-            let mut after = self.tasks.iter().map(|task| &task.what).filter(|what| saved.index >= what.index);
-            let first = after.next();
-            if first.is_some() {
-                checkpoints::edit(&dir, &saved, |fold| {
-                    let all = first.into_iter().chain(after);
-                    all.map(|what| fold.erase(Index(what.index), &what.ordinals)).sum::<u64>() > 0
-                })
-                .map_err(Trouble::later)?;
+            let before = self.tasks.iter().map(|task| &task.what).filter(|what| saved.index >= what.index);
+            let before: Vec<_> = before.map(|what| (Index(what.index), &what.ordinals[..])).collect();
+            if !before.is_empty() {
+                checkpoints::edit(&dir, &saved, |fold| fold.erase(before) > 0).map_err(Trouble::later)?;
             }
         }
         checkpoints::clear(&dir).map_err(Trouble::later)

@@ -15,10 +15,12 @@ use synod_core::parts::{Part, PartId};
 pub const PIECE: usize = 4 << 20;
 
 /// The folders of a space and the extensions of their files. Files derived from the log come before the log.
-const FOLDERS: [(&str, &str); 3] = [("checkpoints", ".checkpoint"), ("trail", ".trail"), ("log", ".segment")];
+const FOLDERS: [(&str, &str); 4] =
+    [("checkpoints", ".checkpoint"), ("retained", ".retained"), ("trail", ".trail"), ("log", ".segment")];
 
 /// Files that matter only to the running process, or to this machine as a member of a cluster.
-const OF_THE_MACHINE: [&str; 9] = [
+const OF_THE_MACHINE: [&str; 10] = [
+    "ballast",
     "lock",
     "start.lock",
     "node.json",
@@ -127,10 +129,14 @@ pub fn as_part<'p>(path: &'p str, file: &str) -> Option<(&'p str, Part)> {
     Some((space, Part { id, len: 0, index, ordinal: ordinal.parse().ok()? }))
 }
 
+/// Whether a path stays below the directory that it is joined to.
+pub fn is_plain(path: &str) -> bool {
+    Path::new(path).components().all(|part| matches!(part, Component::Normal(_)))
+}
+
 /// Reads a listed file from an offset on; `None` if the file was replaced.
 pub fn read(data: &Path, path: &str, file: &str, from: u64, max: u64) -> io::Result<Option<Vec<u8>>> {
-    let plain = Path::new(path).components().all(|part| matches!(part, Component::Normal(_)));
-    if !plain || !path.rsplit('/').next().is_some_and(lasts) {
+    if !is_plain(path) || !path.rsplit('/').next().is_some_and(lasts) {
         return Err(io::Error::new(ErrorKind::InvalidInput, format!("`{path}` does not belong to a copy")));
     }
     let path = data.join(path);

@@ -38,7 +38,18 @@ pub struct Kept {
     /// Its number in the copy.
     pub stored: u64,
     /// The run of the node in which it was last listed.
-    life: String,
+    pub(super) life: String,
+    /// In a bucket, instead of hash and number: the hash and the length of each of its objects.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub pieces: Vec<(String, u64)>,
+}
+
+impl Kept {
+    /// Whether a file has only been appended to since this copy.
+    pub(super) fn begins(&self, listed: &Listed, life: &str) -> bool {
+        let same = (&*self.life, &self.listed.file) == (life, &listed.file);
+        same && !life.is_empty() && listed.grows() && self.listed.data <= listed.data
+    }
 }
 
 /// The content of a copy.
@@ -65,7 +76,10 @@ impl Manifest {
     /// The manifest in `dir`; `None` if no copy was finished there.
     pub fn read(dir: &Path) -> io::Result<Option<Manifest>> {
         let path = dir.join(MANIFEST);
-        let Some(text) = found(fs::read_to_string(&path))? else { return Ok(None) };
+        found(fs::read(&path))?.map(|text| Manifest::parse(&text, &path)).transpose()
+    }
+
+    pub(super) fn parse(text: &[u8], path: &Path) -> io::Result<Manifest> {
         let wrong = |why: String| {
             io::Error::other(format!("{} is not a valid backup manifest: {why}", path.display()))
         };
@@ -73,7 +87,7 @@ impl Manifest {
         struct Form {
             format: u32,
         }
-        let form: Form = serde_json::from_str(&text).map_err(|error| wrong(error.to_string()))?;
+        let form: Form = serde_json::from_slice(text).map_err(|error| wrong(error.to_string()))?;
         if form.format > FORMAT {
             return Err(io::Error::other(format!(
                 "{} has format {}, this version reads up to {FORMAT}; use a newer synod",
@@ -81,7 +95,49 @@ impl Manifest {
                 form.format
             )));
         }
-        serde_json::from_str(&text).map(Some).map_err(|error| wrong(error.to_string()))
+        let manifest: Manifest = serde_json::from_slice(text).map_err(|error| wrong(error.to_string()))?;
+        match manifest.files.iter().find(|kept| !super::files::is_plain(&kept.listed.path)) {
+            Some(kept) => Err(wrong(format!("`{}` is outside of a data directory", kept.listed.path))),
+            None => Ok(manifest),
+        }
+    }
+
+    /// The manifest for the copies of a list. It keeps the known copies of parts that the node has lost.
+    pub(super) fn of(
+        list: &List,
+        from: &str,
+        mut files: Vec<Kept>,
+        known: &HashMap<String, Kept>,
+    ) -> Manifest {
+        let copies = files.len();
+        files.extend(list.lost.iter().filter_map(|part| known.get(&part.path)).cloned());
+        Manifest {
+            lacking: copies + list.lost.len() - files.len(),
+            format: FORMAT,
+            version: env!("CARGO_PKG_VERSION").to_owned(),
+            from: from.to_owned(),
+            taken: list.taken,
+            spaces: list.spaces.clone(),
+            files,
+        }
+    }
+
+    /// Why this list does not continue the existing copy, if so: replacing the copy would lose data.
+    pub fn objection(&self, list: &List) -> Option<String> {
+        self.spaces.iter().find_map(|kept| {
+            let SpaceAt { space, id, index, .. } = kept;
+            match list.spaces.iter().find(|now| now.space == *space) {
+                None => Some(format!("space `{space}` of the backup is missing on the node")),
+                Some(now) if now.id != *id => {
+                    Some(format!("space `{space}` of the backup and of the node have different IDs"))
+                }
+                Some(now) if now.index < *index => Some(format!(
+                    "space `{space}` is at index {index} in the backup, but only at {} on the node",
+                    now.index
+                )),
+                Some(_) => None,
+            }
+        })
     }
 
     /// Total size of the valid data of all files, in bytes.
@@ -141,24 +197,6 @@ impl Folder {
         })
     }
 
-    /// Why this list does not continue the existing copy, if so: replacing the copy would lose data.
-    pub fn objection(&self, list: &List) -> Option<String> {
-        self.manifest.iter().flat_map(|manifest| &manifest.spaces).find_map(|kept| {
-            let SpaceAt { space, id, index, .. } = kept;
-            match list.spaces.iter().find(|now| now.space == *space) {
-                None => Some(format!("space `{space}` of the backup is missing on the node")),
-                Some(now) if now.id != *id => {
-                    Some(format!("space `{space}` of the backup and of the node have different IDs"))
-                }
-                Some(now) if now.index < *index => Some(format!(
-                    "space `{space}` is at index {index} in the backup, but only at {} on the node",
-                    now.index
-                )),
-                Some(_) => None,
-            }
-        })
-    }
-
     /// Copies what is new. Returns the number of bytes copied, or `None` if files changed during the copy and must be listed again; the bytes already copied are kept for the next attempt.
     ///
     /// `progress` gets the number of bytes copied so far and the total.
@@ -181,18 +219,7 @@ impl Folder {
             self.known.insert(listed.path.clone(), kept.clone());
             files.push(kept);
         }
-        let copies = files.len();
-        files.extend(list.lost.iter().filter_map(|part| self.known.get(&part.path)).cloned());
-        let manifest = Manifest {
-            lacking: copies + list.lost.len() - files.len(),
-            format: FORMAT,
-            version: env!("CARGO_PKG_VERSION").to_owned(),
-            from: from.to_owned(),
-            taken: list.taken,
-            spaces: list.spaces.clone(),
-            files,
-        };
-        self.finish(manifest)?;
+        self.finish(Manifest::of(list, from, files, &self.known))?;
         Ok(Some(copied))
     }
 
@@ -214,10 +241,7 @@ impl Folder {
         {
             return Ok(Some(Kept { life: life.to_owned(), ..kept }));
         }
-        let grown = known.filter(|kept| {
-            let same = (&*kept.life, &kept.listed.file) == (life, &listed.file);
-            same && !life.is_empty() && listed.grows() && kept.listed.data <= listed.data
-        });
+        let grown = known.filter(|kept| kept.begins(listed, life));
         let resumed = grown.and_then(|kept| Some((kept.stored, self.hasher(&kept)?, kept.listed.data)));
         let (stored, mut hasher, mut at) = resumed.unwrap_or_else(|| (self.number(), Hasher::new(), 0));
         let path = self.stored(stored);
@@ -239,7 +263,7 @@ impl Folder {
         if listed.grows() {
             self.hashers.insert(stored, hasher);
         }
-        Ok(Some(Kept { listed: listed.clone(), blake3, stored, life: life.to_owned() }))
+        Ok(Some(Kept { listed: listed.clone(), blake3, stored, life: life.to_owned(), pieces: Vec::new() }))
     }
 
     /// Whether a stored file is as it was copied: the disk of a backup can be damaged, too.

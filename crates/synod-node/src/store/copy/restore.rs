@@ -45,14 +45,61 @@ pub fn restore(
     manifest: &Manifest,
     data: &Path,
     is_backup: bool,
-    mut progress: impl FnMut(u64),
+    progress: impl FnMut(u64),
 ) -> io::Result<Vec<String>> {
     let _held = lock(dir)?;
-    create_private_dir(data)?;
-    let _data = crate::store::home::lock(data).map_err(io::Error::other)?;
     if !is_backup {
         fs::remove_file(dir.join(MANIFEST))?;
+        return place_all(None, manifest, data, progress, |kept, _| move_file(dir, kept, data));
     }
+    let from = dir.canonicalize().unwrap_or_else(|_| dir.to_owned()).display().to_string();
+    place_all(Some(&from), manifest, data, progress, |kept, come| match !kept.blake3.is_empty() {
+        true => copy_file(dir, kept, data, come),
+        // The objects of a bucket were copied into this folder.
+        false => join_pieces(kept, data, come, |name| fs::read(dir.join(name))),
+    })
+}
+
+/// Makes a file from the objects of a bucket, and checks their hashes.
+pub(super) fn join_pieces(
+    kept: &Kept,
+    data: &Path,
+    come: &mut dyn FnMut(u64),
+    mut get: impl FnMut(&str) -> io::Result<Vec<u8>>,
+) -> io::Result<()> {
+    let (file, mut at) = (create(kept, data)?, 0);
+    for (hash, _) in &kept.pieces {
+        let bytes = get(&format!("files/{hash}"))?;
+        if *blake3::hash(&bytes).to_hex() != **hash {
+            return Err(io::Error::other(format!("files/{hash} does not match its hash")));
+        }
+        write_sparse(&file, &bytes, at)?;
+        at += bytes.len() as u64;
+        come(bytes.len() as u64);
+    }
+    if at == kept.listed.data {
+        pad(&file, kept)
+    } else {
+        Err(io::Error::other("its objects have another length"))
+    }
+}
+
+fn create(kept: &Kept, data: &Path) -> io::Result<File> {
+    let to = data.join(&kept.listed.path);
+    create_private_dir(to.parent().unwrap_or(data))?;
+    OpenOptions::new().create_new(true).write(true).mode(0o600).open(&to)
+}
+
+/// Places each file. `from` names a backup.
+pub(super) fn place_all(
+    from: Option<&str>,
+    manifest: &Manifest,
+    data: &Path,
+    mut progress: impl FnMut(u64),
+    mut place: impl FnMut(&Kept, &mut dyn FnMut(u64)) -> io::Result<()>,
+) -> io::Result<Vec<String>> {
+    create_private_dir(data)?;
+    let _data = crate::store::home::lock(data).map_err(io::Error::other)?;
     let mut wrong = Vec::new();
     let mut done = 0;
     // The token is written last, when everything else is complete: no node starts without it.
@@ -66,14 +113,13 @@ pub fn restore(
             done += bytes;
             progress(done);
         };
-        let placed = if is_backup { copy_file(dir, kept, data, come) } else { move_file(dir, kept, data) };
-        if let Err(why) = placed {
+        if let Err(why) = place(kept, come) {
             wrong.push(format!("{}: {why}", kept.listed.path));
         }
     }
     if wrong.is_empty() {
-        if is_backup {
-            note(dir, manifest, data)?;
+        if let Some(from) = from {
+            note(from, manifest, data)?;
         }
         flush(manifest, data)?;
     } else {
@@ -97,15 +143,12 @@ fn move_file(dir: &Path, kept: &Kept, data: &Path) -> io::Result<()> {
 }
 
 /// Copies one file and checks its hash.
-fn copy_file(dir: &Path, kept: &Kept, data: &Path, come: &mut impl FnMut(u64)) -> io::Result<()> {
-    let to = data.join(&kept.listed.path);
-    let folder = to.parent().unwrap_or(data);
-    create_private_dir(folder)?;
+fn copy_file(dir: &Path, kept: &Kept, data: &Path, come: &mut dyn FnMut(u64)) -> io::Result<()> {
     let mut from = File::open(path_of(dir, kept)).map_err(|error| match error.kind() {
         ErrorKind::NotFound => io::Error::other(format!("files/{} is missing", kept.stored)),
         _ => error,
     })?;
-    let file = OpenOptions::new().create_new(true).write(true).mode(0o600).open(&to)?;
+    let file = create(kept, data)?;
     let (mut hasher, mut at, mut bytes) = (blake3::Hasher::new(), 0, vec![0; PIECE]);
     while at < kept.listed.data {
         let most = (kept.listed.data - at).min(PIECE as u64) as usize;
@@ -121,11 +164,16 @@ fn copy_file(dir: &Path, kept: &Kept, data: &Path, come: &mut impl FnMut(u64)) -
     finish(&file, kept, &hasher)
 }
 
-/// Checks the hash of a file, writes the zeros with which a log reserves room after its data, and flushes it.
-fn finish(mut file: &File, kept: &Kept, hasher: &blake3::Hasher) -> io::Result<()> {
+/// Checks the hash of a file, and completes it.
+fn finish(file: &File, kept: &Kept, hasher: &blake3::Hasher) -> io::Result<()> {
     if *hasher.finalize().to_hex() != *kept.blake3 {
         return Err(io::Error::other(format!("files/{} does not match its hash", kept.stored)));
     }
+    pad(file, kept)
+}
+
+/// Writes the zeros with which a log reserves room after its data, and flushes the file.
+fn pad(mut file: &File, kept: &Kept) -> io::Result<()> {
     let Listed { bytes, data, .. } = kept.listed;
     // Zeros at the end of the data were left out as well.
     file.set_len(data)?;
@@ -135,11 +183,13 @@ fn finish(mut file: &File, kept: &Kept, hasher: &blake3::Hasher) -> io::Result<(
 }
 
 /// Records the restore in each space.
-fn note(dir: &Path, manifest: &Manifest, data: &Path) -> io::Result<()> {
-    let from = dir.canonicalize().unwrap_or_else(|_| dir.to_owned()).display().to_string();
+fn note(from: &str, manifest: &Manifest, data: &Path) -> io::Result<()> {
     for space in &manifest.spaces {
         let folder = data.join("spaces").join(&space.space);
-        add(&folder, Restored { index: space.index, taken: manifest.taken, at: now(), from: from.clone() })?;
+        add(
+            &folder,
+            Restored { index: space.index, taken: manifest.taken, at: now(), from: from.to_owned() },
+        )?;
         crate::store::damage::repairs::add(
             &folder,
             &format!("restored a backup that ends at index {}", space.index),

@@ -44,6 +44,7 @@ pub fn faults(space: &Path) -> io::Result<Vec<String>> {
     {
         faults.push(consistency::foreign(saved));
     }
+    faults.extend(crate::store::history::retained::Retained::new(space).faults()?);
     let journal = space.join("journal");
     if journal.is_dir() {
         faults.extend(look(&journal)?.damage.iter().map(in_journal));

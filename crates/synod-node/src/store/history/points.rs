@@ -4,7 +4,7 @@
 //!   DIR/history     "SYNODHI1" · points: u64 index · u64 position · u32 crc32c of both · u32 0
 //! ```
 //!
-//! The checkpointer appends to the file before each checkpoint becomes valid. The file is never truncated; if two records contradict each other, the later one is right.
+//! The checkpointer appends to the file before each checkpoint becomes valid. If two records contradict each other, the later one is right.
 //! The file is derived. Missing points are counted once, on demand, from the oldest entry up to the first point whose index is known.
 //! The oldest entry may be one that does not count: a repeat, or an entry from a fenced epoch. The epoch at that place is determined from the entries that follow.
 
@@ -32,6 +32,8 @@ const CHUNK: usize = 1 << 20;
 pub struct Points {
     known: Vec<(u64, u64)>,
     since: usize,
+    /// The newest entry. It becomes a point if a trim leaves no other.
+    newest: Option<(u64, u64)>,
 }
 
 impl Points {
@@ -42,6 +44,7 @@ impl Points {
             self.since = 0;
         }
         self.since += bytes;
+        self.newest = Some((first, position));
     }
 
     /// The last point at or before an index: (index, position).
@@ -60,6 +63,18 @@ impl Points {
     pub fn trim(&mut self, position: u64) {
         let useless = self.known.partition_point(|(_, at)| *at < position);
         self.known.drain(..useless);
+        if self.known.is_empty() {
+            self.known.extend(self.newest.filter(|(_, at)| *at >= position));
+        }
+    }
+
+    /// Keeps only as many points among these positions as so many bytes need.
+    pub fn thin(&mut self, positions: std::ops::Range<u64>, bytes: u64) {
+        let [first, end] =
+            [positions.start, positions.end].map(|it| self.known.partition_point(|(_, at)| *at < it));
+        let each = ((end - first) / (bytes as usize / EVERY + 1)).max(1);
+        let kept: Vec<_> = self.known[first..end].iter().copied().step_by(each).collect();
+        self.known.splice(first..end, kept);
     }
 
     /// The known points, for the file.
@@ -83,7 +98,7 @@ impl Points {
     pub fn load(path: &Path, (position, index): (u64, u64)) -> Points {
         let mut known = read(path).unwrap_or_default();
         known.retain(|(first, at)| *first <= index && *at <= position);
-        Points { known, since: EVERY }
+        Points { known, since: EVERY, newest: None }
     }
 }
 
@@ -168,6 +183,16 @@ pub fn append(path: &Path, points: &[(u64, u64)]) -> io::Result<()> {
     }
     file.write_all(&bytes)?;
     file.sync_data()
+}
+
+/// Replaces the file if it has more than twice as many points.
+pub fn shorten(path: &Path, points: &[(u64, u64)]) -> io::Result<()> {
+    if path.metadata()?.len() <= (2 * points.len() * RECORD + 4096) as u64 {
+        return Ok(());
+    }
+    let draft = path.with_extension("unfinished");
+    crate::support::files::found(std::fs::remove_file(&draft))?;
+    append(&draft, points).and_then(|()| std::fs::rename(draft, path))
 }
 
 /// The points in the file, ascending; invalid records are skipped.

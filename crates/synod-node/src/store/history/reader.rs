@@ -1,36 +1,20 @@
 //! Finds an entry in the log by index.
 
 use super::points::{self, Points};
+use super::retained::{Placed, Retained};
 use crate::store::logs::View;
 use crate::support::mutex::locked;
 use std::sync::Mutex;
 use synod_core::history::Succession;
-use synod_log::{Entry, Fault, Position, Read};
+use synod_log::{Fault, Position, Read};
 
 /// Bytes of the log read at once; `FIRST` for the first read, which may be the only one.
 const CHUNK: usize = 256 << 10;
 const FIRST: usize = super::points::EVERY;
 
-/// An entry with its indexes.
-pub struct Placed {
-    /// The index of its first request.
-    pub first: u64,
-    /// The number of its requests.
-    pub requests: u64,
-    /// Its bytes.
-    pub entry: Entry,
-}
-
-impl Placed {
-    /// Whether it contains the request with this index.
-    pub fn holds(&self, index: u64) -> bool {
-        index >= self.first && index - self.first < self.requests
-    }
-}
-
 /// Reads the log while its owner writes it. It keeps the last piece it read, so that reading on needs no search.
 pub struct Reader {
-    view: Box<dyn View>,
+    pub view: Box<dyn View>,
     piece: Vec<Placed>,
     /// The end of the piece: the next index and position.
     end: Option<(u64, u64, Succession)>,
@@ -54,6 +38,21 @@ impl Reader {
             at = self.look(index, points)?;
         }
         Ok(at.map(|at| &self.piece[at]))
+    }
+
+    /// The same, also for an entry that has outlasted a trim.
+    pub fn find_anywhere(
+        &mut self,
+        index: u64,
+        points: &Mutex<Points>,
+        retained: &Retained,
+    ) -> Result<Option<&Placed>, Fault> {
+        if self.find(index, points)?.is_none() {
+            let unreadable = |error| Fault::io("read", super::retained::FOLDER.as_ref(), error);
+            (self.piece, self.end) = (retained.around(index).map_err(unreadable)?, None);
+            self.read += FIRST as u64;
+        }
+        Ok(self.among(index).map(|at| &self.piece[at]))
     }
 
     /// Reads the piece that contains an index and returns the place of its entry in it.

@@ -4,19 +4,22 @@
 //! A copy is finished only if no payload was redacted since the files were listed; otherwise the changed files are copied again.
 //! With `--follow` it copies several times a second until it is stopped, and continues through restarts of the node.
 
+pub(super) mod store;
+
 use crate::cli::common::args::{Typed, flag, word};
 use crate::cli::common::exit::{Exit, Failure};
 use crate::cli::common::place::Place;
 use crate::cli::common::process;
-use crate::cli::show::{Progress, time};
+use crate::cli::show::time;
 use clap::{ArgMatches, Command};
 use serde_json::json;
 use std::path::{Path, PathBuf};
 use std::sync::mpsc;
 use std::time::{Duration, Instant};
+use store::{Store, of_bucket};
 use synod_client::{Error, Fault, Synod};
 use synod_node::node::StartError;
-use synod_node::node::copy::{Folder, List, Listed, Source, Stopped};
+use synod_node::node::copy::{Bucket, Folder, List, Listed, Source, Stopped};
 use tokio::runtime::Runtime;
 
 /// The pause between two rounds of `--follow`; with the copying, the delay stays below a second.
@@ -37,8 +40,8 @@ pub fn command() -> Command {
     Command::new("backup")
         .about("Back up all data of a node while it runs")
         .long_about("Back up all data of a node while it runs.\n\nThe backup contains every write that was acknowledged before it started. Unchanged files are not copied again. It contains the owner's token and every payload, so protect it like the data directory. `synod restore` creates a data directory from it.")
-        .arg(word("dir", "DIR", "Folder for the backup; created if it does not exist"))
-        .arg(flag("follow", "Keep the backup at most 1s behind the node, until Ctrl-C"))
+        .arg(word("dir", "DIR", "Folder for the backup, created if it does not exist; or s3://BUCKET/PREFIX"))
+        .arg(flag("follow", "Keep the backup at most 1s behind the node (in a bucket a few seconds), until Ctrl-C"))
         .arg(flag("replace", "Replace the backup even if it has newer data, or is of another node"))
 }
 
@@ -47,11 +50,16 @@ pub fn run(place: &Place, matches: &ArgMatches) -> Result<Exit, Failure> {
     let dir = PathBuf::from(matches.text("dir"));
     let (follows, replaces) = (matches.is("follow"), matches.is("replace"));
     let data = place.options.url.is_none().then(|| place.options.data_dir());
-    if let Some(data) = &data {
-        apart(data, &dir)?;
-    }
-    let folder = Folder::open(&dir).map_err(|error| Failure::refused(super::in_folder(&dir, &error)))?;
-    let mut backup = Backup { place, dir, folder, replaces, copied: 0, unconfirmed: Vec::new() };
+    let store = match super::s3::named(matches.text("dir"))? {
+        Some(objects) => Store::Bucket(Bucket::open(objects).map_err(|error| of_bucket(&error))?),
+        None => {
+            data.iter().try_for_each(|data| apart(data, &dir))?;
+            Store::Folder(
+                Folder::open(&dir).map_err(|error| Failure::refused(super::in_folder(&dir, &error)))?,
+            )
+        }
+    };
+    let mut backup = Backup { place, dir, store, replaces, copied: 0, unconfirmed: Vec::new() };
     // With --follow the directory is never locked, so that the node can start again.
     let still =
         data.filter(|data| !follows && data.join("spaces").is_dir()).map(|data| (Stopped::open(&data), data));
@@ -157,7 +165,7 @@ impl Source for Remote {
 struct Backup<'p> {
     place: &'p Place,
     dir: PathBuf,
-    folder: Folder,
+    store: Store,
     replaces: bool,
     /// Bytes copied so far.
     copied: u64,
@@ -200,13 +208,15 @@ impl Backup<'_> {
         list: &List,
         from: &str,
     ) -> Result<bool, Failure> {
-        if let Some(objection) = self.folder.objection(list).filter(|_| !self.replaces) {
+        if let Some(objection) =
+            self.store.manifest().and_then(|it| it.objection(list)).filter(|_| !self.replaces)
+        {
             return Err(Failure::refused(format!(
                 "{objection}; nothing was copied; choose another folder, or discard the backup in {} with --replace",
                 self.dir.display()
             )));
         }
-        let copied = self.folder.fetch(source, list, from, Progress::bytes("copied"))?;
+        let copied = self.store.fetch(source, list, from)?;
         self.copied += copied.unwrap_or(0);
         self.replaces &= copied.is_none();
         if copied.is_some() && list.unconfirmed != self.unconfirmed {
@@ -242,7 +252,7 @@ impl Backup<'_> {
                 }
                 Err(failure) => return Err(failure),
             }
-            match stopped.recv_timeout(LOOK) {
+            match stopped.recv_timeout(if matches!(self.store, Store::Folder(_)) { LOOK } else { 4 * LOOK }) {
                 Err(mpsc::RecvTimeoutError::Timeout) => {}
                 _ => break,
             }
@@ -271,7 +281,7 @@ impl Backup<'_> {
 
     /// Prints what the backup contains.
     fn tell(&self) -> Result<Exit, Failure> {
-        let Some(manifest) = &self.folder.manifest else { return Ok(Exit::Done) };
+        let Some(manifest) = self.store.manifest() else { return Ok(Exit::Done) };
         let spaces: Vec<String> =
             manifest.spaces.iter().map(|at| format!("{} up to index {}", at.space, at.index)).collect();
         let text = format!(

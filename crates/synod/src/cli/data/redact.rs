@@ -1,7 +1,7 @@
 //! `synod redact`: permanently erases payloads. It shows them first, and waits until they are gone from the disk.
 //!
 //! ```text
-//!   --mail, --task, --containing … ──▶ the log, read directly ──▶ matching payloads ──▶ confirm ──▶ space.redact for each request
+//!   --mail, --task, --containing … ──▶ the files, read directly ──▶ matching payloads ──▶ confirm ──▶ space.redact for each request
 //!                                                                                                    │
 //!                                        "erased" ◀── the node has rewritten log and checkpoints ◀──┘
 //! ```
@@ -14,12 +14,14 @@
 //! It also names the places in which the text stays ([`stays`]).
 //! With `-` the text is read from standard input, so that it does not enter the shell's history.
 
+mod members;
 mod parts;
+mod runs;
+mod search;
+mod state;
 mod stays;
 mod which;
 
-use super::log::replay::Replay;
-use super::log::request::LoggedRequest;
 use crate::cli::common::args::{Typed, flag, option};
 use crate::cli::common::exit::{Exit, Failure};
 use crate::cli::common::json::typed;
@@ -28,22 +30,23 @@ use crate::cli::operate::reports::{self, Ready};
 use crate::cli::show;
 use crate::cli::watch::status;
 use clap::{ArgMatches, Command};
+use search::{Findings, Found, Head, look};
 use serde_json::{Value, json};
 use stays::Stays;
-use std::collections::BTreeSet;
 use std::io::{BufRead, IsTerminal};
 use std::path::Path;
 use std::time::Duration;
 use synod_client::verbs::Stamped;
 use synod_client::verbs::space::RedactReply;
-use synod_core::entry::Payload;
-use synod_core::history::Recorded;
-use synod_core::ids::Index;
-use synod_core::parts::Part;
 use which::Which;
 
-/// How much of a payload is printed, in characters.
-const SHOWN: usize = 60;
+/// How many lines and tasks of runs are printed.
+const PREVIEWED: usize = 20;
+/// Up to so many requests get a redaction each, which tells how many payloads of each state has held.
+const SINGLY_MAX: usize = 10;
+/// The most ordinals for one request, and about the most in one redaction, where a request counts as ten.
+const ORDINALS_MAX: usize = 1_000;
+const BATCH_PAYLOADS: usize = 200_000;
 /// How often to check whether the node has finished.
 const LOOK: Duration = Duration::from_millis(50);
 
@@ -58,53 +61,27 @@ pub fn command() -> Command {
         )
 }
 
-/// A request with payloads to erase.
-#[derive(Default)]
-struct Found {
-    index: u64,
-    ordinals: Vec<u32>,
-    /// For people: the request, and the beginning of each payload.
-    lines: Vec<String>,
-    /// Those of the payloads that are parts of artefacts in files.
-    outside: Vec<Part>,
-}
-
-impl Found {
-    /// Takes a part in a file off the list.
-    fn leave_out(&mut self, part: &Part) {
-        self.ordinals.retain(|ordinal| *ordinal != part.ordinal);
-        self.outside.retain(|other| other != part);
-        self.lines.retain(|line| !line.starts_with(&format!("  payload {},", part.ordinal)));
-    }
-}
-
 /// Shows the payloads, asks, erases them, and waits.
 pub async fn run(place: &Place, matches: &ArgMatches) -> Result<Exit, Failure> {
     let which = Which::of(matches)?;
     let mut stays = None;
-    let found = match (super::log::dir(place, None), &which) {
-        (_, Which::Blob(blob)) => parts::of_blob(place, blob).await?,
-        (Ok(dir), Which::Containing(text)) => {
-            let found = look(&dir, &which, Some(stays.insert(Stays::new(&dir, text))))?;
-            parts::containing(place, found, text).await?
-        }
-        (Ok(dir), which) => look(&dir, which, None)?,
-        // Without the log the payloads cannot be shown, but the node can still erase them.
-        (Err(_), Which::Index(index, ordinals)) => {
-            vec![Found { index: *index, ordinals: ordinals.clone(), ..Found::default() }]
-        }
-        (Err(failure), _) => return Err(failure),
-    };
+    let findings = find(place, &which, &mut stays).await?;
+    let (found, mut unreached) = (&findings.requests, unreached(&which, &findings));
     if found.is_empty() {
         if let Some(report) = stays.map(Stays::report).transpose()?.filter(|report| !report.is_empty()) {
             return Err(report.failure(place));
         }
+        unreached
+            .iter()
+            .filter(|_| !place.json && findings.unexplained.is_some())
+            .for_each(|what| eprintln!("not erased: {what}"));
         return Err(Failure::nothing(format!("{}; list requests with: synod log show", which.none())));
     }
     let yes = matches.is("yes");
     if !place.json || !yes {
-        found.iter().flat_map(|found| &found.lines).for_each(|line| eprintln!("{line}"));
+        preview(&findings);
     }
+    unreached.iter().filter(|_| !yes).for_each(|what| eprintln!("not erased: {what}"));
     let reason = matches.text("reason");
     if let Some(stays) = stays.as_ref().filter(|_| !yes) {
         stays.warnings(reason).iter().for_each(|line| eprintln!("{line}"));
@@ -112,24 +89,23 @@ pub async fn run(place: &Place, matches: &ArgMatches) -> Result<Exit, Failure> {
     if !yes && !agreed(found.len())? {
         return Err(Failure::refused("nothing was erased"));
     }
-    let space = place.space()?;
-    let (mut erased, mut last) = (Vec::new(), 0);
-    for Found { index, ordinals, .. } in &found {
-        let asked = json!({"index": index, "ordinals": ordinals, "reason": reason});
-        let reply = space.call("space", "redact", &asked).await?;
-        let Stamped { index: redaction, reply: RedactReply { held }, .. } = typed(reply)?;
-        last = redaction;
-        stays.iter_mut().for_each(|stays| stays.redacted(last, reason));
-        erased.push(json!({"index": index, "ordinals": ordinals, "held": held}));
-    }
+    let (erased, last) = erase(place, found, reason, stays.as_mut()).await?;
     wait(place, last).await?;
+    let (members, absent) = members::wait(place, last).await?;
+    let nodes = if members > 1 { format!("{members} members") } else { "this node".to_owned() };
+    unreached
+        .extend(absent.iter().map(|member| format!("the files of the member at {member}, until it is back")));
     let text = format!(
-        "erased the payloads of {} from state, log and checkpoints of this node; copies and backups are not changed",
+        "erased the payloads of {} from state, log and checkpoints of {nodes}; copies and backups are not changed",
         show::counted(erased.len(), "request")
     );
     let shared =
         if matches.word("blob").is_some() { "; parts that other blobs contain stay there" } else { "" };
     let (mut json, mut text) = (json!({"space": place.space, "erased": erased}), text + shared);
+    if !unreached.is_empty() {
+        (json["tasks"], json["not_erased"]) = (json!(findings.tasks), json!(unreached));
+    }
+    text.extend(unreached.iter().map(|what| format!("\nnot erased: {what}")));
     if let Some(report) = stays.map(Stays::report).transpose()? {
         report.add_to(&mut json);
         text.extend(report.lines().iter().map(|line| format!("\n{line}")));
@@ -137,57 +113,133 @@ pub async fn run(place: &Place, matches: &ArgMatches) -> Result<Exit, Failure> {
     place.say(json, text)
 }
 
-/// Reads the log and finds the matching payloads, and the other places of a text.
-fn look(dir: &Path, which: &Which, mut stays: Option<&mut Stays>) -> Result<Vec<Found>, Failure> {
-    let (mut found, has_files) = (Vec::new(), super::log::has_parts(dir));
-    let fold = Replay::open(dir)?.each(|entry, request, fold| {
-        stays.iter_mut().for_each(|stays| stays.search(entry, request, fold));
-        for (nth, request) in request.iter().enumerate().filter(|(nth, _)| entry.payloads_of(*nth) > 0) {
-            let recorded = Recorded::of(entry, nth);
-            found.extend(recorded.and_then(|recorded| of(&recorded, request, which, has_files)));
+async fn find(place: &Place, which: &Which, stays: &mut Option<Stays>) -> Result<Findings, Failure> {
+    let only = |requests| Findings { requests, ..Findings::default() };
+    let mut findings = match (super::log::dir(place, None), which) {
+        (_, Which::Blob(blob)) => only(parts::of_blob(place, blob).await?),
+        (Ok(dir), Which::Containing(text)) => {
+            let found = search(place, &dir, which, stays).await?;
+            only(parts::containing(place, found.requests, text).await?)
         }
-    })?;
-    // The files of other parts are erased already.
-    let needed: BTreeSet<_> =
-        fold.machines.blob.needed().iter().map(|part| (part.index, part.ordinal)).collect();
-    for one in &mut found {
-        for part in one.outside.clone().iter().filter(|part| !needed.contains(&(part.index, part.ordinal))) {
-            one.leave_out(part);
+        (Ok(dir), which) => search(place, &dir, which, stays).await?,
+        // Without the log the payloads cannot be shown, but the node can still erase them.
+        (Err(_), Which::Index(index, ordinals)) => {
+            only(vec![Found { index: *index, ordinals: ordinals.clone(), ..Found::default() }])
         }
+        (Err(failure), _) => return Err(failure),
+    };
+    for (blob, is_erased) in findings.blobs.iter_mut().filter(|(_, is_own)| **is_own) {
+        // One that is deleted already is named.
+        let parts = parts::of_blob(place, blob).await;
+        *is_erased = parts.is_ok();
+        findings.requests.extend(parts.into_iter().flatten());
     }
-    found.retain(|one| !one.ordinals.is_empty());
-    Ok(found)
+    Ok(findings)
 }
 
-/// The matching payloads of one request.
-fn of(recorded: &Recorded<'_>, request: &LoggedRequest, which: &Which, has_files: bool) -> Option<Found> {
-    let index = request.index;
-    // The first request holds the secret for salts, which is never shown.
-    let ordinals = if index == 1 { Vec::new() } else { which.ordinals(index, recorded, request) };
-    let mut found = Found { index, ..Found::default() };
-    let is_outside =
-        |part: &Payload<'_>| has_files && part.bytes.is_none() && ordinals.contains(&part.ordinal);
-    for (Payload { ordinal, len, .. }, id) in recorded.parts().filter(|(part, _)| is_outside(part)) {
-        found
-            .lines
-            .push(format!("  payload {ordinal}, {len} bytes: the part of a blob at offset {}", id.offset));
-        found.ordinals.push(ordinal);
-        found.outside.push(Part { id, len, index: Index(index), ordinal });
+/// Searches files that are those of the node. Indexes from any others would erase the wrong payloads.
+async fn search(
+    place: &Place,
+    dir: &Path,
+    which: &Which,
+    stays: &mut Option<Stays>,
+) -> Result<Findings, Failure> {
+    let head: Head = typed(place.space()?.call("space", "show", &json!({})).await?)?;
+    // A member of a cluster may answer before its log has the newest entries.
+    for pause in [5 * LOOK, 40 * LOOK, Duration::ZERO] {
+        if let Which::Containing(text) = which {
+            *stays = Some(Stays::new(dir, text));
+        }
+        match look(dir, &head, which, stays.as_mut())? {
+            Some(findings) => return Ok(findings),
+            None => tokio::time::sleep(pause).await,
+        }
     }
-    for ordinal in ordinals {
-        let Some(bytes) = recorded.payload(ordinal).and_then(|payload| payload.bytes) else { continue };
-        let begins: String = String::from_utf8_lossy(bytes).chars().take(SHOWN).collect();
-        let more = if bytes.len() > begins.len() { " …" } else { "" };
-        let begins = show::harmless(&begins);
-        found.lines.push(format!("  payload {ordinal}, {} bytes: {begins}{more}", bytes.len()));
-        found.ordinals.push(ordinal);
+    Err(Failure::refused(format!(
+        "nothing was erased: {} is not the log of the node's space `{}`; run this on the node's machine, with its --data and --space",
+        dir.display(),
+        place.space
+    )))
+}
+
+fn preview(Findings { requests, tasks, .. }: &Findings) {
+    // A run has hundreds of payloads.
+    let most = if tasks.is_empty() { usize::MAX } else { PREVIEWED };
+    requests.iter().flat_map(|found| &found.lines).take(most).for_each(|line| eprintln!("{line}"));
+    if !tasks.is_empty() {
+        let payloads =
+            show::counted(requests.iter().map(|found| found.ordinals.len()).sum::<usize>(), "payload");
+        eprintln!("in all {payloads} of {}: {}", show::counted(tasks.len(), "task"), named(tasks));
     }
-    (!found.ordinals.is_empty()).then_some(())?;
-    let names: Vec<String> = recorded.commands().iter().map(|command| command.spec().name()).collect();
-    let (agent, names) = (show::harmless(recorded.envelope.agent), names.join(", "));
-    let when = show::time::rfc3339(recorded.time.0);
-    found.lines.insert(0, format!("index {index}: {names} by `{agent}` at {when}"));
-    Some(found)
+}
+
+fn named(all: impl IntoIterator<Item = impl ToString>) -> String {
+    show::some(&all.into_iter().map(|one| one.to_string()).collect::<Vec<_>>(), PREVIEWED, ", ")
+}
+
+/// What stays of the selected things.
+fn unreached(which: &Which, findings: &Findings) -> Vec<String> {
+    let mut all = Vec::new();
+    if let Which::Label(label) = which {
+        all.push(format!("the label `{}` itself", show::harmless(label)));
+    }
+    if !findings.tasks.is_empty() {
+        all.push(
+            "names of steps, keys, the words of questions and the reasons of failures, which are no payloads"
+                .into(),
+        );
+        all.push("what the tasks have written elsewhere, such as in values, topics or other tasks; find it with --containing".into());
+    }
+    if !findings.unfinished.is_empty() {
+        all.push(format!(
+            "what these unfinished tasks write later: {}; cancel them, and erase again",
+            named(&findings.unfinished)
+        ));
+    }
+    if !findings.parents.is_empty() {
+        all.push(format!(
+            "their unfinished parents, which fail when they read an erased result: {}",
+            named(&findings.parents)
+        ));
+    }
+    let blobs: Vec<_> =
+        findings.blobs.iter().filter(|(_, is_erased)| !**is_erased).map(|(name, _)| name).collect();
+    if !blobs.is_empty() {
+        all.push(format!("the blobs that they mention: {}; erase those with --blob", named(blobs)));
+    }
+    all.extend(findings.unexplained.map(|index| format!(
+        "what was deleted before index {index}, as far as it is not trimmed yet; find it with --containing"
+    )));
+    all
+}
+
+/// Sends the redactions, and returns them with the index of the last. Many go into one, so that files are rewritten once.
+async fn erase(
+    place: &Place,
+    found: &[Found],
+    reason: &str,
+    mut stays: Option<&mut Stays>,
+) -> Result<(Vec<Value>, u64), Failure> {
+    let (space, mut last) = (place.space()?, 0);
+    let of = |found: &Found| {
+        let lists = found.ordinals.chunks(ORDINALS_MAX).chain(found.ordinals.is_empty().then_some(&[][..]));
+        lists.map(|ordinals| json!({"index": found.index, "ordinals": ordinals})).collect::<Vec<_>>()
+    };
+    let mut erased: Vec<Value> = found.iter().flat_map(of).collect();
+    let each = erased.len() * BATCH_PAYLOADS / found.iter().map(|it| it.ordinals.len() + 10).sum::<usize>();
+    for batch in erased.chunks_mut(if found.len() > SINGLY_MAX { each } else { 1 }) {
+        let mut asked = batch[0].clone();
+        asked["reason"] = reason.into();
+        if batch.len() > 1 {
+            asked["more"] = batch[1..].into();
+        }
+        let Stamped { index, reply: RedactReply { mut held }, .. } =
+            typed(space.call("space", "redact", &asked).await?)?;
+        last = index;
+        stays.iter_mut().for_each(|stays| stays.redacted(last, reason));
+        batch.iter_mut().for_each(|one| one["held"] = std::mem::take(&mut held).into());
+    }
+    Ok((erased, last))
 }
 
 /// Asks for confirmation.
@@ -206,14 +258,19 @@ fn agreed(requests: usize) -> Result<bool, Failure> {
 
 /// Waits until the node has reached an index and rewritten its files.
 async fn wait(place: &Place, index: u64) -> Result<(), Failure> {
-    let synod = place.synod()?;
+    let (synod, mut progress) = (place.synod()?, show::Progress::default());
     loop {
         let numbers = status::numbers(&synod, &place.space).await;
         // A member of a cluster may pass on the leader's reply before it has the entry.
         let is_behind = numbers.get("index").and_then(Value::as_u64).is_some_and(|own| own < index);
         match numbers.get("erasures_under_way").and_then(Value::as_u64) {
             Some(0) if !is_behind => return Ok(()),
-            Some(_) => {}
+            Some(_) => progress.tell(|| {
+                format!(
+                    "erasing; segments left: {}",
+                    numbers.get("erasure_parts_left").and_then(Value::as_u64).unwrap_or(0)
+                )
+            }),
             None => {
                 return Err(Failure::fault(
                     "erased from state, but the node does not report whether from disk; check with: synod status",

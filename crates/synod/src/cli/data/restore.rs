@@ -11,7 +11,7 @@ use clap::{ArgMatches, Command};
 use serde_json::json;
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
-use synod_node::node::copy::{Manifest, hold, now, restore};
+use synod_node::node::copy::{Bucket, Manifest, hold, now, restore};
 
 /// Most damaged files that are named.
 const NAMED: usize = 10;
@@ -21,27 +21,35 @@ pub fn command() -> Command {
     Command::new("restore")
         .about("Create a data directory from a backup, at --data")
         .long_about("Create a data directory from a backup, at --data.\n\nEvery file is compared with its hash. Never run the restored node next to the original one: both would assign the same numbers. Changes made after the backup are lost; a request with a number from that time is refused.")
-        .arg(word("dir", "DIR", "Folder that `synod backup` wrote"))
+        .arg(word("dir", "DIR", "Folder or s3://BUCKET/PREFIX that `synod backup` wrote"))
         .arg(flag("replace", "If the data directory exists, rename it first"))
 }
 
 /// Checks the backup and restores it.
 pub fn run(place: &Place, matches: &ArgMatches) -> Result<Exit, Failure> {
     let (dir, data) = (Path::new(matches.text("dir")), place.options.data_dir());
-    let manifest = Manifest::read(dir).map_err(|error| Failure::wrong(super::in_folder(dir, &error)))?;
-    let manifest = manifest.ok_or_else(|| {
+    let bucket = super::s3::named(matches.text("dir"))?.map(Bucket::read).transpose();
+    let mut bucket = bucket.map_err(|error| super::backup::store::of_bucket(&error))?;
+    let manifest = match &mut bucket {
+        Some(bucket) => bucket.manifest.take(),
+        None => Manifest::read(dir).map_err(|error| Failure::wrong(super::in_folder(dir, &error)))?,
+    };
+    let mut manifest = manifest.ok_or_else(|| {
         let dir = dir.display();
         Failure::nothing(format!("no complete backup in {dir}; name the folder that `synod backup` wrote"))
     })?;
     let aside = make_room(&data, matches.is("replace"))?;
     let (all, mut progress) = (manifest.bytes(), show::Progress::bytes("restored"));
-    let wrong = restore(dir, &manifest, &data, true, |done| progress(done, all));
+    let wrong = match &mut bucket {
+        Some(bucket) => bucket.restore(&mut manifest, &data, |done| progress(done, all)),
+        None => restore(dir, &manifest, &data, true, |done| progress(done, all)),
+    };
+    if let Some(aside) = aside.as_ref().filter(|_| !wrong.as_ref().is_ok_and(Vec::is_empty)) {
+        std::fs::rename(aside, &data)?;
+    }
     let wrong =
         wrong.map_err(|error| Failure::fault(format!("cannot restore into {}: {error}", data.display())))?;
     if !wrong.is_empty() {
-        if let Some(aside) = &aside {
-            std::fs::rename(aside, &data)?;
-        }
         let named = show::some(&wrong, NAMED, "; ");
         return Err(Failure::wrong(format!(
             "the backup is damaged and nothing was restored: {named}; use another backup"

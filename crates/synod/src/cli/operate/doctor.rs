@@ -288,8 +288,10 @@ async fn node(place: &Place) -> Vec<Line> {
     let mut until = None;
     lines.push(match synod.get("/readyz").await {
         Ok(text) => {
-            let Ready { degraded, certified_until } = serde_json::from_str(&text).unwrap_or_default();
+            let Ready { mut degraded, warnings, certified_until } =
+                serde_json::from_str(&text).unwrap_or_default();
             until = certified_until;
+            degraded.extend(warnings);
             if degraded.is_empty() {
                 ok("ready", "accepts requests")
             } else {

@@ -18,6 +18,8 @@ pub fn read<'j, T: Deserialize<'j>>(report: &'j Value) -> Result<T, Fault> {
 pub struct Ready {
     /// The problems that need an operator.
     pub degraded: Vec<String>,
+    /// Shortages that are near.
+    pub warnings: Vec<String>,
     /// When the certificate expires, in milliseconds since 1970.
     pub certified_until: Option<u64>,
 }

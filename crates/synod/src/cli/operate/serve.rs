@@ -220,9 +220,10 @@ fn tune_allocator(asked: Option<u64>, is_member: bool) {
         // An arena for each thread, and large blocks that are kept, take half as much memory again.
         true => &[("MALLOC_ARENA_MAX", "1"), ("MALLOC_MMAP_THRESHOLD_", "262144")],
         // A journal holds up to 64 MiB while a member is away. Each arena would keep that much, one after the other.
+        // The larger `tcache_count` below gains a member about 4 %, and lets each of its many threads hoard blocks.
         false if is_member => &[(
             "GLIBC_TUNABLES",
-            "glibc.malloc.tcache_count=512:glibc.malloc.arena_max=4:glibc.malloc.mmap_threshold=262144:glibc.malloc.trim_threshold=4194304",
+            "glibc.malloc.arena_max=4:glibc.malloc.mmap_threshold=262144:glibc.malloc.trim_threshold=4194304",
         )],
         // All requests of an entry are freed together; by default, only 7 blocks of a size are kept for the next ones.
         false => &[("GLIBC_TUNABLES", "glibc.malloc.tcache_count=512")],

@@ -244,6 +244,11 @@ async fn one(
 ) -> Result<(), Failure> {
     let (since, what) = (Instant::now(), piece.kind.word);
     let (number, attempt) = (piece.number, piece.attempt);
+    if piece.grant["body_redacted"] == true {
+        let said = piece.keep(agent)?.fail("its body was redacted; send the work again".into(), true).await;
+        report(plan, (what, number), attempt, since.elapsed(), "failed", &said);
+        return Ok(());
+    }
     // `synod step` creates this folder. Others cannot guess its name.
     let steps =
         std::env::temp_dir().join(format!("synod-steps-{:x}", RandomState::new().hash_one(piece.fence)));

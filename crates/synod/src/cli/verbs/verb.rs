@@ -63,8 +63,10 @@ pub async fn send_body(
         true => synod_client::verbs::Verb::json(&Steps { all: true, ..pages::parse(&body)? }).to_string(),
         false => body,
     };
+    let unchanged = (spec.name() == "space.set" && !place.json).then(|| unchanged_by(&body)).flatten();
     let text = call.at(at.as_deref()).body(body).send().await?;
     let exit = answer(place, spec, &text)?;
+    unchanged.into_iter().for_each(crate::cli::show::note);
     if spec.name() == "queue.show" && !place.json {
         show_steps(&space, &pages::parse(&text)?, at.as_deref()).await?;
     }
@@ -209,4 +211,15 @@ pub fn answer(place: &Place, spec: &Spec, text: &str) -> Result<Exit, Failure> {
     }
     let is_denied = spec.name() == "fleet.reserve" && reply["hold"].is_null();
     Ok(if nothing.is_some() || is_denied { Exit::Nothing } else { Exit::Done })
+}
+
+/// What a setting leaves as it is, because it is only the default of a limit that each thing has.
+fn unchanged_by(set: &str) -> Option<&'static str> {
+    match serde_json::from_str::<Value>(set).ok()?["name"].as_str()? {
+        "topic_max_age_ms" | "topic_max_bytes" | "topic_max_count" => {
+            Some("existing topics keep their limits; change those with: synod topic configure")
+        }
+        "blob_keep_ms" => Some("existing blobs keep their time; remove those with: synod blob delete"),
+        _ => None,
+    }
 }

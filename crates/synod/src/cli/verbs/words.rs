@@ -108,6 +108,17 @@ fn list(field: &Field, of: &Kind, words: &[&String]) -> Result<String, Failure> 
     Ok(format!("[{}]", items.join(",")))
 }
 
+/// Reads a number. A timestamp is one of milliseconds on the wire, and may be given as RFC 3339 here, or as `1d` for a day ago.
+pub fn whole(name: &str, word: &str) -> Result<u64, Failure> {
+    let is_bound = matches!(name, "since" | "until");
+    let ago = || Some(time::now().saturating_sub(crate::cli::common::args::span(word).filter(|_| is_bound)?));
+    word.parse().ok().or_else(|| time::read(word)).or_else(ago).ok_or_else(|| {
+        let is_time = word.contains([':', '-']) || is_bound;
+        let moment = if is_time { ", or for a time 2026-01-31T10:00:00Z" } else { "" };
+        Failure::usage(format!("`{name}` takes a whole number from 0{moment}, not `{word}`"))
+    })
+}
+
 fn value(field: &Field, kind: Kind, word: &str) -> Result<String, Failure> {
     let name = grammar::spelling(field.name);
     match kind {
@@ -127,21 +138,20 @@ fn value(field: &Field, kind: Kind, word: &str) -> Result<String, Failure> {
         Kind::Number if field.name.ends_with("_ms") => {
             milliseconds(field.name, word).map(|ms| ms.to_string())
         }
-        // A timestamp is a number of milliseconds on the wire, and may be given as RFC 3339 here.
-        Kind::Number => match word.parse::<u64>().ok().or_else(|| time::read(word)) {
-            Some(number) => Ok(number.to_string()),
-            None => {
-                let moment =
-                    if word.contains([':', '-']) { ", or for a time 2026-01-31T10:00:00Z" } else { "" };
-                Err(Failure::usage(format!("`{name}` takes a whole number from 0{moment}, not `{word}`")))
-            }
-        },
+        Kind::Number => whole(&name, word).map(|number| number.to_string()),
         Kind::Integer => match word.parse::<i64>() {
             Ok(number) => Ok(number.to_string()),
             Err(_) => Err(Failure::usage(format!("`{name}` takes a whole number, not `{word}`"))),
         },
         Kind::Text | Kind::Bytes | Kind::Array(_) | Kind::Choice(_) => Ok(quoted(word)),
         Kind::Record(_) if field.is_budget() && word.starts_with('$') => Ok(quoted(word)),
+        Kind::Record(_)
+            if field.is_budget() && !word.starts_with(['{', '@', '-']) && word.parse::<f64>().is_err() =>
+        {
+            Err(Failure::usage(format!(
+                "`{name}` takes dollars such as 1.50, or JSON such as '{{\"tokens\":50000}}', not `{word}`"
+            )))
+        }
         Kind::Bool => Ok((word == "true").to_string()),
         _ => json(field, source(word)?.as_deref().unwrap_or(word)),
     }

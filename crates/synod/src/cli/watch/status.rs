@@ -30,6 +30,7 @@ const REFUSED: &str = "redis_refused_total";
 struct Health {
     ready: bool,
     degraded: Vec<String>,
+    warnings: Vec<String>,
 }
 
 /// Defines the command.
@@ -78,8 +79,10 @@ pub async fn run(place: &Place, matches: &ArgMatches) -> Result<Exit, Failure> {
     let health = Health::deserialize(&ready).unwrap_or_default();
     let word = if health.ready { paint.green("ready") } else { paint.red("not ready") };
     let mut out = format!("{} at {}{pid}: {word}\n", paint.bold("node"), target.base);
-    for reason in &health.degraded {
-        out.push_str(&format!("  {} {}\n", paint.yellow("degraded:"), show::brief_text(reason, 200)));
+    for (kind, reasons) in [("degraded:", &health.degraded), ("warning:", &health.warnings)] {
+        out.extend(
+            reasons.iter().map(|why| format!("  {} {}\n", paint.yellow(kind), show::brief_text(why, 300))),
+        );
     }
     if let Some(refused) = numbers.get(REFUSED).and_then(Value::as_object) {
         let all: Vec<String> = refused.iter().map(|(name, count)| format!("{name} ({count})")).collect();
@@ -102,6 +105,9 @@ pub async fn run(place: &Place, matches: &ArgMatches) -> Result<Exit, Failure> {
     }
     if !fleet.queues.is_empty() {
         out.push_str(&format!("\n{}", of_queues(&fleet.queues, paint)));
+        if let Some(why) = deleted_early(&space, &fleet).await.filter(|_| at.is_none()) {
+            out.push_str(&format!("{} {why}\n", paint.yellow("warning:")));
+        }
     }
     out.push_str(&fleet.limits_text(paint));
     out.push_str(&fleet.decisions.text(fleet.now, paint));
@@ -112,6 +118,23 @@ pub async fn run(place: &Place, matches: &ArgMatches) -> Result<Exit, Failure> {
         out.push_str(&format!("\n{}", fleet::board(&rows, fleet.now, table::columns(), paint).text()));
     }
     place.say("", out)
+}
+
+/// Names a queue whose ended tasks go by their number, before their time is up.
+async fn deleted_early(space: &synod_client::Space, fleet: &Fleet) -> Option<String> {
+    let settings = space.send(&space::Settings {}).await.ok()?.settings;
+    let setting = |name| Some(settings.iter().find(|row| row.name == name)?.value);
+    let (most, keep_ms) = (setting("task_keep_max")?, setting("task_keep_ms")?);
+    for one in fleet.queues.iter().filter(|it| it.counts.done > most) {
+        let old = json!({"queue": one.queue, "state": "done", "limit": 1, "until": fleet.now.saturating_sub(keep_ms / 10 * 9)});
+        if items(&space.call("queue", "list", &old).await.ok()?["tasks"]).is_empty() {
+            let (queue, span) = (show::harmless(&one.queue), time::span(keep_ms));
+            return Some(format!(
+                "`{queue}` keeps only its newest {most} ended tasks, not all of {span}; raise `task_keep_max`, or lower `task_keep_ms`"
+            ));
+        }
+    }
+    None
 }
 
 pub(crate) async fn ready(synod: &Synod) -> Value {

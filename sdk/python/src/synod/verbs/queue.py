@@ -103,6 +103,9 @@ class PushAllTask(TypedDict):
     unattended: NotRequired[bool]
     """Cancel the run if it needs more than its budget or its account has, instead of asking a person."""
 
+    labels: NotRequired[Sequence[str]]
+    """Labels to find it by, such as `order=17`. All tasks that it leads to get them too. They cannot be erased."""
+
 
 class PushAllReply(Reply):
     """The reply to `queue.push_all`."""
@@ -670,6 +673,9 @@ class ShowReply(Reply):
     account: str | None = None
     """The customer that pays for it."""
 
+    labels: Sequence[str] = ()
+    """Its labels, with those that it has inherited."""
+
 
 class ListReply(Page["ShowReply"]):
     """The reply to `queue.list`."""
@@ -1219,6 +1225,7 @@ class Queue(Handle):
         budget: FinishUsage | float | str | None = None,
         account: str | None = None,
         unattended: bool = False,
+        labels: Sequence[str] | None = None,
     ) -> PushReply:
         """Add a task to a queue.
 
@@ -1254,8 +1261,9 @@ class Queue(Handle):
             budget: The budget of the task and all that it leads to: a number of dollars, or counters such as `{"tokens":50000}`. The budgets above it apply too.
             account: The customer that pays for the task and all that it leads to. Default: that of the task which led to it, which cannot be changed.
             unattended: Cancel the run if it needs more than its budget or its account has, instead of asking a person.
+            labels: Labels to find it by, such as `order=17`. All tasks that it leads to get them too. They cannot be erased.
         """
-        return self._call("push", PushReply, {"queue": queue}, body=body, priority=priority, delay_ms=delay_ms, unique=unique, after=after, attempts_max=attempts_max, backoff_ms=backoff_ms, timeout_ms=timeout_ms, concurrency=concurrency, concurrency_max=concurrency_max, capability=capability, parent=parent, rate_key=rate_key, step=step, occurrence=occurrence, fence=fence, context=context, exclusive=exclusive, unique_for_ms=unique_for_ms, deadline_ms=deadline_ms, signal_name=signal_name, signal_body=signal_body, inside=inside, seen=seen, input=input, budget=budget, account=account, unattended=unattended or None)
+        return self._call("push", PushReply, {"queue": queue}, body=body, priority=priority, delay_ms=delay_ms, unique=unique, after=after, attempts_max=attempts_max, backoff_ms=backoff_ms, timeout_ms=timeout_ms, concurrency=concurrency, concurrency_max=concurrency_max, capability=capability, parent=parent, rate_key=rate_key, step=step, occurrence=occurrence, fence=fence, context=context, exclusive=exclusive, unique_for_ms=unique_for_ms, deadline_ms=deadline_ms, signal_name=signal_name, signal_body=signal_body, inside=inside, seen=seen, input=input, budget=budget, account=account, unattended=unattended or None, labels=labels)
 
     def push_all(
         self,
@@ -1892,6 +1900,9 @@ class Queue(Handle):
         newest: bool = False,
         runs: bool = False,
         text: str | None = None,
+        label: str | None = None,
+        since: int | None = None,
+        until: int | None = None,
     ) -> ListReply:
         """List tasks by queue, state and holder.
 
@@ -1905,9 +1916,12 @@ class Queue(Handle):
             limit: Maximum number of results. Default 100. Iterating over the reply reads all pages.
             newest: Begin with the newest task; `after` then continues with lower numbers.
             runs: Only runs: tasks that no other task has led to.
-            text: Only tasks with this text in their queue, trace, unique key, body, result or the name of a step. The case of ASCII letters does not matter.
+            text: Only tasks with this text in their queue, trace, unique key, labels, body, result or the name of a step. The case of ASCII letters does not matter.
+            label: Only tasks with this label. `account=NAME` stands for those of an account.
+            since: Only tasks that were pushed at this time or later, in milliseconds since 1970.
+            until: Only tasks that were pushed before this time, in milliseconds since 1970.
         """
-        return self._page("after", "list", ListReply, {}, queue=queue, state=state, holder=holder, after=after, limit=limit, newest=newest or None, runs=runs or None, text=text)
+        return self._page("after", "list", ListReply, {}, queue=queue, state=state, holder=holder, after=after, limit=limit, newest=newest or None, runs=runs or None, text=text, label=label, since=since, until=until)
 
     def stats(
         self,
@@ -2145,9 +2159,10 @@ class AsyncQueue(AsyncHandle):
         budget: FinishUsage | float | str | None = None,
         account: str | None = None,
         unattended: bool = False,
+        labels: Sequence[str] | None = None,
     ) -> PushReply:
         """Add a task to a queue. See `Queue.push`."""
-        return await self._call("push", PushReply, {"queue": queue}, body=body, priority=priority, delay_ms=delay_ms, unique=unique, after=after, attempts_max=attempts_max, backoff_ms=backoff_ms, timeout_ms=timeout_ms, concurrency=concurrency, concurrency_max=concurrency_max, capability=capability, parent=parent, rate_key=rate_key, step=step, occurrence=occurrence, fence=fence, context=context, exclusive=exclusive, unique_for_ms=unique_for_ms, deadline_ms=deadline_ms, signal_name=signal_name, signal_body=signal_body, inside=inside, seen=seen, input=input, budget=budget, account=account, unattended=unattended or None)
+        return await self._call("push", PushReply, {"queue": queue}, body=body, priority=priority, delay_ms=delay_ms, unique=unique, after=after, attempts_max=attempts_max, backoff_ms=backoff_ms, timeout_ms=timeout_ms, concurrency=concurrency, concurrency_max=concurrency_max, capability=capability, parent=parent, rate_key=rate_key, step=step, occurrence=occurrence, fence=fence, context=context, exclusive=exclusive, unique_for_ms=unique_for_ms, deadline_ms=deadline_ms, signal_name=signal_name, signal_body=signal_body, inside=inside, seen=seen, input=input, budget=budget, account=account, unattended=unattended or None, labels=labels)
 
     async def push_all(
         self,
@@ -2499,9 +2514,12 @@ class AsyncQueue(AsyncHandle):
         newest: bool = False,
         runs: bool = False,
         text: str | None = None,
+        label: str | None = None,
+        since: int | None = None,
+        until: int | None = None,
     ) -> ListReply:
         """List tasks by queue, state and holder. See `Queue.list`."""
-        return await self._page("after", "list", ListReply, {}, queue=queue, state=state, holder=holder, after=after, limit=limit, newest=newest or None, runs=runs or None, text=text)
+        return await self._page("after", "list", ListReply, {}, queue=queue, state=state, holder=holder, after=after, limit=limit, newest=newest or None, runs=runs or None, text=text, label=label, since=since, until=until)
 
     async def stats(
         self,

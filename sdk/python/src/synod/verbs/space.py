@@ -44,6 +44,16 @@ class EnrollReply(Reply):
     """Names that it may access, like the caller; empty means all names."""
 
 
+class RedactMore(TypedDict):
+    """Further requests, whose payloads are erased in the same pass over the files."""
+
+    index: int
+    """Index of the request that carried them."""
+
+    ordinals: NotRequired[Sequence[int]]
+    """Numbers of the payloads in that request, from 0. If left out: all of them."""
+
+
 class RedactReply(Reply):
     """The reply to `space.redact`."""
 
@@ -429,6 +439,7 @@ class Space(Handle):
         ordinals: int | Sequence[int] | None = None,
         *,
         reason: str,
+        more: Sequence[RedactMore] | None = None,
     ) -> RedactReply:
         """Erase payloads of a request permanently. The command line's `synod redact` shows them first, and waits until they are gone from disk.
 
@@ -438,8 +449,9 @@ class Space(Handle):
             index: Index of the request that carried them.
             ordinals: Numbers of the payloads in that request, from 0. If left out: all of them.
             reason: Why, for the event log. The reason is kept permanently, so it must not repeat erased content.
+            more: Further requests, whose payloads are erased in the same pass over the files.
         """
-        return self._call("redact", RedactReply, {"index": index, "reason": reason}, ordinals=ordinals)
+        return self._call("redact", RedactReply, {"index": index, "reason": reason}, ordinals=ordinals, more=more)
 
     def upgrade(
         self,
@@ -628,9 +640,10 @@ class AsyncSpace(AsyncHandle):
         ordinals: int | Sequence[int] | None = None,
         *,
         reason: str,
+        more: Sequence[RedactMore] | None = None,
     ) -> RedactReply:
         """Erase payloads of a request permanently. The command line's `synod redact` shows them first, and waits until they are gone from disk. See `Space.redact`."""
-        return await self._call("redact", RedactReply, {"index": index, "reason": reason}, ordinals=ordinals)
+        return await self._call("redact", RedactReply, {"index": index, "reason": reason}, ordinals=ordinals, more=more)
 
     async def upgrade(
         self,

@@ -15,6 +15,7 @@ impl Queues {
             ))
             .retry_after(100));
         }
+        self.unseal(task);
         if self.has_compensated(task) {
             return Err(refusal::conflict(format!(
                 "task {task} has compensated for its cancel; retry it with `--from STEP`, from the first step that it has undone"
@@ -28,6 +29,7 @@ impl Queues {
         });
         self.unpin(task);
         let Some(&Owner { parent, step, .. }) = self.tables.owners.get(task) else { return Ok(()) };
+        self.unseal(parent);
         if self.tables.tasks.has(parent) {
             self.adopt(parent, task);
         }
@@ -64,6 +66,7 @@ impl Queues {
         queue: u32,
         out: &mut Out,
     ) -> Result<bool, Refusal> {
+        self.unseal(child);
         let state = self.tables.tasks.get(child).filter(|row| row.queue == queue).map(|row| row.state);
         match (state, self.tables.owners.get(child).copied()) {
             (None | Some(State::Done), _) | (_, None) => Ok(false),
@@ -107,6 +110,7 @@ impl Queues {
                 "task {task} is {state}; cancel it before you retry it from a step"
             )));
         }
+        self.unseal(task);
         let Some(first) = self.beginning_of(task, retry, name) else {
             return Err(refusal::not_found(format!(
                 "task {task} has no step `{name}` with this occurrence; list its steps with `synod queue steps {task}`"
@@ -136,7 +140,7 @@ impl Queues {
         if let Some(body) = &restart.body {
             cx.settings.takes("the payload", body.len.into())?;
             let_go(&mut self.tables.bodies, &mut self.tables.bytes, task);
-            hold(&mut self.tables.bodies, &mut self.tables.bytes, task, Body::new(cx.moment.index, body));
+            hold(&mut self.tables.bodies, &mut self.tables.bytes, task, run::body_of(cx, body));
         }
         let state = self.begin_again(cx, task, out);
         out.reply(&Moved { state })

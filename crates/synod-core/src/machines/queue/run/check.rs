@@ -11,12 +11,19 @@ impl Queues {
         let chunks = tables.chunks.iter().map(|((task, _), row)| (*task, row.text_bytes(), Some(row.data)));
         let rows: Vec<_> = steps.chain(signals).chain(chunks).collect();
         let spots: Vec<_> = rows.iter().filter_map(|(task, _, spot)| Some((*task, (*spot)?))).collect();
+        let sealed = || tables.sealed.iter().map(|(_, sealed)| sealed);
+        let sealed_steps: Vec<_> = sealed().flat_map(run::Sealed::steps).map(|(_, row)| row).collect();
+        assert!(
+            tables.sealed.iter().all(|(task, _)| !self.is_unfinished(task) && self.run(task).children == 0)
+        );
+        assert_eq!(sealed().filter_map(|it| it.first).count(), tables.sealed_from.len());
         assert_eq!(
-            rows.iter().map(|row| memory(row.1)).sum::<u64>(),
+            rows.iter().map(|row| memory(row.1)).chain(sealed().map(run::Sealed::memory)).sum::<u64>(),
             *tables.run_memory.get(),
             "memory is counted"
         );
-        assert_eq!(spots.iter().map(|(_, spot)| u64::from(spot.len)).sum::<u64>(), *tables.spot_bytes.get());
+        let all = spots.iter().map(|(_, spot)| *spot).chain(sealed().flat_map(run::Sealed::spots));
+        assert_eq!(all.map(|spot| u64::from(spot.len)).sum::<u64>(), *tables.spot_bytes.get());
         assert_eq!(spots.len(), tables.spots.len(), "only places of kept payloads are listed");
         assert!(spots.iter().all(|(task, spot)| tables.spots.has((
             spot.index,
@@ -26,13 +33,16 @@ impl Queues {
         ))));
         assert_eq!(tables.steps.len(), tables.step_names.len(), "each step is found by its name");
         assert_eq!(
-            tables.steps.iter().filter(|(_, row)| row.child().is_some()).count(),
+            tables.steps.iter().map(|(_, row)| row).chain(&sealed_steps).filter_map(StepRow::child).count(),
             tables.spawned.len()
         );
-        assert_eq!(tables.runs.iter().map(|(_, run)| run.rows as usize).sum::<usize>(), rows.len());
+        assert_eq!(
+            tables.runs.iter().map(|(_, run)| run.rows as usize).sum::<usize>(),
+            rows.len() + sealed_steps.len() + sealed().flat_map(run::Sealed::chunks).count()
+        );
         for (task, run) in tables.runs.iter() {
             assert!(tables.tasks.has(task), "the run of task {task} is deleted with it");
-            assert_eq!(self.steps_after(task, 0).count(), run.steps as usize);
+            assert_eq!(self.opened(task).steps_after(task, 0).count(), run.steps as usize);
             assert_eq!(tables.children.under(task).count(), run.children as usize);
         }
         for ((task, _), row) in tables.steps.iter() {

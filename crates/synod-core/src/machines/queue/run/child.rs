@@ -177,6 +177,9 @@ impl Queues {
         while let Some(parent) = self.tables.orphans.first(Serial(0), Serial(u64::MAX)) {
             let Some((_, child)) = self.tables.children.first_under(parent) else {
                 self.tables.orphans.del(parent);
+                if settings.rules().seals_runs() {
+                    self.tables.unsealed.put(parent);
+                }
                 continue;
             };
             if *budget == 0 {

@@ -77,7 +77,7 @@ impl Queues {
         out.reply(&Extended { until, stop: hold::told(cx) })
     }
 
-    fn chunks_after(&self, task: Serial, after: u32) -> impl Iterator<Item = (u32, &ChunkRow)> {
+    pub(super) fn chunks_after(&self, task: Serial, after: u32) -> impl Iterator<Item = (u32, &ChunkRow)> {
         let chunks = self.tables.chunks.range((task, after.saturating_add(1))..=(task, u32::MAX));
         chunks.map(|((_, number), row)| (*number, row))
     }
@@ -131,7 +131,8 @@ impl Queues {
         if std::mem::replace(&mut cursor.resets, resets) != resets && std::mem::take(&mut cursor.chunk) > 0 {
             records.push(cursor.record(OutputKind::Reset));
         }
-        let chunks = self.chunks_after(task, u32::try_from(cursor.chunk).unwrap_or(u32::MAX));
+        let own = self.opened_output(task);
+        let chunks = own.chunks_after(task, u32::try_from(cursor.chunk).unwrap_or(u32::MAX));
         let page = Pager::new(read.limit).weigh(chunks, |chunk| Some((chunk.1.data.len.into(), chunk)));
         for (number, ChunkRow { data, step, inside, .. }) in page.rows {
             cursor.chunk = number.into();

@@ -63,9 +63,10 @@ impl Queues {
             return Ok(StepsShown { waiting, ..StepsShown::default() });
         }
         let after = u32::try_from(list.after.unwrap_or(0)).unwrap_or(u32::MAX);
+        let own = self.opened(task);
         let rows: Box<dyn Iterator<Item = (u32, &StepRow)>> = match list.name.zip(list.occurrence) {
-            Some((name, occurrence)) => Box::new(self.steps_named(task, list.inside, name, Some(occurrence))),
-            None => Box::new(self.steps_after(task, after)),
+            Some((name, occurrence)) => Box::new(own.steps_named(task, list.inside, name, Some(occurrence))),
+            None => Box::new(own.steps_after(task, after)),
         };
         let page = Pager::new(list.limit).scanning(view.scan).weigh(rows, |(number, row)| {
             let bytes = row.result.filter(|_| !list.brief).map_or(0, |result| result.len.into());
@@ -101,16 +102,21 @@ impl Queues {
             }
         };
         let tasks = std::iter::successors(first, |task| self.next_in_tree(top, *task));
+        let mut parents = std::collections::BTreeMap::new();
         let page = Pager::new(tree.limit).scanning(view.scan).show(tasks, |task| {
             view.scan.looks(self.run(task).steps.into());
-            self.branch(tree, task, view.moment.time)
+            let step = self.tables.owners.get(task).and_then(|&Owner { parent, step, .. }| {
+                let own = parents.entry(parent).or_insert_with(|| self.opened(parent));
+                Some(own.tables.steps.get(&(parent, step))?.name.clone())
+            });
+            self.branch(tree, task, step, view.moment.time)
                 .filter(|branch| view.rights.reaches(Self::NAME, &branch.queue))
         });
         Ok(TreeShown { next: page.next(|task| task), tasks: page.rows })
     }
 
     /// A task, and those that led to it.
-    fn line_up_from(&self, task: Serial) -> impl Iterator<Item = Serial> {
+    pub(crate) fn line_up_from(&self, task: Serial) -> impl Iterator<Item = Serial> {
         std::iter::successors(Some(task), |task| self.tables.origins.get(*task).map(|origin| origin.parent))
     }
 
@@ -137,17 +143,21 @@ impl Queues {
         Some(CostliestStep { name: row.name.clone(), occurrence: row.occurrence, usage })
     }
 
-    fn branch(&self, &Tree { task: top, bodies, .. }: &Tree, task: Serial, now: Millis) -> Option<Branch> {
+    fn branch(
+        &self,
+        &Tree { task: top, bodies, .. }: &Tree,
+        task: Serial,
+        step: Option<Box<str>>,
+        now: Millis,
+    ) -> Option<Branch> {
         let body = self.tables.bodies.get(task).filter(|body| bodies && body.view().len <= BODY_MAX);
         let (row, used) = (self.tables.tasks.get(task)?, self.tables.used.get(task));
         let generation = |task| self.tables.origins.get(task).map_or(0, |origin| origin.generation);
-        let step =
-            self.tables.owners.get(task).and_then(|owner| self.tables.steps.get(&(owner.parent, owner.step)));
         Some(Branch {
             task,
             parent: self.tables.origins.get(task).map(|origin| origin.parent),
             depth: generation(task).saturating_sub(generation(top)),
-            step: step.map(|step| step.name.clone()),
+            step,
             queue: self.queue_name(row.queue).into(),
             state: row.state,
             attempts: row.attempts.into(),
@@ -158,7 +168,7 @@ impl Queues {
             total: used.map(|used| Usage::of(&used.total)),
             awaits: self.awaits(task, now),
             rate_key: self.rate_key(task).map(Into::into),
-            costliest: self.costliest(task),
+            costliest: self.opened(task).costliest(task),
             body: body.map(|_| BodyOf(task)),
         })
     }
@@ -228,7 +238,7 @@ impl Queues {
             say(format!("signals that it has not received: {count} (`{}`)", names.join("`, `")));
         }
         if self.tables.tasks.get(task).is_some_and(|row| row.state == State::Done) {
-            self.why_abandoned(task, say);
+            self.opened(task).why_abandoned(task, say);
         }
         self.course(task).warnings.iter().for_each(|warning| say(format!("warning: {warning}")));
     }
@@ -263,7 +273,8 @@ impl Queues {
         if let Some(Owner { parent, .. }) = self.tables.owners.get(task) {
             say(format!("it is a child of task {parent}, and is cancelled if that ends first"));
         }
-        let Some((_, last)) = self.steps_after(task, 0).next_back() else { return };
+        let own = self.opened(task);
+        let Some((_, last)) = own.steps_after(task, 0).next_back() else { return };
         let Run { steps, children, .. } = self.run(task);
         let count = if steps == 1 { "1 step".to_owned() } else { format!("{steps} steps") };
         say(format!(

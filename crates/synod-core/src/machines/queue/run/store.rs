@@ -126,8 +126,8 @@ impl Queues {
         Spot { index, ordinal, len, number }
     }
 
-    /// Whether a step, signal or chunk has the payload at this place.
-    pub(in super::super) fn refers_to(&self, index: Index, ordinal: u32) -> bool {
+    /// Whether a step, signal or chunk that is not sealed has the payload at this place.
+    pub(crate) fn refers_to(&self, index: Index, ordinal: u32) -> bool {
         let (first, last) = ((index, ordinal, Serial(0), 0), (index, ordinal, Serial(u64::MAX), u32::MAX));
         self.tables.spots.first(first, last).is_some()
     }
@@ -148,6 +148,7 @@ impl Queues {
             self.tables.signals.del(&key);
             self.dismiss(task, text_bytes, body);
         }
+        self.forget_sealed(task);
         self.tables.runs.del(task);
     }
 }

@@ -71,6 +71,8 @@ verbs! {
             account: Option<&'a str> [1..=200],
             /// Cancel the run if it needs more than its budget or its account has, instead of asking a person.
             unattended: bool,
+            /// Labels to find it by, such as `order=17`. All tasks that it leads to get them too. They cannot be erased.
+            labels: Vec<&'a str> [0..=8],
         } -> Pushed: Normal Write does [Writes] on [queue] args ["queue", "body"] refuses [Invalid, NotFound, Exhausted, Stale, Conflict]
             model "Use it to hand work to another agent; set `unique` so that a repeated push adds no second task."
             example r#"{"queue":"q","body":{"n":1}}"#,

@@ -123,6 +123,8 @@ record! {
         exclusive: Option<Box<str>>,
         /// The customer that pays for it.
         account: Option<Box<str>>,
+        /// Its labels, with those that it has inherited.
+        labels: Vec<Box<str>>,
     }
     /// A page of tasks, by number.
     pub struct Listed {
@@ -224,8 +226,14 @@ verbs! {
             newest: bool,
             /// Only runs: tasks that no other task has led to.
             runs: bool,
-            /// Only tasks with this text in their queue, trace, unique key, body, result or the name of a step. The case of ASCII letters does not matter.
+            /// Only tasks with this text in their queue, trace, unique key, labels, body, result or the name of a step. The case of ASCII letters does not matter.
             text: Option<&'a str> [1..=200],
+            /// Only tasks with this label. `account=NAME` stands for those of an account.
+            label: Option<&'a str> [1..=208],
+            /// Only tasks that were pushed at this time or later, in milliseconds since 1970.
+            since: Option<Millis>,
+            /// Only tasks that were pushed before this time, in milliseconds since 1970.
+            until: Option<Millis>,
         } -> Listed: Query Read on [own queue] args ["queue"] refuses [NotFound]
             model "Use it to see which work is open and who holds it." example r#"{"queue":"q","state":"ready"}"#,
         /// Count the tasks of a queue by state.

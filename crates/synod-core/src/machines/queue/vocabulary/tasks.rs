@@ -75,6 +75,8 @@ record! {
         account: Option<&'a str> [1..=200],
         /// Cancel the run if it needs more than its budget or its account has, instead of asking a person.
         unattended: bool,
+        /// Labels to find it by, such as `order=17`. All tasks that it leads to get them too. They cannot be erased.
+        labels: Vec<&'a str> [0..=8],
     }
     /// A task was added, or one with the same unique key exists.
     pub struct Pushed {

@@ -4,6 +4,7 @@ use super::reader::LogReader;
 use super::request::{Answered, Filter, LoggedRequest};
 use crate::cli::common::exit::Failure;
 use std::collections::BTreeMap;
+use std::io::Read;
 use std::path::{Path, PathBuf};
 use synod_core::catalogue::{self, Spec};
 use synod_core::codec::{Reader, Wire};
@@ -24,6 +25,8 @@ pub struct Replay {
     pub base: u64,
     /// The commands of waiting requests, by index.
     parked: BTreeMap<u64, &'static Spec>,
+    /// Whether requests get their fields as text.
+    has_fields: bool,
 }
 
 impl Replay {
@@ -34,7 +37,7 @@ impl Replay {
         let (fold, base) = if oldest <= 1 { (Fold::new(), 0) } else { checkpoint(dir, oldest)? };
         log.seek(Position(base + 1));
         let fold = synod_node::node::agreed(fold, dir.parent().unwrap_or(dir))?;
-        Ok(Replay { fold, log, base, parked: Default::default() })
+        Ok(Replay { fold, log, base, parked: Default::default(), has_fields: true })
     }
 
     /// Folds all entries and passes each matching request to `tell`, until that returns false.
@@ -55,12 +58,21 @@ impl Replay {
         Ok(())
     }
 
-    /// Folds all entries and passes each to `show` with its requests and the state after it. Returns the state at the end.
+    /// Folds all entries and passes each to `show` with its requests, which lack their fields, and the state after it. Returns the state at the end.
     pub fn each(
         mut self,
         mut show: impl FnMut(&Entry<'_>, &[LoggedRequest], &Fold),
     ) -> Result<Fold, Failure> {
+        let mut progress = crate::cli::show::Progress::default();
+        self.has_fields = false;
         while let Some(step) = self.log.next()? {
+            progress.tell(|| {
+                format!(
+                    "read {} of {} entries of the log",
+                    step.position.0 - self.base,
+                    self.log.durable.0.saturating_sub(self.base)
+                )
+            });
             if let (Applied::Folded { first, .. }, Ok(entry)) =
                 (self.apply(&step)?, Entry::parse(&step.entry))
             {
@@ -92,7 +104,7 @@ impl Replay {
         let mut n = 0;
         for (nth, mut from) in entry.requests().enumerate() {
             let mut request = blank(nth);
-            let spec = asked(&mut from, &mut request);
+            let spec = asked(&mut from, &mut request, self.has_fields);
             let start = effects.starts.get(nth).map_or(effects.stream.len(), |start| *start as usize);
             let end = effects.starts.get(nth + 1).map_or(effects.stream.len(), |end| *end as usize);
             if nth == 0 {
@@ -150,7 +162,7 @@ fn spec(from: &mut Reader<'_>) -> Option<&'static Spec> {
 }
 
 /// Reads the request.
-fn asked(from: &mut Reader<'_>, request: &mut LoggedRequest) -> Option<&'static Spec> {
+pub fn asked(from: &mut Reader<'_>, request: &mut LoggedRequest, has_fields: bool) -> Option<&'static Spec> {
     let envelope = Envelope::get(from).ok()?;
     request.principal = envelope.principal.to_owned();
     request.agent = envelope.agent.to_owned();
@@ -163,7 +175,8 @@ fn asked(from: &mut Reader<'_>, request: &mut LoggedRequest) -> Option<&'static 
     let spec = spec(from)?;
     request.command = spec.name();
     // The genesis command holds the secret for salts. It can be redacted, so no export may contain it.
-    if request.command != "space.genesis"
+    if has_fields
+        && request.command != "space.genesis"
         && Render::new(&NoBodies).object_from(spec.fields, *from, &mut request.fields).is_err()
     {
         request.fields.clear();
@@ -222,10 +235,10 @@ fn outcome(effects: &Effects, spec: Option<&'static Spec>, fold: &Fold, request:
     }
 }
 
-/// The newest checkpoint from which the log can be replayed: `SPACE/checkpoints/INDEX.checkpoint`.
+/// The valid checkpoints next to a log whose positions are wanted, oldest first: `SPACE/checkpoints/INDEX.checkpoint`.
 ///
 /// The file has a header of 48 bytes (`SYNODNC1`, position, index, time, …, as the node writes it), then the state with its hashes.
-fn checkpoint(log: &Path, oldest: u64) -> Result<(Fold, u64), Failure> {
+pub fn checkpoints(log: &Path, is_wanted: impl Fn(u64) -> bool) -> impl Iterator<Item = (Fold, u64)> {
     let dir = log.parent().map(|space| space.join("checkpoints")).unwrap_or_default();
     let mut files: Vec<PathBuf> = std::fs::read_dir(&dir)
         .into_iter()
@@ -234,22 +247,19 @@ fn checkpoint(log: &Path, oldest: u64) -> Result<(Fold, u64), Failure> {
         .filter(|path| path.extension().is_some_and(|ending| ending == "checkpoint"))
         .collect();
     files.sort();
-    for path in files {
-        let Ok(bytes) = std::fs::read(&path) else { continue };
-        let Some((head, body)) = bytes.split_at_checked(48).filter(|(head, _)| head.starts_with(b"SYNODNC1"))
-        else {
-            continue;
-        };
-        let position = u64::from_le_bytes(*head[8..].first_chunk().unwrap_or(&[0; 8]));
-        if position + 1 < oldest {
-            continue;
-        }
-        if let Ok(fold) = Fold::load(body) {
-            return Ok((fold, position));
-        }
-    }
-    Err(Failure::nothing(format!(
+    files.into_iter().filter_map(move |path| {
+        let (mut file, mut head, mut body) = (std::fs::File::open(path).ok()?, [0; 48], Vec::new());
+        file.read_exact(&mut head).ok()?;
+        let position = u64::from_le_bytes(*head.strip_prefix(b"SYNODNC1")?.first_chunk()?);
+        is_wanted(position).then(|| file.read_to_end(&mut body).ok())??;
+        Some((Fold::load(&body).ok()?, position))
+    })
+}
+
+/// The oldest checkpoint from which the log can be replayed.
+fn checkpoint(log: &Path, oldest: u64) -> Result<(Fold, u64), Failure> {
+    checkpoints(log, |position| position + 1 >= oldest).next().ok_or_else(|| Failure::nothing(format!(
         "the log begins at position {oldest}, and {} has no checkpoint from before; restore one, or use a copy of the log",
-        dir.display()
+        log.with_file_name("checkpoints").display()
     )))
 }

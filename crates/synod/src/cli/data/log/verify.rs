@@ -3,6 +3,7 @@
 //! | checked | how |
 //! |---|---|
 //! | frames and their order | checksums and positions, by the reader of the disk log |
+//! | what a trim has retained | checksums |
 //! | hash chain | blake3 over every entry's head, computed again |
 //! | payloads | `blake3(salt ‖ bytes)` of each against the hash in its command; erased ones are counted |
 //! | outcomes | entries contain a digest of the outcomes their writer had seen; the replay must produce the same |
@@ -30,6 +31,7 @@ use synod_core::history::Recorded;
 use synod_core::record::{Field, Kind, Stored};
 use synod_core::vote::hex;
 use synod_log::Delivered;
+use synod_node::node::retained::Retained;
 
 /// Counters for the report.
 #[derive(Debug, Default)]
@@ -58,6 +60,9 @@ pub fn run(place: &Place, matches: &ArgMatches, dir: &Path) -> Result<Exit, Fail
         anchors.iter_mut().try_for_each(|anchors| anchors.compare(&replay.fold))?;
     }
     let anchors = anchors.map(|anchors| anchors.end(&replay.fold)).transpose()?;
+    if let Some(damage) = Retained::new(&dir.with_file_name("")).faults()?.pop() {
+        return Err(Failure::wrong(damage));
+    }
     let took = since.elapsed().as_millis() as u64;
     if matches.is("quiet") && !place.json {
         return Ok(Exit::Done);

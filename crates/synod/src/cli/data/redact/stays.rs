@@ -112,13 +112,16 @@ impl Stays {
     /// Searches the files as they are now, and ends the search.
     pub fn report(self) -> Result<Report, Failure> {
         let mut files = Vec::new();
-        files_with(&self.space, &self.text, &mut files).map_err(|error| {
-            let space = self.space.display();
-            Failure::fault(format!("cannot search {space} for other copies of the text: {error}"))
-        })?;
+        files_with(&self.space, &self.text, &mut files)
+            .and_then(|()| compressed_with(&self.space, &self.text, &mut files))
+            .map_err(|error| {
+                let space = self.space.display();
+                Failure::fault(format!("cannot search {space} for other copies of the text: {error}"))
+            })?;
         let within = |file: &PathBuf| file.strip_prefix(&self.space).unwrap_or(file).display().to_string();
         let mut files: Vec<String> = files.iter().map(within).collect();
         files.sort();
+        files.dedup();
         Ok(Report { requests: self.requests, files })
     }
 }
@@ -287,6 +290,16 @@ fn holds(mut file: impl Read, text: &[u8]) -> io::Result<bool> {
         window.drain(..window.len().saturating_sub(text.len()));
     }
     Ok(false)
+}
+
+/// Adds the compressed files of a space whose entries contain a text.
+fn compressed_with(space: &Path, text: &[u8], found: &mut Vec<PathBuf>) -> io::Result<()> {
+    let (finder, retained) = (memmem::Finder::new(text), synod_node::node::retained::Retained::new(space));
+    let mut log = synod_log::logs::disk::Viewer::open(space.join("log")).map_err(io::Error::other)?;
+    found.extend(log.compressed_with(|entry| finder.find(entry).is_some()).map_err(io::Error::other)?);
+    retained.list()?.iter().try_for_each(|indexes| {
+        retained.each(indexes, |it| found.extend(finder.find(&it.entry).map(|_| retained.path(indexes))))
+    })
 }
 
 #[cfg(test)]

@@ -2,7 +2,8 @@
 //!
 //! ```text
 //!   --mail 871 ───────────────▶ the request that sent it: its reply has `message: 871`
-//!   --task 12 ────────────────▶ its body, notes, answers and result
+//!   --task 12 ────────────────▶ all payloads of the task and of those that it has led to
+//!   --label order=17 ─────────▶ the same for all tasks with this label
 //!   --topic T --offset 7 ─────▶ message 7 of T
 //!   --journal J --revision 3 ─▶ that event's data and metadata
 //!   --key K ──────────────────▶ every value that K has had
@@ -24,13 +25,12 @@ use clap::{ArgAction, ArgGroup, ArgMatches, Command};
 use memchr::memmem;
 use serde_json::Value;
 use synod_client::verbs::journal::AppendReply;
-use synod_client::verbs::queue::{PushAllReply, PushReply};
 use synod_client::verbs::space::TxnReply;
 use synod_client::verbs::topic::PublishReply;
 use synod_core::entry::{Payload, Value as Stored};
 use synod_core::history::Recorded;
 use synod_core::json;
-use synod_core::machines::{self, journal, kv, mail, queue, topic};
+use synod_core::machines::{self, journal, kv, mail, topic};
 
 /// The selected payloads.
 pub enum Which {
@@ -42,6 +42,8 @@ pub enum Which {
     Mail(u64),
     /// A task, with everything attached to it.
     Task(u64),
+    /// All tasks with a label.
+    Label(String),
     /// A message of a topic.
     Topic(String, u64),
     /// An event of a journal.
@@ -58,7 +60,8 @@ pub fn words(command: Command) -> Command {
     let (any, all) = (clap::value_parser!(u32), clap::value_parser!(u64).range(1..));
     command
         .arg(number("mail", "MESSAGE", "Message, by its number").alias("message"))
-        .arg(number("task", "TASK", "Task: its body, notes, answers and result"))
+        .arg(number("task", "TASK", "Task, with its steps and output, and all tasks that it has led to"))
+.arg(option("label", "LABEL", "All tasks with this label; `account=NAME` for those of an account"))
         .arg(option("topic", "TOPIC", "Message of this topic; needs --offset").requires("offset"))
         .arg(number("offset", "N", "Offset of the message").requires("topic"))
         .arg(
@@ -80,7 +83,7 @@ pub fn words(command: Command) -> Command {
         .arg(ordinal.value_parser(any).action(ArgAction::Append).requires("index"))
         .group(
             ArgGroup::new("which")
-                .args(["mail", "task", "topic", "journal", "key", "blob", "containing", "index"])
+                .args(["mail", "task", "label", "topic", "journal", "key", "blob", "containing", "index"])
                 .multiple(false),
         )
 }
@@ -100,6 +103,7 @@ impl Which {
             text.filter(|text| !text.is_empty()).map(|text| Which::Containing(text.into_bytes())),
             number("mail").map(Which::Mail),
             number("task").map(Which::Task),
+            word("label").map(Which::Label),
             word("topic").zip(number("offset")).map(|(topic, offset)| Which::Topic(topic, offset)),
             word("journal").zip(number("revision")).map(|(journal, at)| Which::Journal(journal, at)),
             word("key").map(Which::Key),
@@ -107,7 +111,7 @@ impl Which {
         ];
         found.into_iter().flatten().next().ok_or_else(|| {
             Failure::usage(
-                "select what to erase: --mail MESSAGE, --task TASK, --topic TOPIC --offset N, --journal JOURNAL --revision N, --key KEY, --blob BLOB, --containing TEXT, or --index INDEX",
+                "select what to erase: --mail MESSAGE, --task TASK, --label LABEL, --topic TOPIC --offset N, --journal JOURNAL --revision N, --key KEY, --blob BLOB, --containing TEXT, or --index INDEX",
             )
         })
     }
@@ -123,6 +127,9 @@ impl Which {
                 format!("the log has no payload of message {message}, or it is erased already")
             }
             Which::Task(task) => format!("the log has no payload of task {task}, or it is erased already"),
+            Which::Label(label) => {
+                format!("no task with the label `{label}` has a payload, or they are erased already")
+            }
             Which::Topic(topic, offset) => {
                 format!("the log has no message {offset} of topic `{topic}`, or it is erased already")
             }
@@ -175,7 +182,6 @@ impl Which {
                 };
                 said(command).filter(|_| sent == Some(*message)).into_iter().collect()
             }
-            (Which::Task(task), machines::Command::Queue(command)) => about(command, reply, *task),
             (Which::Topic(wanted, offset), machines::Command::Topic(command)) => {
                 let at = typed(reply.clone()).ok().and_then(|it: PublishReply| offset.checked_sub(it.first));
                 at.and_then(|at| published(command, wanted, at as usize)).into_iter().collect()
@@ -225,7 +231,7 @@ fn strings(mut rest: &[u8]) -> impl Iterator<Item = &[u8]> {
 }
 
 /// The reply to each command of a request.
-fn replies(request: &LoggedRequest) -> Vec<Value> {
+pub fn replies(request: &LoggedRequest) -> Vec<Value> {
     let reply: Value = request.reply.as_deref().and_then(|text| json::read(text).ok()).unwrap_or_default();
     match (request.command.as_str(), reply) {
         ("space.txn", reply) => typed::<TxnReply>(reply).unwrap_or_default().replies,
@@ -246,28 +252,6 @@ fn said<'c, 'e>(command: &'c mail::Command<'e>) -> Option<&'c Payload<'e>> {
         mail::Command::Request(request) => Some(&request.body),
         _ => None,
     }
-}
-
-fn about<'c, 'e>(command: &'c queue::Command<'e>, reply: &Value, task: u64) -> Vec<&'c Payload<'e>> {
-    let found = match command {
-        queue::Command::Push(push) => {
-            push.body.as_ref().filter(|_| typed(reply.clone()).is_ok_and(|it: PushReply| it.task == task))
-        }
-        queue::Command::PushAll(all) => {
-            let pushed = typed::<PushAllReply>(reply.clone()).unwrap_or_default().tasks;
-            let ours = all.tasks.iter().zip(pushed).filter(|(_, pushed)| pushed.task == task);
-            return ours.filter_map(|(new, _)| new.body.as_ref()).collect();
-        }
-        queue::Command::Finish(finish) => finish.result.as_ref().filter(|_| finish.task.0 == task),
-        queue::Command::FinishAll(all) => {
-            let ours = all.tasks.iter().filter(|done| done.task.0 == task);
-            return ours.filter_map(|done| done.result.as_ref()).collect();
-        }
-        queue::Command::Progress(progress) => Some(&progress.note).filter(|_| progress.task.0 == task),
-        queue::Command::Answer(answer) => Some(&answer.answer).filter(|_| answer.task.0 == task),
-        _ => None,
-    };
-    found.into_iter().collect()
 }
 
 fn published<'c, 'e>(command: &'c topic::Command<'e>, wanted: &str, at: usize) -> Option<&'c Payload<'e>> {

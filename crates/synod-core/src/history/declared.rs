@@ -1,0 +1,100 @@
+//! Finds the payloads of a command by the declarations of the catalogue, so that no command can be forgotten.
+
+use crate::catalogue;
+use crate::codec::{Malformed, Reader, Wire};
+use crate::content::Piece;
+use crate::entry::{Payload, Value};
+use crate::ids::Serial;
+use crate::machines::space::Commands;
+use crate::record::{Field, Kind, Stored};
+use crate::spec::Spec;
+
+/// A payload, and where it stands in its request.
+#[derive(Clone, Copy, Debug)]
+pub struct Declared<'a> {
+    /// The payload.
+    pub payload: Payload<'a>,
+    /// The innermost command around it.
+    pub spec: &'static Spec,
+    /// The position of its command in a transaction; otherwise 0.
+    pub command: usize,
+    /// Whether that command only carries it for later.
+    pub is_deferred: bool,
+    /// The outermost list around it within its command, and its position there.
+    pub item: Option<(&'static str, usize)>,
+    /// The field `task` of the nearest record around it that has one.
+    pub task: Option<Serial>,
+}
+
+/// The payloads of a command: machine tag, verb tag and record.
+pub(crate) fn declared(mut from: Reader<'_>) -> Result<Vec<Declared<'_>>, Malformed> {
+    let spec = catalogue::command(from.byte()?, from.byte()?).ok_or(Malformed("verb"))?;
+    let mut walk = Walk { spec, found: Vec::new() };
+    walk.record(spec.fields, &mut from)?;
+    Ok(walk.found)
+}
+
+struct Walk<'a> {
+    spec: &'static Spec,
+    found: Vec<Declared<'a>>,
+}
+
+impl<'a> Walk<'a> {
+    fn record(&mut self, fields: &[Field], from: &mut Reader<'a>) -> Result<(), Malformed> {
+        let (first, mut task) = (self.found.len(), None);
+        Field::walk(fields, from, |field, present, from| match (field.kind, present) {
+            (Kind::Bool, _) | (_, false) => Ok(()),
+            (Kind::Number, _) if field.name == "task" => Serial::get(from).map(|own| task = Some(own)),
+            (kind, _) => self.value(field.name, kind, from),
+        })?;
+        self.found[first..].iter_mut().for_each(|found| found.task = found.task.or(task));
+        Ok(())
+    }
+
+    fn value(&mut self, name: &'static str, kind: Kind, from: &mut Reader<'a>) -> Result<(), Malformed> {
+        match kind {
+            Kind::Bool | Kind::Choice(_) => drop(from.byte()?),
+            Kind::Number | Kind::Integer | Kind::Body => drop(from.varint()?),
+            Kind::Text | Kind::Json | Kind::Bytes | Kind::Replies => drop(from.bytes()?),
+            Kind::Array(len) => drop(from.take(len)?),
+            Kind::Held => drop(Stored::get(from)?),
+            Kind::Past(_) => drop((from.varint()?, from.varint()?)),
+            Kind::List(of) => {
+                for nth in 0..from.count()? {
+                    let first = self.found.len();
+                    self.value(name, *of, from)?;
+                    self.found[first..].iter_mut().for_each(|found| found.item = Some((name, nth)));
+                }
+            }
+            Kind::Record(fields) => self.record(fields, from)?,
+            Kind::Payload => self.add(Payload::get(from)?),
+            Kind::Piece => self.add(Piece::get(from)?.payload),
+            Kind::Value => {
+                if let Value::Payload(payload) = Value::get(from)? {
+                    self.add(payload);
+                }
+            }
+            Kind::Commands => {
+                let is_txn = self.spec.machine_tag == 0;
+                for (command, record) in Commands::get(from)?.each()?.into_iter().enumerate() {
+                    self.found.extend(declared(record)?.into_iter().map(|inner| match is_txn {
+                        true => Declared { command, ..inner },
+                        false => Declared { is_deferred: true, ..inner },
+                    }));
+                }
+            }
+        }
+        Ok(())
+    }
+
+    fn add(&mut self, payload: Payload<'a>) {
+        self.found.push(Declared {
+            payload,
+            spec: self.spec,
+            command: 0,
+            is_deferred: false,
+            item: None,
+            task: None,
+        });
+    }
+}

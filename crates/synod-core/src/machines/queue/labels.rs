@@ -1,0 +1,91 @@
+//! Labels: names that a task and all that it leads to can be found by.
+//!
+//! They are inherited as payers are, and share their index. So an account is a label too.
+
+use super::*;
+use crate::machines::Of;
+use crate::refusal;
+use crate::usage::AccountKey;
+use std::collections::BTreeSet;
+use std::ops::RangeInclusive;
+
+/// How many labels a task may have with those that it inherits, and the length of each in bytes.
+const LABELS_MAX: usize = 16;
+const LABEL_BYTES: usize = 200;
+/// Their kind in the index, which no account has.
+const LABEL: u32 = 127;
+
+fn key(label: &str) -> AccountKey {
+    label.strip_prefix("account=").map_or((LABEL, label.into()), |name| (Of::Account as u32, name.into()))
+}
+
+fn check(label: &str) -> Result<(), Refusal> {
+    if label.is_empty()
+        || label.len() > LABEL_BYTES
+        || label.trim() != label
+        || label.contains(char::is_control)
+    {
+        return Err(refusal::invalid(format!(
+            "a label is one line of 1 to {LABEL_BYTES} bytes without spaces around it; write it like `order=17`"
+        )));
+    }
+    match key(label) {
+        (LABEL, _) => Ok(()),
+        (_, name) => Err(refusal::invalid(format!(
+            "the label `{label}` stands for an account; send `{name}` as `account`"
+        ))),
+    }
+}
+
+impl Queues {
+    pub(super) fn labels(&self, task: Serial) -> &[Box<str>] {
+        self.tables.labels.get(task).map_or(&[], |labels| labels)
+    }
+
+    pub(super) fn add_labels(
+        &mut self,
+        task: Serial,
+        own: &[&str],
+        parent: Option<Serial>,
+    ) -> Result<(), Refusal> {
+        let inherited = parent.map_or(&[][..], |parent| self.labels(parent));
+        if own.is_empty() && inherited.is_empty() {
+            return Ok(());
+        }
+        own.iter().try_for_each(|label| check(label))?;
+        let all: BTreeSet<Box<str>> =
+            own.iter().map(|label| (*label).into()).chain(inherited.to_vec()).collect();
+        if all.len() > LABELS_MAX {
+            return Err(refusal::exhausted(format!(
+                "the task would have more than {LABELS_MAX} labels with those that it inherits; give it fewer"
+            )));
+        }
+        all.iter().for_each(|label| self.tables.payees.put((key(label), task), ()));
+        self.tables.labels.put(task, all.into_iter().collect());
+        Ok(())
+    }
+
+    pub(super) fn forget_labels(&mut self, task: Serial) {
+        for label in self.tables.labels.get(task).into_iter().flatten() {
+            self.tables.payees.del(&(key(label), task));
+        }
+        self.tables.labels.del(task);
+    }
+
+    /// The tasks with a label among these numbers, which must be at least one.
+    pub fn labelled<'q>(
+        &'q self,
+        label: &str,
+        tasks: RangeInclusive<Serial>,
+    ) -> impl DoubleEndedIterator<Item = Serial> + use<'q> {
+        self.tables
+            .payees
+            .range((key(label), *tasks.start())..=(key(label), *tasks.end()))
+            .map(|((_, task), ())| *task)
+    }
+
+    /// The tasks from this number on, with those that have led to them: the first of the run, and the parent.
+    pub fn descendants_from(&self, first: Serial) -> impl Iterator<Item = (Serial, [Serial; 2])> {
+        self.tables.origins.iter_from(first).map(|(task, origin)| (task, [self.root_of(task), origin.parent]))
+    }
+}

@@ -1,0 +1,221 @@
+//! Takes ended runs out of memory.
+//!
+//! ```text
+//!   ended, and its children too ── seal ──▶ steps and chunks: one packed value ── retry ──▶ rows again
+//!                                           body and result: only their places
+//! ```
+//!
+//! Commands change only rows, so they unseal first. Queries read a copy: see [`Queues::opened`].
+
+use super::super::*;
+use super::pack;
+use super::rows::Spot;
+use super::store::{hash_in, memory};
+use crate::entry::Payload;
+use crate::machines::{hold, let_go};
+use crate::record;
+use crate::tables::Storage;
+use std::collections::BTreeSet;
+use std::ops::{Deref, Range};
+
+/// A shorter body stays in memory: it would save little, and cost a read of the disk.
+const DROPPED_MIN_BYTES: u32 = 512;
+
+record! {
+    /// The steps and chunks of an ended task.
+    pub(crate) struct Sealed {
+        at: Millis,
+        /// The lowest index of their payloads.
+        first: Option<Index>,
+        /// The highest.
+        last: Option<Index>,
+        steps: Box<[u8]>,
+        chunks: Box<[u8]>,
+    }
+}
+
+impl Sealed {
+    pub(super) fn steps(&self) -> Vec<(u32, StepRow)> {
+        pack::steps_of(&self.steps, self.at).expect("the fold has packed them")
+    }
+
+    pub(super) fn chunks(&self) -> Vec<(u32, ChunkRow)> {
+        pack::chunks_of(&self.chunks).expect("the fold has packed them")
+    }
+
+    pub(super) fn spots(&self) -> Vec<Spot> {
+        spots(&self.steps(), &self.chunks()).collect()
+    }
+
+    pub(super) fn memory(&self) -> u64 {
+        memory(self.steps.len() + self.chunks.len())
+    }
+}
+
+fn spots(steps: &[(u32, StepRow)], chunks: &[(u32, ChunkRow)]) -> impl Iterator<Item = Spot> + Clone {
+    steps.iter().filter_map(|(_, row)| row.result).chain(chunks.iter().map(|(_, row)| row.data))
+}
+
+fn memory_of(steps: &[(u32, StepRow)], chunks: &[(u32, ChunkRow)]) -> u64 {
+    let texts = steps.iter().map(|(_, row)| row.text_bytes());
+    texts.chain(chunks.iter().map(|(_, row)| row.text_bytes())).map(memory).sum()
+}
+
+/// The body or result of a task. That of a deferred command stays in memory, because the log may have lost it.
+pub(in super::super) fn body_of(cx: &Context<'_>, payload: &Payload<'_>) -> Body {
+    let is_logged =
+        payload.len >= DROPPED_MIN_BYTES && payload.origin.is_none() && cx.settings.rules().seals_runs();
+    Body::stored(cx.moment.index, payload, if is_logged { Storage::Both } else { Storage::Memory })
+}
+
+/// Queues in which the steps or chunks of one task are rows.
+pub(in super::super) struct Opened<'q>(&'q Queues, Option<Box<Queues>>);
+
+impl Deref for Opened<'_> {
+    type Target = Queues;
+
+    fn deref(&self) -> &Queues {
+        self.1.as_deref().unwrap_or(self.0)
+    }
+}
+
+impl Queues {
+    /// Drops the body and result of an ended task from memory, and has its run sealed when the request ends.
+    pub(in super::super) fn begin_sealing(&mut self, task: Serial) {
+        let Tables { bodies, results, bytes, runs, owners, unsealed, .. } = &mut self.tables;
+        for of in [bodies, results] {
+            if let Some(dropped) = of.get(task).and_then(Body::dropped) {
+                let_go(of, bytes, task);
+                hold(of, bytes, task, dropped);
+            }
+        }
+        if runs.has(task) {
+            unsealed.put(task);
+        }
+        if let Some(owner) = owners.get(task) {
+            unsealed.put(owner.parent);
+        }
+    }
+
+    /// Seals the runs that have ended. The end of its last child brings a run here again.
+    pub(in super::super) fn seal_ended(&mut self, now: Millis) {
+        while let Some(task) = self.tables.unsealed.first(Serial(0), Serial(u64::MAX)) {
+            self.tables.unsealed.del(task);
+            let run = self.run(task);
+            if run.rows > 0 && run.children == 0 && !self.is_unfinished(task) && !self.tables.sealed.has(task)
+            {
+                self.seal(task, now);
+            }
+        }
+    }
+
+    fn seal(&mut self, task: Serial, at: Millis) {
+        let steps: Vec<_> = self.steps_after(task, 0).map(|(number, row)| (number, row.clone())).collect();
+        let chunks: Vec<_> = self.chunks_after(task, 0).map(|(number, row)| (number, row.clone())).collect();
+        let (tables, indexes) = (&mut self.tables, spots(&steps, &chunks).map(|spot| spot.index));
+        let (first, last) = (indexes.clone().min(), indexes.max());
+        let sealed =
+            Sealed { at, first, last, steps: pack::steps(&steps, at), chunks: pack::chunks(&chunks) };
+        debug_assert!(sealed.steps() == steps && sealed.chunks() == chunks, "packing loses nothing");
+        for (number, row) in &steps {
+            tables.steps.del(&(task, *number));
+            tables.step_names.del((task, hash_in(row.inside.as_deref(), &row.name), row.occurrence, *number));
+        }
+        for (number, _) in &chunks {
+            tables.chunks.del(&(task, *number));
+        }
+        for spot in spots(&steps, &chunks) {
+            tables.spots.del((spot.index, spot.ordinal, task, spot.number));
+        }
+        if let Some(first) = first {
+            tables.sealed_from.put((first, task));
+        }
+        tables.run_memory.set(tables.run_memory.get() + sealed.memory() - memory_of(&steps, &chunks));
+        tables.sealed.put(task, sealed);
+    }
+
+    fn take_sealed(&mut self, task: Serial) -> Option<Sealed> {
+        let sealed = self.tables.sealed.get(task)?.clone();
+        self.tables.sealed.del(task);
+        self.tables.sealed_from.del((sealed.first.unwrap_or_default(), task));
+        self.tables.run_memory.set(self.tables.run_memory.get() - sealed.memory());
+        Some(sealed)
+    }
+
+    /// Makes rows of a sealed run. If the task stays ended, it is sealed again when the request ends.
+    pub(super) fn unseal(&mut self, task: Serial) {
+        let Some(sealed) = self.take_sealed(task) else { return };
+        let (steps, chunks) = (sealed.steps(), sealed.chunks());
+        self.tables.run_memory.set(self.tables.run_memory.get() + memory_of(&steps, &chunks));
+        for spot in spots(&steps, &chunks) {
+            self.tables.spots.put((spot.index, spot.ordinal, task, spot.number));
+        }
+        self.put_rows(task, steps, chunks);
+        self.tables.unsealed.put(task);
+    }
+
+    fn put_rows(&mut self, task: Serial, steps: Vec<(u32, StepRow)>, chunks: Vec<(u32, ChunkRow)>) {
+        for (number, row) in steps {
+            self.tables.step_names.put((
+                task,
+                hash_in(row.inside.as_deref(), &row.name),
+                row.occurrence,
+                number,
+            ));
+            self.tables.steps.put((task, number), row);
+        }
+        chunks.into_iter().for_each(|(number, row)| self.tables.chunks.put((task, number), row));
+    }
+
+    /// Deletes a sealed run without unpacking it. Its signals must be deleted already.
+    pub(super) fn forget_sealed(&mut self, task: Serial) {
+        if self.take_sealed(task).is_some() {
+            self.tables.spot_bytes.set(self.tables.spot_bytes.get() - self.run(task).bytes);
+            self.tables.spot_mentions.trim(task, u64::MAX);
+            for spawned in self.tables.spawned.under(task).collect::<Vec<_>>() {
+                self.tables.spawned.del(spawned);
+                self.unpin(spawned.1);
+            }
+        }
+    }
+
+    /// Where to read the steps of a task that may be sealed.
+    pub(in super::super) fn opened(&self, task: Serial) -> Opened<'_> {
+        self.open(task, |own, sealed| own.put_rows(task, sealed.steps(), Vec::new()))
+    }
+
+    /// The same for its chunks.
+    pub(super) fn opened_output(&self, task: Serial) -> Opened<'_> {
+        self.open(task, |own, sealed| own.put_rows(task, Vec::new(), sealed.chunks()))
+    }
+
+    fn open(&self, task: Serial, fill: impl FnOnce(&mut Queues, &Sealed)) -> Opened<'_> {
+        let copy = self.tables.sealed.get(task).map(|sealed| {
+            let mut own = Box::default();
+            fill(&mut own, sealed);
+            own
+        });
+        Opened(self, copy)
+    }
+
+    /// The places at some indexes that sealed runs refer to.
+    pub(crate) fn sealed_places(&self, indexes: &Range<Index>) -> BTreeSet<(Index, u32)> {
+        let all = self.tables.sealed.iter().map(|(_, sealed)| sealed);
+        let near =
+            all.filter(|sealed| sealed.first < Some(indexes.end) && sealed.last >= Some(indexes.start));
+        let within = near.flat_map(Sealed::spots).filter(|spot| indexes.contains(&spot.index));
+        within.map(|spot| (spot.index, spot.ordinal)).collect()
+    }
+
+    /// The places of all payloads that state has of a task.
+    pub fn places_of(&self, task: Serial) -> Vec<(Index, u32)> {
+        let Tables { bodies, results, notes, answers, details, schemas, sealed, .. } = &self.tables;
+        let held = [bodies, results, notes, answers, details, schemas].map(|of| of.get(task).map(Body::view));
+        let spots = (sealed.get(task).into_iter().flat_map(Sealed::spots))
+            .chain(self.steps_after(task, 0).filter_map(|(_, row)| row.result))
+            .chain(self.chunks_after(task, 0).map(|(_, row)| row.data))
+            .chain(self.unread(task).filter_map(|(_, row)| row.body));
+        let held = held.into_iter().flatten().map(|body| (body.index, body.ordinal));
+        held.chain(spots.map(|spot| (spot.index, spot.ordinal))).collect()
+    }
+}

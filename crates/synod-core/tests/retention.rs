@@ -1,0 +1,158 @@
+//! What is kept of ended things: changed settings, sealed runs, and labels.
+
+use crate::common::{OWNER, World};
+use proptest::prelude::*;
+use serde_json::{Value, json};
+use synod_core::settings;
+
+const HOUR: u64 = 3_600_000;
+
+/// Ends a thing of the kind that a setting names, and returns the query that shows it.
+fn ended(world: &mut World, kind: &str) -> (&'static str, Value) {
+    let mut made = |name: &str, fields: Value, id: &str| json!({id: world.run_as(OWNER, name, fields)[id]});
+    match kind {
+        "task" => {
+            let task = made("queue.push", json!({"queue": "q"}), "task");
+            made("queue.cancel", json!({"tasks": [task["task"]]}), "");
+            ("queue.show", task)
+        }
+        "mail" => {
+            let message = made("mail.send", json!({"to": "wren", "body": 1}), "message");
+            let held = &world.run_as("wren", "mail.receive", "{}")["messages"][0];
+            world.run_as("wren", "mail.ack", json!({"message": held["message"], "fence": held["fence"]}));
+            ("mail.show", message)
+        }
+        "item" => {
+            made("pipeline.define", json!({"pipeline": "p", "stages": [{"name": "a"}]}), "");
+            let item = made("pipeline.start", json!({"pipeline": "p", "body": 1}), "item");
+            let held = &world.run_as("wren", "pipeline.take", json!({"pipeline": "p"}))["jobs"][0];
+            world.run_as(
+                "wren",
+                "pipeline.finish",
+                json!({"job": held["job"], "fence": held["fence"], "output": 1}),
+            );
+            ("pipeline.show", item)
+        }
+        "auction" => {
+            let auction = made("auction.ask", json!({"market": "m", "task": 1}), "auction");
+            made("auction.cancel", auction.clone(), "");
+            ("auction.show", auction)
+        }
+        "ballot" => {
+            let ballot =
+                made("ballot.open", json!({"name": "n", "question": "?", "voters": ["owner"]}), "ballot");
+            made("ballot.cast", json!({"ballot": ballot["ballot"], "choice": "yes"}), "");
+            ("ballot.show", ballot)
+        }
+        "schedule" => {
+            made(
+                "schedule.set",
+                json!({"schedule": "s", "local": "1970-01-01 00:30", "commands": [{"kv.increment": {"key": "k"}}]}),
+                "",
+            );
+            ("schedule.show", json!({"schedule": "s"}))
+        }
+        other => panic!("a changed `{other}_keep_…` needs `Hooks::retime`, and a case here"),
+    }
+}
+
+#[test]
+fn every_changed_retention_applies_to_what_has_ended() {
+    // A blob gets its time when it is stored.
+    let all = settings::ALL
+        .iter()
+        .filter_map(|it| Some((it, it.name.split_once("_keep_")?)))
+        .filter(|it| it.1.0 != "blob");
+    for (setting, (kind, unit)) in all {
+        let longer = (unit == "ms").then_some((setting.max, setting.default + HOUR, true));
+        for (value, span, stays) in [(setting.min, 1, false)].into_iter().chain(longer) {
+            let mut world = World::new();
+            let (query, fields) = ended(&mut world, kind);
+            for _ in 0..2 {
+                world.time += HOUR;
+                world.pulse();
+            }
+            world.asked(query, &fields);
+            world.set(setting.name, value);
+            world.time += span;
+            world.pulse();
+            assert_eq!(world.query(query, &fields).is_ok(), stays, "{} = {value}", setting.name);
+            world.check_replay();
+        }
+    }
+}
+
+#[test]
+fn a_shorter_history_applies_to_keys_that_are_not_written_again() {
+    let mut world = World::new();
+    (0..5).for_each(|n| drop(world.run_as(OWNER, "kv.put", json!({"key": "k", "value": n}))));
+    world.set("history_max", 1);
+    assert_eq!(world.asked("kv.history", json!({"key": "k"}))["versions"].as_array().unwrap().len(), 2);
+}
+
+/// Claims a task, and finishes it after 35 steps and 315 chunks. Returns the claim.
+fn work(world: &mut World) -> Value {
+    let held = world.run_as("wren", "queue.claim", json!({"queue": "q"}))["tasks"][0].take();
+    let (task, fence) = (&held["task"], &held["fence"]);
+    for n in held["steps"].as_u64().unwrap_or(0) + 1..=35 {
+        for len in 0..9 {
+            let chunk = json!({"data": "c".repeat(len * len), "step": "agent.model", "occurrence": n});
+            world.run_as("wren", "queue.emit", json!({"task": task, "fence": fence, "chunks": [chunk]}));
+        }
+        world.time += n * 100;
+        let usage = json!({"tokens": 900 + n, "cost": 300 * n});
+        let step = json!({"task": task, "fence": fence, "name": "agent.model", "occurrence": n, "usage": usage, "result": "s".repeat(n as usize * 99)});
+        world.run_as("wren", "queue.step", step);
+    }
+    world.run_as("wren", "queue.finish", json!({"task": task, "fence": fence, "result": "r".repeat(20_000)}));
+    held
+}
+
+#[test]
+fn a_sealed_run_is_small_and_answers_as_one_in_memory() {
+    let [(large, before), (small, now)] = [15, 16].map(|version| {
+        let mut world = World::under(version);
+        let task =
+            world.run_as(OWNER, "queue.push", json!({"queue": "q", "body": "b".repeat(20_000)}))["task"]
+                .take();
+        work(&mut world);
+        world.save_load();
+        world.run_as(OWNER, "queue.retry", json!({"tasks": [task], "from": "agent.model", "occurrence": 20}));
+        let claim = work(&mut world);
+        let queries = ["show", "await", "steps", "output", "tree", "why"];
+        let answers = queries.map(|verb| world.asked(&format!("queue.{verb}"), json!({"task": task})));
+        let size = world.fold.machines.state(2).len();
+        (size, (claim, answers))
+    });
+    assert!(small < 2_500 && large > 50_000, "{small} and {large} bytes");
+    assert_eq!(now, before);
+}
+
+proptest! {
+    #![proptest_config(ProptestConfig::with_cases(40))]
+
+    #[test]
+    fn pages_have_the_tasks_of_a_label_and_a_span_of_time(
+        pushes in proptest::collection::vec((0..3u8, 0..40usize, 0..3u64), 1..20),
+        (since, until, newest, label) in (1_000..1_010u64, 1_000..1_030u64, any::<bool>(), proptest::option::of(0..3u8)),
+    ) {
+        let (mut world, mut tasks) = (World::new(), Vec::<(Value, Vec<u8>, u64)>::new());
+        for (own, parent, pause) in pushes {
+            world.time += pause;
+            let (parent, inherited, _) = tasks.get(parent).cloned().unwrap_or_default();
+            let push = json!({"queue": "q", "labels": [format!("n={own}")], "parent": parent});
+            tasks.push((world.run_as(OWNER, "queue.push", push)["task"].take(), [inherited, vec![own]].concat(), world.time));
+        }
+        tasks.retain(|(_, labels, at)| (since..until).contains(at) && label.is_none_or(|it| labels.contains(&it)));
+        let label = label.map(|it| format!("n={it}"));
+        let page = |after: &Value| {
+            world.asked("queue.list", json!({"label": label, "since": since, "until": until, "newest": newest, "limit": 2, "after": after}))
+        };
+        let pages = std::iter::successors(Some(page(&Value::Null)), |last| last.get("next").map(page));
+        let mut listed: Vec<Value> = pages.flat_map(|it| it["tasks"].as_array().unwrap().clone()).map(|it| it["task"].clone()).collect();
+        if newest {
+            listed.reverse();
+        }
+        prop_assert_eq!(listed, tasks.into_iter().map(|it| it.0).collect::<Vec<_>>());
+    }
+}

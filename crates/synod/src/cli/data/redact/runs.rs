@@ -1,0 +1,123 @@
+//! Follows the tasks of a run or a label through the history, and tells their payloads.
+//!
+//! The catalogue says which task a payload belongs to: that in the field `task` around it, or else that in the reply.
+
+use super::which::{Which, replies};
+use crate::cli::data::log::request::LoggedRequest;
+use serde_json::Value;
+use std::collections::BTreeSet;
+use synod_core::fold::Fold;
+use synod_core::history::{Declared, Recorded};
+use synod_core::ids::Serial;
+use synod_core::machines::{Command, queue};
+
+/// The selected tasks, and all that they have led to.
+#[derive(Default)]
+pub struct Runs {
+    label: Option<String>,
+    pub tasks: BTreeSet<u64>,
+    /// Tasks from this number on have not been looked at.
+    next: u64,
+}
+
+/// The task of a payload, given the reply to its command.
+fn task_of<'r>(declared: &Declared<'_>, reply: impl FnOnce() -> Option<&'r Value>) -> Option<u64> {
+    (declared.spec.machine == "queue").then_some(())?;
+    declared.task.map(|task| task.0).or_else(|| {
+        let reply = (!declared.is_deferred).then(reply)??;
+        declared.item.map_or(reply, |(list, nth)| &reply[list][nth])["task"].as_u64()
+    })
+}
+
+impl Runs {
+    /// `None` for other selections.
+    pub fn of(which: &Which) -> Option<Runs> {
+        match which {
+            Which::Task(task) => Some(Runs { tasks: [*task].into(), ..Runs::default() }),
+            Which::Label(label) => Some(Runs { label: Some(label.clone()), ..Runs::default() }),
+            _ => None,
+        }
+    }
+
+    /// Adds the new tasks of a state that belong to them.
+    pub fn follow(&mut self, fold: &Fold) {
+        let (queues, first) = (&fold.machines.queue, Serial(self.next));
+        if let Some(label) = &self.label {
+            for task in queues.labelled(label, first..=Serial(u64::MAX)) {
+                self.tasks.insert(task.0);
+                self.next = task.0 + 1;
+            }
+            return;
+        }
+        for (task, above) in queues.descendants_from(first) {
+            if above.iter().any(|it| self.tasks.contains(&it.0)) {
+                self.tasks.insert(task.0);
+            }
+            self.next = task.0 + 1;
+        }
+    }
+
+    /// Whether a push asks for one of them. It may have been refused, or lie before the oldest checkpoint.
+    fn is_asked_for(&self, recorded: &Recorded<'_>, declared: &Declared<'_>) -> bool {
+        let (parent, account, labels) = match (recorded.commands().get(declared.command), declared.item) {
+            (Some(Command::Queue(queue::Command::Push(it))), _) => (it.parent, it.account, &it.labels),
+            (Some(Command::Queue(queue::Command::PushAll(all))), Some((_, nth))) => {
+                (all.tasks[nth].parent, all.tasks[nth].account, &all.tasks[nth].labels)
+            }
+            _ => return false,
+        };
+        let has = |label: &str| {
+            labels.contains(&label) || account.is_some() && label.strip_prefix("account=") == account
+        };
+        parent.is_some_and(|parent| self.tasks.contains(&parent.0)) || self.label.as_deref().is_some_and(has)
+    }
+
+    /// The ordinals of their payloads in a request.
+    pub fn ordinals(&self, recorded: &Recorded<'_>, request: &LoggedRequest) -> Vec<u32> {
+        let replies = std::cell::LazyCell::new(|| replies(request));
+        let is_ours = |it: &&Declared<'_>| {
+            task_of(it, || replies.get(it.command)).is_some_and(|task| self.tasks.contains(&task))
+                || self.is_asked_for(recorded, it)
+        };
+        recorded.declared().iter().filter(is_ours).map(|it| it.payload.ordinal).collect()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use synod_core::record::{Field, Kind};
+
+    /// The payloads of a record for which neither it nor the reply names a task.
+    fn orphans(fields: &[Field], reply: &[Field]) -> Vec<&'static str> {
+        let inner = |field: &Field| match field.kind {
+            Kind::Record(fields) | Kind::List(&Kind::Record(fields)) => fields,
+            _ => &[],
+        };
+        if fields
+            .iter()
+            .chain(reply)
+            .any(|it| it.name == "task" && matches!(it.kind, Kind::Number) && !it.optional)
+        {
+            return Vec::new();
+        }
+        let of = |field: &Field| match field.kind {
+            Kind::Payload | Kind::Piece | Kind::Value => vec![field.name],
+            _ => orphans(inner(field), reply.iter().find(|it| it.name == field.name).map_or(&[], inner)),
+        };
+        fields.iter().flat_map(of).collect()
+    }
+
+    #[test]
+    fn every_payload_of_a_queue_has_its_task() {
+        for spec in synod_core::catalogue::commands().filter(|spec| spec.machine == "queue") {
+            assert_eq!(
+                orphans(spec.fields, spec.reply),
+                [""; 0],
+                "`redact --task` would miss these of {}",
+                spec.name()
+            );
+        }
+        let put = synod_core::catalogue::find("kv", "put").unwrap();
+        assert_eq!(orphans(put.fields, put.reply), ["value"]);
+    }
+}

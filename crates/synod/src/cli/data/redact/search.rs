@@ -1,0 +1,274 @@
+//! Finds the selected payloads wherever a node has them.
+//!
+//! ```text
+//!   retained entries · log before the oldest usable checkpoint │ the rest of the log
+//!   checkpoints up to that one: their bodies and references ───┴─ replayed, so that replies tell what a request has made
+//! ```
+
+use super::runs::Runs;
+use super::stays::Stays;
+use super::which::{Which, contains};
+use crate::cli::common::exit::Failure;
+use crate::cli::data::log::replay::{Replay, asked, checkpoints};
+use crate::cli::data::log::request::LoggedRequest;
+use crate::cli::show;
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::Path;
+use synod_core::entry::{Entry, Payload};
+use synod_core::fold::Fold;
+use synod_core::history::Recorded;
+use synod_core::ids::{Index, Serial};
+use synod_core::machines::{Command, journal, queue};
+use synod_core::parts::Part;
+
+/// How much of a payload is printed, in characters.
+const SHOWN: usize = 60;
+
+/// A request with payloads to erase.
+#[derive(Default)]
+pub struct Found {
+    pub index: u64,
+    pub ordinals: Vec<u32>,
+    /// For people: the request, and the beginning of each payload.
+    pub lines: Vec<String>,
+    /// Those of the payloads that are parts of artefacts in files.
+    pub outside: Vec<Part>,
+}
+
+impl Found {
+    fn add(&mut self, ordinal: u32, bytes: &[u8]) {
+        if !self.ordinals.contains(&ordinal) {
+            let begins: String =
+                String::from_utf8_lossy(&bytes[..bytes.len().min(4 * SHOWN)]).chars().take(SHOWN).collect();
+            let more = if bytes.len() > begins.len() { " …" } else { "" };
+            self.lines.push(format!(
+                "  payload {ordinal}, {} bytes: {}{more}",
+                bytes.len(),
+                show::harmless(&begins)
+            ));
+            self.ordinals.push(ordinal);
+        }
+    }
+
+    /// Takes a part in a file off the list.
+    pub fn leave_out(&mut self, part: &Part) {
+        self.ordinals.retain(|ordinal| *ordinal != part.ordinal);
+        self.outside.retain(|other| other != part);
+        self.lines.retain(|line| !line.starts_with(&format!("  payload {},", part.ordinal)));
+    }
+}
+
+/// What a search has found.
+#[derive(Default)]
+pub struct Findings {
+    pub requests: Vec<Found>,
+    /// The tasks of a run or a label.
+    pub tasks: Vec<u64>,
+    /// Those that have not ended.
+    pub unfinished: Vec<u64>,
+    /// Other unfinished tasks that have led to them.
+    pub parents: BTreeSet<u64>,
+    /// The blobs that their payloads mention, and whether each is the large result of a step.
+    pub blobs: BTreeMap<String, bool>,
+    /// Up to this index, the log does not tell what deleted things a request has made.
+    pub unexplained: Option<u64>,
+}
+
+struct Search<'s> {
+    which: &'s Which,
+    runs: Option<Runs>,
+    stays: Option<&'s mut Stays>,
+    has_files: bool,
+    /// What states refer to.
+    places: BTreeSet<(Index, u32)>,
+    found: BTreeMap<u64, Found>,
+    blobs: BTreeMap<[u8; 32], bool>,
+}
+
+/// How far the node has come.
+pub type Head = synod_client::verbs::Stamped<synod_client::verbs::space::ShowReply>;
+
+/// Finds the matching payloads, and the other places of a text. `None` if the log does not lead to that head.
+pub fn look(
+    dir: &Path,
+    head: &Head,
+    which: &Which,
+    stays: Option<&mut Stays>,
+) -> Result<Option<Findings>, Failure> {
+    let (replay, has_files) = (Replay::open(dir)?, crate::cli::data::log::has_parts(dir));
+    let (places, found, blobs) = Default::default();
+    let mut search = Search { which, runs: Runs::of(which), stays, has_files, places, found, blobs };
+    let base = (replay.base > 0).then(|| replay.fold.index().0);
+    if let Some(index) = base {
+        checkpoints(dir, |position| position < replay.base).for_each(|(fold, _)| search.state(&fold));
+        search.state(&replay.fold);
+        synod_node::node::each_before(dir.parent().unwrap_or(dir), (index, replay.base), |placed| {
+            Entry::parse(&placed.entry)
+                .iter()
+                .for_each(|entry| search.earlier(entry, placed.first, &replay.fold));
+        })?;
+    }
+    let is_head = |fold: &Fold| {
+        fold.index().0 == head.index && head.reply.chain == synod_core::vote::hex(&fold.chain())
+    };
+    let start = replay.base;
+    let mut has_head = is_head(&replay.fold);
+    let fold = replay.each(|entry, requests, fold| {
+        has_head |= is_head(fold);
+        search.entry(entry, requests, fold);
+    })?;
+    // A deferred command has given its payloads to tasks without a request of theirs.
+    search.state(&fold);
+    // A checkpoint can hold a body that has left state and log.
+    checkpoints(dir, |position| position > start).for_each(|(fold, _)| search.state(&fold));
+    Ok(has_head.then(|| search.end(&fold, base)))
+}
+
+impl Search<'_> {
+    fn state(&mut self, fold: &Fold) {
+        let mut places = super::state::places(fold, self.which);
+        if let Some(runs) = &mut self.runs {
+            runs.follow(fold);
+            places.extend(runs.tasks.iter().flat_map(|task| fold.machines.queue.places_of(Serial(*task))));
+        }
+        let real = |(index, ordinal)| {
+            fold.lent(index, ordinal).map_or((index, ordinal), |it| (it.index, it.ordinal))
+        };
+        self.places.extend(places.into_iter().map(real));
+        fold.machines.each_body(&mut |body| {
+            let Some(bytes) = body.bytes else { return };
+            let is_meant = match self.which {
+                Which::Containing(text) => contains(bytes, text),
+                Which::Index(at, wanted) => {
+                    *at == body.index.0 && (wanted.is_empty() || wanted.contains(&body.ordinal))
+                }
+                _ => self.places.contains(&(body.index, body.ordinal)),
+            };
+            if is_meant {
+                self.request(body.index.0, || "held in state".to_owned()).add(body.ordinal, bytes);
+            }
+        });
+    }
+
+    fn request(&mut self, index: u64, about: impl FnOnce() -> String) -> &mut Found {
+        let new = || Found { index, lines: vec![format!("index {index}: {}", about())], ..Found::default() };
+        self.found.entry(index).or_insert_with(new)
+    }
+
+    /// Searches an entry that cannot be replayed.
+    fn earlier(&mut self, entry: &Entry<'_>, first: u64, fold: &Fold) {
+        let read = |(index, mut from)| {
+            let mut request = LoggedRequest { index, ..LoggedRequest::default() };
+            asked(&mut from, &mut request, false);
+            request
+        };
+        self.entry(entry, &(first..).zip(entry.requests()).map(read).collect::<Vec<_>>(), fold);
+    }
+
+    fn entry(&mut self, entry: &Entry<'_>, requests: &[LoggedRequest], fold: &Fold) {
+        self.stays.iter_mut().for_each(|stays| stays.search(entry, requests, fold));
+        self.runs.iter_mut().for_each(|runs| runs.follow(fold));
+        // The first request holds the secret for salts, which is never shown.
+        for (from, request) in
+            entry.requests().zip(requests).filter(|(from, it)| from.payloads() > 0 && it.index > 1)
+        {
+            let Some(recorded) = Recorded::read(from, entry.header.time) else { continue };
+            let mut ordinals = match &self.runs {
+                Some(runs) => runs.ordinals(&recorded, request),
+                None => self.which.ordinals(request.index, &recorded, request),
+            };
+            let index = Index(request.index);
+            ordinals.extend(self.places.range((index, 0)..=(index, u32::MAX)).map(|place| place.1));
+            if !ordinals.is_empty() {
+                self.complete(&recorded, &mut ordinals);
+                self.add(&recorded, index, &ordinals);
+                self.places.extend(ordinals.iter().map(|ordinal| (index, *ordinal)));
+            }
+        }
+    }
+
+    /// Adds what belongs to some payloads: the metadata of an event, and the blobs of a run.
+    fn complete(&mut self, recorded: &Recorded<'_>, ordinals: &mut Vec<u32>) {
+        for command in recorded.commands() {
+            match (command, self.which) {
+                (Command::Journal(journal::Command::Append(append)), Which::Journal(..)) => {
+                    let event = append.events.iter().find(|event| ordinals.contains(&event.data.ordinal));
+                    ordinals.extend(event.and_then(|event| Some(event.metadata?.ordinal)));
+                }
+                (Command::Queue(queue::Command::Step(step)), _)
+                    if step.form == Some(queue::StepForm::Blob) =>
+                {
+                    let result = step.result.filter(|it| ordinals.contains(&it.ordinal));
+                    self.blobs.extend(result.iter().flat_map(|it| it.blobs).map(|hash| (*hash, true)));
+                }
+                _ => {}
+            }
+        }
+        let ours = recorded.declared().into_iter().filter(|it| ordinals.contains(&it.payload.ordinal));
+        for hash in ours.flat_map(|it| it.payload.blobs) {
+            self.blobs.entry(*hash).or_default();
+        }
+    }
+
+    fn add(&mut self, recorded: &Recorded<'_>, index: Index, ordinals: &[u32]) {
+        let about = || {
+            let names: Vec<String> =
+                recorded.commands().iter().map(|command| command.spec().name()).collect();
+            let (agent, when) =
+                (show::harmless(recorded.envelope.agent), show::time::rfc3339(recorded.time.0));
+            format!("{} by `{agent}` at {when}", names.join(", "))
+        };
+        let has_files = self.has_files;
+        let is_outside =
+            |part: &Payload<'_>| has_files && part.bytes.is_none() && ordinals.contains(&part.ordinal);
+        for (Payload { ordinal, len, .. }, id) in recorded.parts().filter(|(part, _)| is_outside(part)) {
+            let found = self.request(index.0, about);
+            found.lines.push(format!(
+                "  payload {ordinal}, {len} bytes: the part of a blob at offset {}",
+                id.offset
+            ));
+            found.ordinals.push(ordinal);
+            found.outside.push(Part { id, len, index, ordinal });
+        }
+        for (ordinal, bytes) in ordinals.iter().filter_map(|it| Some((*it, recorded.payload(*it)?.bytes?))) {
+            self.request(index.0, about).add(ordinal, bytes);
+        }
+    }
+
+    fn end(self, fold: &Fold, base: Option<u64>) -> Findings {
+        let mut requests: Vec<Found> = self.found.into_values().collect();
+        // The files of other parts are erased already.
+        let needed: BTreeSet<_> =
+            fold.machines.blob.needed().iter().map(|part| (part.index, part.ordinal)).collect();
+        for one in &mut requests {
+            for part in
+                one.outside.clone().iter().filter(|part| !needed.contains(&(part.index, part.ordinal)))
+            {
+                one.leave_out(part);
+            }
+        }
+        requests.retain(|one| !one.ordinals.is_empty());
+        let tasks: Vec<u64> = self.runs.into_iter().flat_map(|runs| runs.tasks).collect();
+        let unfinished =
+            tasks.iter().copied().filter(|task| fold.machines.queue.is_unfinished(Serial(*task))).collect();
+        let is_ours = |task: &Serial| tasks.binary_search(&task.0).is_ok();
+        let parents = fold
+            .machines
+            .queue
+            .descendants_from(Serial(0))
+            .filter(|(task, [_, parent])| {
+                is_ours(task) && !is_ours(parent) && fold.machines.queue.is_unfinished(*parent)
+            })
+            .map(|(_, [_, parent])| parent.0)
+            .collect();
+        let blobs = self
+            .blobs
+            .iter()
+            .filter(|(hash, _)| !tasks.is_empty() && synod_core::content::meant(hash).is_none())
+            .map(|(hash, is_own)| (synod_core::content::name(hash).to_string(), *is_own))
+            .collect();
+        let unexplained =
+            base.filter(|_| !matches!(self.which, Which::Containing(_) | Which::Index(..) | Which::Key(_)));
+        Findings { requests, tasks, unfinished, parents, blobs, unexplained }
+    }
+}

@@ -1,0 +1,105 @@
+//! `queue retry` and `queue cancel` for all tasks that match, a page at a time.
+
+use super::words;
+use crate::cli::common::args::{Typed, option};
+use crate::cli::common::exit::{Exit, Failure};
+use crate::cli::common::pages::Pages;
+use crate::cli::common::place::Place;
+use crate::cli::show::{Progress, counted};
+use clap::{ArgGroup, ArgMatches, Command};
+use serde_json::{Value, json};
+use std::collections::BTreeSet;
+
+const FILTERS: [(&str, &str, &str); 5] = [
+    ("label", "LABEL", "Instead of numbers: all tasks with this label"),
+    ("queue", "QUEUE", "Instead of numbers: all tasks of this queue"),
+    ("state", "STATE", "Only those in this state; for a retry, `dead` unless you name `cancelled`"),
+    ("since", "TIME", "Only those that were pushed at this time or later"),
+    ("until", "TIME", "Only those that were pushed before this time"),
+];
+const BATCH: usize = 100;
+
+/// Adds the filters to both commands.
+pub fn extend(machine: Command) -> Command {
+    [("retry", "from"), ("cancel", "replaced_by")].into_iter().fold(machine, |machine, (name, of_one)| {
+        if machine.find_subcommand(name).is_none() {
+            return machine;
+        }
+        machine.mut_subcommand(name, |verb| {
+            verb.args(
+                FILTERS.map(|(name, value, about)| {
+                    option(name, value, about).conflicts_with_all(["tasks", of_one])
+                }),
+            )
+            .group(ArgGroup::new("matching").args(["label", "queue"]).multiple(true))
+            .mut_arg("tasks", |tasks| tasks.required(false).required_unless_present("matching"))
+        })
+    })
+}
+
+/// Whether the command line has filters.
+pub fn is_meant(matches: &ArgMatches) -> bool {
+    matches.contains_id("matching")
+}
+
+/// The tasks to name.
+async fn find(
+    space: &synod_client::Space,
+    states: &[&str],
+    matches: &ArgMatches,
+) -> Result<Vec<u64>, Failure> {
+    let time = |name| matches.word(name).map(|word| words::whole(name, word)).transpose();
+    let mut filter = json!({"label": matches.word("label"), "queue": matches.word("queue"), "since": time("since")?, "until": time("until")?});
+    let mut found = BTreeSet::new();
+    for state in states {
+        filter["state"] = json!(state);
+        let mut pages = Pages::new(space, "queue", "list", "tasks", filter.clone());
+        while let Some(page) = pages.next().await? {
+            found.extend(page.iter().filter_map(|task| task["task"].as_u64()));
+        }
+    }
+    Ok(found.into_iter().collect())
+}
+
+/// Retries or cancels them, parents first.
+pub async fn run(place: &Place, name: &str, matches: &ArgMatches) -> Result<Exit, Failure> {
+    let (usual, done): (&[&str], _) = match name {
+        "retry" => (&["dead"], "retried"),
+        // In the order of a task's life, and once more, because tasks move on while they are listed.
+        _ => (&["parked", "waiting", "ready", "leased", "parked", "waiting", "ready"], "cancelled"),
+    };
+    let (space, state) = (place.space()?, matches.word("state"));
+    let tasks = find(&space, state.as_ref().map_or(usual, std::slice::from_ref), matches).await?;
+    let mut fields = if name == "retry" {
+        json!({})
+    } else {
+        json!({"reason": matches.word("reason"), "force": matches.is("force")})
+    };
+    let (mut changed, mut refused, mut progress) = (Vec::<Value>::new(), Vec::new(), Progress::default());
+    let mut batches: Vec<&[u64]> = tasks.chunks(BATCH).rev().collect();
+    while let Some(batch) = batches.pop() {
+        fields["tasks"] = json!(batch);
+        match space.call("queue", name, &fields).await {
+            Ok(reply) => changed.extend(reply["tasks"].as_array().into_iter().flatten().cloned()),
+            // One task must not keep the others back.
+            Err(synod_client::Error::Refused(_)) if batch.len() > 1 => batches.extend(batch.chunks(1).rev()),
+            Err(synod_client::Error::Refused(no)) => {
+                refused.push(format!("task {}: {}", batch[0], no.detail))
+            }
+            Err(fault) => return Err(fault.into()),
+        }
+        progress.tell(|| format!("{done} {} of {} tasks", changed.len(), tasks.len()));
+    }
+    if changed.is_empty() && refused.is_empty() {
+        return Err(Failure::nothing(format!(
+            "no task that matches can be {done}; see `synod queue list` with the same filters"
+        )));
+    }
+    let text = format!("{done} {}", counted(changed.len(), "task"));
+    match refused.is_empty() {
+        true => place.say(json!({"tasks": changed}), text),
+        false => {
+            Err(Failure::refused(format!("{text}, but not {}", crate::cli::show::some(&refused, 5, "\n"))))
+        }
+    }
+}
