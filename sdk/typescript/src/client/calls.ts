@@ -47,7 +47,9 @@ export async function taskResult(
 ): Promise<Payload> {
   const { task } = await synod.queue.push(queue, body, terms);
   for (const wait of waits(waitMs, `task ${task}`)) {
-    const { waiting, state, reason, result } = await synod.withOwnKey(undefined).queue.await(task, { waitMs: wait });
+    const ended = await synod.withOwnKey(undefined).queue.await(task, { waitMs: wait });
+    const { waiting, state, reason, result } = ended;
+    if ("resultRedacted" in ended) throw new FailedError(`task ${task}`, state, "its result was redacted");
     if (state === "done") return result;
     if (!waiting) throw new FailedError(`task ${task}`, state, reason);
   }

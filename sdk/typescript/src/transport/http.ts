@@ -79,6 +79,12 @@ class Lost extends Error {
   }
 }
 
+/** The node lacks memory or disk space. Giving up would lose paid work. */
+class Shortage extends Lost {}
+
+/** How long a worker waits for a node that is away. Such a client waits out a shortage, however long that lasts. */
+export const WORKER_PATIENCE_MS = 3_600_000;
+
 /** The connections to a node. */
 export class Node {
   private target?: Target;
@@ -136,7 +142,7 @@ export class Node {
       }
       maybe ||= lost.maybe && ask.method !== "GET";
       const now = Date.now();
-      if (!deadline) {
+      if (!deadline || lost instanceof Shortage) {
         deadline = now + ask.patienceMs;
       } else if (now - begun > ANSWERED_MS && !lost.isSilent) {
         // The node was there while the call waited.
@@ -209,6 +215,8 @@ export class Node {
       throw answer.status >= 500 ? new Lost(fault, true) : fault;
     }
     const { code, detail = problem.title ?? "", retry_after_ms: after } = problem;
+    if ("shortage" in problem && ask.patienceMs >= WORKER_PATIENCE_MS)
+      throw new Shortage(new UnavailableError(detail), false, after);
     if (code === "unavailable") throw new Lost(new UnavailableError(detail), false, after);
     if (code === "overloaded") throw new Lost(new OverloadedError(detail), false, after);
     if (code === "unknown") throw new Lost(new UnknownError(detail), true, after);

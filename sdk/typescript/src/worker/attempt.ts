@@ -78,6 +78,7 @@ export class Attempts {
       const loading = held instanceof Task && held.loading;
       if (loading) await loading;
       if (held.lost) throw held.lost;
+      if (held.isRedacted) throw new FatalError("its body was redacted; send the work again");
       if (body) Object.assign(held, { body: await fitted(body, held.body, "body") });
       let value: unknown = await this.handler.call(undefined, held);
       // An error of a generator is one of the handler.

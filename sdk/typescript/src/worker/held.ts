@@ -48,6 +48,8 @@ export abstract class Held<Body = Payload> {
   opened?: Purse;
   /** @internal Whether a budget or a rate limit may apply to its calls. */
   protected isLimited = true;
+  /** @internal Whether its body is. */
+  readonly isRedacted: boolean;
   protected readonly cleanups = new Set<() => unknown>();
   private usage = nothing();
   private controller?: AbortController;
@@ -64,6 +66,7 @@ export abstract class Held<Body = Payload> {
     this.fence = held.fence;
     this.body = held.body;
     this.attempt = held.attempt;
+    this.isRedacted = "bodyRedacted" in held;
   }
 
   /** Fires when the lease is lost. Stop working then: another worker may have it. */

@@ -6,7 +6,7 @@ import type { Session, Synod } from "../client/client.js";
 import { Refusal, SetupError } from "../errors.js";
 import { builtin, isServer } from "../find.js";
 import type { Durable } from "../replay/run.js";
-import { atMost } from "../transport/http.js";
+import { WORKER_PATIENCE_MS, atMost } from "../transport/http.js";
 import { ensureNode } from "../transport/program.js";
 import { type Shapes, checkShapes } from "../values/schema.js";
 import { Attempts } from "./attempt.js";
@@ -17,8 +17,6 @@ import type { Task } from "./task.js";
 
 /** How long a worker counts as alive without a call: long enough for a restart of the node. */
 const SESSION_MS = 60_000;
-/** How long a worker waits for a node that is away. */
-const PATIENCE_MS = 3_600_000;
 /** How long a worker that stops waits for a claim that was granted just now. */
 const LAST_CLAIM_MS = 1_000;
 
@@ -130,7 +128,7 @@ async function serve(
     const onFault = (error: unknown): void => void (faults.push(error), stopping.abort());
     // A node that is missing at the start is soon an error; one that goes away later is waited for.
     const dispatcher = new Dispatcher(
-      agent.forWorker(PATIENCE_MS),
+      agent.forWorker(WORKER_PATIENCE_MS),
       source,
       attempts,
       Math.floor(concurrency),

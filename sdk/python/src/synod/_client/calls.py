@@ -50,6 +50,8 @@ async def task_result(io: Blocking, task: int, wait_ms: int | None) -> Any:
         pass
     if ended.state != "done":
         raise FailedError(f"task {task}", ended.state, ended.reason)
+    if hasattr(ended, "result_redacted"):
+        raise FailedError(f"task {task}", ended.state, "its result was redacted")
     return ended.result
 
 

@@ -23,8 +23,9 @@ Waiter = Future[Reply] | asyncio.Future[Reply]
 TURNS = 4
 """How many turns of the loop lead from the record of one step to the end of the next."""
 STEPS_MAX = 100
-STEP_BYTES = 4 << 10
-"""The most steps in one request, and the size of each."""
+STEP_BYTES = 32 << 10
+BATCH_BYTES = 256 << 10
+"""The most steps in one request, the size of each, and the size from which it takes no more."""
 
 
 class Recorder:
@@ -80,13 +81,21 @@ class Recorder:
     async def _send_all(self) -> None:
         try:
             while self._steps:
-                await self._send([self._steps.popleft() for _ in range(min(len(self._steps), STEPS_MAX))])
+                await self._send(self._next_batch())
                 for _ in range(TURNS):  # Short steps end now, and are in the next batch.
                     await asyncio.sleep(0)
         finally:
             self._is_sending = False
             while self._steps:
                 _tell(self._steps.popleft()[1], None)
+
+    def _next_batch(self) -> list[tuple[str, Waiter]]:
+        batch: list[tuple[str, Waiter]] = []
+        size = 0
+        while self._steps and len(batch) < STEPS_MAX and size < BATCH_BYTES:
+            batch.append(self._steps.popleft())
+            size += len(batch[-1][0])
+        return batch
 
     async def _send(self, batch: list[tuple[str, Waiter]]) -> None:
         outcomes: list[Reply | Fault] = [None] * len(batch)

@@ -22,7 +22,7 @@ from http.client import HTTPConnection, HTTPException, HTTPResponse, HTTPSConnec
 from typing import Any, TypeVar
 from urllib.parse import SplitResult, urlsplit
 
-from .._errors import CancelledError, Fault, SetupError, UnavailableError, UnknownError, problem, refusal
+from .._errors import CancelledError, Fault, SetupError, SynodError, UnavailableError, UnknownError, problem, refusal
 from .._values.blake3 import blake3
 from .find import Target, find
 
@@ -33,6 +33,8 @@ SEARCH_PAUSE = 10.0
 PAUSE_FIRST = 0.02
 """The longest pause before the second try, in seconds; it doubles with each try."""
 PAUSE_MAX = 0.5
+WORKER_PATIENCE = 3600.0
+"""How long a worker waits for a node that is away. Such a client waits out a shortage, however long that lasts."""
 PATIENCE = 30.0
 """How long a request is repeated after lost connections and overload, in seconds."""
 ANSWERED = 1.0
@@ -124,6 +126,14 @@ class Lost(Exception):
         self.fault, self.maybe, self.retry_after, self.is_silent = fault, maybe, retry_after, is_silent
 
 
+class Shortage(Lost):
+    """The node lacks memory or disk space."""
+
+    def __init__(self, error: SynodError) -> None:
+        super().__init__(UnavailableError(str(error)), retry_after=1.0)
+        self.error = error
+
+
 class Tries:
     """Decides whether and when a request is sent again."""
 
@@ -144,6 +154,10 @@ class Tries:
             lost = Lost(UnavailableError(f"{node.url}: {error or type(error).__name__}"), True, is_silent=is_silent)
             node._idle, node.idle_wires = [], []  # A node that restarts closes all of them.
         self._maybe |= lost.maybe and self._changes
+        if isinstance(lost, Shortage) and self._patience >= WORKER_PATIENCE:  # Giving up would lose paid work.
+            self._since, self._deadline = self._since or now, now + self._patience
+        elif isinstance(lost, Shortage) and not isinstance(lost.error, Fault):
+            raise lost.error from None
         if not self._deadline:
             self._since, self._deadline = now, now + self._patience
         elif now - self._begun > ANSWERED and not lost.is_silent:
@@ -288,6 +302,8 @@ class Node:
             fault = UnavailableError(f"{self.url} answered with status {status} and no problem document")
             return Lost(fault, maybe=True) if status >= 500 else fault
         error = refusal(document)
+        if document.get("shortage"):
+            return Shortage(error)
         if isinstance(error, Fault):
             return Lost(error, isinstance(error, UnknownError), document.get("retry_after_ms", 0) / 1000)
         return error

@@ -120,6 +120,8 @@ class Attempts:
     def _call(self, held: Held) -> Any:
         if held.lost:
             raise LeaseLostError(held._interrupt.why)
+        if held._is_redacted:
+            raise FatalError("its body was redacted; send the work again")
         if self._shapes.is_typed:
             held.body = self._shapes.read_body(held.body)
         return self._function(held)

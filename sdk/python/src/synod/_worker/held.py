@@ -19,6 +19,7 @@ class Mail(Held[Body]):
 
     def __init__(self, client: Client | AsyncClient, received: ReceiveMessage) -> None:
         super().__init__(client, received.message, received.fence, received.body, received.attempt)
+        self._is_redacted = hasattr(received, "body_redacted")
         self.sender = received.from_
         """The agent that sent it."""
         self.subject = received.subject
@@ -34,6 +35,7 @@ class Message(Held[Body]):
 
     def __init__(self, client: Client | AsyncClient, group: str, fetched: FetchMessage) -> None:
         super().__init__(client, fetched.offset, fetched.fence, fetched.body, fetched.attempt)
+        self._is_redacted = hasattr(fetched, "body_redacted")
         self.group = group
         """The group."""
         self.topic = fetched.topic
@@ -58,6 +60,7 @@ class Award(Held[Body]):
 
     def __init__(self, client: Client | AsyncClient, won: AttendAward) -> None:
         super().__init__(client, won.auction, won.fence, won.task, 1)
+        self._is_redacted = hasattr(won, "task_redacted")
         self.market = won.market
         """The market."""
         self.by = won.by

@@ -57,6 +57,8 @@ class Held(Generic[Body]):
     """Whether its function has."""
     _is_limited = True
     """Whether a budget or a rate limit may apply to its calls."""
+    _is_redacted = False
+    """Whether its body is."""
     _needs_run = False
     """Whether its run has to be made before its function is called."""
     _ends_itself = False
@@ -234,6 +236,7 @@ class Task(Steps, Held[Body]):
         self, client: Client | AsyncClient, queue: str, claimed: ClaimTask, terms: Terms | None = None
     ) -> None:
         super().__init__(client, claimed.task, claimed.fence, claimed.body, claimed.attempt)
+        self._is_redacted = hasattr(claimed, "body_redacted")
         self.queue = queue
         """The queue."""
         self._claimed, self._questions = claimed, Questions(claimed)
@@ -366,6 +369,7 @@ class Job(Held[Body]):
     def __init__(self, client: Client | AsyncClient, pipeline: str, taken: TakeJob) -> None:
         body = [one.body for one in taken.inputs] if taken.several else taken.body
         super().__init__(client, taken.job, taken.fence, body, taken.attempt)
+        self._is_redacted = hasattr(taken, "body_redacted")
         self.pipeline = pipeline
         """The pipeline."""
         self.stage = taken.stage

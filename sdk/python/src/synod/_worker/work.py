@@ -25,7 +25,7 @@ from .._client.blocking import Client
 from .._client.program import ensure_node
 from .._errors import CancelledError, Fault, Refusal, SynodError
 from .._replay.steps import Terms
-from .._transport.http import Cancellation, log
+from .._transport.http import WORKER_PATIENCE, Cancellation, log
 from .._values.types import Shapes
 from .attempt import Attempts, release
 from .dispatch import Dispatcher
@@ -34,8 +34,6 @@ from .typed import Queue
 
 SESSION_MS = 60_000
 """How long a worker counts as alive without a call: long enough for a restart of the node."""
-PATIENCE = 3600.0
-"""How long a worker waits for a node that is away, in seconds."""
 LOOK = 0.01
 """How often a worker that stops looks whether its work has ended, in seconds."""
 
@@ -178,7 +176,7 @@ class Worker:
             level = logging.INFO if log.hasHandlers() else logging.WARNING
             log.log(level, "%s waits for %s in space %s", name, self._source, client.space_name)
             # A node that is missing at the start is soon an error; one that goes away later is waited for.
-            client = client.with_options(patience=PATIENCE)
+            client = client.with_options(patience=WORKER_PATIENCE)
             client._follows_spans = False
             loop = loop or stack.enter_context(_own_loop())
             attempts = Attempts(self._source, self.handler, self._shapes, is_async=is_async)
