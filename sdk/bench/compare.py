@@ -45,8 +45,8 @@ SYSTEMS = {
 }
 PYTHON_PEERS = ["celery", "dbos", "temporal", "restate"]
 WITH_STEPS = ["synod-def", "synod-async", "dbos", "temporal", "restate"]
-STEPS = 100
-"""Steps of one workflow, as in `systems/harness.py`."""
+STEPS, RUN_STEPS = 100, 35
+"""Steps of one workflow and of one run, as in `systems/harness.py`."""
 PEERS = {"synod-def": PYTHON_PEERS, "synod-async": PYTHON_PEERS, "synod-ts": ["bullmq"]}
 
 
@@ -113,7 +113,16 @@ def steps(name: str, client: Program, options: argparse.Namespace) -> Figures:
         yield f"steps/s, workflows {slots}", done["rate"]
 
 
-PARTS = {"drain": drain, "wait": wait, "call": call, "steps": steps}
+def runs(name: str, client: Program, options: argparse.Namespace) -> Figures:
+    """Measure 16 workflows at a time of 400 KB each. They stream nothing, because Restate has no output."""
+    if name in WITH_STEPS and name != "temporal":
+        fill = partial(order, client, "bulk", queue := "steps-large-16", options.runs, 120, "run", 16)
+        with working(name, queue, fill) as (worker, pushed):
+            done = worker.ask(n=pushed["n"] * RUN_STEPS, skip=16, seconds=options.runs)
+        yield "runs/s", done["rate"] / RUN_STEPS
+
+
+PARTS = {"drain": drain, "wait": wait, "call": call, "steps": steps, "runs": runs}
 
 
 def measure(name: str, parts: list[str], options: argparse.Namespace) -> Figures:
@@ -142,7 +151,7 @@ def cell(what: str, name: str, row: dict[str, float]) -> str:
         return ""
     text = f"{row[name]:,.0f}" if row[name] >= 100 else f"{row[name]:.3g}"
     best = max((row[peer] for peer in PEERS.get(name, ()) if peer in row), default=0)
-    if not best or not what.startswith(("tasks/s", "steps/s")):
+    if not best or not what.startswith(("tasks/s", "steps/s", "runs/s")):
         return text
     return f"{text}: {row[name] / best:.1f} \N{MULTIPLICATION SIGN}" + (", lost" if row[name] < best else "")
 
@@ -167,6 +176,7 @@ def main() -> int:
     parser.add_argument("--tasks", type=int, default=3000, help="tasks of one drain, if they can be pushed in time")
     parser.add_argument("--seconds", type=float, default=2, help="time for the pushes of a drain, and for the drain")
     parser.add_argument("--waits", type=int, default=2000, help="tasks that wait for one second")
+    parser.add_argument("--runs", type=int, default=320, help="workflows of the size of a run of an agent")
     parser.add_argument("--json", action="store_true", help="print the figures of all rounds as JSON")
     options = parser.parse_args()
     figures: dict[str, dict[str, list[float]]] = defaultdict(lambda: defaultdict(list))

@@ -4,7 +4,7 @@ import threading
 
 import sqlalchemy
 from dbos import DBOS, DBOSClient
-from harness import STEPS, Body, handle, handle_async, has_steps, main
+from harness import Body, handle, handle_async, has_steps, main, payload, steps
 
 URL = "postgresql+psycopg://bench@127.0.0.1:5432/postgres"
 POLL = 0.002
@@ -15,9 +15,9 @@ step = DBOS.step(name="step")(lambda body: handle(body))
 
 
 def _workflow(body: Body) -> str:
-    for _ in range(STEPS):
+    for _ in steps(body):
         step(body)
-    return "ok"
+    return payload(body)
 
 
 DBOS.workflow(name="steps")(_workflow)

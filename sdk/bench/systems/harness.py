@@ -5,12 +5,14 @@
 
 A task has a `kind`: `noop`, or `wait` for one second.
 On a queue whose name begins with `steps`, a task is a workflow with `STEPS` such steps, one after the other.
+One of the kind `run` has the size of a run of an agent: a body, a result and steps with `RUN_BYTES` of text each.
 """
 
 import asyncio
 import inspect
 import json
 import os
+import random
 import sys
 import time
 from _thread import start_new_thread  # Imported by name, so that gevent does not replace them.
@@ -20,7 +22,22 @@ from typing import Any
 
 Body = dict[str, str]
 STEPS = 100
+RUN_STEPS, RUN_BYTES = 35, 10_800
 _ticks: list[float] = []
+_TEXT = " ".join(inspect.getsource(inspect).split())
+
+
+def payload(body: Body) -> str:
+    """Return the result of a step or a task."""
+    if body["kind"] != "run":
+        return "ok"
+    at = random.randrange(len(_TEXT) - RUN_BYTES)
+    return _TEXT[at : at + RUN_BYTES]
+
+
+def steps(body: Body) -> range:
+    """Return the steps of a workflow."""
+    return range(RUN_STEPS if body["kind"] == "run" else STEPS)
 
 
 def handle(body: Body) -> str:
@@ -29,7 +46,7 @@ def handle(body: Body) -> str:
     if body["kind"] == "wait":
         time.sleep(1)
         _ticks.append(monotonic())
-    return "ok"
+    return payload(body)
 
 
 async def handle_async(body: Body) -> str:
@@ -38,7 +55,7 @@ async def handle_async(body: Body) -> str:
     if body["kind"] == "wait":
         await asyncio.sleep(1)
         _ticks.append(monotonic())
-    return "ok"
+    return payload(body)
 
 
 def has_steps(queue: str) -> bool:
@@ -77,7 +94,11 @@ async def _serve(client: Any) -> None:
     _say({})
     for line in sys.stdin:
         order = json.loads(line)
-        body, queue, size = {"kind": order["kind"], "text": "x" * 230}, order["queue"], order["size"]
+        body, queue, size = (
+            {"kind": order["kind"], "text": payload(order).ljust(230, "x")},
+            order["queue"],
+            order["size"],
+        )
         times: list[float] = []
         end = monotonic() + order["seconds"]
         while len(times) * size < order["n"] and (before := monotonic()) < end:

@@ -10,7 +10,7 @@ import signal
 import sys
 
 import restate
-from harness import STEPS, Body, handle_async, has_steps, main
+from harness import Body, handle_async, has_steps, main, payload, steps
 from hypercorn import Config
 from hypercorn.asyncio import serve
 
@@ -25,9 +25,9 @@ async def _handle(context: restate.ObjectContext, body: Body) -> str:
 
 async def _workflow(context: restate.ObjectContext, body: Body) -> str:
     await gate.wait()
-    for _ in range(STEPS):
+    for _ in steps(body):
         await context.run_typed("step", handle_async, body=body)
-    return "ok"
+    return payload(body)
 
 
 handler, workflow = tasks.handler("handle")(_handle), tasks.handler("workflow")(_workflow)

@@ -1,6 +1,6 @@
 """Synod with a coroutine function."""
 
-from harness import STEPS, Body, handle_async, has_steps, main
+from harness import Body, handle_async, has_steps, main, payload, steps
 
 import synod
 
@@ -21,9 +21,9 @@ async def _handle(task: synod.AsyncTask) -> str:
 
 
 async def _workflow(task: synod.AsyncTask) -> str:
-    for _ in range(STEPS):
+    for _ in steps(task.body):
         await task.step("step", handle_async, task.body)
-    return "ok"
+    return payload(task.body)
 
 
 def _work(queue: str, concurrency: int) -> None:

@@ -1,6 +1,6 @@
 """Synod with a function that blocks."""
 
-from harness import STEPS, Body, handle, has_steps, main
+from harness import Body, handle, has_steps, main, payload, steps
 
 import synod
 
@@ -21,9 +21,9 @@ def _handle(task: synod.Task) -> str:
 
 
 def _workflow(task: synod.Task) -> str:
-    for _ in range(STEPS):
+    for _ in steps(task.body):
         task.step("step", handle, task.body)
-    return "ok"
+    return payload(task.body)
 
 
 def _work(queue: str, concurrency: int) -> None:

@@ -33,6 +33,7 @@ const NEWEST: [&str; 4] = [
 const NEWEST_PACKAGES: [&str; 2] = ["-r", "sdk/python/requirements-newest.txt"];
 const CHATS: &str = "tests/chats";
 const MONEY: &str = "tests/money";
+const STORAGE: &str = "tests/storage";
 
 /// The official packages of A2A, whose two versions need an environment each.
 const PEERS: [(&str, &[&str]); 2] = [
@@ -70,16 +71,17 @@ pub fn tests(long: bool) -> Tally {
         let mut pytest = python.command("pytest");
         pytest
             .args(FRAMEWORKS.map(|file| format!("--ignore={file}")))
-            .args(["--ignore", CHATS, "--ignore", MONEY]);
+            .args(["--ignore", CHATS, "--ignore", MONEY, "--ignore", STORAGE]);
         suite(pytest.args(["-q", "-k", selection]).env("PYTHONPATH", "src").current_dir(root().join(PYTHON)))
     };
     // The longest come first, so that none runs alone at the end.
-    let parts: [&(dyn Fn() -> Tally + Sync); 7] = [
+    let parts: [&(dyn Fn() -> Tally + Sync); 8] = [
         &|| pytest("not neo4j"),
         &|| isolated(&python, &FRAMEWORKS, false),
         &|| chats(false),
         &|| pytest("neo4j"),
         &|| money(false),
+        &|| storage_with(&python, false),
         &|| suite(Command::new("npm").args(["test", "--silent"]).current_dir(root().join(TYPESCRIPT))),
         &|| lint(&python),
     ];
@@ -143,21 +145,31 @@ pub fn money(long: bool) -> Tally {
     tally + group(newest, &format!("{MONEY},-k,not (oldest or large or llama)"))
 }
 
+/// Judges retention and redaction with many seeds.
+pub fn storage_at_length() -> Outcome {
+    (storage_with(&set_up()?, true).failed == 0).then_some(()).ok_or_else(String::new)
+}
+
+/// Runs nodes on small disks, and backups against a real server for S3.
+fn storage_with(python: &Python, long: bool) -> Tally {
+    let server = target().join("s3");
+    match if server.join("bin/weed").exists() { Ok(()) } else { from_conda("seaweedfs=4.18", &server) } {
+        Ok(()) => isolated(python, &[STORAGE], long),
+        failed => one(failed),
+    }
+}
+
+fn from_conda(package: &str, folder: &Path) -> Outcome {
+    run::run(
+        Command::new("micromamba").args(["create", "-qy", "-c", "conda-forge", package, "-p"]).arg(folder),
+    )
+}
+
 fn set_up_large() -> Result<Python, String> {
     let python = Python::new(&target().join("frameworks"), &["-r", "sdk/python/requirements-large.txt"])?;
     let (llama, model) = (target().join("llama"), target().join("llama/small.gguf"));
     if !model.exists() {
-        let mut create = Command::new("micromamba");
-        create.args([
-            "create",
-            "--yes",
-            "--quiet",
-            "--channel",
-            "conda-forge",
-            "llama.cpp=9222=cpu*",
-            "--prefix",
-        ]);
-        run::run(create.arg(llama))?;
+        from_conda("llama.cpp=9222=cpu*", &llama)?;
         run::run(
             python.command("python").arg(root().join(PYTHON).join(MONEY).join("small_model.py")).arg(model),
         )?;

@@ -41,7 +41,17 @@ impl Step {
             Step::ReleasedExamples => &[&HISTORY],
             Step::IoThreads | Step::DocTests | Step::Examples => &[],
             Step::Deployment => &[&PYTHON],
-            Step::Sdks => &[&HISTORY, &NODE, &PYTHON, &CURL, &CHROMIUM, &NGINX, &NETWORK_TOOLS, &NAMESPACES],
+            Step::Sdks => &[
+                &HISTORY,
+                &NODE,
+                &PYTHON,
+                &CURL,
+                &CHROMIUM,
+                &NGINX,
+                &NETWORK_TOOLS,
+                &NAMESPACES,
+                &crate::needs::MICROMAMBA,
+            ],
             Step::Packages => &[&NODE, &PYTHON, &PACKERS],
             Step::Console => &[&NODE, &CHROMIUM, &NGINX],
             Step::Chain => &[&NODE, &CURL, &RUSTFMT, &CLIPPY],
@@ -106,7 +116,12 @@ pub const AREAS: &[Area] = &[
         needs: &[&PYTHON, &NETWORK_TOOLS, &NAMESPACES, &TUN],
         steps: &[Step::Deployment],
     },
-    Area { name: "sdk", about: "the SDKs for Python and TypeScript", steps: &[Step::Sdks], ..EMPTY },
+    Area {
+        name: "sdk",
+        about: "the SDKs for Python and TypeScript; runs on small disks, and backups to S3",
+        steps: &[Step::Sdks],
+        ..EMPTY
+    },
     Area {
         name: "packages",
         about: "wheel, npm packages, archive, and installing from git",

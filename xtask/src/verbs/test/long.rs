@@ -57,6 +57,7 @@ const PARTS: &[Part] = &[
         "sdk",
         Work::Check(|| (sdk::money(true).failed == 0).then_some(()).ok_or_else(String::new)),
     ),
+    Part("storage", "sdk", Work::Check(sdk::storage_at_length)),
     Part("messages", "core", Work::Check(|| bench::run(&["messages".into(), "--check".into()]))),
 ];
 
