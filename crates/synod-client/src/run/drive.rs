@@ -93,7 +93,7 @@ impl Queues<'_> {
         let ended = tokio::select! {
             // All branches of the function reach their calls before the driver looks.
             biased;
-            () = std::future::ready(()), if run.task.body.redacted => {
+            () = std::future::ready(()), if run.task.grant["body_redacted"] == true => {
                 Ok(Err(Failure::fatal("its body was redacted; send the work again")))
             }
             result = function(run.clone()) => Ok(run.ended(result)),
