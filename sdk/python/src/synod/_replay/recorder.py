@@ -24,7 +24,7 @@ TURNS = 4
 """How many turns of the loop lead from the record of one step to the end of the next."""
 STEPS_MAX = 100
 STEP_BYTES = 32 << 10
-BATCH_BYTES = 256 << 10
+BATCH_BYTES = 80 << 10
 """The most steps in one request, the size of each, and the size from which it takes no more."""
 
 
@@ -81,8 +81,10 @@ class Recorder:
     async def _send_all(self) -> None:
         try:
             while self._steps:
-                await self._send(self._next_batch())
-                for _ in range(TURNS):  # Short steps end now, and are in the next batch.
+                batch, has_more = self._next_batch(), bool(self._steps)
+                await self._send(batch)
+                # Short steps end now, and are in the next batch. After a full one, they run while the node writes.
+                for _ in range(0 if has_more else TURNS):
                     await asyncio.sleep(0)
         finally:
             self._is_sending = False
