@@ -105,12 +105,13 @@ async fn body_of(cx: &Cx, task: &WhyFound) -> Option<(Payload, String)> {
     Some((Payload::of(&shown.body)?, format!("synod://task/{number}/body")))
 }
 
-/// Completes the result of a task, which the node cuts after one line.
+/// Completes the result of a task, of which the node tells one line, or only the size.
 ///
 /// Of a result that is too long, it shows the `summary` or the beginning, and returns the address of the whole.
 async fn complete_result(cx: &Cx, task: &mut WhyFound) -> Option<String> {
     let number = Handle::number(&task.name)?;
-    let is_cut = |line: &str| line.starts_with(RESULT) && line.ends_with('…');
+    let is_cut =
+        |line: &str| line.strip_prefix(RESULT).is_some_and(|rest| rest.parse::<serde_json::Value>().is_err());
     let line = task.because.iter_mut().find(|line| is_cut(line))?;
     let shown = cx.query(queue::Show { task: number }).await.ok()?;
     // Text of others must not start a line of its own.
