@@ -161,7 +161,7 @@ settings! {
     window_max_bytes = 32 * MIB, 65_536, 1 << 31;
     /// How long request keys are remembered, unless there are too many of them.
     window_ms = DAY, 1_000, 30 * DAY;
-    /// Bytes of the history of commands to keep, before compression, for events and `--at`. 0 keeps everything.
+    /// Bytes of the log to keep before the second newest checkpoint, for history and `--at`. Older entries are deleted. 0 keeps everything.
     retain_log_bytes = 0, 0, 1 << 50;
     /// Whether a stuck holder gets a message: 1 yes, 0 no.
     stuck_nudge = 1, 0, 1, before 0;
@@ -203,7 +203,7 @@ settings! {
     blobs_max_bytes = 65_536 * MIB, 1, 1 << 50;
     /// Blobs in the space.
     blobs_max = 1_000_000, 1, 100_000_000;
-    /// How long a new blob is kept that nothing refers to, unless it is stored with another time.
+    /// How long a blob is kept that nothing refers to, unless it was stored with another time.
     blob_keep_ms = 7 * DAY, 1_000, 3650 * DAY;
     /// How long an unfinished upload waits for its next part.
     blob_upload_ms = DAY, 1_000, 365 * DAY;
@@ -219,11 +219,11 @@ settings! {
     topics_max = 10_000, 1, 1_000_000;
     /// Messages in all topics; each takes some bytes of memory.
     topic_messages_max = 100_000_000, 1, 1 << 40;
-    /// How long a new topic keeps messages, unless it is created with another time. 0: no limit.
+    /// How long a topic keeps messages, unless it was created with another time. 0: no limit.
     topic_max_age_ms = 7 * DAY, 0, 3650 * DAY;
-    /// How many bytes of messages a new topic keeps, unless it is created with another limit. 0: no limit.
+    /// How many bytes of messages a topic keeps, unless it was created with another limit. 0: no limit.
     topic_max_bytes = 10_240 * MIB, 0, 1 << 50;
-    /// How many messages a new topic keeps, unless it is created with another limit. 0: no limit.
+    /// How many messages a topic keeps, unless it was created with another limit. 0: no limit.
     topic_max_count = 0, 0, 1 << 40;
     /// Consumer groups.
     topic_groups_max = 10_000, 1, 1_000_000;

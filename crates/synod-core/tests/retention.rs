@@ -156,3 +156,14 @@ proptest! {
         prop_assert_eq!(listed, tasks.into_iter().map(|it| it.0).collect::<Vec<_>>());
     }
 }
+
+#[test]
+fn a_space_with_the_retention_of_earlier_releases_shows_their_default() {
+    let mut world = World::new();
+    for (retains_bodies, days) in [(0, 30), (1, 1)] {
+        world.set("retain_task_bodies", retains_bodies);
+        let all = world.asked("space.settings", json!({}));
+        let keep = all["settings"].as_array().unwrap().iter().find(|it| it["name"] == "task_keep_ms");
+        assert_eq!(keep.unwrap()["default"], days * 24 * HOUR);
+    }
+}

@@ -375,7 +375,11 @@ impl Fold {
         let settings = known.map(|setting| verbs::SettingShown {
             name: setting.name.into(),
             value: all.get(setting.name).unwrap_or(setting.default),
-            default: setting.default,
+            // A space with the retention of earlier releases has their default.
+            default: match setting.name {
+                "task_keep_ms" if all.retain_task_bodies == 1 => settings::DAY,
+                _ => setting.default,
+            },
             min: setting.min,
             max: setting.max,
             about: setting.about.trim().into(),
