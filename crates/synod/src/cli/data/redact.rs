@@ -144,15 +144,19 @@ async fn search(
     which: &Which,
     stays: &mut Option<Stays>,
 ) -> Result<Findings, Failure> {
-    let head: Head = typed(place.space()?.call("space", "show", &json!({})).await?)?;
-    // A member of a cluster may answer before its log has the newest entries.
-    for pause in [5 * LOOK, 40 * LOOK, Duration::ZERO] {
+    let mut pauses = [1, 2, 4, 8, 16, 32].into_iter().map(|nth| nth * LOOK).peekable();
+    while let Some(pause) = pauses.next() {
+        let head: Head = typed(place.space()?.call("space", "show", &json!({})).await?)?;
+        // A member of a cluster may answer before its log has the newest entries.
+        tokio::time::sleep(pause).await;
         if let Which::Containing(text) = which {
             *stays = Some(Stays::new(dir, text));
         }
-        match look(dir, &head, which, stays.as_mut())? {
-            Some(findings) => return Ok(findings),
-            None => tokio::time::sleep(pause).await,
+        match look(dir, &head, which, stays.as_mut()) {
+            Ok(Some(findings)) => return Ok(findings),
+            Err(failure) if pauses.peek().is_none() => return Err(failure),
+            // The node may have trimmed what was being read.
+            _ => {}
         }
     }
     Err(Failure::refused(format!(
