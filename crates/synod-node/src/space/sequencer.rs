@@ -53,6 +53,9 @@ pub trait Sequencer: Send {
     /// The next decided entry, which is now in the log. `fold` has all earlier ones, and the effects of the last.
     fn next(&mut self, log: &mut dyn Log, fold: &Fold) -> Result<Option<Delivered>, Fault>;
 
+    /// Tells whether the node refuses new work for lack of disk space, so that another member should lead.
+    fn note_shortage(&mut self, _is_short: bool) {}
+
     /// Makes the delivered entries durable and returns the position up to which answers may be sent.
     fn released(&mut self, log: &mut dyn Log) -> Result<Position, Fault>;
 

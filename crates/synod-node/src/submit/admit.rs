@@ -73,6 +73,8 @@ impl Shared {
             );
         if full.is_some() {
             self.numbers.full.add(1);
+            // The loop gets no request now that would make it give up the leadership.
+            self.cluster.iter().filter_map(|it| it.group(&self.name)).for_each(|group| group.cramp(true));
             return full;
         }
         let exhausted = (is_new && !takes).then(|| self.memory.refusal())??;

@@ -307,8 +307,9 @@ pub fn misses_too_much(mut cluster: Cluster, keeps_its_files: bool) {
         until("a short journal", || {
             client.command("kv/increment", None, &json!({"key": "count"})).ok()?;
             let space = cluster.dirs[cluster.leader()?].join("spaces/default");
-            let is_whole = |log| space.join(log).join("0000000001.segment").exists();
-            (!is_whole("journal") && is_whole("log") == keeps_its_files).then_some(())
+            let has = |segment| space.join(segment).with_extension("segment").exists();
+            // The first segments have what the member knows.
+            (!has("journal/0000000001") && has("log/0000000004") == keeps_its_files).then_some(())
         });
     }
     let own = cluster.dirs[late].join("spaces/default/own");

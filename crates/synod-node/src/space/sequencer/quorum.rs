@@ -42,6 +42,8 @@ pub(crate) struct Quorum {
     unflushed_since: Option<Instant>,
     /// The log says that it belongs to a cluster.
     is_shared: bool,
+    /// The disk has only its margin left.
+    is_short: bool,
 }
 
 impl Quorum {
@@ -55,6 +57,7 @@ impl Quorum {
             unflushed: 0,
             unflushed_since: None,
             is_shared: false,
+            is_short: false,
         }
     }
 }
@@ -96,7 +99,7 @@ impl Sequencer for Quorum {
 
     fn propose(&mut self, log: &mut dyn Log, entry: Vec<u8>, class: Class) -> Result<(), Fault> {
         let is_full = class == Class::Normal && !log.has_room_for_work();
-        self.engine.cramp(is_full);
+        self.engine.cramp(is_full || self.is_short);
         if is_full {
             return Err(Fault::Full { dir: "the leader".to_owned(), class: "work" });
         }
@@ -143,6 +146,10 @@ impl Sequencer for Quorum {
         Ok(None)
     }
 
+    fn note_shortage(&mut self, is_short: bool) {
+        self.is_short = is_short;
+    }
+
     fn released(&mut self, log: &mut dyn Log) -> Result<Position, Fault> {
         if self.unflushed >= FLUSH || self.unflushed_since.is_some_and(|since| since.elapsed() > FLUSH_AFTER)
         {
@@ -152,7 +159,7 @@ impl Sequencer for Quorum {
             (self.unflushed, self.unflushed_since) = (0, None);
         }
         self.engine.stored(log.durable().0.saturating_sub(self.base));
-        self.engine.cramp(!self.held_up.is_empty() || !log.has_room_for_work());
+        self.engine.cramp(self.is_short || !self.held_up.is_empty() || !log.has_room_for_work());
         Ok(log.tail())
     }
 

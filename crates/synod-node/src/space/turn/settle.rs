@@ -27,6 +27,8 @@ impl Space {
             begun = Some(self.shared.source.elapsed());
         }
         let durable = self.parts.log.durable();
+        let is_short = self.shared.cluster.is_some() && self.shared.files.room.refusal(true).is_some();
+        self.parts.sequencer.note_shortage(is_short);
         let released = self.parts.sequencer.released(&mut *self.parts.log);
         let released = released.map_err(|fault| self.fatal(fault))?;
         if let Some(begun) = begun {
