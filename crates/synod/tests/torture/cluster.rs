@@ -275,7 +275,10 @@ fn a_member_that_missed_too_much_copies_the_space_by_itself() {
     isolated(|| {
         let dir = tempfile::tempdir().unwrap();
         let cluster = Cluster::start(dir.path());
-        told(&cluster.dirs[0], &["space", "set", "retain_log_ms", "1000", "--space", "default"]);
+        // A trim needs two checkpoints, which come sooner for a small state.
+        for (name, value) in [("retain_log_bytes", "1"), ("retain_log_ms", "1000"), ("history_max", "0")] {
+            told(&cluster.dirs[0], &["space", "set", name, value, "--space", "default"]);
+        }
         misses_too_much(cluster, false);
     });
 }
@@ -304,12 +307,12 @@ pub fn misses_too_much(mut cluster: Cluster, keeps_its_files: bool) {
             nats.info()?["state"]["bytes"].as_u64().filter(|bytes| *bytes <= 64 << 20)
         });
     } else {
-        until("a short journal", || {
+        crate::common::until_within(crate::common::LONG * 2, "a short journal", || {
             client.command("kv/increment", None, &json!({"key": "count"})).ok()?;
             let space = cluster.dirs[cluster.leader()?].join("spaces/default");
             let has = |segment| space.join(segment).with_extension("segment").exists();
-            // The first segments have what the member knows.
-            (!has("journal/0000000001") && has("log/0000000004") == keeps_its_files).then_some(())
+            // The member has stopped in the second segment, the first of the cluster.
+            (!has("journal/0000000001") && has("log/0000000002") == keeps_its_files).then_some(())
         });
     }
     let own = cluster.dirs[late].join("spaces/default/own");

@@ -53,6 +53,10 @@ impl Sequencer for Broken {
     fn next(&mut self, log: &mut dyn Log, fold: &Fold) -> Result<Option<Delivered>, Fault> {
         self.inner.next(log, fold)
     }
+    fn note_shortage(&mut self, is_short: bool) {
+        self.inner.note_shortage(is_short);
+    }
+
     fn released(&mut self, log: &mut dyn Log) -> Result<Position, Fault> {
         match self.bug {
             Bug::AnswersBeforeTheFlush => Ok(log.tail()),

@@ -111,6 +111,11 @@ impl Reader {
             let older = points::missing(&mut *self.view, first)?;
             locked(points).extend_back(older);
         }
+        if !matches!(self.view.read(Position(position), 1)?, Read::Entries(_)) {
+            return Ok(None);
+        }
+        // A trimmed log can begin with entries that have no index, such as those of a cluster.
+        let position = position.max(locked(points).first().map_or(0, |(_, at)| at));
         let Some((mut next, mut at)) = locked(points).before_position(position) else { return Ok(None) };
         let mut succession = None;
         loop {
