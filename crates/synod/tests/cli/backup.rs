@@ -121,10 +121,13 @@ fn unchanged_files_are_not_copied_again_and_an_interrupted_run_leaves_the_copy_w
     let copy = dir.to_str().unwrap();
     let first = house.json(&["backup", copy]);
     assert_eq!(first["copied"], first["bytes"], "{first}");
-    let again = house.json(&["backup", copy]);
     // The event log is written a moment after its requests.
-    let grown = again["bytes"].as_u64().unwrap() - first["bytes"].as_u64().unwrap();
-    assert!(again["copied"].as_u64() < Some(grown + 1_000), "{first} {again}");
+    let mut again = first.clone();
+    until("files that have not grown", || {
+        let before = std::mem::replace(&mut again, house.json(&["backup", copy]));
+        before["bytes"] == again["bytes"]
+    });
+    assert!(again["copied"].as_u64() < Some(1_000), "{again}");
     house.json(&["kv", "put", "late", "1"]);
     let more = house.json(&["backup", copy]);
     assert!(more["copied"].as_u64() < first["bytes"].as_u64().map(|all| all / 2), "{more}");

@@ -307,7 +307,7 @@ pub fn misses_too_much(mut cluster: Cluster, keeps_its_files: bool) {
             nats.info()?["state"]["bytes"].as_u64().filter(|bytes| *bytes <= 64 << 20)
         });
     } else {
-        crate::common::until_within(crate::common::LONG * 2, "a short journal", || {
+        until("a short journal", || {
             client.command("kv/increment", None, &json!({"key": "count"})).ok()?;
             let space = cluster.dirs[cluster.leader()?].join("spaces/default");
             let has = |segment| space.join(segment).with_extension("segment").exists();
