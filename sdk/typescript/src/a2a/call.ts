@@ -10,8 +10,11 @@
 
 import { AgentError } from "../errors.js";
 import type { Payload } from "../handle.js";
+import { decoded } from "../values/json.js";
 import type { Task } from "../worker/task.js";
-import { AwayError, type Message, type Outcome, Remote, RpcError, outcomeOf, partsOf } from "./remote.js";
+import { AwayError } from "./exchange.js";
+import { type Outcome, outcomeOf, partsOf } from "./parts.js";
+import { type Message, Remote, RpcError } from "./remote.js";
 
 /** The pauses between two looks at a remote task. */
 const PAUSE_MIN_MS = 50;
@@ -45,7 +48,7 @@ export async function callAgent(
 ): Promise<Payload> {
   const remote = new Remote(url, { ...(token && { authorization: `Bearer ${token}` }), ...headers });
   const watch = new Watch(task, remote);
-  return converse(task, remote, { parts: partsOf(content) }, name, watch).finally(() => watch.end());
+  return converse(task, remote, { parts: partsOf(decoded(content)) }, name, watch).finally(() => watch.end());
 }
 
 /** Cancels the remote task if ours is cancelled; otherwise the next holder attaches to it. The steps of a halted run never settle, so it looks for itself. */
@@ -99,7 +102,8 @@ async function converse(
     if (state === "completed") return outcome.result ?? null;
     if (state === "input-required") {
       const bytes = new TextEncoder().encode(text || "The agent needs more input.").subarray(0, QUESTION_MAX);
-      const answer: unknown = await task.ask(new TextDecoder().decode(bytes, { stream: true }), [], { to: "caller" });
+      const question = new TextDecoder().decode(bytes, { stream: true });
+      const answer: unknown = await task.ask(question, outcome.options ?? [], { to: "caller" });
       message = { parts: partsOf(answer), taskId: outcome.task, contextId: outcome.context ?? undefined };
       if (outcome.question) message.metadata = { questionId: outcome.question };
     } else if (outcome.fence !== task.fence)

@@ -5,7 +5,7 @@
 // Steps and waits are in `replay`. A task that has none does not pay for them.
 
 import { type AgentOptions, callAgent } from "../a2a/call.js";
-import { textOf } from "../a2a/remote.js";
+import { textOf } from "../a2a/parts.js";
 import type { TypedQueue } from "../client/calls.js";
 import type { Synod, Transaction } from "../client/client.js";
 import { TaskCancelled } from "../errors.js";

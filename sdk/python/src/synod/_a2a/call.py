@@ -23,7 +23,9 @@ from typing import TYPE_CHECKING, Any, TypeVar
 from .._errors import AgentError, AgentRejectedError, SynodError
 from .._transport.io import finish
 from .._values.types import sendable
-from .remote import GONE, AwayError, Fields, Remote, RpcError, outcome_of, parts_of
+from .exchange import AwayError
+from .parts import Fields, outcome_of, parts_of
+from .remote import GONE, Remote, RpcError
 
 if TYPE_CHECKING:
     from .._worker.task import Task
@@ -51,8 +53,8 @@ class Call:
     async def _step(self, name: str, work: Callable[[], Coroutine[Any, Any, Fields]]) -> Any:
         return self._task.step(f"{self._name} {name}", lambda: finish(work()))
 
-    async def _ask(self, question: str) -> Any:
-        return self._task.ask(question, to="caller")
+    async def _ask(self, question: str, options: list[str]) -> Any:
+        return self._task.ask(question, options, to="caller")
 
     async def _blocking(self, function: Callable[..., T], *args: Any) -> T:
         return function(*args)
@@ -85,7 +87,7 @@ class Call:
                 return outcome.get("result")
             if state == "input-required":
                 question = (text or "The agent needs more input.").encode()[:QUESTION_MAX].decode(errors="ignore")
-                parts = parts_of(await self._ask(question))
+                parts = parts_of(await self._ask(question, outcome.get("options") or []))
                 message = {"parts": parts, "taskId": outcome["task"], "contextId": outcome["context"]}
                 if question_id := outcome.get("question"):
                     message["metadata"] = {"questionId": question_id}
@@ -153,8 +155,8 @@ class AsyncCall(Call):
 
         return await self._task._call_step(f"{self._name} {name}", None, awaited, (), {})
 
-    async def _ask(self, question: str) -> Any:
-        return await self._task.ask(question, to="caller")
+    async def _ask(self, question: str, options: list[str]) -> Any:
+        return await self._task.ask(question, options, to="caller")
 
     async def _blocking(self, function: Callable[..., T], *args: Any) -> T:
         return await asyncio.get_running_loop().run_in_executor(self._task._async_client._threads, function, *args)

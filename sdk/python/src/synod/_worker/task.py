@@ -263,7 +263,7 @@ class Task(Steps, Held[Body]):
     @property
     def text(self) -> str:
         """The text of the message, if the task came over A2A; the body itself, if that is a text."""
-        from .._a2a.remote import text_of
+        from .._a2a.parts import text_of
 
         return text_of(self._claimed.body)
 
@@ -369,7 +369,7 @@ class Job(Held[Body]):
     def __init__(self, client: Client | AsyncClient, pipeline: str, taken: TakeJob) -> None:
         body = [one.body for one in taken.inputs] if taken.several else taken.body
         super().__init__(client, taken.job, taken.fence, body, taken.attempt)
-        self._is_redacted = hasattr(taken, "body_redacted")
+        self._is_redacted = any(hasattr(one, "body_redacted") for one in (taken, *(taken.inputs or ())))
         self.pipeline = pipeline
         """The pipeline."""
         self.stage = taken.stage
