@@ -70,6 +70,7 @@ export async function awardResult(
     shown = await own.show(auction, { after: shown.stage, waitMs: times.next().value });
   const done = shown.awards.find(({ state }) => state === "done");
   if (!done) throw new FailedError(`auction ${auction}`, shown.state, shown.reason);
+  if ("resultRedacted" in done) throw new FailedError(`auction ${auction}`, shown.state, "its result was redacted");
   return done.result;
 }
 
@@ -81,6 +82,7 @@ export async function replyBody(
   { waitMs = REPLY_MS, ...terms }: Omit<RequestOptions, "waitMs"> & Waiting,
 ): Promise<Payload> {
   const { reply, state, message } = await synod.mail.request(to, body, { ...terms, waitMs });
+  if (reply && "bodyRedacted" in reply) throw new FailedError(`message ${message}`, state, "its reply was redacted");
   if (reply) return reply.body;
   if (state !== "dead" && state !== "cancelled")
     throw late(`\`${to}\` has not replied within ${waitMs} ms; message ${message} is ${state}`);

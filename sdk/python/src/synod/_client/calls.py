@@ -69,6 +69,8 @@ async def auction(io: Blocking, market: str, task: Any, wait_ms: int | None, ter
         shown = await io.auction.show(number, after=shown.stage, wait_ms=next(waits))
     for award in shown.awards:
         if award.state == "done":
+            if hasattr(award, "result_redacted"):
+                raise FailedError(f"auction {number}", shown.state, "its result was redacted")
             return award.result
     raise FailedError(f"auction {number}", shown.state, shown.reason)
 
@@ -78,6 +80,8 @@ async def reply(io: Blocking, to: str, body: Any, wait_ms: int, terms: dict[str,
     asked = await io.mail.request(to, body, wait_ms=wait_ms, **terms)
     io = io.of(io.client._with_own_key(None))
     if asked.reply is not None:
+        if hasattr(asked.reply, "body_redacted"):
+            raise FailedError(f"message {asked.message}", asked.state, "its reply was redacted")
         return asked.reply.body
     if asked.state in ("dead", "cancelled"):
         history = (await io.mail.show(asked.message)).history
