@@ -82,6 +82,14 @@ function parsed(text: string): Json | undefined {
   }
 }
 
+const objectOr = (value: unknown): Json => (typeof value === "object" && value ? value : {});
+
+/** A count of tokens; 0 if the field is missing or is no count. */
+function countOf(usage: unknown, name: string): number {
+  const count = Math.trunc(Number(objectOr(usage)[name]));
+  return Number.isSafeInteger(count) && count > 0 ? count : 0;
+}
+
 /** The call of a model. Its `url` has neither query nor credentials. */
 export class Call {
   private constructor(
@@ -108,15 +116,22 @@ export class Call {
     let input = earlier ? (responses.get(JSON.stringify(earlier)) ?? CONTEXT) : 0;
     const text = this.body.replace(MEDIA, () => ((input += MEDIUM), ""));
     input += Math.floor(new TextEncoder().encode(text).length / 3);
-    const terms = { ...this.fields, ...(this.fields.generationConfig as Json) };
-    const first = (names: string[]) =>
-      names.map((name) => terms[name] as number).find((n) => Number.isInteger(n) && n > 0);
-    const [usual, choices] = [assumedOutput(this.model), first(["n", "candidateCount"]) ?? 1];
-    const limit = first(LIMITS) ?? usual;
+    const [usual, choices] = [assumedOutput(this.model), this.choices()];
+    const limit = this.first(LIMITS) ?? usual;
     return [
       { input, output: limit * choices },
       { input, output: Math.min(limit, usual) * choices },
     ];
+  }
+
+  private first(names: string[]): number | undefined {
+    const terms = { ...this.fields, ...(this.fields.generationConfig as Json) };
+    return names.map((name) => terms[name] as number).find((n) => Number.isInteger(n) && n > 0);
+  }
+
+  /** How many answers it asks for. */
+  choices(): number {
+    return this.first(["n", "candidateCount"]) ?? 1;
   }
 
   /** How much more its input costs if the provider writes it to a cache. */
@@ -142,6 +157,8 @@ export class Reading {
   /** All that the program has got. */
   text = "";
   private rest = "";
+  /** The indexes of the choices that have ended. */
+  private readonly finished = new Set<unknown>();
   private readonly decoder = new TextDecoder();
 
   constructor(
@@ -154,13 +171,15 @@ export class Reading {
   feed(data?: Uint8Array): string {
     let passed = this.decoder.decode(data, { stream: Boolean(data) });
     if (this.isStream) {
-      const events = `${this.rest}${passed} `.split(/(?<=\n\r?\n)/);
-      this.rest = events.pop()!.slice(0, -1);
+      const [text, events] = [this.rest + passed, [] as string[]];
+      let start = 0;
+      for (const end of text.matchAll(/\n\r?\n/g)) events.push(text.slice(start, (start = end.index + end[0].length)));
+      this.rest = text.slice(start);
       passed = (data ? events : [...events, this.rest]).filter((event) => this.passes(event)).join("");
     }
     this.text += passed;
     const whole = !data && !this.isStream && parsed(this.text);
-    for (const part of whole ? [whole].flat() : []) this.add(part);
+    for (const part of whole ? [whole].flat() : []) this.add(objectOr(part));
     this.isWhole ||= Boolean(whole);
     return passed;
   }
@@ -173,6 +192,8 @@ export class Reading {
       .trim();
     const fields = parsed(data);
     this.isOver ||= data === "[DONE]";
+    // A provider may give fewer choices than were asked for.
+    this.isWhole ||= this.isOver && this.finished.size > 0;
     if (fields) this.add(fields);
     return !(this.hidesUsage && fields?.usage && !(fields.choices as Json[] | undefined)?.length);
   }
@@ -180,10 +201,11 @@ export class Reading {
   private add(event: Json): void {
     const choices = [event.choices ?? event.candidates].flat() as (Json | undefined)[];
     this.isOver ||= LAST.includes(event.type as string);
-    this.isWhole ||= this.isOver || choices.some((one) => one?.finish_reason ?? one?.finishReason);
+    for (const one of choices) if (one?.finish_reason || one?.finishReason) this.finished.add(one.index ?? 0);
+    this.isWhole ||= this.isOver || (this.finished.size > 0 && this.finished.size >= this.call.choices());
     const fields = [event.message, event.response, event].find((one) => one && typeof one === "object") as Json;
     // Later counts are totals, not increments.
-    const counts = Object.entries((fields.usage ?? {}) as Json).filter(([, count]) => count !== null);
+    const counts = Object.entries(objectOr(fields.usage)).filter(([, count]) => count !== null);
     this.summary = {
       ...this.summary,
       ...fields,
@@ -194,15 +216,15 @@ export class Reading {
   /** The tokens so far. Those that a provider lists apart are added to the summary, for the price. */
   private reported(): Tokens {
     const { api } = this.call;
-    const given = (this.summary[api.provider === "google" ? "usageMetadata" : "usage"] ?? {}) as Json;
-    const rounds = (given.iterations ?? []) as Json[];
+    const given = objectOr(this.summary[api.provider === "google" ? "usageMetadata" : "usage"]);
+    const rounds: unknown[] = Array.isArray(given.iterations) ? given.iterations : [];
     for (const name of rounds.length ? api.counts.join(" ").split(" ") : [])
-      given[name] = rounds.reduce<number>((sum, one) => sum + (Number(one[name]) || 0), 0);
+      given[name] = rounds.reduce<number>((sum, one) => sum + countOf(one, name), 0);
     const withReasoning = Number(given.total_tokens) - Number(given.prompt_tokens);
     if (withReasoning > Number(given.completion_tokens)) given.completion_tokens = withReasoning;
     const usage = { ...given, ...((given.prompt_tokens_details ?? given.input_tokens_details) as Json) };
     const [input = 0, output = 0, cached] = api.counts.map((names) =>
-      names.split(" ").reduce((sum, name) => sum + (Number(usage[name]) || 0), 0),
+      names.split(" ").reduce((sum, name) => sum + countOf(usage, name), 0),
     );
     return { input, output, cached };
   }

@@ -3,9 +3,8 @@
 // A stream continues after a lost connection where it was: each record has an id, and a new connection sends the last one.
 
 import type { Synod } from "../client/client.js";
-import { type Problem, SynodError } from "../errors.js";
-import { parse } from "../values/json.js";
-import { type Opened, SILENCE_MAX_MS, refusal, sleep } from "./http.js";
+import { Fault, SynodError } from "../errors.js";
+import { type Opened, SILENCE_MAX_MS, objectOf, refusal, sleep } from "./http.js";
 
 /** An event of a space, as a CloudEvent. */
 export interface Event {
@@ -65,6 +64,13 @@ export async function* follow<T>(
   read: (data: object) => T,
   signal?: AbortSignal,
 ): AsyncGenerator<T> {
+  const recordOf = (fields: object): T => {
+    try {
+      return read(fields);
+    } catch (cause) {
+      throw invalid(last, { cause });
+    }
+  };
   for (;;) {
     const silence = new AbortController();
     const opened = await open(last, silence.signal);
@@ -72,9 +78,11 @@ export async function* follow<T>(
     try {
       for await (const event of split(opened.chunks)) {
         clearTimeout(timer);
+        const fields = event.data === undefined ? {} : objectOf(event.data);
+        if (!fields) throw invalid(last);
+        if (event.event === "end") throw refusal(fields);
+        if (event.data !== undefined) yield recordOf(fields);
         last = event.id ?? last;
-        if (event.event === "end") throw refusal(parse(event.data ?? "{}") as Problem);
-        if (event.data !== undefined) yield read(parse(event.data) as object);
         timer = setTimeout(() => silence.abort(), SILENCE_MAX_MS);
       }
     } catch (error) {
@@ -90,22 +98,38 @@ export async function* follow<T>(
   }
 }
 
-/** Parses `text/event-stream`, as far as the node uses it. */
-async function* split(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Record<string, string | undefined>> {
+function invalid(last = "its start", options?: ErrorOptions): Fault {
+  return new Fault(`the stream has an invalid event after ${last}; check the proxy`, options);
+}
+
+type Fields = Partial<Record<"id" | "event" | "data", string>>;
+
+/** Parses `text/event-stream` whose lines end with LF or CRLF. An event that is cut off is dropped. */
+async function* split(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Fields> {
   const decoder = new TextDecoder();
   let rest = "";
+  let event: Fields = {};
   for await (const chunk of chunks) {
-    const events = (rest + decoder.decode(chunk, { stream: true })).split("\n\n");
-    rest = events.pop()!;
-    for (const event of events) {
-      yield Object.fromEntries(
-        event.split("\n").map((line) => {
-          const colon = line.indexOf(": ");
-          return [line.slice(0, colon), line.slice(colon + 2)];
-        }),
-      );
+    const lines = decoder.decode(chunk, { stream: true }).split("\n");
+    lines[0] = rest + lines[0];
+    rest = lines.pop()!;
+    const unfinished = event;
+    for (const line of lines) {
+      if (line && line !== "\r") addField(event, line.endsWith("\r") ? line.slice(0, -1) : line);
+      else {
+        yield event;
+        event = {};
+      }
     }
-    // A heartbeat also shows that the node is alive.
-    if (!events.length) yield {};
+    // A part of an event also shows that the node is alive.
+    if (event === unfinished) yield {};
   }
+}
+
+function addField(event: Fields, line: string): void {
+  const colon = line.includes(":") ? line.indexOf(":") : line.length;
+  const name = line.slice(0, colon);
+  const value = line.slice(colon + (line[colon + 1] === " " ? 2 : 1));
+  if (name === "data") event.data = event.data === undefined ? value : `${event.data}\n${value}`;
+  else if (name === "id" || name === "event") event[name] = value;
 }

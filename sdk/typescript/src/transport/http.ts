@@ -52,6 +52,8 @@ export interface Answer {
   member?: string | undefined;
   /** For `/healthz`: whether the node sees the port that this process sends from. */
   isDirect?: () => boolean;
+  /** Whether only the end of the connection ends the content. */
+  lacksLength?: boolean;
   chunks: AsyncIterable<Uint8Array>;
   /** Reads the whole content. */
   whole(): Promise<Uint8Array>;
@@ -107,7 +109,14 @@ export class Node {
 
   /** Sends a request until it is answered, and returns the content. */
   async send(ask: Ask): Promise<Uint8Array> {
-    return this.retry(ask, async () => (await this.start(ask, ask.signal)).whole());
+    return this.retry(ask, async () => {
+      const answer = await this.start(ask, ask.signal);
+      const content = await answer.whole();
+      // Without a length, only the JSON of a reply shows that it is whole. A blob cannot.
+      if (answer.lacksLength && (ask.method === "GET" || !objectOf(content)))
+        throw new Error("the answer has no length, and may have broken off");
+      return content;
+    });
   }
 
   /** Begins to read an answer that may not end. */
@@ -190,7 +199,7 @@ export class Node {
     return isDirect;
   }
 
-  private get url(): string {
+  get url(): string {
     const urls = this.target?.urls ?? [];
     return urls[this.turn % urls.length] ?? "the node";
   }
@@ -209,12 +218,14 @@ export class Node {
     );
     if (answer.member) this.seekLeader(answer.member, this.exchange);
     if (answer.status < 300) return answer;
-    const problem = problemOf(await answer.whole());
-    if (!problem?.code) {
+    const problem: Problem | undefined = objectOf(await answer.whole());
+    // Gateways have numbers there.
+    if (typeof problem?.code !== "string") {
       const fault = new UnavailableError(`${this.url} answered with status ${answer.status} and no problem document`);
       throw answer.status >= 500 ? new Lost(fault, true) : fault;
     }
-    const { code, detail = problem.title ?? "", retry_after_ms: after } = problem;
+    const { code, detail = problem.title ?? "" } = problem;
+    const after = Math.max(Number(problem.retry_after_ms) || 0, 0);
     if ("shortage" in problem && ask.patienceMs >= WORKER_PATIENCE_MS)
       throw new Shortage(new UnavailableError(detail), false, after);
     if (code === "unavailable") throw new Lost(new UnavailableError(detail), false, after);
@@ -226,7 +237,8 @@ export class Node {
 
 /** The error for a problem document. */
 export function refusal(problem: Problem): Refusal {
-  const kind = refusals[problem.code as keyof typeof refusals] ?? Refusal;
+  const code = problem.code as keyof typeof refusals;
+  const kind = typeof code === "string" && Object.hasOwn(refusals, code) ? refusals[code] : Refusal;
   return new kind(problem.detail ?? problem.title ?? "", problem);
 }
 
@@ -260,11 +272,13 @@ function reason(error: unknown): string {
   return error instanceof Error ? error.message || error.name : String(error);
 }
 
-function problemOf(content: Uint8Array): Problem | null {
+/** Parses a JSON object. Gives nothing if the content is something else. */
+export function objectOf(content: Uint8Array | string): object | undefined {
   try {
-    return parse(new TextDecoder().decode(content)) as Problem;
+    const value = parse(typeof content === "string" ? content : new TextDecoder().decode(content));
+    return value && typeof value === "object" && !Array.isArray(value) ? value : undefined;
   } catch {
-    return null;
+    return undefined;
   }
 }
 

@@ -24,7 +24,7 @@ const IDLE_MAX = 256;
 export class ConnectError extends Error {}
 
 /** A connection, and the answer that is being read from it. */
-class Wire {
+export class Wire {
   private unread: Buffer = Buffer.alloc(0);
   private failure?: Error;
   private wake?: () => void;
@@ -33,6 +33,7 @@ class Wire {
   /** Bytes of the body or of its chunk; `Infinity`: all until the connection ends. */
   private left = 0;
   private isChunked = false;
+  private isAfterChunk = false;
   private isReusable = false;
 
   constructor(
@@ -80,6 +81,7 @@ class Wire {
       status,
       member,
       isDirect,
+      lacksLength: this.left === Infinity,
       chunks: { [Symbol.asyncIterator]: () => this.pieces() },
       whole: () => this.whole(),
     };
@@ -87,7 +89,9 @@ class Wire {
 
   private readHead(head: string): number {
     const [, version, status] = /^HTTP\/1\.(\d) (\d{3})/.exec(head) ?? this.refuse(head);
-    const length = status === "204" || status === "304" ? "0" : /\r\ncontent-length:[ \t]*(\d+)/i.exec(head)?.[1];
+    const length = status === "204" || status === "304" ? "0" : /\r\ncontent-length:(.*)/i.exec(head)?.[1];
+    if (length !== undefined && !/^\s*\d{1,15}\s*$/.test(length)) this.refuse(`content-length:${length}`);
+    this.isAfterChunk = false;
     this.isChunked = /\r\ntransfer-encoding:.*chunked/i.test(head);
     this.left = this.isChunked ? 0 : Number(length ?? Infinity);
     this.isReusable = version === "1" && this.left < Infinity && !/\r\nconnection:.*close/i.test(head);
@@ -114,13 +118,12 @@ class Wire {
   }
 
   private async until(end: string): Promise<string> {
-    while (!this.unread.includes(end)) {
+    for (;;) {
+      const at = this.unread.indexOf(end);
+      if (at >= 0 && at + end.length <= AHEAD_MAX) return this.take(at + end.length).toString("latin1", 0, at);
       if (this.unread.length > AHEAD_MAX) this.refuse(this.unread.toString("latin1", 0, 40));
       await this.more();
     }
-    return this.take(this.unread.indexOf(end) + end.length)
-      .toString("latin1")
-      .slice(0, -end.length);
   }
 
   private async whole(): Promise<Uint8Array> {
@@ -155,9 +158,11 @@ class Wire {
 
   /** Reads the size of the next chunk. False after the last one. */
   private async nextChunk(): Promise<boolean> {
-    // The line break after a chunk reads as an empty line.
-    const line = (await this.until("\r\n")) || (await this.until("\r\n"));
-    this.left = parseInt((/^[\da-f]+/i.exec(line) ?? this.refuse(line))[0], 16);
+    const excess = this.isAfterChunk && (await this.until("\r\n"));
+    if (excess) this.refuse(excess);
+    const line = await this.until("\r\n");
+    this.left = /^[\da-f]{1,16}[ \t]*(?:;.*)?$/i.test(line) ? parseInt(line, 16) : this.refuse(line);
+    this.isAfterChunk = true;
     // Trailers.
     while (!this.left && (await this.until("\r\n")));
     return this.left > 0;

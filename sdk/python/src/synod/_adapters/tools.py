@@ -12,7 +12,8 @@ from typing import Any
 from urllib.parse import quote
 
 from .._client.blocking import Client
-from .._errors import Fault
+from .._errors import Fault, UnknownError
+from .._transport.framing import EventReader, json_object
 from .._values.json import encode
 
 VERSION = "2026-07-28"
@@ -92,12 +93,14 @@ def _ask(client: Client, method: str, params: dict[str, Any], groups: str = "wor
         **({"mcp-name": params["name"]} if "name" in params else {}),
     }
     path = f"/mcp?space={quote(client.space_name)}&tools={groups}"
-    answer = client._node.send("POST", path, json.dumps(request).encode(), headers, WAIT_MAX).decode()
-    if not answer.startswith("{"):
+    answer = client._node.send("POST", path, json.dumps(request).encode(), headers, WAIT_MAX)
+    if not answer.startswith(b"{"):
         # A long call is answered as a stream, whose last event is the result.
-        answer = answer.rstrip().rpartition("data: ")[2]
-    reply = json.loads(answer)
-    if "error" in reply:
-        raise Fault(f"{method}: {reply['error']['message']}")
-    result: dict[str, Any] = reply["result"]
+        events = list(filter(None, map(EventReader().read, answer.split(b"\n")[:-1])))
+        answer = next((event[b"data"] for event in reversed(events) if b"data" in event), b"")
+    reply = json_object(answer) or {}
+    if isinstance(error := reply.get("error"), dict):
+        raise Fault(f"{method}: {error.get('message')}")
+    if not isinstance(result := reply.get("result"), dict):
+        raise UnknownError(f"the call may have been carried out: the answer to {method} has no result")
     return result

@@ -26,6 +26,7 @@ _MEDIA = re.compile(
 )
 _TEXT = re.compile(rb'(?:content|text|delta|thinking|reasoning|arguments|partial_json)": ?"((?:[^"\\]|\\.)*)')
 _EVENT_END = re.compile(rb"\r?\n\r?\n")
+_MALFORMED = (ValueError, TypeError, AttributeError, RecursionError)
 _LAST = ("message_stop", "response.completed", "response.incomplete", "response.failed")
 
 _longest: dict[str, int] = {}
@@ -96,11 +97,18 @@ class Request:
         given = len(text) // 3 + media * MEDIUM
         if earlier := self.fields.get("previous_response_id") or self.fields.get("conversation"):
             given += _responses.get(str(earlier), CONTEXT)
-        terms = {**self.fields, **(self.fields.get("generationConfig") or {})}
-        numbers = {name: value for name, value in terms.items() if isinstance(value, int) and value > 0}
-        usual, choices = assumed_output(self.model), numbers.get("n", numbers.get("candidateCount", 1))
+        numbers, usual, choices = self._numbers(), assumed_output(self.model), self.choices()
         limit = next((numbers[name] for name in _LIMITS if name in numbers), usual)
         return Tokens(given, limit * choices), Tokens(given, min(limit, usual) * choices)
+
+    def _numbers(self) -> dict[str, int]:
+        terms = {**self.fields, **(self.fields.get("generationConfig") or {})}
+        return {name: value for name, value in terms.items() if isinstance(value, int) and value > 0}
+
+    def choices(self) -> int:
+        """Return how many answers it asks for."""
+        numbers = self._numbers()
+        return numbers.get("n", numbers.get("candidateCount", 1))
 
     def input_factor(self) -> float:
         """Return how much more its input costs if the provider writes it to a cache."""
@@ -123,6 +131,8 @@ class Reading:
         """The fields of all events, as those of one answer."""
         self.is_whole = self.is_over = False
         """Whether the model has finished, and whether the last event has come."""
+        self._finished: set[object] = set()
+        """The indexes of the choices that have ended."""
 
     def feed(self, data: bytes) -> bytes:
         """Return what the program gets now: of a stream, all complete events."""
@@ -140,7 +150,7 @@ class Reading:
         """Return the rest, after the last byte."""
         if self.is_stream:
             return self._event(self._rest)
-        with suppress(ValueError, TypeError, AttributeError):
+        with suppress(*_MALFORMED):
             whole = json.loads(self._rest)
             for part in whole if isinstance(whole, list) else [whole]:
                 self._add(part)
@@ -149,8 +159,9 @@ class Reading:
 
     def _event(self, event: bytes) -> bytes:
         data = b"".join(line[5:] for line in event.splitlines() if line.startswith(b"data:")).strip()
-        self.is_over |= data == b"[DONE]"
-        with suppress(ValueError, TypeError, AttributeError):
+        if data == b"[DONE]":  # A provider may give fewer choices than were asked for.
+            self.is_over, self.is_whole = True, self.is_whole or bool(self._finished)
+        with suppress(*_MALFORMED):
             self._add(fields := json.loads(data))
             if self._hides_usage and fields.get("usage") and not fields.get("choices"):
                 return b""
@@ -159,7 +170,11 @@ class Reading:
     def _add(self, event: Json) -> None:
         choices = event.get("choices") or event.get("candidates") or ()
         self.is_over |= event.get("type") in _LAST
-        self.is_whole |= self.is_over or any(one.get("finish_reason") or one.get("finishReason") for one in choices)
+        self.is_whole |= self.is_over
+        for one in choices:
+            if one.get("finish_reason") or one.get("finishReason"):
+                self._finished.add(one.get("index", 0))
+                self.is_whole |= len(self._finished) >= self._request.choices()
         inner = event.get("message") or event.get("response")
         fields = inner if isinstance(inner, dict) else event
         # Later counts are totals, not increments.
@@ -169,14 +184,14 @@ class Reading:
     def _reported(self) -> Tokens:
         """Return the tokens so far. Those that a provider lists apart are added to the summary, for the price."""
         api = self._request.api
-        usage = self.summary.get("usageMetadata" if api is GEMINI else "usage") or {}
-        if rounds := usage.get("iterations"):
-            usage.update({name: sum(one.get(name) or 0 for one in rounds) for name in " ".join(_COUNTS[api]).split()})
+        usage = _object(self.summary.get("usageMetadata" if api is GEMINI else "usage"))
+        if (rounds := usage.get("iterations")) and isinstance(rounds, list):
+            usage.update({name: sum(_count(one, name) for one in rounds) for name in " ".join(_COUNTS[api]).split()})
         if api is CHAT and usage.get("prompt_tokens"):
-            with_reasoning = int(usage.get("total_tokens") or 0) - int(usage["prompt_tokens"])
-            usage["completion_tokens"] = max(int(usage.get("completion_tokens") or 0), with_reasoning)
-        usage = {**usage, **(usage.get("prompt_tokens_details") or usage.get("input_tokens_details") or {})}
-        return Tokens(*(sum(int(usage.get(name) or 0) for name in names.split()) for names in _COUNTS[api]))
+            with_reasoning = _count(usage, "total_tokens") - _count(usage, "prompt_tokens")
+            usage["completion_tokens"] = max(_count(usage, "completion_tokens"), with_reasoning)
+        usage = {**usage, **_object(usage.get("prompt_tokens_details") or usage.get("input_tokens_details"))}
+        return Tokens(*(sum(_count(usage, name) for name in names.split()) for names in _COUNTS[api]))
 
     def assumed(self, content: bytes) -> Tokens:
         """Return what counts for an answer that lacks its usage."""
@@ -201,6 +216,19 @@ class Reading:
             key = self._request.fields.get("conversation") or self.summary.get("id")
             _responses[str(key)] = tokens.input + tokens.output
         return tokens
+
+
+def _object(value: object) -> Json:
+    return value if isinstance(value, dict) else {}
+
+
+def _count(usage: object, name: str) -> int:
+    """Return a count of tokens; 0 if the field is missing or is no count."""
+    try:
+        count = int(_object(usage).get(name) or 0)
+    except (ValueError, TypeError, OverflowError):
+        return 0
+    return count if 0 < count < 2**53 else 0
 
 
 _COUNTS = {

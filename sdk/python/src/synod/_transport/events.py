@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import asyncio
 import copy
-import json
+import re
 from collections import deque
 from collections.abc import AsyncIterator, Awaitable, Callable, Generator, Iterator, Mapping, Sequence
 from contextlib import suppress
@@ -16,11 +16,12 @@ from http.client import HTTPException
 from typing import TYPE_CHECKING, Any, Generic, TypeVar
 from urllib.parse import urlencode
 
-from .._errors import CancelledError, Refusal, refusal
+from .._errors import CancelledError, Fault, Refusal, refusal
 from .._record import Record
 from ..verbs import journal, queue, topic
 from ..verbs.errors import NotFoundError
 from . import wire as _wire
+from .framing import EventReader, json_object
 from .http import PAUSE_FIRST, Cancellation, Tries, cancellation, log
 from .io import Blocking, Native
 
@@ -35,6 +36,8 @@ PATIENCE = 3600.0
 """How long a stream that was open waits for a node that is away, in seconds."""
 LOOK = 0.2
 """How often a stream looks whether its space exists, in seconds."""
+
+_ID = re.compile(rb"[ -~]*")
 
 
 class Event(Record):
@@ -102,7 +105,7 @@ class Feed(Generic[T]):
     ) -> None:
         self._path = f"{path}?{urlencode({name: word for name, word in words.items() if word is not None})}"
         self.last, self._read = last, read
-        self._fields: dict[str, str] = {}
+        self._reader = EventReader()
         self.was_open = self._has_waited = False
 
     def await_source(self, refused: NotFoundError) -> None:
@@ -115,24 +118,31 @@ class Feed(Generic[T]):
 
     def request(self, client: Client) -> tuple[str, dict[str, str]]:
         """Return path and headers for a new connection."""
-        self._fields = {}
+        self._reader = EventReader()
         resumed = {} if self.last is None else {"last-event-id": self.last}
         return client._path + self._path, {**client._headers, "accept": "text/event-stream", **resumed}
 
     def parse(self, line: bytes) -> T | None:
-        """Read a line of `text/event-stream`, as far as the node uses it. Return the record that it ends."""
-        name, _, value = line.decode().rstrip("\r\n").partition(": ")
-        if name:
-            self._fields[name] = value
+        """Read a whole line without its LF. Return the record that it ends."""
+        if not (event := self._reader.read(line)):
             return None
-        event, self._fields = self._fields, {}
-        if event.get("event") == "end":
-            document = json.loads(event["data"])
-            if document.get("code") == "ended":
+        last, data = event.get(b"id"), event.get(b"data")
+        fields = {} if data is None else json_object(data)
+        if fields is None or (last and not _ID.fullmatch(last)):
+            raise self._damage()
+        if event.get(b"event") == b"end":
+            if (code := fields.get("code")) == "ended":
                 raise Ended
-            raise refusal(document) if "code" in document else Refusal(document.get("detail", "the stream has ended"))
-        self.last = event.get("id", self.last)
-        return self._read(json.loads(event["data"])) if "data" in event else None
+            raise refusal(fields) if isinstance(code, str) else Refusal(fields.get("detail", "the stream has ended"))
+        try:
+            record = None if data is None else self._read(fields)
+        except (ValueError, TypeError, AttributeError) as error:
+            raise self._damage() from error
+        self.last = self.last if last is None else last.decode()
+        return record
+
+    def _damage(self) -> Fault:
+        return Fault(f"the stream has an invalid event after {self.last or 'its start'}; check the proxy")
 
 
 async def _index(io: Blocking) -> int | None:
@@ -250,7 +260,7 @@ class AsyncEvents(Generic[T]):
         self._feed: Feed[T] | None = None
         self._wire: _wire.Wire | None = None
         self._lines: deque[bytes] = deque()
-        self._rest, self._turn, self._has_ended = b"", 0, False
+        self._rest, self._turn, self._has_ended = bytearray(), 0, False
 
     @property
     def last(self) -> str | None:
@@ -262,8 +272,13 @@ class AsyncEvents(Generic[T]):
 
     async def __anext__(self) -> T:
         if not self._has_ended:
-            with suppress(Ended):
+            try:
                 return await self._next()
+            except Ended:
+                pass
+            except Fault:
+                self.close()  # Another step must not skip an invalid event.
+                raise
         self._has_ended = True
         self.close()
         raise StopAsyncIteration
@@ -286,8 +301,10 @@ class AsyncEvents(Generic[T]):
             except BaseException:
                 self.close()
                 raise
-            *lines, self._rest = (self._rest + piece).split(b"\n")
-            self._lines.extend(lines)
+            self._rest += piece
+            if b"\n" in piece:
+                self._lines.extend(bytes(self._rest).split(b"\n"))
+                self._rest = bytearray(self._lines.pop())
             if not piece:
                 self.close()
                 await asyncio.sleep(PAUSE_FIRST)
@@ -313,7 +330,7 @@ class AsyncEvents(Generic[T]):
         """Close the connection. Another step opens a new one."""
         if self._wire:
             self._wire.sock.close()
-        self._wire, self._rest = None, b""
+        self._wire, self._rest = None, bytearray()
         self._lines.clear()
 
     def __del__(self) -> None:

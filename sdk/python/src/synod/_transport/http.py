@@ -22,9 +22,10 @@ from http.client import HTTPConnection, HTTPException, HTTPResponse, HTTPSConnec
 from typing import Any, TypeVar
 from urllib.parse import SplitResult, urlsplit
 
-from .._errors import CancelledError, Fault, SetupError, SynodError, UnavailableError, UnknownError, problem, refusal
+from .._errors import CancelledError, Fault, SetupError, SynodError, UnavailableError, UnknownError, refusal
 from .._values.blake3 import blake3
 from .find import Target, find
+from .framing import StrictResponse, json_object
 
 SEARCH_AFTER = 16
 """After so many replies that a member has passed on, the leader is searched among the addresses."""
@@ -297,15 +298,17 @@ class Node:
 
     def error(self, status: int, content: bytes) -> Exception:
         """Return the exception for an answer that is no success."""
-        document = problem(content)
-        if document is None:
+        document = json_object(content) or {}
+        if not isinstance(document.get("code"), str):  # Gateways have numbers there.
             fault = UnavailableError(f"{self.url} answered with status {status} and no problem document")
             return Lost(fault, maybe=True) if status >= 500 else fault
         error = refusal(document)
         if document.get("shortage"):
             return Shortage(error)
         if isinstance(error, Fault):
-            return Lost(error, isinstance(error, UnknownError), document.get("retry_after_ms", 0) / 1000)
+            after_ms = document.get("retry_after_ms")
+            pause = after_ms / 1000 if isinstance(after_ms, int) and 0 < after_ms < 2**64 else 0
+            return Lost(error, isinstance(error, UnknownError), pause)
         return error
 
     def notice_fork(self) -> None:
@@ -405,17 +408,20 @@ class Response:
 
     def read(self, most: int | None = None) -> bytes:
         """Read the rest of the answer, or at most this many bytes."""
-        return self._response.read(most)
+        try:
+            return self._response.read(most)
+        except (MemoryError, OverflowError):  # `http.client` allocates the length that is announced.
+            raise ConnectionError("the answer is too long") from None
 
     def __iter__(self) -> Response:
         return self
 
     def __next__(self) -> bytes:
-        """Read a line."""
+        """Read a whole line, and return it without its LF."""
         cancellation().watch(self._socket)  # Each line may be read by another thread.
         try:
-            if line := self._response.readline():
-                return line
+            if (line := self._response.readline()).endswith(b"\n"):
+                return line[:-1]
         except TimeoutError:
             self._node._look_again(self._turn)  # A frozen node would also accept the next connection.
             raise
@@ -424,8 +430,9 @@ class Response:
     def __enter__(self) -> Response:
         return self
 
-    def __exit__(self, *_: object) -> None:
-        if self._response.isclosed() and not self._response.will_close and self._turn == self._node._turn:
+    def __exit__(self, failure: object, *_: object) -> None:
+        is_read = not failure and self._response.isclosed()
+        if is_read and not self._response.will_close and self._turn == self._node._turn:
             self._node.give_back(self._connection)
         else:
             self._connection.close()
@@ -433,8 +440,11 @@ class Response:
 
 def _connection(url: SplitResult, context: ssl.SSLContext | None, timeout: float) -> HTTPConnection:
     if context is None:
-        return HTTPConnection(url.hostname or "", url.port, timeout=timeout)
-    return HTTPSConnection(url.hostname or "", url.port, timeout=timeout, context=context)
+        connection = HTTPConnection(url.hostname or "", url.port, timeout=timeout)
+    else:
+        connection = HTTPSConnection(url.hostname or "", url.port, timeout=timeout, context=context)
+    connection.response_class = StrictResponse
+    return connection
 
 
 def _tls(ca: str | os.PathLike[str] | None, is_pinned: bool) -> ssl.SSLContext:

@@ -17,20 +17,20 @@ from functools import partial
 from typing import TypeVar
 from urllib.parse import SplitResult
 
+from .framing import HEAD_MAX, chunk_size, json_object
 from .http import Cancellation, Lost, Node, Tries, shut
 
 T = TypeVar("T")
 
 PIECE = 1 << 16
 """Bytes in one read."""
-HEAD_MAX = 1 << 16
-"""The longest head of an answer, in bytes."""
 LOOK = 0.05
 """How often a pause looks whether its call is cancelled, in seconds."""
 LINGER = 0.5
 """How long a cancelled call waits for an answer that is on its way, in seconds."""
 
 _BREAK = re.compile(rb"[\r\n\0]")
+_STATUS = re.compile(r"http/1\.\d (\d{3})")
 _BUSY = (BlockingIOError, ssl.SSLWantReadError, ssl.SSLWantWriteError)
 
 
@@ -68,7 +68,7 @@ class Wire:
         self._unread = bytearray()
         self._left: int | None = 0
         """Bytes of the body or of its chunk; `None`: all until the connection ends."""
-        self._is_chunked = False
+        self._is_chunked = self._is_after_chunk = False
 
     @classmethod
     async def open(cls, node: Node) -> Wire:
@@ -124,13 +124,14 @@ class Wire:
         first, *lines = head.decode("latin-1").lower().split("\r\n")
         fields = {name: value.strip() for name, _, value in (line.partition(":") for line in lines)}
         self.leader = fields.get("synod-leader")
-        self._is_chunked = "chunked" in fields.get("transfer-encoding", "")
-        try:
-            status = int(first.split(" ", 2)[1])
-            length = 0 if self._is_chunked or status in (204, 304) else fields.get("content-length")
-            self._left = None if length is None else int(length)
-        except (IndexError, ValueError):
-            raise ConnectionError(f"the answer is not HTTP: {first[:40]!r}") from None
+        self._is_chunked, self._is_after_chunk = "chunked" in fields.get("transfer-encoding", ""), False
+        if not (found := _STATUS.match(first)):
+            raise ConnectionError(f"the answer is not HTTP: {first[:40]!r}")
+        status = int(found[1])
+        length = "0" if self._is_chunked or status in (204, 304) else fields.get("content-length")
+        if length is not None and not (length.isdecimal() and len(length) < 16):
+            raise ConnectionError(f"the answer is not HTTP: its length is {length[:40]!r}")
+        self._left = None if length is None else int(length)
         self.is_reusable = first.startswith("http/1.1") and self._left is not None
         self.is_reusable &= "close" not in fields.get("connection", "")
         return status
@@ -142,7 +143,7 @@ class Wire:
         return bool(more)
 
     async def _until(self, end: bytes) -> bytes:
-        while (at := self._unread.find(end)) < 0:
+        while (at := self._unread.find(end, 0, HEAD_MAX)) < 0:
             if len(self._unread) > HEAD_MAX or not await self._fill():
                 raise ConnectionError("the connection broke off")
         found = bytes(self._unread[:at])
@@ -152,13 +153,10 @@ class Wire:
     async def piece(self) -> bytes:
         """Return the next bytes of the body; none at its end."""
         if self._is_chunked and not self._left:
-            # The line break after a chunk reads as an empty line.
-            line = await self._until(b"\r\n") or await self._until(b"\r\n")
-            try:
-                self._left = int(line.partition(b";")[0], 16)
-            except ValueError:
-                raise ConnectionError(f"the answer is not HTTP: {line[:40]!r}") from None
-            self._is_chunked = self._left > 0
+            if self._is_after_chunk and await self._until(b"\r\n"):
+                raise ConnectionError("the answer is not HTTP: a chunk is longer than its size")
+            self._left = chunk_size(await self._until(b"\r\n"))
+            self._is_chunked = self._is_after_chunk = self._left > 0
             while not self._is_chunked and await self._until(b"\r\n"):
                 pass  # Trailers.
         if self._left == 0:
@@ -176,6 +174,7 @@ class Wire:
         pieces = []
         while piece := await self.piece():
             pieces.append(piece)
+        self.is_reusable &= not self._unread
         return b"".join(pieces)
 
 
@@ -273,6 +272,9 @@ async def send(
         wire = await start(node, request, timeout, cancellation)
         try:
             content = await wire.whole()
+            # Without a length, only the JSON of a reply shows that it is whole. A blob cannot.
+            if wire._left is None and (request[0] == "GET" or json_object(content) is None):
+                raise ConnectionError("the answer has no length, and may have broken off")
         except BaseException:
             wire.sock.close()
             raise
