@@ -249,6 +249,10 @@ struct Memo {
     agreed: bool,
     /// The trace of the current request.
     trace: Option<Box<str>>,
+    /// Its `tracestate` and `baggage`.
+    carried: [Option<Box<str>>; 2],
+    /// When its principal was made.
+    since: Option<Index>,
     /// The request it was last used for.
     used: Index,
 }

@@ -52,6 +52,7 @@ pub mod reasons;
 pub mod registry;
 pub mod rights;
 pub mod settings;
+pub mod share;
 pub mod spec;
 pub mod tables;
 mod told;
@@ -59,6 +60,6 @@ pub mod window;
 
 pub use synod_values::{
     canonical, choice, codec, content, edit, entry, ids, merge, name, record, refusal, rules, span, text,
-    vote,
+    trace, vote,
 };
 use synod_values::{hex, list, question, usage};

@@ -90,6 +90,10 @@ pub struct Context<'a> {
     pub(crate) lease: Option<Fence>,
     /// The trace of the request.
     pub trace: Option<&'a str>,
+    /// Its `tracestate` and `baggage`.
+    pub(crate) carried: &'a [Option<Box<str>>; 2],
+    /// When the caller's principal was made. An earlier one may have had its name.
+    pub(crate) since: Option<Index>,
     /// The space's replicated settings.
     pub settings: &'a Settings,
 }
@@ -116,6 +120,8 @@ impl<'a> Context<'a> {
             causes: None,
             lease: None,
             trace: None,
+            carried: &[None, None],
+            since: None,
             settings,
         }
     }

@@ -375,6 +375,7 @@ fn extremes(life: &Life, n: &dyn Fn(usize) -> u64) -> Vec<Vec<u8>> {
     queue(queue::Command::Extend(queue::Extend { task, fence, lease_ms: Some(n(3)) }));
     queue(queue::Command::Fail(queue::Fail {
         outage: false,
+        reject: false,
         discard: Vec::new(),
         task,
         fence,

@@ -175,6 +175,8 @@ fn check_envelope(envelope: &Envelope<'_>) -> Result<(), Refusal> {
         && fits(agent, 220)
         && key.is_none_or(|key| key.len() <= 256)
         && trace.is_none_or(|trace| fits(trace, 55))
+        && envelope.tracestate.is_none_or(|state| state.len() <= synod_core::trace::STATE_MAX)
+        && envelope.baggage.is_none_or(|baggage| baggage.len() <= synod_core::trace::BAGGAGE_MAX)
         && sequence.is_none_or(|(session, seq)| session.max(seq) <= NUMBER_MAX)
         && guards.len() <= 16
         && guards.iter().all(|guard| guard.name.len() <= 512);

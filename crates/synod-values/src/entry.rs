@@ -72,6 +72,10 @@ record! {
         verified: bool,
         /// In a council: the encoded [`Signed`](crate::council::Signed).
         signed: Option<&'a [u8]>,
+        /// W3C tracestate, kept with the tasks that the request pushes.
+        tracestate: Option<&'a str>,
+        /// W3C baggage, kept in the same way.
+        baggage: Option<&'a str>,
     }
 }
 

@@ -30,5 +30,6 @@ pub mod rules;
 pub mod span;
 pub mod steps;
 pub mod text;
+pub mod trace;
 pub mod usage;
 pub mod vote;

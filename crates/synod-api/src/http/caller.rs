@@ -66,6 +66,8 @@ impl<'r> Admitted<'r> {
             guards: guards.collect(),
             verified: false,
             signed: None,
+            tracestate: self.options.tracestate,
+            baggage: self.options.baggage,
         }
     }
 }

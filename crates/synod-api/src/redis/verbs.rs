@@ -43,7 +43,10 @@ fn fields<'w>(spec: &Spec, words: &'w [Bytes], headers: &mut Headers<'w>) -> Res
     let mut given = Vec::with_capacity(pairs.len());
     for [name, value] in pairs {
         let name = lower(name);
-        if name.starts_with("synod-") || name == "idempotency-key" || name == "traceparent" {
+        if name.starts_with("synod-")
+            || name == "idempotency-key"
+            || synod_core::trace::HEADERS.contains(&&*name)
+        {
             if headers.len() >= OPTIONS_MAX
                 || value.iter().any(|byte| byte.is_ascii_control() && *byte != b'\t')
             {

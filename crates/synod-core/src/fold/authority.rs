@@ -43,7 +43,8 @@ impl Fold {
     fn identify_anew(&mut self, envelope: &Envelope<'_>, is_same_principal: bool) -> Result<(), Refusal> {
         let (principal, name, guards) = (envelope.principal, envelope.name(), self.guards_everything());
         let rights = self.rights(principal)?;
-        let (role, bounded, until) = (rights.role, !rights.prefixes.is_empty(), rights.until);
+        let (role, bounded, until, since) =
+            (rights.role, !rights.prefixes.is_empty(), rights.until, rights.since);
         if role == Role::Caller && name != principal {
             return Err(refusal::denied(format!(
                 "`{principal}` is a caller, and cannot act as `{name}`; send no agent name"
@@ -81,6 +82,7 @@ impl Fold {
         memo.agent.clear();
         memo.agent.push_str(envelope.agent);
         (memo.caller, memo.rank, memo.deferred, memo.agreed, memo.trace) = (caller, rank, false, false, None);
+        (memo.since, memo.carried) = (since, [None, None]);
         Ok(())
     }
 

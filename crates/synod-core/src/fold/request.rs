@@ -201,6 +201,7 @@ impl Fold {
         }
         self.resolve(envelope)?;
         self.memo.trace = envelope.trace.map(Into::into);
+        self.memo.carried = [envelope.tracestate.map(Into::into), envelope.baggage.map(Into::into)];
         if envelope.signed.is_some()
             && let Some(verdict) = self.council_verb(envelope, command)
         {
@@ -322,6 +323,8 @@ pub(super) fn context<'c>(
         rank: memo.rank,
         credential: memo.line.last().unwrap_or(&memo.caller.principal),
         trace: memo.trace.as_deref(),
+        carried: &memo.carried,
+        since: memo.since,
         ..Context::new(moment, &memo.caller, settings)
     }
 }

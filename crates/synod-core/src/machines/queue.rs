@@ -21,7 +21,7 @@
 //!
 //! Handled elsewhere: the meaning of a body (opaque here), the liveness of workers (`agent` reports ended sessions), retried pushes (request keys make every command idempotent).
 //!
-//! Modules, in the order of a task's life: `vocabulary`, `rows`, `push`, `origin` (limits for what tasks and credentials cause), `claim`, `hold` (commands of the holder), `life` (state transitions), `blame` (failing workers, outages), `presence` (killed workers), `limit` and `pace` (rate limits for claims and for calls), `payers` (budgets of runs and customers), `labels`, `run` (steps, waits, children, output), `continuation` (work that goes on in another task), `expose` (cards), `call` (tasks whose pusher can be asked and notified), `outsider` (the role `caller`), `keep` (what outlasts retention), `wake`, `manage` (commands for operators), `decide` (questions of guards), `ask`, `list`, `why`, `check`.
+//! Modules, in the order of a task's life: `vocabulary`, `rows`, `push`, `origin` (limits for what tasks and credentials cause), `claim`, `hold` (commands of the holder), `life` (state transitions), `blame` (failing workers, outages), `presence` (killed workers), `limit` and `pace` (rate limits for claims and for calls), `payers` (budgets of runs and customers), `labels`, `run` (steps, waits, children, output), `continuation` (work that goes on in another task), `expose` (cards), `call` (tasks whose pusher can be asked and notified), `exchange` (their history), `outsider` (the role `caller`), `share` (what each caller holds, and whose turn it is), `keep` (what outlasts retention), `wake`, `manage` (commands for operators), `decide` (questions of guards), `ask`, `list`, `why`, `check`.
 
 mod ask;
 mod blame;
@@ -30,6 +30,7 @@ mod check;
 mod claim;
 mod continuation;
 mod decide;
+mod exchange;
 mod expose;
 mod hold;
 mod keep;
@@ -46,10 +47,12 @@ mod presence;
 mod push;
 mod rows;
 mod run;
+mod share;
 mod vocabulary;
 mod wake;
 mod why;
 
+pub use share::Load;
 pub use vocabulary::Queues as ListQueues;
 pub use vocabulary::*;
 
@@ -277,6 +280,19 @@ tables! {
         unsealed: Ordered<Serial>,
         /// The labels of tasks, sorted. `payees` has the reverse.
         labels: Table<Vec<Box<str>>>,
+    } later {
+        /// The answers in the histories of calls, each under a number of its own.
+        exchanged: Bodies,
+        /// What the tasks of each caller hold.
+        caller_loads: Map<Box<str>, Load>,
+        /// Rises with each change of these.
+        load_changes: Cell<u64>,
+        /// What each of these tasks counts for.
+        charges: Table<share::Charge>,
+        /// The callers of each queue.
+        queue_callers: Map<(u32, Box<str>), share::Standing>,
+        /// Their ended tasks.
+        callers_ended: Map<((u32, Box<str>), Serial), ()>,
     }
 }
 
@@ -291,6 +307,7 @@ const NOTE: u64 = 2 << 60;
 const ANSWER: u64 = 3 << 60;
 const DETAILS: u64 = 4 << 60;
 const SCHEMA: u64 = 5 << 60;
+const EXCHANGED: u64 = 6 << 60;
 
 impl Hooks for Queues {
     fn settle(&mut self, moment: Timestamp, settings: &Settings, out: &mut Out) {
@@ -443,7 +460,9 @@ impl Hooks for Queues {
     }
 
     fn referred(&self) -> u64 {
-        self.tables.spot_bytes.get() + self.tables.bodies.logged_bytes() + self.tables.results.logged_bytes()
+        let Tables { spot_bytes, bodies, results, answers, exchanged, .. } = &self.tables;
+        spot_bytes.get()
+            + [bodies, results, answers, exchanged].iter().map(|of| of.logged_bytes()).sum::<u64>()
     }
 
     fn body(&self, key: Serial) -> Option<&Body> {
@@ -454,6 +473,7 @@ impl Hooks for Queues {
             NOTE => self.tables.notes.get(task),
             DETAILS => self.tables.details.get(task),
             SCHEMA => self.tables.schemas.get(task),
+            EXCHANGED => self.tables.exchanged.get(task),
             _ => self.tables.answers.get(task),
         }
     }
@@ -466,6 +486,7 @@ impl Hooks for Queues {
         self.check_limits();
         self.check_runs();
         self.check_calls();
+        self.check_loads();
     }
 }
 

@@ -53,7 +53,7 @@ impl<'a> Who<'a> {
     fn envelope(&self) -> Envelope<'a> {
         let Who { principal, agent, key, sequence, guard, verified } = *self;
         let guards = guard.into_iter().collect();
-        Envelope { principal, agent, key, sequence, trace: None, guards, verified, signed: None }
+        Envelope { principal, agent, key, sequence, guards, verified, ..Envelope::default() }
     }
 }
 

@@ -116,6 +116,14 @@ export interface ClaimTask {
   exclusive?: string;
   /** 1 if a budget or a rate limit may apply: reserve each paid call with `fleet.reserve`. */
   limited?: number;
+  /** If the task is a call: the principal that made it. */
+  caller?: string;
+  /** If it is a call: the key of its conversation. Two callers never have the same one. */
+  conversation?: string;
+  /** The W3C tracestate that came with `trace`. */
+  tracestate?: string;
+  /** The W3C baggage that the task was pushed with. */
+  baggage?: string;
 }
 
 /** The reply to `queue.claim`. */
@@ -332,6 +340,10 @@ export interface ExposeReply extends Reply {
   examples: string[];
   /** Who may read the card. */
   access: "private" | "public";
+  /** The media types that it reads, if it has declared them. */
+  inputModes: string[];
+  /** The media types that it returns, if it has declared them. */
+  outputModes: string[];
 }
 
 /** The reply to `queue.unexpose`. */
@@ -773,9 +785,25 @@ export interface CallsCallEnding {
   /** How often it had been retried before. */
   round: number;
   /** The phase. */
-  phase: "submitted" | "working" | "input_required" | "completed" | "failed" | "cancelled";
+  phase: "submitted" | "working" | "input_required" | "completed" | "failed" | "cancelled" | "rejected";
   /** When it ended. */
   changed: number;
+}
+
+/** The questions that were answered, oldest first: the newest 100, and no more than fit into a page. */
+export interface CallsCallExchange {
+  /** The round of the call. */
+  round: number;
+  /** When it was asked. */
+  asked: number;
+  /** The question. */
+  question: string;
+  /** Suggested answers. */
+  options: string[];
+  /** The id that the answer was sent with. */
+  messageId?: string;
+  /** The answer. */
+  answer?: Payload;
 }
 
 /** The calls. */
@@ -787,7 +815,7 @@ export interface CallsCall {
   /** The conversation that it belongs to. */
   context: string;
   /** The phase. */
-  phase: "submitted" | "working" | "input_required" | "completed" | "failed" | "cancelled";
+  phase: "submitted" | "working" | "input_required" | "completed" | "failed" | "cancelled" | "rejected";
   /** When it entered that phase. */
   changed: number;
   /** The question for you. */
@@ -808,6 +836,10 @@ export interface CallsCall {
   details?: Payload;
   /** The JSON Schema of the answer. An answer that does not fit is refused. */
   schema?: Payload;
+  /** Why its worker has rejected it. */
+  rejection?: string;
+  /** The questions that were answered, oldest first: the newest 100, and no more than fit into a page. */
+  exchanges: CallsCallExchange[];
 }
 
 /** The reply to `queue.calls`. */
@@ -946,6 +978,8 @@ export interface FailOptions {
   outage?: boolean | undefined;
   /** The `order` of each recorded result with which no attempt can succeed. These steps run again. */
   discard?: number[] | undefined;
+  /** Refuse the task: it is dead at once, and if it is a call, its caller reads the `reason`. */
+  reject?: boolean | undefined;
 }
 
 /** The named arguments of `queue.release_all`. */
@@ -982,6 +1016,8 @@ export interface AnswerOptions {
   choice?: number | undefined;
   /** The `question_id` of the task. The answer is refused if that question is no longer open. */
   questionId?: number | undefined;
+  /** The id of the answer in the history of a call. */
+  messageId?: string | undefined;
 }
 
 /** The named arguments of `queue.cancel`. */
@@ -1092,6 +1128,10 @@ export interface ExposeOptions {
   examples?: string[] | undefined;
   /** Who may read the card. Default: `private`. A call always needs a token. */
   access?: "private" | "public" | undefined;
+  /** The media types that it reads, such as `application/pdf` or `image/*`. Default: text and JSON. */
+  inputModes?: string[] | undefined;
+  /** The media types that it returns. Default: text and JSON. */
+  outputModes?: string[] | undefined;
 }
 
 /** The named arguments of `queue.notify`. */
@@ -1100,6 +1140,8 @@ export interface NotifyOptions {
   id?: string | undefined;
   /** A JSON object with `token` and `authorization` for the headers of notifications, and the `version` of A2A. */
   secret?: string | undefined;
+  /** If a webhook of this name has another URL, keep it, and give the new one a name of its own. */
+  add?: boolean | undefined;
 }
 
 /** The named arguments of `queue.restart`. */
@@ -1231,7 +1273,7 @@ export interface CallsOptions {
   /** Only calls of this conversation. */
   context?: string | undefined;
   /** Only calls in this phase. */
-  phase?: "submitted" | "working" | "input_required" | "completed" | "failed" | "cancelled" | undefined;
+  phase?: "submitted" | "working" | "input_required" | "completed" | "failed" | "cancelled" | "rejected" | undefined;
   /** Only calls that entered their phase at this time or later. */
   since?: number | undefined;
   /** Leave out contents and results. */

@@ -12,6 +12,7 @@
 //! | `Synod-If-Lock: NAME@FENCE` | `if_lock` | execute only if the caller holds this lock with this fence; up to 16 |
 //! | `Synod-If-Term: NAME@TERM` | `if_term` | execute only if the caller leads this election in this term; up to 16 guards in total |
 //! | `traceparent` | | stored in the event log (W3C Trace Context) |
+//! | `tracestate`, `baggage` | | stored with the tasks that the request pushes |
 //! | | `stale` | `ok`: any node of a cluster answers the query, from the state that it has |
 //! | | `pretty` | indented JSON |
 //!
@@ -27,16 +28,19 @@ use std::pin::Pin;
 use std::time::{Duration, Instant};
 use synod_core::machines::GUARDS;
 use synod_core::settings::Settings;
+use synod_core::trace::{BAGGAGE_MAX, STATE_MAX};
 use synod_node::node::At;
 
 /// The headers with one value: agent, request key, the same as (session, seq), deadline, minimum index, trace context, task of the key.
-static SINGLE: [&str; 7] = [
+static SINGLE: [&str; 9] = [
     "synod-agent",
     "idempotency-key",
     "synod-sequence",
     "synod-timeout-ms",
     "synod-min-index",
     "traceparent",
+    "tracestate",
+    "baggage",
     "synod-task",
 ];
 /// Guards: one header for each of [`GUARDS`], in their order.
@@ -72,6 +76,8 @@ pub struct RequestOptions<'r> {
     pub guards: Vec<(u8, Cow<'r, str>, u64)>,
     /// Trace context.
     pub trace: Option<&'r str>,
+    pub tracestate: Option<&'r str>,
+    pub baggage: Option<&'r str>,
     /// Answer as of this index or later.
     pub min_index: Option<u64>,
     /// Answer from the state at this index or time.
@@ -102,7 +108,7 @@ impl<'r> RequestOptions<'r> {
         headers: impl Iterator<Item = (&'r str, &'r [u8])>,
         query: Option<&'r str>,
     ) -> Result<Self, No> {
-        let (mut options, mut first) = (RequestOptions::default(), [None; 7]);
+        let (mut options, mut first) = (RequestOptions::default(), [None; 9]);
         for (name, value) in headers {
             if let Some(at) = SINGLE.iter().position(|single| single.eq_ignore_ascii_case(name)) {
                 first[at].get_or_insert((SINGLE[at], value));
@@ -111,7 +117,7 @@ impl<'r> RequestOptions<'r> {
                 options.guards.push(parse_guard(GUARDS[at], Cow::Borrowed(text.trim()))?);
             }
         }
-        let [agent, key, counted, timeout, min_index, trace, task] = first;
+        let [agent, key, counted, timeout, min_index, trace, state, baggage, task] = first;
         options.agent = text(agent)?.map(Cow::Borrowed);
         options.key = text(key)?.map(unquoted);
         if options.key.is_some_and(|key| key.is_empty() || key.len() > KEY_MAX) {
@@ -127,6 +133,9 @@ impl<'r> RequestOptions<'r> {
             ));
         }
         options.trace = text(trace).ok().flatten().filter(|trace| traced(trace));
+        let entries = |header, max| synod_core::trace::entries(text(header).ok()??, max);
+        options.tracestate = entries(state, STATE_MAX).filter(|_| options.trace.is_some());
+        options.baggage = entries(baggage, BAGGAGE_MAX);
         options.min_index = text(min_index)?.map(|n| number("Synod-Min-Index", n)).transpose()?;
         let timeout = text(timeout)?.map(|n| number("Synod-Timeout-Ms", n)).transpose()?;
         for pair in query.unwrap_or_default().split('&').filter(|pair| !pair.is_empty()) {

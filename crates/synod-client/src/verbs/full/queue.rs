@@ -88,6 +88,7 @@ verb! { "Report that an attempt failed. Use it when you cannot do the task; it i
     strict: bool = "Do not reopen a failure that the program has acted on.",
     outage: bool = "A service that the task needs is down. For `outage_max_ms` the attempt does not count, unless it is the only one.",
     discard: Vec<u64> = "The `order` of each recorded result with which no attempt can succeed. These steps run again.",
+    reject: bool = "Refuse the task: it is dead at once, and if it is a call, its caller reads the `reason`.",
 } }
 
 verb! { "Release several tasks that you hold; the attempts do not count. Use it to return many tasks unfinished."
@@ -114,6 +115,7 @@ verb! { "Answer the question about a parked task. Requires an admin, a principal
     answer: Value = "The answer: any JSON.",
     choice: Option<u64> = "The number of the suggested answer that this is, from 1. The node adds it if the answer is the text of one.",
     question_id: Option<u64> = "The `question_id` of the task. The answer is refused if that question is no longer open.",
+    message_id: Option<String> = "The id of the answer in the history of a call.",
 } }
 
 verb! { "Cancel tasks, also those that are leased. Use it when work is no longer needed; the holder of a cancelled task gets `stale`."
@@ -191,6 +193,27 @@ verb! { "Append output to a task that you hold, and extend its lease. Use it for
     chunks: Vec<EmitChunk> = "The pieces, in order.",
 } }
 
+verb! { "Make a queue an agent that others can call over A2A. Use it to offer the workers of a queue to agents outside of this space."
+"queue" "expose" Expose -> ExposeReply {
+    queue: String = "The queue's name.",
+    description: String = "What the agent does, for people and models.",
+    name: Option<String> = "Its name on the card. Default: the name of the queue.",
+    tags: Vec<String> = "Keywords for its skill.",
+    examples: Vec<String> = "Messages that it understands.",
+    access: Option<String> = "Who may read the card. Default: `private`. A call always needs a token.",
+    input_modes: Vec<String> = "The media types that it reads, such as `application/pdf` or `image/*`. Default: text and JSON.",
+    output_modes: Vec<String> = "The media types that it returns. Default: text and JSON.",
+} }
+
+verb! { "Send the changes of one of your calls to a URL. Use it instead of waiting for a call that takes long."
+"queue" "notify" Notify -> NotifyReply {
+    endpoint: String = "The URL. Empty to delete the webhook.",
+    task: Option<u64> = "The number of your call. Without it, the URL and the limits are only checked.",
+    id: Option<String> = "The name of the webhook in this call; it replaces one of the same name. Default: `default`.",
+    secret: Option<String> = "A JSON object with `token` and `authorization` for the headers of notifications, and the `version` of A2A.",
+    add: bool = "If a webhook of this name has another URL, keep it, and give the new one a name of its own.",
+} }
+
 verb! { "Show a task with its attempts, content and result. Use it to see one task with its failed attempts and who holds it."
 "queue" "show" Show -> ShowReply {
     task: u64 = "The task's number.",
@@ -239,6 +262,13 @@ verb! { "Read the output of a task, with changes of its state and its progress n
     from: Option<String> = "The cursor to continue after. Default: the beginning.",
     limit: Option<u64> = "Maximum number of chunks. Default 100.",
     wait_ms: Option<u64> = "How long to wait if there is nothing new. Default: do not wait.",
+} }
+
+verb! { "List the cards of exposed queues. Use it to find out which agents you can call."
+"queue" "cards" Cards -> CardsReply {
+    queue: Option<String> = "Only the card of this queue.",
+    after: Option<String> = "Only names after this one: the `next` of the previous page.",
+    limit: Option<u64> = "Maximum number of results. Default 100.",
 } }
 
 verb! { "List your own calls of a queue. Use it to see how far your calls are, and which of them ask you something."
@@ -360,6 +390,18 @@ EmitChunk {
     occurrence: Option<u64> = "Which step with this name it is, from 1. Default 1.",
     pieces: Option<u64> = "How many pieces were joined in it, for `emitted` of a later claim. Default 1.",
     inside: Option<String> = "The path of the step around that step, such as `agent#1/tool#2`.",
+} }
+
+record! { "The reply to `queue.expose`."
+ExposeReply {
+    queue: String = "The queue.",
+    name: String = "The name of the agent.",
+    description: String = "What it does.",
+    tags: Vec<String> = "Keywords for its skill.",
+    examples: Vec<String> = "Messages that it understands.",
+    access: String = "Who may read the card.",
+    input_modes: Vec<String> = "The media types that it reads, if it has declared them.",
+    output_modes: Vec<String> = "The media types that it returns, if it has declared them.",
 } }
 
 record! { "The reply to `queue.show`."
@@ -498,6 +540,12 @@ OutputReply {
     ended: bool = "The task has ended, and nothing follows this page.",
 } }
 
+record! { "The reply to `queue.cards`."
+CardsReply {
+    cards: Vec<ExposeReply> = "The cards.",
+    next: Option<String> = "Send this as `after` to get the next page; left out on the last page.",
+} }
+
 record! { "The calls."
 CallsCall {
     task: u64 = "The task's number.",
@@ -514,6 +562,8 @@ CallsCall {
     question_id: Option<u64> = "The id of the question: send it with the answer.",
     details: Payload = "What a person needs to answer, such as a draft: any JSON.",
     schema: Payload = "The JSON Schema of the answer. An answer that does not fit is refused.",
+    rejection: Option<String> = "Why its worker has rejected it.",
+    exchanges: Vec<CallsCallExchange> = "The questions that were answered, oldest first: the newest 100, and no more than fit into a page.",
 } }
 
 record! { "The reply to `queue.calls`."

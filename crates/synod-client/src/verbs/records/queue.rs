@@ -426,6 +426,16 @@ CallsCallEnding {
     changed: u64 = "When it ended.",
 } }
 
+record! { "The questions that were answered, oldest first: the newest 100, and no more than fit into a page."
+CallsCallExchange {
+    round: u64 = "The round of the call.",
+    asked: u64 = "When it was asked.",
+    question: String = "The question.",
+    options: Vec<String> = "Suggested answers.",
+    message_id: Option<String> = "The id that the answer was sent with.",
+    answer: Payload = "The answer.",
+} }
+
 record! { "The calls."
 CallsCall {
     task: u64 = "The task's number.",

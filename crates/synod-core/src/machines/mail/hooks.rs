@@ -25,7 +25,10 @@ impl Mail {
                 "webhooks are turned off in this space; follow the task instead",
             ));
         }
-        if count(principal) >= HOOKS_EACH_MAX || count(TOTAL) >= settings.push_max {
+        let free = settings.push_max.saturating_sub(count(TOTAL));
+        let is_own_share =
+            !settings.rules().separates_callers() || crate::share::allows(count(principal), 1, (free, 0));
+        if count(principal) >= HOOKS_EACH_MAX || free == 0 || !is_own_share {
             return Err(refusal::exhausted(
                 "too many webhooks wait for notifications; delete some, or follow the task instead",
             ));

@@ -1,7 +1,7 @@
 //! Calls: tasks whose pusher follows them, answers their questions, and gets notifications.
 //!
 //! ```text
-//!   submitted ──claim──▶ working ──▶ completed · failed · cancelled ──retry──▶ submitted, in the next round
+//!   submitted ──claim──▶ working ──▶ completed · failed · rejected · cancelled ──retry──▶ submitted, in the next round
 //!                         │   ▲
 //!                    park ▼   │ answer
 //!                     input required
@@ -11,7 +11,7 @@
 //!
 //! Invariants:
 //! - Each call is listed once under its principal, at the time of its last change of phase.
-//! - A call that has ended has no webhooks.
+//! - The end of a call deletes its webhooks. One that is set later gets that end, and nothing else.
 
 use super::*;
 use crate::endpoint::{self, SEALED};
@@ -49,6 +49,13 @@ record! {
         /// How earlier rounds have ended.
         endings: Vec<Ending>,
         hooks: Vec<HookRow>,
+        /// When its principal was made.
+        since: Option<Index>,
+        /// Why its worker has rejected it.
+        rejection: Option<Box<str>>,
+        exchanges: Vec<exchange::Exchange>,
+        /// How many webhooks it has had.
+        hooks_set: Option<u64>,
     }
     /// A webhook of a call.
     pub(crate) struct HookRow {
@@ -60,7 +67,22 @@ record! {
 }
 
 impl CallRow {
-    fn round(&self) -> u32 {
+    /// The key of its conversation, for its worker.
+    pub fn conversation(&self) -> Box<str> {
+        let CallRow { principal, since, context, .. } = self;
+        blake3::hash(format!("{principal}\n{}\n{context}", since.unwrap_or_default()).as_bytes()).to_hex()
+            [..32]
+            .into()
+    }
+
+    /// The name for a webhook that replaces none with another URL.
+    fn free_name(&self, id: &str, endpoint: &str) -> String {
+        let own = blake3::hash(endpoint.as_bytes()).to_hex()[..16].to_owned();
+        let is_taken = |hook: &HookRow| *hook.id == own || *hook.id == *id && *hook.endpoint != *endpoint;
+        if self.hooks.iter().any(is_taken) { own } else { id.into() }
+    }
+
+    pub fn round(&self) -> u32 {
         self.endings.last().map_or(0, |ending| ending.round.saturating_add(1))
     }
 
@@ -97,6 +119,10 @@ impl Queues {
             is_asking: false,
             endings: Vec::new(),
             hooks: Vec::new(),
+            since: cx.since.filter(|_| cx.settings.rules().separates_callers()),
+            rejection: None,
+            exchanges: Vec::new(),
+            hooks_set: None,
         };
         self.tables.calls.put(task, Box::new(row));
     }
@@ -133,6 +159,7 @@ impl Queues {
         let Some(call) = self.tables.calls.get(task) else { return };
         let phase = match state {
             State::Done => Phase::Completed,
+            State::Dead if call.rejection.is_some() => Phase::Rejected,
             State::Dead => Phase::Failed,
             State::Cancelled => Phase::Cancelled,
             State::Parked if call.is_asking => Phase::InputRequired,
@@ -149,6 +176,7 @@ impl Queues {
         if call.phase.ended() {
             call.endings.push(Ending { round: call.round(), phase: call.phase, changed: call.changed });
             call.endings.drain(..call.endings.len().saturating_sub(ENDINGS_MAX));
+            (call.rejection, call.hooks) = (None, Vec::new());
         }
         // A retry asks the question again that the task was cancelled with.
         call.is_asking &= matches!(phase, Phase::InputRequired | Phase::Cancelled);
@@ -172,8 +200,10 @@ impl Queues {
         let options: Vec<String> = options.iter().map(|option| json(option)).collect();
         let id = question.as_ref().and(self.numbered_question(task));
         let id = id.map(|id| format!(r#","question_id":{id}"#)).unwrap_or_default();
+        let rejection =
+            call.rejection.as_ref().map(|why| format!(r#","rejection":{}"#, json(why))).unwrap_or_default();
         let body = format!(
-            r#"{{"task":{task},"round":{},"context":{},"phase":"{}","changed":{},"question":{},"options":[{}]{id}}}"#,
+            r#"{{"task":{task},"round":{},"context":{},"phase":"{}","changed":{},"question":{},"options":[{}]{id}{rejection}}}"#,
             call.round(),
             json(&call.context),
             call.phase,
@@ -193,12 +223,15 @@ impl Queues {
     pub(super) fn forget_call(&mut self, task: Serial, queue: u32) {
         if let Some(call) = self.tables.calls.get(task) {
             self.tables.calls_by.del(&(call.principal.clone(), (queue, call.changed, task)));
+            for exchange in &call.exchanges {
+                self.tables.exchanged.del(exchange.answer);
+            }
             self.tables.calls.del(task);
         }
     }
 
     pub(super) fn set_hook(&mut self, cx: &Context<'_>, notify: &Notify<'_>, out: &mut Out) -> Verdict {
-        let Notify { endpoint, task, id, secret } = *notify;
+        let Notify { endpoint, task, id, secret, add } = *notify;
         if !endpoint.is_empty() {
             endpoint::parse(endpoint)?;
         }
@@ -210,6 +243,8 @@ impl Queues {
         let Some(task) = task else { return out.reply(&Notified { hooks: Vec::new() }) };
         let call = self.tables.calls.get(task).filter(|call| *call.principal == *cx.caller.principal);
         let (mut call, id) = (call.cloned().ok_or_else(|| outsider::no_call(task))?, id.unwrap_or("default"));
+        let id = if add { &call.free_name(id, endpoint) } else { id };
+        let is_counted = cx.settings.rules().separates_callers();
         if let Some(at) = call.hooks.iter().position(|hook| *hook.id == *id) {
             let old = call.hooks.remove(at);
             call.react(task, &old, HookChange::Deleted, out);
@@ -228,12 +263,14 @@ impl Queues {
             if call.phase != Phase::Submitted {
                 call.react(task, &hook, self.notification(task, &call), out);
             }
-            if !call.phase.ended() {
+            if !call.phase.ended() || is_counted {
                 call.hooks.push(hook);
             }
+            call.hooks_set = is_counted.then(|| call.hooks_set.unwrap_or(0) + 1);
         }
         let hooks = call.hooks();
         self.tables.calls.put(task, call);
+        self.recount(task, self.tables.tasks.get(task).map_or(0, |row| row.queue));
         out.reply(&Notified { hooks })
     }
 
@@ -285,7 +322,10 @@ impl Queues {
             of.get(task).filter(|_| !is_brief).map(|_| BodyOf(Serial(task.0 | mark)))
         };
         let asked = question.as_ref().and(self.question_shown(task));
+        let (exchanged, exchanges) = if is_brief { Default::default() } else { self.exchanges_shown(call) };
         let shown = CallShown {
+            exchanges,
+            rejection: call.rejection.clone(),
             question_id: question.as_ref().and(self.numbered_question(task)),
             details: asked.as_ref().and_then(|it| it.details).filter(|_| !is_brief),
             schema: asked.and_then(|it| it.schema).filter(|_| !is_brief),
@@ -304,7 +344,7 @@ impl Queues {
         let texts =
             shown.hooks.iter().map(|hook| &hook.endpoint).chain(&shown.question).chain(&shown.options);
         let bytes = texts.map(|text| text.len() as u64).sum::<u64>();
-        (bytes + if is_brief { 0 } else { self.shown_bytes(task) }, shown)
+        (bytes + exchanged + if is_brief { 0 } else { self.shown_bytes(task) }, shown)
     }
 
     #[cfg(debug_assertions)]
@@ -316,8 +356,8 @@ impl Queues {
             assert!(self.tables.calls_by.get(&key).is_some(), "call {task} is listed at its last change");
             assert_eq!(call.phase.ended(), row.state.ended(), "call {task} ends with its task");
             assert!(
-                !call.phase.ended() || call.hooks.is_empty(),
-                "call {task} has no webhooks after its end"
+                !call.phase.ended() || call.hooks.is_empty() || call.hooks_set.is_some(),
+                "call {task} of earlier rules has no webhooks after its end"
             );
             if call.phase == Phase::InputRequired {
                 assert_eq!(

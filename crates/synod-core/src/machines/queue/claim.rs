@@ -132,7 +132,8 @@ impl Queues {
                 .filter_map(best)
                 .min_by_key(|place| place.number());
             let Some(place) = first else { break };
-            let task = self.in_turn(place);
+            let turn = self.whose_turn(place);
+            let task = self.in_turn(turn.unwrap_or(place));
             if max > 1 && !room.takes(self.weight(task)) || self.doomed_by(task).is_some() {
                 break;
             }
@@ -145,6 +146,9 @@ impl Queues {
             }
             let fence = granted.fence;
             tasks.push(granted);
+            if turn.is_some() {
+                self.note_served(queue, task, fence);
+            }
             if !self.tables.limit_ids.is_empty() {
                 self.count_claim(task, fence, taker.now);
                 if self.tables.queues.get(Serial(queue as u64)).is_none_or(QueueRow::is_stopped) {
@@ -203,6 +207,7 @@ impl Queues {
         }
         let body = |bodies: &Bodies, mark: u64| bodies.get(task).map(|_| BodyOf(Serial(task.0 | mark)));
         let answered = self.tables.extras.get(task).and_then(|extra| extra.answered.clone());
+        let call = self.tables.calls.get(task).filter(|_| taker.rules.separates_callers());
         Granted {
             task,
             fence,
@@ -225,6 +230,10 @@ impl Queues {
             cancelling: self.owes_cancel(task).then(|| self.tables.deadlines.get(task)).flatten(),
             exclusive: self.tables.extras.get(task).and_then(|extra| extra.exclusive.clone()),
             limited: self.is_limited(task).then_some(1),
+            caller: call.map(|call| call.principal.clone()),
+            conversation: call.map(|call| call.conversation()),
+            tracestate: self.tables.extras.get(task).and_then(|extra| extra.tracestate.clone()),
+            baggage: self.tables.extras.get(task).and_then(|extra| extra.baggage.clone()),
         }
     }
 

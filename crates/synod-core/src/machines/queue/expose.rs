@@ -16,13 +16,17 @@ record! {
         tags: Vec<Box<str>>,
         examples: Vec<Box<str>>,
         access: Access,
+        /// The media types that it reads.
+        input_modes: Vec<Box<str>>,
+        /// Those that it returns.
+        output_modes: Vec<Box<str>>,
     }
 }
 
 impl CardRow {
     fn shown(&self, queue: &str) -> Card {
-        let CardRow { name, description, tags, examples, access } = self.clone();
-        Card { queue: queue.into(), name, description, tags, examples, access }
+        let CardRow { name, description, tags, examples, access, input_modes, output_modes } = self.clone();
+        Card { queue: queue.into(), name, description, tags, examples, access, input_modes, output_modes }
     }
 
     fn bytes(&self) -> u64 {
@@ -30,11 +34,24 @@ impl CardRow {
     }
 }
 
+fn is_media_type(mode: &str) -> bool {
+    let is_name = |name: &str| {
+        (1..=127).contains(&name.len())
+            && name.chars().all(|c| c.is_ascii_alphanumeric() || "*+-._".contains(c))
+    };
+    mode.split_once('/').is_some_and(|(kind, subtype)| is_name(kind) && is_name(subtype))
+}
+
 impl Queues {
     pub(super) fn expose(&mut self, cx: &Context<'_>, expose: &Expose<'_>, out: &mut Out) -> Verdict {
-        let Expose { queue, description, name, tags, examples, access } = expose;
+        let Expose { queue, description, name, tags, examples, access, input_modes, output_modes } = expose;
         if tags.iter().chain(examples).any(|item| item.len() > ITEM_MAX) {
             return Err(refusal::invalid(format!("a tag or example has over {ITEM_MAX} bytes; shorten it")));
+        }
+        if let Some(mode) = input_modes.iter().chain(output_modes).find(|mode| !is_media_type(mode)) {
+            return Err(refusal::invalid(format!(
+                "`{mode:.100}` is no media type; give one such as application/pdf or image/*"
+            )));
         }
         self.queue(cx.settings, queue)?;
         let old = self.tables.cards.get(*queue);
@@ -48,6 +65,8 @@ impl Queues {
             tags: list(tags, old.map(|old| &old.tags)),
             examples: list(examples, old.map(|old| &old.examples)),
             access: access.or(old.map(|old| old.access)).unwrap_or(Access::Private),
+            input_modes: list(input_modes, old.map(|old| &old.input_modes)),
+            output_modes: list(output_modes, old.map(|old| &old.output_modes)),
         };
         let shown = card.shown(queue);
         if old != Some(&card) {

@@ -79,7 +79,13 @@ impl Queues {
     pub(super) fn fail(&mut self, cx: &Context<'_>, fail: &Fail<'_>, out: &mut Out) -> Verdict {
         let lease = self.held_lease(cx, fail.task, fail.fence, "fail")?;
         let reason = fail.reason.unwrap_or("failed without a reason");
-        let sequel = self.sequel(fail);
+        let mut sequel = self.sequel(fail);
+        if fail.reject {
+            sequel = Sequel::Fatal;
+            if let Some(call) = self.tables.calls.edit(fail.task) {
+                call.rejection = Some(fail.reason.unwrap_or_default().into());
+            }
+        }
         if !fail.discard.is_empty() {
             self.discard(fail.task, &fail.discard);
         }
@@ -93,7 +99,7 @@ impl Queues {
         let is_fatal = fail.fatal || sequel == Sequel::Fatal;
         let pause =
             (fail.outage && !is_fatal).then(|| self.wait_out(fail.task, cx.now(), cx.settings)).flatten();
-        if !fail.fatal {
+        if !fail.fatal && !fail.reject {
             self.count_failure(fail.task, cx.now(), cx.settings, out);
         }
         self.end_lease(fail.task);

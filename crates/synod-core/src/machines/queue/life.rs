@@ -112,6 +112,7 @@ impl Queues {
         if !self.tables.calls.is_empty() {
             self.follow_call(task, queue, to, now, out);
         }
+        self.recount(task, queue);
         let goes_on = || matches!(to, State::Done | State::Parked) || self.tables.awaits.has(task);
         if to == State::Cancelled || from == State::Leased && !goes_on() {
             self.abandon(task, out);
@@ -299,10 +300,17 @@ impl Queues {
         }
         if settings.rules().seals_runs() {
             self.begin_sealing(task);
+            self.recount(task, queue);
         }
         let kept = self.tables.tallies.get(Serial(queue as u64)).map_or(0, |tally| tally.kept);
         if kept > settings.task_keep_max {
-            self.forget_oldest(queue, settings);
+            // The many tasks of one caller must not displace the results of others.
+            let own =
+                self.deletable(self.crowding(task, queue, kept).filter(|it| !self.tables.pinned.has(*it)));
+            match own {
+                Some(own) => self.let_expire(own, settings),
+                None => drop(self.forget_oldest(queue, settings)),
+            }
         }
         if self.tables.keep.get(Serial(queue as u64)).is_none()
             && settings.task_keep_ms < crate::ids::NUMBER_MAX
@@ -322,19 +330,21 @@ impl Queues {
 
     /// Deletes the oldest ended task of a queue that no other task depends on.
     pub(super) fn forget_oldest(&mut self, queue: u32, settings: &Settings) -> bool {
-        let mut oldest = self.tables.ended.under(queue);
-        let free = |task: Serial| {
-            self.tables.extras.get(task).is_none_or(|extra| extra.dependents.unwrap_or(0) == 0)
-        };
+        let oldest = self.deletable(self.tables.ended.under(queue).map(|(.., task)| task));
+        oldest.map(|task| self.let_expire(task, settings)).is_some()
+    }
+
+    fn deletable(&self, ended: impl Iterator<Item = Serial>) -> Option<Serial> {
         // Few ended tasks still have dependents; the limit bounds the cost.
-        let Some((_, _, task)) = oldest.by_ref().take(64).find(|(_, _, task)| free(*task)) else {
-            return false;
-        };
-        drop(oldest);
+        ended
+            .take(64)
+            .find(|task| self.tables.extras.get(*task).is_none_or(|it| it.dependents.unwrap_or(0) == 0))
+    }
+
+    fn let_expire(&mut self, task: Serial, settings: &Settings) {
         if !(settings.rules().keeps_what_runs_need() && self.pin(task)) {
             self.forget(task);
         }
-        true
     }
 
     /// Deletes an ended task and all its data. Counts stay.
@@ -354,6 +364,7 @@ impl Queues {
         self.forget_run(task);
         self.forget_replies(task);
         self.forget_call(task, row.queue);
+        self.recount(task, row.queue);
         self.tables.extras.del(task);
         self.tables.doers.del(task);
         self.tables.past_attempts.del_under(task);

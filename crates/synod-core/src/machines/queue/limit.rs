@@ -77,6 +77,9 @@ impl Queues {
         // The key of a caller stands for no provider.
         let key =
             self.rate_key(task).filter(|_| self.tables.calls.get(task).is_none_or(|call| !call.is_outside));
+        let key = key.filter(|key| {
+            self.charged(task).is_none_or(|caller| **key != *outsider::lane_of_children(caller))
+        });
         let (name, is_key) = key.map_or((self.queue_of(task), false), |key| (key, true));
         let of = subject(name, is_key);
         let (id, until) = (self.limit_id(of.clone()), cx.now().plus(throttle.for_ms));

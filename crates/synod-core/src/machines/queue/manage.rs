@@ -14,7 +14,8 @@ impl Queues {
     pub(super) fn answer(&mut self, cx: &Context<'_>, answer: &Answer<'_>, out: &mut Out) -> Verdict {
         let row =
             self.tables.tasks.get(answer.task).ok_or_else(|| self.no_task(cx.caller.agent, answer.task))?;
-        if let Some(id) = answer.question_id.0 {
+        // Before `message_id`, a missing id is stored as 0.
+        if let Some(id) = answer.question_id.0.filter(|id| *id > 0 || answer.message_id.0.is_none()) {
             self.check_question_id(answer.task, id)?;
         } else if row.state != State::Parked && !self.shows_question(answer.task) {
             return Err(refusal::conflict(format!(
@@ -36,14 +37,14 @@ impl Queues {
             .get(answer.task)
             .and_then(|extra| Some((extra.matter?, extra.subject.clone())));
         let allowed = matter.is_none() || self.chosen(answer.task, answer.choice.0)?;
+        self.note_exchange(cx, answer, out)?;
         self.drop_details(answer.task);
         let_go(&mut self.tables.answers, &mut self.tables.bytes, answer.task);
-        hold(
-            &mut self.tables.answers,
-            &mut self.tables.bytes,
-            answer.task,
-            Body::new(cx.moment.index, &answer.answer),
-        );
+        let body = match self.charged(answer.task) {
+            Some(_) => run::body_of(cx, &answer.answer),
+            None => Body::new(cx.moment.index, &answer.answer),
+        };
+        hold(&mut self.tables.answers, &mut self.tables.bytes, answer.task, body);
         self.with_extra(answer.task, |extra| {
             let question = extra.question.take();
             extra.options = Vec::new();

@@ -18,6 +18,11 @@ pub(super) fn rate_key(principal: &str) -> Box<str> {
     format!("caller/{principal}").into()
 }
 
+/// The rate key of the tasks that its calls lead to, unless they have their own.
+pub(super) fn lane_of_children(principal: &str) -> Box<str> {
+    format!("caller/{principal}/children").into()
+}
+
 /// Whether a push has only the fields that say nothing about other tasks, and do not put it before them.
 fn is_plain(push: &Push<'_>) -> bool {
     matches!(

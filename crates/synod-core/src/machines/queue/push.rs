@@ -134,7 +134,17 @@ impl Queues {
             pushed: cx.now(),
             at: cx.now().plus(task.delay_ms.unwrap_or(0)),
         };
+        let parents = origin.and_then(|origin| self.charged(origin.parent));
+        let own =
+            (cx.is_outsider && cx.settings.rules().separates_callers()).then_some(&*cx.caller.principal);
+        let caller = own.or(parents).map(Box::<str>::from);
         self.add_extra(queue, id, task, after, cx, out)?;
+        if let Some(caller) = caller {
+            if task.rate_key.is_none() {
+                self.with_extra(id, |extra| extra.rate_key = Some(outsider::lane_of_children(&caller)));
+            }
+            self.tables.charges.put(id, share::Charge { caller, load: Load::default() });
+        }
         if let Some(body) = &task.body {
             hold(&mut self.tables.bodies, &mut self.tables.bytes, id, run::body_of(cx, body));
         }
@@ -151,6 +161,7 @@ impl Queues {
         self.add_payers(cx, id, task, origin.map(|origin| origin.parent), out)?;
         self.add_labels(id, &task.labels, origin.map(|origin| origin.parent))?;
         let mut state = self.enter(id, row, cx.now(), out);
+        self.recount(id, queue);
         if cx.needs_yes {
             self.await_yes(id, cx, out);
             state = State::Parked;
@@ -162,6 +173,9 @@ impl Queues {
     /// Checks the quotas of the space for a new task.
     fn check_room(&self, cx: &Context<'_>, body: Option<&Payload<'_>>) -> Result<(), Refusal> {
         let open = self.tables.tasks.len() - self.tables.ended.len() - self.tables.pinned.len();
+        if cx.is_outsider && cx.settings.rules().separates_callers() {
+            self.check_share(cx, open as u64, body.map_or(0, |body| body.len.into()))?;
+        }
         if open as u64 >= cx.settings.tasks_max {
             return Err(refusal::exhausted(format!(
                 "the limit of {} unfinished tasks is reached; finish some, or raise it with `synod space set tasks_max`",
@@ -242,6 +256,8 @@ impl Queues {
                 && cx.settings.rules().numbers_outcomes(),
             after,
             trace: cx.trace.filter(|_| cx.settings.rules().limits_fleets()).map(Into::into),
+            tracestate: cx.carried[0].clone(),
+            baggage: cx.carried[1].clone(),
             ..Extra::default()
         };
         if extra == Extra::default() {

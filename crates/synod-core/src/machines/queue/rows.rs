@@ -189,6 +189,10 @@ record! {
         is_capped: bool,
         /// The id of the question that it was last parked with.
         question_id: Option<u32>,
+        /// The `tracestate` of its trace.
+        tracestate: Option<Box<str>>,
+        /// The `baggage` of its trace.
+        baggage: Option<Box<str>>,
     }
     /// A task and everything that it led to.
     #[derive(Default)]

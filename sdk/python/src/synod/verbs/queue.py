@@ -176,6 +176,18 @@ class ClaimTask(Record):
     limited: int | None = None
     """1 if a budget or a rate limit may apply: reserve each paid call with `fleet.reserve`."""
 
+    caller: str | None = None
+    """If the task is a call: the principal that made it."""
+
+    conversation: str | None = None
+    """If it is a call: the key of its conversation. Two callers never have the same one."""
+
+    tracestate: str | None = None
+    """The W3C tracestate that came with `trace`."""
+
+    baggage: str | None = None
+    """The W3C baggage that the task was pushed with."""
+
 
 class ClaimReply(Reply):
     """The reply to `queue.claim`."""
@@ -465,6 +477,12 @@ class ExposeReply(Reply):
 
     access: Literal["private", "public"]
     """Who may read the card."""
+
+    input_modes: Sequence[str] = ()
+    """The media types that it reads, if it has declared them."""
+
+    output_modes: Sequence[str] = ()
+    """The media types that it returns, if it has declared them."""
 
 
 class UnexposeReply(Reply):
@@ -1117,17 +1135,39 @@ class CallsCallEnding(Record):
     round: int
     """How often it had been retried before."""
 
-    phase: Literal["submitted", "working", "input_required", "completed", "failed", "cancelled"]
+    phase: Literal["submitted", "working", "input_required", "completed", "failed", "cancelled", "rejected"]
     """The phase."""
 
     changed: int
     """When it ended."""
 
 
+class CallsCallExchange(Record):
+    """The questions that were answered, oldest first: the newest 100, and no more than fit into a page."""
+
+    round: int
+    """The round of the call."""
+
+    asked: int
+    """When it was asked."""
+
+    question: str
+    """The question."""
+
+    options: Sequence[str] = ()
+    """Suggested answers."""
+
+    message_id: str | None = None
+    """The id that the answer was sent with."""
+
+    answer: Any = None
+    """The answer."""
+
+
 class CallsCall(Record):
     """The calls."""
 
-    _records = {"endings": CallsCallEnding, "hooks": NotifyHook}
+    _records = {"endings": CallsCallEnding, "hooks": NotifyHook, "exchanges": CallsCallExchange}
 
     task: int
     """The task's number."""
@@ -1138,7 +1178,7 @@ class CallsCall(Record):
     context: str
     """The conversation that it belongs to."""
 
-    phase: Literal["submitted", "working", "input_required", "completed", "failed", "cancelled"]
+    phase: Literal["submitted", "working", "input_required", "completed", "failed", "cancelled", "rejected"]
     """The phase."""
 
     changed: int
@@ -1170,6 +1210,12 @@ class CallsCall(Record):
 
     schema: Any = None
     """The JSON Schema of the answer. An answer that does not fit is refused."""
+
+    rejection: str | None = None
+    """Why its worker has rejected it."""
+
+    exchanges: Sequence[CallsCallExchange] = ()
+    """The questions that were answered, oldest first: the newest 100, and no more than fit into a page."""
 
 
 class CallsReply(Page["CallsCall"]):
@@ -1391,6 +1437,7 @@ class Queue(Handle):
         strict: bool = False,
         outage: bool = False,
         discard: Sequence[int] | None = None,
+        reject: bool = False,
     ) -> FailReply:
         """Report that an attempt failed.
 
@@ -1407,8 +1454,9 @@ class Queue(Handle):
             strict: Do not reopen a failure that the program has acted on.
             outage: A service that the task needs is down. For `outage_max_ms` the attempt does not count, unless it is the only one.
             discard: The `order` of each recorded result with which no attempt can succeed. These steps run again.
+            reject: Refuse the task: it is dead at once, and if it is a call, its caller reads the `reason`.
         """
-        return self._call("fail", FailReply, {"task": task, "fence": fence}, reason=reason, fatal=fatal or None, retry_ms=retry_ms, usage=usage, causes=causes, strict=strict or None, outage=outage or None, discard=discard)
+        return self._call("fail", FailReply, {"task": task, "fence": fence}, reason=reason, fatal=fatal or None, retry_ms=retry_ms, usage=usage, causes=causes, strict=strict or None, outage=outage or None, discard=discard, reject=reject or None)
 
     def release(
         self,
@@ -1496,6 +1544,7 @@ class Queue(Handle):
         *,
         choice: int | None = None,
         question_id: int | None = None,
+        message_id: str | None = None,
     ) -> ReleaseReply:
         """Answer the question about a parked task. Requires an admin, a principal granted `answers`, or the caller that is asked; the agent that asked cannot answer.
 
@@ -1506,8 +1555,9 @@ class Queue(Handle):
             answer: The answer: any JSON.
             choice: The number of the suggested answer that this is, from 1. The node adds it if the answer is the text of one.
             question_id: The `question_id` of the task. The answer is refused if that question is no longer open.
+            message_id: The id of the answer in the history of a call.
         """
-        return self._call("answer", ReleaseReply, {"task": task, "answer": answer}, choice=choice, question_id=question_id)
+        return self._call("answer", ReleaseReply, {"task": task, "answer": answer}, choice=choice, question_id=question_id, message_id=message_id)
 
     def cancel(
         self,
@@ -1774,6 +1824,8 @@ class Queue(Handle):
         tags: Sequence[str] | None = None,
         examples: Sequence[str] | None = None,
         access: Literal["private", "public"] | None = None,
+        input_modes: Sequence[str] | None = None,
+        output_modes: Sequence[str] | None = None,
     ) -> ExposeReply:
         """Make a queue an agent that others can call over A2A.
 
@@ -1786,8 +1838,10 @@ class Queue(Handle):
             tags: Keywords for its skill.
             examples: Messages that it understands.
             access: Who may read the card. Default: `private`. A call always needs a token.
+            input_modes: The media types that it reads, such as `application/pdf` or `image/*`. Default: text and JSON.
+            output_modes: The media types that it returns. Default: text and JSON.
         """
-        return self._call("expose", ExposeReply, {"queue": queue, "description": description}, name=name, tags=tags, examples=examples, access=access)
+        return self._call("expose", ExposeReply, {"queue": queue, "description": description}, name=name, tags=tags, examples=examples, access=access, input_modes=input_modes, output_modes=output_modes)
 
     def unexpose(
         self,
@@ -1809,6 +1863,7 @@ class Queue(Handle):
         *,
         id: str | None = None,
         secret: str | None = None,
+        add: bool = False,
     ) -> NotifyReply:
         """Send the changes of one of your calls to a URL.
 
@@ -1819,8 +1874,9 @@ class Queue(Handle):
             task: The number of your call. Without it, the URL and the limits are only checked.
             id: The name of the webhook in this call; it replaces one of the same name. Default: `default`.
             secret: A JSON object with `token` and `authorization` for the headers of notifications, and the `version` of A2A.
+            add: If a webhook of this name has another URL, keep it, and give the new one a name of its own.
         """
-        return self._call("notify", NotifyReply, {"endpoint": endpoint}, task=task, id=id, secret=secret)
+        return self._call("notify", NotifyReply, {"endpoint": endpoint}, task=task, id=id, secret=secret, add=add or None)
 
     def restart(
         self,
@@ -2099,7 +2155,7 @@ class Queue(Handle):
         *,
         task: int | None = None,
         context: str | None = None,
-        phase: Literal["submitted", "working", "input_required", "completed", "failed", "cancelled"] | None = None,
+        phase: Literal["submitted", "working", "input_required", "completed", "failed", "cancelled", "rejected"] | None = None,
         since: int | None = None,
         brief: bool = False,
         after: str | None = None,
@@ -2239,9 +2295,10 @@ class AsyncQueue(AsyncHandle):
         strict: bool = False,
         outage: bool = False,
         discard: Sequence[int] | None = None,
+        reject: bool = False,
     ) -> FailReply:
         """Report that an attempt failed. See `Queue.fail`."""
-        return await self._call("fail", FailReply, {"task": task, "fence": fence}, reason=reason, fatal=fatal or None, retry_ms=retry_ms, usage=usage, causes=causes, strict=strict or None, outage=outage or None, discard=discard)
+        return await self._call("fail", FailReply, {"task": task, "fence": fence}, reason=reason, fatal=fatal or None, retry_ms=retry_ms, usage=usage, causes=causes, strict=strict or None, outage=outage or None, discard=discard, reject=reject or None)
 
     async def release(
         self,
@@ -2293,9 +2350,10 @@ class AsyncQueue(AsyncHandle):
         *,
         choice: int | None = None,
         question_id: int | None = None,
+        message_id: str | None = None,
     ) -> ReleaseReply:
         """Answer the question about a parked task. Requires an admin, a principal granted `answers`, or the caller that is asked; the agent that asked cannot answer. See `Queue.answer`."""
-        return await self._call("answer", ReleaseReply, {"task": task, "answer": answer}, choice=choice, question_id=question_id)
+        return await self._call("answer", ReleaseReply, {"task": task, "answer": answer}, choice=choice, question_id=question_id, message_id=message_id)
 
     async def cancel(
         self,
@@ -2444,9 +2502,11 @@ class AsyncQueue(AsyncHandle):
         tags: Sequence[str] | None = None,
         examples: Sequence[str] | None = None,
         access: Literal["private", "public"] | None = None,
+        input_modes: Sequence[str] | None = None,
+        output_modes: Sequence[str] | None = None,
     ) -> ExposeReply:
         """Make a queue an agent that others can call over A2A. See `Queue.expose`."""
-        return await self._call("expose", ExposeReply, {"queue": queue, "description": description}, name=name, tags=tags, examples=examples, access=access)
+        return await self._call("expose", ExposeReply, {"queue": queue, "description": description}, name=name, tags=tags, examples=examples, access=access, input_modes=input_modes, output_modes=output_modes)
 
     async def unexpose(
         self,
@@ -2462,9 +2522,10 @@ class AsyncQueue(AsyncHandle):
         *,
         id: str | None = None,
         secret: str | None = None,
+        add: bool = False,
     ) -> NotifyReply:
         """Send the changes of one of your calls to a URL. See `Queue.notify`."""
-        return await self._call("notify", NotifyReply, {"endpoint": endpoint}, task=task, id=id, secret=secret)
+        return await self._call("notify", NotifyReply, {"endpoint": endpoint}, task=task, id=id, secret=secret, add=add or None)
 
     async def restart(
         self,
@@ -2620,7 +2681,7 @@ class AsyncQueue(AsyncHandle):
         *,
         task: int | None = None,
         context: str | None = None,
-        phase: Literal["submitted", "working", "input_required", "completed", "failed", "cancelled"] | None = None,
+        phase: Literal["submitted", "working", "input_required", "completed", "failed", "cancelled", "rejected"] | None = None,
         since: int | None = None,
         brief: bool = False,
         after: str | None = None,

@@ -47,7 +47,7 @@ impl Sealed {
         spots(&self.steps(), &self.chunks()).collect()
     }
 
-    pub(super) fn memory(&self) -> u64 {
+    pub fn memory(&self) -> u64 {
         memory(self.steps.len() + self.chunks.len())
     }
 }
@@ -80,10 +80,10 @@ impl Deref for Opened<'_> {
 }
 
 impl Queues {
-    /// Drops the body and result of an ended task from memory, and has its run sealed when the request ends.
+    /// Drops the payloads of an ended task from memory, and has its run sealed when the request ends.
     pub(in super::super) fn begin_sealing(&mut self, task: Serial) {
-        let Tables { bodies, results, bytes, runs, owners, unsealed, .. } = &mut self.tables;
-        for of in [bodies, results] {
+        let Tables { bodies, results, answers, bytes, runs, owners, unsealed, .. } = &mut self.tables;
+        for of in [bodies, results, answers] {
             if let Some(dropped) = of.get(task).and_then(Body::dropped) {
                 let_go(of, bytes, task);
                 hold(of, bytes, task, dropped);
@@ -105,6 +105,7 @@ impl Queues {
             if run.rows > 0 && run.children == 0 && !self.is_unfinished(task) && !self.tables.sealed.has(task)
             {
                 self.seal(task, now);
+                self.recount(task, self.tables.tasks.get(task).map_or(0, |row| row.queue));
             }
         }
     }
@@ -215,7 +216,11 @@ impl Queues {
             .chain(self.steps_after(task, 0).filter_map(|(_, row)| row.result))
             .chain(self.chunks_after(task, 0).map(|(_, row)| row.data))
             .chain(self.unread(task).filter_map(|(_, row)| row.body));
-        let held = held.into_iter().flatten().map(|body| (body.index, body.ordinal));
+        let held = held
+            .into_iter()
+            .flatten()
+            .chain(self.exchanged(task).map(Body::view))
+            .map(|body| (body.index, body.ordinal));
         held.chain(spots.map(|spot| (spot.index, spot.ordinal))).collect()
     }
 }

@@ -39,6 +39,8 @@ choice! {
         Failed = "failed",
         /// It was cancelled.
         Cancelled = "cancelled",
+        /// Its worker has refused it, with a reason.
+        Rejected = "rejected",
     }
 }
 
@@ -57,6 +59,10 @@ record! {
         examples: Vec<Box<str>> [0..=32],
         /// Who may read the card. Default: `private`. A call always needs a token.
         access: Option<Access>,
+        /// The media types that it reads, such as `application/pdf` or `image/*`. Default: text and JSON.
+        input_modes: Vec<Box<str>> [0..=32],
+        /// The media types that it returns. Default: text and JSON.
+        output_modes: Vec<Box<str>> [0..=32],
     }
     /// Send every change of a call's phase to a URL, as an A2A push notification.
     pub struct Notify<'a> {
@@ -68,6 +74,8 @@ record! {
         id: Option<&'a str> [1..=200],
         /// A JSON object with `token` and `authorization` for the headers of notifications, and the `version` of A2A.
         secret: Option<&'a str> [1..=8000],
+        /// If a webhook of this name has another URL, keep it, and give the new one a name of its own.
+        add: bool,
     }
     /// The webhooks of a call.
     pub struct Notified {
@@ -93,6 +101,10 @@ record! {
         examples: Vec<Box<str>>,
         /// Who may read the card.
         access: Access,
+        /// The media types that it reads, if it has declared them.
+        input_modes: Vec<Box<str>>,
+        /// The media types that it returns, if it has declared them.
+        output_modes: Vec<Box<str>>,
     }
     /// A queue takes no more calls.
     pub struct Unexposed {
@@ -142,6 +154,25 @@ record! {
         details: Option<BodyOf>,
         /// The JSON Schema of the answer. An answer that does not fit is refused.
         schema: Option<BodyOf>,
+        /// Why its worker has rejected it.
+        rejection: Option<Box<str>>,
+        /// The questions that were answered, oldest first: the newest 100, and no more than fit into a page.
+        exchanges: Vec<ExchangeShown>,
+    }
+    /// A question for the caller, and its answer.
+    pub struct ExchangeShown {
+        /// The round of the call.
+        round: u32,
+        /// When it was asked.
+        asked: Millis,
+        /// The question.
+        question: Box<str>,
+        /// Suggested answers.
+        options: Vec<Box<str>>,
+        /// The id that the answer was sent with.
+        message_id: Option<Box<str>>,
+        /// The answer.
+        answer: Option<BodyOf>,
     }
     /// A page of calls; the one that changed its phase last comes first.
     pub struct CallsShown {
@@ -155,6 +186,6 @@ record! {
 impl Phase {
     /// Whether a call in this phase has ended.
     pub fn ended(self) -> bool {
-        matches!(self, Phase::Completed | Phase::Failed | Phase::Cancelled)
+        matches!(self, Phase::Completed | Phase::Failed | Phase::Cancelled | Phase::Rejected)
     }
 }

@@ -169,6 +169,8 @@ verbs! {
             outage: bool,
             /// The `order` of each recorded result with which no attempt can succeed. These steps run again.
             discard: Vec<u32> [0..=100],
+            /// Refuse the task: it is dead at once, and if it is a call, its caller reads the `reason`.
+            reject: bool,
         } -> Failed: Reserved Write does [EndsWork] on [queue_of(task)] args ["task", "fence"] refuses [NotFound, Stale]
             model "Use it when you cannot do the task; it is tried again later unless `fatal` is set or its attempts are used up."
             example r#"{"task":871,"fence":880,"reason":"the file is locked"}"#,
@@ -233,6 +235,8 @@ verbs! {
             choice: Late<u32>,
             /// The `question_id` of the task. The answer is refused if that question is no longer open.
             question_id: Late<u32>,
+            /// The id of the answer in the history of a call.
+            message_id: Late<&'a str>,
         } -> Moved: Reserved Write does [Governs, Runs] needs [Choice] on [queue_of(task)] args ["task", "answer"] refuses [NotFound, Conflict, Invalid]
             model "For people only: an agent must not answer a question that was put to a person." example r#"{"task":871,"answer":"yes"}"#,
         /// Cancel tasks, also those that are leased.

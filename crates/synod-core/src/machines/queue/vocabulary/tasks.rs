@@ -134,6 +134,14 @@ record! {
         exclusive: Option<Box<str>>,
         /// 1 if a budget or a rate limit may apply: reserve each paid call with `fleet.reserve`.
         limited: Option<u8>,
+        /// If the task is a call: the principal that made it.
+        caller: Option<Box<str>>,
+        /// If it is a call: the key of its conversation. Two callers never have the same one.
+        conversation: Option<Box<str>>,
+        /// The W3C tracestate that came with `trace`.
+        tracestate: Option<Box<str>>,
+        /// The W3C baggage that the task was pushed with.
+        baggage: Option<Box<str>>,
     }
     /// The time of an `attend` is over; send the next.
     pub struct Attended {}
