@@ -3,7 +3,7 @@
 use crate::version::Version;
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use serde_json::{Value, json};
-use synod_client::verbs::queue::ExposeReply;
+use synod_client::verbs::queue::full::ExposeReply;
 
 /// The path of a card below the address of its agent.
 pub const PATH: &str = ".well-known/agent-card.json";
@@ -17,10 +17,11 @@ pub fn address(base: &str, space: &str, queue: &str) -> String {
 
 /// The card for a client of this version. That for 0.3 has the members of both, because a client of 1.0 need not name its version here.
 pub fn card(exposed: &ExposeReply, url: &str, version: Version, pushes: bool) -> Value {
-    let ExposeReply { queue, name, description, tags, examples, .. } = exposed;
+    let ExposeReply { queue, name, description, tags, examples, input_modes, output_modes, .. } = exposed;
     let interface = |version: Version| json!({"url": url, "protocolBinding": "JSONRPC", "protocolVersion": version.name()});
     let tags = if tags.is_empty() { std::slice::from_ref(queue) } else { tags };
-    let modes = ["text/plain", "application/json"];
+    let modes =
+        |own: &[String]| if own.is_empty() { json!(["text/plain", "application/json"]) } else { json!(own) };
     let mut card = json!({
         "name": name,
         "description": description,
@@ -29,8 +30,8 @@ pub fn card(exposed: &ExposeReply, url: &str, version: Version, pushes: bool) ->
         "capabilities": {"streaming": true, "pushNotifications": pushes},
         "securitySchemes": {"bearer": {"httpAuthSecurityScheme": {"scheme": "Bearer"}}},
         "securityRequirements": [{"schemes": {"bearer": {}}}],
-        "defaultInputModes": modes,
-        "defaultOutputModes": modes,
+        "defaultInputModes": modes(input_modes),
+        "defaultOutputModes": modes(output_modes),
         "skills": [{"id": queue, "name": name, "description": description, "tags": tags, "examples": examples}],
     });
     if version == Version::Old {

@@ -1,5 +1,6 @@
 //! The errors of JSON-RPC and A2A, and those that follow from a refusal of the node.
 
+use serde_json::value::RawValue;
 use serde_json::{Value, json};
 use synod_client::{Error, Fault};
 
@@ -74,14 +75,28 @@ impl RpcError {
         RpcError::new(-32009, Some("VERSION_NOT_SUPPORTED"), message)
     }
 
+    pub(crate) fn content_type(message: String) -> RpcError {
+        RpcError::new(-32005, Some("CONTENT_TYPE_NOT_SUPPORTED"), message)
+    }
+
+    /// The caller has used up its share of the node.
+    pub fn busy() -> RpcError {
+        let error = RpcError::new(-32000, None, synod_values::share::USED_UP).with_status(429);
+        RpcError { retry_after_ms: Some(1_000), ..error }
+    }
+
+    pub(crate) fn unavailable(message: &str) -> RpcError {
+        RpcError { retry_after_ms: Some(1_000), ..RpcError::new(-32603, None, message).with_status(503) }
+    }
+
     /// The response to the request with this id.
-    pub fn response(&self, id: &Value) -> String {
+    pub(crate) fn response(&self, id: &RawValue) -> String {
         let mut error = json!({"code": self.code, "message": self.message});
         if let Some(reason) = self.reason {
             let kind = "type.googleapis.com/google.rpc.ErrorInfo";
             error["data"] = json!([{"@type": kind, "reason": reason, "domain": "a2a-protocol.org"}]);
         }
-        json!({"jsonrpc": "2.0", "id": id, "error": error}).to_string()
+        format!(r#"{{"error":{error},"id":{id},"jsonrpc":"2.0"}}"#)
     }
 }
 
@@ -90,14 +105,10 @@ impl From<Error> for RpcError {
         let refusal = match error {
             Error::Refused(refusal) => *refusal,
             // Its text may name files and addresses.
-            Error::Fault(fault) => {
-                let message = match fault {
-                    Fault::Unknown(_) => "the outcome is unknown; send the same message again",
-                    _ => "the agent is unavailable; try again later",
-                };
-                let error = RpcError::new(-32603, None, message).with_status(503);
-                return RpcError { retry_after_ms: Some(1_000), ..error };
+            Error::Fault(Fault::Unknown(_)) => {
+                return RpcError::unavailable("the outcome is unknown; send the same message again");
             }
+            Error::Fault(_) => return RpcError::unavailable("the agent is unavailable; try again later"),
         };
         let status = match &*refusal.code {
             "not_found" | "gone" => return RpcError::no_task(),

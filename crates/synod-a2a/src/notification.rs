@@ -2,9 +2,8 @@
 
 use crate::task::Task;
 use crate::version::Version;
+use crate::wire;
 use serde::{Deserialize, Serialize};
-use synod_client::verbs::Field;
-use synod_client::verbs::queue::full::CallsCall;
 
 /// The `secret` of a webhook, which the node stores sealed.
 #[derive(Debug, Default, Deserialize, Serialize)]
@@ -29,10 +28,10 @@ impl Notification {
     pub fn new(notice: &str, secret: &[u8]) -> Option<Notification> {
         let Secret { token, authorization, version } = serde_json::from_slice(secret).unwrap_or_default();
         let version = version.and_then(|name| Version::named(&name).ok()).unwrap_or(Version::One);
-        let task = Task { call: CallsCall::read(serde_json::from_str(notice).ok()?).ok()?, is_past: false };
+        let task: Task = serde_json::from_str(notice).ok()?;
         let (body, kind) = match version {
-            Version::One => (version.event("statusUpdate", task.status_update()), "application/a2a+json"),
-            Version::Old => (version.task(task.shown(Vec::new(), false)), "application/json"),
+            Version::One => (wire::json(&task.status_update(task.status())), "application/a2a+json"),
+            Version::Old => (wire::json(&version.task(task.bare())), "application/json"),
         };
         let headers = [
             ("content-type", Some(kind.to_owned())),

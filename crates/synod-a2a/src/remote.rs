@@ -10,21 +10,25 @@
 //!
 //! The first step records the remote task, so the next holder attaches to it. The SDKs for Python and TypeScript record the same.
 //!
-//! Modules: `client` (card and JSON-RPC), `outcome` (what a step records).
+//! Modules: `client` (card and JSON-RPC), `http`, `outcome` (what a step records).
 
 mod client;
+mod http;
 mod outcome;
 
 use crate::error::{TASK_NOT_FOUND, UNSUPPORTED};
-use crate::message;
+use crate::part;
 use crate::version::Method;
+use crate::wire::{self, Json, Message, Params};
 use client::{Client, Trouble};
 use outcome::Outcome;
-use serde_json::{Value, json};
+use serde_json::Value;
+use serde_json::value::RawValue;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 use synod_client::verbs::queue::Show;
-use synod_client::{Failure, Run, Space};
+use synod_client::{Failure, Run, Space, Trace};
+use synod_values::json;
 
 /// The first and the longest pause between two looks at a remote task.
 const PAUSES: (Duration, Duration) = (Duration::from_millis(50), Duration::from_secs(2));
@@ -46,6 +50,25 @@ pub trait Steps: Sync {
 
     /// Returns the answer to a question of the agent.
     fn ask(&self, question: &str) -> impl Future<Output = Result<Value, Failure>> + Send;
+
+    /// The same with suggested answers.
+    fn choose(
+        &self,
+        question: &str,
+        _options: &[&str],
+    ) -> impl Future<Output = Result<Value, Failure>> + Send {
+        self.ask(question)
+    }
+
+    /// The space and the conversation of our task, if it is a call.
+    fn conversation(&self) -> Option<(&str, &str)> {
+        None
+    }
+
+    /// The trace that the call belongs to.
+    fn trace(&self) -> Trace {
+        Trace::read(|name| std::env::var(name.to_uppercase()).ok())
+    }
 }
 
 impl Steps for Run {
@@ -64,6 +87,18 @@ impl Steps for Run {
     async fn ask(&self, question: &str) -> Result<Value, Failure> {
         self.ask_caller(question, &[]).await
     }
+
+    async fn choose(&self, question: &str, options: &[&str]) -> Result<Value, Failure> {
+        self.ask_caller(question, options).await
+    }
+
+    fn conversation(&self) -> Option<(&str, &str)> {
+        Some((self.space().name(), Run::conversation(self)?))
+    }
+
+    fn trace(&self) -> Trace {
+        Trace::of_task(&self.task().grant)
+    }
 }
 
 /// An outside agent. Use one value for one call at a time.
@@ -74,6 +109,9 @@ pub struct Remote {
     name: String,
     /// The remote task, while it runs.
     open: Arc<Mutex<Option<String>>>,
+    context: Option<String>,
+    metadata: Option<Json>,
+    trace: Trace,
 }
 
 /// Cancels the remote task of a run that is dropped because its own task was cancelled.
@@ -96,12 +134,38 @@ impl Remote {
             client: Arc::new(Client::new(address, headers)?),
             name: "a2a".into(),
             open: Arc::default(),
+            context: None,
+            metadata: None,
+            trace: Trace::default(),
         })
     }
 
     /// The same agent with other names for its steps. Parallel calls of one task need different ones.
     pub fn named(&self, name: &str) -> Remote {
-        Remote { client: self.client.clone(), name: name.into(), open: Arc::default() }
+        Remote { name: name.into(), open: Arc::default(), ..self.clone() }
+    }
+
+    /// Sends this `contextId`. By default, the calls for one of our conversations share a context.
+    pub fn in_context(self, context: &str) -> Remote {
+        Remote { context: Some(context.into()), ..self }
+    }
+
+    /// Sends this object as the `metadata` of its requests.
+    pub fn with_metadata(self, metadata: &Value) -> Remote {
+        Remote { metadata: Some(written(metadata)), ..self }
+    }
+
+    /// The context for the conversation of our task. It is a UUID, because some agents take nothing else.
+    fn derived_context(&self, steps: &impl Steps) -> Option<String> {
+        let (space, conversation) = steps.conversation()?;
+        let hash = ring::digest::digest(
+            &ring::digest::SHA256,
+            format!("{space}\n{conversation}\n{}", self.name).as_bytes(),
+        );
+        let mut id: [u8; 16] = *hash.as_ref().first_chunk()?;
+        (id[6], id[8]) = (id[6] & 0x0f | 0x40, id[8] & 0x3f | 0x80);
+        let hex = format!("{:032x}", u128::from_be_bytes(id));
+        Some([0..8, 8..12, 12..16, 16..20, 20..32].map(|range| &hex[range]).join("-"))
     }
 
     /// Calls the agent within a durable function, and returns its result.
@@ -119,7 +183,23 @@ impl Remote {
 
     /// Sends a text, data or `{"parts": […]}`, and returns the result in the same form.
     pub async fn call(&self, steps: &impl Steps, content: &Value) -> Result<Value, Failure> {
-        let first = json!({"role": "ROLE_USER", "parts": parts(content)});
+        let result = self.call_exactly(steps, &written(content)).await?;
+        Ok(json::read(wire::member("result", result).get())?["result"].take())
+    }
+
+    /// The same with JSON as text, so that no number changes.
+    pub async fn call_exactly(
+        &self,
+        steps: &impl Steps,
+        content: &RawValue,
+    ) -> Result<Box<RawValue>, Failure> {
+        Remote { trace: steps.trace(), ..self.clone() }.converse(steps, content).await
+    }
+
+    async fn converse(&self, steps: &impl Steps, content: &RawValue) -> Result<Json, Failure> {
+        let message = |content: &RawValue| Message::of_user(String::new(), part::at_least_one(content));
+        let context_id = self.context.clone().or_else(|| self.derived_context(steps));
+        let first = Message { context_id, ..message(content) };
         let (mut next, mut has_lost, fence) = (first.clone(), false, steps.fence());
         let (send, wait) = (format!("{} send", self.name), format!("{} wait", self.name));
         loop {
@@ -137,9 +217,16 @@ impl Remote {
                 "input-required" => {
                     let question =
                         (0..=QUESTION_MAX).rev().find_map(|end| text.get(..end)).filter(|it| !it.is_empty());
-                    let answer = steps.ask(question.unwrap_or("The agent needs more input.")).await?;
-                    next = json!({"role": "ROLE_USER", "parts": parts(&answer), "taskId": task, "contextId": context});
-                    next["metadata"] = outcome.question.map(|id| json!({"questionId": id})).into();
+                    let options: Vec<&str> = outcome.options.iter().map(String::as_str).collect();
+                    let answer =
+                        steps.choose(question.unwrap_or("The agent needs more input."), &options).await?;
+                    let metadata = outcome.question.map(|id| wire::member("questionId", id));
+                    next = Message {
+                        task_id: task,
+                        context_id: context,
+                        metadata,
+                        ..message(&written(&answer))
+                    };
                 }
                 // An earlier attempt has failed with it.
                 _ if outcome.fence != fence => {}
@@ -149,16 +236,32 @@ impl Remote {
         }
     }
 
-    async fn send(&self, mut sent: Value, key: String, fence: u64) -> Result<Value, Failure> {
+    async fn post(&self, sent: Message) -> Result<Json, Trouble> {
         let version = self.client.version().await?;
-        let task = sent["taskId"].as_str().map(str::to_owned);
-        sent["messageId"] = key.into();
-        if let Some(members) = sent.as_object_mut() {
-            members.retain(|_, value| !value.is_null());
+        let (flag, at_once) = version.pick(("returnImmediately", true), ("blocking", false));
+        let params = Params {
+            message: Some(version.message(sent)),
+            configuration: Some(wire::member(flag, at_once)),
+            metadata: self.metadata.clone(),
+            ..Params::default()
+        };
+        self.client.call(Method::Send, params, &self.trace).await
+    }
+
+    async fn send(&self, sent: Message, message_id: String, fence: u64) -> Result<Value, Failure> {
+        let (task, sent) = (sent.task_id.clone(), Message { message_id, ..sent });
+        let is_derived = task.is_none() && sent.context_id != self.context;
+        let mut answered = self.post(sent.clone()).await;
+        // An agent may accept only the contexts that it has made itself.
+        if is_derived && matches!(answered, Err(Trouble::Rpc(..))) {
+            answered = self.post(Message { context_id: None, ..sent }).await;
+            if answered.is_ok() {
+                eprintln!(
+                    "synod: the agent has refused our contextId, so this call begins a new conversation"
+                );
+            }
         }
-        let terms = version.pick(json!({"returnImmediately": true}), json!({"blocking": false}));
-        let params = json!({"message": version.message(sent), "configuration": terms});
-        let mut outcome = match (self.client.call(Method::Send, params).await, task) {
+        let mut outcome = match (answered, task) {
             (Ok(result), None) => Outcome::of(&result)?,
             // The status in the response may still be that of the question.
             (Ok(result), Some(task)) => self.after_answer(Outcome::of(&result)?, task).await,
@@ -176,13 +279,13 @@ impl Remote {
         outcome.fence = fence;
         // Our task may be cancelled before this is recorded.
         self.note(&outcome);
-        Ok(json!(outcome))
+        Ok(outcome.record())
     }
 
     /// Gives an agent a moment to take up an answer, so that its old question does not pass for a new one.
     async fn after_answer(&self, mut outcome: Outcome, task: String) -> Outcome {
-        let (first, mut pause) = (outcome.clone(), PAUSES.0);
-        while outcome.is_asking() && outcome == first && pause < PAUSES.1 {
+        let (first, mut pause) = (outcome.record(), PAUSES.0);
+        while outcome.is_asking() && outcome.record() == first && pause < PAUSES.1 {
             tokio::time::sleep(pause).await;
             (outcome, pause) = (self.look(&task).await.unwrap_or(outcome), pause * 2);
         }
@@ -190,7 +293,8 @@ impl Remote {
     }
 
     async fn look(&self, task: &str) -> Result<Outcome, Trouble> {
-        match self.client.call(Method::Get, json!({"id": task, "historyLength": 0})).await {
+        let params = Params { id: Some(task.into()), history_length: Some(0), ..Params::default() };
+        match self.client.call(Method::Get, params, &self.trace).await {
             Err(Trouble::Rpc(TASK_NOT_FOUND, _)) => Ok(Outcome::gone()),
             result => Outcome::of(&result?),
         }
@@ -207,7 +311,7 @@ impl Remote {
             tokio::time::sleep(pause).await;
             pause = (pause * 3 / 2).min(PAUSES.1);
         };
-        Ok(json!(Outcome { fence, ..outcome? }))
+        Ok(Outcome { fence, ..outcome? }.record())
     }
 
     fn note(&self, outcome: &Outcome) {
@@ -222,7 +326,10 @@ impl Remote {
     pub async fn cancel(&self) {
         let open = self.open().take();
         if let Some(task) = open {
-            let _ = self.client.call(Method::Cancel, json!({"id": task})).await;
+            let _ = self
+                .client
+                .call(Method::Cancel, Params { id: Some(task), ..Params::default() }, &self.trace)
+                .await;
         }
     }
 
@@ -235,9 +342,8 @@ impl Remote {
     }
 }
 
-/// A message needs at least one part.
-fn parts(content: &Value) -> Vec<Value> {
-    Some(message::parts_of(content))
-        .filter(|parts| !parts.is_empty())
-        .unwrap_or_else(|| vec![json!({"text": ""})])
+/// The text of a value, which may stand for an [exact](synod_client::exact) one.
+fn written(value: &Value) -> Json {
+    let exact = json::exact_text(value).and_then(|text| serde_json::from_str(text).ok());
+    exact.unwrap_or_else(|| wire::json(value))
 }

@@ -7,27 +7,35 @@
 //!
 //! All requests go to the node over loopback with the caller's token, so they work on every member of a cluster.
 //!
-//! Modules: `send`, `follow` (waits and streams), `list`, `hooks` (push configurations).
+//! Modules: `exchange` (requests to the node), `send`, `follow` (waits), `stream`, `view` (what each client gets of a result), `list`, `hooks` (push configurations).
 
+mod exchange;
 mod follow;
 mod hooks;
 mod list;
 mod send;
+mod stream;
+mod view;
 
 use crate::error::RpcError;
-use crate::message;
-use crate::task::{Id, Task};
+use crate::fields::Fields;
+use crate::task::Id;
 use crate::version::{Method, Version};
 use bytes::Bytes;
-use serde_json::{Value, json};
+use exchange::Exchange;
+use serde_json::value::RawValue;
+use std::borrow::Cow;
 use std::collections::HashMap;
 use std::path::{Path, PathBuf};
 use std::pin::Pin;
-use std::sync::{Mutex, PoisonError};
+use std::sync::{Arc, Mutex, PoisonError};
 use synod_client::verbs::queue;
-use synod_client::{Error, Options, Space, Synod};
+use synod_client::{Error, Options, Synod, Trace};
 use tokio::sync::mpsc;
+use view::View;
 
+/// The longest id of a request, in bytes. Each event of a stream repeats it.
+const ID_MAX: usize = 1_024;
 /// How many clients are kept, one for each token.
 const CLIENTS_MAX: usize = 1_024;
 
@@ -37,8 +45,23 @@ pub struct Agents {
     clients: Mutex<HashMap<String, Synod>>,
 }
 
+/// A boxed future.
+pub type Later<'a, T> = Pin<Box<dyn Future<Output = T> + Send + 'a>>;
+
+/// Memory that counts as used until this is dropped.
+pub type Held = Box<dyn Send + Sync>;
+
+/// What the node gives to the requests of one caller.
+pub trait Host: Send + Sync {
+    /// Reserves memory, if the caller's share has so much.
+    fn hold(&self, bytes: usize) -> Option<Held>;
+    /// The same after a short wait.
+    fn hold_soon(&self, bytes: usize) -> Later<'_, Option<Held>>;
+    /// Resolves when the node stops.
+    fn stopped(&self) -> Later<'_, ()>;
+}
+
 /// A request to an agent. The HTTP API has checked that the token is valid in the space.
-#[derive(Clone, Copy)]
 pub struct Request<'r> {
     /// The bearer token.
     pub token: &'r str,
@@ -48,40 +71,51 @@ pub struct Request<'r> {
     pub queue: &'r str,
     /// The value of `A2A-Version`; empty without one.
     pub version: &'r str,
-    /// The W3C traceparent.
-    pub trace: Option<&'r str>,
+    /// Whether its header `Accept` asks for server-sent events.
+    pub accepts_events: bool,
+    /// The headers of its trace.
+    pub trace: Trace,
     /// Whether the space sends push notifications.
     pub pushes: bool,
     /// The body.
-    pub body: &'r [u8],
+    pub body: Bytes,
+    /// The memory for the body and its copies.
+    pub held: Option<Held>,
+    /// The node.
+    pub host: Arc<dyn Host>,
 }
 
 /// The response to a request.
 pub enum Reply {
     /// A result as JSON.
-    Whole(String),
-    /// An error, and the id of its request.
-    Error(RpcError, Value),
+    Whole(Bytes),
+    /// A refusal.
+    Error {
+        /// It has the status.
+        error: RpcError,
+        /// The body.
+        body: String,
+        /// Whether the body is a server-sent event, and not JSON.
+        is_events: bool,
+    },
     /// A body that is sent while it is made.
     Later {
         /// Whether it consists of server-sent events; otherwise it is JSON after white space.
         is_events: bool,
-        /// Its pieces.
+        /// Its pieces. An empty one marks the end of a whole body.
         pieces: mpsc::Receiver<Bytes>,
         /// Makes them. It ends when `pieces` is dropped.
-        work: Pin<Box<dyn Future<Output = ()> + Send>>,
+        work: Later<'static, ()>,
     },
 }
 
-/// One request, with what all methods need.
-#[derive(Clone)]
-struct Exchange {
-    space: Space,
-    queue: String,
-    version: Version,
-    /// The id of the request.
-    id: Value,
-    trace: Option<String>,
+impl Reply {
+    /// Refuses the request with this id. With the status 200, a client that expects events reads nothing else.
+    pub fn refusal(error: RpcError, id: Option<&RawValue>, expects_events: bool) -> Reply {
+        let (json, is_events) =
+            (error.response(id.unwrap_or(RawValue::NULL)), expects_events && error.status == 200);
+        Reply::Error { body: if is_events { stream::framed(json, None) } else { json }, error, is_events }
+    }
 }
 
 impl Agents {
@@ -105,84 +139,78 @@ impl Agents {
     }
 
     /// Handles a request.
-    pub fn answer<'a>(&'a self, request: Request<'a>) -> Pin<Box<dyn Future<Output = Reply> + Send + 'a>> {
+    pub fn answer<'a>(&'a self, mut request: Request<'a>) -> Later<'a, Reply> {
         Box::pin(async move {
-            let sent: Value = match serde_json::from_slice(request.body) {
-                Ok(sent) => sent,
+            let (body, accepts_events) = (std::mem::take(&mut request.body), request.accepts_events);
+            let sent = match parse(&body) {
+                Ok(sent) => Fields::of(sent).unwrap_or_default(),
                 Err(error) => {
-                    return Reply::Error(RpcError::parse(format!("invalid JSON: {error}")), Value::Null);
+                    return Reply::refusal(RpcError::parse(format!("invalid JSON: {error}")), None, false);
                 }
             };
-            let id =
-                Some(&sent["id"]).filter(|id| id.is_string() || id.is_number()).cloned().unwrap_or_default();
-            self.carry_out(request, &sent, &id).await.unwrap_or_else(|error| Reply::Error(error, id))
+            let id = sent
+                .any("id")
+                .filter(|id| id.get().len() <= ID_MAX && !id.get().starts_with(['{', '[', 't', 'f']));
+            let (version, method) = match method(&sent, id, request.version) {
+                Ok(both) => both,
+                Err(error) => return Reply::refusal(error, id, false),
+            };
+            let expects_events = accepts_events && matches!(method, Method::Stream | Method::Subscribe);
+            let answered = async {
+                let (pushes, client) = (request.pushes, self.client(request.token)?);
+                let exchange = Exchange::new(&client, request, version, id.unwrap_or(RawValue::NULL));
+                exchange.carry_out(method, &sent.object("params")?, pushes).await
+            };
+            answered.await.unwrap_or_else(|error| Reply::refusal(error, id, expects_events))
         })
-    }
-
-    async fn carry_out(&self, request: Request<'_>, sent: &Value, id: &Value) -> Result<Reply, RpcError> {
-        let is_valid = sent["jsonrpc"] == "2.0" && sent.get("id") == Some(id);
-        let Some(name) = sent["method"].as_str().filter(|_| is_valid) else {
-            return Err(RpcError::request(
-                "send one object with `\"jsonrpc\": \"2.0\"`, `id`, `method` and `params`",
-            ));
-        };
-        let version = Version::named(request.version)?;
-        let (method, params) = (version.method(name)?, &sent["params"]);
-        if !params.is_object() && !params.is_null() {
-            return Err(RpcError::params("`params` must be an object"));
-        }
-        let exchange = Exchange {
-            space: self.client(request.token)?.space(request.space),
-            queue: request.queue.to_owned(),
-            version,
-            id: id.clone(),
-            trace: request.trace.map(str::to_owned),
-        };
-        let result = match method {
-            Method::Send | Method::Stream => return exchange.send(params, method == Method::Stream).await,
-            Method::Subscribe => return exchange.subscribe(params).await,
-            Method::Get => exchange.get(params).await?,
-            Method::Cancel => exchange.cancel(params).await?,
-            Method::List => exchange.list(params).await?,
-            Method::SetHook | Method::GetHook | Method::ListHooks | Method::DeleteHook if !request.pushes => {
-                return Err(RpcError::no_push());
-            }
-            Method::SetHook => exchange.set_hook(params).await?,
-            Method::GetHook => exchange.get_hook(params).await?,
-            Method::ListHooks => exchange.list_hooks(params).await?,
-            Method::DeleteHook => exchange.delete_hook(params).await?,
-            Method::ExtendedCard => return Err(RpcError::unsupported("this agent has no extended card")),
-        };
-        Ok(Reply::Whole(exchange.response(result)))
     }
 }
 
-/// Whether `historyLength` asks for the one message that a task has.
-fn wants_history(params: &Value) -> Result<bool, RpcError> {
-    Ok(message::optional(params, ("historyLength", "a number from 0"), Value::as_u64)? != Some(0))
+fn parse(body: &[u8]) -> Result<&RawValue, String> {
+    let sent: &RawValue = serde_json::from_slice(body).map_err(|error| error.to_string())?;
+    match synod_values::json::paired(sent.get()) {
+        Cow::Borrowed(_) => Ok(sent),
+        Cow::Owned(_) => Err("a text has half of a surrogate pair".into()),
+    }
+}
+
+fn method(sent: &Fields<'_>, id: Option<&RawValue>, version: &str) -> Result<(Version, Method), RpcError> {
+    let (Ok(Some("2.0")), Some(_), Ok(Some(name))) =
+        (sent.get("jsonrpc", ""), id, sent.get::<String>("method", ""))
+    else {
+        return Err(RpcError::request(
+            "send one object with `\"jsonrpc\": \"2.0\"`, `id`, `method` and `params`",
+        ));
+    };
+    let version = Version::named(version)?;
+    Ok((version, version.method(&name)?))
 }
 
 impl Exchange {
-    fn response(&self, result: Value) -> String {
-        json!({"jsonrpc": "2.0", "id": self.id, "result": result}).to_string()
+    async fn carry_out(self, method: Method, params: &Fields<'_>, pushes: bool) -> Result<Reply, RpcError> {
+        match method {
+            Method::Send | Method::Stream => self.send(params, method == Method::Stream).await,
+            Method::Subscribe => self.subscribe(params).await,
+            Method::Get => self.get(params).await,
+            Method::Cancel => self.cancel(params).await,
+            Method::List => self.list(params).await,
+            Method::ExtendedCard => Err(RpcError::unsupported("this agent has no extended card")),
+            _ if !pushes => Err(RpcError::no_push()),
+            Method::SetHook => Ok(self.whole(self.set_hook(params).await?)),
+            Method::GetHook => Ok(self.whole(self.get_hook(params).await?)),
+            Method::ListHooks => Ok(self.whole(self.list_hooks(params).await?)),
+            Method::DeleteHook => Ok(self.whole(self.delete_hook(params).await?)),
+        }
     }
 
-    /// The caller's task with this id.
-    async fn task(&self, id: Id) -> Result<Task, RpcError> {
-        let list =
-            queue::full::Calls { queue: self.queue.clone(), task: Some(id.task), ..Default::default() };
-        let call = self.space.send(&list).await?.calls.pop();
-        call.and_then(|call| Task::of(call, id.round)).ok_or_else(RpcError::no_task)
+    async fn get(&self, params: &Fields<'_>) -> Result<Reply, RpcError> {
+        let (id, view) = (Id::read(params, "id")?, View::read(params, self.version)?);
+        Ok(self.whole(self.version.task(self.snapshot(id, &view).await?)))
     }
 
-    async fn get(&self, params: &Value) -> Result<Value, RpcError> {
-        let (id, has_history) = (Id::read(params, "id")?, wants_history(params)?);
-        Ok(self.version.task(self.snapshot(self.task(id).await?, has_history).await?))
-    }
-
-    async fn cancel(&self, params: &Value) -> Result<Value, RpcError> {
+    async fn cancel(&self, params: &Fields<'_>) -> Result<Reply, RpcError> {
         let id = Id::read(params, "id")?;
-        if self.task(id).await?.has_ended() {
+        if self.brief(id).await?.has_ended() {
             return Err(RpcError::not_cancelable());
         }
         let cancel =
@@ -193,11 +221,13 @@ impl Exchange {
         self.get(params).await
     }
 
-    async fn subscribe(self, params: &Value) -> Result<Reply, RpcError> {
-        let task = self.task(Id::read(params, "id")?).await?;
+    async fn subscribe(self, params: &Fields<'_>) -> Result<Reply, RpcError> {
+        let (task, view) = (self.brief(Id::read(params, "id")?).await?, View::read(params, self.version)?);
         if task.has_ended() {
             return Err(RpcError::unsupported("the task has ended; get it instead"));
         }
-        Ok(self.stream(task, true))
+        // In 0.3, a question is a final event.
+        let is_patient = task.is_asking() && self.version == Version::One;
+        Ok(self.stream(task, view, stream::Begin::Snapshot { is_patient }))
     }
 }

@@ -36,6 +36,7 @@ pub(crate) mod members;
 pub(crate) mod openapi;
 pub(crate) mod options;
 pub(crate) mod routes;
+pub(crate) mod shares;
 pub(crate) mod streams;
 pub(crate) mod wire;
 
@@ -96,11 +97,8 @@ pub(crate) struct Server {
     pub(crate) audit: audit::Audit,
     /// One permit per connection.
     pub(crate) room: Arc<Semaphore>,
-    /// Memory for large bodies, in KiB.
-    pub(crate) bodies: Arc<Semaphore>,
-    /// One permit per running query of past state.
-    pub(crate) past: Semaphore,
-    /// The same for the console's searches of the event log.
+    pub(crate) pools: shares::Pools,
+    /// One permit for each search of the console in the event log.
     pub(crate) searches: Arc<Semaphore>,
     pub(crate) sessions: Arc<Sessions>,
     /// The MCP server at `/mcp`.

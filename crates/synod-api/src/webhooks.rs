@@ -78,7 +78,7 @@ pub struct Options {
     pub slots_per_host: usize,
     /// Time limit for resolving a name, and for connecting including TLS. The limit for a whole delivery is a setting.
     pub connect_ms: u64,
-    /// Maximum size of an answer's body in bytes; a larger one is a failure.
+    /// How many bytes of an answer's body are read.
     pub answer_max_bytes: usize,
     /// How long deliveries may continue after the sender was told to stop.
     pub stop_ms: u64,

@@ -15,7 +15,7 @@
 //! The node then recognises an unfinished upload of the same file, even from another process, and a blob that it already has.
 //! Only one piece is in memory, whatever the length.
 
-use crate::error::{Error, Fault, parse_reply};
+use crate::error::{Error, Fault};
 use crate::patience::Patience;
 use crate::percent::encode;
 use crate::verbs::handles::Blobs;
@@ -276,7 +276,7 @@ impl Blobs<'_> {
                 ..Outgoing::default()
             };
             match self.space.synod.inner.wire.send(&outgoing).await {
-                Ok(text) if ends => parse_reply(&text).map(Some),
+                Ok(text) if ends => self.space.parse_reply(&text).map(Some),
                 Ok(_) => {
                     (upload.offset, *fruitless) = (end, 0);
                     Ok(None)

@@ -121,6 +121,9 @@ impl<'s> Call<'s> {
         } else {
             outgoing.method = Method::POST;
             outgoing.headers = self.headers;
+            if !outgoing.headers.iter().any(|(name, _)| *name == crate::wire::TRACEPARENT) {
+                outgoing.headers.extend(self.space.trace.iter().flat_map(|trace| trace.headers()).cloned());
+            }
             outgoing.body = Bytes::from(self.body);
             match self.key {
                 Some(key) => outgoing.key = Some(key),
@@ -136,7 +139,7 @@ fn waits(body: &str) -> Duration {
     if !body.contains("wait_ms") {
         return Duration::ZERO;
     }
-    let fields = synod_values::json::read(body).unwrap_or_default();
+    let fields = synod_values::json::outline(body).unwrap_or_default();
     // Of several commands in one call, the longest wait counts.
     let inner = fields["commands"].as_array().into_iter().flatten().filter_map(Value::as_object);
     let all = inner.flat_map(|command| command.values()).chain([&fields]);

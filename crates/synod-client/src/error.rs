@@ -53,7 +53,7 @@ pub struct Refusal {
 impl Refusal {
     /// The case of the code, such as `deadlock` for `held`. Most refusals have none, and new reasons may be added.
     pub fn reason(&self) -> Option<String> {
-        let document = synod_values::json::read(&self.document).ok()?;
+        let document = synod_values::json::outline(&self.document).ok()?;
         document["reason"].as_str().map(str::to_owned)
     }
 }
@@ -93,10 +93,8 @@ pub enum Fault {
     Answer(String),
 }
 
-/// Parses the text of a reply.
-pub(crate) fn parse_reply(text: &str) -> Result<Value, Error> {
-    synod_values::json::read(text).map_err(|_| Fault::Answer("the reply is not JSON".into()).into())
-}
+/// Parses JSON of the node.
+pub(crate) type Reader = fn(&str) -> serde_json::Result<Value>;
 
 /// The error for a reply that lacks a field.
 pub(crate) fn missing(name: &str) -> Error {
@@ -109,8 +107,8 @@ pub(crate) fn number(reply: &Value, name: &str) -> Result<u64, Error> {
 }
 
 /// Reads a problem document; `None` when the text is something else.
-pub(crate) fn problem(text: &str) -> Option<Refusal> {
-    let Value::Object(fields) = synod_values::json::read(text).ok()? else { return None };
+pub(crate) fn problem(text: &str, read: Reader) -> Option<Refusal> {
+    let Value::Object(fields) = read(text).ok()? else { return None };
     let word = |name: &str| fields.get(name).and_then(Value::as_str).map(str::to_owned);
     let number = |name: &str| fields.get(name).and_then(Value::as_u64);
     Some(Refusal {
@@ -128,6 +126,10 @@ pub(crate) fn problem(text: &str) -> Option<Refusal> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    fn problem(text: &str) -> Option<Refusal> {
+        super::problem(text, synod_values::json::read)
+    }
 
     #[test]
     fn a_problem_document_becomes_a_refusal() {

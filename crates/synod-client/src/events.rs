@@ -209,6 +209,24 @@ mod tests {
     }
 
     #[test]
+    fn fuzzed_streams_give_only_whole_events_in_any_pieces() {
+        let seeds: [&[u8]; 2] = [
+            b"retry: 1000\n\nid: 7.0\ndata: {\"a\":\ndata: \"\xc3\xa4\"}\n\n: alive\nid: 8@1\n\n",
+            b"id: 8.0\r\ndata: {}\r\n\r\nevent: end\ndata: {\"code\":\"gone\"}\n\n",
+        ];
+        let all = |bytes: &[u8], piece: usize| {
+            let mut lines = Lines::default();
+            bytes.chunks(piece).for_each(|piece| lines.feed(piece).unwrap());
+            Vec::from(lines.events)
+        };
+        synod_rig::fuzz::run(&seeds, |bytes, piece| {
+            let whole = all(bytes, usize::MAX);
+            assert_eq!(all(bytes, piece), whole);
+            assert!(whole.starts_with(&all(&bytes[..bytes.len().saturating_sub(piece)], piece)));
+        });
+    }
+
+    #[test]
     fn events_are_read_however_the_bytes_are_cut() {
         let stream = ": hello\n\nid: 7.0\nevent: queue.pushed\ndata: {\"a\":\ndata: 1}\n\nid: 8.0\r\ndata: {}\r\n\r\nid: 9.0\ndata: {";
         for cut in 1..stream.len() {

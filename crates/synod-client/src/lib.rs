@@ -106,6 +106,7 @@ pub use space::{Agent, First, Join, Space, Synod};
 pub use subscription::Subscription;
 pub use synod_values::json::{exact, text_of};
 pub use synod_values::steps;
+pub use synod_values::trace::Trace;
 pub use text::{Edit, Step, TextCopy};
 pub use topic::{Delivered, Found, Labels, Messages};
 pub use txn::Txn;

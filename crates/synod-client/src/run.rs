@@ -28,6 +28,8 @@ use tokio::sync::{Notify, RwLock};
 
 /// The reason that the calls of a cancelled task fail with.
 const CANCELLED: &str = "the task was cancelled";
+/// Begins the reason of a rejection.
+const REJECTED: &str = "rejected for its caller: ";
 
 /// Why a function or a step has failed. Every error converts into it.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -47,6 +49,11 @@ impl Failure {
     /// A failure after which the task is dead.
     pub fn fatal(reason: impl Into<String>) -> Failure {
         Failure { reason: reason.into(), is_fatal: true }
+    }
+
+    /// The same, and if the task is a call, its caller reads this reason.
+    pub fn rejected(reason: impl std::fmt::Display) -> Failure {
+        Failure::fatal(format!("{REJECTED}{reason}"))
     }
 
     /// Whether the task was cancelled. Later calls can compensate until its [grace period](RunOptions::cancel_grace) has passed.
@@ -128,6 +135,16 @@ impl Run {
     /// The claimed task.
     pub fn task(&self) -> &crate::Task {
         &self.task
+    }
+
+    /// If the task is a call: the principal that made it.
+    pub fn caller(&self) -> Option<&str> {
+        self.task.grant["caller"].as_str()
+    }
+
+    /// If the task is a call: the key of its conversation. Two callers never have the same one.
+    pub fn conversation(&self) -> Option<&str> {
+        self.task.grant["conversation"].as_str()
     }
 
     /// The space, as the agent that holds the task.

@@ -2,7 +2,7 @@
 //!
 //! All three are cheap to clone and share one connection pool and one session number.
 
-use crate::error::{Error, Refusal, missing, number, parse_reply, problem};
+use crate::error::{Error, Fault, Reader, Refusal, missing, number, problem};
 use crate::find::{Options, Target};
 use crate::options::options;
 use crate::percent::encode;
@@ -15,6 +15,7 @@ use std::ops::Deref;
 use std::sync::Arc;
 use std::sync::atomic::AtomicU64;
 use synod_values::json;
+use synod_values::trace::Trace;
 
 options! {
     /// Options of joining. By default the node chooses a name.
@@ -53,7 +54,17 @@ pub(crate) struct Inner {
 impl Synod {
     /// Makes a client with these options. Looks up the address and the token; connects with the first call.
     pub fn connect(options: Options) -> Result<Self, Error> {
-        let wire = Wire::new(options)?;
+        Synod::reading(options, json::read)
+    }
+
+    /// The same for a client inside of a node: in replies, a large payload is a string with its JSON text.
+    #[doc(hidden)]
+    pub fn connect_lean(options: Options) -> Result<Self, Error> {
+        Synod::reading(options, json::outline)
+    }
+
+    fn reading(options: Options, read: Reader) -> Result<Self, Error> {
+        let wire = Wire::new(options, read)?;
         Ok(Synod { inner: Arc::new(Inner { wire, session: random::session(), next: AtomicU64::new(1) }) })
     }
 
@@ -64,7 +75,7 @@ impl Synod {
 
     /// Returns a space of the node. Its existence is checked by the first call.
     pub fn space(&self, name: &str) -> Space {
-        Space { synod: self.clone(), name: name.into(), agent: None, key: None }
+        Space { synod: self.clone(), name: name.into(), agent: None, key: None, trace: None }
     }
 
     /// Returns the address and token in use.
@@ -105,6 +116,8 @@ pub struct Space {
     pub(crate) agent: Option<Arc<str>>,
     /// The request key of the next command.
     pub(crate) key: Option<Arc<str>>,
+    /// The trace of its commands, if it is not that of the process.
+    pub(crate) trace: Option<Arc<Trace>>,
 }
 
 /// The outcome of one command of [`Space::first`].
@@ -120,7 +133,9 @@ impl First {
     fn read(mut ended: Value) -> Result<First, Error> {
         let n = number(&ended, "n")? as usize;
         let outcome = match ended["reply"].take() {
-            Value::Null => Err(problem(&ended["refusal"].to_string()).ok_or_else(|| missing("reply"))?),
+            Value::Null => {
+                Err(problem(&ended["refusal"].to_string(), json::read).ok_or_else(|| missing("reply"))?)
+            }
             reply => Ok(reply),
         };
         Ok(First { n, outcome })
@@ -131,6 +146,16 @@ impl Space {
     /// The name of the space.
     pub fn name(&self) -> &str {
         &self.name
+    }
+
+    /// The same space, with its commands in this trace. An empty one changes nothing.
+    pub fn traced(&self, trace: Trace) -> Space {
+        let trace = (!trace.headers().is_empty()).then(|| Arc::new(trace));
+        Space { trace: trace.or_else(|| self.trace.clone()), ..self.clone() }
+    }
+
+    pub(crate) fn parse_reply(&self, text: &str) -> Result<Value, Error> {
+        (self.synod.inner.wire.read)(text).map_err(|_| Fault::Answer("the reply is not JSON".into()).into())
     }
 
     /// The client that this space belongs to.
@@ -195,7 +220,7 @@ impl Space {
         body: String,
     ) -> Boxed<'_, Result<Value, Error>> {
         let call = self.request(machine, verb).body(body);
-        Box::pin(async move { parse_reply(&call.send().await?) })
+        Box::pin(async move { self.parse_reply(&call.send().await?) })
     }
 
     /// The path of `rest` in this space.
@@ -231,7 +256,9 @@ impl Space {
         let body = json::write(&json!({ "commands": commands }));
         let text =
             self.request("space", "first").at_path(self.path("first")).body(body).key(key).send().await?;
-        let Value::Array(ended) = parse_reply(&text)?["first"].take() else { return Err(missing("first")) };
+        let Value::Array(ended) = self.parse_reply(&text)?["first"].take() else {
+            return Err(missing("first"));
+        };
         ended.into_iter().map(First::read).collect()
     }
 }

@@ -1,6 +1,6 @@
 //! Transactions: several commands, all or nothing.
 
-use crate::error::{Error, missing, parse_reply};
+use crate::error::{Error, missing};
 use crate::space::Space;
 use crate::verbs::Verb;
 use serde_json::{Value, json};
@@ -66,7 +66,7 @@ impl Txn<'_> {
     pub async fn send(self) -> Result<Vec<Value>, Error> {
         let body = json::write(&json!({ "commands": self.commands }));
         let text = self.space.send_txn(&body, self.key.as_deref()).await?;
-        match parse_reply(&text)?["replies"].take() {
+        match self.space.parse_reply(&text)?["replies"].take() {
             Value::Array(replies) => Ok(replies),
             _ => Err(missing("replies")),
         }

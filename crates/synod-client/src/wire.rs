@@ -13,7 +13,7 @@ mod leader;
 mod silence;
 
 use crate::certificate;
-use crate::error::{Error, Fault, problem};
+use crate::error::{Error, Fault, Reader, problem};
 use crate::find::{Options, Target};
 use crate::patience::Patience;
 use crate::trust;
@@ -31,6 +31,8 @@ use std::pin::Pin;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, LazyLock, RwLock};
 use std::time::{Duration, Instant};
+use synod_values::json::outline;
+use synod_values::trace::{HEADERS, Trace};
 
 /// The longest answer that is accepted, in bytes: far more than a page of the largest payloads.
 const ANSWER_MAX: usize = 1 << 30;
@@ -90,11 +92,12 @@ pub(crate) struct Wire {
     /// The number of look-ups, which selects one of several addresses.
     turn: Arc<AtomicUsize>,
     search: leader::Search,
+    pub(crate) read: Reader,
     pub(crate) client: Client<HttpsConnector<HttpConnector>, Full<Bytes>>,
 }
 
 impl Wire {
-    pub(crate) fn new(options: Options) -> Result<Self, Fault> {
+    pub(crate) fn new(options: Options, read: Reader) -> Result<Self, Fault> {
         let target = Arc::new(RwLock::new(Arc::new(options.target()?)));
         if let Some(ca) = &options.ca {
             certificate::read(ca).map_err(Fault::Setup)?;
@@ -109,7 +112,7 @@ impl Wire {
             .pool_timer(TokioTimer::new())
             .pool_idle_timeout(Duration::from_secs(60))
             .build(connector);
-        Ok(Wire { options, target, turn: Arc::default(), search: leader::Search::default(), client })
+        Ok(Wire { options, target, turn: Arc::default(), search: leader::Search::default(), read, client })
     }
 
     pub(crate) fn options(&self) -> &Options {
@@ -203,7 +206,7 @@ impl Wire {
                 if !status.is_success() && outwaits(outgoing, &text) {
                     return Ok(None);
                 }
-                judge(status, retry_after, text).map(Some)
+                judge(status, retry_after, text, self.read).map(Some)
             };
             let signs = Signs::default();
             tokio::select! {
@@ -283,7 +286,7 @@ impl Wire {
             let body = Limited::new(response.into_body(), ANSWER_MAX).collect().await;
             let text =
                 body.map(|body| String::from_utf8_lossy(&body.to_bytes()).into_owned()).unwrap_or_default();
-            match judge(status, retry, text) {
+            match judge(status, retry, text, self.read) {
                 Ok(Ok(_)) => Err(Fault::Answer(format!("status {status} instead of a stream")).into()),
                 Ok(Err(error)) => Err(error),
                 Err(failure) => Ok(Err(failure.fault)),
@@ -295,11 +298,8 @@ impl Wire {
 /// The header for the trace of a call.
 pub const TRACEPARENT: &str = "traceparent";
 
-/// The trace that this process belongs to, from `$TRACEPARENT`.
-static TRACE: LazyLock<Option<String>> = LazyLock::new(|| {
-    let trace = std::env::var("TRACEPARENT").ok();
-    trace.filter(|trace| trace.bytes().all(|byte| byte.is_ascii_graphic()))
-});
+/// The trace that this process belongs to, from `$TRACEPARENT`, `$TRACESTATE` and `$BAGGAGE`.
+static TRACE: LazyLock<Trace> = LazyLock::new(|| Trace::read(|name| std::env::var(name.to_uppercase()).ok()));
 
 fn request(
     outgoing: &Outgoing,
@@ -318,7 +318,7 @@ fn request(
         // The node drops the command if it is not in the log by then, because this client no longer waits for the answer.
         request = request.header("synod-timeout-ms", timeout.as_millis().clamp(1, 3_600_000) as u64);
     }
-    let is_traced = outgoing.headers.iter().any(|(name, _)| *name == TRACEPARENT);
+    let is_traced = outgoing.headers.iter().any(|(name, _)| HEADERS.contains(name));
     let sequence = outgoing.sequence.map(|(session, seq)| format!("{session}/{seq}"));
     for (name, value) in [
         ("synod-agent", outgoing.agent.as_deref()),
@@ -327,7 +327,7 @@ fn request(
         ("last-event-id", last),
     ]
     .into_iter()
-    .chain(TRACE.as_deref().filter(|_| !is_traced).map(|trace| (TRACEPARENT, Some(trace))))
+    .chain(TRACE.headers().iter().filter(|_| !is_traced).map(|(name, value)| (*name, Some(value.as_str()))))
     .chain(outgoing.headers.iter().map(|(name, value)| (*name, Some(value.as_str()))))
     {
         if let Some(value) = value {
@@ -359,8 +359,8 @@ fn outwaits(outgoing: &Outgoing, problem: &str) -> bool {
             .filter_map(|it| it.as_object()?.values().next());
         value["fence"].is_u64() || value["tasks"][0]["fence"].is_u64() || commands.into_iter().any(has_fence)
     }
-    serde_json::from_str(problem).is_ok_and(|it: serde_json::Value| it["shortage"] == true)
-        && serde_json::from_slice(&outgoing.body).is_ok_and(|it| has_fence(&it))
+    outline(problem).is_ok_and(|it| it["shortage"] == true)
+        && outline(&String::from_utf8_lossy(&outgoing.body)).is_ok_and(|it| has_fence(&it))
 }
 
 /// Sorts an answer into a reply, a refusal, or a failure that is worth a retry.
@@ -368,11 +368,12 @@ fn judge(
     status: StatusCode,
     retry_after: Option<Duration>,
     text: String,
+    read: Reader,
 ) -> Result<Result<String, Error>, Failure> {
     if status.is_success() {
         return Ok(Ok(text));
     }
-    let Some(refusal) = problem(&text) else {
+    let Some(refusal) = problem(&text, read) else {
         let fault = Fault::Answer(format!("status {status} without a problem document"));
         return match status.is_server_error() {
             true => Err(Failure { fault, maybe: true, silent: false, retry_after }),
@@ -429,8 +430,9 @@ mod tests {
 
     #[test]
     fn answers_are_sorted() {
-        let judged =
-            |status: u16, text: &str| judge(StatusCode::from_u16(status).unwrap(), None, text.into());
+        let judged = |status: u16, text: &str| {
+            judge(StatusCode::from_u16(status).unwrap(), None, text.into(), outline)
+        };
         assert_eq!(judged(200, "{}").unwrap().unwrap(), "{}");
         assert!(judged(409, r#"{"code":"held","detail":"x"}"#).unwrap().unwrap_err().is("held"));
         let failure = judged(503, r#"{"code":"overloaded","detail":"x","retry_after_ms":70}"#).unwrap_err();

@@ -52,14 +52,13 @@ pub mod reasons;
 pub mod registry;
 pub mod rights;
 pub mod settings;
-pub mod share;
 pub mod spec;
 pub mod tables;
 mod told;
 pub mod window;
 
 pub use synod_values::{
-    canonical, choice, codec, content, edit, entry, ids, merge, name, record, refusal, rules, span, text,
-    trace, vote,
+    canonical, choice, codec, content, edit, entry, ids, merge, name, record, refusal, rules, share, span,
+    text, trace, vote,
 };
 use synod_values::{hex, list, question, usage};

@@ -229,3 +229,65 @@ fn a_claim_that_waited_notifies_the_caller() {
     world.run_as(OWNER, "queue.resume", json!({"queue": "q"}));
     assert_eq!(carried(&mut world), ["https://ann.example/"]);
 }
+
+/// Finishes the next tasks of a queue, and returns their bodies.
+fn served(world: &mut World, queue: &str, max: u32) -> Vec<Value> {
+    let mut tasks = world.run_as("heron", "queue.claim", json!({"queue": queue, "max": max}))["tasks"].take();
+    let finish = |it: &mut Value| {
+        world.run_as("heron", "queue.finish", json!({"task": it["task"], "fence": it["fence"]}));
+        it["body"].take()
+    };
+    tasks.as_array_mut().unwrap().iter_mut().map(finish).collect()
+}
+
+#[test]
+fn callers_and_the_owner_take_turns() {
+    let mut world = world();
+    (0..300).map(|_| ANN).chain([BEN; 2]).for_each(|who| drop(call(&mut world, who)));
+    world.run_as(OWNER, "queue.push", json!({"queue": "q", "body": "own"}));
+    world.run_as(OWNER, "queue.push", json!({"queue": "q", "body": "urgent", "priority": 200}));
+    assert_eq!(served(&mut world, "q", 8), ["urgent", "ann", "ben", "own", "ann", "ben", "ann", "ann"]);
+}
+
+#[test]
+fn the_children_of_calls_take_turns() {
+    let mut world = world();
+    for (who, children) in [(ANN, 300), (BEN, 1)] {
+        call(&mut world, who);
+        let (lease, tasks) = (claim(&mut world), vec![json!({"body": who.principal}); children]);
+        world.run_as("wren", "queue.push_all", json!({"queue": "sub", "tasks": tasks}));
+        world.run_as("wren", "queue.finish", lease);
+    }
+    assert_eq!(served(&mut world, "sub", 3), ["ann", "ben", "ann"]);
+}
+
+#[test]
+fn a_caller_gets_a_share_of_the_quotas_and_displaces_only_its_own_results() {
+    let mut world = world();
+    for (name, value) in [("tasks_max", 64), ("task_keep_max", 10)] {
+        world.run_as(OWNER, "space.set", json!({"name": name, "value": value}));
+    }
+    let first = call(&mut world, BEN);
+    let pushes = (0..64).map(|_| world.call(ANN, "queue.push", json!({"queue": "q"})));
+    let refusals: Vec<_> = pushes.filter_map(Result::err).collect();
+    assert_eq!((refusals.len(), &*refusals[0].text), (36, synod_core::share::USED_UP));
+    call(&mut world, BEN);
+    assert_eq!(served(&mut world, "q", 64).len(), 30);
+    assert_eq!(phase(&world, "ben", &first), "completed");
+}
+
+#[test]
+fn a_conversation_belongs_to_one_caller() {
+    let mut world = world();
+    let key = |world: &mut World, who: Who<'_>| {
+        world.call(who, "queue.push", json!({"queue": "q", "context": "1"})).unwrap();
+        let task = world.run_as("wren", "queue.claim", json!({"queue": "q"}))["tasks"][0].take();
+        world.run_as("wren", "queue.finish", json!({"task": task["task"], "fence": task["fence"]}));
+        assert_eq!(task["caller"], who.principal);
+        task["conversation"].as_str().unwrap().to_owned()
+    };
+    let [ann, again, ben] = [ANN, ANN, BEN].map(|who| key(&mut world, who));
+    world.run_as(OWNER, "space.revoke", json!({"principal": "ann"}));
+    admit(&mut world, "ann");
+    assert!(ann == again && ann != ben && ann != key(&mut world, ANN));
+}

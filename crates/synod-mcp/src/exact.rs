@@ -2,13 +2,17 @@
 //!
 //! rmcp parses a message into `Value`s, which turns `1.10` into `1.1` and rejects `56e9273`.
 //! So payloads that a `Value` would change are marked in the text of the message before rmcp parses it, and sent to the node unchanged.
+//! Large ones are marked too, so that they never become a tree.
 
 use serde::Deserialize;
 use serde_json::Value;
 use serde_json::value::RawValue;
 use std::borrow::Cow;
 use std::collections::BTreeMap;
-use synod_core::json::{exact, is_payload, paired};
+use synod_core::json::{Allowance, Object, Shape, exact, is_payload, items, paired, verbatim};
+
+/// The most nodes in the tree of a message whose payloads are marked.
+const NODES_MAX: usize = 24_000;
 
 #[derive(Deserialize)]
 struct Message<'m> {
@@ -38,10 +42,41 @@ fn marked_call(message: &str) -> Option<Vec<u8>> {
     let call: Message<'_> = serde_json::from_str(message).ok()?;
     let params = call.params.filter(|_| call.method.as_deref() == Some("tools/call"))?;
     let arguments = serde_json::from_str::<Params<'_>>(params.get()).ok()?.arguments?.get();
-    let marked = marked(arguments);
+    let mut allowance = Allowance::default();
+    let marked = match Allowance::default().takes(arguments) {
+        true => marked(arguments),
+        false => {
+            let all: Object<'_> = serde_json::from_str(arguments).ok()?;
+            let lists = all.iter().filter(|(name, _)| !is_payload(name, |_| false));
+            if lists.filter_map(|(_, raw)| items(raw.get())).flatten().nth(NODES_MAX / 2).is_some() {
+                return None;
+            }
+            all.iter().map(|(name, raw)| (name, large(name, raw.get(), &mut allowance))).collect()
+        }
+    };
     let start = arguments.as_ptr().addr() - message.as_ptr().addr();
     let (before, after) = (&message[..start], &message[start + arguments.len()..]);
     Some([before, &marked.to_string(), after].concat().into_bytes())
+}
+
+/// Whether a marked message is still too large to be parsed.
+pub(crate) fn is_too_large(message: &[u8]) -> bool {
+    message.len() > NODES_MAX
+        && std::str::from_utf8(message).map_or(true, |it| Shape::of(it).nodes > NODES_MAX)
+}
+
+/// An argument of a large call. A list stays one, because tools count its items.
+fn large(name: &str, json: &str, allowance: &mut Allowance) -> Value {
+    let is_payload = is_payload(name, |_| false);
+    let mut read = |json: &str| match allowance.takes(json) {
+        true if is_payload => exact(json),
+        true => marked(json),
+        false => verbatim(json),
+    };
+    match items(json).filter(|_| !is_payload) {
+        Some(list) => list.map(|item| read(item.get())).collect(),
+        None => read(json),
+    }
 }
 
 fn marked(json: &str) -> Value {

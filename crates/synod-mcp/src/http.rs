@@ -109,11 +109,11 @@ impl Mcp {
         Box::pin(self.respond(caller, parts, body))
     }
 
-    async fn respond(&self, caller: Bearer, mut parts: Parts, body: Bytes) -> Answer {
+    async fn respond(&self, caller: Bearer, mut parts: Parts, mut body: Bytes) -> Answer {
         let owner: Owner = (blake3::hash(caller.token.as_bytes()), caller.space.clone());
         let session = parts.headers.get(SESSION).map(|id| id.to_str().unwrap_or_default().to_owned());
         if session.as_ref().is_some_and(|id| !self.owns(&owner, id)) {
-            return no_session();
+            return refusal(StatusCode::NOT_FOUND, "Not Found: no such session; open one with initialize");
         }
         let last = parts.headers.get(LAST).filter(|_| parts.method == Method::GET);
         if let (Some(session), Some(Ok(last))) = (&session, last.map(|last| last.to_str()))
@@ -131,7 +131,12 @@ impl Mcp {
         if session.is_some() {
             parts.extensions.insert(call.clone());
         }
-        let body = Bytes::from(exact::mark(&body).into_owned());
+        body = exact::mark(&body).into_owned().into();
+        if exact::is_too_large(&body) {
+            let why =
+                "Payload Too Large: the message has too many items outside of payloads; send fewer at once";
+            return refusal(StatusCode::PAYLOAD_TOO_LARGE, why);
+        }
         let response = self.service.handle(Request::from_parts(parts, Full::new(body))).await;
         match session {
             Some(id) if ends && response.status().is_success() => {
@@ -200,10 +205,9 @@ fn is_stream<B>(response: &Response<B>) -> bool {
     response.headers().get(CONTENT_TYPE).is_some_and(|kind| kind.as_bytes().starts_with(b"text/event-stream"))
 }
 
-fn no_session() -> Answer {
-    let body = Full::new(Bytes::from_static(b"Not Found: no such session; open one with initialize"));
-    let mut response = Response::new(body.boxed());
-    *response.status_mut() = StatusCode::NOT_FOUND;
+fn refusal(status: StatusCode, text: &'static str) -> Answer {
+    let mut response = Response::new(Full::from(text).boxed());
+    *response.status_mut() = status;
     response
 }
 

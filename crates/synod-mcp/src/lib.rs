@@ -33,3 +33,8 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 fn locked<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
+
+tokio::task_local! {
+    /// The trace in the `_meta` of the current tool call.
+    static TRACE: synod_client::Trace;
+}

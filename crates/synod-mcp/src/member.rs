@@ -147,7 +147,7 @@ struct State {
     /// Tasks that the member holds, by number.
     tasks: BTreeMap<u64, Handle>,
     /// The traces that these tasks were pushed in, by number.
-    traces: BTreeMap<u64, String>,
+    traces: BTreeMap<u64, synod_client::Trace>,
     locks: BTreeMap<u64, (Handle, Vec<String>, bool)>,
     /// Mail that was delivered to the model and not yet acknowledged.
     unread: Vec<Handle>,
@@ -380,7 +380,8 @@ impl Member {
         let send = move |agent: Agent| {
             let (body, trace) = (body.clone(), trace.clone());
             async move {
-                let call = agent.request(machine, verb).body(body).key(key).trace(trace.as_deref());
+                let space = agent.traced(trace.unwrap_or_default());
+                let call = space.request(machine, verb).body(body).key(key);
                 let guarded = guards.iter().fold(call, |call, guard| match guard {
                     Guard::Lock(name, fence) => call.if_lock(name, *fence),
                     Guard::Term(name, term) => call.if_term(name, *term),
@@ -388,7 +389,7 @@ impl Member {
                 guarded.send().await
             }
         };
-        Box::pin(async move { Ok(json::read(&self.session(client, send).await?).unwrap_or_default()) })
+        Box::pin(async move { Ok(json::outline(&self.session(client, send).await?).unwrap_or_default()) })
     }
 
     /// Sends several waiting commands; returns the first results and withdraws the others.

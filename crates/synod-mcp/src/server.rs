@@ -124,7 +124,8 @@ impl ServerHandler for Server {
         let answer = match self.cx(&context, &mut args) {
             Ok(cx) => {
                 let member = cx.member.clone();
-                let answer = tool.call(cx, args).await;
+                let trace = synod_client::Trace::read(|name| context.meta.get(name)?.as_str());
+                let answer = crate::TRACE.scope(trace, tool.call(cx, args)).await;
                 if answer.is_ok() {
                     self.0.called(&context, &member);
                 }

@@ -2,6 +2,7 @@
 //!
 //! It uses no other crate of Synod, so that a comparison treats all servers alike.
 
+pub mod fuzz;
 pub mod http;
 mod process;
 pub mod servers;

@@ -2,8 +2,10 @@
 
 mod object;
 mod paired;
+mod shape;
 mod value;
 
 pub use object::{Object, Text};
 pub use paired::paired;
-pub use value::{exact, exact_text, is_payload, portable, read, text_of, typed, write};
+pub use shape::{Allowance, Shape, items};
+pub use value::{exact, exact_text, is_payload, outline, portable, read, text_of, typed, verbatim, write};

@@ -27,6 +27,7 @@ pub mod question;
 pub mod record;
 pub mod refusal;
 pub mod rules;
+pub mod share;
 pub mod span;
 pub mod steps;
 pub mod text;

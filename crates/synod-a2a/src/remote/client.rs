@@ -3,23 +3,22 @@
 //! The agent's credentials go only to the origin that was configured, whatever its card says. Redirects are not followed.
 //! This module does not know the token of Synod.
 
+use super::http::{self, RESPONSE_MAX};
 use crate::card;
 use crate::version::{Method, Version};
-use bytes::Bytes;
-use http_body_util::{BodyExt, Full, Limited};
-use hyper::header::{CONTENT_TYPE, HeaderMap, HeaderName, HeaderValue, LOCATION};
+use crate::wire::{self, Json, Params};
+use http_body_util::{Full, LengthLimitError};
+use hyper::header::{
+    CONTENT_LENGTH, CONTENT_TYPE, HeaderMap, HeaderName, HeaderValue, LOCATION, TRANSFER_ENCODING,
+};
 use hyper::{Request, Uri};
-use hyper_rustls::{HttpsConnector, HttpsConnectorBuilder};
-use hyper_util::client::legacy::{self, connect::HttpConnector};
-use hyper_util::rt::TokioExecutor;
-use serde_json::{Value, json};
-use std::sync::Arc;
+use serde::Deserialize;
+use serde_json::Value;
 use std::time::Duration;
-use synod_client::Failure;
+use synod_client::{Failure, Trace};
 use tokio::sync::OnceCell;
+use tokio_rustls::TlsConnector;
 
-/// The longest response, in bytes.
-const RESPONSE_MAX: usize = 16 << 20;
 /// How long one exchange may take. An agent may ignore `returnImmediately`.
 const TIMEOUT: Duration = Duration::from_secs(300);
 
@@ -48,6 +47,24 @@ impl From<Trouble> for Failure {
     }
 }
 
+#[derive(Default, Deserialize)]
+struct Response {
+    result: Option<Json>,
+    error: Option<Refusal>,
+}
+
+#[derive(Deserialize)]
+struct Refusal {
+    code: i64,
+    message: Option<String>,
+}
+
+impl Response {
+    fn read(json: &Json) -> Response {
+        serde_json::from_str(json.get()).unwrap_or_default()
+    }
+}
+
 /// Where requests go, and in which form.
 struct Interface {
     url: Uri,
@@ -58,7 +75,7 @@ struct Interface {
 pub(super) struct Client {
     card: Uri,
     headers: HeaderMap,
-    http: legacy::Client<HttpsConnector<HttpConnector>, Full<Bytes>>,
+    tls: TlsConnector,
     interface: OnceCell<Interface>,
 }
 
@@ -92,39 +109,40 @@ impl Client {
                 || Failure::fatal(format!("the header `{name}` or its value is invalid; use ASCII text"));
             headers.extend([header.ok_or_else(invalid)?]);
         }
-        let mut roots = rustls::RootCertStore::empty();
-        roots.add_parsable_certificates(rustls_native_certs::load_native_certs().certs);
-        let tls =
-            rustls::ClientConfig::builder_with_provider(Arc::new(rustls::crypto::ring::default_provider()));
-        let tls =
-            tls.with_safe_default_protocol_versions()?.with_root_certificates(roots).with_no_client_auth();
-        let connector =
-            HttpsConnectorBuilder::new().with_tls_config(tls).https_or_http().enable_http1().build();
-        let http = legacy::Client::builder(TokioExecutor::new()).build(connector);
-        Ok(Client { card, headers, http, interface: OnceCell::new() })
+        Ok(Client { card, headers, tls: http::tls()?, interface: OnceCell::new() })
     }
 
-    async fn exchange(&self, url: &Uri, version: Version, body: Option<Value>) -> Result<Value, Trouble> {
-        let mut request = Request::new(Full::from(body.as_ref().map(Value::to_string).unwrap_or_default()));
+    async fn exchange(
+        &self,
+        url: &Uri,
+        version: Version,
+        call: Option<(String, &Trace)>,
+    ) -> Result<Json, Trouble> {
+        let mut request = Request::new(Full::default());
         *request.uri_mut() = url.clone();
         let is_configured = origin(url) == origin(&self.card);
         if is_configured {
             *request.headers_mut() = self.headers.clone();
         }
         request.headers_mut().insert("a2a-version", HeaderValue::from_static(version.name()));
-        if body.is_some() {
+        if let Some((body, trace)) = call {
+            for (name, value) in
+                trace.headers().iter().filter_map(|(name, it)| Some((*name, it.try_into().ok()?)))
+            {
+                request.headers_mut().entry(name).or_insert(value);
+            }
+            *request.body_mut() = body.into();
             *request.method_mut() = hyper::Method::POST;
             request.headers_mut().insert(CONTENT_TYPE, HeaderValue::from_static("application/json"));
         }
-        let whole = async {
-            let (head, body) = self.http.request(request).await?.into_parts();
-            Ok::<_, Box<dyn std::error::Error + Send + Sync>>((
-                head,
-                Limited::new(body, RESPONSE_MAX).collect().await?,
-            ))
-        };
-        let (head, body) = match tokio::time::timeout(TIMEOUT, whole).await {
-            Ok(Ok(response)) => response,
+        let (head, body) = match tokio::time::timeout(TIMEOUT, http::exchange(request, &self.tls)).await {
+            Ok(Ok(response)) => response.into_parts(),
+            Ok(Err(error)) if error.is::<LengthLimitError>() => {
+                let most = RESPONSE_MAX >> 20;
+                return Err(Trouble::Broken(format!(
+                    "the response of {url} is larger than {most} MiB; ask for large content as a URL"
+                )));
+            }
             Ok(Err(error)) => {
                 let cause =
                     std::iter::successors(Some(&*error as &dyn std::error::Error), |it| it.source()).last();
@@ -137,10 +155,13 @@ impl Client {
                 return Err(Trouble::Away(format!("{url} has not answered in {} s", TIMEOUT.as_secs())));
             }
         };
-        let (said, json) = (
+        let (said, body) = (
             format!("{url} has answered {}", head.status),
-            serde_json::from_slice::<Value>(&body.to_bytes()),
+            body.strip_prefix("\u{feff}".as_bytes()).unwrap_or(&body),
         );
+        let json = serde_json::from_slice::<Json>(body);
+        let is_framed =
+            head.headers.contains_key(CONTENT_LENGTH) || head.headers.contains_key(TRANSFER_ENCODING);
         match (head.status.as_u16(), json) {
             (300..=399, _) => {
                 let to = head.headers.get(LOCATION).and_then(|to| to.to_str().ok()).unwrap_or_default();
@@ -155,7 +176,13 @@ impl Client {
                 "{said}, and its origin gets no credentials; call it at that origin"
             ))),
             (408 | 429 | 502..=504, _) => Err(Trouble::Away(said)),
-            (_, Ok(json)) if head.status.is_success() || json["error"]["code"].is_i64() => Ok(json),
+            (_, Ok(json)) if head.status.is_success() || Response::read(&json).error.is_some() => Ok(json),
+            (200..300, Err(error)) if error.is_eof() && !is_framed => {
+                Err(Trouble::Away(format!("{said}, but its response was cut off")))
+            }
+            (200..300, Err(error)) if body.trim_ascii().starts_with(b"{") => Err(Trouble::Broken(format!(
+                "{said} with invalid JSON: {error}; ask its operator to correct it"
+            ))),
             (200..300, _) => Err(Trouble::Broken(format!("{said} without JSON; check the address"))),
             _ => Err(Trouble::Broken(format!("{said}; check the address"))),
         }
@@ -165,6 +192,7 @@ impl Client {
     async fn interface(&self) -> Result<&Interface, Trouble> {
         let read = || async {
             let card = self.exchange(&self.card, Version::One, None).await?;
+            let card: Value = serde_json::from_str(card.get()).unwrap_or_default();
             let listed = ["supportedInterfaces", "additionalInterfaces"].map(|name| card[name].as_array());
             let offers = listed.into_iter().flatten().flatten().chain([&card]).filter_map(|offer| {
                 let binding = ["protocolBinding", "transport", "preferredTransport"]
@@ -189,16 +217,16 @@ impl Client {
         Ok(self.interface().await?.version)
     }
 
-    pub async fn call(&self, method: Method, mut params: Value) -> Result<Value, Trouble> {
+    pub async fn call(&self, method: Method, params: Params, trace: &Trace) -> Result<Json, Trouble> {
         let Interface { url, version, tenant } = self.interface().await?;
-        if let Some(tenant) = tenant {
-            params["tenant"] = tenant.as_str().into();
-        }
-        let request = json!({"jsonrpc": "2.0", "id": 1, "method": version.name_of(method), "params": params});
-        let mut response = self.exchange(url, *version, Some(request)).await?;
-        match (response["error"]["code"].as_i64(), response["error"]["message"].as_str()) {
-            (Some(code), why) => Err(Trouble::Rpc(code, why.unwrap_or_default().to_owned())),
-            _ => Ok(response.get_mut("result").map(Value::take).unwrap_or_default()),
+        let (name, params) =
+            (version.name_of(method), wire::json(&Params { tenant: tenant.clone(), ..params }));
+        let request = format!(r#"{{"jsonrpc":"2.0","id":1,"method":"{name}","params":{params}}}"#);
+        match Response::read(&self.exchange(url, *version, Some((request, trace))).await?) {
+            Response { error: Some(Refusal { code, message }), .. } => {
+                Err(Trouble::Rpc(code, message.unwrap_or_default()))
+            }
+            Response { result, .. } => Ok(result.unwrap_or_default()),
         }
     }
 }

@@ -1,13 +1,20 @@
 //! What a step records about a remote task, in either version.
 
 use super::client::Trouble;
-use crate::{message, version};
+use crate::fields::Fields;
+use crate::wire::{Json, Part};
+use crate::{part, version};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
+use serde_json::value::RawValue;
 use synod_client::Failure;
+use synod_values::json;
+
+/// The most options that a question of ours can have.
+const OPTIONS_MAX: usize = 32;
 
 /// The state of a remote task.
-#[derive(Clone, Debug, Default, PartialEq, Deserialize, Serialize)]
+#[derive(Clone, Debug, Default, Deserialize, Serialize)]
 #[serde(default)]
 pub(super) struct Outcome {
     /// In the words of 0.3, or `gone`.
@@ -17,16 +24,23 @@ pub(super) struct Outcome {
     /// The text of its status: a question or a reason.
     pub text: String,
     /// Only of a completed task.
-    pub result: Value,
+    #[serde(skip_serializing)]
+    pub result: Json,
     /// The run that saw it.
     pub fence: u64,
     /// The id of its question, if the agent is a queue of Synod.
     pub question: Option<u64>,
+    /// The answers that its question suggests.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub options: Vec<String>,
 }
 
-fn parts(holder: &Value) -> Vec<Value> {
-    let all = holder["parts"].as_array().into_iter().flatten();
-    all.map(message::part_or_itself).collect()
+/// The parts of a message or an artifact. One that is invalid is kept as data.
+fn parts(holder: &Fields<'_>) -> Vec<Part> {
+    let all = holder
+        .items("parts")
+        .map(|sent| Part::read_any(sent).unwrap_or_else(|_| Part::data(sent.to_owned())));
+    all.filter(|part| !part.is_copy()).collect()
 }
 
 impl Outcome {
@@ -35,32 +49,41 @@ impl Outcome {
     }
 
     /// Reads a task, or a message in its place.
-    pub fn of(result: &Value) -> Result<Outcome, Trouble> {
-        let inner = result.get("task").or(result.get("message")).unwrap_or(result);
-        if inner["parts"].is_array() {
-            let result = message::value_of(&parts(inner), "");
+    pub fn of(result: &RawValue) -> Result<Outcome, Trouble> {
+        let outer = Fields::of(result).unwrap_or_default();
+        let task = outer.raw("task").or(outer.raw("message")).and_then(Fields::of).unwrap_or(outer);
+        if task.raw("parts").is_some() {
+            let result = part::value_of(&parts(&task), "");
             return Ok(Outcome { state: "completed".into(), result, ..Outcome::default() });
         }
-        let (state, word) =
-            (version::state(&inner["status"]["state"]), |name: &str| inner[name].as_str().map(str::to_owned));
-        if state.is_empty() || word("id").is_none() {
+        let status = task.object("status").unwrap_or_default();
+        let (Ok(Some(state)), Ok(Some(id))) = (status.text("state"), task.text("id")) else {
             return Err(Trouble::Broken("its response is neither a task nor a message".into()));
-        }
-        let said = &inner["status"]["message"];
-        let result = if state == "completed" { result_of(&inner["artifacts"], said) } else { Value::Null };
+        };
+        let (state, said) = (version::state(&state), status.object("message").unwrap_or_default());
+        let metadata = said.object("metadata").unwrap_or_default();
+        let options = metadata.texts("options").ok().filter(|all| all.len() <= OPTIONS_MAX);
         Ok(Outcome {
+            result: if state == "completed" { result_of(&task, &said) } else { Json::default() },
             state,
-            task: word("id"),
-            context: word("contextId"),
-            text: message::text_of(said),
-            result,
+            task: Some(id),
+            context: task.text("contextId").unwrap_or_default(),
+            text: parts(&said).into_iter().filter_map(|part| part.text).collect::<Vec<_>>().join("\n"),
             fence: 0,
-            question: said["metadata"]["questionId"].as_u64(),
+            question: metadata.number("questionId").unwrap_or_default(),
+            options: options.unwrap_or_default(),
         })
     }
 
+    /// The result of its step.
+    pub fn record(&self) -> Value {
+        let mut record = serde_json::json!(self);
+        record["result"] = json::exact(self.result.get());
+        record
+    }
+
     pub fn recorded(step: Value) -> Result<Outcome, Failure> {
-        serde_json::from_value(step)
+        serde_json::from_str(&json::write(&step))
             .map_err(|_| Failure::fatal("another step has the name of a step of A2A; rename it"))
     }
 
@@ -80,14 +103,15 @@ impl Outcome {
 }
 
 /// The content of the artifacts, or else of the last message. The texts of one artifact are its chunks.
-fn result_of(artifacts: &Value, said: &Value) -> Value {
-    let mut all: Vec<Vec<Value>> = artifacts.as_array().into_iter().flatten().map(parts).collect();
+fn result_of(task: &Fields<'_>, said: &Fields<'_>) -> Json {
+    let mut all: Vec<Vec<Part>> =
+        task.items("artifacts").filter_map(Fields::of).map(|it| parts(&it)).collect();
     if all.is_empty() {
         all.push(parts(said));
     }
-    let joined = |parts: Vec<Value>| match message::value_of(&parts, "") {
-        text @ Value::String(_) => message::parts_of(&text),
-        _ => parts,
+    let joined = |parts: Vec<Part>| match parts.iter().all(|part| part.text.is_some()) {
+        true => part::of(&part::value_of(&parts, "")),
+        false => parts,
     };
-    message::value_of(&all.into_iter().flat_map(joined).collect::<Vec<_>>(), "\n")
+    part::value_of(&all.into_iter().flat_map(joined).collect::<Vec<_>>(), "\n")
 }

@@ -1,19 +1,15 @@
-//! Follows a task: for a snapshot, a blocking send and a stream.
-//!
-//! ```text
-//!   read the call ─▶ read its output to the end ─▶ events ─┬─▶ it has ended, or asks: close
-//!        ▲                                                 └─▶ wait for output ─┐
-//!        └──────────────── its state has changed, or nothing came ──────────────┘
-//! ```
+//! Reads the output of a task, and waits for its changes.
 //!
 //! Output is read after the call, so a status never comes before the output that precedes it.
-//! One cursor serves the snapshot and the updates, so nothing is lost or repeated between them.
+//! While a request waits, it holds no payloads.
 
+use super::view::View;
 use super::{Exchange, Reply};
 use crate::error::RpcError;
-use crate::task::{self, Task};
+use crate::task::{self, Id, Task};
+use crate::wire::{self, Event, Json, Part};
 use bytes::Bytes;
-use serde_json::{Value, json};
+use serde::Deserialize;
 use std::time::Duration;
 use synod_client::verbs::queue;
 use tokio::sync::mpsc;
@@ -25,187 +21,156 @@ const SILENCE: Duration = Duration::from_secs(2);
 const WAIT_MS: u64 = 5_000;
 /// Pieces of a response that wait for a slow reader.
 const PIECES: usize = 4;
+/// Of a task that is not completed, a response has about so many bytes of output.
+pub(super) const OUTPUT_MAX: usize = 1 << 20;
 
-/// A reader of a task's output.
-struct Follower<'e> {
-    exchange: &'e Exchange,
-    task: Task,
-    cursor: Option<String>,
-    /// The output that was read and not yet taken.
-    parts: Vec<Value>,
-    /// Whether the output before these parts was withdrawn.
-    is_reset: bool,
-    /// Whether the call may have changed since it was read.
-    is_stale: bool,
+#[derive(Default, Deserialize)]
+#[serde(default)]
+struct Page {
+    records: Vec<Record>,
+    next: String,
+    waiting: bool,
+    ended: bool,
 }
 
-impl<'e> Follower<'e> {
-    /// Reads the output so far.
-    async fn open(exchange: &'e Exchange, task: Task) -> Result<Follower<'e>, RpcError> {
-        let mut own =
-            Follower { exchange, task, cursor: None, parts: Vec::new(), is_reset: false, is_stale: false };
-        if own.task.result().is_empty() {
-            own.drain().await?;
-        }
-        Ok(own)
-    }
+#[derive(Deserialize)]
+struct Record {
+    kind: String,
+    data: Option<Json>,
+    data_base64: Option<String>,
+}
 
-    /// Reads a page, and returns whether more may follow at once.
-    async fn read(&mut self, wait_ms: Option<u64>) -> Result<bool, RpcError> {
-        let read = queue::Output {
-            task: self.task.call.task,
-            from: self.cursor.take(),
-            limit: Some(1_000),
-            wait_ms,
-        };
-        let page = self.exchange.space.send(&read).await?;
-        self.is_stale |= page.waiting && wait_ms.is_some();
+/// A reader of a task's output.
+#[derive(Default)]
+pub(super) struct Output {
+    pub cursor: Option<String>,
+    /// What was read and not yet taken.
+    pub parts: Vec<Part>,
+    /// How much the task has emitted up to the cursor.
+    pub bytes: usize,
+    /// Whether the output before these parts was withdrawn.
+    pub is_reset: bool,
+    /// Whether more may follow at once.
+    pub has_more: bool,
+    /// Whether the call may have changed since it was read.
+    pub is_stale: bool,
+}
+
+impl Output {
+    /// Reads a page.
+    pub async fn read(&mut self, exchange: &Exchange, id: Id, waits: bool) -> Result<(), RpcError> {
+        let (from, wait_ms) = (self.cursor.clone(), waits.then_some(WAIT_MS));
+        let page: Page =
+            exchange.ask(&queue::Output { task: id.task, from, limit: Some(1_000), wait_ms }).await?;
+        self.is_stale |= page.waiting && waits || page.ended;
+        self.has_more =
+            !page.waiting && !page.ended && page.records.last().is_some_and(|it| it.kind == "chunk");
         self.cursor = Some(page.next);
-        for record in &page.records {
-            match &*record.kind {
-                "chunk" => task::parts_of(&record.data).into_iter().for_each(|part| self.append(part)),
-                "reset" => (self.parts, self.is_reset) = (Vec::new(), true),
+        for Record { kind, data, data_base64 } in page.records {
+            self.bytes +=
+                data.as_ref().map_or(0, |it| it.get().len()) + data_base64.as_ref().map_or(0, String::len);
+            match &*kind {
+                "chunk" => task::parts_of(&data, &data_base64).into_iter().for_each(|part| self.append(part)),
+                "reset" => (self.parts, self.bytes, self.is_reset) = (Vec::new(), 0, true),
                 "state" => self.is_stale = true,
                 _ => {}
             }
         }
-        Ok(!page.waiting && !page.ended && page.records.last().is_some_and(|last| last.kind == "chunk"))
+        Ok(())
     }
 
     /// Joins adjacent texts.
-    fn append(&mut self, part: Value) {
-        let is_plain = |part: &Value| part.as_object().is_some_and(|members| members.len() == 1);
-        let last = self.parts.last_mut().filter(|last| is_plain(last) && is_plain(&part));
-        match (last.and_then(|last| last.get_mut("text")), part["text"].as_str()) {
-            (Some(Value::String(text)), Some(more)) => text.push_str(more),
+    fn append(&mut self, mut part: Part) {
+        match (self.parts.last_mut().and_then(Part::plain), part.plain()) {
+            (Some(text), Some(more)) => text.push_str(more),
             _ => self.parts.push(part),
         }
     }
 
-    async fn drain(&mut self) -> Result<(), RpcError> {
-        while !self.task.is_past && self.read(None).await? {}
-        Ok(())
-    }
-
-    /// Waits for new output or a change of the call, at most for `WAIT_MS`.
-    async fn advance(&mut self) -> Result<(), RpcError> {
-        if !self.is_stale {
-            self.read(Some(WAIT_MS)).await?;
+    /// What the artifact of a task has now: its result, or else its output. Half an answer of a task that has failed is left out.
+    pub async fn of(exchange: &Exchange, task: &Task) -> Result<Output, RpcError> {
+        let mut output = Output { parts: task.result(), ..Output::default() };
+        output.has_more = output.parts.is_empty() && !task.is_past && !task.has_come_to_nothing();
+        while output.has_more && (task.is_completed() || output.bytes < OUTPUT_MAX) {
+            output.read(exchange, task.id(), false).await?;
         }
-        if std::mem::take(&mut self.is_stale) {
-            self.task = self.exchange.task(self.task.id()).await?;
-            self.drain().await?;
-        }
-        Ok(())
-    }
-
-    /// The task with its result, or else with the output that is not yet taken.
-    fn take_task(&mut self, has_history: bool) -> Value {
-        let (result, output) = (self.task.result(), std::mem::take(&mut self.parts));
-        self.is_reset = false;
-        self.task.shown(if result.is_empty() { output } else { result }, has_history)
-    }
-
-    /// An update of the artifact, if it has changed. `has_artifact`: whether the reader has one.
-    fn take_update(&mut self, has_artifact: bool) -> Option<Value> {
-        let (result, is_last) = (self.task.result(), self.task.has_ended());
-        let (output, is_reset) = (std::mem::take(&mut self.parts), std::mem::take(&mut self.is_reset));
-        let (parts, append) = match (result.is_empty(), output.is_empty()) {
-            (false, _) => (result, false),
-            (true, false) => (output, has_artifact && !is_reset),
-            // An artifact cannot be deleted, and needs a part.
-            (true, true) if is_reset && has_artifact => (vec![json!({"text": ""})], false),
-            (true, true) => return None,
-        };
-        Some(self.task.artifact_update(parts, append, is_last))
+        Ok(output)
     }
 }
 
 impl Exchange {
     /// A task as it is now.
-    pub(super) async fn snapshot(&self, task: Task, has_history: bool) -> Result<Value, RpcError> {
-        Ok(Follower::open(self, task).await?.take_task(has_history))
+    pub(super) async fn snapshot(&self, id: Id, view: &View) -> Result<wire::Task, RpcError> {
+        self.shown(&self.task(id).await?, view).await
+    }
+
+    async fn shown(&self, task: &Task, view: &View) -> Result<wire::Task, RpcError> {
+        let Output { parts, has_more, .. } = Output::of(self, task).await?;
+        let mut shown = view.task(task, parts);
+        for artifact in shown.artifacts.iter_mut().filter(|_| has_more) {
+            artifact.metadata = Some(wire::member("synod/truncated", true));
+        }
+        Ok(shown)
+    }
+
+    async fn settled(&self, id: Id, view: &View) -> Result<wire::Task, RpcError> {
+        let mut output = Output { is_stale: true, ..Output::default() };
+        loop {
+            if std::mem::take(&mut output.is_stale) && self.brief(id).await?.is_settled() {
+                // Another request may have answered its question by now.
+                if let Some(task) = Some(self.task(id).await?).filter(Task::is_settled) {
+                    return self.shown(&task, view).await;
+                }
+            }
+            output.read(self, id, true).await?;
+            output.parts.clear();
+            self.release();
+        }
     }
 
     /// Responds when the task has ended or asks. White space before the JSON keeps the client waiting.
-    pub(super) fn block(self, task: Task, has_history: bool) -> Reply {
+    pub(super) fn block(self, id: Id, view: View) -> Reply {
         later(false, move |to| async move {
-            let settled = async {
-                let mut follower = Follower::open(&self, task).await?;
-                while !follower.task.is_settled() {
-                    follower.advance().await?;
-                }
-                Ok(self.response(self.version.event("task", follower.take_task(has_history))))
+            let response = match self.unless_stopped(self.settled(id, &view)).await {
+                Ok(task) => self.response(self.version.event(Event::Task(task))),
+                Err(error) => error.response(&self.id),
             };
-            let response = settled.await.unwrap_or_else(|error: RpcError| error.response(&self.id));
-            let _ = to.send(response.into()).await;
+            let _ = to.send(self.piece(response)).await;
         })
     }
 
-    /// Sends the task, and then its updates until it has ended or asks.
-    pub(super) fn stream(self, task: Task, has_history: bool) -> Reply {
-        later(true, move |to| async move {
-            if let Err(error) = self.send_events(task, has_history, &to).await {
-                let _ = to.send(format!("data: {}\n\n", error.response(&self.id)).into()).await;
-            }
-        })
-    }
-
-    async fn send_events(
+    pub(super) async fn unless_stopped<T>(
         &self,
-        task: Task,
-        has_history: bool,
-        to: &mpsc::Sender<Bytes>,
-    ) -> Result<(), RpcError> {
-        let send = |kind: &'static str, event: Value, cursor: Option<String>| async move {
-            let data = self.response(self.version.event(kind, event));
-            let id = cursor.map(|cursor| format!("id: {cursor}\n")).unwrap_or_default();
-            // If the reader has gone, this future is dropped.
-            let _ = to.send(format!("{id}data: {data}\n\n").into()).await;
-        };
-        let mut follower = Follower::open(self, task).await?;
-        let first = follower.take_task(has_history);
-        let (mut has_artifact, mut status) = (first.get("artifacts").is_some(), first["status"].clone());
-        send("task", first, follower.cursor.clone()).await;
-        while !follower.task.is_settled() {
-            follower.advance().await?;
-            if let Some(update) = follower.take_update(has_artifact) {
-                has_artifact = true;
-                send("artifactUpdate", update, follower.cursor.clone()).await;
-            }
-            if !follower.task.is_settled() && std::mem::replace(&mut status, follower.task.status()) != status
-            {
-                send("statusUpdate", follower.task.status_update(), follower.cursor.clone()).await;
-            }
+        work: impl Future<Output = Result<T, RpcError>>,
+    ) -> Result<T, RpcError> {
+        tokio::select! {
+            outcome = work => outcome,
+            () = self.host.stopped() => Err(RpcError::unavailable(
+                "the agent is unavailable, and this response is incomplete; send the same request again later",
+            )),
         }
-        // Also if the task was settled from the start: a client of 0.3 reads until an update is final.
-        send("statusUpdate", follower.task.status_update(), follower.cursor.clone()).await;
-        Ok(())
     }
 }
 
 /// A response that `write` makes, with signs of life between its pieces.
-fn later<F>(is_events: bool, write: impl FnOnce(mpsc::Sender<Bytes>) -> F) -> Reply
+pub(super) fn later<F>(is_events: bool, write: impl FnOnce(mpsc::Sender<Bytes>) -> F) -> Reply
 where
     F: Future<Output = ()> + Send + 'static,
 {
     let (to, pieces) = mpsc::channel(PIECES);
-    let written = write(to.clone());
-    let alive = async move {
+    let mut written = Box::pin(write(to.clone()));
+    // After a blank line, the official client of 0.3 would read an empty event.
+    let alive: &[u8] = if is_events { b": alive\n" } else { b"\n" };
+    let work = Box::pin(async move {
         let mut ticks = interval(SILENCE);
         ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
-        ticks.tick().await;
+        ticks.reset();
         loop {
             tokio::select! {
+                () = &mut written => return drop(to.send(Bytes::new()).await),
                 () = to.closed() => return,
-                _ = ticks.tick() => drop(to.try_send(Bytes::from_static(if is_events { b": alive\n\n" } else { b"\n" }))),
+                _ = ticks.tick() => drop(to.try_send(Bytes::from_static(alive))),
             }
-        }
-    };
-    let work = Box::pin(async move {
-        tokio::select! {
-            () = written => {}
-            () = alive => {}
         }
     });
     Reply::Later { is_events, pieces, work }

@@ -2,21 +2,19 @@
 
 use super::Exchange;
 use crate::error::RpcError;
-use crate::message::{self, required};
+use crate::fields::{Fields, required};
 use crate::notification::Secret;
-use crate::task::{Id, Task};
+use crate::task::{self, Id, Task};
 use crate::version::Version;
 use serde_json::{Value, json};
-use synod_client::verbs::queue::{self, NotifyHook};
+use synod_client::verbs::queue;
 
 /// The longest token, and the longest credentials, in bytes.
 const CREDENTIALS_MAX: usize = 2_000;
-/// The id of a configuration that names none.
-const DEFAULT: &str = "default";
 
 /// A push configuration.
 pub(super) struct Hook {
-    id: String,
+    id: Option<String>,
     url: String,
     secret: Secret,
 }
@@ -33,39 +31,34 @@ fn header(text: Option<&str>) -> Result<Option<String>, RpcError> {
 }
 
 impl Hook {
-    pub(super) fn read(config: &Value, version: Version) -> Result<Hook, RpcError> {
-        let given = &config["authentication"];
-        let scheme = message::text(given, "scheme")?.or(given["schemes"][0].as_str());
-        let authorization = match message::text(given, "credentials")? {
+    pub(super) fn read(config: &Fields<'_>, version: Version) -> Result<Hook, RpcError> {
+        let given = config.object("authentication")?;
+        let scheme = given.text("scheme")?.or(given.texts("schemes")?.into_iter().next());
+        let authorization = match given.text("credentials")? {
             Some(credentials) => Some(format!("{} {credentials}", required(scheme, "scheme")?)),
             None => None,
         };
         let secret = Secret {
-            token: header(message::text(config, "token")?)?,
+            token: header(config.text("token")?.as_deref())?,
             authorization: header(authorization.as_deref())?,
             version: Some(version.name().into()),
         };
-        let (id, url) =
-            (message::id(config, "id")?.unwrap_or(DEFAULT), required(message::text(config, "url")?, "url")?);
-        Ok(Hook { id: id.into(), url: url.into(), secret })
+        Ok(Hook { id: config.id("id")?, url: required(config.text("url")?, "url")?, secret })
     }
 }
 
 impl Exchange {
-    /// Sets a webhook; without a task, only checks it.
-    pub(super) async fn notify(&self, hook: &Hook, task: Option<u64>) -> Result<(), RpcError> {
+    /// Sets a webhook, and returns its id; without a task, only checks it.
+    pub(super) async fn notify(&self, hook: &Hook, task: Option<u64>) -> Result<String, RpcError> {
         let secret = task.and_then(|_| serde_json::to_string(&hook.secret).ok());
-        match self
-            .space
-            .send(&queue::Notify { endpoint: hook.url.clone(), task, id: Some(hook.id.clone()), secret })
-            .await
-        {
+        let (endpoint, id) = (hook.url.clone(), hook.id.clone());
+        match self.space.send(&queue::full::Notify { endpoint, task, add: id.is_none(), id, secret }).await {
             Err(error) if error.is("unsupported") => Err(RpcError::no_push()),
-            outcome => outcome.map(drop).map_err(Into::into),
+            outcome => Ok(outcome?.hooks.pop().unwrap_or_default().id),
         }
     }
 
-    fn hook_shown(&self, task: &Task, NotifyHook { id, endpoint }: &NotifyHook) -> Value {
+    fn hook_shown(&self, task: &Task, task::Hook { id, endpoint }: &task::Hook) -> Value {
         let task = task.id().to_string();
         self.version.pick(
             json!({"taskId": task, "id": id, "url": endpoint}),
@@ -74,41 +67,43 @@ impl Exchange {
     }
 
     /// The task and the id of the configuration that a request names.
-    async fn hook_named<'p>(&self, params: &'p Value) -> Result<(Task, Option<&'p str>), RpcError> {
+    async fn hook_named(&self, params: &Fields<'_>) -> Result<(Task, Option<String>), RpcError> {
         let (task, id) = self.version.pick(("taskId", "id"), ("id", "pushNotificationConfigId"));
-        Ok((self.task(Id::read(params, task)?).await?, message::id(params, id)?))
+        Ok((self.brief(Id::read(params, task)?).await?, params.id(id)?))
     }
 
-    pub(super) async fn set_hook(&self, params: &Value) -> Result<Value, RpcError> {
-        let config = self.version.pick(params, message::member(params, "pushNotificationConfig"));
-        let (hook, task) = (Hook::read(config, self.version)?, self.task(Id::read(params, "taskId")?).await?);
+    pub(super) async fn set_hook(&self, params: &Fields<'_>) -> Result<Value, RpcError> {
+        let inner = params.object("pushNotificationConfig")?;
+        let config = self.version.pick(params, &inner);
+        let (hook, task) =
+            (Hook::read(config, self.version)?, self.brief(Id::read(params, "taskId")?).await?);
         if task.is_past {
             return Err(RpcError::unsupported("the task has ended; get it instead"));
         }
-        self.notify(&hook, Some(task.call.task)).await?;
-        Ok(self.hook_shown(&task, &NotifyHook { id: hook.id, endpoint: hook.url }))
+        let id = self.notify(&hook, Some(task.id().task)).await?;
+        Ok(self.hook_shown(&task, &task::Hook { id, endpoint: hook.url }))
     }
 
-    pub(super) async fn get_hook(&self, params: &Value) -> Result<Value, RpcError> {
+    pub(super) async fn get_hook(&self, params: &Fields<'_>) -> Result<Value, RpcError> {
         let (task, id) = self.hook_named(params).await?;
-        let hook = task.call.hooks.iter().find(|hook| id.is_none_or(|id| hook.id == id));
+        let hook = task.hooks.iter().find(|hook| id.as_ref().is_none_or(|id| hook.id == *id));
         Ok(self.hook_shown(&task, hook.ok_or_else(RpcError::no_hook)?))
     }
 
-    pub(super) async fn list_hooks(&self, params: &Value) -> Result<Value, RpcError> {
+    pub(super) async fn list_hooks(&self, params: &Fields<'_>) -> Result<Value, RpcError> {
         let (task, _) = self.hook_named(params).await?;
-        let all: Vec<Value> = task.call.hooks.iter().map(|hook| self.hook_shown(&task, hook)).collect();
+        let all: Vec<Value> = task.hooks.iter().map(|hook| self.hook_shown(&task, hook)).collect();
         Ok(self.version.pick(json!({"configs": all, "nextPageToken": ""}), all.into()))
     }
 
-    pub(super) async fn delete_hook(&self, params: &Value) -> Result<Value, RpcError> {
+    pub(super) async fn delete_hook(&self, params: &Fields<'_>) -> Result<Value, RpcError> {
         let (task, id) = self.hook_named(params).await?;
-        let id = Some(required(id, "the id of the configuration")?.to_owned());
+        let id = Some(required(id, "the id of the configuration")?);
         if !task.is_past {
             self.space
                 .send(&queue::Notify {
                     endpoint: String::new(),
-                    task: Some(task.call.task),
+                    task: Some(task.id().task),
                     id,
                     secret: None,
                 })

@@ -1,78 +1,179 @@
 //! A message: it begins a task, or answers the question of one.
 //!
-//! The request key is a hash of the message, so a repeated message has no second effect.
+//! The request key is a hash of caller and message, so a repeated message has no second effect.
 
+use super::exchange::{Calls, parse};
 use super::hooks::Hook;
-use super::{Exchange, Reply, wants_history};
+use super::stream::Begin;
+use super::view::View;
+use super::{Exchange, Reply};
 use crate::error::RpcError;
-use crate::message;
-use crate::task::Id;
-use serde_json::{Value, json};
+use crate::fields::Fields;
+use crate::part;
+use crate::task::{Id, Task};
+use crate::wire::{self, Event, Json, Message};
+use serde::{Deserialize, Serialize};
 use synod_client::Error;
-use synod_client::verbs::{Verb, queue, space};
+use synod_client::verbs::{queue, space};
+
+/// How many pages of a conversation are searched for a message that was sent again.
+const SEARCHED_MAX: usize = 20;
+
+/// The caller, and the time of the space before its message.
+#[derive(Deserialize)]
+struct Me {
+    principal: String,
+    #[serde(default)]
+    answers: bool,
+    time: u64,
+}
+
+#[derive(Serialize)]
+struct Push<'m> {
+    queue: &'m str,
+    body: &'m Message,
+    context: &'m str,
+}
+
+#[derive(Deserialize)]
+struct Pushed {
+    task: u64,
+}
+
+#[derive(Serialize)]
+struct Answer<'m> {
+    task: u64,
+    answer: Json,
+    question_id: Option<u64>,
+    message_id: &'m str,
+}
+
+fn has_message(task: &Task, sent: &Message) -> bool {
+    let content = |it: &Message| Message::of_user(it.message_id.clone(), it.parts.clone()).digest("");
+    task.history().iter().any(|own| own.message_id == sent.message_id && content(own) == content(sent))
+}
 
 impl Exchange {
-    pub(super) async fn send(self, params: &Value, is_stream: bool) -> Result<Reply, RpcError> {
-        let sent = message::read(&params["message"])?;
-        let terms =
-            message::optional(params, ("configuration", "an object"), |it| it.is_object().then_some(it))?;
-        let terms = terms.unwrap_or(&Value::Null);
-        let has_history = wants_history(terms)?;
+    pub(super) async fn send(self, params: &Fields<'_>, is_stream: bool) -> Result<Reply, RpcError> {
+        let (sent, terms) = (Message::read(params.raw("message"))?, params.object("configuration")?);
+        let (mut view, request_metadata) = (View::read(&terms, self.version)?, part::metadata(params)?);
         let (flag, at_once) = self.version.pick(("returnImmediately", true), ("blocking", false));
-        let is_at_once = message::optional(terms, (flag, "true or false"), Value::as_bool)? == Some(at_once);
-        let hook =
-            message::member(terms, self.version.pick("taskPushNotificationConfig", "pushNotificationConfig"));
-        let hook = (!hook.is_null()).then(|| Hook::read(hook, self.version)).transpose()?;
+        view.is_waiting = terms.flag(flag)? != Some(at_once);
+        let name = self.version.pick("taskPushNotificationConfig", "pushNotificationConfig");
+        let hook = terms.raw(name).map(|_| Hook::read(&terms.object(name)?, self.version)).transpose()?;
         // A refused webhook must not leave a task behind.
         if let Some(hook) = &hook {
             self.notify(hook, None).await?;
         }
-        let key = blake3::hash(json!([self.queue, sent]).to_string().as_bytes()).to_hex();
-        let id = match sent.get("taskId") {
-            Some(_) => self.reply(&sent, &key).await?,
-            None => self.push(sent, &key).await?,
+        self.check_modes(&sent).await?;
+        let me: Me = self.ask(&space::Me {}).await?;
+        let key = sent.digest(&format!("{}\n{}", me.principal, self.queue));
+        let id = match &sent.task_id {
+            Some(task) => self.reply(Id::parse(task)?, sent, &key, &me).await?,
+            None => self.push(Message { request_metadata, ..sent }, &key).await?,
         };
         if let Some(hook) = &hook {
             self.notify(hook, Some(id.task)).await?;
         }
-        let task = self.task(id).await?;
+        self.release();
         if is_stream {
-            return Ok(self.stream(task, has_history));
+            let task = self.brief(id).await?;
+            let is_repeated = task.changed < me.time;
+            let begin = if is_repeated { Begin::Snapshot { is_patient: false } } else { Begin::Accepted };
+            return Ok(self.stream(task, view, begin));
         }
-        if !is_at_once && !task.is_settled() {
-            return Ok(self.block(task, has_history));
+        if view.is_waiting {
+            return Ok(self.block(id, view));
         }
-        let task = self.snapshot(task, has_history).await?;
-        Ok(Reply::Whole(self.response(self.version.event("task", task))))
+        let task = match self.snapshot(id, &view).await {
+            // The message is accepted, so the caller must learn the id.
+            Err(error) if error.status == 429 => {
+                Some(self.brief(id).await?).filter(|it| !it.is_settled()).ok_or(error)?.bare()
+            }
+            task => task?,
+        };
+        Ok(self.whole(self.version.event(Event::Task(task))))
     }
 
-    async fn once<V: Verb>(&self, command: &V, key: &str) -> Result<String, Error> {
-        let call = self.space.request(V::MACHINE, V::VERB).body(command.json().to_string());
-        call.key(Some(&format!("a2a {key}"))).trace(self.trace.as_deref()).send().await
+    /// Refuses a file of a type that the card has not declared, if it declares any.
+    async fn check_modes(&self, sent: &Message) -> Result<(), RpcError> {
+        let types: Vec<&str> =
+            sent.parts.iter().filter(|it| it.is_file()).filter_map(|it| it.media_type.as_deref()).collect();
+        if types.is_empty() {
+            return Ok(());
+        }
+        let cards = queue::full::Cards { queue: Some(self.queue.clone()), ..Default::default() };
+        let modes = self.space.send(&cards).await?.cards.pop().unwrap_or_default().input_modes;
+        match types.into_iter().find(|own| !modes.is_empty() && !part::is_among(own, &modes)) {
+            Some(own) => Err(RpcError::content_type(format!(
+                "this agent does not read {own:.100}; send {}",
+                modes.join(", ")
+            ))),
+            None => Ok(()),
+        }
     }
 
-    async fn push(&self, mut sent: Value, key: &str) -> Result<Id, RpcError> {
-        let context = sent["contextId"].as_str().unwrap_or(&key[..32]).to_owned();
-        sent["contextId"] = context.as_str().into();
-        let push = queue::Push {
+    async fn once(&self, verb: &str, fields: Json, key: &str) -> Result<String, Error> {
+        self.space
+            .request("queue", verb)
+            .body(Box::<str>::from(fields))
+            .key(Some(&format!("a2a {key}")))
+            .send()
+            .await
+    }
+
+    /// Leaves out the ids that a worker could look up, but the caller cannot.
+    async fn own_references(&self, all: Vec<String>) -> Result<Vec<String>, RpcError> {
+        let mut own = Vec::new();
+        for reference in all {
+            if let Ok(Id { task, .. }) = Id::parse(&reference) {
+                match self.space.request("queue", "show").body(wire::member("task", task).get()).send().await
+                {
+                    Err(Error::Refused(_)) => continue,
+                    shown => drop(shown?),
+                }
+            }
+            own.push(reference);
+        }
+        Ok(own)
+    }
+
+    async fn push(&self, mut sent: Message, key: &str) -> Result<Id, RpcError> {
+        let context = sent.context_id.get_or_insert_with(|| key[..32].into()).clone();
+        sent.reference_task_ids = self.own_references(sent.reference_task_ids).await?;
+        let push = wire::json(&Push { queue: &self.queue, body: &sent, context: &context });
+        match self.once("push", push, key).await {
+            Ok(pushed) => Ok(Id { task: parse::<Pushed>(&pushed)?.task, round: 0 }),
+            Err(Error::Refused(no)) if no.code == "not_found" => {
+                Err(RpcError::request(no.detail).with_status(404))
+            }
+            // The same message has come in another request: with other metadata, or its members in another order.
+            Err(error) if error.is("conflict") => self.find(&sent).await?.ok_or_else(|| error.into()),
+            Err(error) => Err(error.into()),
+        }
+    }
+
+    async fn find(&self, sent: &Message) -> Result<Option<Id>, RpcError> {
+        let mut list = queue::Calls {
             queue: self.queue.clone(),
-            body: Some(sent),
-            context: Some(context),
+            context: sent.context_id.clone(),
             ..Default::default()
         };
-        let pushed = self.once(&push, key).await.map_err(|error| match error {
-            Error::Refused(refusal) if refusal.code == "not_found" => {
-                RpcError::request(refusal.detail).with_status(404)
+        for _ in 0..SEARCHED_MAX {
+            self.release();
+            let Calls { calls, next, .. } = self.ask(&list).await?;
+            let found = calls.iter().find(|task| has_message(task, sent));
+            if found.is_some() || next.is_none() {
+                return Ok(found.map(|task| Id { round: 0, ..task.id() }));
             }
-            other => other.into(),
-        })?;
-        let task = serde_json::from_str::<Value>(&pushed).ok().and_then(|pushed| pushed["task"].as_u64());
-        Ok(Id { task: task.ok_or_else(RpcError::no_task)?, round: 0 })
+            list.after = next;
+        }
+        Ok(None)
     }
 
-    async fn reply(&self, sent: &Value, key: &str) -> Result<Id, RpcError> {
-        let task = self.task(Id::read(sent, "taskId")?).await?;
-        if sent["contextId"].as_str().is_some_and(|context| context != task.call.context) {
+    async fn reply(&self, id: Id, sent: Message, key: &str, me: &Me) -> Result<Id, RpcError> {
+        let task = self.brief(id).await?;
+        if sent.context_id.as_ref().is_some_and(|context| *context != task.context) {
             return Err(RpcError::params("the task belongs to another `contextId`; leave it out"));
         }
         let not_asking = || match task.has_ended() {
@@ -80,25 +181,21 @@ impl Exchange {
             false => RpcError::unsupported("the task does not wait for input; wait until it asks"),
         };
         // Without an open question only a repetition succeeds; but the token of a person would answer a question for people.
-        if task.is_past || !task.is_asking() && self.space.send(&space::Me {}).await?.answers {
+        if task.is_past || !task.is_asking() && me.answers {
             return Err(not_asking());
         }
-        let parts = sent["parts"].as_array().map_or(&[][..], Vec::as_slice);
-        // Clients with protocol buffers send every number as a float.
-        let question_id = sent["metadata"]["questionId"].as_f64().map(|id| id as u64);
-        let answer = queue::full::Answer {
-            task: task.call.task,
-            answer: message::value_of(parts, "\n"),
-            choice: None,
-            question_id,
-        };
-        match self.once(&answer, key).await {
-            Ok(_) => Ok(task.id()),
-            Err(error) if error.is("conflict") && task.is_asking() => Err(RpcError::params(
+        let metadata = sent.metadata.as_deref().and_then(Fields::of).unwrap_or_default();
+        let (answer, question_id) =
+            (part::value_of(&sent.parts, "\n"), metadata.number("questionId").unwrap_or_default());
+        let answer = wire::json(&Answer { task: id.task, answer, question_id, message_id: &sent.message_id });
+        let Err(error) = self.once("answer", answer, key).await else { return Ok(id) };
+        match error.code() {
+            Some("conflict") if has_message(&self.task(id).await?, &sent) => Ok(id),
+            Some("conflict") if task.is_asking() => Err(RpcError::params(
                 "this question is no longer open; get the task, and answer its new question",
             )),
-            Err(error) if error.is("conflict") || error.is("denied") => Err(not_asking()),
-            Err(error) => Err(error.into()),
+            Some("conflict" | "denied") => Err(not_asking()),
+            _ => Err(error.into()),
         }
     }
 }

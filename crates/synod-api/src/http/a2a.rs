@@ -4,26 +4,62 @@
 //! Behind a proxy, the addresses in cards follow `X-Forwarded-Proto`, `X-Forwarded-Host` and `X-Forwarded-Prefix`. They go only to the client that the headers came with.
 
 use super::Server;
+use super::answer::receive;
 use super::connection::guard;
-use super::connection::pace::Pace;
+use super::connection::pace::{Pace, Phase};
+use super::shares::{Party, Pool};
 use super::wire::body::{Body, Stream};
 use super::wire::problem::{No, Problem, invalid};
 use super::wire::{from_wire, to_wire};
+use http_body_util::BodyExt;
 use hyper::body::Incoming;
 use hyper::header::{self, HeaderValue};
 use hyper::http::request::Parts;
 use hyper::{Response, StatusCode};
 use serde_json::{Value, json};
 use std::sync::Arc;
-use synod_a2a::{Reply, Request, RpcError, Version, card};
-use synod_client::Error;
-use synod_client::verbs::{Field, queue as verbs};
+use synod_a2a::{Held, Host, Later, Reply, Request, RpcError, Version, card};
+use synod_client::verbs::{Field, queue::full as verbs};
+use synod_client::{Error, Trace};
 use synod_core::machines::queue::{ListCards, Query};
 use synod_node::node::Handle;
 use synod_node::support::task::spawn;
+use tokio::sync::watch;
 
 /// Room in a request for what is not stored with the message, in bytes.
 const ENVELOPE_BYTES: usize = 64 << 10;
+/// A message is held as it came, as parts, and as a command.
+const COPIES: usize = 4;
+/// How long a client may use a card without asking again, in seconds.
+const CARD_SECONDS: u32 = 60;
+
+/// The node as one caller's requests see it.
+struct Share {
+    memory: Arc<Pool>,
+    party: Party,
+    stopping: watch::Receiver<bool>,
+}
+
+impl Host for Share {
+    fn hold(&self, bytes: usize) -> Option<Held> {
+        Some(Box::new(self.memory.take(&self.party, self.memory.at_most(bytes))?))
+    }
+
+    fn hold_soon(&self, bytes: usize) -> Later<'_, Option<Held>> {
+        Box::pin(async move {
+            Some(Box::new(self.memory.take_soon(&self.party, self.memory.at_most(bytes)).await?) as Held)
+        })
+    }
+
+    fn stopped(&self) -> Later<'_, ()> {
+        Box::pin(async { drop(self.stopping.clone().wait_for(|stopping| *stopping).await) })
+    }
+}
+
+/// All values of a header as one list.
+fn listed(parts: &Parts, name: &str) -> String {
+    parts.headers.get_all(name).iter().filter_map(|value| value.to_str().ok()).collect::<Vec<_>>().join(",")
+}
 
 fn said<'p>(parts: &'p Parts, name: &str) -> Option<&'p str> {
     // Each proxy appends its value; the first is that of the client.
@@ -39,12 +75,66 @@ fn version(parts: &Parts) -> &str {
     said(parts, "a2a-version").or_else(|| parameter(parts, "a2a-version")).unwrap_or_default()
 }
 
-fn refused(error: &RpcError, id: &Value) -> Response<Body> {
-    let mut response = to_wire::json(Body::full(error.response(id)));
-    *response.status_mut() = StatusCode::from_u16(error.status).unwrap_or_default();
-    if let Some(ms) = error.retry_after_ms {
-        response.headers_mut().insert(header::RETRY_AFTER, ms.div_ceil(1_000).max(1).into());
+fn respond(reply: Reply, pace: &Arc<Pace>) -> Response<Body> {
+    let (mut response, is_events) = match reply {
+        Reply::Whole(json) => (Response::new(Body::full(json)), false),
+        Reply::Error { error, body, is_events } => {
+            let mut response = Response::new(Body::full(body));
+            *response.status_mut() = StatusCode::from_u16(error.status).unwrap_or_default();
+            let seconds = error.retry_after_ms.map(|ms| ms.div_ceil(1_000).max(1));
+            response
+                .headers_mut()
+                .extend(seconds.map(|seconds| (header::RETRY_AFTER, HeaderValue::from(seconds))));
+            (response, is_events)
+        }
+        Reply::Later { is_events, pieces, work } => {
+            spawn(work);
+            (to_wire::events(Stream::new(pieces, Arc::default(), pace)), is_events)
+        }
+    };
+    let kind = if is_events { "text/event-stream" } else { "application/json" };
+    response.headers_mut().insert(header::CONTENT_TYPE, HeaderValue::from_static(kind));
+    response
+}
+
+/// Refuses a request whose body was not read.
+fn unread(error: RpcError, expects_events: bool, pace: &Arc<Pace>) -> Response<Body> {
+    let mut response = respond(Reply::refusal(error, None, expects_events), pace);
+    response.headers_mut().insert(header::CONNECTION, HeaderValue::from_static("close"));
+    response
+}
+
+/// The same if its caller has used up its share.
+pub(super) fn busy(pace: &Arc<Pace>) -> Response<Body> {
+    unread(RpcError::busy(), false, pace)
+}
+
+/// Reads a body to its end, because most clients read no response before that.
+async fn discard(mut incoming: Incoming, pace: &Pace) {
+    pace.enter(Phase::Body);
+    while let Some(Ok(_)) = incoming.frame().await {}
+}
+
+/// A card or the directory, unless the client has it already.
+fn cacheable(json: String, parts: &Parts) -> Response<Body> {
+    let (tag, known) =
+        (format!("\"{}\"", &blake3::hash(json.as_bytes()).to_hex()[..32]), listed(parts, "if-none-match"));
+    let mut response = to_wire::json(Body::full(json));
+    if known == "*" || known.contains(&tag) {
+        (*response.status_mut(), *response.body_mut()) = (StatusCode::NOT_MODIFIED, Body::empty());
     }
+    let scope = if parts.headers.contains_key(header::AUTHORIZATION) { "private" } else { "public" };
+    let headers = [
+        (header::ETAG, tag),
+        (header::CACHE_CONTROL, format!("{scope}, max-age={CARD_SECONDS}")),
+        (
+            header::VARY,
+            "A2A-Version, Authorization, X-Forwarded-Proto, X-Forwarded-Host, X-Forwarded-Prefix".into(),
+        ),
+    ];
+    response
+        .headers_mut()
+        .extend(headers.into_iter().filter_map(|(name, it)| Some((name, HeaderValue::try_from(it).ok()?))));
     response
 }
 
@@ -82,41 +172,48 @@ impl Server {
         let pushes = handle.as_ref().is_none_or(Handle::has_webhooks);
         let most =
             handle.map_or(self.limits.body_max_bytes, |it| 2 * it.body_max() as usize + ENVELOPE_BYTES);
-        let large = || RpcError::request("the request is too large; send large content as a URL");
-        let body = async {
-            let announced = from_wire::announced(&parts.headers, self.limits.body_max_bytes)?;
-            self.body(&parts.headers, incoming, announced, pace).await
+        let accepts_events = listed(parts, "accept").contains("text/event-stream");
+        let large = |status| {
+            let error = RpcError::request("the request is too large; send large content as a URL");
+            Ok(unread(error.with_status(status), accepts_events, pace))
         };
-        let body = match body.await {
-            Ok(body) if body.len() <= most => body,
-            Ok(_) => return Ok(refused(&large(), &Value::Null)),
-            Err(no) if no.status() == StatusCode::PAYLOAD_TOO_LARGE => {
-                let mut response = refused(&large().with_status(413), &Value::Null);
-                response.headers_mut().insert(header::CONNECTION, HeaderValue::from_static("close"));
-                return Ok(response);
-            }
-            Err(no) => return Err(no),
+        let Ok(announced) = from_wire::announced(&parts.headers, self.limits.body_max_bytes) else {
+            return large(413);
         };
-        let (token, trace) = (guard::bearer(&parts.headers)?, said(parts, "traceparent"));
-        let request = Request { token, space, queue, version: version(parts), trace, pushes, body: &body };
-        let (is_events, pieces, work) = match self.agents.answer(request).await {
-            Reply::Whole(json) => return Ok(to_wire::json(Body::full(json))),
-            Reply::Error(error, _) if error.status == 401 => return Err(guard::unauthenticated()),
-            Reply::Error(error, id) => return Ok(refused(&error, &id)),
-            Reply::Later { is_events, pieces, work } => (is_events, pieces, work),
-        };
-        let mut stopping = self.stopping();
-        spawn(async move {
-            tokio::select! {
-                () = work => {}
-                _ = stopping.wait_for(|stopping| *stopping) => {}
-            }
+        from_wire::is_json(&parts.headers)?;
+        let host = Arc::new(Share {
+            memory: self.pools.relays.clone(),
+            party: pace.party(),
+            stopping: self.stopping(),
         });
-        let mut response = to_wire::events(Stream::new(pieces, Arc::default(), pace));
-        if !is_events {
-            response.headers_mut().insert(header::CONTENT_TYPE, HeaderValue::from_static("application/json"));
+        let length = announced.unwrap_or(most.min(self.limits.body_max_bytes));
+        let weight = COPIES * length.saturating_sub(self.limits.body_small_bytes());
+        let held = if length <= most { host.hold_soon(weight).await } else { None };
+        if held.is_none() {
+            discard(incoming, pace).await;
+            return if length > most { large(200) } else { Ok(busy(pace)) };
         }
-        Ok(response)
+        let body = match receive(incoming, length, pace).await {
+            Err(no) if no.status() == StatusCode::PAYLOAD_TOO_LARGE => return large(200),
+            body => body?,
+        };
+        let (token, trace) = (guard::bearer(&parts.headers)?, Trace::read(|name| Some(listed(parts, name))));
+        let request = Request {
+            token,
+            space,
+            queue,
+            version: version(parts),
+            accepts_events,
+            trace,
+            pushes,
+            body,
+            held,
+            host,
+        };
+        match self.agents.answer(request).await {
+            Reply::Error { error, .. } if error.status == 401 => Err(guard::unauthenticated()),
+            reply => Ok(respond(reply, pace)),
+        }
     }
 
     /// The card of a queue, or a page of the cards that the client may read.
@@ -150,9 +247,7 @@ impl Server {
             Some(_) => cards.next().ok_or_else(no_agent)?,
             None => json!({"cards": cards.collect::<Vec<_>>(), "next": page.next}),
         };
-        let mut response = to_wire::json(Body::full(json.to_string()));
-        response.headers_mut().insert(header::VARY, HeaderValue::from_static("A2A-Version, Authorization"));
-        Ok(response)
+        Ok(cacheable(json.to_string(), parts))
     }
 
     /// A page of public cards, from the state of this node.

@@ -8,6 +8,7 @@ use super::connection::{cors, guard};
 use super::members::peer::Via;
 use super::members::relay;
 use super::routes::{self, Route};
+use super::shares::{self, Held, Party};
 use super::streams::{events, subscribe};
 use super::wire::body::Body;
 use super::wire::from_wire::RequestOptions;
@@ -28,7 +29,9 @@ use synod_core::catalogue::Spec;
 use synod_core::json;
 use synod_node::node::{Answer, Fault, Handle, NodeStatus, Settled, StartError, encode_query};
 use synod_node::support::task::blocking;
-use tokio::sync::SemaphorePermit;
+
+/// The longest body of a request that administers the node, in bytes.
+const ADMIN_BYTES: usize = 64 << 10;
 
 /// Answers one request; errors become responses.
 pub(crate) async fn exchange(
@@ -39,10 +42,12 @@ pub(crate) async fn exchange(
     request: Request<Incoming>,
 ) -> Result<Response<Body>, Infallible> {
     pace.enter(Phase::Busy);
+    pace.serves(None);
     let (mut parts, incoming) = request.into_parts();
     server.authorize(&mut parts);
     let origin = server.origins.allowed(&parts.headers).cloned();
     let answered = server.answer(&pace, (peer, via), &parts, incoming, origin.is_some()).await;
+    let answered = answered.map_err(|no| if pace.party().is_some() { no.for_outsider() } else { no });
     let mut response = server.finish(answered, peer, &parts);
     if let Some(origin) = origin {
         cors::expose(response.headers_mut(), origin);
@@ -102,6 +107,9 @@ impl Server {
             Ok(Route::Blob(..) | Route::Upload(..)) => None,
             // It refuses a large body in its own protocol.
             Ok(Route::Agent(..)) => None,
+            Ok(Route::Cluster | Route::DeleteSpace) => {
+                from_wire::announced(&parts.headers, ADMIN_BYTES)?.or(Some(ADMIN_BYTES))
+            }
             _ => from_wire::announced(&parts.headers, self.limits.body_max_bytes)?,
         };
         let certified = |host: &str| self.tls.as_ref().is_some_and(|tls| tls.is_for(host));
@@ -112,6 +120,12 @@ impl Server {
             return Ok(response);
         }
         let route = route?;
+        if !self.seat(&route, parts, pace) {
+            return match route {
+                Route::Agent(..) => Ok(super::a2a::busy(pace)),
+                _ => Err(shares::no_room().for_outsider().close()),
+            };
+        }
         if let Some((space, leader)) = self.elsewhere(&route, parts, via).await? {
             return self.forward((space, &leader), parts, incoming, pace).await;
         }
@@ -293,6 +307,11 @@ impl Server {
         if caller.options.pretty {
             reply.json = super::wire::pretty::pretty(&reply.json);
         }
+        if spec.is_query() && reply.json.len() > self.limits.body_small_bytes() {
+            reply.json.shrink_to_fit();
+            let (pool, party) = (&self.pools.answers, shares::party(&caller.handle));
+            reply.held = Some(pool.take(&party, pool.at_most(reply.json.len())).ok_or_else(shares::no_room)?);
+        }
         Ok(reply)
     }
 
@@ -338,7 +357,9 @@ impl Server {
             return Err(invalid("the query has fields in both URL and body; use one of them"));
         };
         // A query of the past reads from disk and folds, so only a few run at a time.
-        let _turn = options.at.map(|_| self.past.try_acquire()).transpose().map_err(|_| {
+        // All callers from outside together get one.
+        let turn = |_| self.pools.past.take(&handle.outsider().map(|_| Arc::default()), 1).ok_or(());
+        let _turn = options.at.map(turn).transpose().map_err(|()| {
             Problem::of("overloaded", "too many queries of past state are running; retry later")
                 .retry_after(1_000)
         })?;
@@ -349,7 +370,7 @@ impl Server {
         }
     }
 
-    /// Reads the whole body. Large bodies reserve memory first, so that many of them cannot exhaust it.
+    /// Reads the whole body. A large one counts from its first byte until it is dropped, so that many of them cannot exhaust the memory.
     pub(crate) async fn body(
         &self,
         headers: &HeaderMap,
@@ -363,17 +384,57 @@ impl Server {
         from_wire::is_json(headers)?;
         let small = self.limits.body_small_bytes();
         let max = announced.unwrap_or(self.limits.body_max_bytes);
-        let _room = (max > small).then(|| self.room_for(max as u64)).transpose()?;
-        pace.enter(Phase::Body);
-        let body = from_wire::whole(incoming, max).await?;
-        pace.enter(Phase::Busy);
-        Ok(body)
+        let held = (max > small).then(|| self.room_for(&pace.party(), max as u64)).transpose()?;
+        let body = receive(incoming, max, pace).await?;
+        Ok(match held {
+            Some(held) => held.shrunk(body.len()).with(body),
+            None => body,
+        })
     }
 
     /// Reserves memory for bodies.
-    pub(crate) fn room_for(&self, bytes: u64) -> Result<SemaphorePermit<'_>, No> {
-        self.bodies.try_acquire_many((bytes >> 10) as u32).map_err(|_| {
-            Problem::of("overloaded", "too many large requests at once; retry later").retry_after(1_000)
-        })
+    pub(crate) fn room_for(&self, party: &Party, bytes: u64) -> Result<Held, No> {
+        self.pools.bodies.take(party, bytes as usize).ok_or_else(shares::no_room)
     }
+
+    /// Notes whose connection this is. False if it is that of a caller with too many.
+    fn seat(&self, route: &Route<'_>, parts: &Parts, pace: &Pace) -> bool {
+        let Ok(token) = guard::token(&parts.headers) else { return true };
+        let space = match route {
+            Route::Verb(space, _) | Route::Agent(space, _) => space,
+            _ => "",
+        };
+        let party = if token == self.node.owner() {
+            Some(None)
+        } else {
+            self.space_of(&token, space).map(|it| shares::party(&it))
+        };
+        match party {
+            None => {}
+            Some(None) => pace.keep(),
+            Some(caller) => {
+                let pool =
+                    if matches!(route, Route::Agent(..)) { &self.pools.calls } else { &self.pools.requests };
+                let Some(held) = pool.take(&caller, 1) else { return false };
+                pace.serves(Some((caller, held)));
+            }
+        }
+        true
+    }
+
+    /// A space in which the token is valid, if possible that of this name.
+    pub(crate) fn space_of(&self, token: &[u8; 32], name: &str) -> Option<Handle> {
+        let knows = |space: &Handle| space.principal(token).is_some();
+        let space =
+            self.node.handle(name).ok().filter(knows).or_else(|| self.node.handles().into_iter().find(knows));
+        space.map(|space| space.with_token(*token))
+    }
+}
+
+/// Reads a body of at most so many bytes, under its time limit.
+pub(crate) async fn receive(incoming: Incoming, max: usize, pace: &Pace) -> Result<Bytes, No> {
+    pace.enter(Phase::Body);
+    let body = from_wire::whole(incoming, max).await?;
+    pace.enter(Phase::Busy);
+    Ok(body)
 }

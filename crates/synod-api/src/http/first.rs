@@ -23,13 +23,13 @@ use super::{Server, routes};
 use hyper::Response;
 use serde::Deserialize;
 use serde_json::value::RawValue;
-use std::collections::BTreeMap;
 use std::fmt::Write;
 use std::future::poll_fn;
 use std::pin::Pin;
 use std::sync::Arc;
 use std::task::Poll;
 use synod_core::catalogue::Spec;
+use synod_core::json::{Object, items};
 use synod_node::node::{Fault, Pending, Settled};
 
 /// Maximum number of commands; enough for everything an agent can wait for.
@@ -39,7 +39,7 @@ const COMMANDS_MAX: usize = 16;
 #[serde(deny_unknown_fields)]
 struct Fields<'b> {
     #[serde(borrow)]
-    commands: Vec<BTreeMap<String, &'b RawValue>>,
+    commands: &'b RawValue,
 }
 
 impl Server {
@@ -76,12 +76,15 @@ fn read(text: &str) -> Result<Vec<(&'static Spec, &RawValue)>, No> {
     let shape = "`first` takes {\"commands\":[{\"queue.claim\":{…}},{\"mail.receive\":{…}}]}";
     let given: Fields<'_> =
         serde_json::from_str(text).map_err(|error| invalid(format!("{error}; {shape}")))?;
-    if given.commands.is_empty() || given.commands.len() > COMMANDS_MAX {
+    let given: Vec<&RawValue> =
+        items(given.commands.get()).into_iter().flatten().take(COMMANDS_MAX + 1).collect();
+    if given.is_empty() || given.len() > COMMANDS_MAX {
         return Err(invalid(format!("{shape}, 1 to {COMMANDS_MAX} of them")));
     }
-    let mut commands = Vec::with_capacity(given.commands.len());
-    for command in given.commands {
-        let mut members = command.into_iter();
+    let mut commands = Vec::with_capacity(given.len());
+    for command in given {
+        let command = serde_json::from_str::<Object<'_>>(command.get()).ok();
+        let mut members = command.iter().flat_map(Object::iter);
         let (Some((name, fields)), None) = (members.next(), members.next()) else {
             return Err(invalid(format!("a command must be an object with one member; {shape}")));
         };

@@ -4,10 +4,12 @@
 //! Options can be set in the URL, which every client lets users configure: `/mcp?space=NAME&queue=NAME&tools=work,share,flow&as=AGENT`.
 
 use super::Server;
+use super::answer::receive;
 use super::connection::guard;
 use super::connection::pace::Pace;
+use super::shares::no_room;
 use super::wire::body::Body;
-use super::wire::from_wire::RequestOptions;
+use super::wire::from_wire::{self, RequestOptions};
 use super::wire::problem::{No, Problem, invalid};
 use bytes::Bytes;
 use hyper::body::Incoming;
@@ -16,8 +18,13 @@ use hyper::{Method, Response};
 use std::sync::Arc;
 use synod_mcp::http::Bearer;
 use synod_mcp::tools::Group;
-use synod_node::node::Handle;
 use synod_node::support::task::Work;
+
+/// The memory for a message of this length: copies of its text, and the tree of all that is no large payload.
+fn weight(bytes: usize) -> usize {
+    let bytes = bytes.saturating_sub(4 << 10);
+    12 * bytes + 100 * bytes.min(64 << 10)
+}
 
 impl Server {
     pub(crate) async fn model_context(
@@ -29,21 +36,30 @@ impl Server {
     ) -> Result<Response<Body>, No> {
         let token = self.authenticate(&parts.headers)?;
         let caller = caller(parts, || self.home())?;
-        let body = match parts.method {
-            Method::POST => self.body(&parts.headers, incoming, announced, pace).await?,
-            _ => Bytes::new(),
+        if pace.party().is_some() {
+            return Err(Problem::of("denied", "a caller cannot use the tools; call an agent below /a2a"));
+        }
+        let most =
+            if parts.method == Method::POST { announced.unwrap_or(self.limits.body_max_bytes) } else { 0 };
+        let pool = &self.pools.relays;
+        let held = pool.take_soon(&None, pool.at_most(weight(most))).await.ok_or_else(no_room)?;
+        let body = match most {
+            0 => Bytes::new(),
+            _ => from_wire::is_json(&parts.headers).map(|()| receive(incoming, most, pace))?.await?,
         };
+        let (held, mut stopping) = (held.shrunk(weight(body.len())), self.stopping());
         // A call ends with an error when its requests to the node do. The stream of a GET has no such requests.
         let space = (parts.method == Method::GET).then(|| self.space_of(&token, &caller.space)).flatten();
-        let ended = space.map(|space| Box::pin(async move { space.ended().await }) as Work);
         let response = self.mcp.answer(caller, parts.clone(), body).await;
-        Ok(response.map(|body| Body::Mcp(body, pace.clone(), ended)))
-    }
-
-    /// A space in which the token is valid, if possible that of this name.
-    fn space_of(&self, token: &[u8; 32], name: &str) -> Option<Handle> {
-        let mut spaces = self.node.handle(name).into_iter().chain(self.node.handles());
-        spaces.find(|space| space.principal(token).is_some()).map(|space| space.with_token(*token))
+        let ended = Box::pin(async move {
+            let (_held, stopped) = (held, async { drop(stopping.wait_for(|stopping| *stopping).await) });
+            match space {
+                Some(space) => drop(space.while_valid(stopped).await),
+                None => stopped.await,
+            }
+        });
+        let is_stream = hyper::body::Body::size_hint(response.body()).exact().is_none();
+        Ok(response.map(|body| Body::Mcp(body, pace.clone(), is_stream.then_some(ended as Work))))
     }
 
     /// The default space: the only one, or `default`.

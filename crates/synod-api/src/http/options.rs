@@ -87,7 +87,7 @@ pub struct Limits {
     pub head_max_bytes: usize,
     /// Maximum size of a request body: enough for the largest payload in base64, or a thousand small ones.
     pub body_max_bytes: usize,
-    /// Maximum size of all large bodies being received; small ones (up to [`Limits::body_small_bytes`]) do not count.
+    /// Maximum size of all large bodies in flight, and again of all large answers; small ones (up to [`Limits::body_small_bytes`]) do not count.
     pub bodies_max_bytes: usize,
     /// Time limit for a request's headers, from the first byte, and for a TLS handshake, from the start of the connection.
     pub head_timeout_ms: u64,

@@ -108,6 +108,9 @@ impl Session<'_> {
             (!agent.is_empty() && agent != b"default").then(|| String::from_utf8_lossy(agent).into_owned());
         self.subscriber.iter().for_each(|subscriber| subscriber.authenticate(token));
         self.handle = self.handle.clone().with_token(token);
+        if self.handle.is_insider(&token) {
+            self.pace.keep();
+        }
         self.user = Some(User { token, agent });
         Ok(&mut self.out)
     }

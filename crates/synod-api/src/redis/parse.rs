@@ -163,6 +163,27 @@ mod tests {
         }
     }
 
+    #[test]
+    fn fuzzed_commands_are_the_same_in_any_pieces_and_when_written_again() {
+        let seeds: [&[u8]; 3] = [
+            b"*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$12\r\nhello\r\nworld\r\n*1\r\n$4\r\nPING\r\n",
+            b"AUTH wren 'a token'\r\n\r\nGET \"k\"\n",
+            b"*0\r\n*-1\r\n*2\r\n$004\r\nECHO\r\n$0\r\n\r\nGET / HTTP/1.1\r\n",
+        ];
+        synod_rig::fuzz::run(&seeds, |bytes, piece| {
+            let whole = all(bytes, usize::MAX);
+            assert_eq!(all(bytes, piece), whole);
+            for words in whole.into_iter().flatten() {
+                let mut written = format!("*{}\r\n", words.len()).into_bytes();
+                for word in &words {
+                    written.extend([format!("${}\r\n", word.len()).as_bytes(), word, b"\r\n"].concat());
+                }
+                assert_eq!(strings(&written[..written.len().saturating_sub(piece)]), None);
+                assert_eq!(strings(&written), Some(words));
+            }
+        });
+    }
+
     proptest! {
         #[test]
         fn noise_gives_the_same_in_any_pieces(bytes in "([*$]-?[0-9]{0,2}\r\n|[a\"' \r\n]{1,3}){0,12}", piece in 1usize..9) {

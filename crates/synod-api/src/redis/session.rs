@@ -154,7 +154,10 @@ impl<'s> Session<'s> {
                 if needed > reserved {
                     room.push(
                         server
-                            .room_for((needed.max(2 * reserved) - reserved) as u64)
+                            .room_for(
+                                &crate::http::shares::party(&self.handle),
+                                (needed.max(2 * reserved) - reserved) as u64,
+                            )
                             .map_err(|no| no.detail().to_owned())?,
                     );
                     reserved = needed.max(2 * reserved);

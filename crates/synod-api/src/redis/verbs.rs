@@ -147,6 +147,8 @@ impl Session<'_> {
             () = hung_up(&mut self.io, &mut self.input), if spec.waits() => return Err(Closed),
             answered = answered => answered,
         };
+        let answered =
+            answered.map_err(|no| if self.handle.outsider().is_some() { no.for_outsider() } else { no });
         Ok(answered.map(|reply| reply.leave(self.pace)))
     }
 

@@ -4,6 +4,8 @@
 //! If one address of a name is not allowed, none is contacted.
 //! The refused address is reported only to the operator of the node.
 //!
+//! A proxy is asked for the checked address too. It gets the name only if private addresses are allowed, because it looks the name up again.
+//!
 //! An error belongs either to the endpoint or to this node, for example if the node has no trusted certificates or no free file descriptors. In the second case the endpoint was not contacted.
 
 use rustix::io::Errno;
@@ -15,6 +17,7 @@ use std::net::{IpAddr, SocketAddr};
 use std::pin::Pin;
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
+use synod_a2a::proxy::Proxy;
 use synod_core::endpoint::Endpoint;
 use synod_node::support::address;
 use synod_node::support::line::{Line, line};
@@ -95,7 +98,12 @@ impl Connector {
         let connecting = async {
             // Check first what does not depend on the endpoint.
             let tls = if endpoint.secure { Some(self.tls()?) } else { None };
-            let stream = reach(addresses, endpoint.port).await?;
+            let stream = match proxy(endpoint) {
+                None => reach(addresses, endpoint.port).await?,
+                Some(proxy) => {
+                    self.through(&proxy, endpoint, addresses).await.map_err(|error| error.to_string())?
+                }
+            };
             // Otherwise the kernel delays a body that follows its headers.
             let _ = stream.set_nodelay(true);
             let Some(tls) = tls else {
@@ -110,6 +118,19 @@ impl Connector {
         timeout(self.connect, connecting).await.map_err(|_| self.too_slow())?
     }
 
+    async fn through(
+        &self,
+        proxy: &Proxy,
+        endpoint: &Endpoint<'_>,
+        addresses: &[IpAddr],
+    ) -> io::Result<TcpStream> {
+        match addresses.first().filter(|_| !self.private || endpoint.host.contains(':')) {
+            _ if !endpoint.secure => proxy.connect().await,
+            Some(address) => proxy.tunnel(&SocketAddr::new(*address, endpoint.port).to_string()).await,
+            None => proxy.tunnel(&format!("{}:{}", endpoint.host, endpoint.port)).await,
+        }
+    }
+
     fn too_slow(&self) -> Trouble {
         Trouble::Endpoint(format!("no connection within {} ms", self.connect.as_millis()))
     }
@@ -119,6 +140,10 @@ impl Connector {
             Ok(address) => vec![address],
             Err(_) => {
                 let found = self.resolver.resolve(endpoint.host).await;
+                // In some networks only the proxy knows outside names.
+                if found.is_err() && self.private && endpoint.secure && proxy(endpoint).is_some() {
+                    return Ok(Vec::new());
+                }
                 found.map_err(|error| match is_local(&error) {
                     true => Trouble::Node(format!("names cannot be looked up: {error}")),
                     false => {
@@ -157,6 +182,11 @@ impl Connector {
         }
         known.clone().ok_or_else(|| Trouble::Node("no TLS".to_owned()))
     }
+}
+
+pub fn proxy(endpoint: &Endpoint<'_>) -> Option<Proxy> {
+    let scheme = if endpoint.secure { "https" } else { "http" };
+    Proxy::for_address(&format!("{scheme}://{}/", endpoint.authority).parse().ok()?)
 }
 
 /// Connects to the first address that accepts.

@@ -108,7 +108,9 @@ impl Delivery {
             .look_up(&endpoint)
             .await
             .map_err(|trouble| self.ended(outgoing, trouble))?;
-        let line = addresses.first().map_or(String::new(), |first| address::slot_key(*first, endpoint.port));
+        let line = addresses
+            .first()
+            .map_or(endpoint.authority.into(), |first| address::slot_key(*first, endpoint.port));
         let line = Key::Address(line.into());
         let slot = match pool.add_address(slot, line.clone()) {
             Some(slot) => slot,

@@ -1,9 +1,9 @@
 //! One request and one answer, on its own connection.
 //!
 //! Redirects are not followed, connections are not reused, and cookies are not stored.
-//! A successful answer counts only if it is complete and within the size limit; its body is ignored.
+//! A successful answer counts unless it breaks off. Its body is ignored, and not read beyond a limit.
 
-use super::connect::Trouble;
+use super::connect::{Trouble, proxy};
 use http_body_util::{BodyExt, Full};
 use hyper::body::{Body, Bytes, Incoming};
 use hyper::client::conn::http1;
@@ -30,15 +30,22 @@ pub struct Answer {
 pub async fn post(
     line: Line,
     endpoint: &Endpoint<'_>,
-    headers: Vec<(&'static str, String)>,
+    mut headers: Vec<(&'static str, String)>,
     body: String,
     answer_max: usize,
 ) -> Result<Answer, Trouble> {
     let handshake = http1::Builder::new().max_buf_size(HEAD_MAX).handshake(line).await;
     let (mut sender, connection) = handshake.map_err(|error| said(&error))?;
+    let mut uri = target(endpoint).to_string();
+    if let Some(proxy) = proxy(endpoint).filter(|_| !endpoint.secure) {
+        uri = format!("http://{}{uri}", endpoint.authority);
+        headers.extend(
+            proxy.authorization().and_then(|it| Some(("proxy-authorization", it.to_str().ok()?.into()))),
+        );
+    }
     let request = Request::builder()
         .method(Method::POST)
-        .uri(target(endpoint))
+        .uri(uri)
         .header(HOST, endpoint.authority)
         .header(USER_AGENT, concat!("synod/", env!("CARGO_PKG_VERSION")))
         .header(CONNECTION, "close");
@@ -75,14 +82,15 @@ fn target(endpoint: &Endpoint<'_>) -> Uri {
 const UNFIT: &AsciiSet =
     &CONTROLS.add(b' ').add(b'"').add(b'<').add(b'>').add(b'`').add(b'{').add(b'}').add(b'^').add(b'|');
 
-/// Reads a body to its end and discards it.
+/// Reads a body to its end or to `most` bytes, and discards it.
 async fn whole(mut body: Incoming, most: usize) -> Result<(), String> {
     let mut left = most;
     while !body.is_end_stream() {
         let Some(frame) = body.frame().await else { break };
         let frame = frame.map_err(|_| "the answer broke off".to_owned())?;
         let bytes = frame.data_ref().map_or(0, Bytes::len);
-        left = left.checked_sub(bytes).ok_or_else(|| format!("the answer has more than {most} bytes"))?;
+        let Some(less) = left.checked_sub(bytes) else { break };
+        left = less;
     }
     Ok(())
 }

@@ -88,7 +88,8 @@ impl Queues<'_> {
         function: impl FnOnce(Run) -> Fut,
     ) -> Result<Ran, Error> {
         let lease = self.keep(task.clone());
-        let run = Run { space: lease.space.clone(), task: Arc::new(task), options, shared: Arc::default() };
+        let space = lease.space.traced(crate::Trace::of_task(&task.grant));
+        let run = Run { space, task: Arc::new(task), options, shared: Arc::default() };
         run.load().await?;
         let ended = tokio::select! {
             // All branches of the function reach their calls before the driver looks.
@@ -147,12 +148,15 @@ impl Queues<'_> {
 
 impl Run {
     async fn fail(&self, failure: Failure) -> Result<Ran, Error> {
-        let reason = (0..=REASON_MAX).rev().find_map(|end| failure.reason.get(..end)).unwrap_or_default();
+        let rejection = failure.reason.strip_prefix(super::REJECTED).filter(|_| failure.is_fatal);
+        let reason = rejection.unwrap_or(&failure.reason);
+        let reason = (0..=REASON_MAX).rev().find_map(|end| reason.get(..end)).unwrap_or_default();
         let fail = queue::Fail {
             task: self.task.task,
             fence: self.task.fence,
             reason: Some(reason.into()),
             fatal: failure.is_fatal,
+            reject: rejection.is_some(),
             causes: self.causes(&failure),
             strict: self.options.is_strict || self.with(|state| state.ending.is_some()),
             ..Default::default()

@@ -18,6 +18,9 @@ use synod_values::json::{Object, Text};
 /// The longest payload that any setting can allow, in bytes.
 const PAYLOAD_MAX: usize = 8 << 20;
 
+/// The most items of a list without a range of its own.
+const ITEMS_MAX: u64 = 1 << 18;
+
 /// Encodes commands into a request, and asks for a salt for each payload.
 pub struct Encoder<'r> {
     request: &'r mut Request,
@@ -174,6 +177,10 @@ impl Encoder<'_> {
                 }
             },
             Kind::Json => {
+                // Each node takes at least a byte, so a text that is far too long needs no tree.
+                if field.range.is_some_and(|(_, most)| super::Shape::of(raw).nodes as u64 > most) {
+                    within(field, raw.len() as u64, raw.len(), " bytes")?;
+                }
                 let text = canonical(raw).map_err(|wrong| {
                     refusal::invalid(format!("cannot write `{}` as canonical JSON: {wrong}", field.name))
                 })?;
@@ -192,8 +199,7 @@ impl Encoder<'_> {
                 self.request.bytes.push(at as u8);
             }
             Kind::List(of_kind) => {
-                let items: Vec<&RawValue> = parse(field, raw, "a list")?;
-                within(field, items.len() as u64, items.len(), " items")?;
+                let items: Vec<&RawValue> = list(field, raw, "a list")?;
                 put_varint(&mut self.request.bytes, items.len() as u64);
                 let bare = Field { range: None, ..*field };
                 for item in items {
@@ -277,11 +283,13 @@ impl Encoder<'_> {
 
     /// Encodes commands within a command: a count, then each with its length.
     fn commands(&mut self, field: &Field, raw: &str) -> Result<(), Refusal> {
-        let items: Vec<Object<'_>> = parse(field, raw, "a list of commands such as {\"queue.push\":{…}}")?;
+        let takes = "a list of commands such as {\"queue.push\":{…}}";
+        let items = list(&Field { range: None, ..*field }, raw, takes)?;
         let outer = std::mem::take(&mut self.request.bytes);
         let mut inner = Vec::with_capacity(raw.len());
         put_varint(&mut inner, items.len() as u64);
         for (n, item) in items.iter().enumerate() {
+            let item: Object<'_> = parse(field, item.get(), takes)?;
             let place = format!("command {}", n + 1);
             let Some((name, body)) = item.iter().next().filter(|_| item.iter().len() == 1) else {
                 return Err(refusal::invalid(format!(
@@ -307,6 +315,15 @@ impl Encoder<'_> {
         put_bytes(&mut self.request.bytes, &inner);
         Ok(())
     }
+}
+
+/// The items of a list. Those beyond its range are only counted.
+fn list<'j>(field: &Field, raw: &'j str, takes: &str) -> Result<Vec<&'j RawValue>, Refusal> {
+    let (least, most) = field.range.unwrap_or((0, ITEMS_MAX));
+    let mut rest = super::items(raw).ok_or_else(|| wrong(field, takes))?;
+    let items: Vec<&RawValue> = rest.by_ref().take(most as usize).collect();
+    let count = items.len() + rest.count();
+    within(&Field { range: Some((least, most)), ..*field }, count as u64, count, " items").map(|()| items)
 }
 
 fn object<'j>(text: &'j str, what: &str) -> Result<Object<'j>, Refusal> {

@@ -73,7 +73,7 @@ impl Registry {
                 patience: PATIENCE,
                 ..Options::default()
             };
-            Synod::connect(options).map_err(ToolError::from)
+            Synod::connect_lean(options).map_err(ToolError::from)
         })
     }
 

@@ -5,6 +5,7 @@ use crate::handle::{Delivery, Handle};
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
 use std::sync::Arc;
+use synod_client::Trace;
 
 /// How many queues are watched in addition to the default one: those requested last.
 const QUEUES_MAX: usize = 7;
@@ -32,11 +33,11 @@ pub(super) fn same(one: &[String], other: &[String]) -> bool {
 
 impl Member {
     /// Records a task that was claimed, and the trace that it was pushed in.
-    pub(crate) fn took_task(&self, handle: Handle, trace: Option<&str>) {
+    pub(crate) fn took_task(&self, handle: Handle, trace: Trace) {
         let mut state = self.state();
         state.tasks.insert(handle.number, handle);
         state.landing.lost = None;
-        state.traces.extend(trace.map(|trace| (handle.number, trace.to_owned())));
+        state.traces.insert(handle.number, trace);
     }
 
     /// Forgets a task that ended or was lost.
@@ -46,8 +47,11 @@ impl Member {
         state.traces.remove(&handle.number);
     }
 
-    /// The trace of what it does now: that of its task, if it holds exactly one.
-    pub(crate) fn trace(&self) -> Option<String> {
+    /// The trace of what it does now: that of the tool call, or else that of its task, if it holds exactly one.
+    pub(crate) fn trace(&self) -> Option<Trace> {
+        if let Some(own) = crate::TRACE.try_with(Trace::clone).ok().filter(|it| !it.headers().is_empty()) {
+            return Some(own);
+        }
         let state = self.state();
         let task = state.tasks.keys().next().filter(|_| state.tasks.len() == 1)?;
         state.traces.get(task).cloned()

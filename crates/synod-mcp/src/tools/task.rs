@@ -106,7 +106,7 @@ fn nothing(cx: &Cx, queue: &str) -> Reply {
 /// Records a claimed task.
 pub(super) fn taken(cx: &Cx, claimed: &ClaimTask) -> Handle {
     let handle = Handle { number: claimed.task, fence: claimed.fence };
-    cx.member.took_task(handle, claimed.grant["trace"].as_str());
+    cx.member.took_task(handle, synod_client::Trace::of_task(&claimed.grant));
     cx.member.landing(|landing| landing.is_mending = claimed.body()["merge"].is_string());
     cx.acquired().tasks.push(handle);
     handle

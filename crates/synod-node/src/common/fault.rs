@@ -42,6 +42,9 @@ pub enum Fault {
         /// Memory allowed, in MiB.
         allowed: u64,
     },
+    /// A caller from outside has used up its share of the node. The request had no effect.
+    #[error("{}", synod_core::share::USED_UP)]
+    NoShare,
     /// A payload exceeds the limit of the space, or the request exceeds the limit of the log. The request had no effect.
     #[error(
         "too large: {bytes} bytes, the limit is {max}; store large data with `synod blob put FILE` and send its name"
@@ -69,7 +72,7 @@ impl Fault {
             Fault::Unavailable(_) | Fault::Full(_) | Fault::NoSpace(_) | Fault::TooLarge { .. } => {
                 "unavailable"
             }
-            Fault::Exhausted { .. } => "exhausted",
+            Fault::Exhausted { .. } | Fault::NoShare => "exhausted",
             Fault::Unauthenticated => "unauthenticated",
             Fault::Overloaded { .. } | Fault::Deadline => "overloaded",
             Fault::Unknown | Fault::Undecided(_) => "unknown",
@@ -80,7 +83,7 @@ impl Fault {
     pub fn retry_after_ms(&self) -> Option<u64> {
         match self {
             Fault::Overloaded { retry_after_ms } => Some(*retry_after_ms),
-            Fault::Full(_) | Fault::Exhausted { .. } => Some(1_000),
+            Fault::Full(_) | Fault::Exhausted { .. } | Fault::NoShare => Some(1_000),
             _ => None,
         }
     }

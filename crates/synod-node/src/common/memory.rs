@@ -134,6 +134,12 @@ impl Memory {
         Some(Fault::Exhausted { used: needed.max(self.used()) / MIB, allowed: self.allowed / MIB })
     }
 
+    /// By how many bytes the states may still grow, and how large they may be.
+    pub fn room_for_state(&self) -> (u64, u64) {
+        let total = self.allowed.saturating_sub(self.base + BUFFERS) / HALVES * 2;
+        (total.saturating_sub(self.states.get()), total)
+    }
+
     /// Whether running work may still store something. It gets an eighth more, because only its end frees memory.
     pub fn has_reserve(&self) -> bool {
         let room = self.allowed.saturating_sub(self.base + BUFFERS);

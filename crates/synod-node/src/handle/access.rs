@@ -11,6 +11,7 @@
 
 use super::Handle;
 use crate::common::fault::Fault;
+use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::watch;
 
@@ -66,6 +67,13 @@ impl Handle {
             until if until == u64::MAX || until > self.shared.source.wall_ms() => Ok(until),
             _ => Err(Fault::Unauthenticated),
         }
+    }
+
+    /// The principal of the token, if it has the role `caller`.
+    pub fn outsider(&self) -> Option<Arc<str>> {
+        let rights = Some(self.shared.rights()).filter(|rights| rights.has_outsiders)?;
+        let name = rights.holder(&self.access.as_ref()?.token, self.shared.source.wall_ms())?;
+        rights.by_name.get(&**name)?.is_outsider().then(|| name.clone())
     }
 
     /// Resolves when the token has ended. Cancel-safe.

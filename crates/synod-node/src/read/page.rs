@@ -27,6 +27,7 @@ pub(super) async fn ask(
     spec: &'static Spec,
     min_index: Option<u64>,
 ) -> Result<Answer, AskError> {
+    let _turn = handle.turn().await;
     let mut answer = handle.ask(principal, query.clone(), spec, min_index).await?;
     if !answer.cut {
         return Ok(answer);

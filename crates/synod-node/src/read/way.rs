@@ -16,10 +16,12 @@ use crate::handle::Handle;
 use crate::space::answers::{past, query};
 use crate::support::task::blocking;
 use serde::de::DeserializeOwned;
+use std::sync::Arc;
 use synod_core::catalogue::{self, Spec};
 use synod_core::fold::Fold;
 use synod_core::need::Need;
 use synod_core::refusal::Code;
+use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
 impl Handle {
     /// Answers a caller's query completely, from the state `at` some point or else from the newest. See [`Handle::ask`] for the arguments.
@@ -73,9 +75,20 @@ impl Handle {
         spec: &'static Spec,
         min_index: Option<u64>,
     ) -> Result<Answer, AskError> {
+        let _turn = self.turn().await;
         let answer = self.ask(principal, query, spec, min_index).await;
         self.valid_until()?;
         answer
+    }
+
+    /// A caller from outside has only a few queries answered at a time, because the size of an answer is not known ahead.
+    pub(super) async fn turn(&self) -> Option<OwnedSemaphorePermit> {
+        let (caller, shared) = (self.outsider()?, &self.shared);
+        let permits = || Arc::new(Semaphore::new(shared.memory.part(128 << 20, 1).min(64) as usize));
+        let own = shared
+            .callers
+            .with(&caller, shared.source.elapsed(), |own| own.queries.get_or_insert_with(permits).clone());
+        own.acquire_owned().await.ok()
     }
 
     /// Runs a query once: `query` is machine tag, verb tag and record, as `json::encode` writes them.

@@ -2,6 +2,7 @@
 //!
 //! Rights and the secret for salts are a snapshot that the loop publishes when they change, so that callers are authenticated without the loop.
 
+pub(crate) mod callers;
 pub(crate) mod news;
 pub(crate) mod numbers;
 pub(crate) mod rights;
@@ -55,6 +56,7 @@ pub(crate) struct Shared {
     /// The memory accounting of the node, and the share of this space.
     pub memory: Arc<Memory>,
     pub weight: Weight,
+    pub callers: callers::Callers,
     /// Answers leave before the log is flushed, because a majority has the entries.
     pub flushes_late: AtomicBool,
 }
@@ -92,6 +94,7 @@ impl Shared {
             id: OnceLock::new(),
             memory: Arc::default(),
             weight: Weight::default(),
+            callers: Default::default(),
             flushes_late: AtomicBool::new(false),
         }
     }

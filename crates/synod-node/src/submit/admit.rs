@@ -14,11 +14,15 @@ use std::sync::atomic::Ordering::Relaxed;
 use synod_core::catalogue::{Class, Spec};
 use synod_core::codec::{Reader, Wire};
 use synod_core::entry::{Envelope, Request};
+use synod_core::need::Need;
 use synod_core::record::{Field, Kind};
+use synod_core::share;
 use tokio::sync::oneshot;
 
 /// A request of running work up to this size may use the last room of the disk.
 const SMALL_BYTES: usize = 2_048;
+/// A caller may send so many commands in a minute, however few request keys are remembered.
+const COMMANDS_MIN: u64 = 1_000;
 
 impl Shared {
     /// Accepts a request, or returns a fault at once. It waits no longer than `until`, the end of its token.
@@ -55,6 +59,28 @@ impl Shared {
             _ => self.pass_on(channel, item, is_signed),
         };
         if is_sent { Pending::new(settled, gone) } else { Pending::early(Self::stopped()) }
+    }
+
+    /// Whether a request fits into its caller's share of memory, disk and request keys. If so, it is counted.
+    fn is_within_share(&self, caller: &str, Submission { spec, request, class, .. }: &Submission) -> bool {
+        let (bytes, (free, margin)) = (request.size() as u64, self.files.room.measure());
+        // Cancels and short answers let tasks end.
+        let is_relief = *class == Class::Reserved && request.size() <= SMALL_BYTES;
+        let stores = spec.has(Need::Endpoint) || brings_data(spec.fields) && !is_relief;
+        self.callers.with(caller, self.source.elapsed(), |own| {
+            let fits = (!stores || share::allows(own.load.memory, bytes, self.memory.room_for_state()))
+                && (margin == 0
+                    || share::allows(
+                        own.written.max(own.load.logged),
+                        bytes,
+                        (free.saturating_sub(margin), 8 * margin),
+                    ))
+                && own.commands < (self.rights().window_keys / 2).max(COMMANDS_MIN);
+            if fits {
+                (own.written, own.commands) = (own.written + bytes, own.commands + 1);
+            }
+            fits
+        })
     }
 
     /// The fault if memory or disk are used up and this request would store something.
@@ -109,7 +135,15 @@ fn brings_data(fields: &[Field]) -> bool {
 
 impl Handle {
     /// Submits a request. Its outcome is durable when the returned future resolves.
-    pub fn submit(&self, submission: Submission) -> Pending {
+    pub fn submit(&self, mut submission: Submission) -> Pending {
+        if let Some(caller) = self.outsider() {
+            if !self.shared.is_within_share(&caller, &submission) {
+                self.shared.numbers.exhausted.add(1);
+                return Pending::early(Fault::NoShare);
+            }
+            // Other names would get turns of their own.
+            submission.agent = caller.to_string();
+        }
         match self.valid_until() {
             Ok(until) => self.shared.admit(&self.channel, submission, until),
             Err(ended) => Pending::early(ended),

@@ -7,7 +7,9 @@ use crate::handle::Handle;
 use serde::Deserialize;
 use serde::de::IgnoredAny;
 use serde_json::Value;
+use serde_json::value::RawValue;
 use synod_core::ids::Serial;
+use synod_core::json;
 use synod_core::machines::{Matter, queue};
 use synod_core::refusal::{self, Refusal};
 
@@ -17,22 +19,24 @@ struct Task {
     question: Option<IgnoredAny>,
     matter: Option<String>,
     question_id: Option<u64>,
-    schema: Option<Value>,
+    schema: Option<Box<RawValue>>,
 }
 
 /// Refuses an answer that does not fit. Returns the fields with `choice`, if the node has asked the question.
 pub(super) async fn noted(handle: &Handle, principal: &str, fields: &str) -> Result<Option<String>, Refusal> {
-    let said: Value = serde_json::from_str(fields).unwrap_or_default();
+    let said = json::outline(fields).unwrap_or_default();
     let Some(number) = said["task"].as_u64() else { return Ok(None) };
     let show = queue::Query::Show(queue::Show { task: Serial(number) });
     let Ok(task) = handle.look::<Task>(principal, |query| show.put(query)).await else { return Ok(None) };
     let is_meant = said["question_id"].as_u64().is_none_or(|id| Some(id) == task.question_id);
     if let Some(schema) = task.schema.as_ref().filter(|_| is_meant) {
-        schema::check(schema, &said["answer"]).map_err(|error| {
-            refusal::invalid(format!(
-                "the answer does not fit the question of task {number}: {error}; see its `schema`"
-            ))
-        })?;
+        schema::check_text(schema.get(), &json::text_of(&said, "answer").unwrap_or_default()).map_err(
+            |error| {
+                refusal::invalid(format!(
+                    "the answer does not fit the question of task {number}: {error}; see its `schema`"
+                ))
+            },
+        )?;
     }
     Ok(with_choice(said, &task))
 }
@@ -51,5 +55,5 @@ fn with_choice(mut said: Value, task: &Task) -> Option<String> {
         .filter(is_meant)
         .find_map(|matter| matter.options().iter().position(|option| option.eq_ignore_ascii_case(answer)))?;
     said["choice"] = Value::from(place + 1);
-    Some(said.to_string())
+    Some(json::write(&said))
 }

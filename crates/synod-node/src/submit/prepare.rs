@@ -6,7 +6,6 @@ use crate::common::request::Submission;
 use crate::handle::Handle;
 use crate::store::seal::Context;
 use crate::support::address;
-use serde_json::Value;
 use serde_json::value::RawValue;
 use std::borrow::Cow;
 use std::collections::BTreeMap;
@@ -18,6 +17,9 @@ use synod_core::json;
 use synod_core::need::Need;
 use synod_core::record::{Field, Kind};
 use synod_core::refusal::{self, Refusal};
+
+/// A longer command is checked before its needs are met, because they parse all that is no payload.
+const UNCHECKED_MAX: usize = 16 << 10;
 
 impl Handle {
     /// Makes the request for a command whose fields are this JSON. [`Handle::submit`] drops it if it is not written by the deadline.
@@ -34,6 +36,8 @@ impl Handle {
             if is_complete {
                 return Ok(submission);
             }
+        } else if fields.len() > UNCHECKED_MAX && (spec.has(Need::Endpoint) || spec.has(Need::Choice)) {
+            self.encode(envelope, deadline, spec, fields)?;
         }
         let fields = match spec.has(Need::Transaction) {
             true => Box::pin(self.meet_all(envelope, spec, fields)).await?,
@@ -104,13 +108,16 @@ impl Handle {
         #[derive(serde::Deserialize)]
         struct Txn<'f> {
             #[serde(borrow)]
-            commands: Vec<BTreeMap<String, &'f RawValue>>,
+            commands: Vec<&'f RawValue>,
         }
         refuse_secrets(spec, text)?;
         let Txn { commands } =
             serde_json::from_str(text).map_err(|error| refusal::invalid(error.to_string()))?;
         let (mut met, mut copied) = (String::new(), 0);
-        for (name, fields) in commands.into_iter().flatten() {
+        for command in commands {
+            let mut command: BTreeMap<String, &RawValue> =
+                serde_json::from_str(command.get()).unwrap_or_default();
+            let Some((name, fields)) = command.pop_first() else { continue };
             let (Some(spec), fields) = (named(&name), fields.get()) else { continue };
             // A generated secret would not reach the caller.
             if spec.has(Need::Endpoint) {
@@ -127,7 +134,7 @@ impl Handle {
 
     /// Refuses an address that webhooks may not contact.
     fn check_endpoint(&self, fields: &str) -> Result<(), Refusal> {
-        let said = json::read(fields).unwrap_or_default();
+        let said = json::outline(fields).unwrap_or_default();
         let url = said["endpoint"].as_str().filter(|_| self.shared.rights().pushes);
         url.map_or(Ok(()), |url| address::check_url(url, self.shared.push_to_private))
     }
@@ -164,7 +171,7 @@ fn survey(transaction: &[u8]) -> (Class, bool) {
 
 /// Refuses a secret in a command within this one, because it would be logged in plain text.
 fn refuse_secrets(spec: &Spec, fields: &str) -> Result<(), Refusal> {
-    match contains_secret(spec.fields, &json::read(fields).unwrap_or_default()) {
+    match contains_secret(spec.fields, fields) {
         true => Err(refusal::unsupported(
             "a transaction cannot contain a secret; register the endpoint in a separate request",
         )),
@@ -172,17 +179,24 @@ fn refuse_secrets(spec: &Spec, fields: &str) -> Result<(), Refusal> {
     }
 }
 
-fn contains_secret(fields: &[Field], record: &Value) -> bool {
-    let has_secret = |(name, fields): (&String, &Value)| {
+fn object(text: &str) -> Option<json::Object<'_>> {
+    serde_json::from_str(text).ok()
+}
+
+fn contains_secret(fields: &[Field], record: &str) -> bool {
+    let has_secret = |(name, fields): (&str, &RawValue)| {
         named(name).is_some_and(|spec| {
-            spec.has(Need::Endpoint) && fields.get("secret").is_some() || contains_secret(spec.fields, fields)
+            spec.has(Need::Endpoint) && object(fields.get()).is_some_and(|it| it.get("secret").is_some())
+                || contains_secret(spec.fields, fields.get())
         })
     };
+    let Some(record) = object(record) else { return false };
     fields.iter().any(|field| {
-        let (value, items) = (&record[field.name], record[field.name].as_array().into_iter().flatten());
+        let value = record.get(field.name).map_or("", RawValue::get);
+        let mut items = json::items(value).into_iter().flatten().map(RawValue::get);
         match field.kind {
-            Kind::Commands => items.filter_map(Value::as_object).flatten().any(has_secret),
-            Kind::List(Kind::Record(inner)) => items.into_iter().any(|item| contains_secret(inner, item)),
+            Kind::Commands => items.filter_map(object).any(|command| command.iter().any(has_secret)),
+            Kind::List(Kind::Record(inner)) => items.any(|item| contains_secret(inner, item)),
             Kind::Record(inner) => contains_secret(inner, value),
             _ => false,
         }

@@ -3,8 +3,8 @@
 //! Fences, tasks, tickets and revisions come from earlier answers. If a refused command contains one above the highest number of the space, it comes from history that was lost in a restore.
 
 use crate::handle::Handle;
-use serde_json::Value;
 use synod_core::catalogue::{self, Spec};
+use synod_core::json::Object;
 use synod_core::machines::space;
 use synod_core::record::{Field, Kind};
 use synod_core::refusal::{Code, Refusal};
@@ -22,9 +22,11 @@ pub(super) async fn explain(
     fields: &str,
     refusal: &mut Refusal,
 ) {
-    let said: Value = serde_json::from_str(fields).unwrap_or_default();
+    let Ok(said) = serde_json::from_str::<Object<'_>>(fields) else { return };
     let given = spec.fields.iter().filter(|field| is_given_out(spec, field));
-    let Some(named) = given.filter_map(|field| said[field.name].as_u64()).max() else { return };
+    let Some(named) = given.filter_map(|field| said.get(field.name)?.get().parse::<u64>().ok()).max() else {
+        return;
+    };
     if let Some(newest) = newest(handle, principal).await.filter(|newest| *newest < named) {
         let (what, advice) = refusal.text.rsplit_once("; ").unwrap_or((&refusal.text, "check the number"));
         refusal.text = format!(

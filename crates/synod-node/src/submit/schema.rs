@@ -5,15 +5,26 @@
 
 use serde_json::{Map, Value};
 use std::cell::Cell;
+use synod_core::json::Shape;
 
 const DEPTH_MAX: usize = 64;
+/// The most items and members that are parsed for one check.
+const NODES_MAX: usize = 30_000;
 /// The most pairs of a value and a schema that are compared.
 const WORK_MAX: usize = 200_000;
 
 /// An error names the place and what is expected there, but never a value of the answer.
 type Checked = Result<(), String>;
 
-pub(super) fn check(schema: &Value, answer: &Value) -> Checked {
+pub(super) fn check_text(schema: &str, answer: &str) -> Checked {
+    if Shape::of(schema).nodes + Shape::of(answer).nodes > NODES_MAX {
+        return Err("it is too large to check".into());
+    }
+    let [schema, answer] = [schema, answer].map(|text| serde_json::from_str(text).unwrap_or_default());
+    check(&schema, &answer)
+}
+
+fn check(schema: &Value, answer: &Value) -> Checked {
     let checker = Checker { root: schema, work: Cell::new(0) };
     let checked = checker.check(schema, answer, ("answer", 0));
     if checker.work.get() > WORK_MAX { Err("it is too complex to check".into()) } else { checked }

@@ -13,8 +13,7 @@ pub fn at<'j>(json: &'j RawValue, pointer: &str) -> Result<Option<&'j str>, serd
             Some(b'[') => {
                 let nth: Option<usize> =
                     name.parse().ok().filter(|_| name == "0" || !name.starts_with(['0', '+']));
-                nth.zip(Some(serde_json::from_str::<Vec<&RawValue>>(here)?))
-                    .and_then(|(nth, items)| items.get(nth).copied())
+                nth.and_then(|nth| synod_core::json::items(here)?.nth(nth))
             }
             _ => None,
         };

@@ -7,6 +7,9 @@ use serde_json::value::RawValue;
 use std::borrow::Cow;
 use std::fmt;
 
+/// No record has so many members.
+const MEMBERS_MAX: usize = 8_192;
+
 /// A JSON string, which is copied only if it has escapes.
 #[derive(Debug, serde::Deserialize)]
 pub struct Text<'j>(#[serde(borrow)] pub Cow<'j, str>);
@@ -45,6 +48,9 @@ impl<'j> Visitor<'j> for Members {
     fn visit_map<A: MapAccess<'j>>(self, mut map: A) -> Result<Object<'j>, A::Error> {
         let mut members: Vec<(Text<'j>, &RawValue)> = Vec::new();
         while let Some(member) = map.next_entry()? {
+            if members.len() == MEMBERS_MAX {
+                return Err(A::Error::custom("it has too many members"));
+            }
             members.push(member);
         }
         members.sort_unstable_by(|(a, _), (b, _)| a.0.cmp(&b.0));

@@ -12,6 +12,7 @@
 //! So a payload's original text is added as a second member wherever the `Value` would be written differently.
 
 use super::object::Object;
+use super::shape::Allowance;
 use crate::ids::NUMBER_MAX;
 use serde::ser::{Serialize, SerializeMap, Serializer};
 use serde_json::Value;
@@ -26,6 +27,19 @@ const EXACT: &str = "synod exact text";
 
 /// Reads JSON that a node sent: a reply, a problem, an event.
 pub fn read(text: &str) -> serde_json::Result<Value> {
+    read_with(text, &mut value)
+}
+
+/// The same in bounded memory: small payloads are [`portable`], and the others are strings with their JSON text.
+pub fn outline(text: &str) -> serde_json::Result<Value> {
+    let mut allowance = Allowance::default();
+    read_with(text, &mut |json| Ok(if allowance.takes(json) { portable(json) } else { json.into() }))
+}
+
+fn read_with(
+    text: &str,
+    payload: &mut dyn FnMut(&str) -> serde_json::Result<Value>,
+) -> serde_json::Result<Value> {
     match text.trim_start().as_bytes().first() {
         Some(b'{') => {
             let own: BTreeMap<String, &RawValue> = serde_json::from_str(text)?;
@@ -33,10 +47,10 @@ pub fn read(text: &str) -> serde_json::Result<Value> {
             let mut members = serde_json::Map::new();
             for (name, raw) in own {
                 if !is_payload(&name, |name| named.iter().any(|other| other == name)) {
-                    members.insert(name, read(raw.get())?);
+                    members.insert(name, read_with(raw.get(), payload)?);
                     continue;
                 }
-                let value = value(raw.get())?;
+                let value = payload(raw.get())?;
                 if !is_written(&value, raw.get()) {
                     members.insert(format!("{name}{TEXT}"), raw.get().into());
                 }
@@ -44,9 +58,10 @@ pub fn read(text: &str) -> serde_json::Result<Value> {
             }
             Ok(members.into())
         }
-        Some(b'[') => {
-            serde_json::from_str::<Vec<&RawValue>>(text)?.iter().map(|raw| read(raw.get())).collect()
-        }
+        Some(b'[') => serde_json::from_str::<Vec<&RawValue>>(text)?
+            .iter()
+            .map(|raw| read_with(raw.get(), payload))
+            .collect(),
         _ => value(text),
     }
 }
@@ -69,7 +84,12 @@ pub fn text_of<'v>(record: &'v Value, name: &str) -> Option<Cow<'v, str>> {
 pub fn exact(json: &str) -> Value {
     let is_usual = |value: &Value| is_written(value, json) && !json.contains(EXACT);
     let usual = serde_json::from_str(json).ok().filter(is_usual);
-    usual.unwrap_or_else(|| Value::from_iter([(EXACT, json)]))
+    usual.unwrap_or_else(|| verbatim(json))
+}
+
+/// The same without parsing the text.
+pub fn verbatim(json: &str) -> Value {
+    Value::from_iter([(EXACT, json)])
 }
 
 /// The text given to [`exact`], if the `Value` is not the ordinary one.
@@ -140,8 +160,11 @@ pub fn typed(text: &str) -> Result<&str, String> {
 
 /// Converts a payload for clients whose numbers are all doubles: a number that would change becomes text.
 ///
-/// A payload with duplicate members becomes text as a whole, because parsers differ in which one they keep.
+/// A payload with duplicate members becomes text as a whole, because parsers differ in which one they keep. So does one whose tree would be large.
 pub fn portable(text: &str) -> Value {
+    if !Allowance::default().takes(text) {
+        return text.into();
+    }
     let quoted = quote_numbers(text, |number| {
         let exact = number.parse::<i64>().is_ok_and(|n| n.unsigned_abs() <= NUMBER_MAX);
         let kept = serde_json::from_str::<Value>(number).is_ok_and(|value| is_written(&value, number));

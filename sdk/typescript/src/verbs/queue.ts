@@ -796,6 +796,8 @@ export interface CallsCallExchange {
   round: number;
   /** When it was asked. */
   asked: number;
+  /** The id of the question. */
+  questionId?: number;
   /** The question. */
   question: string;
   /** Suggested answers. */

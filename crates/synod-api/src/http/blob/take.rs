@@ -115,8 +115,8 @@ impl Server {
     }
 
     /// Reserves memory for parts of this size.
-    fn upload_room(&self, part_bytes: u64) -> Result<tokio::sync::SemaphorePermit<'_>, No> {
-        self.room_for(part_bytes * COPIES)
+    fn upload_room(&self, part_bytes: u64) -> Result<crate::http::shares::Held, No> {
+        self.room_for(&None, part_bytes * COPIES)
     }
 }
 

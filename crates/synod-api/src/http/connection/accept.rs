@@ -70,8 +70,7 @@ impl Server {
                 tokio::time::sleep(Duration::from_millis(20)).await;
                 continue;
             };
-            let room = if let Port::Members(_, own, _) = port { own } else { &self.room };
-            let Ok(permit) = room.clone().try_acquire_owned() else {
+            let Some(permit) = self.permit(port).await else {
                 self.counts.turned_away.fetch_add(1, Relaxed);
                 // An error over TLS would cost a handshake, which is too expensive under overload.
                 if let (None, Ok(permit)) = (&self.tls, turned_away.clone().try_acquire_owned()) {
@@ -87,6 +86,22 @@ impl Server {
         }
     }
 
+    /// A place for a new connection. It may be the owner's, so it displaces one that has shown no right to its own.
+    async fn permit(&self, port: &Port) -> Option<OwnedSemaphorePermit> {
+        if let Port::Members(_, own, _) = port {
+            return own.clone().try_acquire_owned().ok();
+        }
+        match self.room.clone().try_acquire_owned() {
+            Err(_) if self.paces.make_room() => {
+                tokio::time::timeout(Duration::from_secs(1), self.room.clone().acquire_owned())
+                    .await
+                    .ok()?
+                    .ok()
+            }
+            permit => permit.ok(),
+        }
+    }
+
     fn open(self: &Arc<Self>, port: &Port, accepted: Accepted) {
         let (here, peer) = (Handle::current(), accepted.peer);
         let takes_plain = self.uses_loops && self.tls.is_none();
@@ -94,6 +109,7 @@ impl Server {
             (Port::Members(acceptor, _, requests), _) => {
                 let (acceptor, requests) = (acceptor.clone(), requests.clone());
                 self.start(&here, accepted, move |server, socket, pace| {
+                    pace.keep();
                     Box::pin(server.member(acceptor, requests, socket, peer, pace))
                 });
             }

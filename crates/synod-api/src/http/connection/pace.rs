@@ -14,6 +14,7 @@
 use crate::http::members::batches::Ticket;
 use crate::http::members::relay::{Passed, Relayed};
 use crate::http::options::Limits;
+use crate::http::shares::{Held, Party};
 use bytes::BytesMut;
 use hyper::header::HeaderValue;
 use std::io::{self, IoSlice};
@@ -73,6 +74,11 @@ pub struct Pace {
     any_leaving: AtomicBool,
     /// The current request was passed on by another member of the cluster, under this number.
     relayed: Mutex<Option<(Arc<Relayed>, HeaderValue)>>,
+    /// Whether it keeps its place when there are too many: it has shown a token that is not that of a caller.
+    is_kept: AtomicBool,
+    /// The caller whose request it serves, and the part of that caller's share.
+    caller: Mutex<Option<(Party, Held)>>,
+    has_caller: AtomicBool,
 }
 
 /// What to confirm when a response has been sent.
@@ -81,6 +87,8 @@ pub enum Leaving {
     Settled(Settled),
     Passed(Passed),
     Ticket(Ticket),
+    /// The memory of a large answer.
+    Memory(Held),
 }
 
 impl Pace {
@@ -99,6 +107,24 @@ impl Pace {
         if let Some(task) = self.task.get() {
             task.abort();
         }
+    }
+
+    /// Keeps the connection open when others need room.
+    pub fn keep(&self) {
+        self.is_kept.store(true, Relaxed);
+    }
+
+    /// Counts the connection for a caller until the response has been sent; or no longer.
+    pub fn serves(&self, caller: Option<(Party, Held)>) {
+        if caller.is_some() || self.has_caller.load(Relaxed) {
+            self.has_caller.store(caller.is_some(), Relaxed);
+            *locked(&self.caller) = caller;
+        }
+    }
+
+    /// Whose request it serves.
+    pub fn party(&self) -> Party {
+        locked(&self.caller).as_ref()?.0.clone()
     }
 
     fn phase_is(&self, phase: Phase) -> bool {
@@ -124,6 +150,7 @@ impl Pace {
     fn flushed(&self) {
         if self.phase_is(Phase::Leaving) {
             self.enter(Phase::Idle);
+            self.serves(None);
         }
         if self.any_leaving.swap(false, Relaxed) {
             for leaving in locked(&self.leaving).drain(..) {
@@ -131,6 +158,7 @@ impl Pace {
                     Leaving::Settled(mut settled) => settled.written(),
                     Leaving::Passed(mut passed) => passed.is_sent = true,
                     Leaving::Ticket(ticket) => ticket.delivered(),
+                    Leaving::Memory(held) => drop(held),
                 }
             }
         }
@@ -187,6 +215,9 @@ impl Paces {
             leaving: Mutex::default(),
             any_leaving: AtomicBool::new(false),
             relayed: Mutex::default(),
+            is_kept: AtomicBool::new(false),
+            caller: Mutex::default(),
+            has_caller: AtomicBool::new(false),
         });
         pace.enter(Phase::Idle);
         locked(&self.all).push(Arc::downgrade(&pace));
@@ -196,6 +227,18 @@ impl Paces {
     /// The number of open connections.
     pub fn open_now(&self) -> usize {
         locked(&self.all).iter().filter(|pace| pace.strong_count() > 0).count()
+    }
+
+    /// Closes the oldest connection that has no token, or is an idle one of a caller. False if there is none.
+    pub fn make_room(&self) -> bool {
+        let is_spare = |pace: &Arc<Pace>| !pace.is_kept.load(Relaxed) && !pace.has_caller.load(Relaxed);
+        let Some(oldest) = locked(&self.all).iter().filter_map(Weak::upgrade).find(is_spare) else {
+            return false;
+        };
+        // Its task may need a moment to end.
+        oldest.keep();
+        oldest.end();
+        true
     }
 
     /// Closes every connection.

@@ -3,6 +3,8 @@
 //! A connection begins here. At its first request that is anything else, it moves to hyper for good, with the bytes that were read.
 //! So this module never refuses a request as HTTP: it takes only what it is sure of, and gives it to the same functions as hyper does.
 
+#[cfg(test)]
+mod fuzz;
 mod output;
 
 use super::guard;
@@ -263,11 +265,8 @@ impl Connection<'_> {
         let is_small = |head: &Head<'_>| head.length <= limits.body_small_bytes().min(limits.body_max_bytes);
         let Some(head) = Head::of(&request).filter(is_small) else { return Some(Step::Other) };
         let (path, query) = head.target.split_once('?').unwrap_or((head.target, ""));
-        let (Some((space, handle, spec)), Some(token)) =
-            (server.route(&head.method, path), self.token(&head))
-        else {
-            return Some(Step::Other);
-        };
+        let Some((space, handle, spec)) = server.route(&head.method, path) else { return Some(Step::Other) };
+        let Some(token) = self.token(&head, &handle) else { return Some(Step::Other) };
         let is_post = head.method == Method::POST;
         if server.is_elsewhere(&space, &handle) {
             let Some(request) = input.get(..start + head.length) else {
@@ -308,7 +307,8 @@ impl Connection<'_> {
         }
         let closes = server.is_stopping();
         let closes = match answered {
-            Ok(reply) => {
+            Ok(mut reply) => {
+                reply.held.take().into_iter().for_each(|held| self.pace.leaves(Leaving::Memory(held)));
                 if let Some(settled) = self.output.reply(server, reply, closes) {
                     self.pace.leaves(Leaving::Settled(settled));
                 }
@@ -357,8 +357,8 @@ impl Connection<'_> {
         Some(if closes { Step::Last } else { Step::Answered(length) })
     }
 
-    /// The hash of the token, if there is one and the host is known.
-    fn token(&mut self, head: &Head<'_>) -> Option<[u8; 32]> {
+    /// The hash of the token, if there is one and the host is known. Callers from outside go to hyper, which counts their shares.
+    fn token(&mut self, head: &Head<'_>, handle: &Handle) -> Option<[u8; 32]> {
         let is_known = |(host, authorization, _): &(Vec<u8>, Vec<u8>, _)| {
             host == head.host && authorization == head.authorization
         };
@@ -366,7 +366,9 @@ impl Connection<'_> {
             str::from_utf8(head.host)
                 .ok()
                 .filter(|host| host.is_ascii() && self.server.names.accepts(host))?;
-            self.known = Some((head.host.into(), head.authorization.into(), head.token()?));
+            let token = head.token().filter(|token| handle.is_insider(token))?;
+            self.pace.keep();
+            self.known = Some((head.host.into(), head.authorization.into(), token));
         }
         self.known.as_ref().map(|(.., token)| *token)
     }

@@ -247,13 +247,14 @@ impl Writer {
         }
     }
 
-    /// Sends the final event. A stopping node sends none, because clients reconnect by themselves.
+    /// Sends the final event. A stopping node sends none: the connection breaks, and clients reconnect.
     async fn end(self, mut out: String, silence: Silence) {
         if let Silence::Gone { cursor, floor } = silence {
             let _ = write!(
                 out,
                 "event: end\ndata: {{\"code\":\"gone\",\"cursor\":\"{cursor}\",\"floor\":{floor},\"detail\":\"events after the cursor are no longer kept; read the state and listen from `floor`\"}}\n\n"
             );
+            return self.finish(out).await;
         }
         if let Silence::Fault(fault @ Fault::Unauthenticated) = silence {
             return self.last(out, fault.code(), &fault.to_string()).await;
@@ -266,7 +267,13 @@ impl Writer {
     /// Sends the final event with the place where to continue.
     async fn last(self, out: String, code: &str, detail: &str) {
         let cursor = self.lineage.mark(self.listener.cursor()).to_string();
-        let _ = self.sender.send((out + &end_event(&cursor, code, detail)).into()).await;
+        self.finish(out + &end_event(&cursor, code, detail)).await;
+    }
+
+    async fn finish(self, last: String) {
+        for piece in [last.into(), Bytes::new()] {
+            let _ = self.sender.send(piece).await;
+        }
     }
 }
 

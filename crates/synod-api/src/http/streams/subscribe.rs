@@ -18,6 +18,7 @@
 
 use crate::http::Server;
 use crate::http::connection::pace::Pace;
+use crate::http::shares::{Party, Pool};
 use crate::http::wire::body::{LastWord, Stream};
 use crate::http::wire::from_wire::RequestOptions;
 use crate::http::wire::problem::{No, invalid};
@@ -184,6 +185,8 @@ pub async fn open(
         follower,
         sender,
         last_word: last_word.clone(),
+        answers: server.pools.answers.clone(),
+        party: pace.party(),
         stopping: server.stopping(),
         heartbeat: Duration::from_millis(server.limits.heartbeat_ms),
         patience: Duration::from_millis(server.limits.slow_ms),
@@ -321,6 +324,8 @@ struct Writer {
     follower: Follower,
     sender: mpsc::Sender<Bytes>,
     last_word: LastWord,
+    answers: Arc<Pool>,
+    party: Party,
     stopping: watch::Receiver<bool>,
     heartbeat: Duration,
     patience: Duration,
@@ -339,7 +344,14 @@ impl Writer {
             if std::mem::take(&mut begins) && out.len() == said {
                 let _ = write!(out, "id: {}\n\n", self.follower.cursor());
             }
-            let piece = Bytes::from(std::mem::take(&mut out));
+            let mut piece = Bytes::from(std::mem::take(&mut out));
+            answer.json = String::new();
+            if self.party.is_some() {
+                let Some(held) = self.answers.take(&self.party, self.answers.at_most(piece.len())) else {
+                    return self.end(&before, ("overloaded".into(), synod_core::share::USED_UP.into()));
+                };
+                piece = held.with(piece);
+            }
             if !piece.is_empty() {
                 match self.sender.send_timeout(piece, self.patience).await {
                     Ok(()) => {}

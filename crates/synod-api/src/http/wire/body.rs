@@ -1,4 +1,6 @@
 //! Response bodies: complete bytes, a stream, or an MCP response.
+//!
+//! A stream that ends without its last word breaks the connection, so that no client takes it for a whole one.
 
 use crate::http::connection::pace::{Leaving, Pace, Phase};
 use crate::http::members::forward::Lease;
@@ -7,6 +9,7 @@ use bytes::Bytes;
 use http_body_util::combinators::BoxBody;
 use hyper::body::{Frame, Incoming, SizeHint};
 use std::convert::Infallible;
+use std::io;
 use std::pin::Pin;
 use std::sync::{Arc, Mutex};
 use std::task::{Context, Poll};
@@ -17,19 +20,21 @@ use tokio::sync::mpsc;
 /// The last piece of a stream, sent after all others.
 pub type LastWord = Arc<Mutex<Option<Bytes>>>;
 
-/// Bytes produced by another task, as fast as the client reads them.
+/// Bytes produced by another task, as fast as the client reads them. An empty piece stands for the last word.
 pub struct Stream {
     pieces: mpsc::Receiver<Bytes>,
     last_word: LastWord,
     /// The number of bytes still to come, if known.
     left: Option<u64>,
+    is_whole: bool,
+    is_breaking: bool,
     pace: Arc<Pace>,
 }
 
 impl Stream {
     /// A stream of pieces, followed by `last_word`.
     pub fn new(pieces: mpsc::Receiver<Bytes>, last_word: LastWord, pace: &Arc<Pace>) -> Stream {
-        Stream { pieces, last_word, left: None, pace: pace.clone() }
+        Stream { pieces, last_word, left: None, is_whole: false, is_breaking: false, pace: pace.clone() }
     }
 
     /// Sets the length. If the stream ends early, hyper closes the connection, so that the client notices.
@@ -38,14 +43,27 @@ impl Stream {
         self
     }
 
-    fn poll_next(&mut self, cx: &mut Context<'_>) -> Poll<Option<Bytes>> {
-        let last = || locked(&self.last_word).take();
-        self.pieces.poll_recv(cx).map(|piece| {
-            let piece = piece.or_else(last)?;
-            self.left = self.left.map(|left| left.saturating_sub(piece.len() as u64));
-            Some(piece)
-        })
+    fn poll_next(&mut self, cx: &mut Context<'_>) -> Poll<Option<io::Result<Bytes>>> {
+        let piece = std::task::ready!(self.pieces.poll_recv(cx));
+        match piece.or_else(|| locked(&self.last_word).take().inspect(|_| self.is_whole = true)) {
+            Some(piece) => {
+                self.is_whole |= piece.is_empty();
+                self.left = self.left.map(|left| left.saturating_sub(piece.len() as u64));
+                Poll::Ready(Some(Ok(piece)))
+            }
+            None if self.is_whole || self.left.is_some() => Poll::Ready(None),
+            None if std::mem::replace(&mut self.is_breaking, true) => Poll::Ready(Some(Err(unfinished()))),
+            // hyper first sends what it has.
+            None => {
+                cx.waker().wake_by_ref();
+                Poll::Pending
+            }
+        }
     }
+}
+
+fn unfinished() -> io::Error {
+    io::ErrorKind::UnexpectedEof.into()
 }
 
 impl Drop for Stream {
@@ -60,7 +78,7 @@ pub enum Body {
     Full(Option<Bytes>, Option<Box<(Vec<Leaving>, Arc<Pace>)>>),
     /// Events until one side disconnects, or the bytes of a blob.
     Stream(Box<Stream>),
-    /// A response of the MCP server: JSON, or a stream of messages, which the future ends.
+    /// A response of the MCP server: JSON, or a stream of messages, which the future breaks off.
     Mcp(BoxBody<Bytes, Infallible>, Arc<Pace>, Option<Work>),
     /// The answer of another member of the cluster, its connection, and what to confirm if it grants something.
     Forwarded(Box<(Incoming, Lease, Option<Passed>)>, Arc<Pace>),
@@ -89,19 +107,19 @@ impl Body {
 
 impl hyper::body::Body for Body {
     type Data = Bytes;
-    type Error = hyper::Error;
+    type Error = io::Error;
 
     fn poll_frame(
         self: Pin<&mut Self>,
         cx: &mut Context<'_>,
-    ) -> Poll<Option<Result<Frame<Bytes>, hyper::Error>>> {
+    ) -> Poll<Option<Result<Frame<Bytes>, io::Error>>> {
         match self.get_mut() {
             full @ Body::Full(..) => Poll::Ready(
                 Some(full.take_full()).filter(|bytes| !bytes.is_empty()).map(|bytes| Ok(Frame::data(bytes))),
             ),
             Body::Mcp(body, pace, ended) => {
                 if ended.take_if(|ended| ended.as_mut().poll(cx).is_ready()).is_some() {
-                    *body = BoxBody::default();
+                    return Poll::Ready(Some(Err(unfinished())));
                 }
                 let poll = Pin::new(&mut *body).poll_frame(cx);
                 // When the body is complete, the normal time limits apply to the connection again.
@@ -118,11 +136,9 @@ impl hyper::body::Body for Body {
                     }
                     pace.enter(Phase::Leaving);
                 }
-                poll
+                poll.map_err(io::Error::other)
             }
-            Body::Stream(stream) => {
-                stream.poll_next(cx).map(|bytes| bytes.map(|bytes| Ok(Frame::data(bytes))))
-            }
+            Body::Stream(stream) => stream.poll_next(cx).map_ok(Frame::data),
         }
     }
 

@@ -329,6 +329,9 @@ pub async fn whole(mut body: Incoming, max: usize) -> Result<Bytes, No> {
             first = data;
         } else {
             if more.is_empty() {
+                more.reserve(
+                    (first.len() + data.len()).saturating_add(body.size_hint().lower() as usize).min(max),
+                );
                 more.extend_from_slice(&std::mem::take(&mut first));
             }
             more.extend_from_slice(&data);
@@ -344,25 +347,12 @@ pub async fn whole(mut body: Incoming, max: usize) -> Result<Bytes, No> {
 pub fn readable(body: &[u8]) -> Result<Cow<'_, str>, No> {
     let text = std::str::from_utf8(body)
         .map_err(|_| invalid("the body is not valid UTF-8; send JSON encoded as UTF-8"))?;
-    let (mut depth, mut quoted, mut escaped) = (0usize, false, false);
     // Counting is much faster than following the strings.
     let may_be_deep = memchr::memchr2_iter(b'{', b'[', body).nth(DEPTH_MAX).is_some();
-    for byte in if may_be_deep { body } else { &[] } {
-        if quoted {
-            (quoted, escaped) = (escaped || *byte != b'"', !escaped && *byte == b'\\');
-            continue;
-        }
-        match byte {
-            b'"' => quoted = true,
-            b'{' | b'[' => depth += 1,
-            b'}' | b']' => depth = depth.saturating_sub(1),
-            _ => {}
-        }
-        if depth > DEPTH_MAX {
-            return Err(invalid(format!(
-                "the body is nested more than {DEPTH_MAX} levels deep; send the inner part as text"
-            )));
-        }
+    if may_be_deep && synod_core::json::Shape::of(text).depth > DEPTH_MAX {
+        return Err(invalid(format!(
+            "the body is nested more than {DEPTH_MAX} levels deep; send the inner part as text"
+        )));
     }
     Ok(synod_core::json::paired(text))
 }

@@ -2,11 +2,14 @@
 //!
 //! It works on the text without parsing it, so that numbers and keys stay unchanged.
 
-/// Indents `json`, which must be valid, by two spaces per level.
+/// Indents `json`, which must be valid, by two spaces per level. Large, deeply nested JSON would grow a hundredfold, and stays as it is.
 pub fn pretty(json: &str) -> String {
     let mut out = String::with_capacity(json.len() * 2);
     let (mut depth, mut quoted, mut escaped, mut opened) = (0usize, false, false, false);
     for c in json.chars() {
+        if out.len() > 2 * json.len() + (4 << 20) {
+            return format!("{json}\n");
+        }
         if quoted {
             out.push(c);
             (quoted, escaped) = (escaped || c != '"', !escaped && c == '\\');

@@ -21,6 +21,8 @@ use tokio::net::TcpStream;
 
 /// How long to keep a rejected connection open, so that its client can read the response.
 const READ: Duration = Duration::from_millis(500);
+/// The longest text of a problem, in bytes.
+const DETAIL_MAX: usize = 32 << 10;
 /// The index that a response reflects.
 pub const INDEX: HeaderName = HeaderName::from_static("synod-index");
 
@@ -97,7 +99,12 @@ impl Problem {
     #[cold]
     pub fn new(status: u16, code: &'static str, detail: impl Into<Cow<'static, str>>) -> No {
         let status = StatusCode::from_u16(status).unwrap_or(StatusCode::INTERNAL_SERVER_ERROR);
-        Box::new(Problem { status, code, detail: detail.into(), details: Details::default() })
+        let mut detail = detail.into();
+        // It may quote the request.
+        if detail.len() > DETAIL_MAX {
+            detail = format!("{detail:.1000}…").into();
+        }
+        Box::new(Problem { status, code, detail, details: Details::default() })
     }
 
     /// Its HTTP status.
@@ -136,6 +143,18 @@ impl Problem {
             ..Details::default()
         };
         problem
+    }
+
+    /// The same for a caller from outside, who learns nothing of the node's state from it.
+    pub fn for_outsider(mut self: Box<Self>) -> No {
+        self.detail = match self.code {
+            _ if std::mem::take(&mut self.details.shortage) => synod_core::share::USED_UP.into(),
+            "overloaded" => synod_core::share::USED_UP.into(),
+            "unavailable" => "the service is unavailable; try again later".into(),
+            "unknown" => "the outcome is unknown; retry with the same request key".into(),
+            _ => return self,
+        };
+        self
     }
 
     /// Adds the place of the error to the text.

@@ -7,6 +7,7 @@ use super::pretty::pretty;
 use super::problem::{INDEX, No, Problem};
 use crate::http::connection::pace::{Leaving, Pace};
 use crate::http::members::relay;
+use crate::http::shares::Held;
 use hyper::Response;
 use hyper::header::{CACHE_CONTROL, CONTENT_TYPE, HeaderName, HeaderValue};
 use std::sync::Arc;
@@ -39,12 +40,19 @@ pub struct Reply {
     pub numbers: [(&'static HeaderName, Option<u64>); 2],
     /// `None` for a query. What a reply grants is held by the caller once it has been sent.
     pub settled: Option<Settled>,
+    /// The memory of a large answer.
+    pub held: Option<Held>,
 }
 
 impl From<Answer> for Reply {
     fn from(Answer { json, index, time, .. }: Answer) -> Reply {
         static NAMES: [HeaderName; 2] = [INDEX, TIME];
-        Reply { json, numbers: [(&NAMES[0], Some(index.0)), (&NAMES[1], Some(time.0))], settled: None }
+        Reply {
+            json,
+            numbers: [(&NAMES[0], Some(index.0)), (&NAMES[1], Some(time.0))],
+            settled: None,
+            held: None,
+        }
     }
 }
 
@@ -55,7 +63,7 @@ impl TryFrom<Settled> for Reply {
         static NAMES: [HeaderName; 2] = [INDEX, REPEATED];
         let (json, first, settled) = opened(settled)?;
         let numbers = [(&NAMES[0], Some(settled.index.0)), (&NAMES[1], first.map(|first| first.0))];
-        Ok(Reply { json, numbers, settled: Some(settled) })
+        Ok(Reply { json, numbers, settled: Some(settled), held: None })
     }
 }
 
@@ -70,13 +78,17 @@ impl Reply {
         if let Some(settled) = self.settled.filter(Settled::grants) {
             pace.leaves(Leaving::Settled(settled));
         }
+        self.held.into_iter().for_each(|held| pace.leaves(Leaving::Memory(held)));
         self.json
     }
 
     /// The response for hyper.
     pub fn response(self, pace: &Arc<Pace>) -> Response<Body> {
         let is_query = self.settled.is_none();
-        let mut response = granting(self.json, Vec::from_iter(self.settled), pace);
+        let mut response = match self.held {
+            Some(held) => json(Body::full(held.with(self.json.into()))),
+            None => granting(self.json, Vec::from_iter(self.settled), pace),
+        };
         let numbers =
             self.numbers.into_iter().filter_map(|(name, number)| Some((name.clone(), number?.into())));
         response.headers_mut().extend(numbers.chain(is_query.then_some((CACHE_CONTROL, NO_STORE))));

@@ -430,6 +430,7 @@ record! { "The questions that were answered, oldest first: the newest 100, and n
 CallsCallExchange {
     round: u64 = "The round of the call.",
     asked: u64 = "When it was asked.",
+    question_id: Option<u64> = "The id of the question.",
     question: String = "The question.",
     options: Vec<String> = "Suggested answers.",
     message_id: Option<String> = "The id that the answer was sent with.",

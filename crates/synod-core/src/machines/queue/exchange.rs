@@ -22,6 +22,8 @@ record! {
         message_id: Option<Box<str>>,
         /// The key of the answer in `exchanged`.
         answer: Serial,
+        /// The id of the question.
+        question_id: Option<u32>,
     }
 }
 
@@ -48,9 +50,10 @@ impl Queues {
         };
         let (answer, body) = (out.serial(), run::body_of(cx, &said.answer));
         self.tables.exchanged.put(answer, body.dropped().unwrap_or(body));
+        let question_id = self.numbered_question(said.task);
         let call = self.tables.calls.edit(said.task).expect("it has a question");
         let (round, asked, message_id) = (call.round(), call.changed, said.message_id.0.map(Into::into));
-        call.exchanges.push(Exchange { round, asked, question, options, message_id, answer });
+        call.exchanges.push(Exchange { round, asked, question, options, message_id, answer, question_id });
         if call.exchanges.len() > KEPT_MAX {
             self.tables.exchanged.del(call.exchanges.remove(0).answer);
         }
@@ -70,11 +73,12 @@ impl Queues {
             if bytes >= SHOWN_BYTES {
                 break;
             }
-            let Exchange { round, asked, question, options, message_id, answer } = exchange.clone();
+            let Exchange { round, asked, question, options, message_id, answer, question_id } =
+                exchange.clone();
             let len = self.tables.exchanged.get(answer).map_or(0, |body| body.view().len);
             bytes += exchange.text_bytes() + u64::from(len);
             let answer = Some(BodyOf(Serial(answer.0 | EXCHANGED)));
-            shown.push(ExchangeShown { round, asked, question, options, message_id, answer });
+            shown.push(ExchangeShown { round, asked, question, options, message_id, answer, question_id });
         }
         shown.reverse();
         (bytes, shown)

@@ -34,6 +34,9 @@ pub const PAYLOAD_READERS: usize = 3;
 /// Bytes of the log read for one answer before the next one gets its turn.
 const TURN: u64 = 1 << 20;
 
+/// An answer that is begun waits for at most so many others. That bounds the memory of all such answers.
+const BEGUN_MAX: usize = 8;
+
 /// The receiver of an answer, with the answer.
 pub enum To {
     /// The outcome of a command.
@@ -129,9 +132,9 @@ impl Queue {
         settled.or_else(|| if self.asking + 1 < PAYLOAD_READERS { self.asked.pop_front() } else { None })
     }
 
-    fn put(&mut self, completion: Completion) {
+    fn put(&mut self, completion: Completion, behind: usize) {
         let line = if completion.is_query() { &mut self.asked } else { &mut self.settled };
-        line.push_back(completion);
+        line.insert(behind.min(line.len()), completion);
     }
 }
 
@@ -158,7 +161,7 @@ impl Work {
             let rest = completion.run();
             queue = locked(&self.queue);
             queue.asking -= usize::from(is_query);
-            rest.into_iter().for_each(|rest| queue.put(rest));
+            rest.into_iter().for_each(|rest| queue.put(rest, BEGUN_MAX));
             // Another reader may have been waiting to start on a query.
             self.news.notify_one();
         }
@@ -189,7 +192,7 @@ impl PayloadReaders {
     /// Queues an answer whose `holes` have to be filled from the log of this space.
     pub fn send(&self, shared: &Arc<Shared>, to: To, holes: Vec<Hole>) {
         let completion = Completion { shared: shared.clone(), to, holes, shown: Vec::new() };
-        locked(&self.0.0.queue).put(completion);
+        locked(&self.0.0.queue).put(completion, usize::MAX);
         self.0.0.news.notify_one();
     }
 }

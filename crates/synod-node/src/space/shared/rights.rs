@@ -21,6 +21,10 @@ pub(crate) struct Rights {
     pub body_max: u64,
     /// Whether webhooks are enabled.
     pub pushes: bool,
+    /// Whether a principal has the role `caller`.
+    pub has_outsiders: bool,
+    /// How many request keys the space remembers.
+    pub window_keys: u64,
 }
 
 impl Rights {
@@ -29,6 +33,7 @@ impl Rights {
             Rights { secret: fold.secret().and_then(|secret| secret.try_into().ok()), ..Rights::default() };
         rights.body_max = fold.settings().body_max_bytes;
         rights.pushes = fold.settings().push_max > 0;
+        rights.window_keys = fold.settings().window_keys;
         for (name, principal) in fold.principals() {
             let until = principal.until.map_or(u64::MAX, |until| until.0);
             if let Some(former) = &principal.former {
@@ -37,6 +42,7 @@ impl Rights {
             if let Some(token) = principal.token {
                 rights.by_token.insert(token, (name.into(), until));
             }
+            rights.has_outsiders |= principal.is_outsider();
             rights.by_name.insert(name.into(), principal.clone());
         }
         rights
@@ -49,7 +55,7 @@ impl Rights {
             by_name: [(principal.into(), Principal::new(Role::Agent))].into(),
             secret: Some(secret),
             body_max: u64::MAX,
-            pushes: false,
+            ..Rights::default()
         }
     }
 

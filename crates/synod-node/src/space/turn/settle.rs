@@ -175,6 +175,7 @@ impl Space {
         numbers.parked.set(fold.parked() as u64);
         numbers.log_bytes.set(self.parts.log.bytes());
         self.shared.weight.set(&self.shared.memory, fold.weight());
+        self.shared.callers.publish(fold);
         let pushes = fold.machines.mail.pushes();
         if *self.shared.news.pushes.borrow() != pushes {
             self.shared.news.pushes.send_replace(pushes);

@@ -13,7 +13,7 @@ use clap::{ArgAction, ArgMatches, Command};
 use serde_json::{Value, json};
 use synod_a2a::card::address;
 use synod_client::Space;
-use synod_client::verbs::queue::{Cards, Expose, ExposeReply};
+use synod_client::verbs::queue::full::{Cards, Expose, ExposeReply};
 use synod_client::verbs::space::{Grant, Rights};
 
 /// Defines the command.
@@ -26,6 +26,8 @@ pub fn command() -> Command {
         .arg(option("name", "NAME", "Its name on the card; default: that of the queue"))
         .arg(option("tag", "WORD", "A keyword for its skill; repeatable").action(ArgAction::Append))
         .arg(option("example", "TEXT", "A message that it understands; repeatable").action(ArgAction::Append))
+        .arg(option("input-mode", "TYPE", "A media type that it reads, such as image/*; repeatable; default: text and JSON").action(ArgAction::Append))
+        .arg(option("output-mode", "TYPE", "A media type that it returns; repeatable; default: text and JSON").action(ArgAction::Append))
         .arg(flag("public", "Show the card without a token; a call always needs one"))
         .arg(flag("private", "Show the card only with a token; the default for a new one").conflicts_with("public"))
         .after_help("To expose a coding agent of `synod keep`, name its queue: for/NAME.\n\nExample: synod a2a expose review --description 'Reviews a patch'");
@@ -63,6 +65,8 @@ pub async fn run(place: &Place, verb: &str, matches: &ArgMatches) -> Result<Exit
                 name: matches.word("name").map(Into::into),
                 tags: matches.list("tag"),
                 examples: matches.words("example"),
+                input_modes: matches.list("input-mode"),
+                output_modes: matches.list("output-mode"),
                 access: ["public", "private"].into_iter().find(|access| matches.is(access)).map(Into::into),
             };
             let card = shown(&space, &space.send(&expose).await?);
@@ -143,6 +147,17 @@ async fn token(place: &Place, space: &Space, matches: &ArgMatches) -> Result<Exi
         show::note(format!(
             "`{name}` sends it as `Authorization: Bearer TOKEN`; to revoke it: synod space revoke {name}"
         ));
+        let named = matches.words("queue");
+        let cards =
+            space.send(&Cards { limit: Some(1_000), ..Cards::default() }).await.unwrap_or_default().cards;
+        for ExposeReply { queue, .. } in cards {
+            if !named.contains(&queue) && named.iter().any(|prefix| queue.starts_with(prefix)) {
+                show::note(format!(
+                    "--queue is a prefix, so the token also opens `{}`",
+                    show::harmless(&queue)
+                ));
+            }
+        }
     }
     Ok(Exit::Done)
 }

@@ -243,6 +243,9 @@ async fn do_award(bidder: Arc<Bidder>, session: Agent, award: Award, mut stop: w
 
 /// Runs the program once a slot is free. The award is renewed from the beginning, also while it waits.
 async fn run_program(bidder: &Bidder, work: &str, held: Renewed, stop: &mut watch::Receiver<bool>) -> End {
+    if let Some(why) = held.piece.erased() {
+        return ("failed", held.fail(why, true).await);
+    }
     let _place = tokio::select! {
         place = bidder.places.acquire() => place,
         why = held.lost() => return ("lost", Ok((String::new(), why))),

@@ -1151,6 +1151,9 @@ class CallsCallExchange(Record):
     asked: int
     """When it was asked."""
 
+    question_id: int | None = None
+    """The id of the question."""
+
     question: str
     """The question."""
 

@@ -165,6 +165,8 @@ record! {
         round: u32,
         /// When it was asked.
         asked: Millis,
+        /// The id of the question.
+        question_id: Option<u32>,
         /// The question.
         question: Box<str>,
         /// Suggested answers.

@@ -10,15 +10,17 @@ use crate::cli::common::place::Place;
 use crate::cli::common::process::Signals;
 use crate::cli::common::secret::random_token;
 use crate::cli::programs::step::{FATAL, FATAL_FILE, PATIENCE, SUSPENDED, count, is_stopped, variable};
+use crate::cli::show;
 use clap::{ArgMatches, Command};
 use serde_json::Value;
+use serde_json::value::{RawValue, to_raw_value};
 use std::io::Write;
 use std::path::PathBuf;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 use synod_a2a::{Remote, Steps};
 use synod_client::verbs::queue;
-use synod_client::{Failure as Failed, Space};
+use synod_client::{Failure as Failed, Space, exact};
 
 /// How long the cancellation of the remote task may take: less than `synod work` waits before SIGKILL.
 const CANCEL: Duration = Duration::from_secs(4);
@@ -32,6 +34,8 @@ pub fn command() -> Command {
         .arg(word("message", "MESSAGE", "Text or JSON; default: standard input").required(false))
         .arg(option("token-file", "FILE", "A file with the agent's token; default: $A2A_TOKEN"))
         .arg(option("header", "NAME", "Send that token in this header, such as X-API-Key; default: as a bearer token"))
+        .arg(option("context", "ID", "The conversation to continue; default: one for each conversation of our callers"))
+        .arg(option("metadata", "JSON", "An object for the metadata of the request"))
         .after_help("Under `synod work`, the next attempt attaches to the remote task, a question of the agent goes to the caller or to a person, and a rejection is fatal.\nThe agent's token goes only to the origin of URL. The token of Synod is never sent.\n\nExample: synod work translate -- synod a2a call https://agent.example/")
 }
 
@@ -40,6 +44,7 @@ struct Record {
     held: Option<(Space, u64, u64)>,
     /// Whether the task was given back.
     is_suspended: AtomicBool,
+    conversation: Option<String>,
 }
 
 impl Record {
@@ -67,7 +72,7 @@ impl Record {
             Some(step) if step.result.redacted => Err(Failed::fatal(format!(
                 "the step `{name}` was redacted; run it again with `synod queue retry {task} --from '{name}'`"
             ))),
-            step => Ok((occurrence, step.map(|step| step.result.value))),
+            step => Ok((occurrence, step.map(|step| exact(&step.result.text())))),
         }
     }
 
@@ -116,7 +121,15 @@ impl Steps for Record {
         }
     }
 
+    fn conversation(&self) -> Option<(&str, &str)> {
+        Some((self.held.as_ref()?.0.name(), self.conversation.as_deref()?))
+    }
+
     async fn ask(&self, question: &str) -> Result<Value, Failed> {
+        self.choose(question, &[]).await
+    }
+
+    async fn choose(&self, question: &str, options: &[&str]) -> Result<Value, Failed> {
         let Some((ref space, task, fence)) = self.held else {
             return Err(Failed::new(format!(
                 "the agent asks: {question}; run this under `synod work`, where a task can wait for an answer"
@@ -126,7 +139,10 @@ impl Steps for Record {
             return Ok(answer);
         }
         let (question, to) = (question.into(), Some("caller".into()));
-        space.send(&queue::Park { task, fence, question, step: true, to, ..Default::default() }).await?;
+        let options = options.iter().map(|option| (*option).into()).collect();
+        space
+            .send(&queue::Park { task, fence, question, options, step: true, to, ..Default::default() })
+            .await?;
         Err(self.suspended())
     }
 }
@@ -144,26 +160,42 @@ fn remote(matches: &ArgMatches) -> Result<Remote, Failure> {
             (None, None) => None,
         };
     let header = header.as_ref().map(|(name, value)| (*name, value.as_str()));
-    Remote::new(matches.text("address"), header.as_slice()).map_err(|failed| Failure::usage(failed.reason))
+    let remote = Remote::new(matches.text("address"), header.as_slice())
+        .map_err(|failed| Failure::usage(failed.reason))?;
+    let remote = matches.word("context").into_iter().fold(remote, Remote::in_context);
+    match matches.word("metadata").map(serde_json::from_str::<&RawValue>) {
+        None => Ok(remote),
+        Some(Ok(json)) if json.get().starts_with('{') => Ok(remote.with_metadata(&exact(json.get()))),
+        Some(_) => Err(Failure::usage(r#"--metadata is no JSON object; give one such as '{"user":"u7"}'"#)),
+    }
+}
+
+/// A message as JSON. A number or a word such as `true` is meant as text.
+fn content(text: &str) -> Box<RawValue> {
+    match serde_json::from_str::<Box<RawValue>>(text) {
+        Ok(json) if json.get().starts_with(['"', '{', '[']) => return json,
+        Err(error) if text.trim_start().starts_with('{') => {
+            show::note(format!("the message is sent as text, because it is invalid JSON: {error}"))
+        }
+        _ => {}
+    }
+    to_raw_value(text.trim_end_matches(['\r', '\n'])).unwrap_or_default()
 }
 
 /// Runs the command.
 pub async fn run(place: &Place, matches: &ArgMatches) -> Result<Exit, Failure> {
     let remote = remote(matches)?;
     let text = matches.word("message").map_or_else(|| input::text("-"), |text| Ok(text.to_owned()))?;
-    // A number or a word such as `true` is meant as text.
-    let json = serde_json::from_str(&text)
-        .ok()
-        .filter(|it: &Value| it.is_string() || it.is_object() || it.is_array());
-    let content = json.unwrap_or_else(|| text.trim_end_matches(['\r', '\n']).into());
+    let (content, conversation) = (content(&text), std::env::var("SYNOD_CONVERSATION").ok());
     let held = variable("SYNOD_TASK")
         .zip(variable("SYNOD_FENCE"))
         .filter(|_| std::env::var_os("SYNOD_STEPS").is_some());
     let held =
         held.map(|(task, fence)| place.patient(PATIENCE).map(|space| (space, task, fence))).transpose()?;
-    let (record, mut signals) = (Record { held, is_suspended: AtomicBool::new(false) }, Signals::new()?);
+    let (record, mut signals) =
+        (Record { held, conversation, is_suspended: AtomicBool::new(false) }, Signals::new()?);
     let outcome = tokio::select! {
-        outcome = remote.call(&record, &content) => outcome,
+        outcome = remote.call_exactly(&record, &content) => outcome,
         _ = signals.next() => Err(Failed::new("the call was interrupted")),
     };
     let _ = match &record.held {
@@ -172,8 +204,10 @@ pub async fn run(place: &Place, matches: &ArgMatches) -> Result<Exit, Failure> {
         None => tokio::time::timeout(CANCEL, remote.cancel()).await,
     };
     match outcome {
-        Ok(Value::String(text)) if !place.json => writeln!(std::io::stdout(), "{text}")?,
-        Ok(result) => writeln!(std::io::stdout(), "{result}")?,
+        Ok(result) => match serde_json::from_str::<String>(result.get()) {
+            Ok(text) if !place.json => writeln!(std::io::stdout(), "{text}")?,
+            _ => writeln!(std::io::stdout(), "{}", result.get().replace(['\r', '\n'], " "))?,
+        },
         Err(_) if record.is_suspended.into_inner() => return Ok(Exit::Status(SUSPENDED)),
         Err(Failed { reason, is_fatal: false }) => return Err(Failure::fault(reason)),
         Err(Failed { reason, .. }) => {

@@ -50,6 +50,10 @@ const TASK: Kind = Kind {
         ("SYNOD_ATTEMPT", "attempt"),
         ("SYNOD_RESTARTS", "restarts"),
         ("TRACEPARENT", "trace"),
+        ("TRACESTATE", "tracestate"),
+        ("BAGGAGE", "baggage"),
+        ("SYNOD_CALLER", "caller"),
+        ("SYNOD_CONVERSATION", "conversation"),
     ],
     returns: true,
 };
@@ -267,6 +271,13 @@ impl Piece {
     /// The work of an award.
     pub fn award(award: &Award) -> Piece {
         Piece::new(&AWARD, (award.auction, award.fence, 1), award.grant.clone())
+    }
+
+    /// Why it cannot be carried out, if one of its payloads was erased.
+    pub fn erased(&self) -> Option<String> {
+        let mut all = items(&self.grant["inputs"]).iter().chain([&self.grant]);
+        all.any(|it| it["body_redacted"] == true || it["task_redacted"] == true)
+            .then(|| "its body was redacted; send the work again".into())
     }
 
     /// The program's input. If there may be several inputs, a list of them, each body as it was handed in.

@@ -10,4 +10,4 @@ pub fn allows(held: u64, more: u64, (free, total): (u64, u64)) -> bool {
 
 /// What a caller reads when it may have no more. It is the same for each resource, so that it tells nothing of the node.
 pub const USED_UP: &str =
-    "you have used up your share of this service; wait until some of your calls have ended, and try again";
+    "this service takes no more from you now; try again later, or when some of your calls have ended";
