@@ -13,8 +13,9 @@ const PYTHON: &str = "sdk/python";
 pub const TYPESCRIPT: &str = "sdk/typescript";
 
 /// The Python tests that run agent frameworks, and therefore get a namespace without a network.
-const FRAMEWORKS: [&str; 7] = [
+const FRAMEWORKS: [&str; 8] = [
     "tests/test_a2a_clients.py",
+    "tests/test_a2a_frameworks.py",
     "tests/test_a2a_outwards.py",
     "tests/test_durable_killed.py",
     "tests/test_durable_langgraph.py",
@@ -35,10 +36,19 @@ const CHATS: &str = "tests/chats";
 const MONEY: &str = "tests/money";
 const STORAGE: &str = "tests/storage";
 
-/// The official packages of A2A, whose two versions need an environment each.
+/// The official packages of A2A, whose two versions need an environment each, and frameworks that use them.
 const PEERS: [(&str, &[&str]); 2] = [
-    ("a2a-1.0", &["a2a-sdk[http-server]==1.4.1", "google-adk==2.17.1", "uvicorn==0.58.0"]),
-    ("a2a-0.3", &["a2a-sdk[http-server]==0.3.26", "uvicorn==0.58.0"]),
+    (
+        "a2a-1.0",
+        &[
+            "a2a-sdk[http-server]==1.4.1",
+            "agent-framework-a2a==1.0.0b261112",
+            "agent-framework-core==1.26.0",
+            "google-adk==2.17.1",
+            "uvicorn==0.58.0",
+        ],
+    ),
+    ("a2a-0.3", &["a2a-sdk[http-server]==0.3.26", "strands-agents==1.70.0", "uvicorn==0.58.0"]),
 ];
 
 /// Node.js parses these at each start, which then takes four times as long. Tests on loopback need none.
