@@ -13,14 +13,18 @@ The call is written once, as a coroutine: that of `Call` blocks, that of `AsyncC
 from __future__ import annotations
 
 import asyncio
+import hashlib
 import threading
 import time
+import uuid
 from collections.abc import Callable, Coroutine
 from contextlib import suppress
 from functools import partial
 from typing import TYPE_CHECKING, Any, TypeVar
 
 from .._errors import AgentError, AgentRejectedError, SynodError
+from .._transport import trace
+from .._transport.http import log
 from .._transport.io import finish
 from .._values.types import sendable
 from .exchange import AwayError
@@ -42,11 +46,20 @@ RUNNING = ("submitted", "working", "unspecified", "unknown")
 NOT_FOUND, NOT_WAITING = -32001, (-32004, -32602)
 
 
+def _context_of(task: Task[Any], name: str) -> str | None:
+    """Return the remote context for the conversation of a task. All SDKs and the command derive the same."""
+    if not task.conversation:
+        return None
+    digest = hashlib.sha256(f"{task._client.space_name}\n{task.conversation}\n{name}".encode()).digest()
+    return str(uuid.UUID(bytes=digest[:16], version=4))
+
+
 class Call:
     """One call of a function that blocks."""
 
-    def __init__(self, task: Task[Any], remote: Remote, name: str) -> None:
+    def __init__(self, task: Task[Any], remote: Remote, name: str, context: str | None) -> None:
         self._task, self._remote, self._name = task, remote, name
+        self._context, self._derived = context or None, _context_of(task, name) if context is None else None
         self._open: str | None = None
         """The remote task, while it runs."""
 
@@ -75,7 +88,7 @@ class Call:
         return outcome
 
     async def _converse(self, content: Any) -> Any:
-        first: Fields = {"parts": parts_of(sendable(content, "the message"))}
+        first: Fields = {"parts": parts_of(sendable(content, "the message")), "contextId": self._context}
         message, has_lost = first, False
         while True:
             sent, message = message, first
@@ -99,10 +112,24 @@ class Call:
                 error = AgentRejectedError if state in ("rejected", "auth-required") else AgentError
                 raise error(f"the task of the agent is {state}" + (f": {text}" if text else ""))
 
+    async def _post(self, message: Fields) -> Fields:
+        with trace.calling(self._task, self._remote.card):
+            self._remote.trace = trace.current(self._task._client._trace)
+            return outcome_of(await self._blocking(self._remote.send, message))
+
+    async def _begin(self, message: Fields) -> Fields:
+        """Send a first message. An agent may accept only the contexts that it has made."""
+        if self._derived:
+            try:
+                return await self._post({**message, "contextId": self._derived})
+            except RpcError as error:
+                log.warning("task %s: %s; sending the message again without a context", self._task.id, error)
+        return await self._post(message)
+
     async def _send(self, message: Fields) -> Fields:
         task, key = message.get("taskId"), self._task.step_key
         try:
-            outcome = outcome_of(await self._blocking(self._remote.send, {**message, "messageId": key}))
+            outcome = await (self._post if task else self._begin)({**message, "messageId": key})
         except RpcError as error:
             if not task or error.code not in (NOT_FOUND, *NOT_WAITING):
                 raise error.explained() from None
@@ -119,6 +146,7 @@ class Call:
         return self._noted({**outcome, "fence": self._task.fence})
 
     async def _look(self, task: str) -> Fields:
+        self._remote.trace = trace.current(self._task._client._trace)
         try:
             return outcome_of(await self._blocking(self._remote.get, task))
         except RpcError as error:

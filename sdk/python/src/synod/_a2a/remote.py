@@ -13,6 +13,7 @@ from typing import Any
 from urllib.parse import urlsplit
 
 from .._errors import AgentError, AgentRejectedError
+from .._values.types import sendable
 from .exchange import AwayError, exchange
 from .parts import Fields, at, objects, old
 
@@ -42,16 +43,21 @@ def _origin(url: object) -> tuple[str, str, int] | None:
 class Remote:
     """An outside agent."""
 
-    def __init__(self, url: str, token: str | None, headers: Mapping[str, str] | None) -> None:
+    def __init__(
+        self, url: str, token: str | None, headers: Mapping[str, str] | None, metadata: Mapping[str, Any] | None
+    ) -> None:
         if (origin := _origin(url)) is None or origin[0] not in ("http", "https") or not origin[1]:
             raise AgentRejectedError(f"{url!r} is no address of an agent; give one such as https://agent.example/")
         is_card = urlsplit(url).path.endswith(".json")
-        self._card = url if is_card else f"{url.rstrip('/')}/.well-known/agent-card.json"
+        self.card = url if is_card else f"{url.rstrip('/')}/.well-known/agent-card.json"
         self._headers = {**({"authorization": f"Bearer {token}"} if token else {}), **(headers or {})}
+        self._metadata = {"metadata": sendable(dict(metadata), "the metadata")} if metadata else {}
+        self.trace: dict[str, str] = {}
+        """The trace context of the next requests."""
 
     def _exchange(self, url: str, version: str, body: Fields | None = None) -> Any:
-        is_configured = _origin(url) == _origin(self._card)
-        headers = {**(self._headers if is_configured else {}), "a2a-version": version}
+        is_configured = _origin(url) == _origin(self.card)
+        headers = {**self.trace, **(self._headers if is_configured else {}), "a2a-version": version}
         headers["content-type"] = "application/json"
         status, location, text = exchange(url, headers, None if body is None else json.dumps(body).encode())
         said = f"{url} has answered {status}"
@@ -80,7 +86,7 @@ class Remote:
     @cached_property
     def _interface(self) -> tuple[bool, str, Any]:
         """Whether it speaks 1.0, its address, and its tenant."""
-        card = self._exchange(self._card, "1.0")
+        card = self._exchange(self.card, "1.0")
         offers = [*objects(card.get("supportedInterfaces")), *objects(card.get("additionalInterfaces")), card]
         found = [
             (str(offer.get("protocolVersion")).startswith("1."), offer["url"], offer.get("tenant"))
@@ -90,7 +96,7 @@ class Remote:
             and (_origin(offer.get("url")) or ("",))[0] in ("http", "https")
         ]
         if not found:
-            raise AgentError(f"{self._card} offers no JSON-RPC; ask its operator to turn that on")
+            raise AgentError(f"{self.card} offers no JSON-RPC; ask its operator to turn that on")
         return max(found, key=lambda offer: offer[0])
 
     def _call(self, method: str, old_method: str, params: Fields) -> Any:
@@ -109,7 +115,7 @@ class Remote:
         if not self._interface[0]:
             message.update(kind="message", role="user", parts=[old(part) for part in message["parts"]])
             params = {"message": message, "configuration": {"blocking": False}}
-        return self._call("SendMessage", "message/send", params)
+        return self._call("SendMessage", "message/send", {**params, **self._metadata})
 
     def get(self, task: str) -> Any:
         """Return a task."""

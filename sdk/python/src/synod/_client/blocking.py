@@ -57,7 +57,7 @@ class Client:
         timeout: How long one request may take, in seconds, in addition to the time that it asks the node to wait.
         patience: How long a request is repeated after lost connections and overload, in seconds.
         traceparent: The W3C trace context that requests belong to. Default: the active span of OpenTelemetry, else
-            `$TRACEPARENT`.
+            `$TRACEPARENT` with `$TRACESTATE` and `$BAGGAGE`.
     """
 
     agent = Lazy(agents.Agent)
@@ -101,7 +101,8 @@ class Client:
         """The task or job whose function uses this client."""
         self._task: int | None = None
         """Its number, while this client acts as its holder: locks and request keys belong to it."""
-        self._set_trace(traceparent or os.environ.get("TRACEPARENT"))
+        inherited = (os.environ.get(name.upper()) for name in _trace.HEADERS)
+        self._set_trace(_trace.headers(traceparent) if traceparent else _trace.headers(*inherited))
         self._set_space(space or os.environ.get("SYNOD_SPACE") or "default")
         self._set_agent(agent or os.environ.get("SYNOD_AGENT"))
         self._follows_spans = not traceparent
@@ -118,10 +119,19 @@ class Client:
         if name is not None:
             self._headers = {**self._headers, "synod-agent": name.encode()}  # type: ignore[dict-item]
 
-    def _set_trace(self, trace: str | None) -> None:
-        # The node ignores what is no trace context, so what cannot be a header is left out.
-        if trace and trace.isascii() and trace.isprintable():
-            self._headers = {**self._headers, "traceparent": trace}
+    def _set_trace(self, trace: _trace.Headers) -> None:
+        self._trace = trace
+        if "traceparent" in trace:
+            self._headers = {**self._headers, "traceparent": trace["traceparent"]}
+
+    def _trace_context(self) -> _trace.Headers:
+        return _trace.current(self._trace) if self._follows_spans else self._trace
+
+    def _in_spans(self: Self) -> Self:
+        """Return a client whose calls belong to the active span."""
+        other = self._derived()
+        other._follows_spans = True
+        return other
 
     @property
     def url(self) -> str:
@@ -184,8 +194,9 @@ class Client:
         if min_index is not None:
             options["synod-min-index"] = str(min_index).encode()
         other._headers = {**self._headers, **options}  # type: ignore[dict-item]
-        other._set_trace(traceparent)
-        other._follows_spans &= not traceparent
+        if traceparent:
+            other._set_trace(_trace.headers(traceparent))
+            other._follows_spans = False
         return other
 
     def _with_own_key(self: Self, key: str | None) -> Self:
@@ -224,12 +235,16 @@ class Client:
             return {**fields, "tasks": [{"parent": self._parent, **task} for task in fields["tasks"]]}
         return {"parent": self._parent, **fields} if verb == "push" else fields
 
-    def _request(self, path: str, fields: dict[str, Any] | str) -> tuple[str, str, bytes, dict[str, Any]]:
+    def _request(
+        self, path: str, fields: dict[str, Any] | str, trace: _trace.Headers | None = None
+    ) -> tuple[str, str, bytes, dict[str, Any]]:
         """Return method, path, body and headers of a call. The fields may be encoded already."""
         headers: dict[str, Any] = {**self._headers, "idempotency-key": (self._key or os.urandom(16).hex()).encode()}
         if self._key and self._task is not None:
             headers["synod-task"] = str(self._task)
-        if self._follows_spans and (span := _trace.active()):
+        if path in _trace.PUSHES:
+            headers.update(trace or self._trace_context())
+        elif self._follows_spans and (span := _trace.active()):
             headers["traceparent"] = span
         if self._work and path not in _LEASES:
             self._work._go_on()
@@ -239,17 +254,23 @@ class Client:
         self, path: str, fields: dict[str, Any], patience: float | None = None, wait_ms: int = 0
     ) -> dict[str, Any]:
         wait, patience = (fields.get("wait_ms") or wait_ms) / 1000, self._patience if patience is None else patience
-        reply: dict[str, Any] = json.loads(self._node.send(*self._request(path, fields), wait, patience, self._timeout))
+        with _trace.sending(self, path, fields) as span:
+            request = self._request(path, fields, span and _trace.current(self._trace))
+            reply: dict[str, Any] = json.loads(self._node.send(*request, wait, patience, self._timeout))
+            _trace.sent(span, reply)
         return reply
 
     async def _send_async(
         self, path: str, fields: dict[str, Any] | str, wait_ms: int = 0, cancellation: Cancellation | None = None
     ) -> dict[str, Any]:
         wait = ((0 if isinstance(fields, str) else fields.get("wait_ms")) or wait_ms) / 1000
-        request, tries = self._request(path, fields), Tries(self._node, self._patience, True, wait)
-        reply: dict[str, Any] = json.loads(
-            await _wire.send(self._node, request, tries, self._timeout + wait, cancellation)
-        )
+        with _trace.sending(self, path, fields) as span:
+            request = self._request(path, fields, span and _trace.current(self._trace))
+            tries = Tries(self._node, self._patience, True, wait)
+            reply: dict[str, Any] = json.loads(
+                await _wire.send(self._node, request, tries, self._timeout + wait, cancellation)
+            )
+            _trace.sent(span, reply)
         return reply
 
     def first(self, *commands: dict[str, dict[str, Any]]) -> list[dict[str, Any]]:

@@ -12,6 +12,7 @@ from typing import Any
 
 from .._errors import FatalError, RateLimitedError, Refusal, SynodError, UnknownError
 from .._record import encoded
+from .._transport import trace
 from .._transport.blocks import lock_names
 from .._transport.lease import LeaseLostError
 from .._values.json import encode
@@ -115,7 +116,8 @@ async def _try(run: Run, call: Call, function: Callable[[], Any], options: Optio
                 await step(run, run.call("step", "(budget)"), type(None), Options())
         if run.task.stop and run.stays and not call.is_free:
             await run.blocking(run.task._purse.await_budget)
-        value = await run.apply(scope, function, options.timeout, left + 1)
+        with trace.stepping(run.task, call.key, CONTROL):
+            value = await run.apply(scope, function, options.timeout, left + 1)
         if scope.is_cut_off:
             raise StepError(f"step `{name}` went on after it was interrupted; do not catch BaseException")
         if options.is_adapted:
@@ -246,9 +248,8 @@ async def spawn(run: Run, call: Call, queue: str, shapes: Shapes, body: Any, ter
 
 async def _push(run: Run, call: Call, queue: str, body: Any, terms: Fields) -> None:
     async def send() -> None:
-        pushed = await run.io().queue.push(
-            queue, body, step=call.key.name, fence=run.task.fence, **call.fields(), **terms
-        )
+        io = run.io().of(run.task._client._in_spans()) if trace.is_on() else run.io()
+        pushed = await io.queue.push(queue, body, step=call.key.name, fence=run.task.fence, **call.fields(), **terms)
         with run.changed:
             run.replay.recorded(call, {"kind": "child", "state": "open", "child": pushed.task, "number": pushed.order})
 

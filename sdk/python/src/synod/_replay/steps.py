@@ -36,6 +36,10 @@ class Suspended(BaseException):
     """Ends a function whose task waits. The function runs again later; do not catch this."""
 
 
+class RejectedError(FatalError):
+    """Tells the worker that the function has called `task.reject`. Its text is for the caller."""
+
+
 class StepError(FatalError):
     """A step cannot be run, recorded or replayed. Another attempt would fail in the same way."""
 

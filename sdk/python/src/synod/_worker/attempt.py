@@ -27,7 +27,7 @@ from .._errors import FatalError, Fault, OutageError, RateLimitedError, Refusal,
 from .._meter.libraries import install
 from .._meter.place import Settings
 from .._replay.sets import order_asyncio
-from .._replay.steps import Suspended, TaskCancelled, running
+from .._replay.steps import RejectedError, Suspended, TaskCancelled, running
 from .._transport import trace as _trace
 from .._transport.http import log
 from .._transport.lease import LeaseLostError
@@ -242,6 +242,9 @@ class Attempts:
             log.warning("%s %s was lost: %s", held._kind, held.id, held._interrupt.why)
             if not is_released:  # Otherwise it must not fail.
                 await self._send(held, Failure("the lease was lost"), is_late=True)
+        elif isinstance(error, RejectedError):
+            log.info("task %s is rejected: %s", held.id, error)
+            await self._send(held, Failure(str(error), steps={**held._causes(error), "reject": True}), is_late=False)
         elif (
             isinstance(held, Task) and isinstance(limit := verdict(error), RateLimitedError) and held._has_tries(error)
         ):

@@ -12,8 +12,9 @@ import threading
 from collections import Counter
 from collections.abc import Callable, Iterator, Mapping
 from contextlib import contextmanager
-from typing import TYPE_CHECKING, Any, Generic, TypeVar
+from typing import TYPE_CHECKING, Any, Generic, NoReturn, TypeVar
 
+from .._a2a.parts import metadata_of, text_of
 from .._client.asynchronous import AsyncClient
 from .._client.blocking import Client, Transaction
 from .._errors import Refusal, UnknownError
@@ -26,11 +27,13 @@ from .._replay.questions import Questions
 from .._replay.recorder import Recorder
 from .._replay.records import CANCEL
 from .._replay.run import Run
-from .._replay.steps import Scope, StepError, Suspended, Terms, current
+from .._replay.steps import RejectedError, Scope, StepError, Suspended, Terms, current
 from .._replay.threads import ThreadedRun
+from .._transport import trace as _trace
 from .._transport.http import log
 from .._transport.io import Native, finish
 from .._transport.lease import Interrupt
+from .._values.reason import REASON_MAX
 from .._values.usage import USAGE_MAX, amounts
 from ..verbs.pipeline import TakeJob
 from ..verbs.queue import ClaimTask
@@ -106,6 +109,10 @@ class Held(Generic[Body]):
 
     def _attributes(self) -> dict[str, Any]:
         """Return what a span says about it, besides its number."""
+        return {}
+
+    def _origin(self) -> _trace.Headers:
+        """Return the trace context that it was sent with."""
         return {}
 
     def __repr__(self) -> str:
@@ -253,7 +260,24 @@ class Task(Steps, Held[Body]):
     _run: Lazy[Run] = Lazy(ThreadedRun)
 
     def _own_client(self) -> Client:
-        return super()._own_client().with_options(traceparent=self.trace, parent=self.id)
+        client = super()._own_client().with_options(traceparent=self.trace, parent=self.id)
+        if self.tracestate or self.baggage:
+            client._set_trace(self._origin())
+        return client
+
+    def _origin(self) -> _trace.Headers:
+        return _trace.headers(self.trace, self.tracestate, self.baggage)
+
+    tracestate: Lazy[str | None] = Lazy(lambda task: task._claimed.tracestate)
+    """The W3C tracestate that the task was pushed with."""
+    baggage: Lazy[str | None] = Lazy(lambda task: task._claimed.baggage)
+    """The W3C baggage that the task was pushed with."""
+    caller: Lazy[str | None] = Lazy(lambda task: task._claimed.caller)
+    """The principal that has called the task over A2A."""
+    conversation: Lazy[str | None] = Lazy(lambda task: task._claimed.conversation)
+    """The key of its conversation over A2A. Unlike `contextId`, it is never the same for two callers."""
+    metadata: Lazy[Mapping[str, Any]] = Lazy(lambda task: metadata_of(task._claimed.body))
+    """The `metadata` of its request over A2A; empty if there is none. The caller chooses it."""
 
     @property
     def exclusive(self) -> str | None:
@@ -263,8 +287,6 @@ class Task(Steps, Held[Body]):
     @property
     def text(self) -> str:
         """The text of the message, if the task came over A2A; the body itself, if that is a text."""
-        from .._a2a.parts import text_of
-
         return text_of(self._claimed.body)
 
     @property
@@ -281,9 +303,19 @@ class Task(Steps, Held[Body]):
         self.note = note
         self._heard(reply.stop)
 
+    def reject(self, reason: str) -> NoReturn:
+        """End the function, also from inside of a step. The task is dead at once, and its caller reads the reason.
+
+        Over A2A its state is `rejected`. The reason is cut to 1,000 bytes.
+        """
+        self._run.check()
+        self._run.abort(RejectedError(str(reason).encode(errors="replace")[:REASON_MAX].decode(errors="ignore")))
+        self._run.check()
+        raise Suspended
+
     def call_agent(
         self, url: str, message: Any, *, token: str | None = None, headers: Mapping[str, str] | None = None,
-        name: str = "a2a",
+        name: str = "a2a", context: str | None = None, metadata: Mapping[str, Any] | None = None,
     ) -> Any:  # fmt: skip
         """Call an outside agent over A2A as steps, and return its result. A later run attaches to the same remote task.
 
@@ -295,11 +327,13 @@ class Task(Steps, Held[Body]):
             token: The agent's bearer token. Like `headers`, it is sent only to the origin of `url`.
             headers: Other credentials.
             name: The beginning of the names of its steps. Parallel calls need different ones.
+            context: The `contextId`; `""` for none. By default, all tasks of a `conversation` share one for each name.
+            metadata: The `metadata` of the request.
         """
         from .._a2a.call import Call
         from .._a2a.remote import Remote
 
-        return finish(Call(self, Remote(url, token, headers), name).run(message))
+        return finish(Call(self, Remote(url, token, headers, metadata), name, context).run(message))
 
     def _space_id(self, *, is_old: bool) -> str:
         """Return what stands for the space in the keys of steps."""
@@ -384,7 +418,10 @@ class Job(Held[Body]):
 
 
 class AsyncTask(AsyncSteps, Task[Body]):
-    """A task for a coroutine: all methods but `used`, `emit` and `restart` are awaited, also those of `client`."""
+    """A task for a coroutine.
+
+    All methods but `used`, `emit`, `restart` and `reject` are awaited, also those of `client`.
+    """
 
     _run: Lazy[Run] = Lazy(OrderedRun)
 
@@ -406,13 +443,13 @@ class AsyncTask(AsyncSteps, Task[Body]):
 
     async def call_agent(
         self, url: str, message: Any, *, token: str | None = None, headers: Mapping[str, str] | None = None,
-        name: str = "a2a",
+        name: str = "a2a", context: str | None = None, metadata: Mapping[str, Any] | None = None,
     ) -> Any:  # fmt: skip
         """Call an outside agent over A2A as steps, and return its result. See `Task.call_agent`."""
         from .._a2a.call import AsyncCall
         from .._a2a.remote import Remote
 
-        return await AsyncCall(self, Remote(url, token, headers), name).run(message)
+        return await AsyncCall(self, Remote(url, token, headers, metadata), name, context).run(message)
 
 
 class AsyncJob(Job[Body]):
