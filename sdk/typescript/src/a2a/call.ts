@@ -10,6 +10,7 @@
 
 import { AgentError } from "../errors.js";
 import type { Payload } from "../handle.js";
+import { hex } from "../values/blake3.js";
 import { decoded } from "../values/json.js";
 import type { Task } from "../worker/task.js";
 import { AwayError } from "./exchange.js";
@@ -37,6 +38,10 @@ export interface AgentOptions {
   headers?: Record<string, string> | undefined;
   /** The beginning of the names of its steps. Parallel calls need different ones. Default: `a2a`. */
   name?: string | undefined;
+  /** The `contextId`; `""` for none. By default, all tasks of a `conversation` share one for each `name`. */
+  context?: string | undefined;
+  /** The `metadata` of the request. */
+  metadata?: Record<string, Payload> | undefined;
 }
 
 /** @internal */
@@ -44,11 +49,13 @@ export async function callAgent(
   task: Task<unknown>,
   url: string,
   content: Payload,
-  { token, headers, name = "a2a" }: AgentOptions,
+  { token, headers, name = "a2a", context, metadata }: AgentOptions,
 ): Promise<Payload> {
-  const remote = new Remote(url, { ...(token && { authorization: `Bearer ${token}` }), ...headers });
+  const credentials = { ...(token && { authorization: `Bearer ${token}` }), ...headers };
+  const remote = new Remote(url, credentials, metadata, () => task.client.trace);
   const watch = new Watch(task, remote);
-  return converse(task, remote, { parts: partsOf(decoded(content)) }, name, watch).finally(() => watch.end());
+  const first = { parts: partsOf(decoded(content)), contextId: context };
+  return converse(task, remote, first, name, watch).finally(() => watch.end());
 }
 
 /** Cancels the remote task if ours is cancelled; otherwise the next holder attaches to it. The steps of a halted run never settle, so it looks for itself. */
@@ -89,11 +96,11 @@ async function converse(
   // Our task may be cancelled before an outcome is recorded.
   const seen = async (outcome: Promise<Outcome>): Promise<Outcome> =>
     watch.note({ ...(await outcome), fence: task.fence });
+  const post = (message: Message): Promise<Outcome> =>
+    message.taskId === undefined ? begin(task, remote, message, name) : send(remote, message);
   for (let message = first, hasLost = false; ;) {
     const sent = message;
-    const begun = watch.note(
-      await task.step(`${name} send`, ({ key }) => seen(send(remote, { ...sent, messageId: key }))),
-    );
+    const begun = watch.note(await task.step(`${name} send`, ({ key }) => seen(post({ ...sent, messageId: key }))));
     const outcome = RUNNING.includes(begun.state)
       ? await task.step(`${name} wait`, () => seen(wait(task, remote, begun.task!)))
       : begun;
@@ -119,6 +126,27 @@ async function converse(
 
 function sleep(ms: number): Promise<void> {
   return new Promise((done) => setTimeout(done, ms));
+}
+
+/** The remote context for the conversation of a task. All SDKs and the command derive the same. */
+async function contextOf({ holder, conversation }: Task<unknown>, name: string): Promise<string> {
+  const text = new TextEncoder().encode(`${holder.spaceName}\n${conversation}\n${name}`);
+  const id = new Uint8Array(await crypto.subtle.digest("SHA-256", text), 0, 16);
+  [id[6], id[8]] = [(id[6]! & 0x0f) | 0x40, (id[8]! & 0x3f) | 0x80];
+  return hex(id).replace(/(.{8})(.{4})(.{4})(.{4})/, "$1-$2-$3-$4-");
+}
+
+/** Sends a first message. An agent may accept only the contexts that it has made. */
+async function begin(task: Task<unknown>, remote: Remote, message: Message, name: string): Promise<Outcome> {
+  if (message.contextId == null && task.conversation) {
+    try {
+      return await send(remote, { ...message, contextId: await contextOf(task, name) });
+    } catch (error) {
+      if (!(error instanceof RpcError)) throw error;
+      task.holder.logger.warn(`task ${task.id}: ${error.message}; sending the message again without a context`);
+    }
+  }
+  return send(remote, { ...message, contextId: message.contextId || undefined });
 }
 
 async function send(remote: Remote, message: Message): Promise<Outcome> {

@@ -4,6 +4,7 @@
 // This module does not know the token of Synod.
 
 import { AgentError } from "../errors.js";
+import { type Trace, calling } from "../transport/trace.js";
 import { parse, stringify } from "../values/json.js";
 import { AwayError, exchange } from "./exchange.js";
 import { type Fields, at, isObject, objects, old } from "./parts.js";
@@ -50,6 +51,8 @@ export class Remote {
   constructor(
     url: string,
     private readonly headers: Record<string, string>,
+    private readonly metadata: Fields | undefined,
+    private readonly trace: () => Trace,
   ) {
     const given = address(url);
     if (!given)
@@ -61,7 +64,15 @@ export class Remote {
 
   private async exchange(url: URL, version: string, body?: Fields): Promise<Fields> {
     const isConfigured = url.origin === this.card.origin;
-    const headers = { ...(isConfigured && this.headers), "a2a-version": version, "content-type": "application/json" };
+    const given = Object.entries(isConfigured ? this.headers : {}).map(
+      ([name, own]) => [name.toLowerCase(), own] as const,
+    );
+    const headers = {
+      ...this.trace(),
+      ...Object.fromEntries(given),
+      "a2a-version": version,
+      "content-type": "application/json",
+    };
     const { status, location, text } = await exchange(url, headers, body && stringify(body));
     const answer = json(url, status, text);
     const said = `${url.href} has answered ${status}`;
@@ -107,14 +118,18 @@ export class Remote {
   }
 
   /** Sends a message, and does not wait for its task. */
-  async send(message: Message): Promise<unknown> {
+  send(message: Message): Promise<unknown> {
+    return calling(this.card.href, () => this.post(message));
+  }
+
+  private async post(message: Message): Promise<unknown> {
     const params = (await this.interface()).isNew
       ? { message: { ...message, role: "ROLE_USER" }, configuration: { returnImmediately: true } }
       : {
           message: { ...message, kind: "message", role: "user", parts: message.parts.map(old) },
           configuration: { blocking: false },
         };
-    return this.call("SendMessage", "message/send", params);
+    return this.call("SendMessage", "message/send", { ...params, metadata: this.metadata });
   }
 
   get(id: string): Promise<unknown> {

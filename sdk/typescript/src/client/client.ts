@@ -12,7 +12,7 @@ import { handled, locksAround } from "../transport/blocks.js";
 import { type Event, type EventFilter, type Open, endable, follow } from "../transport/events.js";
 import { type Ask, Node, sleep } from "../transport/http.js";
 import { LEAVING, Lease } from "../transport/lease.js";
-import { active } from "../transport/trace.js";
+import { PUSHES, type Trace, active, current, sending, traceOf } from "../transport/trace.js";
 import { hex } from "../values/blake3.js";
 import { parse, stringify } from "../values/json.js";
 import { Agent, type JoinOptions } from "../verbs/agent.js";
@@ -93,8 +93,10 @@ export interface CallOptions {
   patienceMs?: number | undefined;
   /** Cancels calls. The node then withdraws them. */
   signal?: AbortSignal | undefined;
-  /** The W3C trace context that calls belong to. Default: the active span of OpenTelemetry, else `$TRACEPARENT`. */
+  /** The W3C trace context that calls belong to. Default: the active span of OpenTelemetry, else `$TRACEPARENT` with `$TRACESTATE` and `$BAGGAGE`. */
   traceparent?: string | undefined;
+  /** @internal The whole trace context of a task. */
+  origin?: Trace | undefined;
   /** The task that led to the tasks that are pushed. */
   parent?: number | undefined;
 }
@@ -159,7 +161,8 @@ export class Synod implements Caller {
 
   /** Returns a client whose calls have these options. */
   withOptions(options: CallOptions): Synod {
-    return new Synod({ ...this.options, ...(options.traceparent && { followsSpans: false }), ...options }, this.node);
+    const trace = options.traceparent && { followsSpans: false, origin: undefined };
+    return new Synod({ ...this.options, ...trace, ...options }, this.node);
   }
 
   /** @internal Returns the client for the handler of a task or job. */
@@ -209,6 +212,18 @@ export class Synod implements Caller {
     return this.options.signal;
   }
 
+  /** @internal The address in use. */
+  get address(): string {
+    return this.node.url;
+  }
+
+  /** @internal The trace context that a call would have now. */
+  get trace(): Trace {
+    const { origin, traceparent: given, followsSpans = !given } = this.options;
+    const own = origin ?? (given ? traceOf(given) : traceOf(env("TRACEPARENT"), env("TRACESTATE"), env("BAGGAGE")));
+    return followsSpans ? current(own) : own;
+  }
+
   /** @internal Names the node and the space. */
   get place(): string {
     return this.node.place + this.spaceName;
@@ -241,11 +256,18 @@ export class Synod implements Caller {
   }
 
   /** Sends JSON, which may be encoded already, to a path of the space. */
-  async post(path: string, fields: object | string, waitMs = 0): Promise<object> {
+  post(path: string, fields: object | string, waitMs = 0): Promise<object> {
+    return PUSHES.has(path)
+      ? sending(this, path, fields, (trace) => this.request(path, fields, waitMs, trace))
+      : this.request(path, fields, waitMs);
+  }
+
+  private async request(path: string, fields: object | string, waitMs: number, trace?: Trace): Promise<object> {
     const { key: given, work, workId } = this.options;
     const headers = {
       "idempotency-key": given === undefined ? key() : latin1(given),
       ...(given !== undefined && workId !== undefined && { "synod-task": `${workId}` }),
+      ...trace,
     };
     const body = typeof fields === "string" ? fields : stringify(fields);
     const send = (): Promise<Uint8Array> => this.node.send(this.ask("POST", path, { headers, body, waitMs }));

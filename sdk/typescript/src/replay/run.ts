@@ -73,7 +73,7 @@ export class Run {
   readonly steps = new Set<Step>();
   /** For the path of each scope: the number of the newest reply of a model. */
   readonly replies = new Map<string | undefined, number>();
-  /** The paths of the scopes whose newest call of a model has failed. */
+  /** The paths of the scopes whose newest call of a model has failed, or that have rejected the task. */
   readonly troubled = new Set<string | undefined>();
   /** Calls that a framework makes just after it has given the handler its result. */
   readonly owed: Promise<void>[] = [];

@@ -3,6 +3,7 @@
 import { FatalError, RateLimitedError, Refusal, TaskCancelled, UnknownError } from "../errors.js";
 import type { Payload } from "../handle.js";
 import { stepAround, stepping } from "../transport/blocks.js";
+import { trying } from "../transport/trace.js";
 import { verdict } from "../values/providers.js";
 import { checkShapes, fitted } from "../values/schema.js";
 import type { StepOptions as Fields } from "../verbs/queue.js";
@@ -157,7 +158,7 @@ class Tries {
         if (run.between.isUnsent && !call.isFree) await run.between.send().then(() => mayBegin(step, "(budget)"));
         if (run.task.stop !== undefined && run.task.opened?.stays && !call.isFree) await run.task.purse.awaitBudget();
         began = performance.now();
-        return this.limited(step);
+        return trying(run.task, call, () => this.limited(step));
       });
       // A loser that was told to stop may return a part of its result.
       fields = step.isInterrupted ? undefined : this.stored(value);

@@ -3,7 +3,7 @@
 // A reason is short. Frames of the program get their room first, then the causes, the frames of libraries, and the rest of a long message.
 
 /** The longest reason of a failure that the node takes, in bytes. */
-const REASON_MAX = 1_000;
+export const REASON_MAX = 1_000;
 const CAUSES_MAX = 4;
 const OWN = import.meta.url?.replace(/(values\/)?[^/]*$/, "");
 

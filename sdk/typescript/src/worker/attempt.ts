@@ -9,7 +9,7 @@
 import type { Synod } from "../client/client.js";
 import { AgentError, FailedError, FatalError, OutageError, RateLimitedError, Refusal } from "../errors.js";
 import { fromApi } from "../names.js";
-import { Halted, isFinal } from "../replay/halt.js";
+import { Halted, Rejected, isFinal } from "../replay/halt.js";
 import { handling } from "../transport/blocks.js";
 import { atMost, sleep } from "../transport/http.js";
 import { LEAVING } from "../transport/lease.js";
@@ -122,6 +122,10 @@ export class Attempts {
   /** Reports work that has ended without a result. */
   async report({ held, error, isUnstorable = false, handled }: Failed): Promise<void> {
     if (error instanceof Halted) return;
+    if (held instanceof Task && error instanceof Rejected && !held.lost) {
+      const failure = { reason: error.message, reject: true, ...held.causes(error) };
+      return void (await this.fail(held, failure).catch((refused: unknown) => this.onError(refused, held)));
+    }
     const kind = verdict(error);
     if (held instanceof Task && kind instanceof RateLimitedError && !held.lost && held.hasTries(error)) {
       held.holder.logger.warn(`task ${held.id} is held back for ${kind.retryAfterMs} ms: ${kind.message}`);

@@ -7,6 +7,7 @@ import { type Estimate, Purse, type Reservation } from "../meter/purse.js";
 import { never } from "../replay/halt.js";
 import type { Step } from "../replay/step.js";
 import { callAround } from "../transport/blocks.js";
+import type { Trace } from "../transport/trace.js";
 import { type Amounts, addUsage, nothing } from "../values/usage.js";
 import type { AttendAward } from "../verbs/auction.js";
 import type { ReceiveMessage } from "../verbs/mail.js";
@@ -49,7 +50,7 @@ export abstract class Held<Body = Payload> {
   /** @internal Whether a budget or a rate limit may apply to its calls. */
   protected isLimited = true;
   /** @internal Whether its body is. */
-  readonly isRedacted: boolean;
+  isRedacted: boolean;
   protected readonly cleanups = new Set<() => unknown>();
   private usage = nothing();
   private controller?: AbortController;
@@ -93,6 +94,9 @@ export abstract class Held<Body = Payload> {
 
   /** @internal What a span says about it, besides its number. */
   attributes?(): object;
+
+  /** @internal The trace context that it was sent with. */
+  origin?(): Trace;
 
   /** @internal Fires the signal. */
   lose(why: string): void {
@@ -220,6 +224,7 @@ export class Job<Body = Payload> extends Held<Body> {
   ) {
     const body = taken.several ? taken.inputs.map((input) => input.body) : taken.body;
     super(client, taken.job, { ...taken, body }, signal);
+    this.isRedacted ||= (taken.inputs ?? []).some((input) => "bodyRedacted" in input);
     this.stage = taken.stage;
     this.item = taken.item;
     this.inputs = taken.inputs;
@@ -290,6 +295,7 @@ export class Award<Body = Payload> extends Held<Body> {
 
   constructor(client: Synod, won: AttendAward) {
     super(client, won.auction, { fence: won.fence, body: won.task, attempt: 1 });
+    this.isRedacted = "taskRedacted" in won;
     ({ market: this.market, by: this.by, price: this.price } = won);
   }
 }

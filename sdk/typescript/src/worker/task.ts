@@ -5,14 +5,14 @@
 // Steps and waits are in `replay`. A task that has none does not pay for them.
 
 import { type AgentOptions, callAgent } from "../a2a/call.js";
-import { textOf } from "../a2a/parts.js";
+import { metadataOf, textOf } from "../a2a/parts.js";
 import type { TypedQueue } from "../client/calls.js";
 import type { Synod, Transaction } from "../client/client.js";
 import { TaskCancelled } from "../errors.js";
 import type { Payload } from "../handle.js";
 import { bytes, toApi } from "../names.js";
 import { type Entrant, type Winner, branched, first } from "../replay/first.js";
-import { Halted, never } from "../replay/halt.js";
+import { Halted, Rejected, never } from "../replay/halt.js";
 import { Questions } from "../replay/questions.js";
 import { type Durable, Run } from "../replay/run.js";
 import type { Step, StepOptions } from "../replay/step.js";
@@ -31,7 +31,9 @@ import {
   spawn,
   waitFor,
 } from "../replay/waits.js";
+import { type Trace, traceOf } from "../transport/trace.js";
 import { isBadReply } from "../values/providers.js";
+import { REASON_MAX, cut } from "../values/reason.js";
 import { checked } from "../values/schema.js";
 import { type Amounts, addUsage, nothing } from "../values/usage.js";
 import type { ClaimTask, ExtendReply, FailOptions } from "../verbs/queue.js";
@@ -47,6 +49,16 @@ export class Task<Body = Payload> extends Held<Body> {
   note: Payload;
   /** The W3C traceparent that the task was pushed with. */
   readonly trace?: string;
+  /** The W3C tracestate that the task was pushed with. */
+  readonly tracestate?: string;
+  /** The W3C baggage that the task was pushed with. */
+  readonly baggage?: string;
+  /** The principal that has called the task over A2A. */
+  readonly caller?: string;
+  /** The key of its conversation over A2A. Unlike `contextId`, it is never the same for two callers. */
+  readonly conversation?: string;
+  /** The `metadata` of its request over A2A; empty if there is none. The caller chooses it. */
+  readonly metadata: Record<string, Payload>;
   /** @internal */
   readonly questions: Questions;
   /** Rejects when the run has ended before its handler. */
@@ -63,7 +75,9 @@ export class Task<Body = Payload> extends Held<Body> {
     private readonly terms: Durable = {},
   ) {
     super(client, claimed.task, claimed, signal);
-    this.trace = claimed.trace;
+    ({ trace: this.trace, tracestate: this.tracestate, baggage: this.baggage } = claimed);
+    ({ caller: this.caller, conversation: this.conversation } = claimed);
+    this.metadata = metadataOf(claimed.body);
     this.isLimited = Boolean(claimed.limited);
     this.questions = new Questions(claimed);
     this.note = this.questions.note;
@@ -71,7 +85,13 @@ export class Task<Body = Payload> extends Held<Body> {
 
   /** @internal */
   protected override ownClient(agent: Synod): Synod {
-    return agent.withOptions({ parent: this.id, ...(this.trace && { traceparent: this.trace }) });
+    const origin = (this.tracestate ?? this.baggage) && { origin: this.origin() };
+    return agent.withOptions({ parent: this.id, ...(this.trace && { traceparent: this.trace }), ...origin });
+  }
+
+  /** @internal */
+  override origin(): Trace {
+    return traceOf(this.trace, this.tracestate, this.baggage);
   }
 
   /** The text of the message, if the task came over A2A; the body itself, if that is a text. */
@@ -272,6 +292,19 @@ export class Task<Body = Payload> extends Held<Body> {
   /** Ends the handler, and lets the task begin again without its steps and children, perhaps with a new body. It keeps its number, unread signals, exclusive key and budget. */
   restart(body?: Payload): Promise<never> {
     return this.run.endWith((txn) => txn.queue.restart(this.id, this.fence, { body }));
+  }
+
+  /**
+   * Ends the handler, also from inside of a step. The task is dead at once, and its caller reads the reason.
+   *
+   * Over A2A its state is `rejected`. The reason is cut to 1,000 bytes. It throws; catching that does not undo it.
+   */
+  reject(reason: string): never {
+    const [{ run }, rejected] = [this, new Rejected(cut(String(reason), REASON_MAX))];
+    // With a record, a later run would pass the steps around it.
+    run.troubled.add(run.scope.path);
+    run.abort(rejected);
+    throw rejected;
   }
 
   /** @internal What the report of a failure says about recorded steps. */
