@@ -29,7 +29,14 @@ impl Proxy {
     /// The proxy for an address. One on another machine cannot reach the loopback of this one.
     pub fn for_address(url: &Uri) -> Option<Proxy> {
         static MATCHER: LazyLock<Matcher> = LazyLock::new(Matcher::from_env);
-        MATCHER.intercept(url).filter(|proxy| is_local(proxy.uri()) || !is_local(url)).map(Proxy)
+        // The matcher applies `*` only to names.
+        let is_off =
+            ["NO_PROXY", "no_proxy"].iter().any(|name| std::env::var(name).is_ok_and(|it| it.trim() == "*"));
+        MATCHER
+            .intercept(url)
+            .filter(|_| !is_off)
+            .filter(|proxy| is_local(proxy.uri()) || !is_local(url))
+            .map(Proxy)
     }
 
     /// The header `Proxy-Authorization`.

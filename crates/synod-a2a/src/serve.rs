@@ -24,7 +24,6 @@ use crate::version::{Method, Version};
 use bytes::Bytes;
 use exchange::Exchange;
 use serde_json::value::RawValue;
-use std::borrow::Cow;
 use std::collections::HashMap;
 use std::path::{Path, PathBuf};
 use std::pin::Pin;
@@ -168,9 +167,9 @@ impl Agents {
 
 fn parse(body: &[u8]) -> Result<&RawValue, String> {
     let sent: &RawValue = serde_json::from_slice(body).map_err(|error| error.to_string())?;
-    match synod_values::json::paired(sent.get()) {
-        Cow::Borrowed(_) => Ok(sent),
-        Cow::Owned(_) => Err("a text has half of a surrogate pair".into()),
+    match synod_values::json::paired(sent.get()) == sent.get() {
+        true => Ok(sent),
+        false => Err("a text has half of a surrogate pair".into()),
     }
 }
 

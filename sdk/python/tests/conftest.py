@@ -6,7 +6,7 @@ import itertools
 import os
 import socket
 import subprocess
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from pathlib import Path
 from threading import Timer
 
@@ -54,8 +54,8 @@ def certificate(folder: Path, host: str) -> tuple[Path, Path]:
 class Node:
     """A node that can be killed and started again in the same directory."""
 
-    def __init__(self, data: Path, *args: str) -> None:
-        self.data, self.args = data, args
+    def __init__(self, data: Path, *args: str, before: Sequence[str] = ()) -> None:
+        self.data, self.args, self.before = data, args, before
         # Keeps the port while the node is down, so that clients never reach another program.
         self.port = closed_port()
         self.start()
@@ -63,7 +63,7 @@ class Node:
     def start(self) -> None:
         (self.data / "node.json").unlink(missing_ok=True)
         address = f"127.0.0.1:{self.port.getsockname()[1]}"
-        command = [SYNOD, "serve", "--http", address, "--data", str(self.data), *self.args]
+        command = [*self.before, SYNOD, "serve", "--http", address, "--data", str(self.data), *self.args]
         self.process = subprocess.Popen(command, stdout=subprocess.PIPE, text=True)
         assert self.process.stdout
         late = Timer(30, self.process.kill)

@@ -345,7 +345,10 @@ def test_parts_reach_the_worker_and_urls_are_not_fetched(client: Client, ann: Ca
             {"data": [1]},
         ]
         done = ann.call("SendMessage", message=message(parts=parts, unknown=1))["task"]
-        assert (done["artifacts"][0]["parts"], "unknown" in done["history"][0]) == (parts, False)
+        words = [f"File (application/octet-stream): {url}", "File f (application/octet-stream, 2 bytes)"]
+        copies = [{"text": it, "metadata": {"synod/copy": True}} for it in words]
+        assert (done["artifacts"][0]["parts"], "unknown" in done["history"][0]) == (parts + copies, False)
+        assert ann.call("GetTask", id=done["id"])["artifacts"][0]["parts"] == parts
         server.setblocking(False)
         with pytest.raises(BlockingIOError):
             server.accept()

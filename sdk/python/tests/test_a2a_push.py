@@ -9,7 +9,7 @@ from threading import Thread
 from typing import Any
 
 import pytest
-from conftest import Node
+from conftest import Node, closed_port
 from exposed import Caller, message, state
 
 from synod import Client
@@ -35,6 +35,10 @@ class Handler(BaseHTTPRequestHandler):
         self.send_response(self.server.statuses.pop(0) if self.server.statuses else 200)
         self.end_headers()
         self.server.requests.put((self.path, self.headers, body))
+
+    def do_CONNECT(self) -> None:
+        self.send_error(403)
+        self.server.requests.put((self.path, self.headers, None))
 
 
 @pytest.fixture
@@ -110,3 +114,35 @@ def test_a_space_without_webhooks_says_so(client: Client) -> None:
     assert ann.exchange(path=".well-known/agent-card.json")[1]["capabilities"]["pushNotifications"] is False
     methods = [f"{verb}TaskPushNotificationConfig" for verb in ("Create", "Get", "Delete")]
     assert [ann.code(method, **hook) for method in (*methods, "ListTaskPushNotificationConfigs")] == [-32003] * 4
+
+
+def test_configurations_without_ids_are_all_kept(pushing: Node, receiver: Receiver) -> None:
+    ann = Caller(Client())
+    task = ann.send()["id"]
+
+    def create(path: str) -> Any:
+        return ann.call("CreateTaskPushNotificationConfig", taskId=task, url=receiver.url + path)
+
+    assert len({create(path)["id"] for path in "abab"}) == 2
+    ann.call("CancelTask", id=task)
+    late = create("late")
+    assert ann.call("GetTaskPushNotificationConfig", taskId=task, id=late["id"]) == late
+    assert {receiver.next()[0] for _ in range(3)} == {"/a", "/b", "/late"}
+
+
+@pytest.mark.parametrize("scheme", ["http", "https"])
+def test_a_webhook_goes_through_the_proxy(
+    receiver: Receiver, monkeypatch: pytest.MonkeyPatch, request: pytest.FixtureRequest, scheme: str
+) -> None:
+    for name in ("no_proxy", "NO_PROXY"):
+        monkeypatch.delenv(name, raising=False)
+    monkeypatch.setenv(f"{scheme.upper()}_PROXY", receiver.url.replace("//", "//ann:pw@"))
+    request.getfixturevalue("pushing")
+    ann = Caller(Client())
+    with closed_port() as port:
+        task, address = ann.send()["id"], f"127.0.0.1:{port.getsockname()[1]}"
+        ann.call("CreateTaskPushNotificationConfig", taskId=task, url=f"{scheme}://{address}/hook")
+        ann.call("CancelTask", id=task)
+        path, headers, _ = receiver.next()
+    assert path == (address if scheme == "https" else f"http://{address}/hook")
+    assert headers["proxy-authorization"] == "Basic YW5uOnB3"

@@ -19,6 +19,7 @@ use synod_client::{Failure, Trace};
 use tokio::sync::OnceCell;
 use tokio_rustls::TlsConnector;
 
+const BOM: &[u8] = "\u{feff}".as_bytes();
 /// How long one exchange may take. An agent may ignore `returnImmediately`.
 const TIMEOUT: Duration = Duration::from_secs(300);
 
@@ -155,10 +156,8 @@ impl Client {
                 return Err(Trouble::Away(format!("{url} has not answered in {} s", TIMEOUT.as_secs())));
             }
         };
-        let (said, body) = (
-            format!("{url} has answered {}", head.status),
-            body.strip_prefix("\u{feff}".as_bytes()).unwrap_or(&body),
-        );
+        let (said, body) =
+            (format!("{url} has answered {}", head.status), body.strip_prefix(BOM).unwrap_or(&body));
         let json = serde_json::from_slice::<Json>(body);
         let is_framed =
             head.headers.contains_key(CONTENT_LENGTH) || head.headers.contains_key(TRANSFER_ENCODING);
@@ -177,7 +176,7 @@ impl Client {
             ))),
             (408 | 429 | 502..=504, _) => Err(Trouble::Away(said)),
             (_, Ok(json)) if head.status.is_success() || Response::read(&json).error.is_some() => Ok(json),
-            (200..300, Err(error)) if error.is_eof() && !is_framed => {
+            (200..300, Err(error)) if (error.is_eof() || BOM.starts_with(body)) && !is_framed => {
                 Err(Trouble::Away(format!("{said}, but its response was cut off")))
             }
             (200..300, Err(error)) if body.trim_ascii().starts_with(b"{") => Err(Trouble::Broken(format!(

@@ -130,6 +130,10 @@ impl Server {
             return self.forward((space, &leader), parts, incoming, pace).await;
         }
         match route {
+            // An upload reserves memory before the fold checks its rights.
+            Route::Blob(..) | Route::Upload(..) if pace.party().is_some() => {
+                Err(Problem::of("denied", "a caller has no access to blobs; send large content as a URL"))
+            }
             Route::Blob(space, blob) => self.blob(pace, parts, &space, &blob, incoming).await,
             Route::Copies(space, blob) => self.copies(parts, &space, &blob).await,
             Route::Upload(space, upload) => self.upload(pace, parts, &space, upload, incoming).await,
@@ -413,8 +417,11 @@ impl Server {
             None => {}
             Some(None) => pace.keep(),
             Some(caller) => {
-                let pool =
-                    if matches!(route, Route::Agent(..)) { &self.pools.calls } else { &self.pools.requests };
+                let pool = if matches!(route, Route::Agent(..) | Route::Mcp) {
+                    &self.pools.calls
+                } else {
+                    &self.pools.requests
+                };
                 let Some(held) = pool.take(&caller, 1) else { return false };
                 pace.serves(Some((caller, held)));
             }

@@ -18,7 +18,10 @@ use hyper::{Method, Response};
 use std::sync::Arc;
 use synod_mcp::http::Bearer;
 use synod_mcp::tools::Group;
-use synod_node::support::task::Work;
+use synod_node::support::task::{Work, spawn};
+
+/// Sessions and calls outlast their requests, so each request of a caller from outside counts this much for as long as they can.
+const SESSION_BYTES: usize = 64 << 10;
 
 /// The memory for a message of this length: copies of its text, and the tree of all that is no large payload.
 fn weight(bytes: usize) -> usize {
@@ -36,13 +39,17 @@ impl Server {
     ) -> Result<Response<Body>, No> {
         let token = self.authenticate(&parts.headers)?;
         let caller = caller(parts, || self.home())?;
-        if pace.party().is_some() {
-            return Err(Problem::of("denied", "a caller cannot use the tools; call an agent below /a2a"));
+        let (pool, party) = (&self.pools.relays, pace.party());
+        if party.is_some() {
+            let kept = pool.take(&party, SESSION_BYTES).ok_or_else(no_room)?;
+            spawn(async move {
+                tokio::time::sleep(2 * synod_mcp::http::TTL).await;
+                drop(kept);
+            });
         }
         let most =
             if parts.method == Method::POST { announced.unwrap_or(self.limits.body_max_bytes) } else { 0 };
-        let pool = &self.pools.relays;
-        let held = pool.take_soon(&None, pool.at_most(weight(most))).await.ok_or_else(no_room)?;
+        let held = pool.take_soon(&party, pool.at_most(weight(most))).await.ok_or_else(no_room)?;
         let body = match most {
             0 => Bytes::new(),
             _ => from_wire::is_json(&parts.headers).map(|()| receive(incoming, most, pace))?.await?,

@@ -46,7 +46,7 @@ fn index() -> String {
          | [Steps](interfaces/steps.md) | the rules of durable runs, in all languages |\n\
          | [Meter](interfaces/meter.md) | which calls of models are counted, their estimates, and holds in all languages |\n\
          | [MCP tools](interfaces/mcp.md), [their conformance](interfaces/mcp-conformance.md), [coding clients](interfaces/clients.md), [turns and landings](interfaces/fleets.md) | what coding agents get |\n\
-         | [Python](interfaces/python.md), [TypeScript](interfaces/typescript.md) | the SDKs |\n\
+         | [Python](interfaces/python.md), [TypeScript](interfaces/typescript.md), [tracing](interfaces/tracing.md) | the SDKs |\n\
          | [files](node/files.md), [disk format](node/disk-format.md), [metrics](node/metrics.md) | a node |\n\n\
          `queue.push` is `POST /v1/SPACE/queue/push`, `synod queue push` and `{{\"queue.push\":{{…}}}}` in a transaction.\n\
          A query is a `GET` with its fields as parameters.\n\

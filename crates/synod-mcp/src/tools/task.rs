@@ -120,6 +120,12 @@ pub(super) fn rendered(queue: &str, task: Handle, claimed: &ClaimTask, room: usi
     ))
     .with("task", task.to_string())
     .with("attempt", attempt);
+    if let Some((caller, conversation)) = grant["caller"].as_str().zip(grant["conversation"].as_str()) {
+        reply.note(Some(format!(
+            "a call of {} in the conversation {conversation}",
+            crate::quote::word(caller)
+        )));
+    }
     if !grant["steps"].is_null() {
         reply.text =
             format!("{}\nit was begun before; {} shows its subtasks", reply.text, super::subtasks::WAIT);

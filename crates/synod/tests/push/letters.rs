@@ -27,6 +27,15 @@ fn registering_an_endpoint_again_ends_a_long_pause() {
 }
 
 #[test]
+fn a_success_with_a_long_body_is_a_success() {
+    let (node, endpoint) = (Node::quick(), Endpoint::open());
+    node.say("wren", "agent/endpoint", json!({"endpoint": endpoint.url()}));
+    endpoint.script([Does::Floods]);
+    node.until_state(node.mail("wren", 0, 1)[0], "read");
+    assert_eq!(endpoint.came().len(), 1);
+}
+
+#[test]
 fn a_dead_letter_has_the_reason_of_every_attempt() {
     let node = Node::quick();
     let (mut endpoint, trap) = (Endpoint::open(), Endpoint::open());
@@ -38,7 +47,7 @@ fn a_dead_letter_has_the_reason_of_every_attempt() {
         Does::Adds(429, "retry-after", "1".to_owned()),
         Does::BreaksOff,
         Does::Adds(301, "location", trap.url()),
-        Does::Floods,
+        Does::Says(404),
     ]);
     let messages = node.mail("wren", 0, 2);
     endpoint.until_came(6);
@@ -56,7 +65,7 @@ fn a_dead_letter_has_the_reason_of_every_attempt() {
         "429 Too Many Requests",
         "the answer broke off",
         "301 Moved Permanently: redirects are not followed",
-        "the answer has more than 65536 bytes",
+        "404 Not Found",
         "connection refused",
         "connection refused",
     ];

@@ -5,7 +5,6 @@ The class of a refusal follows from its code: `synod.HeldError`, `synod.StaleErr
 
 from __future__ import annotations
 
-import json
 import math
 from typing import Any, ClassVar
 
@@ -142,12 +141,3 @@ def refusal(document: dict[str, Any]) -> SynodError:
     if code == "unknown":
         return UnknownError(detail)
     return errors.REFUSALS.get(code, Refusal)(detail, document)
-
-
-def problem(text: bytes) -> dict[str, Any] | None:
-    """Parse a problem document. `None`: the text is something else."""
-    try:
-        document = json.loads(text)
-    except ValueError:
-        return None
-    return document if isinstance(document, dict) and "code" in document else None

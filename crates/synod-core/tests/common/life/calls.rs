@@ -28,6 +28,10 @@ impl Life {
             }
             10..13 => {
                 let (task, fence, holder) = self.leases.last().cloned().unwrap_or((1, 1, OWNER.into()));
+                if how % 4 == 3 {
+                    let json = format!(r#"{{"task":{task},"fence":{fence},"reason":"no","reject":true}}"#);
+                    return by(OWNER, &holder, "queue.fail", json);
+                }
                 let json = format!(r#"{{"task":{task},"fence":{fence},"question":"which?","to":"caller"}}"#);
                 return by(OWNER, &holder, "queue.park", json);
             }
