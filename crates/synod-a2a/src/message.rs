@@ -1,7 +1,7 @@
 //! Messages: checked and normalised on entry.
 
 use crate::error::RpcError;
-use crate::fields::{Fields, required};
+use crate::fields::{Fields, required, wrong};
 use crate::part;
 use crate::wire::{self, Message, Part};
 use serde_json::Value;
@@ -15,7 +15,7 @@ impl Message {
 
     /// A message of a caller in either version, with only the members of 1.0.
     pub fn read(sent: Option<&RawValue>) -> Result<Message, RpcError> {
-        let sent = required(sent.and_then(Fields::of), "message")?;
+        let sent = Fields::of(required(sent, "message")?).ok_or_else(|| wrong("message", "an object"))?;
         let id = required(sent.id("messageId")?, "messageId")?;
         if !matches!(sent.raw("role").map(RawValue::get), Some(r#""ROLE_USER""# | r#""user""# | "1")) {
             return Err(RpcError::params("`role` must be that of the user"));

@@ -14,6 +14,7 @@ from exposed import Caller, message, state
 
 from synod import Client
 
+AGENT = "/a2a/default/work"
 LARGE = "x" * 700_000
 NOW = {"returnImmediately": True}
 
@@ -27,7 +28,7 @@ class Flooder(Wire):
         self.client, self.caller, self.stack = client, Caller(client), stack
         super().__init__(client.url, self.caller.token)
 
-    def until_refused(self, body: Callable[[], str], path: str = "/a2a/default/work/") -> None:
+    def until_refused(self, body: Callable[[], str], path: str = AGENT) -> None:
         def send(_: int) -> tuple[int, bytes]:
             answers = (self.send(path, body(), a2a_version="1.0") for _ in range(30_000))
             return next(answer for answer in answers if answer[0] != 200)
@@ -82,7 +83,7 @@ def idle_connections(ann: Flooder) -> None:
 
 
 def streams(ann: Flooder) -> None:
-    lines = ann.open(2_200, "/a2a/default/work/", rpc("SubscribeToTask", id=ann.caller.send()["id"]))
+    lines = ann.open(2_200, AGENT, rpc("SubscribeToTask", id=ann.caller.send()["id"]))
     assert statuses(lines) >= {b"200", b"429"}
 
 
@@ -92,7 +93,7 @@ def waits(ann: Flooder) -> None:
 
 
 def slow_bodies(ann: Flooder) -> None:
-    for path in ("/a2a/default/work/", "/v1/default/queue/push"):
+    for path in (AGENT, "/v1/default/queue/push"):
         for size in (6_000_000, 2_000_000, 100_000, 10_000):
             ann.open(60, path, "{", more=size)
 
@@ -100,7 +101,7 @@ def slow_bodies(ann: Flooder) -> None:
 def unread_answers(ann: Flooder) -> None:
     for _ in range(10):
         ann.caller.send(LARGE)
-    assert b"200" in statuses(ann.open(60, "/a2a/default/work/", rpc("ListTasks")))
+    assert b"200" in statuses(ann.open(60, AGENT, rpc("ListTasks")))
     assert b"200" in statuses(ann.open(100, "/v1/default/queue/list", "{}"))
 
 

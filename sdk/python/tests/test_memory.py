@@ -37,9 +37,13 @@ BEFORE = {
 # Fields of the examples that differ here. `None` leaves one out.
 OWN = {
     "wait_ms": 0, "capability": None, "if_revision": None, "expected": None, "stage": None, "max": 1, "reply_ms": None,
-    "after": None, "from": None, "state": None, "revision": 0,
+    "after": None, "from": None, "state": None, "revision": 0, "fan_out": None, "gather": None,
 }  # fmt: skip
-MORE = {"auction/ask": {"bids_max": 1}, "queue/push": {"signal_name": "go"}, "mail/request": {"wait_ms": 1}}
+MORE = {
+    "auction/ask": {"bids_max": 1, "reply_ms": 60_000},
+    "queue/push": {"signal_name": "go"},
+    "mail/request": {"wait_ms": 1},
+}
 
 
 def fill(text: str) -> str:
@@ -75,7 +79,10 @@ class Walk(Wire):
         self.client, self.paths = client, {path.removeprefix("/v1/{space}/"): it for path, it in paths.items()}
 
     def verb(self, name: str, fields: Any) -> tuple[int, bytes]:
-        return self.send(f"/v1/default/{name}?as=wren", fill(json.dumps(fields)))
+        agent = "heron" if name in ("auction/ask", "mail/send", "mail/request") else "wren"
+        return self.send(
+            f"/v1/default/{name}?as={'owner' if name == 'queue/answer' else agent}", fill(json.dumps(fields))
+        )
 
     def content(self, name: str) -> Any:
         return self.paths[name].get("post", {}).get("requestBody", {}).get("content", {}).get("application/json", {})
@@ -94,7 +101,7 @@ class Walk(Wire):
 
     def eight(self, name: str, fields: Any) -> list[int]:
         body = fill(json.dumps(fields))
-        return at_once(lambda _: judged(self.send(f"/v1/default/{name}?as=wren&pretty", body)))
+        return at_once(lambda n: judged(self.send(f"/v1/default/{name}?as=wren&pretty={int(n == 0)}", body)))
 
     def list_all(self, machine: str, known: dict[str, Any]) -> None:
         """Ask each query of a machine with the fields that it requires."""
@@ -121,17 +128,20 @@ def test_every_payload_is_stored_and_listed(walk: Walk, tmp_path_factory: pytest
     large = lambda name, known: with_payloads(walk.example(name, known), walk.content(name).get("schema", {}))  # noqa: E731
     names = [name for name in walk.paths if PAYLOAD in json.dumps(large(name, {}))]
     assert len(names) >= 24
+    refused = {}
     for name in names:
         with capped(data := tmp_path_factory.mktemp("node")) as client:
             own = Walk(client, data)
             known = [own.prepared(name) for _ in range(8)]
             sends = [partial(own.verb, name, large(name, it)) for it in known]
             answers = at_once(lambda n, sends=sends: sends[n]())
-            assert 200 in [judged(answer) for answer in answers], (name, answers[0])
+            if 200 not in [judged(answer) for answer in answers]:
+                refused[name] = answers[0]
             named = {"name": "sales", "agent": "wren", "category": "order", **walk.example(name, {}), **known[0]}
             own.list_all(name.split("/")[0], named)
             for page in ("events", "holds", "lives", "activity"):
                 judged(own.send(f"/console/{page}?space=default&from=0&to=1&last=999&task={known[0].get('task', 1)}"))
+    assert not refused, str(refused)
 
 
 def test_every_route_refuses_large_input_that_is_no_payload(walk: Walk) -> None:
@@ -168,7 +178,7 @@ def test_every_tool(walk: Walk) -> None:
             assert all(b"rror" in answer for answer in walk.tool("add_work", arguments))
         at_once(lambda _, large=large: judged(walk.mcp("tools/list", {"_meta": {"x": large}}, fill)))
     shown = [name for name, arguments in calls if any(rb"[{\"\":0}," in it for it in walk.tool(name, arguments))]
-    assert {"next_work", "list_work"} <= set(shown)
+    assert {"next_work", "board", "get"} <= set(shown)
 
 
 @pytest.mark.parametrize("version", ["1.0", "0.3"])

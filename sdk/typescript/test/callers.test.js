@@ -13,7 +13,7 @@ async function call(/** @type {ReturnType<typeof space>} */ { synod, data }, mor
   await synod.queue.expose("work", "Works");
   const message = { messageId: randomUUID(), role: "ROLE_USER", contextId: "chat", parts: [{ text: "hello" }] };
   const [{ http: url }, token] = [JSON.parse(readFileSync(`${data}/node.json`, "utf8")), readFileSync(`${data}/token`, "utf8").trim()];
-  const response = await fetch(`${url}/a2a/${synod.spaceName}/work/`, {
+  const response = await fetch(`${url}/a2a/${synod.spaceName}/work`, {
     method: "POST",
     headers: { authorization: `Bearer ${token}`, "a2a-version": "1.0", "content-type": "application/json" },
     body: JSON.stringify({ jsonrpc: "2.0", id: 1, method: "SendMessage", params: { message, ...more } }),

@@ -33,7 +33,7 @@ fn phase(params: &Fields<'_>) -> Result<Option<Option<&'static str>>, RpcError> 
 
 impl Exchange {
     pub(super) async fn list(&self, params: &Fields<'_>) -> Result<Reply, RpcError> {
-        let page_size @ 1..=100 = params.number("pageSize")?.unwrap_or(50) else {
+        let Ok(page_size @ 1..=100) = params.number("pageSize").map(|size| size.unwrap_or(50)) else {
             return Err(wrong("pageSize", "a number from 1 to 100"));
         };
         let since =

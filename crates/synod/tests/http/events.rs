@@ -148,6 +148,6 @@ fn a_stopping_server_ends_streams_and_waits() {
     assert!(begun.elapsed().as_secs() < 4, "waiting requests do not delay the stop");
     let response = waiting.response();
     assert_eq!((response.status, &response.json()["code"]), (503, &"unavailable".into()));
-    stream.until("0\r\n\r\n");
+    assert!(stream.breaks_off());
     assert!(idle.closed());
 }

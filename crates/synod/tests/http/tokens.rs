@@ -311,7 +311,7 @@ fn streams_and_calls_of_mcp_end_with_their_token() {
     });
     until("both calls wait", || space(&api).status().parked > 0 && space(&api).status().listeners > 0);
     grant(&api, "another", json!({}));
-    rest(&mut open);
+    assert!(open.breaks_off());
     for mut call in calls {
         call.until("unauthenticated: the token has ended or is unknown; ask a person for a new token");
     }

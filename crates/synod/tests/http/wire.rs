@@ -81,6 +81,11 @@ impl Wire {
         }
     }
 
+    /// Whether the connection ends without the last chunk of its stream.
+    pub fn breaks_off(&mut self) -> bool {
+        self.socket.read_to_end(&mut self.read).is_ok() && !self.read.ends_with(b"0\r\n\r\n")
+    }
+
     fn more(&mut self) -> bool {
         let mut piece = [0; 4096];
         let n = self.socket.read(&mut piece).unwrap_or(0);

@@ -268,6 +268,7 @@ fn codes() -> BTreeSet<&'static str> {
         | Fault::Exhausted { .. }
         | Fault::TooLarge { .. }
         | Fault::Unauthenticated
+        | Fault::NoShare
         | Fault::NoSpace(_) => fault.code(),
     };
     let faults = [

@@ -28,7 +28,7 @@ fn a_flapping_endpoint_gets_all_messages_in_order() {
         Does::Adds(302, "location", trap.url()),
         Does::Says(200),
         Does::Drips,
-        Does::Floods,
+        Does::Says(502),
         Does::Adds(503, "retry-after", "Sun, 06 Nov 1994 08:49:37 GMT".to_owned()),
         Does::Adds(307, "location", format!("http://127.0.0.1:{}/elsewhere", trap.addr.port())),
         Does::Says(404),

@@ -105,7 +105,7 @@ function textIn(parts: Fields[]): string {
 
 /** A body that is a text, or the text parts of a message, one on each line. */
 export function textOf(body: unknown): string {
-  return textIn(partsOf(body));
+  return typeof body === "string" ? body : textIn(objects(at(body, "parts")));
 }
 
 /** The metadata of the request that has brought a message. */

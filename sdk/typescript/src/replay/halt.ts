@@ -1,12 +1,9 @@
 // How a run ends before its handler.
 
-import { FatalError, Refusal, SynodError } from "../errors.js";
+import { Refusal, SynodError } from "../errors.js";
 
 /** Tells the worker that the task is parked, suspended or released already. */
 export class Halted extends Error {}
-
-/** Tells the worker that the handler has called `task.reject`. Its message is for the caller. */
-export class Rejected extends FatalError {}
 
 /** Whether a call that failed with this error would fail in every attempt: for its content, not for its time. */
 export function isFinal(error: unknown): boolean {

@@ -7,7 +7,7 @@ import { trying } from "../transport/trace.js";
 import { verdict } from "../values/providers.js";
 import { checkShapes, fitted } from "../values/schema.js";
 import type { StepOptions as Fields } from "../verbs/queue.js";
-import { type Call, fieldsOf, idOf } from "./call.js";
+import { type Call, fieldsOf, idOf, isBookkeeping } from "./call.js";
 import { type Described, copied, described } from "./failures.js";
 import { never } from "./halt.js";
 import type { Shown } from "./records.js";
@@ -158,7 +158,7 @@ class Tries {
         if (run.between.isUnsent && !call.isFree) await run.between.send().then(() => mayBegin(step, "(budget)"));
         if (run.task.stop !== undefined && run.task.opened?.stays && !call.isFree) await run.task.purse.awaitBudget();
         began = performance.now();
-        return trying(run.task, call, () => this.limited(step));
+        return isBookkeeping(call) ? this.limited(step) : trying(run.task, call, () => this.limited(step));
       });
       // A loser that was told to stop may return a part of its result.
       fields = step.isInterrupted ? undefined : this.stored(value);

@@ -6,8 +6,7 @@
 // Without OpenTelemetry, the trace context of a task is passed on as it is.
 // All copies of `@opentelemetry/api` 1.x meet in one global. Reading it needs no import, which bundlers would have to resolve.
 
-import { type Call, isBookkeeping } from "../replay/call.js";
-import { Rejected } from "../replay/halt.js";
+import { Rejected } from "../values/reason.js";
 import type { Held } from "../worker/held.js";
 import { type Baggage, TraceState, readBaggage, writeBaggage } from "./baggage.js";
 
@@ -196,8 +195,8 @@ export function sending(
 }
 
 /** Calls the function of a step in a span. */
-export function trying<T>(held: Held, step: Call, call: () => Promise<T>): Promise<T> {
-  if (!api()?.trace || isBookkeeping(step)) return call();
+export function trying<T>(held: Held, step: { name: string; occurrence: number }, call: () => Promise<T>): Promise<T> {
+  if (!api()?.trace) return call();
   const attributes = { "synod.step.name": step.name, "synod.step.occurrence": step.occurrence };
   return inSpan(`step ${step.name}`, { kind: INTERNAL, attributes }, held, call);
 }

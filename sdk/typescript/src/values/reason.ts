@@ -2,6 +2,8 @@
 //
 // A reason is short. Frames of the program get their room first, then the causes, the frames of libraries, and the rest of a long message.
 
+import { FatalError } from "../errors.js";
+
 /** The longest reason of a failure that the node takes, in bytes. */
 export const REASON_MAX = 1_000;
 const CAUSES_MAX = 4;
@@ -61,3 +63,6 @@ export function cut(text: string, bytes: number): string {
   // Cut inside of a character, a text ends with a replacement character, which is longer.
   return new TextDecoder().decode(new TextEncoder().encode(text).subarray(0, bytes)).replace(/\uFFFD$/, "");
 }
+
+/** Tells the worker that the handler has called `task.reject`. Its message is for the caller. */
+export class Rejected extends FatalError {}

@@ -9,14 +9,14 @@
 import type { Synod } from "../client/client.js";
 import { AgentError, FailedError, FatalError, OutageError, RateLimitedError, Refusal } from "../errors.js";
 import { fromApi } from "../names.js";
-import { Halted, Rejected, isFinal } from "../replay/halt.js";
+import { Halted, isFinal } from "../replay/halt.js";
 import { handling } from "../transport/blocks.js";
 import { atMost, sleep } from "../transport/http.js";
 import { LEAVING } from "../transport/lease.js";
 import { processing } from "../transport/trace.js";
 import { stringify } from "../values/json.js";
 import { verdict } from "../values/providers.js";
-import { reason } from "../values/reason.js";
+import { Rejected, reason } from "../values/reason.js";
 import { type Shapes, checked, fitted } from "../values/schema.js";
 import { UsageError } from "../values/usage.js";
 import { StaleError } from "../verbs/errors.js";

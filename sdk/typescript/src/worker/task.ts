@@ -12,7 +12,7 @@ import { TaskCancelled } from "../errors.js";
 import type { Payload } from "../handle.js";
 import { bytes, toApi } from "../names.js";
 import { type Entrant, type Winner, branched, first } from "../replay/first.js";
-import { Halted, Rejected, never } from "../replay/halt.js";
+import { Halted, never } from "../replay/halt.js";
 import { Questions } from "../replay/questions.js";
 import { type Durable, Run } from "../replay/run.js";
 import type { Step, StepOptions } from "../replay/step.js";
@@ -33,7 +33,7 @@ import {
 } from "../replay/waits.js";
 import { type Trace, traceOf } from "../transport/trace.js";
 import { isBadReply } from "../values/providers.js";
-import { REASON_MAX, cut } from "../values/reason.js";
+import { Rejected, REASON_MAX, cut } from "../values/reason.js";
 import { checked } from "../values/schema.js";
 import { type Amounts, addUsage, nothing } from "../values/usage.js";
 import type { ClaimTask, ExtendReply, FailOptions } from "../verbs/queue.js";

@@ -6,12 +6,12 @@
 ---
   agent.met {"agent":"owner","id":1}
   queue.exposed {"queue":"q"}
-{"queue":"q","name":"q","description":"Reviews a patch","tags":["code"],"examples":[],"access":"private"}
-{"queue":"q","name":"q","description":"Reviews a patch","tags":["code"],"examples":[],"access":"private"}
+{"queue":"q","name":"q","description":"Reviews a patch","tags":["code"],"examples":[],"access":"private","input_modes":[],"output_modes":[]}
+{"queue":"q","name":"q","description":"Reviews a patch","tags":["code"],"examples":[],"access":"private","input_modes":[],"output_modes":[]}
   queue.exposed {"queue":"r"}
-{"queue":"r","name":"Translator","description":"Translates","tags":[],"examples":["Guten Tag"],"access":"public"}
-{"cards":[{"queue":"q","name":"q","description":"Reviews a patch","tags":["code"],"examples":[],"access":"private"}],"next":"q"}
-{"cards":[{"queue":"r","name":"Translator","description":"Translates","tags":[],"examples":["Guten Tag"],"access":"public"}]}
+{"queue":"r","name":"Translator","description":"Translates","tags":[],"examples":["Guten Tag"],"access":"public","input_modes":[],"output_modes":[]}
+{"cards":[{"queue":"q","name":"q","description":"Reviews a patch","tags":["code"],"examples":[],"access":"private","input_modes":[],"output_modes":[]}],"next":"q"}
+{"cards":[{"queue":"r","name":"Translator","description":"Translates","tags":[],"examples":["Guten Tag"],"access":"public","input_modes":[],"output_modes":[]}]}
 
 > owner queue.push {"queue":"q","body":"hello","context":"talk"}
 > owner queue.notify {"endpoint":"https://caller.example/hook","task":$t}
@@ -28,4 +28,4 @@
 {"existed":true}
 {"existed":false}
 not_found: no agent `q` is exposed; list them with `synod a2a list`
-{"calls":[{"task":2,"round":0,"context":"talk","phase":"submitted","changed":1000,"options":[],"endings":[],"hooks":[{"id":"default","endpoint":"https://caller.example/hook"}],"body":"hello"}],"total":1}
+{"calls":[{"task":2,"round":0,"context":"talk","phase":"submitted","changed":1000,"options":[],"endings":[],"hooks":[{"id":"default","endpoint":"https://caller.example/hook"}],"body":"hello","exchanges":[]}],"total":1}

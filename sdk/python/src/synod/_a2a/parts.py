@@ -102,7 +102,7 @@ def _text(parts: list[Fields]) -> str:
 
 def text_of(body: Any) -> str:
     """Return a body that is a text, or the text parts of a message, one on each line."""
-    return _text(parts_of(body))
+    return body if isinstance(body, str) else _text(objects(at(body, "parts")))
 
 
 def metadata_of(body: Any) -> Fields:
