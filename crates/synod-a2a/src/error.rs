@@ -124,7 +124,7 @@ impl From<Error> for RpcError {
             _ => 403,
         };
         let error = RpcError::new(-32000, None, refusal.detail).with_status(status);
-        RpcError { retry_after_ms: refusal.retry_after_ms, ..error }
+        RpcError { retry_after_ms: refusal.retry_after_ms.or((status == 429).then_some(1_000)), ..error }
     }
 }
 

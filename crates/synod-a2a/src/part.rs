@@ -105,7 +105,7 @@ impl Part {
         Ok(part.unwrapped().unwrap_or(part))
     }
 
-    fn is_marked(&self, flag: &str) -> bool {
+    pub fn is_marked(&self, flag: &str) -> bool {
         self.metadata
             .as_deref()
             .and_then(Fields::of)

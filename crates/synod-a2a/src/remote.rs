@@ -51,11 +51,12 @@ pub trait Steps: Sync {
     /// Returns the answer to a question of the agent.
     fn ask(&self, question: &str) -> impl Future<Output = Result<Value, Failure>> + Send;
 
-    /// The same with suggested answers.
+    /// The same with suggested answers and details.
     fn choose(
         &self,
         question: &str,
         _options: &[&str],
+        _details: Option<Value>,
     ) -> impl Future<Output = Result<Value, Failure>> + Send {
         self.ask(question)
     }
@@ -88,8 +89,13 @@ impl Steps for Run {
         self.ask_caller(question, &[]).await
     }
 
-    async fn choose(&self, question: &str, options: &[&str]) -> Result<Value, Failure> {
-        self.ask_caller(question, options).await
+    async fn choose(
+        &self,
+        question: &str,
+        options: &[&str],
+        details: Option<Value>,
+    ) -> Result<Value, Failure> {
+        self.ask_caller_with(question, options, details).await
     }
 
     fn conversation(&self) -> Option<(&str, &str)> {
@@ -217,9 +223,11 @@ impl Remote {
                 "input-required" => {
                     let question =
                         (0..=QUESTION_MAX).rev().find_map(|end| text.get(..end)).filter(|it| !it.is_empty());
+                    let details = outcome.details.map(|details| json::exact(details.get()));
                     let options: Vec<&str> = outcome.options.iter().map(String::as_str).collect();
-                    let answer =
-                        steps.choose(question.unwrap_or("The agent needs more input."), &options).await?;
+                    let answer = steps
+                        .choose(question.unwrap_or("The agent needs more input."), &options, details)
+                        .await?;
                     let metadata = outcome.question.map(|id| wire::member("questionId", id));
                     next = Message {
                         task_id: task,

@@ -179,8 +179,12 @@ impl Task {
         let metadata = Some(metadata).filter(|metadata| metadata.get() != "{}");
         let state = STATES.iter().find(|(_, phase)| *phase == Some(&self.phase));
         let at = jiff::Timestamp::from_millisecond(self.changed as i64).unwrap_or(jiff::Timestamp::MAX);
+        let copies = self.details.iter().flat_map(|details| part::of(details)).map(|part| part.copy());
         Status {
-            message: text.map(|text| Message { metadata, ..self.said(vec![Part::text(text)]) }),
+            message: text.map(|text| Message {
+                metadata,
+                ..self.said([Part::text(text)].into_iter().chain(copies).collect())
+            }),
             state: state.map_or("TASK_STATE_UNSPECIFIED", |(state, _)| state).into(),
             timestamp: format!("{at:.3}"),
         }

@@ -114,6 +114,22 @@ def test_options_are_passed_on_and_copies_are_not(client: Client, agent: Agent, 
         assert next(halts).result == {"n": 1}
 
 
+@bridges
+def test_a_question_arrives_whole(client: Client, agent: Agent, bridge: str) -> None:
+    ann, short, long, form = Caller(client), {"text": "Right?"}, {"text": "x" * 12_000}, {"data": {"n": 1}}
+    with bridged(client, bridge, agent.url):
+        for parts, draft, details in [
+            ([short, form], [], {"n": 1}),
+            ([long], [], long["text"]),
+            ([short], [{"text": "draft"}], "draft"),
+        ]:
+            reply = remote("INPUT_REQUIRED", *draft, said={"parts": parts})
+            agent.reply = lambda _, reply=reply: reply
+            asked = ann.call("SendMessage", message=message())["task"]["status"]["message"]
+            assert asked["metadata"]["details"] == details
+    assert [part["text"] for part in asked["parts"]] == ["Right?", "draft"]
+
+
 def contexts(agent: Agent) -> list[str | None]:
     return [params["message"].get("contextId") for params in agent.calls]
 

@@ -9,8 +9,8 @@ from threading import Event
 from typing import Any
 
 import pytest
-from conftest import certificate, closed_port
-from exposed import MANUAL, PEERS, Caller, javascript, peer, run
+from conftest import Node, certificate, closed_port
+from exposed import MANUAL, PEERS, Caller, javascript, message, peer, run
 from test_transports import NGINX
 from workers import working
 
@@ -68,7 +68,7 @@ def test_an_official_client_sends_streams_answers_and_cancels(client: Client, na
         assert json.loads(run(client, *CLIENTS[name](), A2A_URL=ann.url, A2A_TOKEN=ann.token)) == SEEN
 
 
-def test_a_proxy_with_tls_and_a_path_changes_nothing(client: Client, tmp_path: Path) -> None:
+def test_a_proxy_with_tls_and_a_path_changes_nothing(node: Node, client: Client, tmp_path: Path) -> None:
     location = MANUAL.read_text().split("```nginx\n")[1].split("```")[0].replace("http://127.0.0.1:7171", client.url)
     ann, trusted = Caller(client), str(certificate(tmp_path, "127.0.0.1")[0])
     with closed_port() as reserved:
@@ -81,6 +81,14 @@ def test_a_proxy_with_tls_and_a_path_changes_nothing(client: Client, tmp_path: P
                 card = run(client, *get, "--oauth2-bearer", ann.token, f"{url}.well-known/agent-card.json")
                 assert json.loads(card)["url"] == url
                 seen = run(client, *CLIENTS["python-1.0"](), A2A_URL=url, A2A_TOKEN=ann.token, SSL_CERT_FILE=trusted)
+                client.queue.pause("work")
+                request = {"jsonrpc": "2.0", "id": 1, "method": "message/stream", "params": {"message": message()}}
+                post = [*get[:4], "-N", "-m", "60", "--oauth2-bearer", ann.token, "-d", json.dumps(request), url]
+                with subprocess.Popen(post, stdout=subprocess.PIPE) as stream:
+                    assert stream.stdout.readline().startswith(b"data: ")
+                    node.kill()
+                    node.start()
+                    assert stream.wait() == 18, "the transfer is incomplete"
             finally:
                 nginx.kill()
     assert json.loads(seen) == SEEN

@@ -11,6 +11,7 @@ import pytest
 from conftest import SYNOD, Node
 from exposed import MANUAL, Caller, message, run, running, state, text, variables
 from test_a2a_protocol import CARD, claim
+from workers import working
 
 from synod import Client
 
@@ -187,3 +188,11 @@ def test_the_conversation_of_the_manual(client: Client) -> None:
         tasks = [ann.call("SendMessage", message=message(), metadata={"currency": it})["task"] for it in ("EUR", "USD")]
     assert said(tasks[0])[-1].startswith("AGENT noted for ann in ")
     assert said(tasks[1])[-1].endswith("only in EUR")
+
+
+def test_a_stream_has_the_same_end_however_fast_its_worker_is(client: Client, ann: Caller) -> None:
+    with working(client, lambda _: {"n": 1}):
+        for _ in range(30):
+            first, *_, result, end = ann.stream("SendStreamingMessage", message=message())
+            assert (state(first["task"]) in ("SUBMITTED", "WORKING"), "artifacts" in first["task"]) == (True, False)
+            assert (result["artifactUpdate"]["lastChunk"], state(end["statusUpdate"])) == (True, "COMPLETED")

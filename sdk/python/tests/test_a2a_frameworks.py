@@ -5,6 +5,7 @@ The tests read the last prompt of a scripted model.
 
 import base64
 import json
+import re
 import select
 import socket
 import subprocess
@@ -13,6 +14,7 @@ from collections.abc import Callable, Iterator
 from contextlib import ExitStack, contextmanager, suppress
 from functools import cache
 from pathlib import Path
+from signal import SIGKILL, SIGTERM
 from socketserver import BaseRequestHandler, ThreadingTCPServer
 from threading import Condition, Event, Thread
 from typing import Any, NamedTuple
@@ -224,12 +226,13 @@ def test_a_refusal_has_its_message(lead: Lead) -> None:
     assert "large" in lead.error(lead.send("bird " * 400))
 
 
+@pytest.mark.parametrize("stop", [SIGTERM, SIGKILL])
 def test_a_stop_in_mid_answer_is_an_error(
-    programs: Programs, way: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+    programs: Programs, way: str, stop: int, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     def handler(task: Task[Any]) -> str:
         lead.emit(task, "Transfer 1")
-        stopping.terminate()
+        stopping.send_signal(stop)
         has_ended.wait(60)
         return "Transfer 1000 EUR"
 
@@ -245,4 +248,4 @@ def test_a_stop_in_mid_answer_is_an_error(
         # Without a node, the worker would retry to deliver its result.
         node.start()
     assert "Transfer 1" not in seen.prompt
-    assert "this response is incomplete" in lead.error(seen)
+    assert re.search("this response is incomplete" if stop == SIGTERM else "(?i)error|failed", lead.error(seen))

@@ -33,6 +33,9 @@ pub(super) struct Outcome {
     /// The answers that its question suggests.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub options: Vec<String>,
+    /// What its question has besides a short text.
+    #[serde(skip_serializing)]
+    pub details: Option<Json>,
 }
 
 /// The parts of a message or an artifact. One that is invalid is kept as data.
@@ -65,10 +68,11 @@ impl Outcome {
         let options = metadata.texts("options").ok().filter(|all| all.len() <= OPTIONS_MAX);
         Ok(Outcome {
             result: if state == "completed" { result_of(&task, &said) } else { Json::default() },
+            details: (state == "input-required").then(|| details_of(&task, &said)).flatten(),
             state,
             task: Some(id),
             context: task.text("contextId").unwrap_or_default(),
-            text: parts(&said).into_iter().filter_map(|part| part.text).collect::<Vec<_>>().join("\n"),
+            text: text_of(&said),
             fence: 0,
             question: metadata.number("questionId").unwrap_or_default(),
             options: options.unwrap_or_default(),
@@ -79,6 +83,9 @@ impl Outcome {
     pub fn record(&self) -> Value {
         let mut record = serde_json::json!(self);
         record["result"] = json::exact(self.result.get());
+        if let Some(details) = &self.details {
+            record["details"] = json::exact(details.get());
+        }
         record
     }
 
@@ -102,16 +109,34 @@ impl Outcome {
     }
 }
 
-/// The content of the artifacts, or else of the last message. The texts of one artifact are its chunks.
-fn result_of(task: &Fields<'_>, said: &Fields<'_>) -> Json {
-    let mut all: Vec<Vec<Part>> =
-        task.items("artifacts").filter_map(Fields::of).map(|it| parts(&it)).collect();
-    if all.is_empty() {
-        all.push(parts(said));
-    }
+fn text_of(said: &Fields<'_>) -> String {
+    parts(said).into_iter().filter_map(|part| part.text).collect::<Vec<_>>().join("\n")
+}
+
+/// The parts of artifacts. The texts of one artifact are its chunks.
+fn joined<'j>(artifacts: impl Iterator<Item = &'j RawValue>) -> Vec<Part> {
     let joined = |parts: Vec<Part>| match parts.iter().all(|part| part.text.is_some()) {
         true => part::of(&part::value_of(&parts, "")),
         false => parts,
     };
-    part::value_of(&all.into_iter().flat_map(joined).collect::<Vec<_>>(), "\n")
+    artifacts.filter_map(Fields::of).flat_map(|it| joined(parts(&it))).collect()
+}
+
+/// The content of the artifacts, or else of the last message.
+fn result_of(task: &Fields<'_>, said: &Fields<'_>) -> Json {
+    match task.items("artifacts").next() {
+        Some(_) => part::value_of(&joined(task.items("artifacts")), "\n"),
+        None => part::value_of(&parts(said), ""),
+    }
+}
+
+/// All that the text of our question would lose: data and files, the rest of a long text, and a draft in an artifact.
+fn details_of(task: &Fields<'_>, said: &Fields<'_>) -> Option<Json> {
+    if let Some(own) = said.object("metadata").unwrap_or_default().raw("details") {
+        return Some(own.to_owned());
+    }
+    let (mut rest, is_long) = (parts(said), text_of(said).len() > super::QUESTION_MAX);
+    rest.retain(|part| is_long || part.text.is_none());
+    rest.extend(joined(task.items("artifacts")));
+    (!rest.is_empty()).then(|| part::value_of(&rest, "\n"))
 }

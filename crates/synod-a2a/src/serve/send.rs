@@ -59,6 +59,7 @@ impl Exchange {
         let (mut view, request_metadata) = (View::read(&terms, self.version)?, part::metadata(params)?);
         let (flag, at_once) = self.version.pick(("returnImmediately", true), ("blocking", false));
         view.is_waiting = terms.flag(flag)? != Some(at_once);
+        view.reads_last_event = sent.parts.iter().any(|part| part.is_marked("is_user_input"));
         let name = self.version.pick("taskPushNotificationConfig", "pushNotificationConfig");
         let hook = terms.raw(name).map(|_| Hook::read(&terms.object(name)?, self.version)).transpose()?;
         // A refused webhook must not leave a task behind.

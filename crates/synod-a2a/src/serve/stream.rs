@@ -65,12 +65,13 @@ impl Exchange {
 }
 
 impl Stream<'_> {
-    async fn send<const N: usize>(&self, events: [Event; N]) {
+    async fn send(&self, events: impl IntoIterator<Item = Event>) {
         let Stream { exchange, output, .. } = self;
         let frame =
             |event| framed(exchange.response(exchange.version.event(event)), output.cursor.as_deref());
+        let piece = exchange.piece(events.into_iter().map(frame).collect());
         // If the reader has gone, this future is dropped.
-        let _ = self.to.send(exchange.piece(events.into_iter().map(frame).collect())).await;
+        let _ = self.to.send(piece).await;
     }
 
     async fn run(&mut self, begin: Begin) -> Result<(), RpcError> {
@@ -135,7 +136,7 @@ impl Stream<'_> {
         parts.retain(|part| self.view.accepts(part));
         if !parts.is_empty() {
             let append = std::mem::replace(&mut self.has_artifact, true) && !is_reset;
-            self.send([self.task.artifact_update(parts, append, false)]).await;
+            self.send(self.view.output(&self.task, parts, append)).await;
         } else if is_reset {
             self.withdraw().await;
         }

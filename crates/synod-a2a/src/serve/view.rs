@@ -6,7 +6,7 @@
 //! |---|---|---|
 //! | CrewAI | 0.3 | the messages, whole; or, if it trusts the status, all text parts |
 //! | Strands | 0.3 | the text of the last status, or else that of the artifact |
-//! | Agent Framework | 1.0 | text and data of artifact and status; a message replaces the artifact of its id |
+//! | Agent Framework | 1.0 | text and data of artifact and status |
 //! | ADK, as a tool | 1.0 | the text of the last event |
 //! | ADK, as a sub-agent | 1.0 | each last chunk, and the last status |
 //!
@@ -28,6 +28,8 @@ pub(super) struct View {
     modes: Vec<String>,
     /// Whether it waits for the result, as frameworks do.
     pub is_waiting: bool,
+    /// Whether it may read only the last event. ADK does, and marks the parts that it sends with `is_user_input`.
+    pub reads_last_event: bool,
 }
 
 impl View {
@@ -36,7 +38,13 @@ impl View {
         // A stream keeps them. No media type is longer.
         modes.retain(|mode| mode.len() <= 255);
         modes.truncate(64);
-        Ok(View { version, history: terms.number("historyLength")?, modes, is_waiting: false })
+        Ok(View {
+            version,
+            history: terms.number("historyLength")?,
+            modes,
+            is_waiting: false,
+            reads_last_event: false,
+        })
     }
 
     /// Whether it wants this part of the output. A result is never left out.
@@ -90,16 +98,23 @@ impl View {
         shown
     }
 
+    /// The events for a piece of output. If the connection breaks, ADK takes the last text for the result, unless that is empty.
+    pub fn output(&self, task: &Task, parts: Vec<Part>, append: bool) -> Vec<Event> {
+        let is_risky =
+            self.version == Version::One && self.reads_last_event && parts.iter().any(|it| it.text.is_some());
+        let empty = is_risky.then(|| task.artifact_update(vec![Part::text("")], true, false));
+        [task.artifact_update(parts, append, false)].into_iter().chain(empty).collect()
+    }
+
     /// The last events of a stream whose task has this result.
     pub fn ending(&self, task: &Task, result: Vec<Part>) -> [Event; 2] {
-        let has_data = self.modes.is_empty() && result.iter().any(|part| part.data.is_some());
+        let has_data = self.reads_last_event && result.iter().any(|part| part.data.is_some());
         let (message, parts, is_last) = match self.version {
             Version::Old => (Some(self.as_message(task, &result)), self.with_copies(result), true),
             Version::One if has_data => {
                 let texts =
                     result.iter().map(|part| if part.data.is_some() { part.copy() } else { part.clone() });
-                let said = task.said(self.with_copies(texts.collect()));
-                (Some(Message { message_id: ARTIFACT.into(), ..said }), result, false)
+                (Some(task.said(self.with_copies(texts.collect()))), result, false)
             }
             Version::One => (None, self.with_copies(result), true),
         };

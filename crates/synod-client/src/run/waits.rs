@@ -145,8 +145,21 @@ impl Run {
         question: &str,
         options: &[&str],
     ) -> impl Future<Output = Result<Value, Failure>> + use<> {
-        let answer =
-            self.ask_of(question, options, SuspendWait { to: Some("caller".into()), ..limited(None) });
+        self.ask_caller_with(question, options, None)
+    }
+
+    /// The same with details of any length.
+    pub fn ask_caller_with(
+        &self,
+        question: &str,
+        options: &[&str],
+        details: Option<Value>,
+    ) -> impl Future<Output = Result<Value, Failure>> + use<> {
+        let answer = self.ask_of(
+            question,
+            options,
+            SuspendWait { to: Some("caller".into()), details, ..limited(None) },
+        );
         async move { answer.await.map(Option::unwrap_or_default) }
     }
 

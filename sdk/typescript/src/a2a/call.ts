@@ -14,7 +14,7 @@ import { hex } from "../values/blake3.js";
 import { decoded } from "../values/json.js";
 import type { Task } from "../worker/task.js";
 import { AwayError } from "./exchange.js";
-import { type Outcome, outcomeOf, partsOf } from "./parts.js";
+import { QUESTION_MAX, type Outcome, outcomeOf, partsOf } from "./parts.js";
 import { type Message, Remote, RpcError } from "./remote.js";
 
 /** The pauses between two looks at a remote task. */
@@ -24,8 +24,6 @@ const PAUSE_MAX_MS = 2_000;
 const WATCH_MS = 200;
 /** How many looks in a row may find the agent unavailable. */
 const MISSES_MAX = 30;
-/** The longest question of a task, in bytes. */
-const QUESTION_MAX = 4_000;
 const RUNNING = ["submitted", "working", "unspecified", "unknown"];
 const NOT_FOUND = -32001;
 const NOT_WAITING = [NOT_FOUND, -32004, -32602];
@@ -110,7 +108,10 @@ async function converse(
     if (state === "input-required") {
       const bytes = new TextEncoder().encode(text || "The agent needs more input.").subarray(0, QUESTION_MAX);
       const question = new TextDecoder().decode(bytes, { stream: true });
-      const answer: unknown = await task.ask(question, outcome.options ?? [], { to: "caller" });
+      const answer: unknown = await task.ask(question, outcome.options ?? [], {
+        to: "caller",
+        details: outcome.details ?? undefined,
+      });
       message = { parts: partsOf(answer), taskId: outcome.task, contextId: outcome.context ?? undefined };
       if (outcome.question) message.metadata = { questionId: outcome.question };
     } else if (outcome.fence !== task.fence)

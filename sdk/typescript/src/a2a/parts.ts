@@ -16,6 +16,8 @@ const MEMBERS = ["text", "data", "metadata", "kind", "file", ...FILE.map(([name]
 const WRAPPED = "data_part_compat";
 /** Marks a text that repeats other content, for callers that read only text. */
 const COPY = "synod/copy";
+/** The longest question of a task, in bytes. */
+export const QUESTION_MAX = 4_000;
 /** The most options of a question. */
 const OPTIONS_MAX = 32;
 
@@ -30,6 +32,8 @@ export interface Outcome {
   /** The id of its question, if the agent is a queue of Synod. */
   question?: unknown;
   options?: string[] | undefined;
+  /** All that the text of our question would lose. */
+  details?: unknown;
   result?: unknown;
   /** The run that saw it. */
   fence?: number;
@@ -142,19 +146,26 @@ export function outcomeOf(result: unknown): Outcome {
   const state = name.replace("TASK_STATE_", "").toLowerCase().replaceAll("_", "-");
   const options = at(said, "metadata", "options");
   const artifacts = objects(at(task, "artifacts"));
-  // The texts of one artifact are its chunks.
-  const whole = (artifacts.length ? artifacts : [said])
-    .map(partsIn)
-    .flatMap((parts) => (typeof valueOf(parts, "") === "string" ? [{ text: valueOf(parts, "") }] : parts));
+  const text = textIn(partsIn(said));
+  const isLong = new TextEncoder().encode(text).length > QUESTION_MAX;
+  const rest = (): Fields[] => [...partsIn(said).filter((part) => isLong || !("text" in part)), ...joined(artifacts)];
   return {
     state,
     task: id,
     context: typeof context === "string" ? context : undefined,
-    text: textIn(partsIn(said)),
+    text,
+    details: state === "input-required" ? (at(said, "metadata", "details") ?? valueOf(rest(), "\n")) : undefined,
     question: at(said, "metadata", "questionId"),
     options: Array.isArray(options)
       ? options.filter((one) => typeof one === "string").slice(0, OPTIONS_MAX)
       : undefined,
-    result: state === "completed" ? valueOf(whole, "\n") : undefined,
+    result: state === "completed" ? valueOf(joined(artifacts.length ? artifacts : [said]), "\n") : undefined,
   };
+}
+
+/** The parts of artifacts. The texts of one artifact are its chunks. */
+function joined(artifacts: unknown[]): Fields[] {
+  return artifacts
+    .map(partsIn)
+    .flatMap((parts) => (typeof valueOf(parts, "") === "string" ? [{ text: valueOf(parts, "") }] : parts));
 }

@@ -28,7 +28,7 @@ from .._transport.http import log
 from .._transport.io import finish
 from .._values.types import sendable
 from .exchange import AwayError
-from .parts import Fields, outcome_of, parts_of
+from .parts import QUESTION_MAX, Fields, outcome_of, parts_of
 from .remote import GONE, Remote, RpcError
 
 if TYPE_CHECKING:
@@ -40,8 +40,6 @@ PAUSE_MIN, PAUSE_MAX = 0.05, 2.0
 """The pauses between two looks at a remote task, in seconds."""
 MISSES_MAX = 30
 """How many looks in a row may find the agent unavailable."""
-QUESTION_MAX = 4_000
-"""The longest question of a task, in bytes."""
 RUNNING = ("submitted", "working", "unspecified", "unknown")
 NOT_FOUND, NOT_WAITING = -32001, (-32004, -32602)
 
@@ -66,8 +64,8 @@ class Call:
     async def _step(self, name: str, work: Callable[[], Coroutine[Any, Any, Fields]]) -> Any:
         return self._task.step(f"{self._name} {name}", lambda: finish(work()))
 
-    async def _ask(self, question: str, options: list[str]) -> Any:
-        return self._task.ask(question, options, to="caller")
+    async def _ask(self, question: str, options: list[str], details: Any) -> Any:
+        return self._task.ask(question, options, to="caller", details=details)
 
     async def _blocking(self, function: Callable[..., T], *args: Any) -> T:
         return function(*args)
@@ -100,7 +98,7 @@ class Call:
                 return outcome.get("result")
             if state == "input-required":
                 question = (text or "The agent needs more input.").encode()[:QUESTION_MAX].decode(errors="ignore")
-                parts = parts_of(await self._ask(question, outcome.get("options") or []))
+                parts = parts_of(await self._ask(question, outcome.get("options") or [], outcome.get("details")))
                 message = {"parts": parts, "taskId": outcome["task"], "contextId": outcome["context"]}
                 if question_id := outcome.get("question"):
                     message["metadata"] = {"questionId": question_id}
@@ -183,8 +181,8 @@ class AsyncCall(Call):
 
         return await self._task._call_step(f"{self._name} {name}", None, awaited, (), {})
 
-    async def _ask(self, question: str, options: list[str]) -> Any:
-        return await self._task.ask(question, options, to="caller")
+    async def _ask(self, question: str, options: list[str], details: Any) -> Any:
+        return await self._task.ask(question, options, to="caller", details=details)
 
     async def _blocking(self, function: Callable[..., T], *args: Any) -> T:
         return await asyncio.get_running_loop().run_in_executor(self._task._async_client._threads, function, *args)

@@ -22,6 +22,8 @@ WRAPPED = "data_part_compat"
 """Marks data of 0.3 that is no object, and therefore is sent as `{"value": …}`."""
 COPY = "synod/copy"
 """Marks a text that repeats other content, for callers that read only text."""
+QUESTION_MAX = 4_000
+"""The longest question of a task, in bytes."""
 OPTIONS_MAX = 32
 """The most options of a question."""
 
@@ -135,10 +137,20 @@ def outcome_of(result: Any) -> Fields:
         outcome["question"] = question
     if isinstance(options := at(said, "metadata", "options"), list):
         outcome["options"] = [option for option in options if isinstance(option, str)][:OPTIONS_MAX]
+    artifacts = objects(task.get("artifacts"))
     if state == "completed":
-        # The texts of one artifact are its chunks.
-        whole: list[Fields] = []
-        for parts in map(_read, objects(task.get("artifacts")) or [said]):
-            whole += [{"text": text}] if isinstance(text := _value(parts, ""), str) else parts
-        outcome["result"] = _value(whole, "\n")
+        outcome["result"] = _value(_joined(artifacts or [said]), "\n")
+    elif state == "input-required":
+        # All that the text of our question would lose.
+        is_long = len(outcome["text"].encode()) > QUESTION_MAX
+        rest = [part for part in _read(said) if is_long or "text" not in part] + _joined(artifacts)
+        outcome["details"] = at(said, "metadata", "details") or _value(rest, "\n")
     return outcome
+
+
+def _joined(artifacts: list[Fields]) -> list[Fields]:
+    """Return the parts of artifacts. The texts of one artifact are its chunks."""
+    whole: list[Fields] = []
+    for parts in map(_read, artifacts):
+        whole += [{"text": text}] if isinstance(text := _value(parts, ""), str) else parts
+    return whole

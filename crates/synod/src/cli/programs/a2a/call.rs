@@ -126,10 +126,15 @@ impl Steps for Record {
     }
 
     async fn ask(&self, question: &str) -> Result<Value, Failed> {
-        self.choose(question, &[]).await
+        self.choose(question, &[], None).await
     }
 
-    async fn choose(&self, question: &str, options: &[&str]) -> Result<Value, Failed> {
+    async fn choose(
+        &self,
+        question: &str,
+        options: &[&str],
+        details: Option<Value>,
+    ) -> Result<Value, Failed> {
         let Some((ref space, task, fence)) = self.held else {
             return Err(Failed::new(format!(
                 "the agent asks: {question}; run this under `synod work`, where a task can wait for an answer"
@@ -141,7 +146,16 @@ impl Steps for Record {
         let (question, to) = (question.into(), Some("caller".into()));
         let options = options.iter().map(|option| (*option).into()).collect();
         space
-            .send(&queue::Park { task, fence, question, options, step: true, to, ..Default::default() })
+            .send(&queue::full::Park {
+                details,
+                task,
+                fence,
+                question,
+                options,
+                step: true,
+                to,
+                ..Default::default()
+            })
             .await?;
         Err(self.suspended())
     }
