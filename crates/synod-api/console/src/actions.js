@@ -1,6 +1,6 @@
 // Buttons that change something. Each asks first, in a dialog that says what will happen.
 
-import { request } from "./api.js";
+import { exact, request } from "./api.js";
 import { announce, find, h } from "./dom.js";
 
 /** @import { Row } from "./api.js" */
@@ -31,7 +31,7 @@ function answers(options, effect, run, isOpen = true) {
 /** @param {string} text @returns {unknown} */
 function jsonOrText(text) {
   try {
-    return JSON.parse(text);
+    return JSON.parse(text, exact);
   } catch {
     return text;
   }

@@ -25,7 +25,7 @@ const session = () => ({ "synod-console": localStorage.getItem(HALF) ?? "" });
  * Keeps numbers of payloads, such as `1.10`, as they were written, in browsers that can.
  * @param {string} _ @param {unknown} value @param {{source?: string}} [context]
  */
-function exact(_, value, context) {
+export function exact(_, value, context) {
   const isChanged = typeof value === "number" && context?.source && context.source !== String(value);
   return isChanged ? /** @type {any} */ (JSON).rawJSON(context.source) : value;
 }

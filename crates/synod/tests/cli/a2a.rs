@@ -6,7 +6,7 @@ use crate::house::House;
 use crate::keep::{keep, sleeps};
 use serde_json::json;
 use synod_a2a::Remote;
-use synod_client::{Claim, Run};
+use synod_client::{Claim, Failure, Run};
 
 /// Exposes a queue, and returns its address. The token of the caller `ann` is in the file of that name.
 fn expose(house: &House, queue: &str) -> String {
@@ -51,6 +51,31 @@ fn a_function_in_rust_passes_on_a_question_and_makes_one_remote_task() {
 }
 
 #[test]
+fn a_function_in_rust_knows_its_call_passes_on_its_trace_and_rejects() {
+    let house = House::open();
+    let (url, space) = (expose(&house, "q"), house.space().agent("heron"));
+    let mut call =
+        house.command(&["a2a", "call", &url, "{almost", "--token-file", "ann", "--metadata", r#"{"m":1}"#]);
+    let function = |run: Run| async move {
+        let (caller, body) =
+            (run.caller().filter(|_| run.conversation().is_some()).unwrap(), run.task().body());
+        run.space().call("queue", "push", &json!({"queue": "next"})).await?;
+        Err::<(), _>(Failure::rejected(format!("{caller} {}", body["requestMetadata"])))
+    };
+    let said = std::thread::scope(|scope| {
+        let said = scope.spawn(|| call.env("BAGGAGE", "user=7").output().unwrap().stderr);
+        block(async {
+            let waiting = Claim { wait_ms: 30_000, ..Claim::default() };
+            let task = space.queue().claim("q", waiting).await.unwrap().remove(0);
+            space.queue().run(task, &function).await.unwrap();
+        });
+        String::from_utf8(said.join().unwrap()).unwrap()
+    });
+    assert!(said.contains(r#"rejected the task: ann {"m":1}"#) && said.contains("sent as text"), "{said}");
+    assert_eq!(house.ask("queue claim next")["tasks"][0]["baggage"], "user=7");
+}
+
+#[test]
 fn mistakes_are_explained_and_leave_no_file() {
     let house = House::open();
     let url = expose(&house, "q");
@@ -62,6 +87,8 @@ fn mistakes_are_explained_and_leave_no_file() {
         (&["expose", "q"], "--description"),
         (&["call", &url, "hello"], "401 Unauthorized; give a token that the agent accepts"),
         (&["call", &url, "hello", "--header", "x-key"], "--header needs a token"),
+        (&["call", &url, "hello", "--metadata", "[]"], "--metadata is no JSON object"),
+        (&["expose", "q", "--description", "d", "--input-mode", "pdf"], "`pdf` is no media type"),
     ] {
         let said = house.run(&[&["a2a"], words].concat());
         assert!(said.exit != 0 && said.err.contains(text), "{said:?}");

@@ -12,6 +12,7 @@ import pytest
 from conftest import SYNOD
 from disks import MIB, Site, site, until
 
+import synod
 from synod import Refusal, UnavailableError
 
 PYTHON = """
@@ -105,3 +106,17 @@ def test_status_doctor_and_metrics_warn_while_work_is_still_taken(tmp_path: Path
         until(lambda: node.number("warnings") == 2)
         for said in node.cli("status"), node.cli("doctor"):
             assert ("memory: the node needs" in said, "new work is refused below" in said) == (True, True)
+
+
+def test_a_caller_cannot_fill_the_disk_with_requests_that_are_refused(tmp_path: Path) -> None:
+    with site(tmp_path, disk_mib=200) as own:
+        own.do("queue.expose", queue="work", description="Works")
+        tokens = [own.cli("a2a", "token", name, "--space", "default").split()[0] for name in ("ann", "ben")]
+        ann, ben = (synod.Client(own.client.url, token=token, space="default") for token in tokens)
+        large, codes = os.urandom(900_000), []
+        while len(codes) < 300 and "exhausted" not in codes:
+            with pytest.raises(synod.Refusal) as refused:
+                ann.queue.push("nothing", large)
+            codes.append(refused.value.code)
+        assert (codes[0], codes[-1], "disk" in str(refused.value)) == ("not_found", "exhausted", False)
+        assert [it.queue.push("work", large).state for it in (ben, own.client)] == ["ready"] * 2
