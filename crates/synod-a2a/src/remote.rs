@@ -151,7 +151,7 @@ impl Remote {
         Remote { name: name.into(), open: Arc::default(), ..self.clone() }
     }
 
-    /// Sends this `contextId`. By default, the calls for one of our conversations share a context.
+    /// Sends this `contextId`, or none if it is empty. By default, the calls for one of our conversations share a context.
     pub fn in_context(self, context: &str) -> Remote {
         Remote { context: Some(context.into()), ..self }
     }
@@ -204,7 +204,8 @@ impl Remote {
 
     async fn converse(&self, steps: &impl Steps, content: &RawValue) -> Result<Json, Failure> {
         let message = |content: &RawValue| Message::of_user(String::new(), part::at_least_one(content));
-        let context_id = self.context.clone().or_else(|| self.derived_context(steps));
+        let context_id =
+            self.context.clone().or_else(|| self.derived_context(steps)).filter(|it| !it.is_empty());
         let first = Message { context_id, ..message(content) };
         let (mut next, mut has_lost, fence) = (first.clone(), false, steps.fence());
         let (send, wait) = (format!("{} send", self.name), format!("{} wait", self.name));
@@ -258,10 +259,12 @@ impl Remote {
 
     async fn send(&self, sent: Message, message_id: String, fence: u64) -> Result<Value, Failure> {
         let (task, sent) = (sent.task_id.clone(), Message { message_id, ..sent });
-        let is_derived = task.is_none() && sent.context_id != self.context;
+        let is_derived = task.is_none() && sent.context_id.is_some() && self.context.is_none();
         let mut answered = self.post(sent.clone()).await;
-        // An agent may accept only the contexts that it has made itself.
-        if is_derived && matches!(answered, Err(Trouble::Rpc(..))) {
+        // An agent may accept only the contexts that it has made itself. After other errors, it may have begun the work.
+        if is_derived
+            && matches!(answered, Err(Trouble::Rpc(TASK_NOT_FOUND | UNSUPPORTED | -32600 | -32602, _)))
+        {
             answered = self.post(Message { context_id: None, ..sent }).await;
             if answered.is_ok() {
                 eprintln!(

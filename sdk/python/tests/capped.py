@@ -5,7 +5,7 @@ import json
 import resource
 from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import closing, contextmanager
+from contextlib import closing, contextmanager, suppress
 from pathlib import Path
 from typing import Any
 
@@ -51,7 +51,9 @@ class Wire:
         sent = {name.replace("_", "-"): value for name, value in headers.items()}
         sent |= {"authorization": f"Bearer {self.token}", "content-type": "application/json"}
         with closing(http.client.HTTPConnection(self.address, timeout=120)) as connection:
-            connection.request(method or ("GET" if body is None else "POST"), path, body and body.encode(), sent)
+            # The node may refuse a body without reading it.
+            with suppress(BrokenPipeError, ConnectionResetError):
+                connection.request(method or ("GET" if body is None else "POST"), path, body and body.encode(), sent)
             response = connection.getresponse()
             return response.status, response.read()
 

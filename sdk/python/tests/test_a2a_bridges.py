@@ -164,6 +164,17 @@ def test_only_a_derived_context_is_given_up(client: Client, agent: Agent, bridge
         assert (state(done), contexts(agent)[1:]) == ("COMPLETED", [None])
 
 
+@bridges
+def test_an_internal_error_does_not_end_the_conversation(client: Client, agent: Agent, bridge: str) -> None:
+    errors = iter([{"error": {"code": -32603, "message": "try again"}}])
+    agent.reply = lambda params: next(errors, None) or echo(params)
+    client.space.set("backoff_ms", 0)
+    with bridged(client, bridge, agent.url):
+        Caller(client).call("SendMessage", message=message())
+    first, second = contexts(agent)
+    assert first == second is not None
+
+
 @sdks
 def test_metadata_is_sent_and_an_empty_context_is_not(client: Client, agent: Agent, bridge: str) -> None:
     with bridged(client, bridge, agent.url, {"context": "", "metadata": {"tone": "dry"}}):

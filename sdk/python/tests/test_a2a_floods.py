@@ -10,7 +10,8 @@ from typing import Any
 
 import pytest
 from capped import Wire, at_once, capped
-from exposed import Caller, message, state
+from conftest import SYNOD
+from exposed import Caller, message, run, state
 
 from synod import Client
 
@@ -36,6 +37,8 @@ class Flooder(Wire):
         for status, text in at_once(send, 4):
             assert status == 429
             assert not re.search(rb"MiB|memory|disk|synod |_max", text), text
+        assert "`ann` has used up its share" in run(self.client, SYNOD, "status")
+        assert b"share" not in self.send("/readyz")[1]
 
     def open(self, count: int, path: str = "", body: str = "", more: int = 0) -> list[socket.socket]:
         """Connections that have sent a request, all but `more` bytes of it, or nothing."""

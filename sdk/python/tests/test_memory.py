@@ -189,7 +189,8 @@ def test_every_method_of_a2a(walk: Walk, version: str) -> None:
         def one(n: int) -> tuple[int, bytes]:
             method = methods.split()[0 if version == "1.0" else -1]
             body = fill(json.dumps({"jsonrpc": "2.0", "id": 1, "method": method, "params": params(n)}))
-            return callers[n % 2].send("/a2a/default/q/", body, a2a_version="0.3" if "/" in method else "1.0")
+            send = partial(callers[n % 2].send, "/a2a/default/q/", body, a2a_version="0.3" if "/" in method else "1.0")
+            return next(answer for answer in (send() for _ in range(20)) if judged(answer) != 429)
 
         return [body for status, body in at_once(one) if judged((status, body)) == 200]
 

@@ -204,6 +204,18 @@ test("the timeline shows who held what, zooms, and leads to the moment of a hold
   assert.match(await browser.text("table"), /^task.*at least/m);
 });
 
+test("an answer keeps its numbers", async () => {
+  const { call, go } = await enter("numbers");
+  const lease = await claimed(call, "wren", "an order");
+  await call("queue/park", { ...lease, question: "Which account?", schema: { type: "number" } }, "wren");
+  await go(`task/${lease.task}`, "Write an answer");
+  await browser.click("Write an answer");
+  await browser.keys("12345678901234567890");
+  await browser.click("Confirm");
+  await browser.until("the answer", async () => (await call("queue/show", { task: lease.task })).answer);
+  assert.match(node.run("numbers", `queue show ${lease.task} --json`), /"answer": ?12345678901234567890/);
+});
+
 test("text of agents is shown as it was typed", async () => {
   const { call, go } = await enter("text");
   const [name, text] = ["<b>&amp;?#%", "<img src=x onerror=alert(1)> **a** =SUM(A1) \u001b[31m \u202etxt"];

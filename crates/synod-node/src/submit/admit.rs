@@ -78,6 +78,8 @@ impl Shared {
                 && own.commands < (self.rights().window_keys / 2).max(COMMANDS_MIN);
             if fits {
                 (own.written, own.commands) = (own.written + bytes, own.commands + 1);
+            } else {
+                own.refused = Some(self.source.elapsed());
             }
             fits
         })

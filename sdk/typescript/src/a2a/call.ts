@@ -27,6 +27,8 @@ const MISSES_MAX = 30;
 const RUNNING = ["submitted", "working", "unspecified", "unknown"];
 const NOT_FOUND = -32001;
 const NOT_WAITING = [NOT_FOUND, -32004, -32602];
+/** After these errors, an agent has begun no work. */
+const REFUSALS = [...NOT_WAITING, -32600];
 
 /** Options of a call of an outside agent. */
 export interface AgentOptions {
@@ -143,7 +145,7 @@ async function begin(task: Task<unknown>, remote: Remote, message: Message, name
     try {
       return await send(remote, { ...message, contextId: await contextOf(task, name) });
     } catch (error) {
-      if (!(error instanceof RpcError)) throw error;
+      if (!(error instanceof RpcError && REFUSALS.includes(error.code))) throw error;
       task.holder.logger.warn(`task ${task.id}: ${error.message}; sending the message again without a context`);
     }
   }

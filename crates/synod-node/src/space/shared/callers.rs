@@ -10,6 +10,9 @@ use synod_core::fold::Fold;
 use synod_core::machines::queue::Load;
 use tokio::sync::Semaphore;
 
+/// How long the status tells of a refused caller.
+const WARNED: Duration = Duration::from_secs(600);
+
 /// What one caller uses.
 #[derive(Default)]
 pub(crate) struct Use {
@@ -19,6 +22,8 @@ pub(crate) struct Use {
     /// Its commands in this minute.
     pub commands: u64,
     minute: u64,
+    /// When it was last refused for its share.
+    pub refused: Option<Duration>,
     /// One permit for each of its queries that are being answered.
     pub queries: Option<Arc<Semaphore>>,
 }
@@ -34,6 +39,15 @@ impl Callers {
             all.values_mut().for_each(|own| own.load = Load::default());
             loads.for_each(|(name, load)| all.entry(name.into()).or_default().load = load);
         }
+    }
+
+    /// A caller is refused long before the node is full, so the operator has to hear of it.
+    pub fn warning(&self, now: Duration) -> Option<String> {
+        let (all, _) = &*locked(&self.0);
+        let (at, name) = all.iter().filter_map(|(name, own)| Some((own.refused?, name))).max()?;
+        (now < at + WARNED).then(|| format!(
+            "`{name}` has used up its share of the node; if its load is wanted, add workers, memory or disk, or lower `task_keep_ms`"
+        ))
     }
 
     /// Reads or changes the use of a caller, at this time since the start of the node.

@@ -51,7 +51,11 @@ impl Shared {
             degraded.retain(|line| !line.starts_with("disk"));
             degraded.push(format!("disk: {full}"));
         }
-        let warnings = [("memory", self.memory.warning()), ("disk", room.warning(n.log_bytes.get()))];
+        let warnings = [
+            ("memory", self.memory.warning()),
+            ("disk", room.warning(n.log_bytes.get())),
+            ("callers", self.callers.warning(self.source.elapsed())),
+        ];
         let (disk_free_bytes, disk_margin_bytes) = room.measure();
         SpaceStatus {
             space: self.name.clone(),

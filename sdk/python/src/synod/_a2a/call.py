@@ -42,6 +42,8 @@ MISSES_MAX = 30
 """How many looks in a row may find the agent unavailable."""
 RUNNING = ("submitted", "working", "unspecified", "unknown")
 NOT_FOUND, NOT_WAITING = -32001, (-32004, -32602)
+REFUSALS = (NOT_FOUND, *NOT_WAITING, -32600)
+"""After these errors, an agent has begun no work."""
 
 
 def _context_of(task: Task[Any], name: str) -> str | None:
@@ -121,6 +123,8 @@ class Call:
             try:
                 return await self._post({**message, "contextId": self._derived})
             except RpcError as error:
+                if error.code not in REFUSALS:
+                    raise
                 log.warning("task %s: %s; sending the message again without a context", self._task.id, error)
         return await self._post(message)
 
