@@ -25,7 +25,7 @@ def test_a_task_knows_its_caller_conversation_and_metadata(client: Client) -> No
         (first, "ann", {"tone": "dry"}, "hello"),
         (first, "ann", {}, "hello"),
         (other, "bob", {}, "hello"),
-        (None, None, {}, ""),
+        (None, None, {}, "bolt"),
     ]
 
 

@@ -30,7 +30,7 @@ test("a task knows its caller, conversation and metadata", async (context) => {
   await call(own);
   await own.synod.queue.call("work", { parts: [{ text: "bolt" }], requestMetadata: { a: 1 } });
   const [key, { principal }] = [String(seen[0]?.[0]), await own.synod.space.me()];
-  assert.deepEqual(seen, [[key, principal, { the_tone: "dry" }, "hello"], [key, principal, {}, "hello"], [undefined, undefined, {}, ""]]);
+  assert.deepEqual(seen, [[key, principal, { the_tone: "dry" }, "hello"], [key, principal, {}, "hello"], [undefined, undefined, {}, "bolt"]]);
 });
 
 const reject = (/** @type {import("synod").Task} */ task) => Promise.resolve().then(() => task.reject("€".repeat(400)));
