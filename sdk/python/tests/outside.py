@@ -55,7 +55,7 @@ def ended(client: Client, body: Any = "hello") -> Any:
 
 
 def response(body: bytes, framing: str = "length") -> bytes:
-    """A response whose end is told by its `length`, its `chunks`, or the `close` of the connection."""
+    """A response with the framing `length`, `chunks` or `close`."""
     header = {"length": f"content-length: {len(body)}\r\n", "chunks": "transfer-encoding: chunked\r\n", "close": ""}
     if framing == "chunks":
         body = b"".join(b"%x\r\n%s\r\n" % (len(chunk), chunk) for chunk in (body[:20], body[20:], b""))
