@@ -4,7 +4,7 @@
 //! Without names, only the parts that have not passed run, so an interrupted run resumes.
 
 use super::areas::{self, CLUSTER, CORE, Step};
-use super::runner::{Runner, Size, provide_nats};
+use super::runner::{Runner, Size, provide_nats, targets};
 use super::{job, one, releases};
 use crate::needs::{self, CC, GIT, HISTORY};
 use crate::run::{self, Outcome, Tally, cargo, git, root, target};
@@ -19,24 +19,29 @@ struct Part(&'static str, &'static str, Work);
 enum Work {
     /// The Rust tests of the area that this filterset selects, and no earlier part.
     Tests(&'static str),
+    /// The same for tests that only compute, which get an optimised build.
+    Models(&'static str),
     Step(Step),
     Check(fn() -> Outcome),
 }
 
 const REST: Work = Work::Tests("all()");
 
+const MODELS: &[&str] =
+    &["--cargo-profile=models", "--package=synod-core", "--package=synod-node", "--lib", "--test=main"];
+
 const PARTS: &[Part] = &[
     Part("interface", "core", Work::Check(releases::interface)),
     Part("platforms", "core", Work::Check(|| platforms::run(&[]))),
-    Part("fold", "core", Work::Tests("package(synod-core) & test(/^(properties|time)::/)")),
+    Part("fold", "core", Work::Models("package(synod-core) & test(/^(properties|time)::/)")),
     Part(
         "queues",
         "core",
-        Work::Tests("package(synod-core) & test(/^(model|pipelines|rates|schedules|steps)::/)"),
+        Work::Models("package(synod-core) & test(/^(model|pipelines|rates|schedules|steps)::/)"),
     ),
-    Part("machines", "core", Work::Tests("package(synod-core)")),
-    Part("moves", "core", Work::Tests("package(synod-node) & test(/simulation::moving::/)")),
-    Part("simulation", "core", Work::Tests("package(synod-node)")),
+    Part("machines", "core", Work::Models("package(synod-core)")),
+    Part("moves", "core", Work::Models("package(synod-node) & test(/simulation::moving::/)")),
+    Part("simulation", "core", Work::Models("package(synod-node)")),
     Part("core", "core", REST),
     Part("cli", "cli", REST),
     Part("api", "api", REST),
@@ -129,39 +134,45 @@ impl Part {
         needs::require(&[&GIT, &CC, &HISTORY].into_iter().chain(area.all_needs()).collect::<Vec<_>>())?;
         let (runner, is_core) = (Runner { size: Size::Long, missing: Vec::new() }, area.name == CORE.name);
         let build = || NEXTEST.provide().and_then(|()| example::build());
-        let own = match work {
+        let (own, targets) = match work {
             Work::Check(check) => return Ok(one(check())),
             Work::Step(step) => return build().map(|()| runner.step(*step)),
-            Work::Tests(own) => build().map(|()| own)?,
+            Work::Tests(own) => build().map(|()| (own, targets(is_core)))?,
+            Work::Models(own) => NEXTEST.provide().map(|()| (own, MODELS))?,
         };
         let mut env = Vec::new();
         if area.name == CLUSTER {
             provide_nats()?;
-            env.push(("SYNOD_BINARY", release_build(&root(), &target(), "bft,nats")?));
+            env.push(("SYNOD_BINARY", program(&root(), &target(), "release", "bft,nats")?));
         }
         if *name == UPGRADE {
+            // The release profiles of these versions optimise everything, which takes longer than the tests.
             let old = releases::extract("0.2.0", ".", "source")?;
-            env.push(("SYNOD_OLD_BINARY", release_build(&old, &old.join("target"), "")?));
+            env.push(("SYNOD_OLD_BINARY", program(&old, &old.join("target"), "dev", "")?));
             let old = releases::extract("0.3.0", ".", "source")?;
-            env.push(("SYNOD_0_3_BINARY", release_build(&old, &old.join("target"), "bft")?));
+            env.push(("SYNOD_0_3_BINARY", program(&old, &old.join("target"), "dev", "bft")?));
         }
-        let mut filter = format!("({}) & ({own})", area.filter().unwrap_or_default());
+        let mut filter = format!("({own})");
+        if matches!(work, Work::Tests(_)) {
+            filter += &format!(" & ({})", area.filter().unwrap_or_default());
+        }
         for Part(.., work) in
             PARTS.iter().take_while(|part| part.0 != *name).filter(|part| part.1 == area.name)
         {
-            if let Work::Tests(taken) = work {
+            if let Work::Tests(taken) | Work::Models(taken) = work {
                 filter += &format!(" - ({taken})");
             }
         }
-        Ok(runner.nextest(&filter, is_core, &env))
+        Ok(runner.nextest(&filter, targets, &env))
     }
 }
 
 /// Builds the program of a workspace, and returns its path.
-fn release_build(workspace: &Path, target: &Path, features: &str) -> Result<String, String> {
-    let mut build = cargo(&["build", "--locked", "--release", "--package", "synod", "--features", features]);
+fn program(workspace: &Path, target: &Path, profile: &str, features: &str) -> Result<String, String> {
+    let mut build =
+        cargo(&["build", "--locked", "--profile", profile, "--package", "synod", "--features", features]);
     run::run(build.current_dir(workspace).env("CARGO_TARGET_DIR", target))?;
-    Ok(target.join("release/synod").display().to_string())
+    Ok(target.join(if profile == "dev" { "debug" } else { profile }).join("synod").display().to_string())
 }
 
 #[cfg(test)]

@@ -43,11 +43,11 @@ impl Runner {
             tally += one(provide_nats());
         }
         if self.size == Size::Quick {
-            return one(check::tidy(&[])) + self.nextest(&format!("not ({SLOW})"), true, &[]);
+            return one(check::tidy(&[])) + self.nextest(&format!("not ({SLOW})"), targets(true), &[]);
         }
         tally += area
             .filter()
-            .map(|filter| self.nextest(&filter, area.name == CORE.name, &[]))
+            .map(|filter| self.nextest(&filter, targets(area.name == CORE.name), &[]))
             .unwrap_or_default();
         tally + area.steps.iter().map(|step| self.step(*step)).sum()
     }
@@ -68,7 +68,7 @@ impl Runner {
                 // The comparison with Redis takes as long as all the others, and has just run with the usual threads.
                 let rest = if self.size == Size::Long { "none()" } else { "test(random_sequences_)" };
                 let filter = format!("(binary_id(synod::http) | binary_id(synod::redis)) - {rest}");
-                self.nextest(&filter, false, &[("SYNOD_IO_THREADS", "1".into())])
+                self.nextest(&filter, targets(false), &[("SYNOD_IO_THREADS", "1".into())])
             }
             Step::DocTests => counted(&mut cargo(&["test", "--doc", "--quiet"])),
             Step::Sdks => sdk::tests(self.size == Size::Long),
@@ -84,10 +84,10 @@ impl Runner {
     }
 
     /// Runs the Rust tests of a filterset, and counts those that cannot run.
-    pub fn nextest(&self, filter: &str, is_core: bool, env: &[(&str, String)]) -> Tally {
+    pub fn nextest(&self, filter: &str, targets: &[&str], env: &[(&str, String)]) -> Tally {
         let nextest = |args: &[&str], filter: &str| {
             let mut command = NEXTEST.command(args);
-            command.args(targets(is_core)).args(["-E", filter]).envs(env.iter().cloned());
+            command.args(targets).args(["-E", filter]).envs(env.iter().cloned());
             match self.size {
                 Size::Quick => command.env("SYNOD_QUICK", "1"),
                 Size::Usual => command.env_remove("SYNOD_QUICK"),
