@@ -50,7 +50,7 @@ const VERBS: &[Verb] = &[
     Verb {
         name: "bench",
         args: "[all | peers | sdks [--synod FILE]] [ARGS]",
-        about: "Make a release build and run `synod bench` with these arguments. `peers` compares it with Redis, PostgreSQL, NATS and etcd instead, and `sdks` its workers with BullMQ, Celery, DBOS, Restate and Temporal. `all` takes every measurement of docs/measured.md.",
+        about: "Make a release build and run `synod bench` with these arguments. `peers` compares it with Redis, PostgreSQL, NATS and etcd instead, and `sdks` its workers with BullMQ, Celery, DBOS, Restate and Temporal. `all` runs the benchmarks of docs/measured.md.",
         run: verbs::bench::run,
     },
     Verb {

@@ -23,7 +23,6 @@ const PARTS: &[(&str, &str)] = &[
     ("node", "synod bench && synod bench messages"),
     ("council", "synod demo council"),
     ("console", "cargo xtask console measure"),
-    ("placed", "cargo test --workspace --test torture at_full_size -- --nocapture --test-threads 1"),
 ];
 
 /// Runs the parts with these names, or all. Their output goes to `target/measured/COMMIT`.
