@@ -1,6 +1,7 @@
 //! Folds 26,496 commands with request keys, for counting instructions: push, claim and finish in turn, 64 in each entry.
 //!
-//! `docs/measured.md` has the method.
+//! Run a release build with symbols under `valgrind --tool=callgrind --toggle-collect='*fold::counted*'`.
+//! The count does not depend on the load of the machine.
 
 use serde_json::{Value, json};
 use synod_core::catalogue;
