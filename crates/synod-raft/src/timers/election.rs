@@ -33,6 +33,8 @@ pub struct Candidacy {
     votes: u32,
     /// The leader may simply not have reached this member since its start.
     is_first: bool,
+    /// An older member answers, which could not read what this one writes.
+    has_older: bool,
 }
 
 fn hash(value: impl Hash) -> u64 {
@@ -41,7 +43,7 @@ fn hash(value: impl Hash) -> u64 {
 
 impl Candidacy {
     pub fn new(seed: u64) -> Candidacy {
-        Candidacy { seed, next: None, pre_votes: 0, votes: 0, is_first: true }
+        Candidacy { seed, next: None, pre_votes: 0, votes: 0, is_first: true, has_older: false }
     }
 
     pub fn reset(&mut self) {
@@ -70,6 +72,11 @@ impl Timers {
             self.candidacy.next = None;
             return timing.heartbeat();
         }
+        // After a start, the members answer one after the other.
+        let has_older = view.members.voter_ids().any(|id| contacts.of(id).is_older);
+        if std::mem::replace(&mut self.candidacy.has_older, has_older) != has_older {
+            self.candidacy.next = None;
+        }
         let turn = self.turn(view);
         let next = *self.candidacy.next.get_or_insert(now + turn);
         if now < next {
@@ -97,8 +104,7 @@ impl Timers {
         }
         let before =
             others.iter().filter(|id| hash((space, **id)) < hash((space, contacts.id))).count() as u32;
-        // An older member could not read what this one writes.
-        let is_last = self.seen.is_cramped.load(SeqCst) || others.iter().any(|id| contacts.of(*id).is_older);
+        let is_last = self.seen.is_cramped.load(SeqCst) || self.candidacy.has_older;
         // A group with only its first entry has had no leader.
         let timeouts =
             u32::from(self.candidacy.is_first && view.entries > 1) + u32::from(is_last) * LAST_RESORT;

@@ -11,7 +11,10 @@ use crate::placed::Placed;
 use serde_json::json;
 use std::sync::RwLock;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::SeqCst};
-use std::time::Instant;
+use std::time::{Duration, Instant};
+
+/// The least time between two upgrades. Members begin to spread their leaderships after five seconds.
+const STAGE: Duration = Duration::from_secs(8);
 
 #[test]
 fn a_cluster_of_release_0_2_is_upgraded_in_any_order_while_clients_write() {
@@ -66,8 +69,10 @@ fn upgrade(mut cluster: Placed, order: [usize; 3]) {
             Anywhere::new(&dirs[nth..=nth], "heron").patient().put(&format!("during-{nth}"), nth);
             until("the new space on all members", || cluster.is_whole().then_some(()));
             drop(pause);
-            let goal = counted.load(SeqCst) + 200;
-            until("work that goes on", || (counted.load(SeqCst) >= goal && cluster.is_whole()).then_some(()));
+            let (goal, end) = (counted.load(SeqCst) + 200, Instant::now() + STAGE);
+            until("work that goes on", || {
+                (counted.load(SeqCst) >= goal && Instant::now() > end && cluster.is_whole()).then_some(())
+            });
         }
         cluster.fill(2);
         (3..5).for_each(|nth| cluster.grow(nth, &[]));

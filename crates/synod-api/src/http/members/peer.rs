@@ -131,6 +131,10 @@ impl Server {
                 members_only()?;
                 let mut status = admin::shown(cluster, &group(space)?.status());
                 status["keeper"] = cluster.is_keeper().into();
+                // A leader spreads its spaces over the members that say `false`, and an older one could not follow this one.
+                if cluster.has_older_members() {
+                    status["full"].take();
+                }
                 status.to_string().into()
             }
             ["begun", space] => {

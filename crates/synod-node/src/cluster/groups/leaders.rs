@@ -63,6 +63,11 @@ impl Cluster {
         }
     }
 
+    /// Whether a member answers that could not read the entries of this one.
+    pub fn has_older_members(&self) -> bool {
+        self.others().keys().any(|id| self.contacts.of(*id).is_older)
+    }
+
     /// A person has given the leaderships to this member.
     pub fn keep_leading(&self) {
         *locked(&self.keeps_until) = Some(Instant::now() + KEPT);
@@ -70,8 +75,7 @@ impl Cluster {
 
     /// Gives spaces to members that lead at least two fewer than this one.
     pub(crate) async fn balance(&self, leading: &[Leading]) {
-        let is_mixed = self.others().keys().any(|id| self.contacts.of(*id).is_older);
-        if is_mixed || locked(&self.keeps_until).is_some_and(|until| Instant::now() < until) {
+        if self.has_older_members() || locked(&self.keeps_until).is_some_and(|until| Instant::now() < until) {
             return;
         }
         let mut counts = BTreeMap::<u64, usize>::new();
