@@ -145,6 +145,50 @@ for (const end of ["cancel", "budget", "cancel at the question"])
       assert.deepEqual([(await ended(synod, own)).state, undone, calls], ["cancelled", 1, end === "cancel" ? 3 : 1]);
     });
 
+for (const replay of [false, true])
+  for (const afterFailure of [false, true])
+    for (const shape of ["bare", "step", "parallel", "reserved", "caught", "wrapped", "shielded", "before"])
+      test(`a saga without money compensates: ${JSON.stringify({ replay, afterFailure, shape })}`, async (context) => {
+        meter({ replay });
+        const { synod } = connect();
+        /** @type {string[]} */
+        const books = [];
+        const agent = async () => [await call({ seed: 1 }), await call({ seed: 2 })];
+        const fail = () => Promise.reject(new Error("it has failed"));
+        /** @type {Record<string, (task: import("synod").Task) => Promise<unknown>>} */
+        const shapes = {
+          bare: agent,
+          step: (task) => task.step("agent", agent),
+          parallel: (task) => Promise.all([1, 2, 3].map((seed) => task.step("think", () => call({ seed })))),
+          reserved: (task) => task.step("agent", () => call().then(() => task.reserve({ dollars: 1 }, () => 1))),
+          caught: (task) => task.step("agent", () => agent().catch(String)),
+          wrapped: (task) => task.step("agent", () => agent().catch(fail)),
+          shielded: (task) => task.step("agent", agent, { shielded: true }).then(() => task.receive("go")),
+          before: (task) => task.step("plan", () => call()).then(() => task.sleep("rest", 50).then(() => task.receive("go"))),
+        };
+        const order = async (/** @type {import("synod").Task} */ task) => {
+          if (shape === "before") await task.reserve({ dollars: 0.00005 }, () => 1);
+          if (afterFailure) await task.step("card", fail).catch(String);
+          try {
+            await shapes[shape]?.(task);
+            await task.step("ship", () => books.push("ship"));
+          } catch (error) {
+            if (error instanceof TaskCancelled) await task.step("refund", () => books.push("refund"));
+            throw error;
+          }
+        };
+        working(context, synod, order, { strict: true, cancelGraceMs: 600_000 });
+        const { task } = await synod.queue.push("work", null, { budget: 0.0001, unattended: true });
+        const { state } = await ended(synod, task);
+        assert.equal(calls, 1);
+        if (shape === "shielded" || shape === "before") {
+          assert.deepEqual([state, books], ["dead", []]);
+          await synod.fleet.budget("task", `${task}`, { cost: 1_000_000 });
+          await synod.queue.retry([task]);
+        }
+        assert.deepEqual([(await ended(synod, task)).state, books], ["cancelled", ["refund"]]);
+      });
+
 for (const trouble of ["stream", "rate limit"])
   test(`a saga does not go on after it has compensated for a ${trouble}`, async (context) => {
     const { state } = await approved(context, (task) =>

@@ -56,7 +56,9 @@ export async function metered<T>(
     const tokens = { input: 0, output: 0, cached: 0 };
     if (last) {
       const most = { input: 2 * last.input, output: Math.max(assumedOutput(model), last.output) };
-      await (own.unseen = new Exchange(purse, model, [most, last])).reservation.reserve(undefined, leave);
+      await (own.unseen = new Exchange(purse, model, [most, last])).reservation
+        .reserve(undefined, leave)
+        .catch(purse.refused);
     }
     let failure: { error: unknown } | undefined;
     calls.own.begin();

@@ -8,13 +8,14 @@
 // The answer is read ahead: a reader that makes another call must not wait for the hold of this one.
 // The last event is passed on after the call is booked, because the task may end right after it.
 
-import { FatalError, SynodError } from "../errors.js";
+import { FatalError, SynodError, TaskCancelled } from "../errors.js";
 import { isServer } from "../find.js";
 import { callAround, inCall, newestWork, workAround } from "../transport/blocks.js";
 import { atMost } from "../transport/http.js";
 import { CUT } from "../values/providers.js";
 import type { Task } from "../worker/task.js";
 import { Call, Reading, apiOf } from "./apis.js";
+import { refusal, throwing } from "./cancels.js";
 import { Exchange, settings } from "./exchange.js";
 import { dollarsOf, loadPrices } from "./prices.js";
 import { Purse, Reservation, wasNotSent, warnOnce } from "./purse.js";
@@ -158,7 +159,8 @@ async function metered(plain: Fetch, url: URL, ...[input, init]: Parameters<Fetc
     .catch(async (error: Error) => {
       if (signal?.aborted) await memo?.fail(undefined, error, true);
       await free();
-      return (error instanceof FatalError && (await memo?.cancelled())) || Promise.reject(error);
+      const run = error instanceof TaskCancelled && purse.compensatingRun;
+      return run ? throwing(await refusal(run, error.message)) : Promise.reject(error);
     });
   if (cancelled) return cancelled;
   noted?.send(Boolean(memo));

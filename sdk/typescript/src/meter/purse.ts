@@ -17,6 +17,7 @@ import type { ReserveOptions, SettleOptions } from "../verbs/fleet.js";
 import type { FinishUsage } from "../verbs/queue.js";
 import type { Held } from "../worker/held.js";
 import type { Task } from "../worker/task.js";
+import { refusal } from "./cancels.js";
 import { Reports } from "./reports.js";
 import { Swallowed } from "./swallowed.js";
 
@@ -124,18 +125,24 @@ export class Purse {
     void this.report({}, undefined, { task: this.held?.id, unpriced: true });
   }
 
-  private get compensatingRun(): Run | undefined {
+  get compensatingRun(): Run | undefined {
     const run = this.held?.kind === "task" ? (this.held as Task).run : undefined;
     return run?.terms.cancelGraceMs ? run : undefined;
   }
 
-  /** The error for a call that gets no money. In a compensation it must not pass for the cancel. */
+  /** The error for a call that gets no money. */
   ended(why: string): Error {
     const run = this.compensatingRun;
     if (run) run.task.stop = undefined;
     run?.heard({ cancelling: true });
-    return new (this.held?.kind === "task" && !run?.replay.records.cancel ? TaskCancelled : FatalError)(why);
+    return new (this.held?.kind === "task" ? TaskCancelled : FatalError)(why);
   }
+
+  /** Throws the error of a reservation, which for a task that compensates may be its cancel. */
+  readonly refused = async (error: unknown): Promise<never> => {
+    const run = this.compensatingRun;
+    throw run && error instanceof TaskCancelled ? await refusal(run, error.message) : error;
+  };
 
   /** Waits until no budget is used up, or until the task has to compensate. */
   async awaitBudget(): Promise<void> {
@@ -152,7 +159,7 @@ export class Purse {
   async holding<T>({ rateKey, ...amounts }: Estimate, work: (hold: Reservation) => T | PromiseLike<T>): Promise<T> {
     const estimate = addUsage(nothing(), amounts);
     const own = new Reservation(this, estimate, { rateKeys: rateKey ? [rateKey] : undefined });
-    await own.reserve();
+    await own.reserve().catch(this.refused);
     let hasFailed = true;
     try {
       const result = await inCall({ covering: own }, () => work(own));

@@ -9,7 +9,7 @@ import type { Shown } from "../replay/records.js";
 import { advice, inBlob } from "../replay/results.js";
 import type { Run } from "../replay/run.js";
 import type { Step } from "../replay/step.js";
-import { outcome, resultOf } from "../replay/steps.js";
+import { resultOf } from "../replay/steps.js";
 import { MARK, Turns } from "../replay/turns.js";
 import { callAround, workAround } from "../transport/blocks.js";
 import { sleep } from "../transport/http.js";
@@ -21,6 +21,7 @@ import type { StepOptions } from "../verbs/queue.js";
 import type { Held } from "../worker/held.js";
 import type { Task } from "../worker/task.js";
 import { type Call, parsed } from "./apis.js";
+import { takeCancel, throwing } from "./cancels.js";
 import { hiddenTexts } from "./plain.js";
 import type { Purse } from "./purse.js";
 import { endAttempt, isForWorker, words } from "./swallowed.js";
@@ -185,8 +186,8 @@ export class Memo {
     return again ? (again as Response) : ((await this.cancelled()) ?? void run.checks.paidIn.add(this.scope));
   }
 
-  /** If the task is cancelled: an answer whose body throws that. Clients would wrap an error of `fetch`, and retry. */
-  async cancelled(): Promise<Response | undefined> {
+  /** If the task is cancelled: an answer whose body throws that. */
+  private async cancelled(): Promise<Response | undefined> {
     const {
       run,
       scope,
@@ -197,13 +198,7 @@ export class Memo {
     if (scope.isShielded || (replay.phase !== "cancelling" && seen >= (replay.records.cancel?.order ?? 0)))
       return undefined;
     this.giveBack();
-    const error: unknown = await outcome(
-      run,
-      Object.assign(replay.call(scope, "step", "(model)"), { seen, isShielded: false }),
-    ).catch((error: unknown) => error);
-    return new Response(new ReadableStream({ start: (out) => out.error(error) }), {
-      headers: { "content-type": "application/json" },
-    });
+    return throwing(await takeCancel(run, scope));
   }
 
   private get tries(): number {

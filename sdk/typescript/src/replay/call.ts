@@ -67,6 +67,8 @@ export class Scope {
   followsStep = false;
   /** Counts down after a failure. Steps are shielded above 1, and only at 0 does it begin again. */
   shield = 0;
+  /** Whether a paid call in it has got the cancel. */
+  isRefused = false;
 
   constructor(
     readonly path?: string,
@@ -92,6 +94,8 @@ export interface Call extends Identity {
   isFree?: boolean;
   /** Whether a cancel waits for its end. */
   isShielded?: boolean | undefined;
+  /** Whether the program itself has shielded it, or a step around it. */
+  mustEnd?: boolean | undefined;
   inner?: Scope;
 }
 

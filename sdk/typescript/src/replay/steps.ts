@@ -38,12 +38,14 @@ export interface Terms extends StepOptions {
 /** What has been logged about lost classes. */
 const noted = new Set<string>();
 
+const cancelled = ({ task }: Run): Error => new TaskCancelled(`task ${task.id} was cancelled`);
+
 /** Like `run.outcome`, but it throws the cancel of the task. */
 export async function outcome(run: Run, call: Call, work?: () => Promise<void>): Promise<Shown> {
   if (call.kind === "answer") checkSubject(run, call);
   run.task.opened?.noteCall(run, call);
   const record = await run.outcome(call, work);
-  if (record.kind === "cancel") throw new TaskCancelled(`task ${run.task.id} was cancelled`);
+  if (record.kind === "cancel") throw cancelled(run);
   return record;
 }
 
@@ -72,6 +74,7 @@ export async function step(run: Run, call: Call, body: (step: Step) => unknown, 
   if (terms.isAdapted) run.checks.areOn = false;
   call.isFree = terms.isFree ?? terms.release !== undefined;
   call.isShielded ||= terms.shielded ?? terms.release !== undefined;
+  call.mustEnd = terms.shielded || run.current?.call.mustEnd;
   const tries = new Tries(run, call, body, terms);
   const record = await outcome(run, call, () => tries.carryOut());
   if (!terms.isAdapted && !isBookkeeping(call) && !isByInput(call))
@@ -162,14 +165,17 @@ class Tries {
         began = performance.now();
         return isBookkeeping(call) ? this.limited(step) : trying(run.task, call, () => this.limited(step));
       });
+      // A framework has caught the cancel.
+      if (step.scope.isRefused) throw cancelled(run);
       // A loser that was told to stop may return a part of its result.
       fields = step.isInterrupted ? undefined : this.stored(value);
       if (fields && terms.schema) await fitted(terms.schema, valueOf(fields, true), "result");
     } catch (error) {
+      const wrapsCancel = step.scope.isRefused && step.scope.seen === run.replay.records.cancel?.order;
       fields =
         call.stage === "withdrawn" || run.task.lost || run.checks.hasTripped(error)
           ? undefined
-          : this.failed(error, tries);
+          : this.failed(wrapsCancel ? cancelled(run) : error, tries);
     }
     if (run.isTroubled(step.scope.path!)) fields = undefined;
     step.hasEnded = !step.branch.isDropped;

@@ -1,21 +1,29 @@
-"""How a cancel with a grace period reaches the steps that are named by their input.
+"""How a cancel with a grace period reaches steps that are named by their input, and calls that get no money.
 
-Their calls may block the event loop, so they cannot wait for the machine to record the cancel.
+Such calls may block the event loop, so they cannot always wait for the machine to record the cancel.
 The first one ends the execution instead, and gets the cancel in the replay.
 """
 
 from __future__ import annotations
 
+import asyncio
 import sys
+import threading
+from concurrent.futures import CancelledError
+from contextlib import suppress
 
-from .._replay.machine import Phase
+from .._errors import FatalError
+from .._replay import calls
+from .._replay.machine import Phase, is_acted_on
 from .._replay.records import CANCEL
 from .._replay.run import Run
-from .._replay.steps import Call, Fields, TaskCancelled
+from .._replay.steps import Call, Fields, Options, Scope, StepError, Suspended, TaskCancelled
 from .swallowed import check_run
 
 PASSED_ON = {"openai": "OpenAIError", "anthropic": "AnthropicError"}
 """Clients wrap all exceptions of their HTTP library but their own."""
+BLOCKED = 2.0
+"""An event loop that has not answered after this many seconds may be waiting for the thread that asks."""
 
 
 def due(run: Run, call: Call, seen: int) -> Fields | None:
@@ -28,13 +36,67 @@ def check(run: Run, call: Call, seen: int, *, is_request: bool) -> None:
     """Raise an exception unless the call may begin."""
     if cancel := due(run, call, seen):
         call.scope.seen = max(call.scope.seen, cancel["order"])
-        bases = [getattr(sys.modules.get(module), name, None) for module, name in PASSED_ON.items() if is_request]
-        kind = type("TaskCancelled", (TaskCancelled, *filter(None, bases)), {}) if any(bases) else TaskCancelled
-        raise kind(f"task {run.task.id} was cancelled")
+        call.scope.is_refused |= is_request
+        raise _passed_on(calls.cancelled(run)) if is_request else calls.cancelled(run)
     if run.replay.phase is Phase.CANCELLING and not _is_exempt(run, call):
-        run.task._purse.swallowed.has_waiting_tool = True
-        run.take_cancel()
+        _end_execution(run)
     check_run(run)
+
+
+def refusal(run: Run, scope: Scope, why: str) -> Exception:
+    """Return the error for a call that gets no money, and block. In a compensation it must not pass for the cancel."""
+    order = run.records.by_key.get(CANCEL, {}).get("order", sys.maxsize)
+    if (scope.call and scope.call.must_end) or (scope.seen >= order and not scope.is_refused):
+        return _passed_on(FatalError(why))
+    for _, later in run.records.all_unclaimed(scope.path):
+        if is_acted_on(later) and later["number"] < order:
+            text = f"it cannot compensate, because a call before `{later['name']}` has no step and no money ({why})"
+            run.abort(StepError(f"{text}; raise the budget and retry the task"))
+            check_run(run)
+    scope.is_refused = True
+    if scope.seen < order and not _await_cancel(run, scope) and CANCEL not in run.records.by_key:
+        _end_execution(run)
+    run.task._purse.swallowed.has_waiting_tool |= run.is_over
+    check_run(run)
+    scope.seen = max(scope.seen, run.records.by_key.get(CANCEL, {}).get("order", 0))
+    return _passed_on(TaskCancelled(why))
+
+
+def _await_cancel(run: Run, scope: Scope) -> bool:
+    """Make a call that gets the cancel, unless waiting for it would block an event loop."""
+
+    async def take() -> None:
+        with run.changed:
+            call = run.replay.call(scope, "step", "(model)")
+        call.seen, call.is_shielded = 0, False
+        with suppress(TaskCancelled, Suspended):
+            await calls.step(run, call, type(None), Options())
+
+    with suppress(RuntimeError):
+        asyncio.get_running_loop()
+        return False
+    if not run.is_ordered:
+        asyncio.run(take())
+    elif function := run.task._coroutine:
+        function.get_loop().call_soon_threadsafe((is_free := threading.Event()).set)
+        if not is_free.wait(BLOCKED):
+            return False
+        with suppress(CancelledError):
+            asyncio.run_coroutine_threadsafe(take(), function.get_loop()).result()
+    return True
+
+
+def _end_execution(run: Run) -> None:
+    run.task._purse.swallowed.has_waiting_tool = True
+    run.take_cancel()
+
+
+def _passed_on(error: Exception) -> Exception:
+    bases = [getattr(sys.modules.get(module), name, None) for module, name in PASSED_ON.items()]
+    kind: type[Exception] = (
+        type(type(error).__name__, (type(error), *filter(None, bases)), {}) if any(bases) else type(error)
+    )
+    return kind(*error.args)
 
 
 def _is_exempt(run: Run, call: Call) -> bool:

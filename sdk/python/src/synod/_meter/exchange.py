@@ -154,13 +154,9 @@ class Exchange:
         if (reply := self._memo.recorded() if self._memo else None) and self._transcript:
             is_stream = self._is_stream(reply.headers.get("content-type", ""))
             self._transcript.replies.append(wire.said(self._request, reply.body, is_stream=is_stream))
-        if not reply:
-            self.check_cancel()
-        return reply
-
-    def check_cancel(self) -> None:
-        if self._memo:
+        if self._memo and not reply:
             self._memo.check_cancel()
+        return reply
 
     def _is_stream(self, media_type: str) -> bool:
         return "event-stream" in media_type or bool(self._request.fields.get("stream") and "json" not in media_type)

@@ -27,6 +27,7 @@ from .._transport.lease import LeaseLostError
 from .._values.providers import verdict
 from .._values.usage import DOLLAR, amounts
 from ..verbs.errors import StaleError
+from . import cancels
 from .apis import is_unsent
 from .branches import Branches
 from .reports import Reports
@@ -183,11 +184,11 @@ class Purse:
         return run if run and run.task._terms.cancel_grace else None
 
     def _ended(self, why: str) -> Exception:
-        """Return the error for a call that gets no money. In a compensation it must not pass for the cancel."""
+        """Return the error for a call that gets no money."""
         if run := self._compensating_run:
             self.held.stop = None
             run.heard({"cancelling": True})
-        return (TaskCancelled if self.held._kind == "task" and not self.held._has_cancel() else FatalError)(why)
+        return (TaskCancelled if self.held._kind == "task" else FatalError)(why)
 
     def _heard(self, reply: Fields) -> None:
         # Only a hold ties the usage of a job to its pipeline.
@@ -198,7 +199,7 @@ class Purse:
         self.is_limited = True
         probe = Reservation(self, self.held._step(), {}, covered=True)
         with suppress(*[FatalError] * bool(self._compensating_run)):
-            probe._reserve()
+            probe._ask(leaves=False)
         self.held.stop = None
         probe._settle({}, unused=True)
 
@@ -259,6 +260,14 @@ class Reservation:
 
     def _reserve(self, *, leaves: bool = False) -> None:
         """Wait for a hold. With `leaves`, raise `UsedUp` instead of waiting for a person."""
+        try:
+            self._ask(leaves=leaves)
+        except TaskCancelled as error:
+            if self._is_settled or not (run := self._purse._compensating_run):
+                raise
+            raise cancels.refusal(run, self._step or run.replay.root, str(error)) from None
+
+    def _ask(self, *, leaves: bool) -> None:
         purse, outer = self._purse, covering.get()
         if not purse.is_limited:
             return

@@ -14,7 +14,6 @@ from contextlib import asynccontextmanager, contextmanager
 from queue import SimpleQueue
 from typing import Any, TypeVar
 
-from .._errors import FatalError
 from .._replay.threads import on_new_thread
 from .._transport.lease import LeaseLostError
 from .answers import Reply
@@ -37,20 +36,9 @@ def ended(
 
 
 @contextmanager
-def _cancellable(exchange: Exchange) -> Iterator[None]:
-    """Let a budget that cancels the task do so like any other cancel."""
-    try:
-        yield
-    except FatalError:
-        exchange.check_cancel()
-        raise
-
-
-@contextmanager
 def sending(exchange: Exchange) -> Iterator[None]:
     """Reserve a call, and end it if the block fails."""
-    with _cancellable(exchange):
-        exchange.reserve()
+    exchange.reserve()
     token = is_sending.set(True)
     try:
         yield
@@ -64,8 +52,7 @@ def sending(exchange: Exchange) -> Iterator[None]:
 @asynccontextmanager
 async def sending_async(exchange: Exchange) -> AsyncIterator[None]:
     """The same in a coroutine."""
-    with _cancellable(exchange):
-        await exchange.reserve_async()
+    await exchange.reserve_async()
     token = is_sending.set(True)
     try:
         yield

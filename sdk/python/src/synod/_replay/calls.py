@@ -20,6 +20,7 @@ from .._values.providers import verdict
 from .._values.types import Shapes, read, sendable
 from . import failures, questions, results
 from .machine import Phase
+from .records import CANCEL
 from .run import Run
 from .steps import Call, Child, ChildFailedError, Fields, Key, Options, Scope, Stage, StepError, TaskCancelled, current
 
@@ -36,6 +37,10 @@ class OverdueError(Exception):
         self.is_last = is_last
 
 
+def cancelled(run: Run) -> TaskCancelled:
+    return TaskCancelled(f"task {run.task.id} was cancelled")
+
+
 async def _outcome(run: Run, call: Call) -> Fields:
     if call.key.kind == "answer":
         questions.check_subject(run, call)
@@ -43,7 +48,7 @@ async def _outcome(run: Run, call: Call) -> Fields:
         run.task._purse.note_call(run, call)
     record = await run.outcome(call)
     if record["kind"] == "cancel":
-        raise TaskCancelled(f"task {run.task.id} was cancelled")
+        raise cancelled(run)
     if record["state"] == "unrecorded":
         assert call.error
         raise call.error
@@ -68,6 +73,7 @@ async def step(run: Run, call: Call, function: Callable[[], Any], options: Optio
     """Return the result of a step, or raise its exception."""
     call.work = functools.partial(_work, run, call, _tries, function, options)
     call.is_shielded |= options.is_shielded
+    call.must_end = options.is_shielded or bool(call.scope.call and call.scope.call.must_end)
     record, task = await _outcome(run, call), run.task.id
     if not options.is_adapted and not call.key.is_bookkeeping:
         run.acted_on = max(run.acted_on, call.seen)
@@ -129,6 +135,8 @@ async def _try(run: Run, call: Call, function: Callable[[], Any], options: Optio
             value = await run.apply(scope, function, options.timeout, left + 1)
         if scope.is_cut_off:
             raise StepError(f"step `{name}` went on after it was interrupted; do not catch BaseException")
+        if scope.is_refused:  # A framework has caught the cancel.
+            raise cancelled(run)
         if options.is_adapted:
             fields = {"result": sendable(value, f"the result of step `{name}`")}
         else:
@@ -145,6 +153,8 @@ async def _try(run: Run, call: Call, function: Callable[[], Any], options: Optio
                 0 if error.is_last else left,
             )
             scope.is_cut_off = True
+        elif scope.is_refused and scope.seen == run.records.by_key.get(CANCEL, {}).get("order"):
+            call.error = cancelled(run)  # A framework may have wrapped it.
         fields = _failed(run, call.error, options, tries, left)
     finally:
         current.reset(token)

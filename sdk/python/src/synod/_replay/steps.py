@@ -100,6 +100,8 @@ class Scope:
     has_ended: bool = False
     is_cut_off: bool = False
     """Whether it was interrupted, so that what it returns or raises is no outcome."""
+    is_refused: bool = False
+    """Whether a paid call in it has got the cancel."""
     shield: int = 0
     """Counts down after a failure. Steps are shielded above 1, and only at 0 does it begin again."""
     follows_step: bool = False
@@ -169,6 +171,8 @@ class Call:
     """Whether it only completes paid work, and so begins also when a budget is used up."""
     is_shielded: bool = False
     """Whether a cancel waits for its end."""
+    must_end: bool = False
+    """Whether the program itself has shielded it, or a step around it."""
     locks: Sequence[str] = ()
     """The names of the `lock.hold` blocks around a wait."""
 
