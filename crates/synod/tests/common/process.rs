@@ -62,7 +62,7 @@ pub fn verify_clean(data: &Path) -> Value {
 /// A node in its own process. Killed when it is dropped.
 pub struct Process {
     pub data: PathBuf,
-    pub child: Running,
+    child: Running,
     /// Its output so far.
     said: Arc<Mutex<String>>,
     /// The time from its start to its first answer.

@@ -117,9 +117,10 @@ fn idle_spaces_cost_no_thread_and_no_connection_and_spread_over_the_members() {
         let is_even = |leaders: &BTreeMap<_, usize>| {
             leaders.len() == 3 && leaders.values().all(|led| led.abs_diff(count / 3) <= 1)
         };
-        let spreading = Duration::from_secs(120);
         let spread = |cluster: &Cluster| {
-            until_within(spreading, "spread leaders", || cluster.leaders(0, count).filter(is_even))
+            until_within(Duration::from_secs(120), "spread leaders", || {
+                cluster.leaders(0, count).filter(is_even)
+            })
         };
         spread(&cluster);
         until("few threads", || (0..3).all(|nth| cluster.usage(nth).threads < 30).then_some(()));
@@ -137,8 +138,7 @@ fn idle_spaces_cost_no_thread_and_no_connection_and_spread_over_the_members() {
             until("a pause of 2 s", || (begun.elapsed().as_secs() >= 2).then_some(()));
             paused.iter().for_each(|nth| cluster.signal(*nth, Signal::CONT));
             let begun = Instant::now();
-            // While leaderships return to the member, some space is nearly always between two leaders.
-            until_within(spreading, "leaders after a pause", || cluster.leaders(1, count));
+            until("leaders after a pause", || cluster.leaders(1, count));
             println!("{count} spaces have leaders {:?} after a pause of {paused:?}", begun.elapsed());
             spread(&cluster);
         }

@@ -3,9 +3,8 @@
 //! `cargo xtask test --long` builds the releases, and names them in `SYNOD_OLD_BINARY` and `SYNOD_0_3_BINARY`.
 
 use crate::cluster::Until;
-use crate::common::child::terminate;
-use crate::common::process::{ended, verify_clean};
-use crate::common::{LONG, until};
+use crate::common::process::verify_clean;
+use crate::common::until;
 use crate::hosts::isolated;
 use crate::members::{Anywhere, Cluster};
 use crate::placed::Placed;
@@ -58,14 +57,7 @@ fn upgrade(mut cluster: Placed, order: [usize; 3]) {
         }
         let _over = Until(&over);
         for nth in order {
-            let mut old = cluster.nodes[nth].take().unwrap();
-            assert!(old.child.try_wait().unwrap().is_none(), "member {nth} had ended");
-            terminate(&old.child);
-            if !ended(&mut old.child, LONG).success() {
-                // The last one hands over to upgraded members, and may get their first entry before it has stopped.
-                assert_eq!(nth, order[2], "a member has failed to stop");
-                until("its request for the upgrade", || old.said().contains("upgrade synod").then_some(()));
-            }
+            assert!(cluster.nodes[nth].take().unwrap().stop().success(), "member {nth} had ended");
             cluster.programs[nth] = crate::common::process::program();
             cluster.run(nth);
             until("three machines that are well", || cluster.is_whole().then_some(()));
