@@ -7,7 +7,7 @@ import { text } from "node:stream/consumers";
 import { after, beforeEach, test } from "node:test";
 import { FatalError, OutageError, RateLimitedError, TaskCancelled, dollars } from "synod";
 import { meter, step } from "synod/meter";
-import { ended } from "./support/steps.js";
+import { ended, happens } from "./support/steps.js";
 import { spaces, working } from "./support/workers.js";
 
 const connect = spaces();
@@ -164,7 +164,7 @@ for (const replay of [false, true])
           caught: (task) => task.step("agent", () => agent().catch(String)),
           wrapped: (task) => task.step("agent", () => agent().catch(fail)),
           shielded: (task) => task.step("agent", agent, { shielded: true }).then(() => task.receive("go")),
-          before: (task) => task.step("plan", () => call()).then(() => task.sleep("rest", 50).then(() => task.receive("go"))),
+          before: (task) => task.step("plan", () => call()).then(() => task.receive("go")),
         };
         const order = async (/** @type {import("synod").Task} */ task) => {
           if (shape === "before") await task.reserve({ dollars: 0.00005 }, () => 1);
@@ -178,7 +178,8 @@ for (const replay of [false, true])
           }
         };
         working(context, synod, order, { strict: true, cancelGraceMs: 600_000 });
-        const { task } = await synod.queue.push("work", null, { budget: 0.0001, unattended: true });
+        const { task } = await synod.queue.push("work", null, { budget: 0.0001, unattended: shape !== "before" });
+        if (shape === "before") await happens(synod, "suspended", task).then(() => synod.queue.cancel([task]));
         const { state } = await ended(synod, task);
         assert.equal(calls, 1);
         if (shape === "shielded" || shape === "before") {

@@ -13,7 +13,7 @@ from billing import Billing, question
 from test_meter import billing, fields
 from test_outcomes import replaying
 from test_sagas import SAGA, fail
-from test_steps import Form, ended
+from test_steps import Form, ended, happens
 from workers import both, working
 
 import synod
@@ -116,7 +116,7 @@ def test_what_cannot_end_without_money_goes_on_with_more(client: Client, place: 
         try:
             if place == "before":
                 task.step("plan", think, 1)
-                task.sleep("rest", 0.05)
+                task.receive("go")
             task.with_options(shielded=place == "shielded").step("agent", think, 2)
             task.step("ship", books.append, "ship")
         except synod.TaskCancelled:
@@ -125,7 +125,10 @@ def test_what_cannot_end_without_money_goes_on_with_more(client: Client, place: 
             raise
 
     with working(client, order, **SAGA):
-        own = starved(client)
+        own = client.queue.push("work", budget=ONE_CALL, unattended=place != "before").task
+        if place == "before":
+            happens(client, "suspended", own)
+            client.queue.cancel(own)
         assert (ended(client, own).state, books) == ("cancelled" if place == "nothing to undo" else "dead", [])
         client.fleet.budget("task", str(own), cost=1_000_000)
         client.queue.retry(own)
