@@ -196,6 +196,18 @@ fn a_step_that_a_descending_cancel_overtakes_is_paid_for_once() {
     play([&spawns[..], &more, &[(11, 727, 18), (2, 357, 10)]].concat()).unwrap();
 }
 
+#[test]
+fn a_step_that_is_sent_again_after_a_cancel_is_paid_for_once() {
+    for (late, tokens) in [("recorded", 7), ("another", 14)] {
+        let (mut world, task, fence) = holding();
+        let step = |name| json!({"task": task, "fence": fence, "name": name, "usage": {"tokens": 7}});
+        world.run_as("heron", "queue.step", step("recorded"));
+        world.run_as(OWNER, "queue.cancel", json!({"tasks": [task]}));
+        assert!(world.try_as("heron", "queue.step", step(late)).is_err());
+        assert_eq!(world.asked("queue.tree", json!({"task": task}))["tasks"][0]["total"]["tokens"], tokens);
+    }
+}
+
 /// A space with one task that heron holds.
 fn holding() -> (World, u64, u64) {
     let mut world = World::new();

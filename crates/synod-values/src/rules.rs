@@ -9,7 +9,7 @@
 //! Only this module compares versions: code that depends on the version calls one of the methods below, through [`Settings::rules`](crate::settings::Settings::rules).
 
 /// The newest version that this build supports.
-pub const NEWEST: u16 = 19;
+pub const NEWEST: u16 = 20;
 
 /// The rules of one version.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -204,5 +204,10 @@ impl Rules {
     /// A cancel outlasts the death of its task, an interrupted step ends before it, and a restored space reuses no number.
     pub fn keeps_cancels(self) -> bool {
         self.0 >= 19
+    }
+
+    /// A recorded step that is sent again after its run was sealed does not count its usage again.
+    pub fn knows_sealed_steps(self) -> bool {
+        self.0 >= 20
     }
 }

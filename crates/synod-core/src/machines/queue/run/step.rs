@@ -7,6 +7,7 @@ use crate::codec::Late;
 use crate::entry::Payload;
 use crate::machines::{Sums, Usage};
 use crate::refusal;
+use crate::rules::Rules;
 
 /// The name of the sleep, inside of a step, before its next try.
 const PAUSE: &str = "(retry)";
@@ -118,8 +119,9 @@ impl Queues {
     }
 
     /// Whether a `step` command would record something, so that its usage counts.
-    pub(crate) fn is_new_step(&self, step: &Step<'_>) -> bool {
-        !self.has_result(step.task, step.inside, step.name, step.occurrence)
+    pub(crate) fn is_new_step(&self, step: &Step<'_>, rules: Rules) -> bool {
+        let opened = rules.knows_sealed_steps().then(|| self.opened(step.task));
+        !opened.as_deref().unwrap_or(self).has_result(step.task, step.inside, step.name, step.occurrence)
     }
 
     pub(super) fn has_result(
