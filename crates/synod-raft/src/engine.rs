@@ -264,6 +264,7 @@ impl Engine {
         if *request.to_node_id() == contacts.id && self.status().members.iter().any(is_older) {
             return Err(io::Error::other("a member with an older release has to lead"));
         }
+        self.seen.state().handed_over = Some((from, Instant::now()));
         self.seen.await_election(1);
         self.raft.handle_transfer_leader(request).await.map_err(io::Error::other)?.map_err(io::Error::other)
     }

@@ -230,6 +230,8 @@ impl Connection {
                 underway.has_entries = true;
             }
             run = seen.contacts.of(self.id).about.run;
+            // It would apply entries that it cannot read, and end with an error.
+            request.leader_commit.take_if(|_| seen.is_retiring(self.id));
             Request::Append(request, self.all.clock.now())
         };
         let reply = self.ask(request, reply::read_append).await?;

@@ -49,6 +49,8 @@ pub struct State {
     pub undecided: Option<Instant>,
     /// The vote under which this member has given the leadership away.
     pub transferred: Option<Vote>,
+    /// Which other member has last given the leadership away, and when.
+    pub handed_over: Option<(u64, Instant)>,
     /// As a follower: when a leader last sent a message.
     pub heard: Option<Instant>,
     /// When the leader was last known to work; `None` while it does, and before there was one.
@@ -98,6 +100,13 @@ impl Seen {
 
     pub fn leads(&self) -> Option<u64> {
         Some(self.leading.load(SeqCst)).filter(|number| *number > 0)
+    }
+
+    /// Whether a member of an older release is stopping. Its handover may come before its heartbeat says so.
+    pub fn is_retiring(&self, id: u64) -> bool {
+        let contact = self.contacts.of(id);
+        let is_recent = |(by, at): (u64, Instant)| by == id && at.elapsed() < self.contacts.timing.stall();
+        contact.is_older && (contact.about.is_leaving || self.state().handed_over.is_some_and(is_recent))
     }
 
     /// Keeps the timers running.

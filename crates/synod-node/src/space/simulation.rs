@@ -18,6 +18,7 @@ pub(crate) mod dice;
 mod machine;
 mod moving;
 mod network;
+mod releases;
 mod returning;
 mod slow;
 
@@ -58,6 +59,8 @@ struct World {
     judge: Judge,
     net: Net,
     engines: Vec<Option<Node>>,
+    /// The version that each member reports after its next start.
+    versions: Vec<u64>,
     /// The tasks that send the heartbeats.
     pulses: Vec<Option<tokio::task::JoinHandle<()>>>,
     /// When the current flush of each journal began.
@@ -104,6 +107,7 @@ impl World {
             engines: vec![None; count],
             pulses: (0..count).map(|_| None).collect(),
             flushes: vec![None; count],
+            versions: vec![1; count],
             writers: (0..count).map(|_| None).collect(),
             runtime: runtime.unwrap(),
         }
@@ -130,7 +134,7 @@ impl World {
         self.crash(nth);
         let (bug, is_cluster, seed) = (self.bug, self.machines.len() > 1, self.chance.below(1 << 30) as u64);
         let Config { logs, source, .. } = self.machines[nth].config.clone();
-        let World { runtime, net, machines, engines, writers, pulses, .. } = self;
+        let World { runtime, net, machines, engines, writers, pulses, versions, .. } = self;
         let deadline = (bug == Bug::FixedDeadline).then_some(Duration::from_millis(100));
         let port = |is_pulse, deadline| Arc::new(Port { net: net.clone(), from: nth, is_pulse, deadline });
         machines[nth].dies = false;
@@ -148,7 +152,7 @@ impl World {
                         timing.alone_ms = 60_000;
                     }
                     let clock = Arc::new(SharedClock::new(source));
-                    let contacts = Contacts::new(id, seed + 1, 1, timing);
+                    let contacts = Contacts::new(id, seed + 1, versions[nth], timing);
                     pulses[nth] = Some(runtime.spawn(contacts.clone().run(port(true, None))));
                     let options = synod_raft::Options {
                         space: "default".to_owned(),
