@@ -12,11 +12,12 @@
  */
 
 import { gateway } from "ai";
+import { guardConsumers, onlyCancel } from "./ai/cancels.js";
 import { type History, type Message, Turn } from "./ai/history.js";
 import { turnOn } from "./ai/metering.js";
-import { type Model, durableModel } from "./ai/model.js";
+import { type Model, cancelledModel, durableModel } from "./ai/model.js";
 import { type Approval, type Tool, durableApproval, durableTools } from "./ai/tools.js";
-import { FatalError, SynodError } from "./errors.js";
+import { FatalError, SynodError, TaskCancelled } from "./errors.js";
 import { install } from "./meter/fetch.js";
 import { verdict } from "./values/providers.js";
 import type { Task } from "./worker/task.js";
@@ -59,7 +60,7 @@ interface Settings {
  * Returns the settings of `generateText`, `streamText` or a `ToolLoopAgent` with a model and tools whose calls are steps.
  *
  * Each model call is metered. A tool that needs approval asks a person with `task.ask`; only `yes` allows the call.
- * An error in a stream fails the attempt.
+ * An error in a stream fails the attempt, but `TaskCancelled` is thrown to its reader.
  */
 export function durable<const Given extends { model: unknown }>(
   task: Task<unknown>,
@@ -67,6 +68,7 @@ export function durable<const Given extends { model: unknown }>(
   { name, emit = true, history = false }: DurableOptions = {},
 ): Given {
   turnOn(task);
+  if (task.run.terms.cancelGraceMs || task.run.claimed.cancelling) guardConsumers();
   const plain = settings as unknown as Settings;
   const given =
     history === false
@@ -75,12 +77,13 @@ export function durable<const Given extends { model: unknown }>(
   const { model, tools, toolApproval, prepareStep, onError } = given;
   const agent = name || undefined;
   const wrapped = new WeakMap<Model, Model>();
+  const uses = new Uses();
   const wrap = (given: Model | string): Model => {
     const inner =
       typeof given === "string"
         ? ((globalThis.AI_SDK_DEFAULT_PROVIDER ?? gateway).languageModel(given) as unknown as Model)
         : given;
-    const outer = wrapped.get(inner) ?? durableModel(task, inner, agent, emit, history !== false);
+    const outer = wrapped.get(inner) ?? uses.watch(durableModel(task, inner, agent, emit, history !== false));
     wrapped.set(inner, outer).set(outer, outer);
     return outer;
   };
@@ -89,7 +92,8 @@ export function durable<const Given extends { model: unknown }>(
     // `streamText` throws nothing, so the task would end with a part of its text.
     async onError(event) {
       const { error } = event;
-      task.run.abort(verdict(error) ?? new SynodError("the stream of the model has failed", { cause: error }));
+      if (!uses.throws(error))
+        task.run.abort(verdict(error) ?? new SynodError("the stream of the model has failed", { cause: error }));
       await onError?.(event);
     },
   };
@@ -97,11 +101,33 @@ export function durable<const Given extends { model: unknown }>(
   if (toolApproval) own.toolApproval = durableApproval(task, toolApproval, agent);
   if (prepareStep) {
     own.prepareStep = async (step) => {
-      const prepared = await prepareStep(step);
-      return prepared?.model ? { ...prepared, model: wrap(prepared.model) } : prepared;
+      try {
+        const prepared = await prepareStep(step);
+        return prepared?.model ? { ...prepared, model: wrap(prepared.model) } : prepared;
+      } catch (error) {
+        return { model: uses.watch(cancelledModel(wrap(model), onlyCancel(error))) };
+      }
     };
   }
   return { ...settings, ...given, ...own };
+}
+
+/** Whether settings are used with streams. In version 7, `agent.generate` calls `onError` too, and then throws. */
+class Uses {
+  private hasStreamed = false;
+  private isGenerating = false;
+
+  watch(model: Model): Model {
+    const [generate, stream] = [model.doGenerate.bind(model), model.doStream.bind(model)];
+    model.doGenerate = (call) => ((this.isGenerating = true), generate(call));
+    model.doStream = (call) => (([this.isGenerating, this.hasStreamed] = [false, true]), stream(call));
+    return model;
+  }
+
+  /** Whether the handler gets this error anyway. */
+  throws(error: unknown): boolean {
+    return this.isGenerating && (!this.hasStreamed || error instanceof TaskCancelled);
+  }
 }
 
 /** Returns settings that give the model the earlier turns, and store this one when it has ended. */
@@ -109,7 +135,9 @@ function remembering(task: Task<unknown>, settings: Settings, history: History):
   const [{ run }, end] = [task, settings.onEnd ? "onEnd" : "onFinish"] as const;
   // The framework ignores the errors of its callbacks.
   const fail = (error: Error) =>
-    run.fail(error instanceof FatalError ? error : new SynodError("cannot keep the history", { cause: error }));
+    error instanceof TaskCancelled
+      ? Promise.reject(error)
+      : run.fail(error instanceof FatalError ? error : new SynodError("cannot keep the history", { cause: error }));
   let turn: Turn;
   const own: Settings = {
     ...settings,

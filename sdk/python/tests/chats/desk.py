@@ -13,6 +13,7 @@ import sys
 import threading
 import time
 from collections import defaultdict
+from collections.abc import Callable
 from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
@@ -60,6 +61,7 @@ class Counting(Completions):
 
     def answer(self, request: Json) -> None:
         desk, self.pause = self.server, self.server.pause
+        desk.before()
         if self.path.endswith("/effect"):
             desk.effects.append(request)
             return self.refuse(200)
@@ -117,6 +119,8 @@ class Desk(Provider):
         self.effects: list[Json] = []
         self.faults: defaultdict[tuple[str, int], list[Any]] = defaultdict(list)
         """What the next requests for a text and a stage get in place of their replies."""
+        self.before: Callable[[], object] = int
+        """Called for each request and each effect."""
         self.workers: list[int] = []
         self.killed: dict[int, float] = {}
 

@@ -124,6 +124,16 @@ def work(adapter: str) -> None:
     async def chat(task: synod.AsyncTask) -> str:
         return await task.ask("Which?") if task.body == "child" else await answer(task.body.strip())
 
+    @synod.worker("order", cancel_grace=600)
+    async def order(task: synod.AsyncTask) -> None:
+        try:
+            await answer(task.body)
+            await task.step("ship", int)
+        except synod.TaskCancelled:
+            await task.ask("Undo?")
+            await task.step("undo", int)
+            raise
+
     synod.run()
 
 

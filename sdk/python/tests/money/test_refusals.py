@@ -99,7 +99,7 @@ def test_parallel_calls_compensate_once(client: Client, billing: Billing, replay
         assert (ended(client, starved(client)).state, books, len(billing.bill)) == ("cancelled", ["refund"], 1)
 
 
-@pytest.mark.parametrize("place", ["before", "in the compensation", "shielded", "nothing to undo"])
+@pytest.mark.parametrize("place", ["before", "in the compensation", "shielded", "shielded tool", "nothing to undo"])
 def test_what_cannot_end_without_money_goes_on_with_more(client: Client, place: str) -> None:
     synod.meter(replay=False)
     books, model = list[str](), openai.OpenAI()
@@ -117,7 +117,8 @@ def test_what_cannot_end_without_money_goes_on_with_more(client: Client, place: 
             if place == "before":
                 task.step("plan", think, 1)
                 task.receive("go")
-            task.with_options(shielded=place == "shielded").step("agent", think, 2)
+            agent = synod.step(think) if place == "shielded tool" else think
+            task.with_options(shielded="shielded" in place).step("agent", agent, 2)
             task.step("ship", books.append, "ship")
         except synod.TaskCancelled:
             if place != "nothing to undo":

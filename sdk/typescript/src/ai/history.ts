@@ -118,7 +118,7 @@ export class Turn {
 
   /** Appends the input and the new messages. */
   save(made: Message[]): Promise<void> {
-    const terms: Terms = { release: this.fence, isFree: true };
+    const terms: Terms = { release: this.fence, isFree: true, shielded: true };
     const saved = this.task.step(
       "(turn)",
       ({ key }) => this.append(key, whole([...this.input, ...made])),

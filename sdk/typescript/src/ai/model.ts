@@ -3,13 +3,14 @@
 //   stream ─┬─ text ─▶ to the framework and to `emit`, at once
 //           └─ from the first tool call on ─▶ to the framework after the record, so no tool runs for a reply that may be lost
 
-import { FatalError, SynodError } from "../errors.js";
+import { FatalError, SynodError, TaskCancelled } from "../errors.js";
 import { base64 } from "../names.js";
 import type { Step } from "../replay/step.js";
 import { step as recorded } from "../replay/steps.js";
 import { stringify } from "../values/json.js";
 import { TOO_LONG, troubles, verdict } from "../values/providers.js";
 import type { Task } from "../worker/task.js";
+import { cancelledStream } from "./cancels.js";
 import { type Usage, metered } from "./metering.js";
 
 /** Takes the usage of a reply, and its parts for the transcript. */
@@ -121,9 +122,23 @@ export function durableModel(
         });
         parts.then(
           (parts) => (relay.end(parts), opened({ stream: relay.stream })),
-          (error: Error) => (relay.fail(error, call.abortSignal?.aborted), refused(error)),
+          (error: Error) => {
+            const isCancel = error instanceof TaskCancelled;
+            relay.fail(error, isCancel || call.abortSignal?.aborted);
+            if (isCancel) opened({ stream: relay.stream });
+            else refused(error);
+          },
         );
       }),
+  };
+}
+
+/** Returns a model like this one whose calls throw a cancel. */
+export function cancelledModel(model: Model, cancel: TaskCancelled): Model {
+  return {
+    ...model,
+    doGenerate: () => Promise.reject(cancel),
+    doStream: () => Promise.resolve(cancelledStream(cancel)),
   };
 }
 
@@ -223,9 +238,9 @@ class Relay {
     this.wake?.();
   }
 
-  /** The framework calls `onError` only for a part, and knows an abort only as an error of the stream. */
-  fail(error: unknown, isAborted = false): void {
-    if (isAborted) this.failure = { error };
+  /** The framework calls `onError` only for a part, and passes on an abort or a cancel only as an error of the stream. */
+  fail(error: unknown, isThrown = false): void {
+    if (isThrown) this.failure = { error };
     else this.ready.push({ type: "error", error });
     this.end([]);
   }

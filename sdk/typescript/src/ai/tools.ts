@@ -2,7 +2,7 @@
 //
 // The name of a step has the id of its call. That comes from the recorded reply of the model, so it is the same in every run.
 
-import { FatalError, SynodError } from "../errors.js";
+import { FatalError, SynodError, TaskCancelled } from "../errors.js";
 import { ToolCall as Noted } from "../meter/transcript/calls.js";
 import { Transcript } from "../meter/transcript/transcript.js";
 import type { Terms } from "../replay/steps.js";
@@ -10,6 +10,7 @@ import { stringify } from "../values/json.js";
 import { chain, isBadReply, troubles, verdict } from "../values/providers.js";
 import { cut } from "../values/reason.js";
 import type { Task } from "../worker/task.js";
+import { type Conversion, onlyCancel, throwingCancel } from "./cancels.js";
 import { endingWith } from "./model.js";
 
 /** The longest name of a step, and the most of an input that a question quotes, in bytes. */
@@ -28,6 +29,7 @@ interface Call {
 
 /** A tool of the AI SDK. */
 export interface Tool {
+  toModelOutput?: Conversion;
   execute?: (input: unknown, call: Call) => unknown;
   needsApproval?: boolean | ((input: unknown, call: Call) => boolean | PromiseLike<boolean>);
 }
@@ -47,37 +49,39 @@ export function durableTools(
   approval?: Approval,
 ): Record<string, Tool> {
   const prefix = prefixOf(agent);
+  const execute = async (toolName: string, tool: Tool, input: unknown, call: Call): Promise<unknown> => {
+    // As in the framework, `toolApproval` replaces the rule of the tool.
+    const isReplaced =
+      typeof approval === "function" || (approval && Object.hasOwn(approval, toolName) && approval[toolName]);
+    const rule = isReplaced ? false : tool.needsApproval;
+    const asks =
+      typeof rule === "function" ? await ruling(task, prefix, { ...call, toolName }, () => rule(input, call)) : rule;
+    const denial = asks && (await denied(task, { ...call, toolName, input }));
+    if (denial) throw new Error(denial);
+    const outcome = await task.step(
+      cut(`${prefix}${toolName} ${call.toolCallId}`, NAME_MAX),
+      (step) => {
+        const [{ purse, run }, path] = [task, step.scope.path!];
+        purse.reports.tools.add(path);
+        const noted = new Noted(Transcript.of(task), path, { name: toolName, id: call.toolCallId, input }, agent);
+        const own = endingWith(task, call);
+        const carryOut = async (): Promise<unknown> => {
+          const output = await outputOf(tool, input, own);
+          if (run.isTroubled(path)) noted.threw(run.cause);
+          return output;
+        };
+        return outcomeOf(task, noted.around(carryOut), own).finally(() => step.used({ calls: 1 }));
+      },
+      ADAPTED as object,
+    );
+    if (outcome.error !== undefined) throw new Error(outcome.error);
+    return outcome.output;
+  };
   const wrap = (toolName: string, tool: Tool): Tool => ({
     ...tool,
     needsApproval: undefined,
-    async execute(input, call) {
-      // As in the framework, `toolApproval` replaces the rule of the tool.
-      const isReplaced =
-        typeof approval === "function" || (approval && Object.hasOwn(approval, toolName) && approval[toolName]);
-      const rule = isReplaced ? false : tool.needsApproval;
-      const asks =
-        typeof rule === "function" ? await ruling(task, prefix, { ...call, toolName }, () => rule(input, call)) : rule;
-      const denial = asks && (await denied(task, { ...call, toolName, input }));
-      if (denial) throw new Error(denial);
-      const outcome = await task.step(
-        cut(`${prefix}${toolName} ${call.toolCallId}`, NAME_MAX),
-        (step) => {
-          const [{ purse, run }, path] = [task, step.scope.path!];
-          purse.reports.tools.add(path);
-          const noted = new Noted(Transcript.of(task), path, { name: toolName, id: call.toolCallId, input }, agent);
-          const own = endingWith(task, call);
-          const carryOut = async (): Promise<unknown> => {
-            const output = await outputOf(tool, input, own);
-            if (run.isTroubled(path)) noted.threw(run.cause);
-            return output;
-          };
-          return outcomeOf(task, noted.around(carryOut), own).finally(() => step.used({ calls: 1 }));
-        },
-        ADAPTED as object,
-      );
-      if (outcome.error !== undefined) throw new Error(outcome.error);
-      return outcome.output;
-    },
+    execute: (input, call) => execute(toolName, tool, input, call).catch(onlyCancel),
+    toModelOutput: throwingCancel(tool),
   });
   return Object.fromEntries(
     Object.entries(tools).map(([name, tool]) => [name, tool.execute ? wrap(name, tool) : tool]),
@@ -112,6 +116,7 @@ async function outcomeOf(
   try {
     return { output: await running };
   } catch (error) {
+    if (error instanceof TaskCancelled) throw error;
     const { run } = task;
     const [kind, replies] = [verdict(error), isBadReply(error) && run.replies.get(run.scope.path)];
     // The model reads that a provider has refused the input of a sub-agent, but not that it is down.

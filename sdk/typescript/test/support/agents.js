@@ -9,7 +9,7 @@ import { readFileSync } from "node:fs";
 import { createServer } from "node:http";
 import { createInterface } from "node:readline";
 import { test } from "node:test";
-import { FatalError, RateLimitedError } from "synod";
+import { FatalError, RateLimitedError, TaskCancelled } from "synod";
 import { z } from "zod";
 import { call, script } from "./scripted.js";
 import { all, ended, happens, latch, outcome, text } from "./steps.js";
@@ -143,6 +143,50 @@ for (const [form, run] of Object.entries(forms)) {
     }
   });
 }
+
+for (const form of ["generateText", "agent.generate"])
+  test(`${form}: the handler can catch the failure of a model`, async (context) => {
+    const model = new Mock(script([], { before: () => fail() }));
+    const { result, attempts } = await outcome(context, connect().synod, (task) => forms[form]?.(task, { model }).then(null, () => "fallback"));
+    assert.deepEqual([result, attempts], ["fallback", 1]);
+  });
+
+/** @type {Record<string, (task: Task, settings: Settings) => PromiseLike<unknown>>} */
+const readers = {
+  ...forms,
+  textStream: (task, settings) => all(streamText(durable(task, { ...common, ...settings })).textStream),
+  consumeStream: (task, settings) => streamText(durable(task, { ...common, ...settings })).consumeStream(),
+  response: (task, settings) => streamText(durable(task, { ...common, ...settings })).toUIMessageStreamResponse().text(),
+  history: (task, settings) => streamText(durable(task, { ...common, ...settings }, { history: "ada" })).text,
+};
+for (const [reader, run] of Object.entries(readers))
+  for (const place of ["before", "model", "last round", "tool", "wait", "approval", "sub-agent", ...(version === "6" ? [] : ["toolApproval"])])
+    test(`${reader}: a cancel with a grace period reaches the handler: ${place}`, async (context) => {
+      const [{ synod }, books] = [connect(), /** @type {string[]} */ ([])];
+      working(context, synod, async (task) => {
+        const at = { before: "charge", tool: "tool", model: "model", "last round": "model", "sub-agent": "inner" }[place];
+        const effect = async (/** @type {string} */ name) => void (books.push(name), name === at && (await synod.queue.cancel(task.id)));
+        const modelOf = (/** @type {string} */ name) => new Mock(script([[call("only", "c")]], { before: () => effect(name) }));
+        const execute = async () => (place === "wait" ? task.ask("Now?") : place === "sub-agent" ? (forms[reader] ?? forms.streamText)?.(task, { ...using(() => effect("late")), model: modelOf("inner") }) : effect("tool"));
+        const more = { "last round": { stopWhen: stepCountIs(1) }, toolApproval: { toolApproval: { only: "user-approval" } } }[place];
+        await task.step("charge", () => effect("charge"));
+        try {
+          await run(task, { model: modelOf("model"), tools: { only: tool({ inputSchema: z.object({}), needsApproval: place === "approval", execute }) }, ...more });
+        } catch (error) {
+          assert.ok(error instanceof TaskCancelled, String(error));
+          await task.ask("Refund?");
+          await task.step("refund", () => effect("refund"));
+          throw error;
+        }
+        await task.step("ship", () => effect("ship"));
+      }, { cancelGraceMs: 600_000, strict: true });
+      const { task } = await synod.queue.push("work");
+      const next = stops(synod, task);
+      let shown;
+      while ((shown = await next()).state === "parked") await (shown.question === "Refund?" ? synod.queue.answer(task, "yes") : synod.queue.cancel(task));
+      const paid = { before: [], tool: ["model", "tool"], "sub-agent": ["model", "inner"] }[place] ?? ["model"];
+      assert.deepEqual([shown.state, books], ["cancelled", ["charge", ...paid, "refund"]]);
+    });
 
 /** @type {Record<string, () => import("./scripted.js").Part>} */
 const breaks = { "an error part": () => ({ type: "error", error: new Error("the provider is down") }), "a lost connection": fail };

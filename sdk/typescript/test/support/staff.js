@@ -2,7 +2,7 @@
 
 import { openai } from "@ai-sdk/openai";
 import { stepCountIs, streamText, tool } from "ai";
-import { Synod } from "synod";
+import { Synod, TaskCancelled } from "synod";
 import { durable } from "synod/ai";
 import { z } from "zod";
 
@@ -28,4 +28,18 @@ function answer(task, prompt, history) {
   return streamText(durable(task, { model: openai.chat("scripted"), system: "Help.", prompt, tools, maxRetries: 0, stopWhen: stepCountIs(9) }, { history })).text;
 }
 
+/** @param {import("synod").Task<string>} task */
+async function order(task) {
+  try {
+    await answer(task, task.body, true);
+    await task.step("ship", () => null);
+  } catch (error) {
+    if (!(error instanceof TaskCancelled)) throw error;
+    await task.ask("Undo?");
+    await task.step("undo", () => null);
+    throw error;
+  }
+}
+
+void new Synod().queue.work("order", order, { cancelGraceMs: 600_000 });
 await new Synod().queue.work("chat", (/** @type {import("synod").Task<string>} */ task) => (task.body === "child" ? task.ask("Which?") : answer(task, task.body.trim(), true)), { concurrency: 50 });

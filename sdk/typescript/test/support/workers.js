@@ -29,7 +29,7 @@ export function working(context, synod, handler, options = {}) {
 export function stops(synod, task) {
   let after = "0";
   return async () => {
-    for await (const { id, data } of synod.events({ after, event: "queue.parked,queue.finished,queue.failed" })) {
+    for await (const { id, data } of synod.events({ after, event: "queue.parked,queue.finished,queue.failed,queue.cancelled" })) {
       after = id;
       if (data.task === task && (data.state ?? "dead") === "dead") break;
     }

@@ -59,6 +59,7 @@ class Memo:
         self._call, self._made = Call(self._key, scope, scope.seen), time.monotonic()
         self._seen = max(run.records.highest, run.newest_order)
         self._call.is_shielded = bool(scope.call and scope.call.is_shielded)
+        self._call.must_end = bool(scope.call and scope.call.must_end)
         self._handled = scope.seen
         """A cancel with a number up to this one does not stop it."""
         record = run.records.by_key.get(self._key)
