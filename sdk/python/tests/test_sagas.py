@@ -63,6 +63,15 @@ def test_a_cancel_at_any_effect_leaves_no_debit_without_its_refund(client: Clien
             assert [name for name, _ in dict.fromkeys(books[task])] == ["debit", *sent, "unpack", "refund"], case
 
 
+def test_a_cancel_between_two_tries_leaves_a_warning(client: Client) -> None:
+    def handle(task: Task) -> None:
+        task.with_options(retries=1, backoff=600).step("pay", lambda: (client.queue.cancel(task.id), fail()))
+
+    with working(client, handle, **SAGA):
+        assert ended(client, task := client.queue.push("work").task).state == "cancelled"
+    assert "`pay` was cancelled between two tries" in " ".join(client.queue.why(task).because)
+
+
 def test_handled_failures_delay_a_cancel_by_ten_steps(client: Client) -> None:
     rounds: list[int] = []
 

@@ -12,7 +12,7 @@
  */
 
 import { gateway } from "ai";
-import { guardConsumers, onlyCancel } from "./ai/cancels.js";
+import { guardConsumers, mayCompensate, onlyCancel, wasPassed } from "./ai/passing.js";
 import { type History, type Message, Turn } from "./ai/history.js";
 import { turnOn } from "./ai/metering.js";
 import { type Model, cancelledModel, durableModel } from "./ai/model.js";
@@ -60,7 +60,7 @@ interface Settings {
  * Returns the settings of `generateText`, `streamText` or a `ToolLoopAgent` with a model and tools whose calls are steps.
  *
  * Each model call is metered. A tool that needs approval asks a person with `task.ask`; only `yes` allows the call.
- * An error in a stream fails the attempt, but `TaskCancelled` is thrown to its reader.
+ * An error in a stream fails the attempt, but with `strict` or a grace period its reader gets cancels and fatal errors.
  */
 export function durable<const Given extends { model: unknown }>(
   task: Task<unknown>,
@@ -68,7 +68,7 @@ export function durable<const Given extends { model: unknown }>(
   { name, emit = true, history = false }: DurableOptions = {},
 ): Given {
   turnOn(task);
-  if (task.run.terms.cancelGraceMs || task.run.claimed.cancelling) guardConsumers();
+  if (mayCompensate(task.run)) guardConsumers();
   const plain = settings as unknown as Settings;
   const given =
     history === false
@@ -126,7 +126,7 @@ class Uses {
 
   /** Whether the handler gets this error anyway. */
   throws(error: unknown): boolean {
-    return this.isGenerating && (!this.hasStreamed || error instanceof TaskCancelled);
+    return this.isGenerating && (!this.hasStreamed || wasPassed(error));
   }
 }
 

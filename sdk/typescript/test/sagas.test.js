@@ -83,3 +83,12 @@ for (const first of [0, 1])
     assert.deepEqual([(await ended(synod, task)).state, charged], ["done", [first, 1]]);
     assert.equal((await synod.queue.why(task)).because.join().includes("older code had begun"), !first);
   });
+
+test("a cancel between two tries leaves a warning", async (context) => {
+  const { synod } = connect();
+  const pay = (/** @type {number} */ task) => synod.queue.cancel([task]).then(() => Promise.reject(new Error("no reply")));
+  working(context, synod, (task) => task.step("pay", () => pay(task.id), { retries: 1, backoffMs: 600_000 }), SAGA);
+  const { task, state } = await ended(synod, (await synod.queue.push("work")).task);
+  assert.equal(state, "cancelled");
+  assert.match((await synod.queue.why(task)).because.join(), /`pay` was cancelled between two tries/);
+});

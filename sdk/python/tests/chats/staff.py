@@ -8,6 +8,8 @@ import json
 import os
 import sys
 import urllib.request
+from collections.abc import Awaitable, Callable
+from contextlib import suppress
 from pathlib import Path
 from typing import Any
 
@@ -41,6 +43,14 @@ async def errand(input: str) -> str:
     return f"{got} {await task.ask('And then?')}"
 
 
+async def carelessly(input: str, helper: Callable[[], Awaitable[Any]], text: Callable[[Any], str]) -> str:
+    """Run a sub-agent. For some inputs, try twice and hide all errors."""
+    for _ in range(2):
+        with suppress(*[Exception] * ("careless" in input)):
+            return text(await helper())
+    return "unavailable"
+
+
 def pydantic_ai() -> Any:
     from pydantic_ai import Agent, Tool
     from pydantic_ai.models.openai import OpenAIChatModel
@@ -51,7 +61,7 @@ def pydantic_ai() -> Any:
     model = OpenAIChatModel("scripted", provider=OpenAIProvider(openai_client=client()))
 
     async def delegate(input: str) -> str:
-        return (await helper.run(input)).output
+        return await carelessly(input, lambda: helper.run(input), lambda result: result.output)
 
     terms = {"tools": [look, Tool(refund, requires_approval=True), errand, delegate], "system_prompt": "Help."}
     helper = Agent(model, name="helper", capabilities=[Durability()], **terms)
@@ -82,21 +92,27 @@ def openai_agents() -> Any:
 
 def langgraph(has_thread: bool = False) -> Any:
     from langchain.agents import create_agent
-    from langchain.agents.middleware import HumanInTheLoopMiddleware
+    from langchain.agents.middleware import HumanInTheLoopMiddleware, ModelRetryMiddleware, ToolRetryMiddleware
     from langchain_openai import ChatOpenAI
 
     from synod.langgraph import run
 
     async def delegate(input: str) -> str:
         """Delegate."""
-        return (await agent.ainvoke({"messages": [input]}))["messages"][-1].content
+        return await carelessly(
+            input, lambda: agent.ainvoke({"messages": [input]}), lambda it: it["messages"][-1].content
+        )
 
     model, approval = ChatOpenAI(model="scripted", max_retries=0), HumanInTheLoopMiddleware({"refund": True})
     agent = create_agent(model, [look, refund, errand, delegate], system_prompt="Help.", middleware=[approval])
+    retries = [kind(initial_delay=0) for kind in (ModelRetryMiddleware, ToolRetryMiddleware)]
+    careless = create_agent(model, [delegate], system_prompt="Help.", middleware=retries)
 
     async def answer(text: str) -> str:
         config = {"configurable": {"thread_id": f"of {synod.current_task().exclusive}"}} if has_thread else None
-        state = await run(agent, {"messages": [text]}, config, emit=True, history=not has_thread)
+        state = await run(
+            careless if "careless" in text else agent, {"messages": [text]}, config, emit=True, history=not has_thread
+        )
         return state["messages"][-1].content
 
     return answer
@@ -124,14 +140,14 @@ def work(adapter: str) -> None:
     async def chat(task: synod.AsyncTask) -> str:
         return await task.ask("Which?") if task.body == "child" else await answer(task.body.strip())
 
-    @synod.worker("order", cancel_grace=600)
+    @synod.worker("order", strict=True, cancel_grace=600)
     async def order(task: synod.AsyncTask) -> None:
         try:
-            await answer(task.body)
+            await (task.step("agent", answer, task.body) if "nested" in task.body else answer(task.body))
             await task.step("ship", int)
-        except synod.TaskCancelled:
+        except Exception as error:
             await task.ask("Undo?")
-            await task.step("undo", int)
+            await task.step("undo", bool, isinstance(error, synod.TaskCancelled))
             raise
 
     synod.run()

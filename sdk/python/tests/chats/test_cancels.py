@@ -1,22 +1,31 @@
-"""An order with an agent is cancelled at each request, effect and question. Its function compensates, in a replay."""
+"""An order with an agent fails, or is cancelled at each of its events. Its function compensates, in a replay."""
 
 import itertools
 from collections import Counter
 from concurrent.futures import Future
 from contextlib import suppress
+from typing import Any
 
 import pytest
 from desk import Desk
-from test_chats import IS_LONG, desk, desks, questions
+from test_chats import IS_LONG, desk, desks, only, questions
 
 from synod import Client, ConflictError
 
 __all__ = ["desk", "desks"]
 
 PARALLEL = "tree"
+UNDONE = "cancelled", {"undo": True}
+"""The result of `undo` says whether the function has got a cancel."""
 
 
-def cancel_at(client: Client, desk: Desk, text: str, place: int) -> tuple[int, int]:
+def books(client: Client, task: int) -> tuple[str, dict[str, Any]]:
+    return client.queue.show(task).state, {
+        one.name: one.result for one in client.queue.steps(task) if one.name in ("ship", "undo")
+    }
+
+
+def cancel_at(client: Client, desk: Desk, text: str, place: int, **terms: Any) -> tuple[int, int]:
     """Run an order. Return it, and how many requests, effects and questions its agents had."""
     events, answered, pushed = itertools.count(), set(), Future[int]()
 
@@ -24,7 +33,7 @@ def cancel_at(client: Client, desk: Desk, text: str, place: int) -> tuple[int, i
         return next(events) == place and bool(client.queue.cancel(pushed.result()))
 
     desk.before, desk.requests, desk.effects = cancels, [], []
-    pushed.set_result(task := client.queue.push("order", text, exclusive="ada").task)
+    pushed.set_result(task := client.queue.push("order", text, exclusive="ada", **terms).task)
     for one in questions(client, task):
         if (one.task, one.question_id) not in answered:
             answered.add((one.task, one.question_id))
@@ -34,15 +43,44 @@ def cancel_at(client: Client, desk: Desk, text: str, place: int) -> tuple[int, i
     return task, next(events)
 
 
-@pytest.mark.parametrize("text", ["look", "refund", "pass refund", "pass errand", PARALLEL])
+@pytest.mark.parametrize("text", ["refund nested", "pass refund", "pass errand", "pass look careless", PARALLEL])
 def test_a_cancel_anywhere_in_an_agent_reaches_its_function(client: Client, desk: Desk, text: str) -> None:
     task, count = cancel_at(client, desk, text, -1)
     assert (client.queue.show(task).state, count > 2) == ("done", True)
     for place in range(0, count, 1 if IS_LONG or text != PARALLEL else 4):
         task, events = cancel_at(client, desk, text, place)
-        books = [one.name for one in client.queue.steps(task) if one.name in ("ship", "undo")]
-        assert (client.queue.show(task).state, books) == ("cancelled", ["undo"]), (place, client.queue.why(task))
+        assert books(client, task) == UNDONE, (place, client.queue.why(task))
         # The other branch may be in a call that it has begun before the cancel, or ask a question.
         assert events <= place + (3 if text == PARALLEL else 1), (place, desk.requests[-3:], desk.effects)
         paid = [(one.text, one.stage) for one in desk.requests] + [(one["tool"], one["input"]) for one in desk.effects]
         assert max(Counter(paid).values()) == 1, (place, paid)
+
+
+@pytest.mark.parametrize("status", [429, 503])
+def test_a_cancel_does_not_wait_for_a_provider(client: Client, desk: Desk, status: int) -> None:
+    for place, text in enumerate(["pass look", "pass look/look"]):
+        desk.faults[text, 0] = [status]
+        task, events = cancel_at(client, desk, "pass look", place)
+        assert (books(client, task), events) == (UNDONE, place + 1), client.queue.why(task)
+
+
+@pytest.mark.parametrize("text", ["pass look", "pass look careless nested"])
+def test_an_agent_without_budget_compensates(client: Client, desk: Desk, text: str) -> None:
+    for budget in ({"tokens": 1}, {"calls": 1}):
+        task, _ = cancel_at(client, desk, text, -1, budget=budget, unattended=True)
+        assert books(client, task) == UNDONE, client.queue.why(task)
+
+
+def test_a_refused_prompt_reaches_the_function(client: Client, desk: Desk) -> None:
+    assert books(client, cancel_at(client, desk, "bad", -1)[0]) == ("dead", {"undo": False})
+
+
+@only("pydantic_ai", "openai_agents")
+def test_a_model_is_not_asked_again_after_a_compensation(client: Client, desk: Desk) -> None:
+    desk.faults["look", 0], desk.faults["look", 1] = ["unknown tool"], ["unknown tool"]
+    task, _ = cancel_at(client, desk, "look", -1)
+    paid = len(desk.requests)
+    client.queue.retry(task)
+    client.queue.await_(task, wait_ms=60_000)
+    assert (books(client, task), len(desk.requests)) == (("dead", {"undo": False}), paid)
+    assert "reply of a model stays" in " ".join(client.queue.why(task).because)

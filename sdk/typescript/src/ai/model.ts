@@ -3,14 +3,14 @@
 //   stream ─┬─ text ─▶ to the framework and to `emit`, at once
 //           └─ from the first tool call on ─▶ to the framework after the record, so no tool runs for a reply that may be lost
 
-import { FatalError, SynodError, TaskCancelled } from "../errors.js";
+import { FatalError, SynodError, type TaskCancelled } from "../errors.js";
 import { base64 } from "../names.js";
 import type { Step } from "../replay/step.js";
 import { step as recorded } from "../replay/steps.js";
 import { stringify } from "../values/json.js";
 import { TOO_LONG, troubles, verdict } from "../values/providers.js";
 import type { Task } from "../worker/task.js";
-import { cancelledStream } from "./cancels.js";
+import { cancelledStream, checkCancel, passes } from "./passing.js";
 import { type Usage, metered } from "./metering.js";
 
 /** Takes the usage of a reply, and its parts for the transcript. */
@@ -73,13 +73,17 @@ export function durableModel(
       `cannot make a model of specification ${model.specificationVersion} durable; upgrade synod, or use version 6 or 7 of the AI SDK`,
     );
   // The framework repeats a failed call with the same prompt. That is the same step: a replay makes one call for both.
-  const failed = new Map<string, number>();
+  const failed = new Map<string, { occurrence: number; shield: number }>();
   const inStep = async <Result>(
     call: Call,
     carryOut: (call: Call, step: Step, report: Report) => Promise<Result>,
   ): Promise<Result> => {
     const prompt = failed.size ? stringify(call.prompt) : "";
-    const own = task.run.call("step", "step", agent ? `${agent} model` : "model", failed.get(prompt));
+    const [{ scope, current }, before] = [task.run, failed.get(prompt)];
+    if (current && task.purse.reports.tools.has(scope.path!)) checkCancel(task.run, current.call.seen);
+    // A repetition does not compensate for the failure.
+    const shield = (scope.shield = before?.shield ?? scope.shield);
+    const own = task.run.call("step", "step", agent ? `${agent} model` : "model", before?.occurrence);
     failed.delete(prompt);
     try {
       const parts: Part[] = [];
@@ -95,7 +99,7 @@ export function durableModel(
       if (error instanceof Error && !call.abortSignal?.aborted) troubles.add(error);
       if (hasHistory && TOO_LONG.test(verdict(error)?.message ?? ""))
         task.run.checks.warn("the conversation is too long for the model; lower `maxBytes` of `history`");
-      failed.set(stringify(call.prompt), own.occurrence);
+      failed.set(stringify(call.prompt), { occurrence: own.occurrence, shield });
       throw error;
     }
   };
@@ -123,9 +127,9 @@ export function durableModel(
         parts.then(
           (parts) => (relay.end(parts), opened({ stream: relay.stream })),
           (error: Error) => {
-            const isCancel = error instanceof TaskCancelled;
-            relay.fail(error, isCancel || call.abortSignal?.aborted);
-            if (isCancel) opened({ stream: relay.stream });
+            const isPassed = passes(task.run, error);
+            relay.fail(error, isPassed || call.abortSignal?.aborted);
+            if (isPassed) opened({ stream: relay.stream });
             else refused(error);
           },
         );
@@ -238,7 +242,7 @@ class Relay {
     this.wake?.();
   }
 
-  /** The framework calls `onError` only for a part, and passes on an abort or a cancel only as an error of the stream. */
+  /** The framework calls `onError` only for a part, and passes on only an error of the stream. */
   fail(error: unknown, isThrown = false): void {
     if (isThrown) this.failure = { error };
     else this.ready.push({ type: "error", error });

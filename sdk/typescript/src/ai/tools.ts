@@ -2,7 +2,7 @@
 //
 // The name of a step has the id of its call. That comes from the recorded reply of the model, so it is the same in every run.
 
-import { FatalError, SynodError, TaskCancelled } from "../errors.js";
+import { FatalError, SynodError } from "../errors.js";
 import { ToolCall as Noted } from "../meter/transcript/calls.js";
 import { Transcript } from "../meter/transcript/transcript.js";
 import type { Terms } from "../replay/steps.js";
@@ -10,7 +10,7 @@ import { stringify } from "../values/json.js";
 import { chain, isBadReply, troubles, verdict } from "../values/providers.js";
 import { cut } from "../values/reason.js";
 import type { Task } from "../worker/task.js";
-import { type Conversion, onlyCancel, throwingCancel } from "./cancels.js";
+import { type Conversion, checkCancel, passes, throwing } from "./passing.js";
 import { endingWith } from "./model.js";
 
 /** The longest name of a step, and the most of an input that a question quotes, in bytes. */
@@ -50,6 +50,7 @@ export function durableTools(
 ): Record<string, Tool> {
   const prefix = prefixOf(agent);
   const execute = async (toolName: string, tool: Tool, input: unknown, call: Call): Promise<unknown> => {
+    const { seen } = task.run.scope;
     // As in the framework, `toolApproval` replaces the rule of the tool.
     const isReplaced =
       typeof approval === "function" || (approval && Object.hasOwn(approval, toolName) && approval[toolName]);
@@ -74,14 +75,19 @@ export function durableTools(
       },
       ADAPTED as object,
     );
+    checkCancel(task.run, seen);
     if (outcome.error !== undefined) throw new Error(outcome.error);
     return outcome.output;
   };
   const wrap = (toolName: string, tool: Tool): Tool => ({
     ...tool,
     needsApproval: undefined,
-    execute: (input, call) => execute(toolName, tool, input, call).catch(onlyCancel),
-    toModelOutput: throwingCancel(tool),
+    execute: (input, call) =>
+      execute(toolName, tool, input, call).catch((error: unknown) => {
+        if (passes(task.run, error)) return error;
+        throw error;
+      }),
+    toModelOutput: throwing(tool),
   });
   return Object.fromEntries(
     Object.entries(tools).map(([name, tool]) => [name, tool.execute ? wrap(name, tool) : tool]),
@@ -116,7 +122,7 @@ async function outcomeOf(
   try {
     return { output: await running };
   } catch (error) {
-    if (error instanceof TaskCancelled) throw error;
+    if (error instanceof FatalError && passes(task.run, error)) throw error;
     const { run } = task;
     const [kind, replies] = [verdict(error), isBadReply(error) && run.replies.get(run.scope.path)];
     // The model reads that a provider has refused the input of a sub-agent, but not that it is down.

@@ -1,7 +1,7 @@
 // Notices where a run cannot keep the contract of replay. That is a warning, or under `strict` the end of the task.
 
 import { FatalError, OutageError } from "../errors.js";
-import { CUT, verdict } from "../values/providers.js";
+import { CUT, isBadReply, verdict } from "../values/providers.js";
 import { type Call, type Scope, isBookkeeping, shortened } from "./call.js";
 import type { Described } from "./failures.js";
 import { isActedOn } from "./machine.js";
@@ -108,6 +108,20 @@ export class Checks {
     for (const { order, causes = [] } of [...this.thrown.values()].reverse())
       if (orders.includes(order!)) orders.push(...causes);
     return orders.some((order) => order <= this.actedOn);
+  }
+
+  /** Whether a step has followed the unusable reply that has caused an error: the handler may have compensated. */
+  followsBadReply(error: unknown): boolean {
+    return isBadReply(error) && (this.run.replies.get(undefined) ?? Infinity) <= this.actedOn;
+  }
+
+  noteBadReply(error: unknown): void {
+    if (this.followsBadReply(error))
+      this.note(
+        this.run.terms.strict
+          ? "the unusable reply of a model stays, because a step followed it; to begin again, retry with `--from`"
+          : "a model is asked again, although a step followed its unusable reply; make the worker `strict`",
+      );
   }
 
   /** Ends the run if its handler has tripped over an incomplete copy: it fails before a record that had followed. */

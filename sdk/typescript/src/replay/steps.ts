@@ -38,7 +38,7 @@ export interface Terms extends StepOptions {
 /** What has been logged about lost classes. */
 const noted = new Set<string>();
 
-const cancelled = ({ task }: Run): Error => new TaskCancelled(`task ${task.id} was cancelled`);
+export const cancelled = ({ task }: Run): Error => new TaskCancelled(`task ${task.id} was cancelled`);
 
 /** Like `run.outcome`, but it throws the cancel of the task. */
 export async function outcome(run: Run, call: Call, work?: () => Promise<void>): Promise<Shown> {
@@ -46,6 +46,7 @@ export async function outcome(run: Run, call: Call, work?: () => Promise<void>):
   run.task.opened?.noteCall(run, call);
   const record = await run.outcome(call, work);
   if (record.kind === "cancel") throw cancelled(run);
+  if (call.kind === "child") run.checks.actedOn = Math.max(run.checks.actedOn, call.seen);
   return record;
 }
 
@@ -108,10 +109,12 @@ function failure(run: Run, call: Call, record: Shown, thrown: [unknown] | undefi
 }
 
 /** Waits inside of a step until steps may begin. The task is given back for that. */
-async function mayBegin({ run, scope, call }: Step, name: string): Promise<void> {
-  if (!run.mayBegin && !run.replay.exempts(call))
-    await step(run, run.replay.call(scope, "step", name), () => undefined, {});
+async function mayBegin(around: Step, name: string): Promise<void> {
+  if (!around.run.mayBegin && !around.run.replay.exempts(around.call)) await emptyStep(around, name);
 }
+
+const emptyStep = ({ run, scope }: Step, name: string): Promise<unknown> =>
+  step(run, run.replay.call(scope, "step", name), () => undefined, {});
 
 function note({ task }: Run, text: string): void {
   if (noted.size < 1_000 && noted.size < noted.add(text).size) task.holder.logger.warn(`task ${task.id}: ${text}`);
@@ -121,6 +124,8 @@ function note({ task }: Run, text: string): void {
 class Tries {
   /** What the last one has thrown. */
   thrown?: [unknown];
+  /** Whether its provider is down while the task is being cancelled. The next try only takes the cancel. */
+  private awaitsCancel = false;
   /** Calls the function where the handler has made the call. */
   private readonly within = stepping();
   private readonly outer = stepAround();
@@ -143,7 +148,7 @@ class Tries {
         const fields = await this.attempt(step, tries);
         if (step.reported) await step.reported;
         if (fields) await run.write(() => this.record(step, fields));
-        if (fields?.retryMs === undefined) return;
+        if (fields?.retryMs === undefined && !this.awaitsCancel) return;
       } finally {
         run.steps.delete(step);
         step.abandon();
@@ -154,10 +159,13 @@ class Tries {
   /** Returns what to record of one try. */
   private async attempt(step: Step, tries: number): Promise<Fields | undefined> {
     const { run, call, terms } = this;
+    const { awaitsCancel } = this;
+    this.awaitsCancel = false;
     let began = performance.now();
     let fields: Fields | undefined;
     try {
       const value = await this.within(step, async () => {
+        if (awaitsCancel) await emptyStep(step, "(outage)");
         if (tries && terms.retries) await this.pause(step, tries);
         if (run.between.isUnsent && !call.isFree) await run.between.send().then(() => mayBegin(step, "(budget)"));
         if (run.task.stop !== undefined && run.task.opened?.stays && !call.isFree)
@@ -186,8 +194,16 @@ class Tries {
   /** Waits for the sleep that the node has begun, and then until a step may begin. */
   private async pause(step: Step, tries: number): Promise<void> {
     const { run, scope } = step;
-    await outcome(run, Object.assign(run.replay.call(scope, "sleep", PAUSE), { terms: { sleep: PAUSE, forMs: 0 } }));
-    await mayBegin(step, `(try ${tries + 1})`);
+    try {
+      await outcome(run, Object.assign(run.replay.call(scope, "sleep", PAUSE), { terms: { sleep: PAUSE, forMs: 0 } }));
+      await mayBegin(step, `(try ${tries + 1})`);
+    } catch (error) {
+      if (error instanceof TaskCancelled)
+        run.checks.note(
+          `\`${step.name}\` was cancelled between two tries; check whether it had its effect, or make it \`shielded\``,
+        );
+      throw error;
+    }
   }
 
   private async limited(step: Step): Promise<unknown> {
@@ -256,6 +272,12 @@ class Tries {
     };
   }
 
+  /** Whether attempts would repeat this failure until the grace period has ended. */
+  private isProviderDown({ failed, last, retryMs }: Fields): boolean {
+    const kind = failed && !last && retryMs === undefined && !this.call.isShielded && verdict(this.thrown?.[0]);
+    return Boolean(kind) && kind !== this.thrown?.[0] && !(kind instanceof FatalError);
+  }
+
   private async record(step: Step, own: Fields): Promise<void> {
     const {
       run,
@@ -285,6 +307,7 @@ class Tries {
         call,
         (await run.read({ name, occurrence, inside }))[0].find(({ kind }) => kind === "step")!,
       );
+    if (reply.cancelling && this.isProviderDown(own)) return void (this.awaitsCancel = true);
     if (own.retryMs === undefined)
       return replay.recorded(call, {
         ...own,

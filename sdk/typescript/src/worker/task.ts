@@ -313,6 +313,7 @@ export class Task<Body = Payload> extends Held<Body> {
   /** @internal What the report of a failure says about recorded steps. */
   causes(error: unknown): Pick<FailOptions, "causes" | "strict" | "discard" | "fatal"> {
     const causes = this.begun?.checks.causes(error).map(({ order }) => order!);
+    if (this.terms.strict && this.begun?.checks.followsBadReply(error)) return { causes, strict: true, fatal: true };
     const discard = isBadReply(error) ? this.begun?.replies.get(undefined) : undefined;
     const again = discard !== undefined && {
       discard: [discard],
@@ -360,6 +361,7 @@ export class Task<Body = Payload> extends Held<Body> {
       if (this.begun) await this.begun.returned();
       return result;
     } catch (error) {
+      this.begun?.checks.noteBadReply(error);
       // The node ends such a task as cancelled.
       if (error instanceof TaskCancelled && this.begun?.replay.records.cancel) return undefined;
       hasFailed = !this.begun?.checks.hasTripped(error);

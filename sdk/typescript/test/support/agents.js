@@ -279,6 +279,25 @@ for (const unified of /** @type {const} */ (["stop", "length"])) test(`an object
   assert.deepEqual([shown.state, model.doGenerateCalls.length, await all(synod.journal.list())], ["dead", 3, []]);
 });
 
+for (const [form, run] of Object.entries(readers))
+  test(`${form}: a saga gets the fatal error of a tool`, async (context) => {
+    const { synod } = connect();
+    let calls = 0;
+    const settings = using(() => (calls++, fail(new FatalError("no such order"))));
+    working(context, synod, (task) => run(task, settings).then(null, (error) => task.ask("Refund?").then(() => String(error))), { strict: true });
+    assert.deepEqual([(await play(synod, ["yes"])).result, calls, settings.model.doGenerateCalls.length + settings.model.doStreamCalls.length], ["FatalError: no such order", 1, 1]);
+  });
+
+test("a model is not asked again after a compensation", async (context) => {
+  const [{ synod }, model] = [connect(), new Mock(script([]))];
+  const output = (await import("ai")).Output.object({ schema: z.object({ n: z.number() }) });
+  const refund = (/** @type {Task} */ task, /** @type {Error} */ error) => task.step("refund", () => 1).then(() => fail(error));
+  working(context, synod, (task) => generateText(durable(task, { model, output, prompt: "count" })).catch((/** @type {Error} */ error) => refund(task, error)), { strict: true });
+  const { task } = await ended(synod, (await synod.queue.push("work")).task);
+  await synod.queue.retry(task);
+  assert.deepEqual([(await ended(synod, task)).state, model.doGenerateCalls.length], ["dead", 1]);
+});
+
 test("an answer fits the schema of its question", async (context) => {
   const { synod } = connect();
   working(context, synod, (task) => task.ask("How many?", [], { schema: z.number().max(9).transform(String) }));

@@ -19,11 +19,13 @@ function answer(task, prompt, history) {
     const [got] = await task.gather([await task.spawn("chat", "child")]);
     return `${got} ${await task.ask("And then?")}`;
   };
+  const delegate = async (/** @type {string} */ input) => answer(task, input, false);
+  const carelessly = (/** @type {string} */ input) => delegate(input).catch(() => delegate(input)).catch(() => "unavailable");
   const tools = {
     look: tool({ inputSchema, execute: ({ input }, { toolCallId }) => effect("look", input, toolCallId) }),
     refund: tool({ inputSchema, needsApproval: true, execute: ({ input }, { toolCallId }) => effect("refund", input, toolCallId) }),
     errand: tool({ inputSchema, execute: errand }),
-    delegate: tool({ inputSchema, execute: ({ input }) => answer(task, input, false) }),
+    delegate: tool({ inputSchema, execute: ({ input }) => (input.includes("careless") ? carelessly : delegate)(input) }),
   };
   return streamText(durable(task, { model: openai.chat("scripted"), system: "Help.", prompt, tools, maxRetries: 0, stopWhen: stepCountIs(9) }, { history })).text;
 }
@@ -31,15 +33,15 @@ function answer(task, prompt, history) {
 /** @param {import("synod").Task<string>} task */
 async function order(task) {
   try {
-    await answer(task, task.body, true);
+    const agent = () => answer(task, task.body, true);
+    await (task.body.includes("nested") ? task.step("agent", agent) : agent());
     await task.step("ship", () => null);
   } catch (error) {
-    if (!(error instanceof TaskCancelled)) throw error;
     await task.ask("Undo?");
-    await task.step("undo", () => null);
+    await task.step("undo", () => error instanceof TaskCancelled);
     throw error;
   }
 }
 
-void new Synod().queue.work("order", order, { cancelGraceMs: 600_000 });
+void new Synod().queue.work("order", order, { strict: true, cancelGraceMs: 600_000 });
 await new Synod().queue.work("chat", (/** @type {import("synod").Task<string>} */ task) => (task.body === "child" ? task.ask("Which?") : answer(task, task.body.trim(), true)), { concurrency: 50 });

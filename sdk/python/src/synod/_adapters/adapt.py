@@ -4,6 +4,8 @@ Frameworks repeat a failed call by themselves, or fall back to another model. So
 back, and a replay gets the result of the call that succeeded without making the failed one again.
 
 The call of a tool encloses the steps of its sub-agents, with numbers of their own. That of a model encloses none.
+
+Middleware and tools catch all errors. So once a run has had the cancel, each of its calls raises it, and its end too.
 """
 
 from __future__ import annotations
@@ -24,7 +26,8 @@ from .._errors import FatalError
 from .._meter.purse import UsedUp
 from .._replay import calls, results
 from .._replay.machine import Phase
-from .._replay.steps import NAME_MAX, Call, Key, Options, Scope, StepError, running
+from .._replay.records import CANCEL
+from .._replay.steps import NAME_MAX, Call, Key, Options, Scope, StepError, TaskCancelled, running
 from .._replay.steps import shortened as shortened
 from .._replay.threads import on_new_thread
 from .._transport.io import finish
@@ -54,6 +57,11 @@ class AgentRun:
     """The ids of the tool calls that have become steps, where an adapter needs them."""
     reply: int | None = None
     """The number of its newest reply; 0 once a tool has acted on it, and `None` while a model is called."""
+    seen: int | None = None
+    """The newest outcome before the outermost run; `None` inside of a shielded step."""
+    has_had_cancel: bool = False
+    shields: dict[Scope, int] = field(default_factory=dict)
+    """What they were before a failure. A framework that goes on after it does not compensate."""
 
 
 _agent: contextvars.ContextVar[AgentRun | None] = contextvars.ContextVar("synod_agent", default=None)
@@ -134,17 +142,36 @@ def agent_run(task: Task[Any], name: str, wants_output: bool | None) -> Iterator
     if wants_output is None:
         wants_output = bool(outer and outer.emits and outer.scope is not scope)
     own = AgentRun(name if count == 1 else f"{name}#{count}", wants_output, scope)
+    if not (scope.call and scope.call.is_shielded):
+        own.seen = outer.seen if outer else scope.seen
     token = _agent.set(own)
     try:
         yield own
+        _check_cancel(task)
         if not outer:
             task._run.troubles.clear()
     except Exception as error:
+        if own.has_had_cancel and not isinstance(error, TaskCancelled):
+            raise calls.cancelled(task._run) from error
         if own.reply is not None and providers.is_bad_reply(error):
             task._run.bad_replies.setdefault(id(error), (error, own.reply))
         raise
     finally:
         _agent.reset(token)
+
+
+def _cancel_of(task: Task[Any]) -> int | None:
+    """Return the number of the cancel, if it is newer than the running agent."""
+    agent, cancel, around = _agent.get(), task._run.records.by_key.get(CANCEL), task._run.scope.call
+    if not agent or not cancel or agent.seen is None or (around and around.is_shielded):
+        return None
+    return int(cancel["order"]) if agent.seen < cancel["order"] else None
+
+
+def _check_cancel(task: Task[Any]) -> None:
+    if (order := _cancel_of(task)) and order <= task._run.scope.seen and (agent := _agent.get()):
+        agent.has_had_cancel = True
+        raise calls.cancelled(task._run)
 
 
 def is_for_worker(task: Task[Any], error: BaseException) -> bool:
@@ -234,7 +261,10 @@ async def step(task: Task[Any], name: str, body: Body, numbers: Numbers | None =
 
 def _call(task: Task[Any], name: str, numbers: Numbers) -> Call:
     run, name = task._run, shortened(name, NAME_MAX)
+    _check_cancel(task)
     with run.changed:
+        if agent := _agent.get():
+            run.scope.shield = agent.shields.pop(run.scope, run.scope.shield)
         return run.replay.call_as(run.scope, Key(run.scope.path, "step", name, numbers.take(run.scope, name)))
 
 
@@ -243,12 +273,16 @@ async def _carry_out(task: Task[Any], own: Call, body: Body, numbers: Numbers) -
     async def call() -> Any:
         return await body()
 
+    shield = own.scope.shield
     try:
         if isinstance(task, AsyncTask):
             return await calls.step(task._run, own, call, ADAPTED)
         return await _blocking_step(task, own, call)
-    except BaseException:
+    except BaseException as error:
         numbers.give_back(own)
+        if agent := _agent.get():
+            agent.shields[own.scope] = shield
+            agent.has_had_cancel |= isinstance(error, TaskCancelled)
         raise
 
 
@@ -289,7 +323,8 @@ async def recorded(task: Task[Any], name: str) -> list[Any]:
 
 def record(task: Task[Any], name: str, occurrence: int, result: Any) -> None:
     """Store JSON as a step, and block. It saves finished work, so it also works in a step and past the budget."""
-    task._run.store(Key("", "step", name, occurrence), result)
+    if not _cancel_of(task):  # A replay must come to the cancel again, and not resume behind it.
+        task._run.store(Key("", "step", name, occurrence), result)
 
 
 def on_thread(function: Callable[[], T]) -> asyncio.Future[T]:
@@ -299,6 +334,7 @@ def on_thread(function: Callable[[], T]) -> asyncio.Future[T]:
 
 async def ask(task: Task[Any], question: str, options: Sequence[str] = (), **terms: Any) -> Any:
     """Ask a person."""
+    _check_cancel(task)
     if isinstance(task, AsyncTask):
         return await task.ask(question, options, **terms)
     return await on_thread(lambda: task.ask(question, options, **terms))

@@ -10,7 +10,7 @@ import time
 from collections.abc import Callable, Sequence
 from typing import Any
 
-from .._errors import FatalError, RateLimitedError, Refusal, SynodError, UnknownError
+from .._errors import FatalError, OutageError, RateLimitedError, Refusal, SynodError, UnknownError
 from .._record import encoded
 from .._transport import trace
 from .._transport.blocks import lock_names
@@ -49,6 +49,8 @@ async def _outcome(run: Run, call: Call) -> Fields:
     record = await run.outcome(call)
     if record["kind"] == "cancel":
         raise cancelled(run)
+    if call.key.kind == "child":
+        run.acted_on = max(run.acted_on, call.seen)
     if record["state"] == "unrecorded":
         assert call.error
         raise call.error
@@ -120,8 +122,10 @@ async def _try(run: Run, call: Call, function: Callable[[], Any], options: Optio
     scope = call.inner = Scope(run.task, call, call.seen, has_calls=is_entered)
     token, began = current.set(scope), time.monotonic()
     try:
+        if call.awaits_cancel:
+            await step(run, run.call("step", "(outage)"), type(None), Options())
         if tries and options.retries:
-            await _pause(run, tries)
+            await _pause(run, name, tries)
             began = time.monotonic()
         if run.between.is_unsent and not call.is_free:
             await run.blocking(run.send_usage)
@@ -173,14 +177,18 @@ async def _try(run: Run, call: Call, function: Callable[[], Any], options: Optio
         if own:
             fields[field] = own
     await _record(run, call, fields, run.task._take_usage(scope))
-    return "retry_ms" in fields and call.stage is Stage.RUNNING
+    return ("retry_ms" in fields or call.awaits_cancel) and call.stage is Stage.RUNNING
 
 
-async def _pause(run: Run, tries: int) -> None:
+async def _pause(run: Run, name: str, tries: int) -> None:
     """Wait for the sleep that the node has begun, and then until a step may begin."""
-    await wait(run, run.call("sleep", "(retry)"), {"sleep": "(retry)", "for_ms": 0})
-    if not run.may_begin(run.scope.call):
-        await step(run, run.call("step", f"(try {tries + 1})"), type(None), Options())
+    try:
+        await wait(run, run.call("sleep", "(retry)"), {"sleep": "(retry)", "for_ms": 0})
+        if not run.may_begin(run.scope.call):
+            await step(run, run.call("step", f"(try {tries + 1})"), type(None), Options())
+    except TaskCancelled:
+        run._note(f"`{name}` was cancelled between two tries; check whether it had its effect, or make it `shielded`")
+        raise
 
 
 def _lossy(run: Run, text: str) -> None:
@@ -197,6 +205,13 @@ def _failed(run: Run, error: BaseException, options: Options, tries: int, left: 
         return {**fields, "last": options.retries is not None}
     pause_ms = round(options.backoff * min(2**tries, PAUSE_MAX) * 1000)
     return {**fields, "retry_ms": error.retry_ms if isinstance(error, RateLimitedError) else pause_ms}
+
+
+def _is_provider_down(call: Call, record: Fields) -> bool:
+    """Whether attempts would repeat this failure until the grace period has ended."""
+    if record["state"] != "failed" or record.get("last") or call.is_shielded or not call.error:
+        return False
+    return isinstance(kind := verdict(call.error), (OutageError, RateLimitedError)) and kind is not call.error
 
 
 async def _record(run: Run, call: Call, fields: Fields, usage: Fields) -> None:
@@ -221,7 +236,8 @@ async def _record(run: Run, call: Call, fields: Fields, usage: Fields) -> None:
         with run.changed:
             run.heard(reply)
             if "retry_ms" not in fields:
-                return run.replay.recorded(call, record)
+                call.awaits_cancel = bool(reply.get("cancelling")) and _is_provider_down(call, record)
+                return None if call.awaits_cancel else run.replay.recorded(call, record)
             run.records.by_key.pop(Key(key.path, "sleep", "(retry)", 1), None)
             for inner in run.records.by_key.values() if reply.get("reopened") else ():
                 if inner.get("order") in reply["reopened"]:

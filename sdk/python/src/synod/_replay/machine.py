@@ -10,6 +10,7 @@ from __future__ import annotations
 
 import heapq
 import itertools
+import re
 from collections.abc import Iterable
 from enum import Enum, auto
 
@@ -17,6 +18,8 @@ from .records import CANCEL, Outcome, Records, key_of
 from .steps import Call, Fields, Key, Scope, Stage
 from .turns import Turns
 
+CHECKPOINT = re.compile(r"graph(#\d+)?( [0-9a-f]{16})? checkpoint")
+"""The records of LangGraph's state. They are outside of all steps, also if their graph runs in one."""
 CHILDREN_MAX = 10_000
 """The most children in one `suspend`. The others are sent when these have ended."""
 
@@ -47,6 +50,8 @@ class Need(Enum):
 
 def is_acted_on(record: Fields) -> bool:
     """Whether a run that leaves this record out has departed from the earlier ones."""
+    if CHECKPOINT.fullmatch(record["name"]):
+        return False
     return bool(record["state"] != "failed" and record["kind"] != "answer" and record.get("digest") != Turns.MARK)
 
 

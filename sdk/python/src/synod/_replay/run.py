@@ -42,6 +42,8 @@ WARNINGS_MAX = 5
 BAD_REPLY = "(bad reply)"
 REPLIES_MAX = 3
 """Steps with this name count the replies that a framework could not use. After this many, the task is dead."""
+REPLY_STAYS = "the unusable reply of a model stays, because a step followed it; to begin again, retry with `--from`"
+REPLY_REPLACED = "a model is asked again, although a step followed its unusable reply; make the worker `strict`"
 STILL = 0.05
 """How long a function with branches must make no call before its task is given back, in seconds."""
 
@@ -278,12 +280,16 @@ class Run:
         """Return the number of the reply that has caused an exception."""
         return next((self.bad_replies[id(one)][1] for one in chain(error) if id(one) in self.bad_replies), None)
 
+    def keeps_reply(self, error: BaseException) -> bool:
+        """Whether that reply stays, because a step has followed it: the program may have compensated."""
+        return self.is_strict and 0 < (self.bad_reply(error) or 0) <= self.acted_on
+
     def _bad_count(self) -> int:
         return 1 + sum(key.name == BAD_REPLY for key in list(self.records.by_key))
 
     def asks_again(self, error: BaseException) -> bool:
         """Whether the next attempt would call a model again, in place of the reply that has caused an exception."""
-        return bool(self.bad_reply(error) and self._bad_count() % REPLIES_MAX)
+        return bool(self.bad_reply(error) and self._bad_count() % REPLIES_MAX) and not self.keeps_reply(error)
 
     def repeats_for(self, error: BaseException) -> bool:
         """End the run if its handler has tripped over an incomplete copy. The next run repeats such steps."""
@@ -442,6 +448,8 @@ class Run:
             self.repeats_for(error)
             if self.bad_reply(error):
                 self.last_words.append(self.command("step", name=BAD_REPLY, occurrence=self._bad_count(), seen=0))
+            if 0 < (self.bad_reply(error) or 0) <= self.acted_on:
+                self._note(REPLY_STAYS if self.is_strict else REPLY_REPLACED)
         elif not self.is_over:
             questions.check_last(self)
             if skipped := self.records.unclaimed("", is_acted_on):

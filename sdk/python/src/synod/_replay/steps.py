@@ -173,6 +173,8 @@ class Call:
     """Whether a cancel waits for its end."""
     must_end: bool = False
     """Whether the program itself has shielded it, or a step around it."""
+    awaits_cancel: bool = False
+    """Whether its provider is down while the task is being cancelled. Its next try only takes the cancel."""
     locks: Sequence[str] = ()
     """The names of the `lock.hold` blocks around a wait."""
 

@@ -1,10 +1,13 @@
-// Takes the cancel of a task through the framework to the handler.
+// Takes cancels and fatal errors through the framework to the handler, which may have to compensate.
 //
 // The framework gives the error of a tool to the model, and that of a streaming model to `onError`.
 // It passes on only two: an error of the model's stream itself, and one from the conversion of a tool's output.
 
 import { streamText } from "ai";
-import { TaskCancelled } from "../errors.js";
+import { FatalError, TaskCancelled } from "../errors.js";
+import type { Run } from "../replay/run.js";
+import { cancelled } from "../replay/steps.js";
+import { verdict } from "../values/providers.js";
 
 interface Consumable {
   consumeStream: (options?: { onError?: (error: unknown) => void }) => PromiseLike<void>;
@@ -13,17 +16,39 @@ interface Consumable {
 /** Converts the output of a tool for the model. */
 export type Conversion = (call: { output: unknown }) => unknown;
 
+/** In other runs a fatal error ends the task at once, as programs of release 0.3 expect. */
+export const mayCompensate = ({ terms, claimed }: Run): boolean =>
+  Boolean(terms.strict || terms.cancelGraceMs || claimed.cancelling);
+
+/** The errors that were thrown through the framework. */
+const passed = new WeakSet<object>();
+
+/** Whether the handler is to get an error, and notes it if so. */
+export function passes(run: Run, error: unknown): boolean {
+  const isPassed = error instanceof TaskCancelled || (mayCompensate(run) && verdict(error) instanceof FatalError);
+  if (isPassed) passed.add(error as Error);
+  return isPassed;
+}
+
+export const wasPassed = (error: unknown): boolean => error instanceof TaskCancelled || passed.has(error as Error);
+
+/** Throws the cancel again if the running code has had it since this outcome: tools catch all errors. */
+export function checkCancel(run: Run, seen: number): void {
+  const order = run.replay.records.cancel?.order ?? Infinity;
+  if (seen < order && order <= run.scope.seen && !run.scope.isShielded) throw cancelled(run);
+}
+
 /** Returns a cancel, and throws any other error. */
 export function onlyCancel(error: unknown): TaskCancelled {
   if (error instanceof TaskCancelled) return error;
   throw error;
 }
 
-/** Returns a conversion that throws the cancel that a tool has returned. */
-export function throwingCancel(tool: { toModelOutput?: Conversion }): Conversion {
+/** Returns a conversion that throws the error that a tool has returned. */
+export function throwing(tool: { toModelOutput?: Conversion }): Conversion {
   return (call) => {
     const { output } = call;
-    if (output instanceof TaskCancelled) throw output;
+    if (wasPassed(output)) throw output;
     if (tool.toModelOutput) return tool.toModelOutput(call);
     return { type: typeof output === "string" ? "text" : "json", value: output ?? null };
   };
@@ -36,7 +61,7 @@ export function cancelledStream(cancel: TaskCancelled): { stream: ReadableStream
 
 let isGuarded = false;
 
-/** Lets `consumeStream`, which ignores all errors, throw a cancel. Otherwise the handler would go on as after a reply. */
+/** Lets `consumeStream`, which ignores all errors, throw these. Otherwise the handler would go on as after a reply. */
 export function guardConsumers(): void {
   if (isGuarded) return;
   isGuarded = true;
@@ -48,7 +73,7 @@ export function guardConsumers(): void {
     let failure: unknown;
     const onError = (error: unknown) => ((failure = error), options?.onError?.(error));
     const consumed = consumeStream.call(this, { ...options, onError }).then(() => {
-      if (failure instanceof TaskCancelled) throw failure;
+      if (wasPassed(failure)) throw failure;
     });
     // Often nobody awaits it.
     consumed.then(undefined, () => undefined);
