@@ -102,13 +102,17 @@ pub fn interface() -> Outcome {
     Err(format!("the Rust interface does not pass the comparison with {version}; see the report above"))
 }
 
-/// The additions that no program of the SDK can notice, by lint and file.
-const UNNOTICED: [(&str, &str); 3] = [
+/// The additions that no program of the SDK can notice, by lint and by file or item.
+const UNNOTICED: [(&str, &str); 7] = [
     // Programs fill these structs with `..Default::default()`.
     ("constructible_struct_adds_field:", "synod-client/src/verbs/full/"),
-    // The entries of the log and the node's own form of a refusal; the SDK exports neither.
-    ("constructible_struct_adds_field:", "synod-values/src/entry.rs"),
-    ("enum_variant_added:", "synod-values/src/refusal.rs"),
+    // Types of the node's log and refusals. No release of the SDK exports them.
+    ("constructible_struct_adds_field:", " Envelope.tracestate "),
+    ("constructible_struct_adds_field:", " Envelope.baggage "),
+    ("enum_variant_added:", " Reason:Cancelling "),
+    ("enum_variant_added:", " Of:Account "),
+    ("enum_variant_added:", " Of:Model "),
+    ("enum_variant_added:", " Matter:Price "),
 ];
 
 /// Whether the report has findings, and only such additions.
@@ -118,7 +122,7 @@ fn is_unnoticed(report: &str) -> bool {
         let mut places = places.lines().take_while(|line| !line.is_empty()).peekable();
         places.peek().is_some()
             && places.all(|place| {
-                UNNOTICED.iter().any(|(lint, file)| finding.starts_with(lint) && place.contains(file))
+                UNNOTICED.iter().any(|(lint, what)| finding.starts_with(lint) && place.contains(what))
             })
     };
     report.contains("--- failure ") && report.split("--- failure ").skip(1).all(is_allowed)
