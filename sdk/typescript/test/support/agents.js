@@ -181,7 +181,7 @@ for (const [reader, run] of Object.entries(readers))
         await task.step("ship", () => effect("ship"));
       }, { cancelGraceMs: 600_000, strict: true });
       const { task } = await synod.queue.push("work");
-      const next = stops(synod, task);
+      const next = stops(synod, task, "queue.cancelled");
       let shown;
       while ((shown = await next()).state === "parked") await (shown.question === "Refund?" ? synod.queue.answer(task, "yes") : synod.queue.cancel(task));
       const paid = { before: [], tool: ["model", "tool"], "sub-agent": ["model", "inner"] }[place] ?? ["model"];

@@ -25,11 +25,12 @@ export function working(context, synod, handler, options = {}) {
  * Returns a function that waits until the task is parked, done or dead once more, and shows it.
  * @param {import("synod").Synod} synod
  * @param {number} task
+ * @param {string[]} more Other events that count.
  */
-export function stops(synod, task) {
+export function stops(synod, task, ...more) {
   let after = "0";
   return async () => {
-    for await (const { id, data } of synod.events({ after, event: "queue.parked,queue.finished,queue.failed,queue.cancelled" })) {
+    for await (const { id, data } of synod.events({ after, event: ["queue.parked,queue.finished,queue.failed", ...more].join() })) {
       after = id;
       if (data.task === task && (data.state ?? "dead") === "dead") break;
     }
