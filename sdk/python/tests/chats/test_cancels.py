@@ -1,6 +1,7 @@
 """An order with an agent fails, or is cancelled at each of its events. Its function compensates, in a replay."""
 
 import itertools
+import threading
 from collections import Counter
 from concurrent.futures import Future
 from contextlib import suppress
@@ -27,10 +28,11 @@ def books(client: Client, task: int) -> tuple[str, dict[str, Any]]:
 
 def cancel_at(client: Client, desk: Desk, text: str, place: int, **terms: Any) -> tuple[int, int]:
     """Run an order. Return it, and how many requests, effects and questions its agents had."""
-    events, answered, pushed = itertools.count(), set(), Future[int]()
+    events, answered, pushed, lock = itertools.count(), set(), Future[int](), threading.Lock()
 
     def cancels() -> bool:
-        return next(events) == place and bool(client.queue.cancel(pushed.result()))
+        with lock:  # The other branch waits until the node has the cancel.
+            return next(events) == place and bool(client.queue.cancel(pushed.result()))
 
     desk.before, desk.requests, desk.effects = cancels, [], []
     pushed.set_result(task := client.queue.push("order", text, exclusive="ada", **terms).task)
