@@ -7,6 +7,12 @@ use crate::common::until;
 use crate::hosts::isolated;
 use crate::members::{Cluster, told};
 use serde_json::json;
+use std::path::Path;
+
+fn newest_checkpoint(space: &Path) -> Option<u64> {
+    let files = std::fs::read_dir(space.join("checkpoints")).ok()?.flatten();
+    files.filter_map(|file| file.file_name().to_str()?.strip_suffix(".checkpoint")?.parse().ok()).max()
+}
 
 #[test]
 fn payloads_that_compaction_has_dropped_are_erased_from_the_journals() {
@@ -21,15 +27,20 @@ fn payloads_that_compaction_has_dropped_are_erased_from_the_journals() {
         }
         told(data, &["queue", "cancel", "--queue", "q", "--space", "default"]);
         told(data, &["queue", "purge", "q", "--ended", "--space", "default"]);
-        let (log, mut written) = ([data.join("spaces/default/log")], 0);
-        until("the compaction of the log", || {
-            written += 1;
-            // Enough for some checkpoints, and too little to replace the journal.
-            let filler =
-                json!({"key": "filler", "value": "x".repeat(if written < 60 { 200_000 } else { 2_000 })});
-            client.surely("kv/put", &written.to_string(), &filler).yes();
-            (!holds(&log, "secret-of-")).then_some(())
-        });
+        let (space, mut keys) = (data.join("spaces/default"), 0..);
+        let mut fill = |bytes| {
+            let filler = json!({"key": "filler", "value": "x".repeat(bytes)});
+            client.surely("kv/put", &keys.next().unwrap().to_string(), &filler).yes().number("index")
+        };
+        // Compaction needs two checkpoints behind the first segment. This is too little to replace the journal.
+        for _ in 0..3 {
+            let first = (0..20).map(|_| fill(200_000)).min();
+            until("a checkpoint", || {
+                fill(1);
+                (newest_checkpoint(&space) >= first).then_some(())
+            });
+        }
+        until("the compaction of the log", || (!holds(&[space.join("log")], "secret-of-")).then_some(()));
         for (secret, how, what) in
             [("secret-of-ada", "--label", "ada"), ("secret-of-eve", "--containing", "of-eve")]
         {
