@@ -30,7 +30,9 @@ fn payloads_that_compaction_has_dropped_are_erased_from_the_journals() {
         let (space, mut keys) = (data.join("spaces/default"), 0..);
         let mut fill = |bytes| {
             let filler = json!({"key": "filler", "value": "x".repeat(bytes)});
-            client.surely("kv/put", &keys.next().unwrap().to_string(), &filler).yes().number("index")
+            client.surely("kv/put", &keys.next().unwrap().to_string(), &filler).yes()["index"]
+                .as_u64()
+                .unwrap()
         };
         // Compaction needs two checkpoints behind the first segment. This is too little to replace the journal.
         for _ in 0..3 {
