@@ -139,6 +139,8 @@ def test_on_a_full_disk_the_node_starts_reads_deletes_and_recovers(tmp_path: Pat
         assert node.shown(first) == first.payloads
         node.do("queue.purge", queue="work", ended=True)
         until(lambda: node.number("ready"))
+        # It is ready with room for one request, which can be before compaction has freed the room for a run.
+        until(lambda: node.number("disk_free_bytes") > node.number("disk_margin_bytes") + 2 * MIB)
         node.run("again", queue="again")
 
 
