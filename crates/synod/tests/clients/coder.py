@@ -60,7 +60,10 @@ class _Turn:
         reply = yield self.client.mcp("next_work", {})
         while task := re.search(r"task (\d+@\d+) of", reply):
             yield from self.mend(reply) if "did not land" in reply else self.add(reply)
-            yield self.client.shell("git add pages && git commit -qm 'Add a page'")
+            commit = self.client.shell("git add pages && git commit -qm 'Add a page'")
+            # Another agent may have locked a list since this one has changed it.
+            while locked := re.search(r"(`pages/.*`) \w+ locked by .* must not be committed", (yield commit)):
+                yield from self.lock(re.findall(r"`(pages/\w+)`", locked[1]))
             done = self.client.mcp("done", {"task": task[1], "land": True})
             while locked := re.search(r"changes `(.*?)`, which", reply := (yield done)):
                 yield from self.lock([locked[1]])
