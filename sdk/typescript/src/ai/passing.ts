@@ -75,7 +75,7 @@ export function guardConsumers(): void {
     const consumed = consumeStream.call(this, { ...options, onError }).then(() => {
       if (wasPassed(failure)) throw failure;
     });
-    // Often nobody awaits it.
+    // Prevents an unhandled rejection if the caller does not await it.
     consumed.then(undefined, () => undefined);
     return consumed;
   };
