@@ -103,16 +103,13 @@ pub fn interface() -> Outcome {
 }
 
 /// The additions that no program of the SDK can notice, by lint and by file or item.
-const UNNOTICED: [(&str, &str); 7] = [
+const UNNOTICED: [(&str, &str); 4] = [
     // Programs fill these structs with `..Default::default()`.
     ("constructible_struct_adds_field:", "synod-client/src/verbs/full/"),
     // Types of the node's log and refusals. No release of the SDK exports them.
     ("constructible_struct_adds_field:", " Envelope.tracestate "),
     ("constructible_struct_adds_field:", " Envelope.baggage "),
     ("enum_variant_added:", " Reason:Cancelling "),
-    ("enum_variant_added:", " Of:Account "),
-    ("enum_variant_added:", " Of:Model "),
-    ("enum_variant_added:", " Matter:Price "),
 ];
 
 /// Whether the report has findings, and only such additions.
