@@ -47,6 +47,7 @@ pub mod need;
 pub(crate) mod owner;
 pub mod parts;
 pub mod pauses;
+mod question;
 pub mod reaction;
 pub mod reasons;
 pub mod registry;
@@ -55,10 +56,11 @@ pub mod settings;
 pub mod spec;
 pub mod tables;
 mod told;
+mod usage;
 pub mod window;
 
 pub use synod_values::{
     canonical, choice, codec, content, edit, entry, ids, merge, name, record, refusal, rules, share, span,
     steps, text, titles, trace, vote,
 };
-use synod_values::{hex, list, question, usage};
+use synod_values::{hex, list};

@@ -1,4 +1,4 @@
-//! Questions that the node itself asks people, and what their answers decide.
+//! The question for people that a refusal can carry. The fold has further matters of its own.
 
 use crate::choice;
 use crate::usage::Of;
@@ -16,8 +16,6 @@ choice! {
         Pushes = "pushes",
         /// Whether more may be spent.
         Budget = "budget",
-        /// Whether a model without a price may be called under a budget for cost.
-        Price = "price",
     }
 }
 
@@ -52,7 +50,6 @@ impl Matter {
             Matter::Family => ["go on", "no more"],
             Matter::Pushes => ["go on for a day", "pause its agents"],
             Matter::Budget => ["go on with the same amount again", "no more"],
-            Matter::Price => ["go on for a day without counting its cost", "no more"],
         }
     }
 }

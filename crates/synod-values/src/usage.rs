@@ -4,7 +4,7 @@ use crate::ids::Serial;
 use crate::{choice, record};
 
 choice! {
-    /// What a pause, a budget or an account is about.
+    /// The kinds of accounts that a report names. The fold has more, which it derives.
     pub enum Of {
         /// The space as a whole.
         Space = "space",
@@ -18,10 +18,6 @@ choice! {
         Credential = "credential",
         /// A task, with all tasks that it led to.
         Task = "task",
-        /// A customer, with all tasks that were pushed with its `account`.
-        Account = "account",
-        /// A model. It has sums, but no budget.
-        Model = "model",
     }
 }
 
@@ -43,15 +39,7 @@ record! {
 /// A lease that was taken from its holder: task or job, fence, holder.
 pub type LostLease = (Serial, Serial, Serial);
 
-/// The kind ([`Of`]) and the name of an account.
-pub type AccountKey = (u32, Box<str>);
-
-/// The kind of an account.
-pub fn kind(key: &AccountKey) -> Of {
-    Of::ALL[key.0 as usize]
-}
-
-/// The accounts of the work itself; those of the agent are known to the fold.
+/// The accounts of the work itself; those of the agent and the payers of a task are known to the fold.
 pub type Places = Vec<(Of, Box<str>)>;
 
 /// Usage that an agent reports.

@@ -106,7 +106,7 @@ impl Fold {
             let accounts: Vec<_> = self
                 .own_accounts()
                 .into_iter()
-                .chain(places.iter().cloned())
+                .chain(self.machines.with_payers(places.clone(), *task))
                 .map(|(of, name)| (of as u32, name))
                 .collect();
             let at = At::of(moment, self.space.settings.get());
@@ -162,7 +162,7 @@ impl Fold {
         }
         let (moment, mark) = (self.moment(), self.out.mark());
         let question = match (*then, request) {
-            (Consequence::Ask(question), _) => Ok(question),
+            (Consequence::Ask(question), _) => Ok(question.into()),
             (Consequence::Hold, Some(_)) if !envelope.guards.is_empty() => {
                 let text = "it would be carried out later, when its condition (`if_lock`, `if_term`) may not hold any more; send it without one";
                 return refusal::denied(format!("{}: {text}", refusal.text)).because(Reason::CannotDefer);

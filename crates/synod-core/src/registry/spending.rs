@@ -5,7 +5,7 @@ use crate::ids::Serial;
 use crate::machine::Machine;
 use crate::machines::{fleet, pipeline, queue};
 use crate::rules::Rules;
-use crate::usage::{LostLease, Of, Places, Spent, Usage};
+use crate::usage::{LostLease, Of, Place, Places, Spent, Usage};
 
 impl Machines {
     /// Usage in a command of an agent. Reports about work that the agent did not hold are left out.
@@ -14,7 +14,7 @@ impl Machines {
             let usage = usage?;
             let (late, lease) = (!self.queue.is_held(task, fence, agent), (task, Serial(fence.0), agent));
             (!late || self.queue.has_lost(lease)).then(|| Spent {
-                places: self.places_of_task(task),
+                places: self.workplaces(task),
                 task: Some(task),
                 usage,
                 late: late.then_some(lease),
@@ -24,7 +24,7 @@ impl Machines {
             let usage = usage?;
             let (late, lease) = (!self.pipeline.is_held(job, fence, agent), (job, Serial(fence.0), agent));
             (!late || self.pipeline.has_lost(lease)).then(|| Spent {
-                places: vec![(Of::Pipeline, self.pipeline.pipeline_of_job(job).into())],
+                places: vec![(Place::Pipeline, self.pipeline.pipeline_of_job(job).into())],
                 task: None,
                 usage,
                 late: late.then_some(lease),
@@ -47,7 +47,7 @@ impl Machines {
             Command::Fleet(fleet::Command::Spend(it)) => {
                 let task = it.task.filter(|task| self.queue.has_worked_on(*task, agent));
                 Some(Spent {
-                    places: task.map(|task| self.places_of_task(task)).unwrap_or_default(),
+                    places: task.map(|task| self.workplaces(task)).unwrap_or_default(),
                     task,
                     usage: it.usage,
                     late: None,
@@ -66,7 +66,7 @@ impl Machines {
     }
 
     /// The places that a command takes work from, or reports about.
-    pub(crate) fn places(&self, command: &Command<'_>) -> Places {
+    pub(crate) fn places(&self, command: &Command<'_>) -> Vec<(Of, Box<str>)> {
         match command {
             Command::Queue(queue::Command::Claim(it)) => vec![(Of::Queue, it.queue.into())],
             Command::Queue(queue::Command::Extend(it)) => self.places_of_task(it.task),
@@ -80,15 +80,27 @@ impl Machines {
         }
     }
 
-    pub(crate) fn places_of_task(&self, task: Serial) -> Places {
+    pub(crate) fn places_of_task(&self, task: Serial) -> Vec<(Of, Box<str>)> {
+        self.with_payers(self.workplaces(task), Some(task))
+    }
+
+    /// The queue of a task, its family and its caller from outside.
+    fn workplaces(&self, task: Serial) -> Places {
         let mut places = vec![
-            (Of::Queue, self.queue.queue_of(task).into()),
-            (Of::Task, self.queue.root_of(task).to_string().into()),
+            (Place::Queue, self.queue.queue_of(task).into()),
+            (Place::Task, self.queue.root_of(task).to_string().into()),
         ];
         if let Some(caller) = self.queue.outsider_of(task) {
-            places.extend([(Of::Agent, caller.into()), (Of::Credential, caller.into())]);
+            places.extend([(Place::Agent, caller.into()), (Place::Credential, caller.into())]);
         }
-        for payer in self.queue.payers(task).iter().map(|key| (fleet::kind(key), key.1.clone())) {
+        places
+    }
+
+    /// Adds the payers of a task, which never change after its push.
+    pub(crate) fn with_payers(&self, places: Places, task: Option<Serial>) -> Vec<(Of, Box<str>)> {
+        let mut places: Vec<_> = places.into_iter().map(|(place, name)| (place.into(), name)).collect();
+        let payers = task.map_or(&[][..], |task| self.queue.payers(task));
+        for payer in payers.iter().map(|key| (fleet::kind(key), key.1.clone())) {
             if !places.contains(&payer) {
                 places.push(payer);
             }

@@ -13,6 +13,7 @@
 
 use super::*;
 use crate::machines::{Matter, Of, Question, Rank, budget_subject};
+use crate::question::shared;
 use crate::refusal;
 
 /// The period for which pushes are counted, in milliseconds.
@@ -95,8 +96,11 @@ impl Queues {
             return Ok(());
         };
         let text = format!("{what}, the maximum; push this one again when a person has agreed");
-        let question =
-            Question::of(Matter::Family, root.to_string(), format!("{what}; shall it lead to more?"));
+        let question = shared::Question::of(
+            shared::Matter::Family,
+            root.to_string(),
+            format!("{what}; shall it lead to more?"),
+        );
         Err(refusal::exhausted(text).asks(question))
     }
 
@@ -249,8 +253,9 @@ impl Queues {
         row.pushed += 1;
         let Settings { pushes_each_max, tasks_each_max, .. } = *cx.settings;
         let over = |count: u64, max: u64| max > 0 && count > max && row.free <= cx.now();
-        let question =
-            |what: String| Question::of(Matter::Pushes, name, format!("`{name}` {what}; shall it go on?"));
+        let question = |what: String| {
+            shared::Question::of(shared::Matter::Pushes, name, format!("`{name}` {what}; shall it go on?"))
+        };
         if over(row.pushed, pushes_each_max) {
             let wait = row.since.plus(MINUTE).since(cx.now());
             let what = format!("has pushed {pushes_each_max} tasks within a minute");
