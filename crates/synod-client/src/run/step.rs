@@ -146,7 +146,9 @@ impl Run {
                 );
                 let one = async {
                     if tries > 0 && options.retries > Some(0) {
-                        self.pause(call.is_shielded).await?;
+                        self.pause(call.is_shielded)
+                            .await
+                            .inspect_err(|failure| self.note_cancel(&call, failure))?;
                     }
                     let limited =
                         tokio::time::timeout(options.timeout.unwrap_or(Duration::MAX), function(step)).await;
@@ -197,6 +199,15 @@ impl Run {
             self.outcome(&self.call("step", "(try)", None), async { Ok(()) }).await?;
         }
         Ok(())
+    }
+
+    /// Warns if a cancel has ended a pause: a try that fails may still have had its effect.
+    fn note_cancel(&self, call: &Call, failure: &Failure) {
+        if failure.is_cancel() {
+            let advice = "check whether it had its effect, or make it `shielded`";
+            let text = format!("`{}` was cancelled between two tries; {advice}", call.key.name);
+            self.change(|state| state.warning = Some(text));
+        }
     }
 
     fn failed(&self, failure: &Failure, options: StepOptions, tries: u64) -> queue::Step {

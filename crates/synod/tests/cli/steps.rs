@@ -407,6 +407,30 @@ fn a_cancel_stops_no_compensation_in_rust() {
 }
 
 #[test]
+fn a_cancel_between_two_tries_leaves_a_warning_in_rust() {
+    let (house, long) = (&House::open(), Duration::from_secs(600));
+    let (space, task) = (house.space().agent("heron"), &push(house));
+    let function = |run: Run| async move {
+        let pay = |_| async {
+            house.ask(&format!("queue cancel {task}"));
+            Err::<(), _>(Failure::new("no answer"))
+        };
+        run.step_with("pay", StepOptions::default().retries(1, long), pay).await
+    };
+    block(async {
+        let claimed = space.queue().claim("q", Claim::default()).await.unwrap().remove(0);
+        space
+            .queue()
+            .run_with(claimed, RunOptions::default().strict().cancel_grace(long), function)
+            .await
+            .unwrap();
+    });
+    assert_eq!(house.ask(&format!("queue show {task}"))["state"], "cancelled");
+    let why = house.ask(&format!("queue why {task}")).to_string();
+    assert!(why.contains("`pay` was cancelled between two tries"), "{why}");
+}
+
+#[test]
 fn older_code_in_rust_leaves_a_task_for_newer_code() {
     let house = House::open();
     let (space, task) = (house.space().agent("heron"), push(&house));
