@@ -172,6 +172,27 @@ def test_a_replay_gets_the_response_of_a_fallback(client: Client) -> None:
     assert calls == ["down", "spare"]
 
 
+def test_a_fallback_of_the_framework_does_not_delay_a_cancel(client: Client) -> None:
+    def down(*_: Any) -> ModelResponse:
+        raise ModelHTTPError(503, "down")
+
+    def spare(*_: Any) -> ModelResponse:
+        client.queue.cancel(pushed)
+        return ModelResponse([TextPart("from the spare")])
+
+    other, books, pushed = FunctionModel(spare), list[str](), client.queue.push("work").task
+    capabilities = [ModelFallback(other), Durability(models={"spare": other})]
+    agent = Agent(FunctionModel(down), name="writer", capabilities=capabilities)
+
+    async def handle(task: AsyncTask) -> None:
+        await agent.run("write")
+        await task.step("ship", books.append, "ship")
+
+    with working(client, handle, cancel_grace=600):
+        client.queue.await_(pushed, wait_ms=60_000)
+    assert (client.queue.show(pushed).state, books) == ("cancelled", [])
+
+
 def test_a_stream_is_a_step_with_tokens(client: Client) -> None:
     calls: list[str] = []
 

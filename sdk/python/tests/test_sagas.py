@@ -72,6 +72,24 @@ def test_a_cancel_between_two_tries_leaves_a_warning(client: Client) -> None:
     assert "`pay` was cancelled between two tries" in " ".join(client.queue.why(task).because)
 
 
+def test_an_order_does_not_go_on_after_a_child_has_compensated(client: Client) -> None:
+    tries = itertools.count()
+
+    def send() -> None:
+        if not next(tries):
+            raise synod.RateLimitedError(0.01)
+
+    def handle(task: Task) -> None:
+        try:
+            task.step("send", send)
+        except synod.RateLimitedError:
+            task.spawn("refunds", task.id)
+            raise
+
+    with working(client, handle, **SAGA):
+        assert (ended(client, client.queue.push("work", backoff_ms=0).task).state, next(tries)) == ("dead", 1)
+
+
 def test_handled_failures_delay_a_cancel_by_ten_steps(client: Client) -> None:
     rounds: list[int] = []
 

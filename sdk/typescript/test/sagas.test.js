@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { RateLimitedError } from "synod";
 import { ended, happens } from "./support/steps.js";
 import { spaces, working } from "./support/workers.js";
 
@@ -83,6 +84,18 @@ for (const first of [0, 1])
     assert.deepEqual([(await ended(synod, task)).state, charged], ["done", [first, 1]]);
     assert.equal((await synod.queue.why(task)).because.join().includes("older code had begun"), !first);
   });
+
+test("an order does not go on after a child has compensated", async (context) => {
+  const { synod } = connect();
+  let tries = 0;
+  const send = () => tries++ || Promise.reject(new RateLimitedError(1));
+  working(context, synod, (task) => task.step("send", send).catch(async (error) => {
+    await task.spawn("refunds", task.id);
+    throw error;
+  }), SAGA);
+  const { state } = await ended(synod, (await synod.queue.push("work", null, { backoffMs: 0 })).task);
+  assert.deepEqual([state, tries], ["dead", 1]);
+});
 
 test("a cancel between two tries leaves a warning", async (context) => {
   const { synod } = connect();

@@ -66,6 +66,8 @@ const fail = (/** @type {Error} */ error = new Error("the provider is down")) =>
   throw error;
 };
 
+const busy = () => new APICallError({ message: "busy", url: "", requestBodyValues: {}, statusCode: 429, responseHeaders: { "retry-after-ms": "0" } });
+
 for (const [form, run] of Object.entries(forms)) {
   test(`${form}: a failed attempt and an approval repeat no call`, async (context) => {
     const [{ synod }, { calls, settings }] = [connect(), writer({ before: (n) => n === 2 && fail() })];
@@ -84,11 +86,18 @@ for (const [form, run] of Object.entries(forms)) {
   });
 
   test(`${form}: a call that the framework repeats is one step`, async (context) => {
-    const busy = new APICallError({ message: "busy", url: "", requestBodyValues: {}, statusCode: 429, responseHeaders: { "retry-after-ms": "0" } });
-    const [{ synod }, { calls, settings }] = [connect(), writer({ before: (n) => n === 1 && fail(busy) })];
+    const [{ synod }, { calls, settings }] = [connect(), writer({ before: (n) => n === 1 && fail(busy()) })];
     working(context, synod, (task) => run(task, settings));
     const { result, attempts } = await play(synod, ["yes"]);
     assert.deepEqual([result, attempts, calls], [ANSWER, 1, { model: 3 + 1, a: 1, b: 1, publish: 1 }]);
+  });
+
+  test(`${form}: a call that the framework repeats does not delay a cancel`, async (context) => {
+    const [{ synod }, books] = [connect(), /** @type {string[]} */ ([])];
+    const { task } = await synod.queue.push("work");
+    const model = new Mock(script([], { before: () => (books.push("model") === 1 ? fail(busy()) : synod.queue.cancel(task)) }));
+    working(context, synod, (task) => run(task, { model }).then(() => task.step("ship", () => books.push("ship"))), { cancelGraceMs: 600_000 });
+    assert.deepEqual([(await ended(synod, task)).state, books], ["cancelled", ["model", "model"]]);
   });
 
   test(`${form}: a denial stays one if the rule changes, and the model reads it`, async (context) => {
