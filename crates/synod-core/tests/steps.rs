@@ -208,6 +208,27 @@ fn a_step_that_is_sent_again_after_a_cancel_is_paid_for_once() {
     }
 }
 
+#[test]
+fn calls_in_a_parallel_step_do_not_follow_a_failure() {
+    for (is_parallel, has_ended) in [(true, true), (false, true), (true, false)] {
+        let (mut world, task, fence) = holding();
+        let mut send = |verb, mut fields: Value| {
+            (fields["task"], fields["fence"]) = (task.into(), fence.into());
+            world.run_as("heron", verb, fields)
+        };
+        let failure = send("queue.step", json!({"name": "stock", "failed": true, "seen": 0}))["order"].take();
+        let began = if is_parallel { json!(0) } else { failure.clone() };
+        let inside = synod_core::steps::path(None, "expert", 1);
+        let model = send("queue.step", json!({"name": "model", "inside": inside, "seen": began}));
+        send("queue.step", json!({"name": "tool", "inside": inside, "seen": model["order"]}));
+        if has_ended {
+            send("queue.step", json!({"name": "expert", "seen": began}));
+        }
+        let failed = send("queue.fail", json!({"causes": [failure], "strict": true}));
+        assert_eq!(failed["state"] != "dead", is_parallel && has_ended, "{is_parallel} {has_ended}");
+    }
+}
+
 /// A space with one task that heron holds.
 fn holding() -> (World, u64, u64) {
     let mut world = World::new();

@@ -9,7 +9,7 @@
 //! Only this module compares versions: code that depends on the version calls one of the methods below, through [`Settings::rules`](crate::settings::Settings::rules).
 
 /// The newest version that this build supports.
-pub const NEWEST: u16 = 20;
+pub const NEWEST: u16 = 21;
 
 /// The rules of one version.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -209,5 +209,10 @@ impl Rules {
     /// A recorded step that is sent again after its run was sealed does not count its usage again.
     pub fn knows_sealed_steps(self) -> bool {
         self.0 >= 20
+    }
+
+    /// The calls inside of a step do not follow a failure that happened next to that step.
+    pub fn separates_branches(self) -> bool {
+        self.0 >= 21
     }
 }

@@ -107,6 +107,7 @@ impl Queues {
         if !state.ended() {
             self.reopen(
                 fail.task,
+                cx.settings.rules(),
                 Reopening { escaped: &fail.causes, is_strict: fail.strict, ..Reopening::default() },
             );
         }

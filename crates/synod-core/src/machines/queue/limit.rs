@@ -88,7 +88,11 @@ impl Queues {
         }
         let until = self.review(id, cx.now());
         out.event(&TaskThrottled { task, name: &of.0, key: is_key, until });
-        self.reopen(task, Reopening { escaped: &throttle.causes, ..Reopening::default() });
+        self.reopen(
+            task,
+            cx.settings.rules(),
+            Reopening { escaped: &throttle.causes, ..Reopening::default() },
+        );
         self.put_back(task, cx.now(), out);
         out.reply(&Limited { until })
     }

@@ -158,7 +158,7 @@ impl Queues {
 
     /// Lets an ended task begin again, or wait for the answer to its open question.
     pub(super) fn retry_one(&mut self, cx: &Context<'_>, task: Serial, out: &mut Out) -> Result<(), Refusal> {
-        self.retry_run(task)?;
+        self.retry_run(task, cx.settings.rules())?;
         self.revive_task(task, cx.now(), out)?;
         let open = self.open_question(cx, task);
         match open {

@@ -4,10 +4,11 @@ use super::super::*;
 use super::rows::Details;
 use crate::machines::{hold, let_go};
 use crate::refusal::{self, Reason};
+use crate::rules::Rules;
 
 impl Queues {
     /// Prepares the steps of a task that is retried: a reopened child is retried by its next spawn.
-    pub(in super::super) fn retry_run(&mut self, task: Serial) -> Result<(), Refusal> {
+    pub(in super::super) fn retry_run(&mut self, task: Serial, rules: Rules) -> Result<(), Refusal> {
         if let Some(ended) = Some(task).filter(|task| self.tables.orphans.has(*task)).or(self.doomed_by(task))
         {
             return Err(refusal::conflict(format!(
@@ -31,7 +32,7 @@ impl Queues {
             .into_iter()
             .for_each(|number| self.delete_step(task, number));
         let Course { escaped, is_strict, .. } = self.course(task);
-        self.reopen(task, Reopening { escaped: &escaped, is_strict, by_operator: true, inside: "" });
+        self.reopen(task, rules, Reopening { escaped: &escaped, is_strict, by_operator: true, inside: "" });
         self.with_course(task, |course| {
             (course.forgiven, course.is_retried, course.outage) = (0, true, None)
         });

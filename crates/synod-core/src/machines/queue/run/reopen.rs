@@ -2,6 +2,7 @@
 //!
 //! A failure is *followed* if a call that was made after it has succeeded or begun to wait: the program has acted on it.
 //! Under `strict` a call that has failed counts too, because it may have had its effect.
+//! The calls inside of a step that began before the failure do not count, once that step has ended.
 //!
 //! | failure | after a failed attempt |
 //! |---|---|
@@ -68,38 +69,54 @@ impl Failure {
 }
 
 impl Queues {
-    fn failures(&self, task: Serial, inside: &str, is_strict: bool) -> Vec<Failure> {
+    fn failures(&self, task: Serial, inside: &str, is_strict: bool, rules: Rules) -> Vec<Failure> {
         let failed = self.steps_after(task, 0).filter(|(_, row)| row.has_failed() && !row.is_again());
         let failed: Vec<_> = failed.filter(|(_, row)| row.is_inside(inside)).collect();
         if failed.is_empty() {
             return Vec::new();
         }
         let (mut acted, mut done) = (BTreeMap::<&str, u32>::new(), BTreeSet::new());
+        let began = if rules.separates_branches() { self.beginnings(task) } else { BTreeMap::new() };
+        let mut newest = 0;
         let is_nested = failed.iter().any(|(_, row)| row.inside.is_some());
         for (number, row) in
             self.steps_after(task, 0).filter(|(_, row)| is_strict || row.state != StepState::Failed)
         {
+            let mut own = row.seen.unwrap_or(number);
+            newest = own.max(newest);
             for scope in row.scopes() {
                 let seen = acted.entry(scope).or_default();
-                *seen = row.seen.unwrap_or(number).max(*seen);
+                *seen = own.max(*seen);
+                own = began.get(scope).map_or(own, |began| own.min(*began));
             }
             done.extend((is_nested && row.kind == StepKind::Step && !row.has_failed()).then(|| row.path()));
         }
         // A replay does not enter a step that is done, but it may gather a child of that step.
         let is_met = |row: &StepRow| row.child().is_some() || !row.scopes().any(|scope| done.contains(scope));
+        // Any step can gather a child, whenever it began.
+        let seen_by = |row: &StepRow| {
+            acted.get(row.audience()).map(|seen| if row.kind == StepKind::Child { newest } else { *seen })
+        };
         let failure = |(number, row): (u32, &StepRow)| Failure {
             number,
             order: row.order,
             causes: row.details.as_ref().map(|details| details.causes.clone()).unwrap_or_default(),
-            is_followed: row.order.zip(acted.get(row.audience())).is_some_and(|(order, seen)| order <= *seen),
+            is_followed: row.order.zip(seen_by(row)).is_some_and(|(order, seen)| order <= seen),
             needs_operator: row.details.as_ref().is_some_and(|it| it.is_last || it.child.is_some()),
         };
         failed.into_iter().filter(|(_, row)| is_met(row)).map(failure).collect()
     }
 
+    /// For the path of each step that has ended, the newest outcome before its beginning.
+    fn beginnings(&self, task: Serial) -> BTreeMap<String, u32> {
+        let ended =
+            self.steps_after(task, 0).filter(|(_, row)| row.kind == StepKind::Step && !row.is_again());
+        ended.filter_map(|(_, row)| Some((row.path(), row.seen?))).collect()
+    }
+
     /// Reopens failures by the first two rules, and returns the numbers of their outcomes.
-    pub(in super::super) fn reopen(&mut self, task: Serial, how: Reopening<'_>) -> Vec<u32> {
-        let mut failures = self.failures(task, how.inside, how.is_strict);
+    pub(in super::super) fn reopen(&mut self, task: Serial, rules: Rules, how: Reopening<'_>) -> Vec<u32> {
+        let mut failures = self.failures(task, how.inside, how.is_strict, rules);
         failures.retain(|failure| how.by_operator || !failure.needs_operator);
         let unfollowed = failures.iter().filter(|it| !it.is_followed).filter_map(|it| it.order);
         let escaped = with_causes(&failures, unfollowed.chain(how.escaped.iter().copied()));
@@ -144,7 +161,7 @@ impl Queues {
     pub(in super::super) fn sequel(&mut self, fail: &Fail<'_>, rules: Rules) -> Sequel {
         let task = fail.task;
         let Some(before) = self.tables.courses.get(task).cloned() else { return Sequel::Usual };
-        let mut failures = self.failures(task, "", fail.strict);
+        let mut failures = self.failures(task, "", fail.strict, rules);
         let is_explained = fail.outage || !fail.causes.is_empty() || !fail.discard.is_empty();
         let is_own = !is_explained && failures.iter().all(|it| it.is_followed || it.needs_operator);
         self.with_course(task, |course| {

@@ -114,6 +114,7 @@ impl Queues {
         self.add_step(cx, task, pause.placed(Some(&path), Some(0), None), None, out)?;
         Ok(self.reopen(
             task,
+            cx.settings.rules(),
             Reopening { escaped: &step.causes, is_strict: step.strict, by_operator: false, inside: &path },
         ))
     }
