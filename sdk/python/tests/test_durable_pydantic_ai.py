@@ -26,7 +26,7 @@ from pydantic_ai.durable_exec.conformance import DurableEngineSuite, EngineRun
 from pydantic_ai.models.function import FunctionModel
 from workers import stops, working
 
-from synod import AsyncTask, Client, Task
+from synod import AsyncTask, Client, FatalError, Task
 from synod.pydantic_ai import Durability
 
 USAGE = RequestUsage(input_tokens=7, output_tokens=3)
@@ -191,6 +191,35 @@ def test_a_fallback_of_the_framework_does_not_delay_a_cancel(client: Client) -> 
     with working(client, handle, cancel_grace=600):
         client.queue.await_(pushed, wait_ms=60_000)
     assert (client.queue.show(pushed).state, books) == ("cancelled", [])
+
+
+def test_a_plain_function_compensates_after_the_running_tool(client: Client) -> None:
+    books, begun = list[str](), asyncio.Event()
+
+    async def book() -> None:
+        begun.set()
+        for _ in range(100):
+            await asyncio.to_thread(client.queue.show, pushed)
+        books.append("book")
+
+    async def check() -> None:
+        await begun.wait()
+        raise FatalError("no such order")
+
+    def both(*_: Any) -> ModelResponse:
+        return ModelResponse([ToolCallPart("book"), ToolCallPart("check")])
+
+    agent = Agent(FunctionModel(both), name="clerk", tools=[book, check], capabilities=[Durability()])
+
+    def handle(task: Task) -> None:
+        try:
+            asyncio.run(agent.run("go"))
+        except FatalError:
+            task.step("undo", books.append, "undo")
+
+    pushed = client.queue.push("work").task
+    with working(client, handle):
+        assert (next(stops(client, pushed)).state, books) == ("done", ["book", "undo"])
 
 
 def test_a_stream_is_a_step_with_tokens(client: Client) -> None:

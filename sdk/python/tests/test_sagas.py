@@ -90,6 +90,47 @@ def test_an_order_does_not_go_on_after_a_child_has_compensated(client: Client) -
         assert (ended(client, client.queue.push("work", backoff_ms=0).task).state, next(tries)) == ("dead", 1)
 
 
+@both
+def test_the_shield_of_a_failure_also_ends_inside_of_a_step(client: Client, form: Form) -> None:
+    books: defaultdict[int, list[str]] = defaultdict(list)
+
+    async def choose(task: Any, wait: Any) -> None:
+        if task.body == "question":
+            await wait(task.ask("Which?"))
+        for _ in range(20):
+            await wait(task.step("think", books[task.id].append, "think"))
+
+    async def handle(task: Any, wait: Any) -> None:
+        with suppress(OSError):
+            await wait(task.step("coupon", lambda: (client.queue.cancel(task.id), fail())))
+        try:
+            await wait(task.with_options(retries=2, shielded=task.body == "own").step("choose", form(choose), task))
+            await wait(task.receive("returned"))
+        except synod.TaskCancelled:
+            await wait(task.step("refund", books[task.id].append, "refund"))
+
+    with working(client, form(handle), **SAGA):
+        for case, count in {"question": 0, "loop": 10, "own": 20}.items():
+            assert ended(client, task := client.queue.push("work", case).task).state == "cancelled"
+            assert books[task] == ["think"] * count + ["refund"]
+
+
+def test_an_order_outlasts_the_account_of_its_agent(client: Client) -> None:
+    def handle(task: Task) -> Any:
+        if task.body == "agent":
+            return task.step("think", lambda: task.used(tokens=10))
+        task.gather([task.spawn("work", "agent", account="ada")])
+        task.ask("Returned?")
+        return task.step("bill", str, "billed")
+
+    with working(client, handle, **SAGA):
+        happens(client, "parked", task := client.queue.push("work").task)
+        client.fleet.budget("account", "ada", tokens=10, unattended=True)
+        assert ended(client, client.queue.push("work", "agent", account="ada").task).state == "cancelled"
+        client.queue.answer(task, "yes")
+        assert ended(client, task).result == "billed"
+
+
 def test_handled_failures_delay_a_cancel_by_ten_steps(client: Client) -> None:
     rounds: list[int] = []
 

@@ -12,7 +12,7 @@
  */
 
 import { gateway } from "ai";
-import { guardConsumers, mayCompensate, onlyCancel, wasPassed } from "./ai/passing.js";
+import { guardConsumers, onlyCancel, wasPassed } from "./ai/passing.js";
 import { type History, type Message, Turn } from "./ai/history.js";
 import { turnOn } from "./ai/metering.js";
 import { type Model, cancelledModel, durableModel } from "./ai/model.js";
@@ -39,6 +39,7 @@ export interface DurableOptions {
 
 /** The settings that are replaced. */
 interface Settings {
+  maxRetries?: number;
   model: Model | string;
   tools?: Record<string, Tool>;
   toolApproval?: Approval;
@@ -61,6 +62,7 @@ interface Settings {
  *
  * Each model call is metered. A tool that needs approval asks a person with `task.ask`; only `yes` allows the call.
  * An error in a stream fails the attempt, but with `strict` or a grace period its reader gets cancels and fatal errors.
+ * In a step with `retries` it gets all errors of models.
  */
 export function durable<const Given extends { model: unknown }>(
   task: Task<unknown>,
@@ -68,7 +70,7 @@ export function durable<const Given extends { model: unknown }>(
   { name, emit = true, history = false }: DurableOptions = {},
 ): Given {
   turnOn(task);
-  if (mayCompensate(task.run)) guardConsumers();
+  guardConsumers();
   const plain = settings as unknown as Settings;
   const given =
     history === false
@@ -83,7 +85,8 @@ export function durable<const Given extends { model: unknown }>(
       typeof given === "string"
         ? ((globalThis.AI_SDK_DEFAULT_PROVIDER ?? gateway).languageModel(given) as unknown as Model)
         : given;
-    const outer = wrapped.get(inner) ?? uses.watch(durableModel(task, inner, agent, emit, history !== false));
+    const outer =
+      wrapped.get(inner) ?? uses.watch(durableModel(task, inner, agent, emit, history !== false, plain.maxRetries));
     wrapped.set(inner, outer).set(outer, outer);
     return outer;
   };

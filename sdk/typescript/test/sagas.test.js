@@ -97,6 +97,23 @@ test("an order does not go on after a child has compensated", async (context) =>
   assert.deepEqual([state, tries], ["dead", 1]);
 });
 
+for (const [shape, count] of Object.entries({ question: 0, loop: 10, own: 20 }))
+  test(`the shield of a failure also ends inside of a step: ${shape}`, async (context) => {
+    const [{ synod }, books] = [connect(), /** @type {string[]} */ ([])];
+    working(context, synod, async (task) => {
+      const choose = async () => {
+        if (shape === "question") await task.ask("Which?");
+        for (let n = 0; n < 20; n++) await task.step("think", () => books.push("think"));
+      };
+      await task.step("coupon", () => synod.queue.cancel([task.id]).then(() => Promise.reject(new Error("expired")))).catch(String);
+      await task.step("choose", choose, { retries: 2, shielded: shape === "own" })
+        .then(() => task.receive("returned"))
+        .catch(() => task.step("refund", () => books.push("refund")));
+    }, SAGA);
+    const { state } = await ended(synod, (await synod.queue.push("work")).task);
+    assert.deepEqual([state, books], ["cancelled", [...Array(count).fill("think"), "refund"]]);
+  });
+
 test("a cancel between two tries leaves a warning", async (context) => {
   const { synod } = connect();
   const pay = (/** @type {number} */ task) => synod.queue.cancel([task]).then(() => Promise.reject(new Error("no reply")));

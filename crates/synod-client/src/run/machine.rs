@@ -14,6 +14,8 @@ const CHILDREN_MAX: usize = 10_000;
 
 /// How many steps after a failure a cancel does not stop: they may compensate for it.
 const SHIELDED_MAX: u32 = 10;
+/// The sleep that the node begins inside of a step before its next try.
+pub const PAUSE: &str = "(retry)";
 
 /// The identity of a call.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -53,6 +55,8 @@ pub struct Call {
     pub wait: Option<SuspendWait>,
     /// Whether a cancel waits for its end.
     pub is_shielded: bool,
+    /// Whether the program itself has shielded it, or a step around it.
+    pub must_end: bool,
 }
 
 /// What may happen in a run. It only moves down this list, except from `Cancelling` to `Running`.
@@ -104,8 +108,10 @@ struct Scope {
     open: usize,
     /// Counts down after a failure. Steps are shielded above 1, and only at 0 does it begin again.
     shield: u32,
-    /// Whether it belongs to a shielded step.
-    is_shielded: bool,
+    /// The same for the shield that its step has from a failure. It never begins again.
+    inherited: u32,
+    /// As for its step.
+    must_end: bool,
 }
 
 /// The records and the calls of one run.
@@ -199,16 +205,21 @@ impl Replay {
             unclaimed.remove(&number);
         }
         self.places += 1;
-        let is_shielded = scope.is_shielded || wait.is_none() && scope.shield > 1;
-        scope.shield = if wait.is_none() { scope.shield.saturating_sub(1) } else { 0 };
-        Call { place: self.places, key, seen: scope.seen, wait, is_shielded }
+        let less = |left: u32| if wait.is_none() { left.saturating_sub(1) } else { 0 };
+        scope.shield = less(scope.shield);
+        if key.name != PAUSE {
+            scope.inherited = less(scope.inherited);
+        }
+        let is_shielded = scope.must_end || scope.shield > 0 || scope.inherited > 0;
+        Call { place: self.places, key, seen: scope.seen, wait, is_shielded, must_end: scope.must_end }
     }
 
     /// Lets the calls inside of a step count from the beginning.
     pub fn begin_try(&mut self, call: &Call) {
+        let inherited = if call.is_shielded { SHIELDED_MAX + 1 } else { 0 };
         self.scopes.insert(
             Some(call.key.path()),
-            Scope { seen: call.seen, is_shielded: call.is_shielded, ..Scope::default() },
+            Scope { seen: call.seen, inherited, must_end: call.must_end, ..Scope::default() },
         );
     }
 
@@ -397,7 +408,7 @@ impl Replay {
             room -= wait.children.len();
             waits.extend((key.kind != "gather" || !wait.children.is_empty()).then_some(wait));
         }
-        if waits.len() > 1 && self.pending().any(|open| open.call.is_shielded) {
+        if waits.len() > 1 && self.pending().any(|open| open.call.is_shielded && open.call.wait.is_some()) {
             waits.remove(0);
         }
         waits

@@ -1,6 +1,6 @@
 //! Carries out a step, with its tries, and turns its record into a result or a failure.
 
-use super::machine::{Call, Key, Phase};
+use super::machine::{Call, Key, PAUSE, Phase};
 use super::{Failure, INSIDE, Run, State};
 use crate::error::Error;
 use crate::space::Space;
@@ -15,8 +15,7 @@ use std::time::{Duration, Instant};
 
 /// The longest pause between two tries, as a multiple of the first.
 const PAUSE_MAX: u32 = 100;
-/// The sleep that the node begins inside of a step before its next try.
-const PAUSE: &str = "(retry)";
+
 /// The default of `body_max_bytes`, and the largest result.
 const BODY_MAX: usize = 1 << 20;
 const RESULT_MAX: usize = 64 << 20;
@@ -133,7 +132,8 @@ impl Run {
         F: FnMut(RunningStep) -> Fut,
         Fut: Future<Output = Result<T, Failure>>,
     {
-        call.is_shielded |= options.is_shielded;
+        call.must_end |= options.is_shielded;
+        call.is_shielded |= call.must_end;
         let work = async {
             let first = self.with(|state| state.replay.records.get(&call.key)?.tries).unwrap_or(0);
             for tries in first.. {

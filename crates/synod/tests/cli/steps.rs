@@ -431,6 +431,44 @@ fn a_cancel_between_two_tries_leaves_a_warning_in_rust() {
 }
 
 #[test]
+fn the_shield_of_a_failure_also_ends_inside_of_a_step_in_rust() {
+    let (house, options) =
+        (&House::open(), RunOptions::default().strict().cancel_grace(Duration::from_secs(600)));
+    let plain = StepOptions::default();
+    for (waits, terms, expected) in [(true, plain, 0), (false, plain, 10), (false, plain.shielded(), 20)] {
+        let (space, task, count) = (house.space().agent("heron"), &push(house), &Mutex::new(0));
+        let function = |run: Run| async move {
+            let coupon = run.step("coupon", |_| async {
+                house.ask(&format!("queue cancel {task}"));
+                Err::<(), _>(Failure::new("expired"))
+            });
+            assert!(coupon.await.is_err());
+            let choose = |_| async {
+                if waits {
+                    run.receive::<()>("choice", None).await?;
+                }
+                for _ in 0..20 {
+                    run.step("think", |_| async {
+                        *count.lock().unwrap() += 1;
+                        Ok(())
+                    })
+                    .await?;
+                }
+                Ok(())
+            };
+            run.step_with("choose", terms, choose).await?;
+            run.receive::<()>("never", None).await
+        };
+        block(async {
+            let claimed = space.queue().claim("q", Claim::default()).await.unwrap().remove(0);
+            space.queue().run_with(claimed, options, function).await.unwrap();
+        });
+        assert_eq!(house.ask(&format!("queue show {task}"))["state"], "cancelled");
+        assert_eq!(*count.lock().unwrap(), expected);
+    }
+}
+
+#[test]
 fn older_code_in_rust_leaves_a_task_for_newer_code() {
     let house = House::open();
     let (space, task) = (house.space().agent("heron"), push(&house));

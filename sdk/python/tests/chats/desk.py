@@ -45,6 +45,8 @@ def script(text: str, stage: int, results: list[str]) -> Reply:
     depth, word = text.count("/"), text.rpartition("/")[2].split()[0]
     if word in TOOLS:
         rounds = [[(word, {"input": text})]]
+    elif word == "clash":
+        rounds = [[("look", {"input": f"{text}/{end}"}) for end in ("slow", "fatal")]]
     elif word == "pass":
         rounds = [[("delegate", {"input": f"{text}/{text.split()[1]}"})]]
     elif depth < 2:

@@ -8,6 +8,7 @@ import json
 import os
 import sys
 import urllib.request
+from collections import defaultdict
 from collections.abc import Awaitable, Callable
 from contextlib import suppress
 from pathlib import Path
@@ -23,8 +24,22 @@ async def effect(tool: str, input: str) -> None:
     )
 
 
+meetings = defaultdict[int, asyncio.Barrier](lambda: asyncio.Barrier(2))
+
+
+async def clash(input: str) -> None:
+    """Fail while the other tool has most of its work left."""
+    await meetings[synod.current_task().id].wait()
+    if input.endswith("fatal"):
+        raise synod.FatalError("no such order")
+    for _ in range(100):
+        await effect("work", input)
+
+
 async def look(input: str) -> str:
     """Look up an order."""
+    if "clash" in input:
+        await clash(input)
     await effect("look", input)
     return input.ljust(60_000, ".") if "long" in input else "found"
 
@@ -142,11 +157,14 @@ def work(adapter: str) -> None:
 
     @synod.worker("order", strict=True, cancel_grace=600)
     async def order(task: synod.AsyncTask) -> None:
+        if "coupon" in task.body:
+            with suppress(ValueError):
+                await task.step("coupon", int, "expired")
         try:
             await (task.step("agent", answer, task.body) if "nested" in task.body else answer(task.body))
             await task.step("ship", int)
         except Exception as error:
-            await task.ask("Undo?")
+            await (task.step("release", effect, "release", "") if "clash" in task.body else task.ask("Undo?"))
             await task.step("undo", bool, isinstance(error, synod.TaskCancelled))
             raise
 

@@ -86,3 +86,19 @@ def test_a_model_is_not_asked_again_after_a_compensation(client: Client, desk: D
     client.queue.await_(task, wait_ms=60_000)
     assert (books(client, task), len(desk.requests)) == (("dead", {"undo": False}), paid)
     assert "reply of a model stays" in " ".join(client.queue.why(task).because)
+
+
+@only("pydantic_ai", "openai_agents", "langgraph")
+@pytest.mark.parametrize("text", ["clash", "clash nested", "pass clash"])
+def test_a_running_tool_ends_before_the_compensation(client: Client, desk: Desk, text: str) -> None:
+    task, _ = cancel_at(client, desk, text, -1)
+    assert books(client, task) == ("dead", {"undo": False})
+    assert [one["tool"] for one in desk.effects] == ["work"] * 100 + ["look", "release"]
+
+
+@only("pydantic_ai", "openai_agents", "langgraph")
+@pytest.mark.parametrize("text", ["refund nested coupon", "pass refund nested coupon"])
+def test_a_handled_failure_does_not_keep_a_cancel_from_an_approval(client: Client, desk: Desk, text: str) -> None:
+    for place in range(3 if "pass" in text else 2):
+        task, _ = cancel_at(client, desk, text, place)
+        assert (books(client, task), desk.effects) == (UNDONE, []), (place, client.queue.why(task))

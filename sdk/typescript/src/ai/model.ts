@@ -10,7 +10,7 @@ import { step as recorded } from "../replay/steps.js";
 import { stringify } from "../values/json.js";
 import { TOO_LONG, troubles, verdict } from "../values/providers.js";
 import type { Task } from "../worker/task.js";
-import { cancelledStream, checkCancel, passes } from "./passing.js";
+import { cancelledStream, checkCancel, passes, passesToStep } from "./passing.js";
 import { type Usage, metered } from "./metering.js";
 
 /** Takes the usage of a reply, and its parts for the transcript. */
@@ -67,6 +67,7 @@ export function durableModel(
   agent: string | undefined,
   emits: boolean,
   hasHistory: boolean,
+  maxRetries = 2,
 ): Model {
   if (!VERSIONS.includes(model.specificationVersion))
     throw new FatalError(
@@ -74,6 +75,10 @@ export function durableModel(
     );
   // The framework repeats a failed call with the same prompt. That is the same step: a replay makes one call for both.
   const failed = new Map<string, { occurrence: number; shield: number }>();
+  /** How often in a row the provider has refused to open a stream. */
+  let refusals = 0;
+  const isRepeated = (error: unknown): boolean =>
+    Boolean((error as { isRetryable?: boolean } | undefined)?.isRetryable) && refusals++ < maxRetries;
   const inStep = async <Result>(
     call: Call,
     carryOut: (call: Call, step: Step, report: Report) => Promise<Result>,
@@ -119,15 +124,19 @@ export function durableModel(
     doStream: (call) =>
       new Promise((opened, refused) => {
         const relay = new Relay();
+        let isOpen = false;
         const parts = inStep(call, async (call, step, report) => {
           const source = await model.doStream(call);
+          [isOpen, refusals] = [true, 0];
           opened({ ...source, stream: relay.stream });
           return relay.read(source.stream, step, emits, report);
         });
         parts.then(
           (parts) => (relay.end(parts), opened({ stream: relay.stream })),
           (error: Error) => {
-            const isPassed = passes(task.run, error);
+            const isLast = !call.abortSignal?.aborted && (isOpen || !isRepeated(error));
+            if (isLast) refusals = 0;
+            const isPassed = passes(task.run, error) || (isLast && passesToStep(task.run, error));
             relay.fail(error, isPassed || call.abortSignal?.aborted);
             if (isPassed) opened({ stream: relay.stream });
             else refused(error);

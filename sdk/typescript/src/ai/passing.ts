@@ -1,4 +1,5 @@
 // Takes cancels and fatal errors through the framework to the handler, which may have to compensate.
+// A step with `retries` also gets the errors that would otherwise fail the attempt.
 //
 // The framework gives the error of a tool to the model, and that of a streaming model to `onError`.
 // It passes on only two: an error of the model's stream itself, and one from the conversion of a tool's output.
@@ -17,7 +18,7 @@ interface Consumable {
 export type Conversion = (call: { output: unknown }) => unknown;
 
 /** In other runs a fatal error ends the task at once, as programs of release 0.3 expect. */
-export const mayCompensate = ({ terms, claimed }: Run): boolean =>
+const mayCompensate = ({ terms, claimed }: Run): boolean =>
   Boolean(terms.strict || terms.cancelGraceMs || claimed.cancelling);
 
 /** The errors that were thrown through the framework. */
@@ -30,12 +31,19 @@ export function passes(run: Run, error: unknown): boolean {
   return isPassed;
 }
 
+/** Like `passes`, for the errors that only a step with `retries` gets. */
+export function passesToStep(run: Run, error: unknown): boolean {
+  const isPassed = Boolean(run.current?.call.hasRetries) && Object(error) === error;
+  if (isPassed) passed.add(error as Error);
+  return isPassed;
+}
+
 export const wasPassed = (error: unknown): boolean => error instanceof TaskCancelled || passed.has(error as Error);
 
 /** Throws the cancel again if the running code has had it since this outcome: tools catch all errors. */
 export function checkCancel(run: Run, seen: number): void {
   const order = run.replay.records.cancel?.order ?? Infinity;
-  if (seen < order && order <= run.scope.seen && !run.scope.isShielded) throw cancelled(run);
+  if (seen < order && order <= run.scope.seen && !run.scope.mustEnd) throw cancelled(run);
 }
 
 /** Returns a cancel, and throws any other error. */

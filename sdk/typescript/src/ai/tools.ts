@@ -10,7 +10,7 @@ import { stringify } from "../values/json.js";
 import { chain, isBadReply, troubles, verdict } from "../values/providers.js";
 import { cut } from "../values/reason.js";
 import type { Task } from "../worker/task.js";
-import { type Conversion, checkCancel, passes, throwing } from "./passing.js";
+import { type Conversion, checkCancel, passes, passesToStep, throwing, wasPassed } from "./passing.js";
 import { endingWith } from "./model.js";
 
 /** The longest name of a step, and the most of an input that a question quotes, in bytes. */
@@ -59,22 +59,28 @@ export function durableTools(
       typeof rule === "function" ? await ruling(task, prefix, { ...call, toolName }, () => rule(input, call)) : rule;
     const denial = asks && (await denied(task, { ...call, toolName, input }));
     if (denial) throw new Error(denial);
-    const outcome = await task.step(
-      cut(`${prefix}${toolName} ${call.toolCallId}`, NAME_MAX),
-      (step) => {
-        const [{ purse, run }, path] = [task, step.scope.path!];
-        purse.reports.tools.add(path);
-        const noted = new Noted(Transcript.of(task), path, { name: toolName, id: call.toolCallId, input }, agent);
-        const own = endingWith(task, call);
-        const carryOut = async (): Promise<unknown> => {
-          const output = await outputOf(tool, input, own);
-          if (run.isTroubled(path)) noted.threw(run.cause);
-          return output;
-        };
-        return outcomeOf(task, noted.around(carryOut), own).finally(() => step.used({ calls: 1 }));
-      },
-      ADAPTED as object,
-    );
+    const outcome = await task
+      .step(
+        cut(`${prefix}${toolName} ${call.toolCallId}`, NAME_MAX),
+        (step) => {
+          const [{ purse, run }, path] = [task, step.scope.path!];
+          purse.reports.tools.add(path);
+          const noted = new Noted(Transcript.of(task), path, { name: toolName, id: call.toolCallId, input }, agent);
+          const own = endingWith(task, call);
+          const carryOut = async (): Promise<unknown> => {
+            const output = await outputOf(tool, input, own);
+            if (run.isTroubled(path)) noted.threw(run.cause);
+            return output;
+          };
+          return outcomeOf(task, noted.around(carryOut), own).finally(() => step.used({ calls: 1 }));
+        },
+        ADAPTED as object,
+      )
+      .catch((error: unknown) => {
+        // A replay has a copy of the error.
+        if (!call.abortSignal?.aborted) passesToStep(task.run, error);
+        throw error;
+      });
     checkCancel(task.run, seen);
     if (outcome.error !== undefined) throw new Error(outcome.error);
     return outcome.output;
@@ -84,7 +90,7 @@ export function durableTools(
     needsApproval: undefined,
     execute: (input, call) =>
       execute(toolName, tool, input, call).catch((error: unknown) => {
-        if (passes(task.run, error)) return error;
+        if (wasPassed(error) || passes(task.run, error)) return error;
         throw error;
       }),
     toModelOutput: throwing(tool),
@@ -131,7 +137,8 @@ async function outcomeOf(
       : replies || chain(error).some((one) => troubles.has(one));
     if (replies) run.replies.set(undefined, replies);
     // The framework would catch it.
-    if (isForWorker) run.abort(kind ?? new SynodError("a sub-agent has failed", { cause: error }));
+    if (isForWorker && !passesToStep(run, error))
+      run.abort(kind ?? new SynodError("a sub-agent has failed", { cause: error }));
     if (isForWorker || call.abortSignal?.aborted) throw error;
     return {
       error:

@@ -195,8 +195,9 @@ export class Memo {
     } = this;
     // Frameworks catch errors and ask again, so after a cancel only a new step may call a model.
     const seen = run.current?.call.seen ?? 0;
-    if (scope.isShielded || (replay.phase !== "cancelling" && seen >= (replay.records.cancel?.order ?? 0)))
-      return undefined;
+    const isShielded =
+      scope.mustEnd || (scope.inherited > 0 && scope.seen < (replay.records.cancel?.order ?? Infinity));
+    if (isShielded || (replay.phase !== "cancelling" && seen >= (replay.records.cancel?.order ?? 0))) return undefined;
     this.giveBack();
     return throwing(await takeCancel(run, scope));
   }

@@ -74,9 +74,13 @@ export class Scope {
     readonly path?: string,
     /** The highest number of an outcome that it has got. */
     public seen = 0,
-    /** Whether it belongs to a shielded step. */
-    readonly isShielded = false,
+    /** The same count for the shield of its step. It never begins again, and has no end if the program has set it. */
+    public inherited = 0,
   ) {}
+
+  get mustEnd(): boolean {
+    return this.inherited === Infinity;
+  }
 }
 
 /** A step, a spawn or a wait. */
@@ -96,6 +100,8 @@ export interface Call extends Identity {
   isShielded?: boolean | undefined;
   /** Whether the program itself has shielded it, or a step around it. */
   mustEnd?: boolean | undefined;
+  /** Whether it has `retries`, or a step around it has. */
+  hasRetries?: boolean | undefined;
   inner?: Scope;
 }
 

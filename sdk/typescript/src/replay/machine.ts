@@ -12,7 +12,9 @@ import { type Outcome, Records, type Shown } from "./records.js";
 /** The most children in one `suspend`. The others are sent when these have ended. */
 const CHILDREN_MAX = 10_000;
 /** How many steps after a failure a cancel does not stop: they may compensate for it. */
-const SHIELDED_MAX = 10;
+export const SHIELDED_MAX = 10;
+/** The sleep between two tries of a step. */
+export const PAUSE = "(retry)";
 
 /** What may happen in a run. It only moves down this list, except from `cancelling` to `running`. */
 const PHASES = [
@@ -71,8 +73,10 @@ export class Replay {
       scope.counts.set(`${kind} ${name}`, (occurrence = (scope.counts.get(`${kind} ${name}`) ?? 0) + 1));
     const id = idOf({ inside: scope.path, kind, name, occurrence });
     const call: Call = { inside: scope.path, kind, name, occurrence, id, scope, seen: scope.seen, stage: "open" };
-    const left = kind === "step" || kind === "child" ? scope.shield : 0;
-    [scope.shield, call.isShielded] = [left && left - 1, left > 1 || scope.isShielded];
+    const less = (left: number): number => (left && (kind === "step" || kind === "child") ? left - 1 : 0);
+    scope.shield = less(scope.shield);
+    if (name !== PAUSE && !scope.mustEnd) scope.inherited = less(scope.inherited);
+    call.isShielded = scope.shield > 0 || scope.inherited > 0;
     this.records.claim(id);
     this.places.set(call, this.calls++);
     return call;

@@ -8,6 +8,7 @@ import type { Schema } from "../values/schema.js";
 import { type Amounts, addUsage, nothing } from "../values/usage.js";
 import type { FinishUsage } from "../verbs/queue.js";
 import { Branch, type Call, Scope, pathOf } from "./call.js";
+import { SHIELDED_MAX } from "./machine.js";
 import { isFinal } from "./halt.js";
 import type { Run } from "./run.js";
 
@@ -88,7 +89,7 @@ export class Step {
     private readonly space: string,
   ) {
     [this.name, this.occurrence] = [call.name, call.occurrence];
-    this.scope = new Scope(pathOf(call), call.seen, call.isShielded);
+    this.scope = new Scope(pathOf(call), call.seen, call.mustEnd ? Infinity : call.isShielded ? SHIELDED_MAX + 1 : 0);
   }
 
   /** An idempotency key for other services. It is the same in every try, and changes with a restart or a retry from a step. */

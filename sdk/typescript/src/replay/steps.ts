@@ -10,6 +10,7 @@ import type { StepOptions as Fields } from "../verbs/queue.js";
 import { type Call, fieldsOf, idOf, isBookkeeping, isByInput } from "./call.js";
 import { type Described, copied, described } from "./failures.js";
 import { never } from "./halt.js";
+import { PAUSE } from "./machine.js";
 import { checkSubject } from "./questions.js";
 import type { Shown } from "./records.js";
 import { advice, inBlob, sizeOf, stored, valueOf } from "./results.js";
@@ -23,8 +24,6 @@ const LOOK_MS = 20;
 const PAUSE_MAX = 100;
 /** The default of `body_max_bytes`. A larger result goes to a blob without asking the node first. */
 const BODY_MAX = 1 << 20;
-/** The sleep that the node begins inside of a step before its next try. */
-const PAUSE = "(retry)";
 
 /** The options that only the SDK sets. */
 export interface Terms extends StepOptions {
@@ -76,6 +75,7 @@ export async function step(run: Run, call: Call, body: (step: Step) => unknown, 
   call.isFree = terms.isFree ?? terms.release !== undefined;
   call.isShielded ||= terms.shielded ?? terms.release !== undefined;
   call.mustEnd = terms.shielded || run.current?.call.mustEnd;
+  call.hasRetries = terms.retries !== undefined || run.current?.call.hasRetries;
   const tries = new Tries(run, call, body, terms);
   const record = await outcome(run, call, () => tries.carryOut());
   if (!terms.isAdapted && !isBookkeeping(call) && !isByInput(call))

@@ -9,7 +9,7 @@ import { readFileSync } from "node:fs";
 import { createServer } from "node:http";
 import { createInterface } from "node:readline";
 import { test } from "node:test";
-import { FatalError, RateLimitedError, TaskCancelled } from "synod";
+import { FatalError, OutageError, RateLimitedError, TaskCancelled } from "synod";
 import { z } from "zod";
 import { call, script } from "./scripted.js";
 import { all, ended, happens, latch, outcome, text } from "./steps.js";
@@ -66,7 +66,7 @@ const fail = (/** @type {Error} */ error = new Error("the provider is down")) =>
   throw error;
 };
 
-const busy = () => new APICallError({ message: "busy", url: "", requestBodyValues: {}, statusCode: 429, responseHeaders: { "retry-after-ms": "0" } });
+const busy = () => new APICallError({ message: "busy", url: "", requestBodyValues: {}, statusCode: 429, responseHeaders: { "retry-after-ms": "1" } });
 
 for (const [form, run] of Object.entries(forms)) {
   test(`${form}: a failed attempt and an approval repeat no call`, async (context) => {
@@ -296,6 +296,25 @@ for (const [form, run] of Object.entries(readers))
     working(context, synod, (task) => run(task, settings).then(null, (error) => task.ask("Refund?").then(() => String(error))), { strict: true });
     assert.deepEqual([(await play(synod, ["yes"])).result, calls, settings.model.doGenerateCalls.length + settings.model.doStreamCalls.length], ["FatalError: no such order", 1, 1]);
   });
+
+for (const [reader, run] of Object.entries(readers))
+  for (const place of ["model", "busy model", "tool", "sub-agent", ...(reader.includes("generate") ? [] : ["stream"])])
+    test(`${reader}: a step with retries gets the error of a ${place}`, async (context) => {
+      const { synod } = connect();
+      let [calls, failures] = [0, 0];
+      const down = () => void (calls++ < failures && fail(place === "busy model" ? busy() : place === "tool" ? new OutageError("down") : undefined));
+      const model = new Mock(script([], place === "stream" ? { during: down } : { before: down }));
+      working(context, synod, (task) => {
+        const settings = place === "tool" ? using(down) : place === "sub-agent" ? using(() => forms.streamText?.(task, { model })) : { model };
+        return task.step("agent", () => run(task, settings).then(() => "chosen"), { retries: 1, backoffMs: 0 }).catch(() => "refund");
+      }, { strict: true });
+      const perTry = place === "busy model" ? 3 : 1;
+      for (const tries of [1, 2]) {
+        [calls, failures] = [0, tries * perTry];
+        const { result } = await ended(synod, (await synod.queue.push("work", null, { attemptsMax: 1 })).task);
+        assert.deepEqual([result, calls], tries === 1 ? ["chosen", perTry + 1] : ["refund", 2 * perTry]);
+      }
+    });
 
 test("a model is not asked again after a compensation", async (context) => {
   const [{ synod }, model] = [connect(), new Mock(script([]))];

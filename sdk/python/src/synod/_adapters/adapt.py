@@ -15,6 +15,7 @@ import contextvars
 import hashlib
 import heapq
 import json
+import time
 from collections import Counter, defaultdict
 from collections.abc import AsyncIterator, Awaitable, Callable, Iterator, Sequence
 from concurrent.futures import Future
@@ -25,8 +26,10 @@ from typing import Any, TypeVar
 from .._errors import FatalError
 from .._meter.purse import UsedUp
 from .._replay import calls, results
+from .._replay.coroutines import LINGER
 from .._replay.machine import Phase
 from .._replay.records import CANCEL
+from .._replay.run import STILL, Run
 from .._replay.steps import NAME_MAX, Call, Key, Options, Scope, StepError, TaskCancelled, running
 from .._replay.steps import shortened as shortened
 from .._replay.threads import on_new_thread
@@ -62,6 +65,8 @@ class AgentRun:
     has_had_cancel: bool = False
     shields: dict[Scope, int] = field(default_factory=dict)
     """What they were before a failure. A framework that goes on after it does not compensate."""
+    unfinished: set[Call] = field(default_factory=set)
+    """The calls of the outermost run, and of all in it, that have not returned."""
 
 
 _agent: contextvars.ContextVar[AgentRun | None] = contextvars.ContextVar("synod_agent", default=None)
@@ -142,7 +147,9 @@ def agent_run(task: Task[Any], name: str, wants_output: bool | None) -> Iterator
     if wants_output is None:
         wants_output = bool(outer and outer.emits and outer.scope is not scope)
     own = AgentRun(name if count == 1 else f"{name}#{count}", wants_output, scope)
-    if not (scope.call and scope.call.is_shielded):
+    if outer:
+        own.unfinished = outer.unfinished
+    if not scope.must_end:
         own.seen = outer.seen if outer else scope.seen
     token = _agent.set(own)
     try:
@@ -160,10 +167,46 @@ def agent_run(task: Task[Any], name: str, wants_output: bool | None) -> Iterator
         _agent.reset(token)
 
 
+@asynccontextmanager
+async def whole_run(task: Task[Any], name: str, wants_output: bool | None) -> AsyncIterator[AgentRun]:
+    """Like `agent_run`, but it fails only when its running calls have ended: no tool may act after a compensation."""
+    run, outer = task._run, _agent.get()
+    with agent_run(task, name, wants_output) as own:
+        try:
+            yield own
+        except Exception:
+            if not outer:
+                if _running(run, own):
+                    await on_thread(lambda: _await_running(run, own))
+                run.troubles -= {(call.scope,) for call in own.unfinished}
+            raise
+
+
+def _running(run: Run, agent: AgentRun) -> list[Call]:
+    """Return the steps of an agent that are at work, and do not only wait for calls inside of them."""
+
+    def is_own(call: Call | None) -> bool:
+        return call is not None and (call in agent.unfinished or is_own(call.scope.call))
+
+    return [call for call in run.replay.running.copy() if is_own(call) and not (call.inner and call.inner.calls)]
+
+
+def _await_running(run: Run, agent: AgentRun) -> None:
+    end = time.monotonic() + LINGER
+    with run.changed:
+        while (late := _running(run, agent)) and not run.is_over:
+            if time.monotonic() > end:
+                run._note(
+                    f"`{late[0].key.name}` was still running when its agent failed; check whether it had its effect"
+                )
+                return
+            run.changed.wait(STILL)
+
+
 def _cancel_of(task: Task[Any]) -> int | None:
     """Return the number of the cancel, if it is newer than the running agent."""
-    agent, cancel, around = _agent.get(), task._run.records.by_key.get(CANCEL), task._run.scope.call
-    if not agent or not cancel or agent.seen is None or (around and around.is_shielded):
+    agent, cancel = _agent.get(), task._run.records.by_key.get(CANCEL)
+    if not agent or not cancel or agent.seen is None or task._run.scope.must_end:
         return None
     return int(cancel["order"]) if agent.seen < cancel["order"] else None
 
@@ -229,7 +272,7 @@ async def model_step(task: Task[Any], name: str, body: Body, call: ModelCall, nu
         raise
     finally:
         _is_in_model.reset(token)
-    run.troubles.discard(own.scope)
+    run.troubles -= {own.scope, (own.scope,)}
     agent.reply = run.records.by_key[own.key]["order"]
     return reply
 
@@ -245,7 +288,12 @@ async def tool_step(task: Task[Any], name: str, body: Body, call: ToolCall, numb
         task._count({"calls": 0 if scope.usage and scope.usage["calls"] else 1}, scope)
         return result
 
-    result = await step(task, name, counted, numbers, is_free=False)
+    try:
+        result = await step(task, name, counted, numbers, is_free=False)
+    except Exception:
+        if agent:
+            task._run.troubles.add((task._run.scope,))
+        raise
     if agent:
         agent.reply = 0
     return result
@@ -273,17 +321,20 @@ async def _carry_out(task: Task[Any], own: Call, body: Body, numbers: Numbers) -
     async def call() -> Any:
         return await body()
 
-    shield = own.scope.shield
+    shield, agent = own.scope.shield, _agent.get() or AgentRun("", False)
+    agent.unfinished.add(own)
     try:
         if isinstance(task, AsyncTask):
-            return await calls.step(task._run, own, call, ADAPTED)
-        return await _blocking_step(task, own, call)
+            result = await calls.step(task._run, own, call, ADAPTED)
+        else:
+            result = await _blocking_step(task, own, call)
     except BaseException as error:
         numbers.give_back(own)
-        if agent := _agent.get():
-            agent.shields[own.scope] = shield
-            agent.has_had_cancel |= isinstance(error, TaskCancelled)
+        agent.shields[own.scope] = shield
+        agent.has_had_cancel |= isinstance(error, TaskCancelled)
         raise
+    agent.unfinished.remove(own)
+    return result
 
 
 async def _blocking_step(task: Task[Any], own: Call, call: Callable[[], Awaitable[Any]]) -> Any:
@@ -296,19 +347,28 @@ async def _blocking_step(task: Task[Any], own: Call, call: Callable[[], Awaitabl
         begun.set_result(contextvars.copy_context())
         return outcome.result()
 
+    def ended(body: asyncio.Future[Any]) -> None:
+        try:
+            outcome.set_result(body.result())
+        except BaseException as error:
+            outcome.set_exception(error if isinstance(error, Exception) else asyncio.CancelledError())
+
+    body: asyncio.Future[Any] | None = None
     recorded = on_thread(lambda: finish(calls.step(task._run, own, wait, ADAPTED)))
     try:
         context = asyncio.wrap_future(begun)
         await asyncio.wait([recorded, context], return_when=asyncio.FIRST_COMPLETED)
         if context.done():
-            try:
-                outcome.set_result(await context.result().run(lambda: asyncio.ensure_future(call(), loop=loop)))
-            except Exception as error:
-                outcome.set_exception(error)
+            body = context.result().run(lambda: asyncio.ensure_future(call(), loop=loop))
+            body.add_done_callback(ended)
+            with suppress(Exception):  # The step gets it.
+                await asyncio.shield(body)
         return await recorded
     finally:
-        if not outcome.done():
+        if not body:
             outcome.set_exception(asyncio.CancelledError())
+        elif not task._run.troubles or (own.inner and own.inner.has_calls):  # As in a coroutine, a failure spares it.
+            body.cancel()
         recorded.cancel()
 
 

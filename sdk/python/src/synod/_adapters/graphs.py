@@ -41,7 +41,7 @@ async def run(graph: Any, given: Any, config: Any, emits: bool | None, history: 
             return await graph.ainvoke(given, config, **options)
     config = merge_configs({"configurable": (graph.config or {}).get("configurable", {})}, config)
     thread = config.get("configurable", {}).get("thread_id")
-    with _adapt.agent_run(task, "graph", emits) as agent:
+    async with _adapt.whole_run(task, "graph", emits) as agent:
         own = _Run(task, agent.name, graph, config, options)
         if thread is None:
             return await own.in_task(given, history)

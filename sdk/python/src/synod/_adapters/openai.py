@@ -52,7 +52,7 @@ async def run(
 ) -> RunResult:
     """Run an agent as one turn of its conversation."""
     task = _adapt.required_task("synod.openai_agents.run")
-    with _adapt.agent_run(task, agent.name, emits) as own:
+    async with _adapt.whole_run(task, agent.name, emits) as own:
         copies = _Copies(task, own.name, options.pop("run_config", None))
         if (session := options.get("session")) is not None:
             options["session"] = DurableSession(task, own.name, session)

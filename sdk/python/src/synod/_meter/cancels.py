@@ -32,6 +32,11 @@ def due(run: Run, call: Call, seen: int) -> Fields | None:
     return cancel if cancel and seen < cancel["order"] and not _is_exempt(run, call) else None
 
 
+def has_reached(run: Run, scope: Scope) -> bool:
+    """Whether a scope has had an outcome since the cancel, which a framework may have caught."""
+    return bool(scope.seen >= run.records.by_key.get(CANCEL, {}).get("order", sys.maxsize))
+
+
 def check(run: Run, call: Call, seen: int, *, is_request: bool) -> None:
     """Raise an exception unless the call may begin."""
     if cancel := due(run, call, seen):
@@ -46,7 +51,7 @@ def check(run: Run, call: Call, seen: int, *, is_request: bool) -> None:
 def refusal(run: Run, scope: Scope, why: str) -> Exception:
     """Return the error for a call that gets no money, and block. In a compensation it must not pass for the cancel."""
     order = run.records.by_key.get(CANCEL, {}).get("order", sys.maxsize)
-    if (scope.call and scope.call.must_end) or (scope.seen >= order and not scope.is_refused):
+    if scope.must_end or (scope.seen >= order and not scope.is_refused):
         return _passed_on(FatalError(why))
     for _, later in run.records.all_unclaimed(scope.path):
         if is_acted_on(later) and later["number"] < order:

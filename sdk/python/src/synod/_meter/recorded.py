@@ -58,8 +58,8 @@ class Memo:
             self._turns = run.turns.get(scope.path) or run.turns.setdefault(scope.path, Turns(run.records, scope.path))
         self._call, self._made = Call(self._key, scope, scope.seen), time.monotonic()
         self._seen = max(run.records.highest, run.newest_order)
-        self._call.is_shielded = bool(scope.call and scope.call.is_shielded)
-        self._call.must_end = bool(scope.call and scope.call.must_end)
+        self._call.is_shielded = scope.must_end or (scope.is_shielded and not cancels.has_reached(run, scope))
+        self._call.must_end = scope.must_end
         self._handled = scope.seen
         """A cancel with a number up to this one does not stop it."""
         record = run.records.by_key.get(self._key)
@@ -228,7 +228,7 @@ class _Tool(Memo):
         # Frameworks make several tools from one class, and give each a name.
         content = [label, given] if isinstance(label := getattr(owner, "name", None), str) else given
         super().__init__(place, name, json.dumps(content, default=_data, skipkeys=True).encode())
-        self._name, self._given, self._call.is_shielded = function.__name__, given, self._call.scope.shields("step")
+        self._name, self._given, self._call.is_shielded = function.__name__, given, self._call.scope.shields(self._key)
         self._label = label if isinstance(label, str) else self._name
         self._replies = self._run.task._transcript.replies.copy() if place.is_metered else None
 

@@ -22,7 +22,20 @@ from . import failures, questions, results
 from .machine import Phase
 from .records import CANCEL
 from .run import Run
-from .steps import Call, Child, ChildFailedError, Fields, Key, Options, Scope, Stage, StepError, TaskCancelled, current
+from .steps import (
+    PAUSE,
+    Call,
+    Child,
+    ChildFailedError,
+    Fields,
+    Key,
+    Options,
+    Scope,
+    Stage,
+    StepError,
+    TaskCancelled,
+    current,
+)
 
 CONTROL: list[type[BaseException]] = [LeaseLostError]
 """Exceptions that are no outcome of a step. Adapters add those that steer their frameworks."""
@@ -75,7 +88,7 @@ async def step(run: Run, call: Call, function: Callable[[], Any], options: Optio
     """Return the result of a step, or raise its exception."""
     call.work = functools.partial(_work, run, call, _tries, function, options)
     call.is_shielded |= options.is_shielded
-    call.must_end = options.is_shielded or bool(call.scope.call and call.scope.call.must_end)
+    call.must_end = options.is_shielded or call.scope.must_end
     record, task = await _outcome(run, call), run.task.id
     if not options.is_adapted and not call.key.is_bookkeeping:
         run.acted_on = max(run.acted_on, call.seen)
@@ -183,7 +196,7 @@ async def _try(run: Run, call: Call, function: Callable[[], Any], options: Optio
 async def _pause(run: Run, name: str, tries: int) -> None:
     """Wait for the sleep that the node has begun, and then until a step may begin."""
     try:
-        await wait(run, run.call("sleep", "(retry)"), {"sleep": "(retry)", "for_ms": 0})
+        await wait(run, run.call("sleep", PAUSE), {"sleep": PAUSE, "for_ms": 0})
         if not run.may_begin(run.scope.call):
             await step(run, run.call("step", f"(try {tries + 1})"), type(None), Options())
     except TaskCancelled:
@@ -238,7 +251,7 @@ async def _record(run: Run, call: Call, fields: Fields, usage: Fields) -> None:
             if "retry_ms" not in fields:
                 call.awaits_cancel = bool(reply.get("cancelling")) and _is_provider_down(call, record)
                 return None if call.awaits_cancel else run.replay.recorded(call, record)
-            run.records.by_key.pop(Key(key.path, "sleep", "(retry)", 1), None)
+            run.records.by_key.pop(Key(key.path, "sleep", PAUSE, 1), None)
             for inner in run.records.by_key.values() if reply.get("reopened") else ():
                 if inner.get("order") in reply["reopened"]:
                     inner["reopened"] = True

@@ -175,7 +175,7 @@ class OrderedRun(Run):
 
     def _cancelled(self, call: Call, seconds: float) -> None:
         """Withdraw a call. Unless an outcome has caused that, a replay needs a record to wait for the same."""
-        if self.troubles:  # A framework cancels the other branches for a failed model, perhaps some ticks later.
+        if self.troubles:  # A framework cancels the other branches for a failed call, perhaps some ticks later.
             self._spared = self._spared or []
             self.drop(self.replay.withdraw(call))
             return

@@ -110,7 +110,7 @@ class Replay:
         """Make a call with this identity."""
         self.records.claim(key)
         scope.has_calls = True
-        return Call(key, scope, scope.seen, place=next(self._places), is_shielded=scope.shields(key.kind))
+        return Call(key, scope, scope.seen, place=next(self._places), is_shielded=scope.shields(key))
 
     def open(self, call: Call) -> None:
         """Take a call that the program has begun to await."""

@@ -86,8 +86,8 @@ class Run:
         """The recorded failures that the program has got, by the identity of their exceptions."""
         self.bad_replies: dict[int, tuple[BaseException, int]] = {}
         """The same for errors over a model's reply, with its number; 0 if a tool has acted on it."""
-        self.troubles: set[Scope] = set()
-        """The scopes whose newest call of a model, or a node of whose graph, has failed."""
+        self.troubles: set[Scope | tuple[Scope]] = set()
+        """The scopes whose newest call of a model, or a node of whose graph, has failed; in a tuple, a tool."""
         self.paid_in: set[str] = set()
         """The paths of the scopes in which a step that is named by its input has found no record."""
         self.failed_requests: dict[Key, tuple[int, Fields]] = {}

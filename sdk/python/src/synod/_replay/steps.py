@@ -30,6 +30,8 @@ Fields = dict[str, Any]
 NAME_MAX = 200
 QUESTION_MAX = 4_000
 """The longest name of a step and the longest question, in bytes."""
+PAUSE = "(retry)"
+"""The sleep between two tries of a step."""
 SHIELDED_MAX = 10
 """How many steps after a failure a cancel does not stop: they may compensate for it."""
 
@@ -104,6 +106,8 @@ class Scope:
     """Whether a paid call in it has got the cancel."""
     shield: int = 0
     """Counts down after a failure. Steps are shielded above 1, and only at 0 does it begin again."""
+    inherited: int = SHIELDED_MAX + 1
+    """The same for the shield that its step has from a failure. It never begins again."""
     follows_step: bool = False
     """Whether its newest outcome is that of a step."""
     line: tuple[int, float] = (0, 0.0)
@@ -112,10 +116,22 @@ class Scope:
     def raise_shield(self) -> None:
         self.shield = self.shield or SHIELDED_MAX + 1
 
-    def shields(self, kind: str) -> bool:
+    @property
+    def must_end(self) -> bool:
+        return bool(self.call and self.call.must_end)
+
+    @property
+    def is_shielded(self) -> bool:
+        """Whether the shield of its step still covers it."""
+        return bool(self.call and self.call.is_shielded and (self.inherited or self.call.must_end))
+
+    def shields(self, key: Key) -> bool:
         """Count a call, and return whether it is shielded."""
-        self.shield = max(self.shield - 1, 0) if kind in ("step", "child") else 0
-        return bool(self.shield or (self.call and self.call.is_shielded))
+        is_wait = key.kind not in ("step", "child")
+        self.shield = 0 if is_wait else max(self.shield - 1, 0)
+        if key.name != PAUSE:
+            self.inherited = 0 if is_wait else max(self.inherited - 1, 0)
+        return bool(self.shield) or self.is_shielded
 
     def _clock(self) -> float:
         waiting, mark = self.line
