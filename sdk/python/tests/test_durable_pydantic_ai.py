@@ -218,7 +218,7 @@ def test_a_plain_function_compensates_after_the_running_tool(client: Client) -> 
             task.step("undo", books.append, "undo")
 
     pushed = client.queue.push("work").task
-    with working(client, handle):
+    with working(client, handle, strict=True):
         assert (next(stops(client, pushed)).state, books) == ("done", ["book", "undo"])
 
 

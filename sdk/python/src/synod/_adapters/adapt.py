@@ -169,14 +169,17 @@ def agent_run(task: Task[Any], name: str, wants_output: bool | None) -> Iterator
 
 @asynccontextmanager
 async def whole_run(task: Task[Any], name: str, wants_output: bool | None) -> AsyncIterator[AgentRun]:
-    """Like `agent_run`, but it fails only when its running calls have ended: no tool may act after a compensation."""
+    """Like `agent_run`, but in a saga it fails only when its running calls have ended, before any compensation.
+
+    Other workers get the error at once, as programs of release 0.3 expect.
+    """
     run, outer = task._run, _agent.get()
     with agent_run(task, name, wants_output) as own:
         try:
             yield own
         except Exception:
             if not outer:
-                if _running(run, own):
+                if (run.is_strict or task._terms.cancel_grace) and _running(run, own):
                     await on_thread(lambda: _await_running(run, own))
                 run.troubles -= {(call.scope,) for call in own.unfinished}
             raise
