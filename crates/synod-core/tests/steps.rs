@@ -229,6 +229,25 @@ fn calls_in_a_parallel_step_do_not_follow_a_failure() {
     }
 }
 
+#[test]
+fn the_next_try_loses_only_the_nested_results_that_caused_the_failure() {
+    let (mut world, task, fence) = holding();
+    let mut send = |verb, mut fields: Value| {
+        (fields["task"], fields["fence"]) = (task.into(), fence.into());
+        world.run_as("heron", verb, fields)
+    };
+    let inside = synod_core::steps::path(None, "agent", 1);
+    let steps = [
+        json!({"name": "debit"}),
+        json!({"name": "tool", "inside": inside}),
+        json!({"name": "model", "inside": inside}),
+    ];
+    let [debit, _, model] = steps.clone().map(|step| send("queue.step", step)["order"].take());
+    let failed = json!({"name": "agent", "failed": true, "retry_ms": 0, "causes": [debit, model]});
+    assert_eq!(send("queue.step", failed)["reopened"], json!([model]));
+    assert_eq!(steps.map(|step| send("queue.step", step)["existing"] == true), [true, true, false]);
+}
+
 /// A space with one task that heron holds.
 fn holding() -> (World, u64, u64) {
     let mut world = World::new();

@@ -9,7 +9,7 @@
 //! Only this module compares versions: code that depends on the version calls one of the methods below, through [`Settings::rules`](crate::settings::Settings::rules).
 
 /// The newest version that this build supports.
-pub const NEWEST: u16 = 21;
+pub const NEWEST: u16 = 22;
 
 /// The rules of one version.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -214,5 +214,11 @@ impl Rules {
     /// The calls inside of a step do not follow a failure that happened next to that step.
     pub fn separates_branches(self) -> bool {
         self.0 >= 21
+    }
+
+    /// The next try of a step does not get the results that have caused its failure.
+    /// A warning does not recommend `retries` for a step that has them, or for a child.
+    pub fn discards_causes(self) -> bool {
+        self.0 >= 22
     }
 }

@@ -20,7 +20,7 @@ from langgraph.prebuilt import ToolNode, ToolRuntime, tools_condition
 from langgraph.types import Command, interrupt
 from workers import stops, working
 
-from synod import AsyncTask, Client, Task
+from synod import AsyncTask, Client, FatalError, Task
 from synod.langgraph import Checkpointer, run
 
 USAGE = {"input_tokens": 7, "output_tokens": 3, "total_tokens": 10}
@@ -379,3 +379,40 @@ def test_a_state_that_cannot_be_stored_is_fatal(client: Client) -> None:
     _, dead = play(client, logging(parallel(node=lambda _: {"log": [object()]}).compile()))
     assert (dead.state, dead.attempts) == ("dead", 1)
     assert "cannot store the state of the graph" in repr(dead)
+
+
+@pytest.mark.parametrize("has_sibling", [False, True])
+def test_a_replayed_saga_does_not_repeat_the_failed_step_of_its_graph(client: Client, has_sibling: bool) -> None:
+    books, failed, looked = list[str](), asyncio.Event(), asyncio.Event()
+
+    def pay() -> None:
+        books.append("pay")
+        raise FatalError("declined") from ValueError("its copy lacks this cause")
+
+    async def handle(task: AsyncTask) -> None:
+        async def paying(_: Any) -> None:
+            try:
+                await task.step("pay", pay)
+            finally:
+                failed.set()
+                if has_sibling:
+                    await looked.wait()
+
+        async def looking(_: Any) -> dict[str, Any]:
+            await failed.wait()
+            await task.step("look", int)
+            looked.set()
+            return {"messages": ["seen"]}
+
+        graph = StateGraph(MessagesState)
+        for node in [paying, looking][: 1 + has_sibling]:
+            graph.add_node(node).add_edge(START, node.__name__)
+        try:
+            await run(graph.compile(), {"messages": []})
+        except FatalError:
+            await task.step("refund", books.append, "refund")
+            await task.ask("Close?")
+            raise
+
+    _, dead = play(client, handle, "yes")
+    assert (dead.state, books) == ("dead", ["pay", "refund"])

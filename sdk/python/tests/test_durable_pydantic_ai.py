@@ -23,7 +23,7 @@ from pydantic_ai import (
 )
 from pydantic_ai.capabilities import ModelFallback
 from pydantic_ai.durable_exec.conformance import DurableEngineSuite, EngineRun
-from pydantic_ai.models.function import FunctionModel
+from pydantic_ai.models.function import DeltaToolCall, FunctionModel
 from workers import stops, working
 
 from synod import AsyncTask, Client, FatalError, Task
@@ -193,7 +193,8 @@ def test_a_fallback_of_the_framework_does_not_delay_a_cancel(client: Client) -> 
     assert (client.queue.show(pushed).state, books) == ("cancelled", [])
 
 
-def test_a_plain_function_compensates_after_the_running_tool(client: Client) -> None:
+@pytest.mark.parametrize("strict", [True, False])
+def test_a_plain_function_compensates_after_the_running_tool(client: Client, strict: bool) -> None:
     books, begun = list[str](), asyncio.Event()
 
     async def book() -> None:
@@ -211,15 +212,85 @@ def test_a_plain_function_compensates_after_the_running_tool(client: Client) -> 
 
     agent = Agent(FunctionModel(both), name="clerk", tools=[book, check], capabilities=[Durability()])
 
+    def talk() -> None:
+        asyncio.run(agent.run("go"))
+
     def handle(task: Task) -> None:
         try:
-            asyncio.run(agent.run("go"))
+            talk() if strict else task.with_options(retries=1).step("agent", talk)
         except FatalError:
             task.step("undo", books.append, "undo")
 
     pushed = client.queue.push("work").task
-    with working(client, handle, strict=True):
+    with working(client, handle, strict=strict):
         assert (next(stops(client, pushed)).state, books) == ("done", ["book", "undo"])
+
+
+def test_a_tool_that_outlasts_its_failed_agent_leaves_a_warning(
+    client: Client, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr("synod._adapters.adapt.LINGER", 0)
+    begun, handled = asyncio.Event(), asyncio.Event()
+
+    async def book() -> None:
+        begun.set()
+        await handled.wait()
+
+    async def check() -> None:
+        await begun.wait()
+        raise FatalError("no such order")
+
+    model = FunctionModel(lambda *_: ModelResponse([ToolCallPart("book"), ToolCallPart("check")]))
+    agent = Agent(model, name="clerk", tools=[book, check], capabilities=[Durability()])
+
+    async def handle(task: AsyncTask) -> None:
+        with pytest.raises(FatalError):
+            await agent.run("go")
+        handled.set()
+
+    with working(client, handle, strict=True):
+        done = next(stops(client, client.queue.push("work").task))
+    assert done.state == "done"
+    assert "still running when its agent failed" in " ".join(client.queue.why(done.task).because)
+
+
+@pytest.mark.parametrize("strict", [True, False])
+@pytest.mark.parametrize("retries", [None, 2])
+def test_an_unusable_reply_in_a_step_is_replaced_with_its_output(
+    client: Client, strict: bool, retries: int | None
+) -> None:
+    replies = [["bad", {1: DeltaToolCall("unknown", "{}")}]] * 2 + [["good"]]
+
+    async def stream(*_: Any) -> AsyncIterator[Any]:
+        for part in replies.pop(0):
+            yield part
+
+    model = FunctionModel(stream_function=stream)
+    agent = Agent(model, name="clerk", retries=0, capabilities=[Durability(emit=True)])
+    begun, ended = asyncio.Event(), asyncio.Event()
+
+    async def talk() -> str:
+        await begun.wait()
+        return (await agent.run("go")).output
+
+    async def beside(task: AsyncTask) -> None:
+        task.emit("beside")
+        begun.set()
+        if retries:
+            await ended.wait()
+
+    async def handle(task: AsyncTask) -> str:
+        other = asyncio.ensure_future(task.step("beside", beside, task))
+        try:
+            return await task.with_options(retries=retries, backoff=0).step("agent", talk)
+        finally:
+            ended.set()
+            await other
+
+    with working(client, handle, strict=strict):
+        done = next(stops(client, client.queue.push("work", backoff_ms=0).task))
+    assert done.result == "good"
+    assert [one.data for one in client.queue.follow(done.task) if one.kind == "chunk"] == ["beside", "good"]
 
 
 def test_a_stream_is_a_step_with_tokens(client: Client) -> None:

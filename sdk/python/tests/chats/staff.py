@@ -157,11 +157,14 @@ def work(adapter: str) -> None:
 
     @synod.worker("order", strict=True, cancel_grace=600)
     async def order(task: synod.AsyncTask) -> None:
+        async def talk() -> None:
+            await (task.step("agent", answer, task.body) if "nested" in task.body else answer(task.body))
+
         if "coupon" in task.body:
             with suppress(ValueError):
                 await task.step("coupon", int, "expired")
         try:
-            await (task.step("agent", answer, task.body) if "nested" in task.body else answer(task.body))
+            await (task.with_options(retries=2, backoff=0).step("tries", talk) if "retried" in task.body else talk())
             await task.step("ship", int)
         except Exception as error:
             await (task.step("release", effect, "release", "") if "clash" in task.body else task.ask("Undo?"))

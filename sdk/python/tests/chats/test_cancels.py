@@ -74,7 +74,9 @@ def test_an_agent_without_budget_compensates(client: Client, desk: Desk, text: s
 
 
 def test_a_refused_prompt_reaches_the_function(client: Client, desk: Desk) -> None:
-    assert books(client, cancel_at(client, desk, "bad", -1)[0]) == ("dead", {"undo": False})
+    task, _ = cancel_at(client, desk, "bad", -1)
+    assert books(client, task) == ("dead", {"undo": False})
+    assert "scripted" in client.queue.show(task).history[-1].reason
 
 
 @only("pydantic_ai", "openai_agents")
@@ -86,6 +88,21 @@ def test_a_model_is_not_asked_again_after_a_compensation(client: Client, desk: D
     client.queue.await_(task, wait_ms=60_000)
     assert (books(client, task), len(desk.requests)) == (("dead", {"undo": False}), paid)
     assert "reply of a model stays" in " ".join(client.queue.why(task).because)
+
+
+@only("pydantic_ai", "openai_agents")
+@pytest.mark.parametrize("text", ["look retried", "look retried nested", "pass look retried"])
+def test_each_try_of_a_step_gets_another_reply(client: Client, desk: Desk, text: str) -> None:
+    # Pydantic AI itself asks once more.
+    asked, stage = text + "/look" * ("pass" in text), 1 + (desk.adapter == "pydantic_ai")
+    for count, end in (2, ("done", {"ship": 0})), (3, ("dead", {"undo": False})):
+        desk.faults[asked, 1] = ["unknown tool"]
+        desk.faults[asked, stage] = ["unknown tool"] * count
+        task, _ = cancel_at(client, desk, text, -1, attempts_max=1)
+        assert (books(client, task), len(desk.effects)) == (end, 1), client.queue.why(task)
+        paid = Counter((one.text, one.stage) for one in desk.requests)
+        assert (paid.pop((asked, stage)), set(paid.values())) == (3, {1})
+        assert "give such steps" not in " ".join(client.queue.why(task).because)
 
 
 @only("pydantic_ai", "openai_agents", "langgraph")

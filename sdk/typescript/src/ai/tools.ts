@@ -7,7 +7,7 @@ import { ToolCall as Noted } from "../meter/transcript/calls.js";
 import { Transcript } from "../meter/transcript/transcript.js";
 import type { Terms } from "../replay/steps.js";
 import { stringify } from "../values/json.js";
-import { chain, isBadReply, troubles, verdict } from "../values/providers.js";
+import { chain, troubles, verdict } from "../values/providers.js";
 import { cut } from "../values/reason.js";
 import type { Task } from "../worker/task.js";
 import { type Conversion, checkCancel, passes, passesToStep, throwing, wasPassed } from "./passing.js";
@@ -130,7 +130,7 @@ async function outcomeOf(
   } catch (error) {
     if (error instanceof FatalError && passes(task.run, error)) throw error;
     const { run } = task;
-    const [kind, replies] = [verdict(error), isBadReply(error) && run.replies.get(run.scope.path)];
+    const [kind, replies] = [verdict(error), run.checks.badReply(error, run.scope.path)];
     // The model reads that a provider has refused the input of a sub-agent, but not that it is down.
     const isForWorker = kind
       ? kind === error || !(kind instanceof FatalError)

@@ -11,7 +11,7 @@ import { advice } from "./results.js";
 import type { Run } from "./run.js";
 
 const WARNINGS_MAX = 5;
-const CAUSES_MAX = 1_000;
+export const CAUSES_MAX = 1_000;
 /** After this many unused answers in a row, a task fails instead of asking again. */
 const UNUSED_MAX = 3;
 const RULE = "code between calls must be deterministic, and changed code needs `task.version`";
@@ -36,6 +36,8 @@ export class Checks {
   readonly failedRequests = new Map<string, Shown>();
   /** The number of the newest outcome that a `task.step` has followed. */
   actedOn = 0;
+  /** For the failure of a step: the number of the unusable reply inside of it. */
+  readonly badReplies = new WeakMap<Shown, number>();
   private readonly warnings = new Set<string>();
 
   constructor(private readonly run: Run) {}
@@ -110,13 +112,20 @@ export class Checks {
     return orders.some((order) => order <= this.actedOn);
   }
 
-  /** Whether a step has followed the unusable reply that has caused an error: the handler may have compensated. */
-  followsBadReply(error: unknown): boolean {
-    return isBadReply(error) && (this.run.replies.get(undefined) ?? Infinity) <= this.actedOn;
+  /** The number of the unusable reply that has caused an error in the scope with this path. */
+  badReply(error: unknown, path?: string): number | undefined {
+    if (!isBadReply(error)) return undefined;
+    const [cause] = this.causes(error);
+    return cause ? this.badReplies.get(cause) : this.run.replies.get(path);
   }
 
-  noteBadReply(error: unknown): void {
-    if (this.followsBadReply(error))
+  /** Whether a step has followed the unusable reply that has caused an error: the handler may have compensated. */
+  followsBadReply(error: unknown, path?: string): boolean {
+    return (this.badReply(error, path) ?? Infinity) <= this.actedOn;
+  }
+
+  noteBadReply(error: unknown, path?: string): void {
+    if (this.followsBadReply(error, path))
       this.note(
         this.run.terms.strict
           ? "the unusable reply of a model stays, because a step followed it; to begin again, retry with `--from`"

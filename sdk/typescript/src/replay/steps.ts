@@ -8,6 +8,7 @@ import { verdict } from "../values/providers.js";
 import { checkShapes, fitted } from "../values/schema.js";
 import type { StepOptions as Fields } from "../verbs/queue.js";
 import { type Call, fieldsOf, idOf, isBookkeeping, isByInput } from "./call.js";
+import { CAUSES_MAX } from "./checks.js";
 import { type Described, copied, described } from "./failures.js";
 import { never } from "./halt.js";
 import { PAUSE } from "./machine.js";
@@ -80,6 +81,7 @@ export async function step(run: Run, call: Call, body: (step: Step) => unknown, 
   const record = await outcome(run, call, () => tries.carryOut());
   if (!terms.isAdapted && !isBookkeeping(call) && !isByInput(call))
     run.checks.actedOn = Math.max(run.checks.actedOn, call.seen);
+  if (tries.badReply) run.checks.badReplies.set(record, tries.badReply);
   if (record.state === "failed" && !record.resultRedacted) throw failure(run, call, record, tries.thrown, terms);
   if (digest !== undefined && (record.digest ?? digest) !== digest)
     return run.fail(unusable(run, record, "was recorded with another digest of its input"));
@@ -124,6 +126,8 @@ function note({ task }: Run, text: string): void {
 class Tries {
   /** What the last one has thrown. */
   thrown?: [unknown];
+  /** The number of the unusable reply of a model that has caused that. */
+  badReply?: number | undefined;
   /** Whether its provider is down while the task is being cancelled. The next try only takes the cancel. */
   private awaitsCancel = false;
   /** Calls the function where the handler has made the call. */
@@ -256,7 +260,9 @@ class Tries {
       run,
       terms: { retries, backoffMs = 1_000 },
     } = this;
+    const { path } = this.call.inner!;
     this.thrown = [error];
+    this.badReply = run.checks.badReply(error, path);
     const fields = {
       result: described(error),
       failed: true,
@@ -265,6 +271,9 @@ class Tries {
     };
     const kind = verdict(error);
     if (tries >= (retries ?? 0) || kind instanceof FatalError) return { ...fields, last: retries !== undefined };
+    run.checks.noteBadReply(error, path);
+    if (this.badReply && !(run.terms.strict && run.checks.followsBadReply(error, path)))
+      fields.causes = [this.badReply, ...fields.causes].slice(0, CAUSES_MAX);
     return {
       ...fields,
       retryMs:

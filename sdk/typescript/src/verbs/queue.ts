@@ -256,7 +256,7 @@ export interface StepReply extends Reply {
   stop?: string;
   /** The number of its outcome. */
   order?: number;
-  /** With `retry_ms`: the `order` of each nested failure that was reopened. */
+  /** With `retry_ms`: the `order` of each nested outcome that no longer counts. */
   reopened: number[];
   /** The task was cancelled: begin no step, and suspend it with the wait `cancel`. */
   cancelling: boolean;
@@ -1150,7 +1150,7 @@ export interface StepOptions {
   form?: "typed" | "blob" | undefined;
   /** The step has failed, and `result` describes the error. A later record replaces the failure. */
   failed?: boolean | undefined;
-  /** The `order` of each recorded failure that caused this failure. */
+  /** The `order` of each recorded failure that caused this failure. With `retry_ms`, also that of a nested result which would make every try fail: its step runs again. */
   causes?: number[] | undefined;
   /** With `failed`: reopen the step at once, and sleep for this many milliseconds. The sleep is a nested step named `(retry)`. */
   retryMs?: number | undefined;

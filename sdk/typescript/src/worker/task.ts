@@ -33,7 +33,7 @@ import {
   waitFor,
 } from "../replay/waits.js";
 import { type Trace, traceOf } from "../transport/trace.js";
-import { isBadReply } from "../values/providers.js";
+
 import { Rejected, REASON_MAX, cut } from "../values/reason.js";
 import { checked } from "../values/schema.js";
 import { type Amounts, addUsage, nothing } from "../values/usage.js";
@@ -314,7 +314,7 @@ export class Task<Body = Payload> extends Held<Body> {
   causes(error: unknown): Pick<FailOptions, "causes" | "strict" | "discard" | "fatal"> {
     const causes = this.begun?.checks.causes(error).map(({ order }) => order!);
     if (this.terms.strict && this.begun?.checks.followsBadReply(error)) return { causes, strict: true, fatal: true };
-    const discard = isBadReply(error) ? this.begun?.replies.get(undefined) : undefined;
+    const discard = this.begun?.checks.badReply(error);
     const again = discard !== undefined && {
       discard: [discard],
       ...(this.attempt % REPLIES_MAX === 0 && { fatal: true }),
@@ -361,7 +361,7 @@ export class Task<Body = Payload> extends Held<Body> {
       if (this.begun) await this.begun.returned();
       return result;
     } catch (error) {
-      this.begun?.checks.noteBadReply(error);
+      if (this.terms.strict || this.hasTries(error)) this.begun?.checks.noteBadReply(error);
       // The node ends such a task as cancelled.
       if (error instanceof TaskCancelled && this.begun?.replay.records.cancel) return undefined;
       hasFailed = !this.begun?.checks.hasTripped(error);

@@ -316,6 +316,29 @@ for (const [reader, run] of Object.entries(readers))
       }
     });
 
+for (const strict of [false, true])
+  for (const shape of ["step", "retries", "retries step", "retries tool", "step retries", "step tool", "tool step"])
+    test(`an unusable reply is replaced inside of: ${shape}${strict ? ", strict" : ""}`, async (context) => {
+      const [{ synod }, whole] = [connect(), new Mock(script([]))];
+      const output = (await import("ai")).Output.object({ schema: z.object({ n: z.number() }) });
+      /** @type {string[]} */
+      let texts = [];
+      const model = new Mock({ doGenerate: async (call) => ({ ...(await new Mock(script([])).doGenerate(call)), content: [{ type: "text", text: texts.shift() ?? "" }] }) });
+      /** @type {(task: Task, layers: string[]) => Promise<unknown>} */
+      const inside = async (task, [layer, ...rest]) => {
+        if (!layer) return (await generateText(durable(task, { model, output, prompt: "count" }))).output;
+        if (layer !== "tool") return task.step(layer, () => inside(task, rest), layer === "step" ? {} : { retries: 2, backoffMs: 0 });
+        return (await generateText(durable(task, { ...using(() => inside(task, rest)), prompt: "ask" }))).steps[0]?.toolResults[0]?.output;
+      };
+      working(context, synod, async (task) => (await generateText(durable(task, { model: whole, prompt: "greet" })), inside(task, shape.split(" "))), { strict });
+      for (const bad of [2, 3]) {
+        texts = [...Array(bad).fill("no"), '{"n":1}'];
+        const { state, result } = await ended(synod, (await synod.queue.push("work", null, { backoffMs: 0 })).task);
+        assert.deepEqual([state, result, texts.length], bad === 2 ? ["done", { n: 1 }, 0] : ["dead", undefined, 1]);
+      }
+      assert.equal(whole.doGenerateCalls.length, 2);
+    });
+
 test("a model is not asked again after a compensation", async (context) => {
   const [{ synod }, model] = [connect(), new Mock(script([]))];
   const output = (await import("ai")).Output.object({ schema: z.object({ n: z.number() }) });

@@ -198,7 +198,7 @@ verb! { "Record the result or failure of a step of a task that you hold, and ext
     input: Option<u64> = "A checksum of the call's input, which `steps` returns.",
     form: Option<String> = "How the result is encoded, unless it is the value itself.",
     failed: bool = "The step has failed, and `result` describes the error. A later record replaces the failure.",
-    causes: Vec<u64> = "The `order` of each recorded failure that caused this failure.",
+    causes: Vec<u64> = "The `order` of each recorded failure that caused this failure. With `retry_ms`, also that of a nested result which would make every try fail: its step runs again.",
     retry_ms: Option<u64> = "With `failed`: reopen the step at once, and sleep for this many milliseconds. The sleep is a nested step named `(retry)`.",
     last: bool = "With `failed`: its retries are used up, so only `retry` reopens it.",
     strict: bool = "Do not reopen a failure that the program has acted on.",

@@ -179,7 +179,8 @@ async def whole_run(task: Task[Any], name: str, wants_output: bool | None) -> As
             yield own
         except Exception:
             if not outer:
-                if (run.is_strict or task._terms.cancel_grace) and _running(run, own):
+                is_saga = run.is_strict or task._terms.cancel_grace or run.scope.has_retries
+                if is_saga and _running(run, own):
                     await on_thread(lambda: _await_running(run, own))
                 run.troubles -= {(call.scope,) for call in own.unfinished}
             raise

@@ -21,7 +21,7 @@ from .._values.types import Shapes, read, sendable
 from . import failures, questions, results
 from .machine import Phase
 from .records import CANCEL
-from .run import Run
+from .run import PAGE, Run
 from .steps import (
     PAUSE,
     Call,
@@ -89,6 +89,7 @@ async def step(run: Run, call: Call, function: Callable[[], Any], options: Optio
     call.work = functools.partial(_work, run, call, _tries, function, options)
     call.is_shielded |= options.is_shielded
     call.must_end = options.is_shielded or call.scope.must_end
+    call.has_retries = options.retries is not None or call.scope.has_retries
     record, task = await _outcome(run, call), run.task.id
     if not options.is_adapted and not call.key.is_bookkeeping:
         run.acted_on = max(run.acted_on, call.seen)
@@ -115,7 +116,10 @@ def _failure(run: Run, call: Call, record: Fields, options: Options) -> BaseExce
     elif options.is_adapted:  # A framework that repeats the call replaces its failure.
         run.records.by_key.pop(call.key, None)
     elif run.is_strict:
+        reply = run.bad_reply(error)
         error = failures.copied(record["result"])[0].with_traceback(error.__traceback__)
+        if reply is not None:
+            run.bad_replies[id(error)] = error, reply
     run.raised[id(error)] = error, record
     return error
 
@@ -213,11 +217,14 @@ def _lossy(run: Run, text: str) -> None:
 def _failed(run: Run, error: BaseException, options: Options, tries: int, left: int) -> Fields:
     causes = [record["order"] for record in run.causes(error)]
     fields = {"result": failures.described(error), "failed": True, "causes": causes, "strict": run.is_strict}
-    error = verdict(error) or error
-    if not left or isinstance(error, FatalError):
+    kind = verdict(error)
+    if not left or isinstance(kind, FatalError):
         return {**fields, "last": options.retries is not None}
+    run.note_bad_reply(error)
+    if (reply := run.bad_reply(error)) and not run.keeps_reply(error):
+        fields["causes"] = [reply, *causes][:PAGE]
     pause_ms = round(options.backoff * min(2**tries, PAUSE_MAX) * 1000)
-    return {**fields, "retry_ms": error.retry_ms if isinstance(error, RateLimitedError) else pause_ms}
+    return {**fields, "retry_ms": kind.retry_ms if isinstance(kind, RateLimitedError) else pause_ms}
 
 
 def _is_provider_down(call: Call, record: Fields) -> bool:

@@ -24,7 +24,7 @@ from .._values.reason import members
 from ..verbs.errors import StaleError
 from . import cleanups, questions
 from .between import Between
-from .machine import Need, Phase, Replay, is_acted_on
+from .machine import CHECKPOINT, Need, Phase, Replay, is_acted_on
 from .output import Output
 from .records import CANCEL, Records, repetition_of
 from .results import BODY_MAX, advice, from_blob, in_blob
@@ -284,6 +284,10 @@ class Run:
         """Whether that reply stays, because a step has followed it: the program may have compensated."""
         return self.is_strict and 0 < (self.bad_reply(error) or 0) <= self.acted_on
 
+    def note_bad_reply(self, error: BaseException) -> None:
+        if 0 < (self.bad_reply(error) or 0) <= self.acted_on:
+            self._note(REPLY_STAYS if self.is_strict else REPLY_REPLACED)
+
     def _bad_count(self) -> int:
         return 1 + sum(key.name == BAD_REPLY for key in list(self.records.by_key))
 
@@ -293,9 +297,15 @@ class Run:
 
     def repeats_for(self, error: BaseException) -> bool:
         """End the run if its handler has tripped over an incomplete copy. The next run repeats such steps."""
+        # A graph resumes past records, so those say nothing about a handler that has compensated.
+        if self.has_acted_on(error) and any(CHECKPOINT.fullmatch(key.name) for key in list(self.records.by_key)):
+            return False
         for record in self.causes(error, with_context=True):
-            later = self.records.unclaimed(record.get("inside", ""), lambda one: one["number"] > record["order"])  # noqa: B023
-            if record.get("is_partial") and later and isinstance(failure := record.get("result"), dict):
+            if (
+                record.get("is_partial")
+                and self._has_skipped_after(record)
+                and isinstance(failure := record.get("result"), dict)
+            ):
                 self.warn(
                     f"the copy of {failure.get('name')} from step `{record['name']}` lacks what its handler needs, "
                     "so such steps run again; catch the exception inside of the step, and raise one with plain fields"
@@ -308,6 +318,12 @@ class Run:
                     self.abort(None)
                 return True
         return False
+
+    def _has_skipped_after(self, failure: Fields) -> bool:
+        def is_later(record: Fields) -> bool:
+            return record["number"] > failure["order"] and not CHECKPOINT.fullmatch(record["name"])
+
+        return bool(self.records.unclaimed(failure.get("inside", ""), is_later))
 
     # Requests.
 
@@ -448,8 +464,8 @@ class Run:
             self.repeats_for(error)
             if self.bad_reply(error):
                 self.last_words.append(self.command("step", name=BAD_REPLY, occurrence=self._bad_count(), seen=0))
-            if 0 < (self.bad_reply(error) or 0) <= self.acted_on:
-                self._note(REPLY_STAYS if self.is_strict else REPLY_REPLACED)
+            if self.is_strict or self.task._has_tries(error):
+                self.note_bad_reply(error)
         elif not self.is_over:
             questions.check_last(self)
             if skipped := self.records.unclaimed("", is_acted_on):

@@ -121,6 +121,10 @@ class Scope:
         return bool(self.call and self.call.must_end)
 
     @property
+    def has_retries(self) -> bool:
+        return bool(self.call and self.call.has_retries)
+
+    @property
     def is_shielded(self) -> bool:
         """Whether the shield of its step still covers it."""
         return bool(self.call and self.call.is_shielded and (self.inherited or self.call.must_end))
@@ -189,6 +193,8 @@ class Call:
     """Whether a cancel waits for its end."""
     must_end: bool = False
     """Whether the program itself has shielded it, or a step around it."""
+    has_retries: bool = False
+    """Whether it has the option `retries`, or a step around it."""
     awaits_cancel: bool = False
     """Whether its provider is down while the task is being cancelled. Its next try only takes the cancel."""
     locks: Sequence[str] = ()

@@ -361,7 +361,7 @@ class StepReply(Reply):
     """The number of its outcome."""
 
     reopened: Sequence[int] = ()
-    """With `retry_ms`: the `order` of each nested failure that was reopened."""
+    """With `retry_ms`: the `order` of each nested outcome that no longer counts."""
 
     cancelling: bool = False
     """The task was cancelled: begin no step, and suspend it with the wait `cancel`."""
@@ -1825,7 +1825,7 @@ class Queue(Handle):
             input: A checksum of the call's input, which `steps` returns.
             form: How the result is encoded, unless it is the value itself.
             failed: The step has failed, and `result` describes the error. A later record replaces the failure.
-            causes: The `order` of each recorded failure that caused this failure.
+            causes: The `order` of each recorded failure that caused this failure. With `retry_ms`, also that of a nested result which would make every try fail: its step runs again.
             retry_ms: With `failed`: reopen the step at once, and sleep for this many milliseconds. The sleep is a nested step named `(retry)`.
             last: With `failed`: its retries are used up, so only `retry` reopens it.
             strict: Do not reopen a failure that the program has acted on.

@@ -68,7 +68,7 @@ StepReply {
     existing: bool = "Whether it was recorded before; the earlier result counts.",
     stop: Option<String> = "Why you must not begin another step: release the task. Left out if you may continue.",
     order: Option<u64> = "The number of its outcome.",
-    reopened: Vec<u64> = "With `retry_ms`: the `order` of each nested failure that was reopened.",
+    reopened: Vec<u64> = "With `retry_ms`: the `order` of each nested outcome that no longer counts.",
     cancelling: bool = "The task was cancelled: begin no step, and suspend it with the wait `cancel`.",
 } }
 

@@ -173,8 +173,10 @@ impl Queues {
         if let Some(stays) = failures.iter().find(|it| fail.strict && it.is_followed && it.is_in(&escaped)) {
             self.with_course(task, |course| course.has_given_up = rules.keeps_cancels());
             let (name, followers) = self.followers(task, stays.number);
+            let is_advised = !(stays.needs_operator && rules.discards_causes());
+            let advice = if is_advised { "give such steps `retries`, and " } else { "" };
             self.warn(task, &format!(
-                "the failure of `{name}` stays, because {followers} followed it; give such steps `retries`, and run this task again with `synod queue retry {task} --from STEP`"
+                "the failure of `{name}` stays, because {followers} followed it; {advice}run this task again with `synod queue retry {task} --from STEP`"
             ));
             return Sequel::Fatal;
         }

@@ -112,11 +112,37 @@ impl Queues {
         let pause =
             StepRow { at: cx.now().plus(pause_ms), ..StepRow::open(StepKind::Sleep, PAUSE, None, cx.now()) };
         self.add_step(cx, task, pause.placed(Some(&path), Some(0), None), None, out)?;
-        Ok(self.reopen(
-            task,
-            cx.settings.rules(),
-            Reopening { escaped: &step.causes, is_strict: step.strict, by_operator: false, inside: &path },
-        ))
+        let rules = cx.settings.rules();
+        let mut reopened = Vec::new();
+        if rules.discards_causes() {
+            reopened = self.discard_causes(task, &path, &step.causes);
+        }
+        let how =
+            Reopening { escaped: &step.causes, is_strict: step.strict, by_operator: false, inside: &path };
+        reopened.extend(self.reopen(task, rules, how));
+        Ok(reopened)
+    }
+
+    /// Forgets the results among the causes of a failure, such as a model's unusable reply, and returns their numbers.
+    fn discard_causes(&mut self, task: Serial, inside: &str, causes: &[u32]) -> Vec<u32> {
+        let is_meant = |row: &StepRow| {
+            row.kind == StepKind::Step
+                && !row.has_failed()
+                && row.order.is_some_and(|order| causes.contains(&order))
+                && row.is_inside(inside)
+        };
+        let results: Vec<_> = self
+            .steps_after(task, 0)
+            .filter(|it| is_meant(it.1))
+            .map(|(number, row)| (number, row.clone()))
+            .collect();
+        for (number, row) in &results {
+            self.delete_step(task, *number);
+            // Only its own output: steps next to it may still be running.
+            let own = (row.inside.as_deref(), Some(&*row.name), row.occurrence);
+            self.withdraw(task, 0, |_, _, it| (it.inside.as_deref(), it.step.as_deref(), it.count) == own);
+        }
+        results.iter().filter_map(|(_, row)| row.order).collect()
     }
 
     /// Whether a `step` command would record something, so that its usage counts.

@@ -357,7 +357,7 @@ verbs! {
             form: Option<StepForm>,
             /// The step has failed, and `result` describes the error. A later record replaces the failure.
             failed: bool,
-            /// The `order` of each recorded failure that caused this failure.
+            /// The `order` of each recorded failure that caused this failure. With `retry_ms`, also that of a nested result which would make every try fail: its step runs again.
             causes: Vec<u32> [0..=1000],
             /// With `failed`: reopen the step at once, and sleep for this many milliseconds. The sleep is a nested step named `(retry)`.
             retry_ms: Option<u64> [0..=31_536_000_000],

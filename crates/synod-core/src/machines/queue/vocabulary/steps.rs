@@ -159,7 +159,7 @@ record! {
         stop: Option<Box<str>>,
         /// The number of its outcome.
         order: Option<u32>,
-        /// With `retry_ms`: the `order` of each nested failure that was reopened.
+        /// With `retry_ms`: the `order` of each nested outcome that no longer counts.
         reopened: Vec<u32>,
         /// The task was cancelled: begin no step, and suspend it with the wait `cancel`.
         cancelling: bool,
