@@ -243,9 +243,23 @@ fn the_next_try_loses_only_the_nested_results_that_caused_the_failure() {
         json!({"name": "model", "inside": inside}),
     ];
     let [debit, _, model] = steps.clone().map(|step| send("queue.step", step)["order"].take());
-    let failed = json!({"name": "agent", "failed": true, "retry_ms": 0, "causes": [debit, model]});
+    let failed = json!({"name": "agent", "failed": true, "retry_ms": 0, "discard": [debit, model]});
     assert_eq!(send("queue.step", failed)["reopened"], json!([model]));
     assert_eq!(steps.map(|step| send("queue.step", step)["existing"] == true), [true, true, false]);
+}
+
+#[test]
+fn a_grace_period_stands_still_while_no_node_runs() {
+    let (mut world, task, fence) = holding();
+    world.run_as("heron", "queue.annotate", json!({"task": task, "fence": fence, "cancel_grace_ms": 5_000}));
+    world.run_as("heron", "queue.cancel", json!({"tasks": [task]}));
+    world.time += 600_000;
+    world.restart();
+    for is_over in [false, true] {
+        world.time += 3_000;
+        world.pulse();
+        assert_eq!(has_ended(&world, task), is_over);
+    }
 }
 
 /// A space with one task that heron holds.

@@ -2,6 +2,7 @@
 
 import itertools
 import subprocess
+import threading
 from collections import defaultdict
 from contextlib import suppress
 from pathlib import Path
@@ -257,3 +258,28 @@ def test_after_a_restore_only_the_same_task_has_the_same_key(tmp_path: Path) -> 
         finally:
             node.kill()
     assert [before == after for before, after in zip(*keys, strict=True)] == [True, False, False]
+
+
+def test_a_cancelled_parent_can_wait_for_its_children(client: Client) -> None:
+    books, is_cancelled = list[str](), threading.Event()
+
+    def pay() -> None:
+        client.queue.cancel(order)
+        is_cancelled.wait()
+        books.append("pay")
+
+    def handle(task: Task) -> None:
+        if task.body == "child":
+            return task.step("pay", pay)
+        children = [task.spawn("work", "child")]
+        try:
+            task.gather(children)
+        except synod.TaskCancelled:
+            is_cancelled.set()
+            task.gather(children, return_exceptions=True)
+            task.step("refund", lambda: books.append(f"refund after {client.queue.show(children[0].id).state}"))
+            raise
+
+    order = client.queue.push("work").task
+    with working(client, handle, concurrency=2, **SAGA):
+        assert (ended(client, order).state, books) == ("cancelled", ["pay", "refund after done"])

@@ -71,6 +71,7 @@ export function durable<const Given extends { model: unknown }>(
 ): Given {
   turnOn(task);
   guardConsumers();
+  task.run.scope.unhandled.clear();
   const plain = settings as unknown as Settings;
   const given =
     history === false

@@ -1093,6 +1093,7 @@ export interface QueueStep {
   strict?: boolean;
   release?: number;
   settled?: QueueFinishUsage;
+  discard?: number[];
 }
 
 export interface QueueSuspend {

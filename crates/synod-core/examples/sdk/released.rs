@@ -25,7 +25,7 @@ const ADDED: &[(&str, &str, &str)] = &[
     ("queue", "Cancel", "force"),
     ("queue", "Retry", "inside"),
     ("queue", "Throttle", "causes"),
-    ("queue", "Step", "inside seen input form failed causes retry_ms last strict release settled"),
+    ("queue", "Step", "inside seen input form failed causes retry_ms last strict release settled discard"),
     ("queue", "Suspend", "ordered stay"),
     ("queue", "Steps", "all inside since news wait_ms transcript"),
     ("queue", "PushReply", "order"),

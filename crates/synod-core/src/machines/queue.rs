@@ -438,6 +438,9 @@ impl Hooks for Queues {
 
     fn revive(&mut self, gap: &Gap, settings: &Settings) {
         self.forget_absences();
+        if settings.rules().pauses_cancels() {
+            self.prolong_cancels(gap.away);
+        }
         let Gap { now, .. } = *gap;
         let grace = settings.grace_ms;
         let late: Vec<Serial> = self.tables.timers.before(now.plus(grace)).map(|(_, task)| task).collect();

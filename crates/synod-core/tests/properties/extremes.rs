@@ -113,6 +113,7 @@ pub fn extremes(life: &Life, n: &dyn Fn(usize) -> u64) -> Vec<Vec<u8>> {
         strict: false,
         release: None,
         settled: None,
+        discard: Vec::new(),
     }));
     let wait = queue::Wait {
         details: None,

@@ -157,6 +157,13 @@ def work(adapter: str) -> None:
 
     @synod.worker("order", strict=True, cancel_grace=600)
     async def order(task: synod.AsyncTask) -> None:
+        async def beside() -> None:
+            failure, _ = await asyncio.gather(answer(task.body), answer("refund beside"), return_exceptions=True)
+            if isinstance(failure, Exception):
+                if "handled" in task.body:
+                    await task.step("apologise", int)
+                raise failure
+
         async def talk() -> None:
             await (task.step("agent", answer, task.body) if "nested" in task.body else answer(task.body))
 
@@ -164,7 +171,12 @@ def work(adapter: str) -> None:
             with suppress(ValueError):
                 await task.step("coupon", int, "expired")
         try:
-            await (task.with_options(retries=2, backoff=0).step("tries", talk) if "retried" in task.body else talk())
+            if "beside" in task.body:
+                await task.with_options(retries=1, backoff=0.2).step("tries", beside)
+            else:
+                await (
+                    task.with_options(retries=2, backoff=0).step("tries", talk) if "retried" in task.body else talk()
+                )
             await task.step("ship", int)
         except Exception as error:
             await (task.step("release", effect, "release", "") if "clash" in task.body else task.ask("Undo?"))

@@ -119,3 +119,12 @@ def test_a_handled_failure_does_not_keep_a_cancel_from_an_approval(client: Clien
     for place in range(3 if "pass" in text else 2):
         task, _ = cancel_at(client, desk, text, place)
         assert (books(client, task), desk.effects) == (UNDONE, []), (place, client.queue.why(task))
+
+
+@only("pydantic_ai", "openai_agents", "langgraph")
+def test_only_the_program_keeps_a_try_from_repeating_a_sub_agent(client: Client, desk: Desk) -> None:
+    for text, end in ("beside", ("done", {"ship": 0})), ("beside handled", ("dead", {"undo": False})):
+        desk.faults[f"pass look {text}/look", 0] = [503]
+        task, _ = cancel_at(client, desk, f"pass look {text}", -1)
+        assert books(client, task) == end, client.queue.why(task)
+        assert max(Counter((one.text, one.stage) for one in desk.requests if not one.fault).values()) == 1

@@ -79,7 +79,7 @@ export function durableModel(
   let refusals = 0;
   const isRepeated = (error: unknown): boolean =>
     Boolean((error as { isRetryable?: boolean } | undefined)?.isRetryable) && refusals++ < maxRetries;
-  const inStep = async <Result>(
+  const inStep = async <Result extends Reply | Part[]>(
     call: Call,
     carryOut: (call: Call, step: Step, report: Report) => Promise<Result>,
   ): Promise<Result> => {
@@ -96,7 +96,9 @@ export function durableModel(
       const body = (step: Step) =>
         metered(step, framed, (count) => carryOut(endingWith(task, call), step, { count, parts }));
       const reply = (await recorded(task.run, own, body, { isAdapted: true })) as Result;
-      task.run.replies.set(own.scope.path, task.run.replay.records.byId.get(own.id)!.order!);
+      const { replies, replay } = task.run;
+      if (!replies.has(scope.path)) replies.set(scope.path, new Map());
+      replies.get(scope.path)!.set(agent, { order: replay.records.byId.get(own.id)!.order!, text: textOf(reply) });
       task.run.troubled.delete(own.scope.path);
       return reply;
     } catch (error) {
@@ -144,6 +146,11 @@ export function durableModel(
         );
       }),
   };
+}
+
+function textOf(reply: Reply | Part[]): string {
+  const parts = Array.isArray(reply) ? reply : reply.content;
+  return parts.map(({ type, text, delta }) => (type === "text" ? text : type === "text-delta" ? delta : "")).join("");
 }
 
 /** Returns a model like this one whose calls throw a cancel. */

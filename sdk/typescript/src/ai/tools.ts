@@ -135,7 +135,6 @@ async function outcomeOf(
     const isForWorker = kind
       ? kind === error || !(kind instanceof FatalError)
       : replies || chain(error).some((one) => troubles.has(one));
-    if (replies) run.replies.set(undefined, replies);
     // The framework would catch it.
     if (isForWorker && !passesToStep(run, error))
       run.abort(kind ?? new SynodError("a sub-agent has failed", { cause: error }));

@@ -63,6 +63,8 @@ export class Scope {
   readonly calls = new Set<Call>();
   /** The ids of its questions and recorded answers, which are not taken in order. */
   readonly asked = new Set<string>();
+  /** The numbers of its agents' outcomes since the handler itself has last begun a step, a child or an agent in it. */
+  readonly unhandled = new Set<number>();
   /** Whether its newest outcome is that of a step. */
   followsStep = false;
   /** Counts down after a failure. Steps are shielded above 1, and only at 0 does it begin again. */

@@ -1,7 +1,7 @@
 // Notices where a run cannot keep the contract of replay. That is a warning, or under `strict` the end of the task.
 
 import { FatalError, OutageError } from "../errors.js";
-import { CUT, isBadReply, verdict } from "../values/providers.js";
+import { CUT, unusableOf, verdict } from "../values/providers.js";
 import { type Call, type Scope, isBookkeeping, shortened } from "./call.js";
 import type { Described } from "./failures.js";
 import { isActedOn } from "./machine.js";
@@ -11,7 +11,7 @@ import { advice } from "./results.js";
 import type { Run } from "./run.js";
 
 const WARNINGS_MAX = 5;
-export const CAUSES_MAX = 1_000;
+const CAUSES_MAX = 1_000;
 /** After this many unused answers in a row, a task fails instead of asking again. */
 const UNUSED_MAX = 3;
 const RULE = "code between calls must be deterministic, and changed code needs `task.version`";
@@ -36,8 +36,8 @@ export class Checks {
   readonly failedRequests = new Map<string, Shown>();
   /** The number of the newest outcome that a `task.step` has followed. */
   actedOn = 0;
-  /** For the failure of a step: the number of the unusable reply inside of it. */
-  readonly badReplies = new WeakMap<Shown, number>();
+  /** For an error, or the failure of a step: the number of the unusable reply that has caused it. */
+  readonly badReplies = new WeakMap<object, number>();
   private readonly warnings = new Set<string>();
 
   constructor(private readonly run: Run) {}
@@ -114,23 +114,28 @@ export class Checks {
 
   /** The number of the unusable reply that has caused an error in the scope with this path. */
   badReply(error: unknown, path?: string): number | undefined {
-    if (!isBadReply(error)) return undefined;
-    const [cause] = this.causes(error);
-    return cause ? this.badReplies.get(cause) : this.run.replies.get(path);
+    const unusable = unusableOf(error);
+    if (!unusable) return undefined;
+    const known = this.causes(error)[0] ?? (this.badReplies.has(unusable) && unusable);
+    if (known) return this.badReplies.get(known);
+    // A parallel agent may have a newer reply.
+    const replies = [...(this.run.replies.get(path)?.values() ?? [])].sort((a, b) => b.order - a.order);
+    const order = (replies.find(({ text }) => text === (unusable.text ?? "")) ?? replies[0])?.order;
+    if (order) this.badReplies.set(unusable, order);
+    return order;
   }
 
   /** Whether a step has followed the unusable reply that has caused an error: the handler may have compensated. */
-  followsBadReply(error: unknown, path?: string): boolean {
-    return (this.badReply(error, path) ?? Infinity) <= this.actedOn;
+  followsBadReply(error: unknown): boolean {
+    return (this.badReply(error) ?? Infinity) <= this.actedOn;
   }
 
-  noteBadReply(error: unknown, path?: string): void {
-    if (this.followsBadReply(error, path))
-      this.note(
-        this.run.terms.strict
-          ? "the unusable reply of a model stays, because a step followed it; to begin again, retry with `--from`"
-          : "a model is asked again, although a step followed its unusable reply; make the worker `strict`",
-      );
+  noteHandledReply(): void {
+    this.note(
+      this.run.terms.strict
+        ? "the unusable reply of a model stays, because a step followed it; to begin again, retry with `--from`"
+        : "a model is asked again, although a step followed its unusable reply; make the worker `strict`",
+    );
   }
 
   /** Ends the run if its handler has tripped over an incomplete copy: it fails before a record that had followed. */

@@ -11,6 +11,7 @@ export interface Shown extends Identity, Partial<Omit<StepsStep, keyof Identity 
   result?: Payload;
   resultRedacted?: boolean;
   causes?: readonly number[] | undefined;
+  discard?: readonly number[] | undefined;
 }
 
 /** A number, and the record that has it. */

@@ -73,8 +73,8 @@ export class Run {
   newestOrder = 0;
   outbox?: Outbox;
   readonly steps = new Set<Step>();
-  /** For the path of each scope: the number of the newest reply of a model. */
-  readonly replies = new Map<string | undefined, number>();
+  /** For the path of each scope, and each agent in it: the newest reply of its model. */
+  readonly replies = new Map<string | undefined, Map<string | undefined, { order: number; text: string }>>();
   /** The paths of the scopes whose newest call of a model has failed, or that have rejected the task. */
   readonly troubled = new Set<string | undefined>();
   /** Calls that a framework makes just after it has given the handler its result. */

@@ -8,7 +8,6 @@ import { verdict } from "../values/providers.js";
 import { checkShapes, fitted } from "../values/schema.js";
 import type { StepOptions as Fields } from "../verbs/queue.js";
 import { type Call, fieldsOf, idOf, isBookkeeping, isByInput } from "./call.js";
-import { CAUSES_MAX } from "./checks.js";
 import { type Described, copied, described } from "./failures.js";
 import { never } from "./halt.js";
 import { PAUSE } from "./machine.js";
@@ -19,6 +18,7 @@ import { type Run, checkText, explained } from "./run.js";
 import { Step, type StepOptions, spaceOf } from "./step.js";
 
 const DIGEST_MAX = 64;
+const DISCARDS_MAX = 100;
 /** The shortest time between two looks at a timeout. */
 const LOOK_MS = 20;
 /** The longest pause between two tries, as a multiple of the first. */
@@ -43,6 +43,7 @@ export const cancelled = ({ task }: Run): Error => new TaskCancelled(`task ${tas
 /** Like `run.outcome`, but it throws the cancel of the task. */
 export async function outcome(run: Run, call: Call, work?: () => Promise<void>): Promise<Shown> {
   if (call.kind === "answer") checkSubject(run, call);
+  if (call.kind === "child") call.scope.unhandled.clear();
   run.task.opened?.noteCall(run, call);
   const record = await run.outcome(call, work);
   if (record.kind === "cancel") throw cancelled(run);
@@ -78,9 +79,11 @@ export async function step(run: Run, call: Call, body: (step: Step) => unknown, 
   call.mustEnd = terms.shielded || run.current?.call.mustEnd;
   call.hasRetries = terms.retries !== undefined || run.current?.call.hasRetries;
   const tries = new Tries(run, call, body, terms);
+  const isOwn = !terms.isAdapted && !isBookkeeping(call);
+  if (isOwn) call.scope.unhandled.clear();
   const record = await outcome(run, call, () => tries.carryOut());
-  if (!terms.isAdapted && !isBookkeeping(call) && !isByInput(call))
-    run.checks.actedOn = Math.max(run.checks.actedOn, call.seen);
+  if (terms.isAdapted || record.discard) call.scope.unhandled.add(record.order!);
+  if (isOwn && !isByInput(call)) run.checks.actedOn = Math.max(run.checks.actedOn, call.seen);
   if (tries.badReply) run.checks.badReplies.set(record, tries.badReply);
   if (record.state === "failed" && !record.resultRedacted) throw failure(run, call, record, tries.thrown, terms);
   if (digest !== undefined && (record.digest ?? digest) !== digest)
@@ -260,25 +263,36 @@ class Tries {
       run,
       terms: { retries, backoffMs = 1_000 },
     } = this;
-    const { path } = this.call.inner!;
     this.thrown = [error];
-    this.badReply = run.checks.badReply(error, path);
+    this.badReply = run.checks.badReply(error, this.call.inner!.path);
+    const kind = verdict(error);
+    const isLast = tries >= (retries ?? 0) || kind instanceof FatalError;
     const fields = {
       result: described(error),
       failed: true,
       causes: run.checks.causes(error).map(({ order }) => order!),
       strict: run.terms.strict,
+      discard: this.call.hasRetries ? this.discarded(error, isLast) : undefined,
     };
-    const kind = verdict(error);
-    if (tries >= (retries ?? 0) || kind instanceof FatalError) return { ...fields, last: retries !== undefined };
-    run.checks.noteBadReply(error, path);
-    if (this.badReply && !(run.terms.strict && run.checks.followsBadReply(error, path)))
-      fields.causes = [this.badReply, ...fields.causes].slice(0, CAUSES_MAX);
+    if (isLast) return { ...fields, last: retries !== undefined };
     return {
       ...fields,
       retryMs:
         kind instanceof RateLimitedError ? kind.retryAfterMs : Math.round(backoffMs * Math.min(2 ** tries, PAUSE_MAX)),
     };
+  }
+
+  /** The outcomes of agents that would make the next try fail too. The node would take the calls of a parallel agent for a reaction to them. */
+  private discarded(error: unknown, isLast: boolean): number[] | undefined {
+    const { run, call, badReply = 0 } = this;
+    const causes = run.checks.causes(error);
+    const orders = [badReply, ...causes.map(({ order }) => order!)].filter((one) => call.inner!.unhandled.has(one));
+    orders.push(...causes.flatMap(({ discard = [] }) => discard));
+    if (badReply && !orders.includes(badReply) && !isLast) {
+      run.checks.noteHandledReply();
+      if (!run.terms.strict) orders.push(badReply);
+    }
+    return orders.length ? orders.slice(0, DISCARDS_MAX) : undefined;
   }
 
   /** Whether attempts would repeat this failure until the grace period has ended. */

@@ -41,9 +41,9 @@ export function chain(error: unknown): Refused[] {
   return [...errors].filter((one) => one instanceof Error);
 }
 
-/** Whether the AI SDK cannot use what a model has said. */
-export const isBadReply = (error: unknown): boolean =>
-  chain(error).some(({ name }) => name === "AI_NoObjectGeneratedError");
+/** The error by which the AI SDK says that it cannot use the text of a model. */
+export const unusableOf = (error: unknown): (Error & { text?: string }) | undefined =>
+  chain(error).find(({ name }) => name === "AI_NoObjectGeneratedError");
 
 /** Returns the error of this package that another stands for. */
 export function verdict(error: unknown): Verdict | undefined {

@@ -1150,7 +1150,7 @@ export interface StepOptions {
   form?: "typed" | "blob" | undefined;
   /** The step has failed, and `result` describes the error. A later record replaces the failure. */
   failed?: boolean | undefined;
-  /** The `order` of each recorded failure that caused this failure. With `retry_ms`, also that of a nested result which would make every try fail: its step runs again. */
+  /** The `order` of each recorded failure that caused this failure. */
   causes?: number[] | undefined;
   /** With `failed`: reopen the step at once, and sleep for this many milliseconds. The sleep is a nested step named `(retry)`. */
   retryMs?: number | undefined;
@@ -1162,6 +1162,8 @@ export interface StepOptions {
   release?: number | undefined;
   /** Usage that the step's calls have already settled. It is shown with the step, and not counted again. */
   settled?: FinishUsage | undefined;
+  /** With `retry_ms`: the `order` of each nested result or failure that would make every try fail. These steps run again. */
+  discard?: number[] | undefined;
 }
 
 /** The named arguments of `queue.suspend`. */

@@ -361,7 +361,8 @@ export class Task<Body = Payload> extends Held<Body> {
       if (this.begun) await this.begun.returned();
       return result;
     } catch (error) {
-      if (this.terms.strict || this.hasTries(error)) this.begun?.checks.noteBadReply(error);
+      if (this.begun?.checks.followsBadReply(error) && (this.terms.strict || this.hasTries(error)))
+        this.begun.checks.noteHandledReply();
       // The node ends such a task as cancelled.
       if (error instanceof TaskCancelled && this.begun?.replay.records.cancel) return undefined;
       hasFailed = !this.begun?.checks.hasTripped(error);

@@ -339,6 +339,32 @@ for (const strict of [false, true])
       assert.equal(whole.doGenerateCalls.length, 2);
     });
 
+for (const fault of ["reply", "streamed reply", "sub-agent"])
+  for (const refunds of [false, true])
+    test(`a parallel agent does not keep a try from replacing a ${fault}${refunds ? ", but a refund does" : ""}`, async (context) => {
+      const [{ synod }, failed] = [connect(), latch()];
+      const output = (await import("ai")).Output.object({ schema: z.object({ c: z.number() }) });
+      const calls = { own: 0, other: 0 };
+      const [bad, good] = [new Mock(script([], { before: () => fault === "sub-agent" && fail() })), using(() => 1)];
+      const next = () => (calls.own++ ? good.model : bad);
+      const settings = { ...good, model: new Mock({ doGenerate: (call) => next().doGenerate(call), doStream: (call) => next().doStream(call) }) };
+      const other = { ...using(() => 2), model: new Mock(script([[call("only", "c")]], { before: () => (calls.other++, failed.opened) })) };
+      const own = async (/** @type {Task} */ task) => {
+        if (fault === "sub-agent") return forms.generateText?.(task, using(() => forms.generateText?.(task, settings)));
+        const given = durable(task, { ...common, ...settings, output });
+        return fault === "reply" ? generateText(given) : streamText(given).output;
+      };
+      const both = async (/** @type {Task} */ task) => {
+        const [first] = await Promise.allSettled([own(task).finally(failed.open), generateText(durable(task, { ...common, ...other }, { name: "other" }))]);
+        if (first.status === "fulfilled") return;
+        if (refunds) await task.step("refund", () => 1);
+        throw first.reason;
+      };
+      working(context, synod, (task) => task.step("both", () => both(task), { retries: 1, backoffMs: 200 }), { strict: true });
+      const { state } = await ended(synod, (await synod.queue.push("work")).task);
+      assert.deepEqual([state, calls], refunds ? ["dead", { own: 1, other: 2 }] : ["done", { own: 3, other: 2 }]);
+    });
+
 test("a model is not asked again after a compensation", async (context) => {
   const [{ synod }, model] = [connect(), new Mock(script([]))];
   const output = (await import("ai")).Output.object({ schema: z.object({ n: z.number() }) });

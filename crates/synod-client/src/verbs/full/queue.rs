@@ -198,12 +198,13 @@ verb! { "Record the result or failure of a step of a task that you hold, and ext
     input: Option<u64> = "A checksum of the call's input, which `steps` returns.",
     form: Option<String> = "How the result is encoded, unless it is the value itself.",
     failed: bool = "The step has failed, and `result` describes the error. A later record replaces the failure.",
-    causes: Vec<u64> = "The `order` of each recorded failure that caused this failure. With `retry_ms`, also that of a nested result which would make every try fail: its step runs again.",
+    causes: Vec<u64> = "The `order` of each recorded failure that caused this failure.",
     retry_ms: Option<u64> = "With `failed`: reopen the step at once, and sleep for this many milliseconds. The sleep is a nested step named `(retry)`.",
     last: bool = "With `failed`: its retries are used up, so only `retry` reopens it.",
     strict: bool = "Do not reopen a failure that the program has acted on.",
     release: Option<u64> = "Also release the exclusive key that the task holds with this fence.",
     settled: Option<FinishUsage> = "Usage that the step's calls have already settled. It is shown with the step, and not counted again.",
+    discard: Vec<u64> = "With `retry_ms`: the `order` of each nested result or failure that would make every try fail. These steps run again.",
 } }
 
 verb! { "Suspend a task that you hold while it sleeps, or waits for a signal or for its children. The attempt does not count. Use it instead of holding a task while you wait; read the outcome with `steps`."

@@ -144,6 +144,7 @@ def agent_run(task: Task[Any], name: str, wants_output: bool | None) -> Iterator
     metering.turn_on(task)
     scope, outer = task._run.scope, _agent.get()
     count = _numbers(task).take(scope, f"(run) {name}")
+    scope.unhandled.clear()
     if wants_output is None:
         wants_output = bool(outer and outer.emits and outer.scope is not scope)
     own = AgentRun(name if count == 1 else f"{name}#{count}", wants_output, scope)

@@ -21,7 +21,7 @@ from .._values.types import Shapes, read, sendable
 from . import failures, questions, results
 from .machine import Phase
 from .records import CANCEL
-from .run import PAGE, Run
+from .run import Run
 from .steps import (
     PAUSE,
     Call,
@@ -39,6 +39,7 @@ from .steps import (
 
 CONTROL: list[type[BaseException]] = [LeaseLostError]
 """Exceptions that are no outcome of a step. Adapters add those that steer their frameworks."""
+DISCARDS_MAX = 100
 PAUSE_MAX = 100
 """The longest pause between two tries, as a multiple of the first."""
 
@@ -90,8 +91,13 @@ async def step(run: Run, call: Call, function: Callable[[], Any], options: Optio
     call.is_shielded |= options.is_shielded
     call.must_end = options.is_shielded or call.scope.must_end
     call.has_retries = options.retries is not None or call.scope.has_retries
+    is_own = not options.is_adapted and not call.key.is_bookkeeping
+    if is_own:
+        call.scope.unhandled.clear()
     record, task = await _outcome(run, call), run.task.id
-    if not options.is_adapted and not call.key.is_bookkeeping:
+    if options.is_adapted or "discard" in record:
+        call.scope.unhandled.add(record["order"])
+    if is_own:
         run.acted_on = max(run.acted_on, call.seen)
     if record["state"] == "failed":
         raise _failure(run, call, record, options)
@@ -176,7 +182,7 @@ async def _try(run: Run, call: Call, function: Callable[[], Any], options: Optio
             scope.is_cut_off = True
         elif scope.is_refused and scope.seen == run.records.by_key.get(CANCEL, {}).get("order"):
             call.error = cancelled(run)  # A framework may have wrapped it.
-        fields = _failed(run, call.error, options, tries, left)
+        fields = _failed(run, scope, call.error, options, tries, left)
     finally:
         current.reset(token)
         if scope.calls:
@@ -214,15 +220,29 @@ def _lossy(run: Run, text: str) -> None:
         run.check()
 
 
-def _failed(run: Run, error: BaseException, options: Options, tries: int, left: int) -> Fields:
+def _discarded(run: Run, scope: Scope, error: BaseException, *, is_last: bool) -> list[int]:
+    """Return the outcomes of agents that would make the next try fail too.
+
+    The node would take the calls of a parallel agent for a reaction to them.
+    """
+    causes, reply = run.causes(error), run.bad_reply(error) or 0
+    orders = scope.unhandled & {reply, *(record["order"] for record in causes)}
+    orders.update(order for record in causes for order in record.get("discard", ()))
+    if reply and reply not in orders and not is_last:
+        run.note_handled_reply()
+        orders.update(() if run.is_strict else [reply])
+    return sorted(orders)[:DISCARDS_MAX]
+
+
+def _failed(run: Run, scope: Scope, error: BaseException, options: Options, tries: int, left: int) -> Fields:
     causes = [record["order"] for record in run.causes(error)]
     fields = {"result": failures.described(error), "failed": True, "causes": causes, "strict": run.is_strict}
     kind = verdict(error)
-    if not left or isinstance(kind, FatalError):
+    is_last = not left or isinstance(kind, FatalError)
+    if scope.has_retries and (discard := _discarded(run, scope, error, is_last=is_last)):
+        fields["discard"] = discard
+    if is_last:
         return {**fields, "last": options.retries is not None}
-    run.note_bad_reply(error)
-    if (reply := run.bad_reply(error)) and not run.keeps_reply(error):
-        fields["causes"] = [reply, *causes][:PAGE]
     pause_ms = round(options.backoff * min(2**tries, PAUSE_MAX) * 1000)
     return {**fields, "retry_ms": kind.retry_ms if isinstance(kind, RateLimitedError) else pause_ms}
 
@@ -298,6 +318,7 @@ async def _send(run: Run, fields: Fields) -> Fields:
 async def spawn(run: Run, call: Call, queue: str, shapes: Shapes, body: Any, terms: Fields) -> Child[Any]:
     """Return the recorded child, or push it."""
     call.work = functools.partial(_work, run, call, _push, queue, body, terms)
+    call.scope.unhandled.clear()
     return Child((await _outcome(run, call))["child"], call.key.name, shapes.result)
 
 

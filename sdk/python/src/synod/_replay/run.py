@@ -284,9 +284,8 @@ class Run:
         """Whether that reply stays, because a step has followed it: the program may have compensated."""
         return self.is_strict and 0 < (self.bad_reply(error) or 0) <= self.acted_on
 
-    def note_bad_reply(self, error: BaseException) -> None:
-        if 0 < (self.bad_reply(error) or 0) <= self.acted_on:
-            self._note(REPLY_STAYS if self.is_strict else REPLY_REPLACED)
+    def note_handled_reply(self) -> None:
+        self._note(REPLY_STAYS if self.is_strict else REPLY_REPLACED)
 
     def _bad_count(self) -> int:
         return 1 + sum(key.name == BAD_REPLY for key in list(self.records.by_key))
@@ -297,8 +296,9 @@ class Run:
 
     def repeats_for(self, error: BaseException) -> bool:
         """End the run if its handler has tripped over an incomplete copy. The next run repeats such steps."""
-        # A graph resumes past records, so those say nothing about a handler that has compensated.
-        if self.has_acted_on(error) and any(CHECKPOINT.fullmatch(key.name) for key in list(self.records.by_key)):
+        # A graph resumes past records, so those say nothing about a handler that passes its error on.
+        stays = bool(self.causes(error)) if self.is_strict else self.has_acted_on(error)
+        if stays and any(CHECKPOINT.fullmatch(key.name) for key in list(self.records.by_key)):
             return False
         for record in self.causes(error, with_context=True):
             if (
@@ -464,8 +464,8 @@ class Run:
             self.repeats_for(error)
             if self.bad_reply(error):
                 self.last_words.append(self.command("step", name=BAD_REPLY, occurrence=self._bad_count(), seen=0))
-            if self.is_strict or self.task._has_tries(error):
-                self.note_bad_reply(error)
+            if 0 < (self.bad_reply(error) or 0) <= self.acted_on and (self.is_strict or self.task._has_tries(error)):
+                self.note_handled_reply()
         elif not self.is_over:
             questions.check_last(self)
             if skipped := self.records.unclaimed("", is_acted_on):

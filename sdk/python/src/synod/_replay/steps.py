@@ -98,6 +98,8 @@ class Scope:
     """Ends the thread that sends its cost so far, and blocks."""
     memos: set[Key] = field(default_factory=set)
     """Its steps that are named by their input."""
+    unhandled: set[int] = field(default_factory=set)
+    """The numbers of its agents' outcomes since the program itself has last begun a step, a child or an agent in it."""
     has_calls: bool = False
     has_ended: bool = False
     is_cut_off: bool = False

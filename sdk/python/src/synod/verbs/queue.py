@@ -1806,6 +1806,7 @@ class Queue(Handle):
         strict: bool = False,
         release: int | None = None,
         settled: FinishUsage | None = None,
+        discard: Sequence[int] | None = None,
     ) -> StepReply:
         """Record the result or failure of a step of a task that you hold, and extend its lease.
 
@@ -1825,14 +1826,15 @@ class Queue(Handle):
             input: A checksum of the call's input, which `steps` returns.
             form: How the result is encoded, unless it is the value itself.
             failed: The step has failed, and `result` describes the error. A later record replaces the failure.
-            causes: The `order` of each recorded failure that caused this failure. With `retry_ms`, also that of a nested result which would make every try fail: its step runs again.
+            causes: The `order` of each recorded failure that caused this failure.
             retry_ms: With `failed`: reopen the step at once, and sleep for this many milliseconds. The sleep is a nested step named `(retry)`.
             last: With `failed`: its retries are used up, so only `retry` reopens it.
             strict: Do not reopen a failure that the program has acted on.
             release: Also release the exclusive key that the task holds with this fence.
             settled: Usage that the step's calls have already settled. It is shown with the step, and not counted again.
+            discard: With `retry_ms`: the `order` of each nested result or failure that would make every try fail. These steps run again.
         """
-        return self._call("step", StepReply, {"task": task, "fence": fence, "name": name}, result=result, occurrence=occurrence, usage=usage, digest=digest, took_ms=took_ms, inside=inside, seen=seen, input=input, form=form, failed=failed or None, causes=causes, retry_ms=retry_ms, last=last or None, strict=strict or None, release=release, settled=settled)
+        return self._call("step", StepReply, {"task": task, "fence": fence, "name": name}, result=result, occurrence=occurrence, usage=usage, digest=digest, took_ms=took_ms, inside=inside, seen=seen, input=input, form=form, failed=failed or None, causes=causes, retry_ms=retry_ms, last=last or None, strict=strict or None, release=release, settled=settled, discard=discard)
 
     def suspend(
         self,
@@ -2546,9 +2548,10 @@ class AsyncQueue(AsyncHandle):
         strict: bool = False,
         release: int | None = None,
         settled: FinishUsage | None = None,
+        discard: Sequence[int] | None = None,
     ) -> StepReply:
         """Record the result or failure of a step of a task that you hold, and extend its lease. See `Queue.step`."""
-        return await self._call("step", StepReply, {"task": task, "fence": fence, "name": name}, result=result, occurrence=occurrence, usage=usage, digest=digest, took_ms=took_ms, inside=inside, seen=seen, input=input, form=form, failed=failed or None, causes=causes, retry_ms=retry_ms, last=last or None, strict=strict or None, release=release, settled=settled)
+        return await self._call("step", StepReply, {"task": task, "fence": fence, "name": name}, result=result, occurrence=occurrence, usage=usage, digest=digest, took_ms=took_ms, inside=inside, seen=seen, input=input, form=form, failed=failed or None, causes=causes, retry_ms=retry_ms, last=last or None, strict=strict or None, release=release, settled=settled, discard=discard)
 
     async def suspend(
         self,

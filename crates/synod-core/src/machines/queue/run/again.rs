@@ -32,7 +32,11 @@ impl Queues {
             .into_iter()
             .for_each(|number| self.delete_step(task, number));
         let Course { escaped, is_strict, .. } = self.course(task);
-        self.reopen(task, rules, Reopening { escaped: &escaped, is_strict, by_operator: true, inside: "" });
+        self.reopen(
+            task,
+            rules,
+            Reopening { escaped: &escaped, is_strict, by_operator: true, ..Reopening::default() },
+        );
         self.with_course(task, |course| {
             (course.forgiven, course.is_retried, course.outage) = (0, true, None)
         });

@@ -105,6 +105,15 @@ impl Queues {
         Ok(number)
     }
 
+    /// No holder could compensate while no node ran.
+    pub(in super::super) fn prolong_cancels(&mut self, away_ms: u64) {
+        for task in self.tables.winding_up.iter().collect::<Vec<_>>() {
+            if let Some(end) = self.tables.deadlines.get(task) {
+                self.tables.deadlines.set(task, end.plus(away_ms));
+            }
+        }
+    }
+
     /// Ends a task whose grace period has begun.
     pub(in super::super) fn complete_cancel(
         &mut self,

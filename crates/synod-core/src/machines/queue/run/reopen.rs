@@ -33,6 +33,8 @@ struct Failure {
 pub(in super::super) struct Reopening<'r> {
     /// The numbers of the outcomes that the program has not handled.
     pub escaped: &'r [u32],
+    /// Those that the program has not acted on, whatever has followed them.
+    pub discarded: &'r [u32],
     pub is_strict: bool,
     pub by_operator: bool,
     /// Only those inside of the step with this path.
@@ -118,6 +120,9 @@ impl Queues {
     pub(in super::super) fn reopen(&mut self, task: Serial, rules: Rules, how: Reopening<'_>) -> Vec<u32> {
         let mut failures = self.failures(task, how.inside, how.is_strict, rules);
         failures.retain(|failure| how.by_operator || !failure.needs_operator);
+        for failure in &mut failures {
+            failure.is_followed &= !failure.order.is_some_and(|order| how.discarded.contains(&order));
+        }
         let unfollowed = failures.iter().filter(|it| !it.is_followed).filter_map(|it| it.order);
         let escaped = with_causes(&failures, unfollowed.chain(how.escaped.iter().copied()));
         failures.retain(|failure| !failure.is_followed || !how.is_strict && failure.is_in(&escaped));
@@ -173,7 +178,7 @@ impl Queues {
         if let Some(stays) = failures.iter().find(|it| fail.strict && it.is_followed && it.is_in(&escaped)) {
             self.with_course(task, |course| course.has_given_up = rules.keeps_cancels());
             let (name, followers) = self.followers(task, stays.number);
-            let is_advised = !(stays.needs_operator && rules.discards_causes());
+            let is_advised = !(stays.needs_operator && rules.knows_last_tries());
             let advice = if is_advised { "give such steps `retries`, and " } else { "" };
             self.warn(task, &format!(
                 "the failure of `{name}` stays, because {followers} followed it; {advice}run this task again with `synod queue retry {task} --from STEP`"

@@ -112,23 +112,24 @@ impl Queues {
         let pause =
             StepRow { at: cx.now().plus(pause_ms), ..StepRow::open(StepKind::Sleep, PAUSE, None, cx.now()) };
         self.add_step(cx, task, pause.placed(Some(&path), Some(0), None), None, out)?;
-        let rules = cx.settings.rules();
-        let mut reopened = Vec::new();
-        if rules.discards_causes() {
-            reopened = self.discard_causes(task, &path, &step.causes);
-        }
-        let how =
-            Reopening { escaped: &step.causes, is_strict: step.strict, by_operator: false, inside: &path };
-        reopened.extend(self.reopen(task, rules, how));
+        let mut reopened = self.discard_inside(task, &path, &step.discard);
+        let how = Reopening {
+            escaped: &step.causes,
+            discarded: &step.discard,
+            is_strict: step.strict,
+            by_operator: false,
+            inside: &path,
+        };
+        reopened.extend(self.reopen(task, cx.settings.rules(), how));
         Ok(reopened)
     }
 
-    /// Forgets the results among the causes of a failure, such as a model's unusable reply, and returns their numbers.
-    fn discard_causes(&mut self, task: Serial, inside: &str, causes: &[u32]) -> Vec<u32> {
+    /// Forgets the nested results among these outcomes, such as a model's unusable reply, and returns their numbers.
+    fn discard_inside(&mut self, task: Serial, inside: &str, orders: &[u32]) -> Vec<u32> {
         let is_meant = |row: &StepRow| {
             row.kind == StepKind::Step
                 && !row.has_failed()
-                && row.order.is_some_and(|order| causes.contains(&order))
+                && row.order.is_some_and(|order| orders.contains(&order))
                 && row.is_inside(inside)
         };
         let results: Vec<_> = self

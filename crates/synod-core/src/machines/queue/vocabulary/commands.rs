@@ -357,7 +357,7 @@ verbs! {
             form: Option<StepForm>,
             /// The step has failed, and `result` describes the error. A later record replaces the failure.
             failed: bool,
-            /// The `order` of each recorded failure that caused this failure. With `retry_ms`, also that of a nested result which would make every try fail: its step runs again.
+            /// The `order` of each recorded failure that caused this failure.
             causes: Vec<u32> [0..=1000],
             /// With `failed`: reopen the step at once, and sleep for this many milliseconds. The sleep is a nested step named `(retry)`.
             retry_ms: Option<u64> [0..=31_536_000_000],
@@ -369,6 +369,8 @@ verbs! {
             release: Option<Fence>,
             /// Usage that the step's calls have already settled. It is shown with the step, and not counted again.
             settled: Option<Usage>,
+            /// With `retry_ms`: the `order` of each nested result or failure that would make every try fail. These steps run again.
+            discard: Vec<u32> [0..=100],
         } -> Stepped: Reserved Write does [EndsWork] on [queue_of(task)] args ["task", "fence", "name"] refuses [NotFound, Stale, Invalid, Conflict, Exhausted]
             model "Use it after work that a later attempt should not repeat."
             example r#"{"task":871,"fence":880,"name":"plan","result":["a","b"]}"#,
