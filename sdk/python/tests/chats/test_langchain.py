@@ -6,11 +6,12 @@ from typing import Any
 
 import pytest
 from langchain.agents import create_agent, middleware
-from langchain_core.language_models import FakeListChatModel
+from langchain_core.language_models import FakeListChatModel, GenericFakeChatModel
+from langchain_core.output_parsers import JsonOutputParser
 from langchain_core.tools import tool
 from test_durable_langgraph import Scripted, handler, play
 from test_steps import text
-from workers import working
+from workers import stops, working
 
 from synod import AsyncTask, Client
 from synod.langgraph import run
@@ -157,3 +158,28 @@ def test_a_model_with_the_tag_nostream_is_quiet(client: Client) -> None:
 
     with working(client, chat):
         assert text(list(client.queue.follow(client.queue.push("work").task))) == "aloud"
+
+
+@pytest.mark.parametrize("retries", [None, 1])
+def test_an_unusable_reply_in_a_tool_is_replaced_next_to_another_tool(client: Client, retries: int | None) -> None:
+    calls, failed = Counter[str](), asyncio.Event()
+    chain = GenericFakeChatModel(messages=iter(["prose", "7"]), disable_streaming=True) | JsonOutputParser()
+
+    async def expert() -> str:
+        try:
+            return str(await chain.ainvoke("count"))
+        finally:
+            failed.set()
+
+    async def slow() -> str:
+        await failed.wait()
+        return "slow"
+
+    talk = handler(agent(calls, ["expert slow"], tools=[expert, slow]))
+
+    async def handle(task: AsyncTask) -> Any:
+        return await task.with_options(retries=retries, backoff=0).step("agent", talk, task)
+
+    with working(client, handle, strict=True):
+        done = next(stops(client, client.queue.push("work", backoff_ms=0).task))
+    assert (done.result, calls) == ("7 slow", {"model": 2})

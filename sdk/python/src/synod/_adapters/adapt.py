@@ -161,8 +161,7 @@ def agent_run(task: Task[Any], name: str, wants_output: bool | None) -> Iterator
     except Exception as error:
         if own.has_had_cancel and not isinstance(error, TaskCancelled):
             raise calls.cancelled(task._run) from error
-        if own.reply is not None and providers.is_bad_reply(error):
-            task._run.bad_replies.setdefault(id(error), (error, own.reply))
+        task._run.blame(own.reply, error)
         raise
     finally:
         _agent.reset(token)
@@ -251,10 +250,15 @@ async def alone(task: Task[Any], key: str) -> AsyncIterator[None]:
 Body = Callable[[], Awaitable[Any]]
 
 
+def _reader(run: Run) -> AgentRun | Scope:
+    """Return who gets the replies of models here. A chain or a graph inside of a step begins no run of its own."""
+    return agent if (agent := _agent.get()) and agent.scope is run.scope else run.scope
+
+
 async def model_step(task: Task[Any], name: str, body: Body, call: ModelCall, numbers: Numbers | None = None) -> Any:
     """Like `step`, for the call of a model."""
     run, agent, numbers = task._run, _agent.get() or AgentRun("", False), numbers or _numbers(task)
-    own, token, agent.reply = _call(task, name, numbers), _is_in_model.set(True), None
+    own, token, _reader(run).reply = _call(task, name, numbers), _is_in_model.set(True), None
     call.agent = call.agent or agent.speaker
 
     async def metered() -> Any:
@@ -278,14 +282,15 @@ async def model_step(task: Task[Any], name: str, body: Body, call: ModelCall, nu
     finally:
         _is_in_model.reset(token)
     run.troubles -= {own.scope, (own.scope,)}
-    agent.reply = run.records.by_key[own.key]["order"]
+    _reader(run).reply = run.records.by_key[own.key]["order"]
     return reply
 
 
 async def tool_step(task: Task[Any], name: str, body: Body, call: ToolCall, numbers: Numbers | None = None) -> Any:
     """Like `step`, for the call of a tool."""
+    _reader(task._run).reply = None
     if agent := _agent.get():
-        agent.reply, call.agent = None, call.agent or agent.speaker
+        call.agent = call.agent or agent.speaker
 
     async def counted() -> Any:
         task._purse.reports.tools.add((scope := task._run.scope).path)
@@ -299,8 +304,7 @@ async def tool_step(task: Task[Any], name: str, body: Body, call: ToolCall, numb
         if agent:
             task._run.troubles.add((task._run.scope,))
         raise
-    if agent:
-        agent.reply = 0
+    _reader(task._run).reply = 0
     return result
 
 

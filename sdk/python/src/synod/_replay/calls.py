@@ -174,6 +174,7 @@ async def _try(run: Run, call: Call, function: Callable[[], Any], options: Optio
             run.task._adopt_usage(scope)
             raise
         call.error = error
+        run.blame(scope.reply, error)
         if isinstance(error, OverdueError):
             call.error, left = (
                 TimeoutError(f"step `{name}` took longer than {options.timeout} s"),

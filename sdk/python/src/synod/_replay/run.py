@@ -19,7 +19,7 @@ from .._transport.http import log
 from .._transport.io import Blocking
 from .._transport.lease import LeaseLostError
 from .._values.json import encode
-from .._values.providers import chain, verdict
+from .._values.providers import chain, is_bad_reply, verdict
 from .._values.reason import members
 from ..verbs.errors import StaleError
 from . import cleanups, questions
@@ -275,6 +275,11 @@ class Run:
         for _, record in reversed(self.raised.copy().values()):
             orders.update(record.get("causes", ()) if record["order"] in orders else ())
         return any(order <= self.acted_on for order in orders)
+
+    def blame(self, reply: int | None, error: BaseException) -> None:
+        """Note that an exception is about this reply, if it is about any."""
+        if reply is not None and is_bad_reply(error):
+            self.bad_replies.setdefault(id(error), (error, reply))
 
     def bad_reply(self, error: BaseException) -> int | None:
         """Return the number of the reply that has caused an exception."""

@@ -100,6 +100,8 @@ class Scope:
     """Its steps that are named by their input."""
     unhandled: set[int] = field(default_factory=set)
     """The numbers of its agents' outcomes since the program itself has last begun a step, a child or an agent in it."""
+    reply: int | None = None
+    """Like that of an agent's run, for the models that it calls without one."""
     has_calls: bool = False
     has_ended: bool = False
     is_cut_off: bool = False
