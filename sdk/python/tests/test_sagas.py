@@ -276,8 +276,9 @@ def test_a_cancelled_parent_can_wait_for_its_children(client: Client) -> None:
             task.gather(children)
         except synod.TaskCancelled:
             is_cancelled.set()
-            task.gather(children, return_exceptions=True)
-            task.step("refund", lambda: books.append(f"refund after {client.queue.show(children[0].id).state}"))
+            shielded = task.with_options(shielded=True)
+            shielded.step("settle", lambda: len(task.gather(children, return_exceptions=True)))
+            shielded.step("refund", lambda: books.append(f"refund after {client.queue.show(children[0].id).state}"))
             raise
 
     order = client.queue.push("work").task

@@ -33,7 +33,6 @@ import {
   waitFor,
 } from "../replay/waits.js";
 import { type Trace, traceOf } from "../transport/trace.js";
-
 import { Rejected, REASON_MAX, cut } from "../values/reason.js";
 import { checked } from "../values/schema.js";
 import { type Amounts, addUsage, nothing } from "../values/usage.js";
