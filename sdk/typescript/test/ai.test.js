@@ -1,4 +1,4 @@
-// Runs `support/agents.js` and `support/transcripts.js` with each version of the Vercel AI SDK, in a namespace that has only loopback, and with an empty environment.
+// Runs programs of `support` with each version of the Vercel AI SDK, in a namespace that has only loopback, and with an empty environment.
 
 import assert from "node:assert/strict";
 import { execFile, spawnSync } from "node:child_process";
@@ -32,7 +32,7 @@ function project(context, packages) {
 const CLIENTS = ["zod", "openai", "@ai-sdk", "@anthropic-ai", "@pydantic"];
 
 for (const [version, ai] of Object.entries({ 6: "ai", 7: "ai7" })) {
-  for (const [file, claim, others] of /** @type {const} */ ([["agents", "are durable", ["zod"]], ["transcripts", "have transcripts", CLIENTS]])) {
+  for (const [file, claim, others] of /** @type {const} */ ([["agents", "are durable", ["zod"]], ["agent-failures", "recover or compensate", ["zod"]], ["transcripts", "have transcripts", CLIENTS]])) {
     test(`agents of version ${version} of the AI SDK ${claim}`, { skip }, async (context) => {
       const cwd = project(context, { ai, ...Object.fromEntries(others.map((name) => [name, name])) });
       const env = { PATH: process.env.PATH, HOME: join(cwd, "home"), SYNOD: program, DO_NOT_TRACK: "1", OTEL_SDK_DISABLED: "true" };

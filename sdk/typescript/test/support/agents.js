@@ -9,33 +9,19 @@ import { readFileSync } from "node:fs";
 import { createServer } from "node:http";
 import { createInterface } from "node:readline";
 import { test } from "node:test";
-import { FatalError, OutageError, RateLimitedError, TaskCancelled } from "synod";
+import { FatalError, RateLimitedError, TaskCancelled } from "synod";
 import { z } from "zod";
 import { call, script } from "./scripted.js";
 import { all, ended, happens, latch, outcome, text } from "./steps.js";
 import { play, spaces, stops, working } from "./workers.js";
-
-const version = process.argv[2];
-const { APICallError, ToolLoopAgent, generateText, stepCountIs, streamText, tool } = await import("ai");
-const { durable } = await import("synod/ai");
-const mocks = await import("ai/test");
-const MOCK = version === "6" ? "MockLanguageModelV3" : "MockLanguageModelV4";
-const Mock = mocks[/** @type {"MockLanguageModelV3"} */ (MOCK)];
+import { ToolLoopAgent, generateText, stepCountIs, streamText, tool } from "ai";
+import { durable } from "synod/ai";
+import { MOCK, Mock, busy, common, fail, forms, readers, using, version } from "./forms.js";
 
 /** @typedef {import("synod").Task} Task */
-/** @typedef {{ model: import("ai").LanguageModel, tools?: import("ai").ToolSet }} Settings */
 
 const connect = spaces();
-const common = { prompt: "write", stopWhen: stepCountIs(9) };
 const ANSWER = JSON.stringify({ a: "A", b: "B", p: "published" });
-
-/** @type {Record<string, (task: Task, settings: Settings) => PromiseLike<string>>} */
-const forms = {
-  generateText: async (task, settings) => (await generateText(durable(task, { ...common, ...settings }))).text,
-  streamText: (task, settings) => streamText(durable(task, { ...common, ...settings })).text,
-  "agent.generate": async (task, settings) => (await new ToolLoopAgent(durable(task, settings)).generate({ prompt: "write" })).text,
-  "agent.stream": async (task, settings) => (await new ToolLoopAgent(durable(task, settings)).stream({ prompt: "write" })).text,
-};
 
 /**
  * An agent that looks up two words in parallel, and publishes with an approval.
@@ -57,16 +43,6 @@ function writer({ before, during } = {}, needsApproval = true) {
   const model = new Mock(script(turns, { before: () => (calls.model++, before?.(calls.model)), during: () => during?.(calls.model) }));
   return { calls, settings: { model, tools: { look, publish } } };
 }
-
-/** An agent that calls one tool once. */
-const using = (/** @type {(input: unknown, call: { abortSignal?: AbortSignal }) => unknown} */ execute) =>
-  ({ model: new Mock(script([[call("only", "c")]])), tools: { only: tool({ inputSchema: z.object({}), execute }) } });
-
-const fail = (/** @type {Error} */ error = new Error("the provider is down")) => {
-  throw error;
-};
-
-const busy = () => new APICallError({ message: "busy", url: "", requestBodyValues: {}, statusCode: 429, responseHeaders: { "retry-after-ms": "1" } });
 
 for (const [form, run] of Object.entries(forms)) {
   test(`${form}: a failed attempt and an approval repeat no call`, async (context) => {
@@ -160,14 +136,6 @@ for (const form of ["generateText", "agent.generate"])
     assert.deepEqual([result, attempts], ["fallback", 1]);
   });
 
-/** @type {Record<string, (task: Task, settings: Settings) => PromiseLike<unknown>>} */
-const readers = {
-  ...forms,
-  textStream: (task, settings) => all(streamText(durable(task, { ...common, ...settings })).textStream),
-  consumeStream: (task, settings) => streamText(durable(task, { ...common, ...settings })).consumeStream(),
-  response: (task, settings) => streamText(durable(task, { ...common, ...settings })).toUIMessageStreamResponse().text(),
-  history: (task, settings) => streamText(durable(task, { ...common, ...settings }, { history: "ada" })).text,
-};
 for (const [reader, run] of Object.entries(readers))
   for (const place of ["before", "model", "last round", "tool", "wait", "approval", "sub-agent", ...(version === "6" ? [] : ["toolApproval"])])
     test(`${reader}: a cancel with a grace period reaches the handler: ${place}`, async (context) => {
@@ -277,102 +245,6 @@ test("each call of a conversation has the earlier turns once", async (context) =
   for (const text of ["one", "two"]) await synod.queue.call("work", text);
   const roles = model.doGenerateCalls.map(({ prompt }) => prompt.map(({ role }) => role[0]).join(""));
   assert.deepEqual(roles, ["uatau", "uatauat"]);
-});
-
-for (const unified of /** @type {const} */ (["stop", "length"])) test(`an object that does not fit is asked for three times: ${unified}`, async (context) => {
-  const whole = new Mock(script([]));
-  const model = new Mock({ doGenerate: async (call) => ({ ...(await whole.doGenerate(call)), finishReason: { unified, raw: unified } }) });
-  const output = (await import("ai")).Output.object({ schema: z.object({ n: z.number() }) });
-  const { synod } = connect();
-  const shown = await outcome(context, synod, (task) => generateText(durable(task, { model, output, prompt: "count" }, { history: "ada" })));
-  assert.deepEqual([shown.state, model.doGenerateCalls.length, await all(synod.journal.list())], ["dead", 3, []]);
-});
-
-for (const [form, run] of Object.entries(readers))
-  test(`${form}: a saga gets the fatal error of a tool`, async (context) => {
-    const { synod } = connect();
-    let calls = 0;
-    const settings = using(() => (calls++, fail(new FatalError("no such order"))));
-    working(context, synod, (task) => run(task, settings).then(null, (error) => task.ask("Refund?").then(() => String(error))), { strict: true });
-    assert.deepEqual([(await play(synod, ["yes"])).result, calls, settings.model.doGenerateCalls.length + settings.model.doStreamCalls.length], ["FatalError: no such order", 1, 1]);
-  });
-
-for (const [reader, run] of Object.entries(readers))
-  for (const place of ["model", "busy model", "tool", "sub-agent", ...(reader.includes("generate") ? [] : ["stream"])])
-    test(`${reader}: a step with retries gets the error of a ${place}`, async (context) => {
-      const { synod } = connect();
-      let [calls, failures] = [0, 0];
-      const down = () => void (calls++ < failures && fail(place === "busy model" ? busy() : place === "tool" ? new OutageError("down") : undefined));
-      const model = new Mock(script([], place === "stream" ? { during: down } : { before: down }));
-      working(context, synod, (task) => {
-        const settings = place === "tool" ? using(down) : place === "sub-agent" ? using(() => forms.streamText?.(task, { model })) : { model };
-        return task.step("agent", () => run(task, settings).then(() => "chosen"), { retries: 1, backoffMs: 0 }).catch(() => "refund");
-      }, { strict: true });
-      const perTry = place === "busy model" ? 3 : 1;
-      for (const tries of [1, 2]) {
-        [calls, failures] = [0, tries * perTry];
-        const { result } = await ended(synod, (await synod.queue.push("work", null, { attemptsMax: 1 })).task);
-        assert.deepEqual([result, calls], tries === 1 ? ["chosen", perTry + 1] : ["refund", 2 * perTry]);
-      }
-    });
-
-for (const strict of [false, true])
-  for (const shape of ["step", "retries", "retries step", "retries tool", "step retries", "step tool", "tool step"])
-    test(`an unusable reply is replaced inside of: ${shape}${strict ? ", strict" : ""}`, async (context) => {
-      const [{ synod }, whole] = [connect(), new Mock(script([]))];
-      const output = (await import("ai")).Output.object({ schema: z.object({ n: z.number() }) });
-      /** @type {string[]} */
-      let texts = [];
-      const model = new Mock({ doGenerate: async (call) => ({ ...(await new Mock(script([])).doGenerate(call)), content: [{ type: "text", text: texts.shift() ?? "" }] }) });
-      /** @type {(task: Task, layers: string[]) => Promise<unknown>} */
-      const inside = async (task, [layer, ...rest]) => {
-        if (!layer) return (await generateText(durable(task, { model, output, prompt: "count" }))).output;
-        if (layer !== "tool") return task.step(layer, () => inside(task, rest), layer === "step" ? {} : { retries: 2, backoffMs: 0 });
-        return (await generateText(durable(task, { ...using(() => inside(task, rest)), prompt: "ask" }))).steps[0]?.toolResults[0]?.output;
-      };
-      working(context, synod, async (task) => (await generateText(durable(task, { model: whole, prompt: "greet" })), inside(task, shape.split(" "))), { strict });
-      for (const bad of [2, 3]) {
-        texts = [...Array(bad).fill("no"), '{"n":1}'];
-        const { state, result } = await ended(synod, (await synod.queue.push("work", null, { backoffMs: 0 })).task);
-        assert.deepEqual([state, result, texts.length], bad === 2 ? ["done", { n: 1 }, 0] : ["dead", undefined, 1]);
-      }
-      assert.equal(whole.doGenerateCalls.length, 2);
-    });
-
-for (const fault of ["reply", "streamed reply", "sub-agent"])
-  for (const refunds of [false, true])
-    test(`a parallel agent does not keep a try from replacing a ${fault}${refunds ? ", but a refund does" : ""}`, async (context) => {
-      const [{ synod }, failed] = [connect(), latch()];
-      const output = (await import("ai")).Output.object({ schema: z.object({ c: z.number() }) });
-      const calls = { own: 0, other: 0 };
-      const [bad, good] = [new Mock(script([], { before: () => fault === "sub-agent" && fail() })), using(() => 1)];
-      const next = () => (calls.own++ ? good.model : bad);
-      const settings = { ...good, model: new Mock({ doGenerate: (call) => next().doGenerate(call), doStream: (call) => next().doStream(call) }) };
-      const other = { ...using(() => 2), model: new Mock(script([[call("only", "c")]], { before: () => (calls.other++, failed.opened) })) };
-      const own = async (/** @type {Task} */ task) => {
-        if (fault === "sub-agent") return forms.generateText?.(task, using(() => forms.generateText?.(task, settings)));
-        const given = durable(task, { ...common, ...settings, output });
-        return fault === "reply" ? generateText(given) : streamText(given).output;
-      };
-      const both = async (/** @type {Task} */ task) => {
-        const [first] = await Promise.allSettled([own(task).finally(failed.open), generateText(durable(task, { ...common, ...other }, { name: "other" }))]);
-        if (first.status === "fulfilled") return;
-        if (refunds) await task.step("refund", () => 1);
-        throw first.reason;
-      };
-      working(context, synod, (task) => task.step("both", () => both(task), { retries: 1, backoffMs: 200 }), { strict: true });
-      const { state } = await ended(synod, (await synod.queue.push("work")).task);
-      assert.deepEqual([state, calls], refunds ? ["dead", { own: 1, other: 2 }] : ["done", { own: 3, other: 2 }]);
-    });
-
-test("a model is not asked again after a compensation", async (context) => {
-  const [{ synod }, model] = [connect(), new Mock(script([]))];
-  const output = (await import("ai")).Output.object({ schema: z.object({ n: z.number() }) });
-  const refund = (/** @type {Task} */ task, /** @type {Error} */ error) => task.step("refund", () => 1).then(() => fail(error));
-  working(context, synod, (task) => generateText(durable(task, { model, output, prompt: "count" })).catch((/** @type {Error} */ error) => refund(task, error)), { strict: true });
-  const { task } = await ended(synod, (await synod.queue.push("work")).task);
-  await synod.queue.retry(task);
-  assert.deepEqual([(await ended(synod, task)).state, model.doGenerateCalls.length], ["dead", 1]);
 });
 
 test("an answer fits the schema of its question", async (context) => {
