@@ -1,6 +1,6 @@
 // Gives agents of the Vercel AI SDK errors and unusable replies, in sagas and in steps with retries.
 //
-// `ai.test.js` starts it in a namespace, with the version as its argument.
+// `ai-versions.js` starts it in a namespace, with the version as its argument.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

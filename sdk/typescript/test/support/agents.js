@@ -1,6 +1,6 @@
 // Runs real agents of the Vercel AI SDK with a scripted model, and counts their calls.
 //
-// `ai.test.js` starts it in a namespace, with the version as its argument.
+// `ai-versions.js` starts it in a namespace, with the version as its argument.
 
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";

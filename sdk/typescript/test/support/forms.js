@@ -1,4 +1,4 @@
-// The ways to run an agent of the Vercel AI SDK. Only programs in the namespace of `ai.test.js` import it.
+// The ways to run an agent of the Vercel AI SDK. Only programs in the namespace of `ai-versions.js` import it.
 
 import { z } from "zod";
 import { call, script } from "./scripted.js";

@@ -1,4 +1,4 @@
-// A model of the Vercel AI SDK that follows a script. It imports nothing, so it is harmless outside of the namespace of `ai.test.js`.
+// A model of the Vercel AI SDK that follows a script. It imports nothing, so it is harmless outside of the namespace of `ai-versions.js`.
 
 /** @typedef {import("ai/test").MockLanguageModelV3} Model */
 /** @typedef {Awaited<ReturnType<Model["doGenerate"]>>} Reply */

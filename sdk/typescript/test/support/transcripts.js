@@ -1,6 +1,6 @@
 // Compares the transcripts in the node with what a provider has received and sent.
 //
-// `ai.test.js` starts it in a namespace, with the version of the AI SDK as its argument.
+// `ai-versions.js` starts it in a namespace, with the version of the AI SDK as its argument.
 
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
