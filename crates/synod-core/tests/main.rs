@@ -22,6 +22,7 @@ mod locks;
 mod mailbox;
 mod merging;
 mod model;
+mod named_blobs;
 mod pipelines;
 mod properties;
 mod rates;

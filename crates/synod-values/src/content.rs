@@ -38,6 +38,8 @@ const MENTION: &str = "\"blob:";
 const NAMED: &[u8; 16] = b"named in passing";
 /// The number of hexadecimal digits in a name.
 const DIGITS: usize = 64;
+/// The length of a name.
+pub const NAME_LEN: usize = SCHEME.len() + DIGITS;
 /// The maximum number of blobs that one payload may mention.
 pub const MENTIONS_MAX: usize = 256;
 /// The maximum number of hashes listed for one payload. Blobs that it names beyond that are not kept by it.
@@ -73,6 +75,23 @@ pub fn meant(listed: &Digest) -> Option<(Digest, Digest)> {
     Some((from, to))
 }
 
+/// The names in a text: where each begins, its hash, and the byte after it.
+fn hashes_in(text: &str) -> impl Iterator<Item = (usize, Digest, u8)> {
+    let bytes = text.as_bytes();
+    text.match_indices(SCHEME).filter_map(move |(at, _)| {
+        let hash = unhex_bytes(bytes.get(at + SCHEME.len()..at + NAME_LEN)?)?;
+        let next = bytes.get(at + NAME_LEN).copied().unwrap_or_default();
+        (!next.is_ascii_alphanumeric()).then_some((at, hash, next))
+    })
+}
+
+/// The blobs that any text names, in the form of [`named`], sorted and without duplicates.
+pub fn named_in(text: &str) -> Vec<Digest> {
+    let mut all = distinct(hashes_in(text).map(|(_, hash, _)| named(&hash)).collect::<Vec<_>>());
+    all.truncate(LISTED_MAX);
+    all
+}
+
 /// The blobs that a JSON text mentions or names, sorted and without duplicates; `None` when it mentions more than [`MENTIONS_MAX`].
 pub fn mentions(json: &str) -> Option<Vec<Digest>> {
     // Much faster than the search below, and true for most texts.
@@ -80,16 +99,12 @@ pub fn mentions(json: &str) -> Option<Vec<Digest>> {
         return Some(Vec::new());
     }
     let (mut mentioned, mut others) = (Vec::new(), Vec::new());
-    let bytes = json.as_bytes();
-    for (at, _) in json.match_indices(SCHEME) {
-        let end = at + SCHEME.len() + DIGITS;
-        let Some(hash) = bytes.get(at + SCHEME.len()..end).and_then(unhex_bytes) else { continue };
-        let next = bytes.get(end).copied().unwrap_or_default();
+    for (at, hash, next) in hashes_in(json) {
         // A quotation mark after a backslash is inside a string.
         let before = json[..at].strip_suffix(MENTION).filter(|before| !before.ends_with('\\'));
         if before.is_some() && next == b'"' {
             mentioned.push(hash);
-        } else if !next.is_ascii_alphanumeric() {
+        } else {
             others.push(hash);
         }
     }

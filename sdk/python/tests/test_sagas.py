@@ -2,7 +2,6 @@
 
 import itertools
 import subprocess
-import threading
 from collections import defaultdict
 from contextlib import suppress
 from pathlib import Path
@@ -260,27 +259,57 @@ def test_after_a_restore_only_the_same_task_has_the_same_key(tmp_path: Path) -> 
     assert [before == after for before, after in zip(*keys, strict=True)] == [True, False, False]
 
 
-def test_a_cancelled_parent_can_wait_for_its_children(client: Client) -> None:
-    books, is_cancelled = list[str](), threading.Event()
+@pytest.mark.parametrize("ending", ["raise", "own", "child"])
+def test_only_force_retries_past_a_compensation(client: Client, ending: str) -> None:
+    books, faults = list[str](), {"send"}
 
-    def pay() -> None:
-        client.queue.cancel(order)
-        is_cancelled.wait()
-        books.append("pay")
+    def send(task: Task) -> None:
+        task.with_options(retries=0).step("send", lambda: fail() if faults else books.append("send"))
 
     def handle(task: Task) -> None:
         if task.body == "child":
-            return task.step("pay", pay)
-        children = [task.spawn("work", "child")]
+            return send(task)
         try:
-            task.gather(children)
-        except synod.TaskCancelled:
-            is_cancelled.set()
-            shielded = task.with_options(shielded=True)
-            shielded.step("settle", lambda: len(task.gather(children, return_exceptions=True)))
-            shielded.step("refund", lambda: books.append(f"refund after {client.queue.show(children[0].id).state}"))
+            task.gather([task.spawn("work", "child")]) if ending == "child" else send(task)
+        except Exception:
+            task.step("refund", books.append, "refund")
+            if ending == "own":
+                raise RuntimeError("the order has failed") from None
             raise
 
-    order = client.queue.push("work").task
-    with working(client, handle, concurrency=2, **SAGA):
-        assert (ended(client, order).state, books) == ("cancelled", ["pay", "refund after done"])
+    with working(client, handle, cancel_grace=600 if ending == "child" else None):
+        task = client.queue.push("work", attempts_max=3, backoff_ms=0).task
+        assert ended(client, task).state == "dead"
+        faults.clear()
+        if ending == "own":  # It could be a bug that has been corrected.
+            client.queue.retry(task)
+        else:
+            assert f"retry {task} --from STEP" in " ".join(client.queue.why(task).because)
+            with pytest.raises(synod.ConflictError, match="may have compensated"):
+                client.queue.retry(task)
+        assert (ended(client, task).state, books) == ("dead", ["refund"])
+        assert "--force" in " ".join(client.queue.why(task).because)
+        client.queue.retry(task, force=True)
+        assert (ended(client, task).state, books) == ("done", ["refund", "send"])
+
+
+@pytest.mark.parametrize("strict", [False, True])
+def test_the_retry_of_a_parent_keeps_the_compensation_of_its_child(client: Client, strict: bool) -> None:
+    tries = itertools.count()
+
+    def handle(task: Task) -> None:
+        if not task.body:
+            task.gather([task.spawn("work", "child")])
+        try:
+            task.with_options(retries=0).step("send", lambda: next(tries) or fail())
+        except OSError:
+            task.step("refund", int)
+            raise
+
+    with working(client, handle, strict=strict):
+        ended(client, task := client.queue.push("work").task)
+        client.queue.retry(task)
+        assert (ended(client, task).state, next(tries)) == ("dead", 1)
+    if strict:
+        with pytest.raises(synod.ConflictError, match="is strict"):
+            client.queue.retry(task, force=True)

@@ -34,7 +34,8 @@ const provider = createServer((request, response) => {
     const answer = ANSWERS[Number(request.headers.answer)]?.answer;
     if (typeof answer === "string") return response.writeHead(200, { "content-type": "text/event-stream" }).end(answer);
     if (answer) return response.end(JSON.stringify(answer));
-    bill += 600;
+    if (asked.messages === "long") return (bill++, response.end(JSON.stringify({ usage: { prompt_tokens: 1, completion_tokens: 30_000 } })));
+bill += 600;
     const usage = { prompt_tokens: 400, completion_tokens: 500 };
     const usageMetadata = { promptTokenCount: 400, candidatesTokenCount: 400, thoughtsTokenCount: 100 };
     if (!asked.stream) return response.end(JSON.stringify({ usage, usageMetadata }));
@@ -146,6 +147,12 @@ test("parallel calls inside of a reservation stay within a budget", async (conte
   const all = () => Promise.allSettled(Array.from({ length: 20 }, () => think()));
   const { state } = await ran(context, (task) => task.reserve({ dollars: 0.001 }, all), { budget: 0.03 });
   assert.deepEqual([state, bill], ["cancelled", 3_000]);
+});
+
+test("long answers without a limit stay within a budget", async (context) => {
+  const write = async () => (await call({ model: "gpt-4o-2024-11-20", messages: "long", max_tokens: undefined })).json();
+  const { state } = await ran(context, () => Promise.all(Array.from({ length: 20 }, write)));
+  assert.deepEqual([state, bill], ["cancelled", 4]);
 });
 
 test("a report between two calls counts for the second", async (context) => {

@@ -122,3 +122,22 @@ test("a cancel between two tries leaves a warning", async (context) => {
   assert.equal(state, "cancelled");
   assert.match((await synod.queue.why(task)).because.join(), /`pay` was cancelled between two tries/);
 });
+
+test("a cancelled tree is undone from its leaves upwards", async (context) => {
+  const { synod } = connect();
+  /** @type {number[]} */
+  const undone = [];
+  const { task: root } = await synod.queue.push("work", 2);
+  const book = async (/** @type {import("synod").Task} */ task) => {
+    try {
+      if (task.body === 0) await task.step("book", () => synod.queue.cancel([root]));
+      else await task.gather([await task.spawn("work", task.body - 1)]);
+      await task.receive("arrived");
+    } catch (error) {
+      await task.step("undo", () => undone.push(task.body));
+      throw error;
+    }
+  };
+  working(context, synod, book, { ...SAGA, concurrency: 3 });
+  assert.deepEqual([(await ended(synod, root)).state, undone], ["cancelled", [0, 1, 2]]);
+});

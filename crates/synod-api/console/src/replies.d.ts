@@ -1033,6 +1033,7 @@ export interface QueueRetry {
   from?: string;
   occurrence?: number;
   inside?: string;
+  force?: boolean;
 }
 
 export interface QueuePause {
@@ -4183,6 +4184,7 @@ export interface FleetReserve {
   unpriced?: string;
   covered?: boolean;
   within?: number;
+  rate_tokens?: number;
 }
 
 export interface FleetSettle {

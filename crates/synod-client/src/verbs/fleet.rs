@@ -74,6 +74,7 @@ verb! { "Reserve the estimated usage of a paid call in all its budgets and rate 
     unpriced: Option<String> = "If the cost is unknown: a sentence that says how to set a price. If a cost budget applies, a person is asked.",
     covered: bool = "Do not wait for other holds. Use this if waiting would block the calls that must settle them.",
     within: Option<u64> = "The hold that this call is nested in. A nested call waits only for holds that have no nested calls.",
+    rate_tokens: Option<u64> = "The tokens that rate limits count until the call has ended. Default: those of `usage`.",
 } }
 
 verb! { "Report the actual usage of a call. It replaces the call's hold, or the estimate that was charged for a lost hold. Use it after each call that you have reserved."

@@ -108,6 +108,7 @@ impl Fold {
             lost: None,
             because: None,
             paced_by: None,
+            rate_tokens: it.rate_tokens,
         })
     }
 
@@ -137,7 +138,7 @@ impl Fold {
         };
         let paced = || {
             call.limits.iter().find_map(|limit| {
-                let opens = self.machines.queue.call_opens(*limit, call.usage.tokens.unwrap_or(0), at.now);
+                let opens = self.machines.queue.call_opens(*limit, call.paced_tokens(), at.now);
                 let is_busy = busy.contains(limit);
                 (is_busy || opens.is_some()).then(|| {
                     (
@@ -156,7 +157,7 @@ impl Fold {
         let Some((obstacle, mut because)) = self.obstacle(call, busy, at) else {
             let (limited, out) = (self.is_limited(&call.accounts, at), &mut self.out);
             let hold = self.machines.with_fleet(|fleet| fleet.grant(call.clone(), at, out));
-            let tokens = call.usage.tokens.unwrap_or(0);
+            let tokens = call.paced_tokens();
             self.machines.with_queue(|queues| queues.count_call(&call.limits, hold, tokens, at.now));
             return Admission::Reply(Reserved { hold: Some(hold), limited, ..Reserved::default() });
         };

@@ -39,7 +39,7 @@ pub use vocabulary::*;
 use crate::ids::Serial;
 use crate::machine::{Context, Hooks, Out, Verdict, View};
 use crate::refusal::{Refusal, gone, not_found};
-use crate::tables::{Cell, Map, Ordered, Table};
+use crate::tables::{Cell, Map, Mentions, Ordered, Table};
 use crate::{machine, tables};
 use rows::{Actor, Doc, Key, Row};
 
@@ -67,6 +67,9 @@ tables! {
         of_key: Ordered<(Serial, u64, Serial, u64)>,
         /// Bytes of all docs.
         bytes: Cell<u64>,
+    } later {
+        /// The blobs that live entries name, by dot.
+        named: Mentions,
     }
 }
 

@@ -26,6 +26,7 @@
 //! Modules: `vocabulary`, `rows` (stored rows), `write` (texts and edits), `mark`, `ask`, `check`.
 
 mod ask;
+mod blobs;
 mod check;
 mod effort;
 mod mark;
@@ -41,7 +42,7 @@ use crate::machine::{Context, Hooks, Out, Verdict, View};
 use crate::reaction::Reaction;
 use crate::refusal::{Reason, Refusal, conflict, gone, invalid, not_found};
 use crate::settings::Settings;
-use crate::tables::{Cell, Map, Table};
+use crate::tables::{Cell, Map, Mentions, Table};
 use crate::{machine, tables};
 use ropey::Rope;
 use rows::{Mark, Text, Version};
@@ -62,6 +63,9 @@ tables! {
     } later {
         /// What is added to a serial to make a version.
         skipped: Cell<u64>,
+    } later {
+        /// The blobs that the newest version of each text names.
+        named: Mentions,
     }
 }
 

@@ -199,6 +199,7 @@ pub fn extremes(life: &Life, n: &dyn Fn(usize) -> u64) -> Vec<Vec<u8>> {
         from: None,
         occurrence: None,
         inside: None,
+        force: false,
     }));
     let mut kv = |command: kv::Command<'_>| {
         let mut bytes = Vec::new();

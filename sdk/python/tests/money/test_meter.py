@@ -2,6 +2,7 @@
 
 import asyncio
 import json
+import threading
 import time
 from collections import Counter
 from collections.abc import AsyncIterator, Iterator
@@ -22,7 +23,7 @@ from workers import working
 
 import synod
 from synod import AsyncTask, Client, Task
-from synod._meter import prices, reports
+from synod._meter import apis, prices, reports
 from synod._meter.place import Settings
 from synod.pydantic_ai import Durability
 
@@ -224,6 +225,38 @@ def test_parallel_reservations_stay_within_a_budget_and_a_no_ends_the_run(client
         *_, last = client.queue.follow(task)
     assert (len(made), last.state) == (4, "cancelled")
     assert "has said no" in last.reason
+
+
+@pytest.mark.parametrize(("unit", "limit"), [("cost", 100_000), ("tokens", 100_000)])
+def test_long_answers_without_a_limit_stay_within_a_budget(
+    client: Client, billing: Billing, monkeypatch: pytest.MonkeyPatch, unit: str, limit: int
+) -> None:
+    synod.meter()
+    monkeypatch.setattr(apis, "_longest", {})
+    billing.output = lambda: 30_000
+
+    async def think() -> None:
+        async for _ in parts("httpx", billing.url + CHAT, fields(max_tokens=None)):
+            pass
+
+    async def handler(_: AsyncTask) -> None:
+        await asyncio.gather(*(think() for _ in range(20)))
+
+    with working(client, handler):
+        *_, last = client.queue.follow(client.queue.push("work", budget={unit: limit}, unattended=True).task)
+    assert (last.state, len(billing.bill)) == ("cancelled", 4)
+
+
+def test_a_rate_limit_counts_a_usual_answer_for_a_call_without_a_limit(client: Client, billing: Billing) -> None:
+    synod.meter()
+    client.queue.limit("openai", key=True, tokens=30_000)
+    billing.working = threading.Barrier(3, timeout=30).wait
+
+    def handler(_: Task) -> None:
+        with ThreadPoolExecutor(3) as pool:
+            list(pool.map(lambda _: call(max_tokens=None).raise_for_status(), range(3)))
+
+    assert (ran(client, handler).total.cost, len(billing.bill)) == (billing.paid(), 3)
 
 
 def test_a_blocking_call_does_not_wait_for_the_holds_of_its_event_loop(client: Client, billing: Billing) -> None:

@@ -10,6 +10,8 @@ const OUTPUT = 4_096;
 const MEDIUM = 1_600;
 /** The same for a conversation that the provider keeps, and that this process has not seen. */
 const CONTEXT = 8_000;
+/** The tokens that budgets keep free for an answer without a limit. */
+const LONG_OUTPUT = 32_768;
 const RESPONSES_MAX = 10_000;
 
 const LIMITS = ["max_completion_tokens", "max_output_tokens", "max_tokens", "maxOutputTokens"];
@@ -135,7 +137,7 @@ export class Call {
     return this.api.flavor === "embeddings";
   }
 
-  /** The most that it may use, and what counts if its answer is lost. */
+  /** What it is expected to use at most, and what counts if its answer is lost. */
   estimates(): [Tokens, Tokens] {
     const earlier: unknown = this.fields.previous_response_id ?? this.fields.conversation;
     let input = earlier ? (responses.get(JSON.stringify(earlier)) ?? CONTEXT) : 0;
@@ -147,6 +149,11 @@ export class Call {
       { input, output: limit * choices },
       { input, output: Math.min(limit, usual) * choices },
     ];
+  }
+
+  /** The output that budgets must have room for, if it has no limit of its own. */
+  openEnd(): number {
+    return this.isEmbedding || this.first(LIMITS) ? 0 : LONG_OUTPUT * this.choices();
   }
 
   private first(names: string[]): number | undefined {

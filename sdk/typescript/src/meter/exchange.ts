@@ -50,10 +50,12 @@ export class Exchange {
       );
       return { tokens: tokens.input + tokens.output, cost: dollars && addUsage(nothing(), { dollars }).cost };
     };
-    const usage = estimate(most);
+    const output = Math.max(most.output, call?.openEnd() ?? 0);
+    const usage = estimate({ ...most, output });
     this.reservation = new Reservation(purse, usage, {
       model: shortened(model, NAME_MAX),
-      ifLost: most.output === ifLost.output ? undefined : estimate(ifLost),
+      rateTokens: output === most.output ? undefined : most.input + most.output,
+      ifLost: output === ifLost.output ? undefined : estimate(ifLost),
       rateKeys: [listed(model, call?.url)?.[1] ?? [], call?.url.hostname ?? []].flat(),
       unpriced: purse.isLimited && this.isUnknown(usage.cost) ? advice(model) : undefined,
     });

@@ -236,6 +236,8 @@ export interface ReserveOptions {
   covered?: boolean | undefined;
   /** The hold that this call is nested in. A nested call waits only for holds that have no nested calls. */
   within?: number | undefined;
+  /** The tokens that rate limits count until the call has ended. Default: those of `usage`. */
+  rateTokens?: number | undefined;
 }
 
 /** The named arguments of `fleet.settle`. */

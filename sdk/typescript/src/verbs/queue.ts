@@ -1092,6 +1092,8 @@ export interface RetryOptions {
   occurrence?: number | undefined;
   /** The path of the enclosing step, such as `agent#1/tool#2`. */
   inside?: string | undefined;
+  /** Repeat a step that has used up its retries, although later steps may have compensated for it. */
+  force?: boolean | undefined;
 }
 
 /** The named arguments of `queue.pause`. */

@@ -36,7 +36,7 @@ impl Docs {
             let key = self.make_key(doc, sent.key, out);
             let agent = cx.caller.name.clone();
             let row = Row { key, value: sent.value.0.into(), stamp: sent.stamp, at: cx.now(), agent };
-            self.put_entry(doc, (actor, sent.n), row);
+            self.put_entry(cx, doc, (actor, sent.n), row);
         }
         for span in &merge.seen {
             let actor = self.make_actor(doc, span.actor, out);

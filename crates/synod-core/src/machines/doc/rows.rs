@@ -142,7 +142,10 @@ impl Docs {
     }
 
     /// Adds an entry whose dot was not seen before.
-    pub(super) fn put_entry(&mut self, doc: Serial, dot: Dot, row: Row) {
+    pub(super) fn put_entry(&mut self, cx: &Context<'_>, doc: Serial, dot: Dot, row: Row) {
+        if cx.settings.rules().keeps_named_blobs() {
+            self.tables.named.put(dot.0, dot.1, &crate::content::named_in(&row.value));
+        }
         let key = row.key;
         let rule = self.rule_of(doc, Some(key));
         self.see(doc, dot.0, dot.1, dot.1);
@@ -166,6 +169,7 @@ impl Docs {
         let slot = slot(self.rule_of(doc, Some(key)), &row.value);
         self.tables.of_key.del((key, slot, dot.0, dot.1));
         self.tables.entries.del(&dot);
+        self.tables.named.del(dot.0, dot.1);
         self.shrink(doc, bytes);
         if let Some(row) = self.tables.keys.edit(key) {
             row.entries -= 1;

@@ -147,7 +147,7 @@ impl Docs {
             let key = self.make_key(doc, write.key, out);
             let stamp = rule.is_stamped().then(|| before.clock.next(cx.now()));
             let row = Row { key, value, stamp, at: cx.now(), agent: cx.caller.name.clone() };
-            self.put_entry(doc, (node, n), row);
+            self.put_entry(cx, doc, (node, n), row);
         }
         let key = self.key(doc, write.key);
         let long = matches!(rule, Rule::Set | Rule::Append);
@@ -225,6 +225,7 @@ impl Docs {
                 let Some(row) = self.tables.entries.get(&dot) else { continue };
                 self.tables.of_key.del((key, slot(rule, &row.value), dot.0, dot.1));
                 self.tables.entries.del(&dot);
+                self.tables.named.del(dot.0, dot.1);
             }
             self.tables.keys.del(key);
             self.tables.key_names.del(&(doc, name));

@@ -55,10 +55,16 @@ record! {
         because: Option<Box<str>>,
         /// The rate limit, if it waits for one.
         paced_by: Option<Serial>,
+        /// What rate limits count, if not its estimate.
+        rate_tokens: Option<u64>,
     }
 }
 
 impl Call {
+    pub fn paced_tokens(&self) -> u64 {
+        self.rate_tokens.or(self.usage.tokens).unwrap_or(0)
+    }
+
     pub fn task(&self) -> Option<Serial> {
         self.lease.map(|(task, _)| task)
     }

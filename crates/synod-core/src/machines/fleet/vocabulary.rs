@@ -125,6 +125,8 @@ verbs! {
             covered: bool,
             /// The hold that this call is nested in. A nested call waits only for holds that have no nested calls.
             within: Option<Serial>,
+            /// The tokens that rate limits count until the call has ended. Default: those of `usage`.
+            rate_tokens: Option<u64> [0..=1_000_000_000_000],
         } -> Reserved: Normal Write does [EndsWork] on [] by left_to_fold args ["usage"] refuses [Invalid, Stale, Exhausted]
             model "Use it before paid work, so that parallel calls stay within their budgets." example r#"{"usage":{"cost":3500},"wait_ms":30000}"#,
         /// Report the actual usage of a call. It replaces the call's hold, or the estimate that was charged for a lost hold.

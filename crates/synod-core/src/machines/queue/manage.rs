@@ -150,6 +150,7 @@ impl Queues {
                 }
                 None => {}
             }
+            self.check_retry(task, retry.force, cx.settings.rules())?;
             self.retry_one(cx, task, out)?;
             reply.tasks.push(task);
         }

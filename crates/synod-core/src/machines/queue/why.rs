@@ -11,6 +11,12 @@ impl Queues {
         let mut because: Vec<Box<str>> = Vec::new();
         let mut say = |sentence: String| because.push(sentence.into());
         let mut next = Millis(0);
+        let retry = || {
+            format!(
+                "retry it with `synod queue retry {task}{}`",
+                self.retry_flags(task, view.settings.rules())
+            )
+        };
         match row.state {
             State::Waiting => next = self.why_waiting(view, task, row, &mut say),
             State::Ready => match self.why_limited(task, row, view.moment.time, &mut say) {
@@ -56,11 +62,9 @@ impl Queues {
                     row.attempts,
                     row.attempts_max
                 ));
-                say(format!("retry it with `synod queue retry {task}`"));
+                say(retry());
             }
-            State::Cancelled => {
-                say(format!("cancelled at {}; retry it with `synod queue retry {task}`", view.clock(row.at)))
-            }
+            State::Cancelled => say(format!("cancelled at {}; {}", view.clock(row.at), retry())),
         }
         if row.state == State::Ready || row.state == State::Waiting && !self.tables.awaits.has(task) {
             self.failing_workers(self.queue_of(task), view.moment.time, view.settings)

@@ -188,6 +188,7 @@ impl Texts {
             self.tables.bytes.set(self.tables.bytes.get() - bytes);
         }
         self.tables.texts.del(id);
+        self.tables.named.del(id, 0);
         self.tables.names.del(delete.text);
         out.event(&TextDeleted { text: delete.text, agent: &cx.caller.name });
         out.reply(&Deleted { deleted: true })
@@ -306,7 +307,9 @@ impl Texts {
         let undo = edit.invert(&text.content.0).map_err(misfit)?;
         let before = text.content.0.len_bytes() as u64 + text.history;
         let length = text.content.0.len_bytes() as u64;
+        let drops_name = blobs::is_near_name(&edit, &text.content.0);
         edit.apply(&mut text.content.0).map_err(misfit)?;
+        let changes_names = drops_name || blobs::is_near_name(&undo, &text.content.0);
         let now = text.content.0.len_bytes() as u64;
         if now > length && now > settings.text_max_bytes {
             return Err(exhausted(format!(
@@ -352,6 +355,9 @@ impl Texts {
         }
         out.event(&TextEdited { text: &text.name, version, agent: &row.agent, undoes });
         self.move_marks(id, &row.edit);
+        if changes_names && settings.rules().keeps_named_blobs() {
+            self.note_blobs(id);
+        }
         for key in dropped {
             self.tables.versions.del(&key);
         }

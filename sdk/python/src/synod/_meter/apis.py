@@ -18,6 +18,8 @@ MEDIUM = 1_600
 """The same for an image or a file."""
 CONTEXT = 8_000
 """The same for a conversation that the provider keeps, and that this process has not seen."""
+LONG_OUTPUT = 32_768
+"""The tokens that budgets keep free for an answer without a limit."""
 RESPONSES_MAX = 10_000
 
 _LIMITS = ("max_completion_tokens", "max_output_tokens", "max_tokens", "maxOutputTokens")
@@ -111,7 +113,7 @@ class Request:
         return self.api.flavor == "embeddings"
 
     def estimates(self) -> tuple[Tokens, Tokens]:
-        """Return the most that it may use, and what counts if its answer is lost."""
+        """Return what it is expected to use at most, and what counts if its answer is lost."""
         text, media = _MEDIA.subn(b"", self.body)
         given = len(text) // 3 + media * MEDIUM
         if self.is_embedding:
@@ -121,6 +123,11 @@ class Request:
         numbers, usual, choices = self._numbers(), assumed_output(self.model), self.choices()
         limit = next((numbers[name] for name in _LIMITS if name in numbers), usual)
         return Tokens(given, limit * choices), Tokens(given, min(limit, usual) * choices)
+
+    def open_end(self) -> int:
+        """Return the output that budgets must have room for, if it has no limit of its own."""
+        is_limited = self.is_embedding or any(name in _LIMITS for name in self._numbers())
+        return 0 if is_limited else LONG_OUTPUT * self.choices()
 
     def _numbers(self) -> dict[str, int]:
         terms = {**self.fields, **(self.fields.get("generationConfig") or {})}

@@ -61,10 +61,14 @@ def reservation_for(place: Place, model: str, most: Tokens, if_lost: Tokens, req
         cost = {} if dollars is None else {"cost": min(math.ceil(round(dollars * DOLLAR, 6)), USAGE_MAX)}
         return {"tokens": min(tokens.input + tokens.output, USAGE_MAX), **cost}
 
-    usage, keys = estimate(most), list(filter(None, [prices.provider_of(model, url), urlsplit(url).hostname]))
-    lost = None if if_lost == most else estimate(if_lost)
+    held = most._replace(output=max(most.output, request.open_end() if request else 0))
+    usage, keys = estimate(held), list(filter(None, [prices.provider_of(model, url), urlsplit(url).hostname]))
+    lost = None if if_lost == held else estimate(if_lost)
+    paced = None if held == most else most.input + most.output
     advice = prices.advice(model) if _is_unknown(place, model, usage.get("cost")) else None
-    return Reservation(purse, place.step, usage, model=name, if_lost=lost, rate_keys=keys, unpriced=advice)
+    return Reservation(
+        purse, place.step, usage, model=name, if_lost=lost, rate_keys=keys, rate_tokens=paced, unpriced=advice
+    )
 
 
 def cost_of(place: Place, dollars: float | None) -> int | None:

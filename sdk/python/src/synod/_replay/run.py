@@ -492,15 +492,19 @@ class Run:
                     f"calls were made again, although `{unused['name']}` is recorded; their input has changed: "
                     "decorate all tools with `synod.step`, and take the time of a prompt from `task.now`"
                 )
-        if self._takes_cancel:
-            if CANCEL not in self.records.by_key:
-                self.last_words.append(self.command("suspend", waits=[{"cancel": True}], ordered=True))
-            self.last_words.append(self.command("release"))
         holds = self.replay.phase is not Phase.GONE and not self.task.lost
         self.replay.enter(Phase.GONE)
         if holds:
             with suppress(LeaseLostError if error is None else Exception):
                 self.output.flush()
-            if self.last_words:
-                with suppress(StaleError):
+            with suppress(StaleError):
+                if self._takes_cancel:
+                    self._leave_for_cancel()
+                elif self.last_words:
                     self._send_with_usage([])
+
+    def _leave_for_cancel(self) -> None:
+        """Give the task back. The node takes it by itself if children have to end first."""
+        suspend = self.command("suspend", waits=[{"cancel": True}], ordered=True)
+        if CANCEL in self.records.by_key or self._send_with_usage([suspend])["state"] == "leased":
+            self._send_with_usage([self.command("release")])

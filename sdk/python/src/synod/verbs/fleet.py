@@ -385,6 +385,7 @@ class Fleet(Handle):
         unpriced: str | None = None,
         covered: bool = False,
         within: int | None = None,
+        rate_tokens: int | None = None,
     ) -> ReserveReply:
         """Reserve the estimated usage of a paid call in all its budgets and rate limits. Make the call only if the reply has a `hold`, and settle the hold afterwards.
 
@@ -403,8 +404,9 @@ class Fleet(Handle):
             unpriced: If the cost is unknown: a sentence that says how to set a price. If a cost budget applies, a person is asked.
             covered: Do not wait for other holds. Use this if waiting would block the calls that must settle them.
             within: The hold that this call is nested in. A nested call waits only for holds that have no nested calls.
+            rate_tokens: The tokens that rate limits count until the call has ended. Default: those of `usage`.
         """
-        return self._call("reserve", ReserveReply, {"usage": usage}, task=task, fence=fence, wait_ms=wait_ms, patient=patient or None, if_lost=if_lost, ttl_ms=ttl_ms, model=model, rate_keys=rate_keys, unpriced=unpriced, covered=covered or None, within=within)
+        return self._call("reserve", ReserveReply, {"usage": usage}, task=task, fence=fence, wait_ms=wait_ms, patient=patient or None, if_lost=if_lost, ttl_ms=ttl_ms, model=model, rate_keys=rate_keys, unpriced=unpriced, covered=covered or None, within=within, rate_tokens=rate_tokens)
 
     def settle(
         self,
@@ -554,9 +556,10 @@ class AsyncFleet(AsyncHandle):
         unpriced: str | None = None,
         covered: bool = False,
         within: int | None = None,
+        rate_tokens: int | None = None,
     ) -> ReserveReply:
         """Reserve the estimated usage of a paid call in all its budgets and rate limits. Make the call only if the reply has a `hold`, and settle the hold afterwards. See `Fleet.reserve`."""
-        return await self._call("reserve", ReserveReply, {"usage": usage}, task=task, fence=fence, wait_ms=wait_ms, patient=patient or None, if_lost=if_lost, ttl_ms=ttl_ms, model=model, rate_keys=rate_keys, unpriced=unpriced, covered=covered or None, within=within)
+        return await self._call("reserve", ReserveReply, {"usage": usage}, task=task, fence=fence, wait_ms=wait_ms, patient=patient or None, if_lost=if_lost, ttl_ms=ttl_ms, model=model, rate_keys=rate_keys, unpriced=unpriced, covered=covered or None, within=within, rate_tokens=rate_tokens)
 
     async def settle(
         self,

@@ -1661,6 +1661,7 @@ class Queue(Handle):
         from_: str | None = None,
         occurrence: int | None = None,
         inside: str | None = None,
+        force: bool = False,
     ) -> RetryReply:
         """Retry dead or cancelled tasks.
 
@@ -1671,8 +1672,9 @@ class Queue(Handle):
             from_: Forget the step with this name and all later steps, and the progress note. They run again with new idempotency keys, so their effects happen again. Works on a single task, even if it is done.
             occurrence: The step's position among the steps with this name, from 1. Default 1.
             inside: The path of the enclosing step, such as `agent#1/tool#2`.
+            force: Repeat a step that has used up its retries, although later steps may have compensated for it.
         """
-        return self._call("retry", RetryReply, {"tasks": self._many(tasks)}, from_=from_, occurrence=occurrence, inside=inside)
+        return self._call("retry", RetryReply, {"tasks": self._many(tasks)}, from_=from_, occurrence=occurrence, inside=inside, force=force or None)
 
     def pause(
         self,
@@ -2462,9 +2464,10 @@ class AsyncQueue(AsyncHandle):
         from_: str | None = None,
         occurrence: int | None = None,
         inside: str | None = None,
+        force: bool = False,
     ) -> RetryReply:
         """Retry dead or cancelled tasks. See `Queue.retry`."""
-        return await self._call("retry", RetryReply, {"tasks": self._many(tasks)}, from_=from_, occurrence=occurrence, inside=inside)
+        return await self._call("retry", RetryReply, {"tasks": self._many(tasks)}, from_=from_, occurrence=occurrence, inside=inside, force=force or None)
 
     async def pause(
         self,

@@ -7,6 +7,38 @@ use crate::refusal::{self, Reason};
 use crate::rules::Rules;
 
 impl Queues {
+    /// Refuses to go on after what may have been a compensation, unless the operator says that it was none.
+    pub(in super::super) fn check_retry(
+        &mut self,
+        task: Serial,
+        is_forced: bool,
+        rules: Rules,
+    ) -> Result<(), Refusal> {
+        let Course { has_given_up, is_strict, .. } = self.course(task);
+        // A strict task keeps its failure, so a plain retry is safe, and lets corrected code handle it.
+        match (is_strict, is_forced) {
+            (true, true) => Err(refusal::conflict(format!(
+                "task {task} is strict, and keeps the failures that steps have followed; retry it without `--force`, or with `--from STEP`"
+            ))),
+            (false, false) if has_given_up => Err(refusal::conflict(format!(
+                "task {task} may have compensated for its failure; retry it with `--from STEP`, from the first step that it has undone, or with `--force` if it has undone nothing"
+            ))),
+            (false, true) => {
+                self.unseal(task);
+                self.reopen_by_force(task, rules);
+                Ok(())
+            }
+            (_, false) => Ok(()),
+        }
+    }
+
+    /// What an operator must add to `queue retry`, so that an ended task goes on.
+    pub(in super::super) fn retry_flags(&self, task: Serial, rules: Rules) -> &'static str {
+        let has_undone =
+            || self.has_given_up(task) || !self.is_cancelling(task) && self.opened(task).follows_cancel(task);
+        if rules.orders_compensations() && has_undone() { " --from STEP" } else { "" }
+    }
+
     /// Prepares the steps of a task that is retried: a reopened child is retried by its next spawn.
     pub(in super::super) fn retry_run(&mut self, task: Serial, rules: Rules) -> Result<(), Refusal> {
         if let Some(ended) = Some(task).filter(|task| self.tables.orphans.has(*task)).or(self.doomed_by(task))
@@ -31,7 +63,8 @@ impl Queues {
             .filter(|_| resumes)
             .into_iter()
             .for_each(|number| self.delete_step(task, number));
-        let Course { escaped, is_strict, .. } = self.course(task);
+        let Course { escaped, is_strict, has_given_up, .. } = self.course(task);
+        let is_strict = is_strict || has_given_up;
         self.reopen(
             task,
             rules,
@@ -61,7 +94,7 @@ impl Queues {
     }
 
     pub(in super::super) fn has_compensated(&self, task: Serial) -> bool {
-        self.cancel_step(task).is_some_and(|number| !self.followers(task, number).1.is_empty())
+        self.cancel_step(task).is_some() && self.follows_cancel(task)
     }
 
     pub(super) fn reopen_step(&mut self, parent: Serial, number: u32, child: Serial) {

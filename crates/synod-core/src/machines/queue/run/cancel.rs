@@ -1,10 +1,11 @@
 //! Cancels with a grace period, in which a task can compensate; and the deadline of a run.
 //!
 //! ```text
-//!   cancel ─▶ requested ── its holder waits ──▶ an outcome; children are cancelled ── it ends · the grace ends ──▶ cancelled
+//!   cancel ─▶ requested ── its holder waits ──▶ children are cancelled ── they end ──▶ an outcome ── it ends · the grace ends ──▶ cancelled
 //! ```
 //!
 //! The period is for the holder, so it begins again if it ends while the task waits for a worker.
+//! It also begins again after the children, which have periods of their own.
 //! A task that dies or runs out of time keeps its cancel, and a retry continues the compensation.
 
 use super::super::*;
@@ -58,6 +59,12 @@ impl Queues {
         self.find_step(task, StepKind::Cancel, None, CANCEL, None).map(|(number, _)| number)
     }
 
+    /// Whether a call has followed the cancel.
+    pub(super) fn follows_cancel(&self, task: Serial) -> bool {
+        self.find_step(task, StepKind::Cancel, None, CANCEL, None)
+            .is_some_and(|(number, _)| !self.followers(task, number).1.is_empty())
+    }
+
     /// Whether the program has yet to learn of its cancel.
     pub(in super::super) fn owes_cancel(&self, task: Serial) -> bool {
         self.is_cancelling(task) && self.cancel_step(task).is_none()
@@ -98,11 +105,29 @@ impl Queues {
         let row = StepRow { seen: Some(0), ..StepRow::open(StepKind::Cancel, CANCEL, None, cx.now()) };
         let number = self.add_step(cx, task, row, None, out)?;
         self.end_step(task, number, StepState::Done, cx.now(), None);
-        let reason = format!("its parent, task {task}, was cancelled");
-        for (_, child) in self.tables.children.under(task).collect::<Vec<_>>() {
-            self.cancel_gently(child, Some(&reason), cx.now(), cx.settings, out);
-        }
+        self.cancel_children(cx, task, out);
         Ok(number)
+    }
+
+    /// Returns the steps of the children that go on to compensate.
+    pub(super) fn cancel_children(&mut self, cx: &Context<'_>, task: Serial, out: &mut Out) -> Vec<u32> {
+        let (reason, mut steps, mut cut_off) =
+            (format!("its parent, task {task}, was cancelled"), Vec::new(), None);
+        for (_, child) in self.tables.children.under(task).collect::<Vec<_>>() {
+            let is_leased = self.tables.leases.has(child);
+            if self.cancel_gently(child, Some(&reason), cx.now(), cx.settings, out) {
+                steps.extend(self.tables.owners.get(child).map(|owner| owner.step));
+            } else if is_leased {
+                cut_off = Some(child);
+            }
+        }
+        if let Some(child) = cut_off.filter(|_| cx.settings.rules().orders_compensations()) {
+            self.warn(task, &format!(
+            "its child, task {child}, was cancelled while it ran; check whether it had its effect, and give its worker a `cancel_grace`"
+        ));
+        }
+        steps.retain(|step| self.tables.steps.get(&(task, *step)).is_some_and(StepRow::is_open));
+        steps
     }
 
     /// No holder could compensate while no node ran.

@@ -11,6 +11,7 @@
 //! | followed, and handled | stays; without `strict`, two errors of the program itself in a row reopen it with a warning |
 //!
 //! A failed child and the last try of a step with retries are reopened only after `queue retry`.
+//! If such a failure is followed in a saga, that takes `force`. A saga is known by the retries of the step, or by a grace period.
 
 use super::super::*;
 use crate::rules::Rules;
@@ -26,6 +27,8 @@ struct Failure {
     causes: Vec<u32>,
     is_followed: bool,
     needs_operator: bool,
+    /// Whether what follows it is taken for a compensation, also without `strict`.
+    is_of_saga: bool,
 }
 
 /// Which failures may be reopened.
@@ -65,6 +68,10 @@ fn with_causes(failures: &[Failure], orders: impl IntoIterator<Item = u32>) -> B
 }
 
 impl Failure {
+    fn needs_force(&self) -> bool {
+        self.is_of_saga && self.is_followed
+    }
+
     fn is_in(&self, orders: &BTreeSet<u32>) -> bool {
         self.order.is_some_and(|order| orders.contains(&order))
     }
@@ -99,12 +106,15 @@ impl Queues {
         let seen_by = |row: &StepRow| {
             acted.get(row.audience()).map(|seen| if row.kind == StepKind::Child { newest } else { *seen })
         };
+        let has_grace = self.tables.courses.get(task).is_some_and(|course| course.grace_ms.is_some());
         let failure = |(number, row): (u32, &StepRow)| Failure {
             number,
             order: row.order,
             causes: row.details.as_ref().map(|details| details.causes.clone()).unwrap_or_default(),
             is_followed: row.order.zip(seen_by(row)).is_some_and(|(order, seen)| order <= seen),
             needs_operator: row.details.as_ref().is_some_and(|it| it.is_last || it.child.is_some()),
+            is_of_saga: rules.orders_compensations()
+                && row.details.as_ref().is_some_and(|it| it.is_last || it.child.is_some() && has_grace),
         };
         failed.into_iter().filter(|(_, row)| is_met(row)).map(failure).collect()
     }
@@ -130,12 +140,34 @@ impl Queues {
         failures.iter().filter_map(|failure| failure.order).collect()
     }
 
+    /// Lets the retry that follows go past the failures of a saga.
+    pub(super) fn reopen_by_force(&mut self, task: Serial, rules: Rules) {
+        self.with_course(task, |course| course.has_given_up = false);
+        if self.course(task).is_stuck {
+            let failures = self.failures(task, "", false, rules);
+            self.reopen_all(task, &failures);
+        }
+    }
+
+    fn note_needs_force(&mut self, task: Serial, failure: &Failure) {
+        let (name, followers) = self.followers(task, failure.number);
+        self.warn(task, &format!(
+        "the failure of `{name}` stays, because {followers} followed it; if that has undone nothing, `synod queue retry {task} --force` tries it again"
+    ));
+    }
+
     fn reopen_all(&mut self, task: Serial, failures: &[Failure]) {
         if let Some(failure) = failures.iter().find(|failure| failure.is_followed) {
             let (name, followers) = self.followers(task, failure.number);
-            self.warn(task, &format!(
-                "`{name}` is tried again, although {followers} followed its failure; give the step `retries`, or make the worker `strict`"
-            ));
+            let advice = if failure.is_of_saga {
+                ""
+            } else {
+                "; give the step `retries`, or make the worker `strict`"
+            };
+            self.warn(
+                task,
+                &format!("`{name}` is tried again, although {followers} followed its failure{advice}"),
+            );
         }
         for failure in failures {
             if let Some(row) = self.tables.steps.edit(&(task, failure.number)) {
@@ -185,9 +217,17 @@ impl Queues {
             ));
             return Sequel::Fatal;
         }
+        if let Some(stays) = failures.iter().find(|it| it.needs_force() && it.is_in(&escaped)) {
+            self.with_course(task, |course| course.has_given_up = true);
+            self.note_needs_force(task, stays);
+        }
         if failures.iter().any(|it| it.needs_operator && it.is_in(&escaped)) {
             return Sequel::Fatal;
         }
+        if let Some(stays) = failures.iter().find(|it| it.needs_force() && is_own && !fail.strict) {
+            self.note_needs_force(task, stays);
+        }
+        failures.retain(|failure| !failure.needs_force());
         failures.retain(|failure| before.is_retried || !(failure.needs_operator || fail.fatal));
         if !is_own || !before.is_stuck || fail.strict || failures.is_empty() {
             return Sequel::Usual;

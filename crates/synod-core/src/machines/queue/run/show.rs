@@ -258,9 +258,11 @@ impl Queues {
                 false => format!("it is cancelled at {at}, unless it has ended"),
             });
         } else if self.is_cancelling(task) {
+            let when =
+                if self.tables.awaits.has(task) { "its children have ended" } else { "a worker takes it" };
             say(match self.is_unfinished(task) {
                 true => format!(
-                    "it was cancelled, and compensates when a worker takes it; `synod queue cancel {task} --force` ends it now"
+                    "it was cancelled, and compensates when {when}; `synod queue cancel {task} --force` ends it now"
                 ),
                 false => "it has ended before it had handled its cancel; a retry continues with that".into(),
             });

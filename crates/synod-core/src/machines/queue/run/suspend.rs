@@ -59,10 +59,7 @@ impl Queues {
         self.with_run(task, |run| run.committed = run.newest);
         self.drop_other_waits(cx, suspend, &waits, out);
         let over = match suspend.waits.iter().position(|wait| wait.cancel) {
-            Some(n) if !suspend.stay && self.owes_cancel(task) => {
-                waits[n] = Awaited::One(self.record_cancel(cx, task, out)?);
-                vec![n]
-            }
+            Some(n) if self.owes_cancel(task) => self.end_before_cancel(cx, suspend, &mut waits, n, out)?,
             _ => self.due_waits(suspend, &waits, cx.now()),
         };
         let mut reply = Suspended {
@@ -96,6 +93,48 @@ impl Queues {
             reply.state = self.give_up(cx, suspend, &waits, out);
         }
         out.reply(&reply)
+    }
+
+    /// The positions of the waits that end for a holder that has yet to learn of its cancel.
+    ///
+    /// Children are like running steps: they end first, and the program gets their results, so that it knows what to undo.
+    /// While some of them compensate, they replace all other waits.
+    fn end_before_cancel(
+        &mut self,
+        cx: &Context<'_>,
+        suspend: &Suspend<'_>,
+        waits: &mut Vec<Awaited>,
+        cancel: usize,
+        out: &mut Out,
+    ) -> Result<Vec<usize>, Refusal> {
+        let (task, is_ordered) = (suspend.task, cx.settings.rules().orders_compensations());
+        let is_gather = |n: usize| matches!(waits[n], Awaited::Children(..));
+        let rows =
+            |n: usize| waits[n].steps().iter().filter_map(|number| self.tables.steps.get(&(task, *number)));
+        let has_results = |n: usize| rows(n).all(|row| row.state == StepState::Done);
+        if suspend.stay {
+            // A child that the cancel has ended must not pass for a failure.
+            let mut over = self.due_waits(suspend, waits, cx.now());
+            over.retain(|n| !is_ordered || !is_gather(*n) || has_results(*n));
+            return Ok(over);
+        }
+        if is_ordered {
+            let is_news =
+                |n: &usize| is_gather(*n) && has_results(*n) && rows(*n).any(|row| row.order.is_none());
+            let gathered: Vec<usize> = (0..waits.len()).filter(is_news).collect();
+            if !gathered.is_empty() {
+                return Ok(gathered);
+            }
+            let children = self.cancel_children(cx, task, out);
+            if !children.is_empty() {
+                *waits = vec![Awaited::Children(children, true)];
+                self.drop_other_waits(cx, suspend, waits, out);
+                self.tables.deadlines.del(task);
+                return Ok(Vec::new());
+            }
+        }
+        waits[cancel] = Awaited::One(self.record_cancel(cx, task, out)?);
+        Ok(vec![cancel])
     }
 
     /// Ends the lease until a wait has ended, and returns the new state.
@@ -137,7 +176,11 @@ impl Queues {
         suspend: &'s Suspend<'a>,
         waits: &[Awaited],
     ) -> Option<(&'s Wait<'a>, u32)> {
-        let questions = suspend.waits.iter().zip(waits).filter(|(wait, _)| wait.question.is_some());
+        let questions = suspend
+            .waits
+            .iter()
+            .zip(waits)
+            .filter(|(wait, awaited)| wait.question.is_some() && matches!(awaited, Awaited::One(_)));
         let questions = questions.filter_map(|(wait, awaited)| Some((wait, *awaited.steps().first()?)));
         questions.min_by_key(|(_, number)| *number != self.run(suspend.task).asking)
     }
