@@ -167,6 +167,8 @@ def work(adapter: str) -> None:
         async def talk() -> None:
             await (task.step("agent", answer, task.body) if "nested" in task.body else answer(task.body))
 
+        if "twice" in task.body:
+            await talk()
         if "coupon" in task.body:
             with suppress(ValueError):
                 await task.step("coupon", int, "expired")

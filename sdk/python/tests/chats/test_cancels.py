@@ -128,3 +128,10 @@ def test_only_the_program_keeps_a_try_from_repeating_a_sub_agent(client: Client,
         task, _ = cancel_at(client, desk, f"pass look {text}", -1)
         assert books(client, task) == end, client.queue.why(task)
         assert max(Counter((one.text, one.stage) for one in desk.requests if not one.fault).values()) == 1
+
+
+@only("pydantic_ai", "openai_agents", "langgraph")
+def test_an_agent_that_is_run_again_gets_new_replies(client: Client, desk: Desk) -> None:
+    task, _ = cancel_at(client, desk, "refund twice", -1)
+    assert books(client, task) == ("done", {"ship": 0}), client.queue.why(task)
+    assert set(Counter((one.text, one.stage) for one in desk.requests).values()) == {2}

@@ -135,3 +135,28 @@ def test_what_cannot_end_without_money_goes_on_with_more(client: Client, place: 
         client.queue.retry(own)
         expected = ("done", ["ship"]) if place == "nothing to undo" else ("cancelled", ["refund"])
         assert (ended(client, own).state, books) == expected, client.queue.why(own).because
+
+
+@both
+@pytest.mark.parametrize("end", ["cancel", "budget"])
+def test_a_call_gets_the_cancel_after_the_children(client: Client, billing: Billing, form: Form, end: str) -> None:
+    synod.meter(replay=True)
+    books, model = list[str](), openai.OpenAI()
+
+    async def order(task: Any, wait: Any) -> None:
+        try:
+            if task.body:
+                await wait(task.step("report", lambda: client.queue.signal(task.body, "booked").index))
+                await wait(task.receive("arrived"))
+            await wait(task.spawn("work", task.id))
+            await wait(task.receive("booked"))
+            billing.working = lambda: end == "cancel" and client.queue.cancel(task.id)
+            for seed in range(3):
+                model.chat.completions.create(**fields(seed=seed))
+        except synod.TaskCancelled:
+            await wait(task.step("undo", books.append, "child" if task.body else "parent"))
+            raise
+
+    with working(client, form(order), **SAGA):
+        own = starved(client) if end == "budget" else client.queue.push("work").task
+        assert (ended(client, own).state, books, len(billing.bill)) == ("cancelled", ["child", "parent"], 1)
