@@ -134,7 +134,7 @@ test("a cancelled tree is undone from its leaves upwards", async (context) => {
       else await task.gather([await task.spawn("work", task.body - 1)]);
       await task.receive("arrived");
     } catch (error) {
-      await task.step("undo", () => undone.push(task.body));
+      await task.step("undo", () => undone.push(Number(task.body)));
       throw error;
     }
   };
