@@ -307,3 +307,31 @@ fn a_task_does_not_wait_for_the_reservation_around_its_push() {
         assert_eq!(world.run_as("lark", "fleet.reserve", inner)["hold"].is_u64(), is_granted);
     }
 }
+
+#[test]
+fn a_long_call_stays_held_while_its_worker_can_report_it() {
+    for (end, stays) in
+        [("finish", true), ("fail", true), ("cancel", true), ("release", false), ("expiry", false)]
+    {
+        let mut world = World::new();
+        world.run_as(OWNER, "fleet.budget", json!({"of": "space", "cost": 100}));
+        let task = world.run_as(OWNER, "queue.push", json!({"queue": "q"}))["task"].take();
+        let fence = world.run_as("wren", "queue.claim", json!({"queue": "q"}))["tasks"][0]["fence"].take();
+        let call = json!({"task": task, "fence": fence, "usage": {"cost": 100}, "if_lost": {"cost": 1}});
+        world.run_as("wren", "fleet.reserve", call);
+        match end {
+            "expiry" => {}
+            "cancel" => drop(world.run_as(OWNER, "queue.cancel", json!({"tasks": [task]}))),
+            verb => {
+                drop(world.run_as("wren", &format!("queue.{verb}"), json!({"task": task, "fence": fence})))
+            }
+        }
+        for (span, is_held) in [(120_000, stays), (480_000, false)] {
+            world.time += span;
+            world.pulse();
+            let next = world.run_as("wren", "fleet.reserve", json!({"usage": {"cost": 1}}));
+            assert_eq!(next["hold"].is_null(), is_held, "{end}");
+        }
+        world.check_replay();
+    }
+}

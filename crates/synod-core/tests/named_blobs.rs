@@ -43,6 +43,14 @@ proptest! {
 }
 
 #[test]
+fn the_key_of_a_document_keeps_a_blob() {
+    let (mut world, blob) = with_blob();
+    world.run_as(OWNER, "doc.create", json!({"doc": "d"}));
+    world.run_as(OWNER, "doc.write", json!({"doc": "d", "key": blob, "value": 1}));
+    assert!(is_there_later(&mut world, &blob));
+}
+
+#[test]
 fn a_document_keeps_a_blob_until_its_value_is_gone() {
     let ends = [
         ("doc.write", json!({"doc": "d", "key": "k", "value": 1})),

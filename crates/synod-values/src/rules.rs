@@ -231,6 +231,11 @@ impl Rules {
         self.0 >= 23
     }
 
+    /// A long call keeps its hold after the end of its lease, if its worker can still report it.
+    pub fn awaits_long_calls(self) -> bool {
+        self.0 >= 23
+    }
+
     /// Texts and documents keep the blobs that they name.
     pub fn keeps_named_blobs(self) -> bool {
         self.0 >= 23

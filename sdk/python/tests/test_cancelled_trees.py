@@ -1,16 +1,16 @@
-"""A tree of bookings is cancelled at each of its effects. It must be undone from its leaves upwards."""
+"""A tree of bookings is cancelled and retried. It must be undone from its leaves upwards, and booked only once."""
 
 import itertools
 import threading
 from typing import Any
 
 import pytest
-from test_sagas import SAGA
+from test_sagas import SAGA, fail
 from test_steps import Form, ended, happens
 from workers import both, working
 
 import synod
-from synod import Client, Task
+from synod import AsyncTask, Client, Task
 
 TREE = ["t", "t0", "t1", "t00", "t01", "t10", "t11"]
 
@@ -82,3 +82,130 @@ def test_a_running_child_without_a_grace_period_leaves_a_warning(client: Client)
         client.queue.cancel(task)
         assert ended(client, task).state == "cancelled"
     assert "was cancelled while it ran" in " ".join(client.queue.why(task).because)
+
+
+@pytest.mark.parametrize("has_more", [False, True])
+def test_a_retry_keeps_the_work_of_a_child_that_outlived_its_parent(client: Client, has_more: bool) -> None:
+    booked, is_booking, may_end = list[int](), threading.Event(), threading.Event()
+
+    def handle(task: Task) -> Any:
+        if task.body == "slow":
+            task.step("book", lambda: (booked.append(task.id), is_booking.set(), may_end.wait()))
+            return task.step("confirm", str, "room") if has_more else "room"
+        if task.body == "bad":
+            return task.with_options(retries=0).step("book", lambda: is_booking.wait() and (may_end.is_set() or fail()))
+        return task.gather([task.spawn("work", "slow"), task.spawn("work", "bad")])
+
+    with working(client, handle, concurrency=3, **SAGA):
+        try:
+            ended(client, task := client.queue.push("work").task)
+            with pytest.raises(synod.ConflictError, match="still being cancelled"):
+                client.queue.retry(task)
+        finally:
+            may_end.set()
+        ended(client, booked[0])
+        client.queue.retry(task)
+        assert (ended(client, task).result, len(booked)) == (["room", True], 1)
+
+
+@pytest.mark.parametrize("strict", [False, True])
+@pytest.mark.parametrize("trouble", ["child", "forced", "parent"])
+def test_a_retry_waits_for_each_compensation(client: Client, strict: bool, trouble: str) -> None:
+    books, faults, children = list[str](), {trouble}, list[int]()
+
+    def handle(task: Task) -> None:
+        def undo() -> None:
+            if "forced" in faults and task.body == "child":
+                return client.queue.cancel(task.id, force=True) and None
+            return fail() if task.body in faults else books.append(f"undo {task.body}")
+
+        task.step("book", books.append, f"book {task.body}")
+        try:
+            if task.body == "parent":
+                task.gather([task.spawn("work", "child")])
+            elif task.step("cancel", lambda: bool(faults and (children.append(task.id), client.queue.cancel(root)))):
+                task.receive("arrived")
+        except synod.TaskCancelled:
+            task.with_options(retries=0).step("undo", undo)
+            raise
+
+    root = client.queue.push("work", "parent").task
+    with working(client, handle, strict=strict, cancel_grace=600):
+        ended(client, root)
+        faults.clear()
+        if trouble != "parent":
+            assert f"task {children[0]}, below it, has not" in " ".join(client.queue.why(root).because)
+            with pytest.raises(synod.ConflictError, match="has not completed its compensation"):
+                client.queue.retry(root, from_="book")
+        client.queue.retry(unfinished := root if trouble == "parent" else children[0])
+        assert ended(client, unfinished).state == "cancelled"
+        assert sorted(books) == ["book child", "book parent", "undo child", "undo parent"]
+        client.queue.retry(root, from_="book")
+        assert (ended(client, root).state, books[4:]) == ("done", ["book parent", "book child"])
+
+
+@pytest.mark.parametrize("is_late", [False, True])
+def test_a_child_is_retried_only_while_its_parent_can_use_it(client: Client, is_late: bool) -> None:
+    tries = itertools.count()
+
+    def handle(task: Task) -> Any:
+        if task.body:
+            return task.with_options(retries=0).step("book", lambda: next(tries) or fail())
+        child = task.spawn("work", "child")
+        task.receive("go")
+        return task.step("report", str, str(task.gather([child], return_exceptions=True)))
+
+    with working(client, handle, **SAGA):
+        happens(client, "suspended", task := client.queue.push("work").task)
+        ended(client, child := next(one.child for one in client.queue.steps(task)))
+        if not is_late:
+            client.queue.retry(child)
+        client.queue.signal(task, "go")
+        assert (ended(client, task).result == "[1]") != is_late
+    if is_late:
+        with pytest.raises(synod.ConflictError, match="would not get a new result"):
+            client.queue.retry(child)
+        assert list(client.queue.retry(child, force=True).tasks) == [child]
+
+
+def test_a_later_signal_does_not_win_a_race_against_the_cancel(client: Client) -> None:
+    async def handle(task: AsyncTask) -> None:
+        await task.first(task.receive("paid"), task.sleep("day", 600))
+
+    with working(client, handle, **SAGA):
+        happens(client, "suspended", task := client.queue.push("work").task)
+    client.queue.cancel(task)
+    client.queue.signal(task, "paid")
+    with working(client, handle, **SAGA):
+        assert ended(client, task).state == "cancelled"
+
+
+@pytest.mark.parametrize("troubles", [["failure"], ["cancel"], ["failure", "cancel"]])
+def test_a_handler_ends_its_children_and_undoes_those_that_are_done(client: Client, troubles: list[str]) -> None:
+    undone: list[str] = []
+
+    def handle(task: Task) -> Any:
+        if task.body:
+            return "room" if task.body == "quick" else task.receive("never")
+        children = [task.spawn("work", "quick"), task.spawn("work", "slow")]
+
+        def undo() -> None:
+            task.client.queue.cancel([child.id for child in children])
+            for result in task.gather(children, return_exceptions=True):
+                if not isinstance(result, Exception):
+                    task.step("undo", undone.append, result)
+
+        try:
+            task.gather(children[:1])
+            task.step(
+                "pay",
+                lambda: [client.queue.cancel(task.id).index if one == "cancel" else fail() for one in troubles[::-1]],
+            )
+            task.gather(children)
+        except Exception:
+            task.with_options(shielded=True).step("children", undo)
+            raise
+
+    with working(client, handle, **SAGA):
+        ended(client, client.queue.push("work").task)
+    assert undone == ["room"]

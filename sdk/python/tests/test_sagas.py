@@ -312,4 +312,4 @@ def test_the_retry_of_a_parent_keeps_the_compensation_of_its_child(client: Clien
         assert (ended(client, task).state, next(tries)) == ("dead", 1)
     if strict:
         with pytest.raises(synod.ConflictError, match="is strict"):
-            client.queue.retry(task, force=True)
+            client.queue.retry(next(one.child for one in client.queue.steps(task)), force=True)

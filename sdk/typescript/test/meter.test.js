@@ -155,6 +155,19 @@ test("long answers without a limit stay within a budget", async (context) => {
   assert.deepEqual([state, bill], ["cancelled", 4]);
 });
 
+test("a long wait without an answer counts as a long answer", async (context) => {
+  const { total } = await ran(context, async () => {
+    const [now, timeout] = [Date.now, new AbortController()];
+    const asked = call({ max_tokens: undefined }, fetch, undefined, { headers: { trouble: "timeout" }, signal: timeout.signal });
+    await once(provider, "request");
+    context.mock.method(Date, "now", () => now() + 600_000);
+    timeout.abort();
+    await assert.rejects(asked);
+    context.mock.restoreAll();
+  });
+  assert.equal(total?.tokens, 32_768 + 10);
+});
+
 test("a report between two calls counts for the second", async (context) => {
   const { state } = await ran(context, (task) => task.step("all", async () => (await think(), task.used({ dollars: 1 }), think())));
   assert.deepEqual([state, bill], ["cancelled", 600]);

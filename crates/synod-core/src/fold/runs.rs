@@ -34,9 +34,13 @@ impl Fold {
                 }
             }
         }
-        let ((leases, runs), out) = (self.machines.with_queue(|queues| queues.take_ends()), &mut self.out);
+        let awaits = self.settings().rules().awaits_long_calls();
+        let ((leases, deserted, runs), out) =
+            (self.machines.with_queue(|queues| queues.take_ends()), &mut self.out);
         self.machines.with_fleet(|fleet| {
-            leases.into_iter().for_each(|fence| fleet.end_holds(fence, at.now));
+            for fence in leases {
+                fleet.end_holds(fence, awaits && deserted.binary_search(&fence).is_err(), at.now);
+            }
             runs.into_iter().for_each(|run| fleet.forget_run(run, out));
         });
         self.tend_holds(moment);

@@ -303,6 +303,9 @@ tables! {
         beginners: Table<Serial>,
         /// (agent, task): those of these tasks that are ready.
         resumed: Ordered<(Serial, Serial)>,
+    } later {
+        /// Those of `ended_leases` whose holders have died or stop.
+        deserted_leases: Ordered<Serial>,
     }
 }
 
@@ -452,6 +455,10 @@ impl Hooks for Queues {
                 lease.timeout_at = lease.timeout_at.map(|at| at.max(floor));
                 let lease = *lease;
                 self.arm_lease(task, &lease, StuckLimits::of(settings));
+                // If its holder has ended with the node, no other can compensate before then.
+                if settings.rules().orders_compensations() && self.is_cancelling(task) {
+                    self.prolong_cancel(task, floor.since(now));
+                }
             }
         }
     }

@@ -26,3 +26,12 @@ def test_all_tokens_count(case: Any) -> None:
     assert (request.model, tokens.input + tokens.output) == (case["model"], case["tokens"])
     if "dollars" in case:
         assert prices.dollars(request.model, tokens, request, reading.summary) == pytest.approx(case["dollars"])
+
+
+@pytest.mark.parametrize(("limit", "counts"), [(None, [4_096, 15_000, 32_768]), (500, [500, 500, 500])])
+def test_a_long_wait_without_an_answer_counts_as_a_long_answer(limit: int | None, counts: list[int]) -> None:
+    fields = {"model": "slow", "messages": [], "max_tokens": limit}
+    request = Request.of("http://127.0.0.1/v1/chat/completions", lambda: text(fields))
+    assert request
+    reading = Reading(request, is_stream=False, hides_usage=False)
+    assert [reading.assumed(b"", seconds).output for seconds in (1, 30, 600)] == counts

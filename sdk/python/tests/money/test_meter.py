@@ -23,7 +23,7 @@ from workers import working
 
 import synod
 from synod import AsyncTask, Client, Task
-from synod._meter import apis, prices, reports
+from synod._meter import apis, prices, purse, reports
 from synod._meter.place import Settings
 from synod.pydantic_ai import Durability
 
@@ -245,6 +245,23 @@ def test_long_answers_without_a_limit_stay_within_a_budget(
     with working(client, handler):
         *_, last = client.queue.follow(client.queue.push("work", budget={unit: limit}, unattended=True).task)
     assert (last.state, len(billing.bill)) == ("cancelled", 4)
+
+
+def test_no_call_begins_on_a_hold_that_has_ended_on_its_way(
+    client: Client, billing: Billing, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    synod.meter()
+    send, freezes = Client._send, iter([True])
+
+    def frozen(own: Client, path: str, fields: Any, *more: Any) -> Any:
+        reply = send(own, path, fields, *more)
+        if path == "fleet/reserve" and next(freezes, False):
+            own.queue.release(fields["task"], fields["fence"])
+        return reply
+
+    monkeypatch.setattr(purse, "FRESH", 0)
+    monkeypatch.setattr(Client, "_send", frozen)
+    assert (ran(client, lambda _: call().text).total.cost, len(billing.bill)) == (billing.paid(), 1)
 
 
 def test_a_rate_limit_counts_a_usual_answer_for_a_call_without_a_limit(client: Client, billing: Billing) -> None:

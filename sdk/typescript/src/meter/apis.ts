@@ -12,6 +12,8 @@ const MEDIUM = 1_600;
 const CONTEXT = 8_000;
 /** The tokens that budgets keep free for an answer without a limit. */
 const LONG_OUTPUT = 32_768;
+/** The tokens that such an answer is assumed to have for each second that its client has waited in vain. */
+const PACE = 500;
 const RESPONSES_MAX = 10_000;
 
 const LIMITS = ["max_completion_tokens", "max_output_tokens", "max_tokens", "maxOutputTokens"];
@@ -273,11 +275,12 @@ export class Reading {
   }
 
   /** What counts for an answer that lacks its usage. */
-  assumed(): Tokens {
+  assumed(seconds = 0): Tokens {
     const [[most, ifLost], { input, cached }] = [this.call.estimates(), this.reported()];
     if (["queued", "in_progress"].includes(this.summary.status as string) && this.call.fields.background) return most;
     // The provider goes on, and a timeout means a long answer.
-    if (!this.text && !this.call.fields.stream) return most;
+    if (!this.text && !this.call.fields.stream)
+      return { ...most, output: Math.max(most.output, Math.min(Math.floor(seconds) * PACE, this.call.openEnd())) };
     const words = new TextEncoder().encode([...this.text.matchAll(TEXT)].map(([, text]) => text).join("")).length;
     // Most of a stream is the frames around its words.
     const size = this.isStream ? words : this.text.length;

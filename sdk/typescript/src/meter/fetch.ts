@@ -114,6 +114,7 @@ async function metered(plain: Fetch, url: URL, ...[input, init]: Parameters<Fetc
   await Promise.all([loadPrices(), step?.unseen?.reservation.settle({}, { unused: true }), purse.held?.unlessHalted()]);
   const exchange = new Exchange(purse, call.model, call.estimates(), call);
   let [reading, type] = [new Reading(call), ""];
+  let waited = 0;
   let ended: Promise<unknown> | undefined;
   const task = purse.held?.kind === "task" && !call.isEmbedding ? (purse.held as Task) : undefined;
   const noted =
@@ -124,7 +125,7 @@ async function metered(plain: Fetch, url: URL, ...[input, init]: Parameters<Fetc
   const free = () => (ended ??= (memo?.giveBack(), exchange.reservation.settle({})));
   const book = async (error?: Error): Promise<void> => {
     const tokens = reading.tokens();
-    const counted = tokens ?? reading.assumed();
+    const counted = tokens ?? reading.assumed(waited);
     const dollars = dollarsOf(call.model, counted, call, tokens && reading.summary);
     noted?.count(counted, exchange.cost(dollars), !tokens);
     noted?.answered(reading, error);
@@ -164,12 +165,14 @@ async function metered(plain: Fetch, url: URL, ...[input, init]: Parameters<Fetc
     });
   if (cancelled) return cancelled;
   noted?.send(Boolean(memo));
+  const sentAt = Date.now();
   signal?.addEventListener("abort", abortEarly);
   const response = await send(strictHosts.has(call.url.href) ? undefined : call.askingForUsage())
     .finally(() => signal?.removeEventListener("abort", abortEarly))
     .catch(async (error: Error) => {
       const isUnsent = wasNotSent(error);
-      const lost = reading.assumed();
+      waited = (Date.now() - sentAt) / 1000;
+      const lost = reading.assumed(waited);
       if (!isUnsent) noted?.count(lost, exchange.cost(dollarsOf(call.model, lost, call)), true);
       noted?.threw(error);
       await note();

@@ -22,6 +22,8 @@ import { Reports } from "./reports.js";
 import { Swallowed } from "./swallowed.js";
 
 const WAIT_MS = 300_000;
+/** A hold that took longer than this may have ended with its lease, while the process was frozen. */
+const FRESH_MS = 1_000;
 const INCLUDED =
   "the estimate of `task.reserve` is taken to include the calls inside of it; say with `hold.used` what the rest has cost";
 /** Codes of errors for a request that no provider has accepted. */
@@ -292,7 +294,16 @@ export class Reservation {
     await this.outer?.sendCost();
     await purse.catchUp(this.step);
     while (!this.isSettled && !this.hold) {
-      const send = () => client.fleet.reserve(this.estimate, options);
+      const send = async () => {
+        const began = Date.now();
+        const reply = await client.fleet.reserve(this.estimate, options);
+        if (reply.hold && lease && held.kind === "task" && Date.now() > began + FRESH_MS)
+          await client.queue.extend(lease.task, lease.fence).catch(async (error: unknown) => {
+            await purse.report({}, reply.hold, { unused: true });
+            throw error;
+          });
+        return reply;
+      };
       const { because = "", ...reply } = await (held?.unlessHalted(send) ?? send());
       if (reply.ended) throw purse.ended(because);
       purse.heard(reply);

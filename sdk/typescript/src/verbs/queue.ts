@@ -1092,7 +1092,7 @@ export interface RetryOptions {
   occurrence?: number | undefined;
   /** The path of the enclosing step, such as `agent#1/tool#2`. */
   inside?: string | undefined;
-  /** Repeat a step that has used up its retries, although later steps may have compensated for it. */
+  /** Go on although the task, its parent or a descendant may have compensated. */
   force?: boolean | undefined;
 }
 

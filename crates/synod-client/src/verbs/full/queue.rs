@@ -161,7 +161,7 @@ verb! { "Retry dead or cancelled tasks. Use it when the cause of the failure is 
     from: Option<String> = "Forget the step with this name and all later steps, and the progress note. They run again with new idempotency keys, so their effects happen again. Works on a single task, even if it is done.",
     occurrence: Option<u64> = "The step's position among the steps with this name, from 1. Default 1.",
     inside: Option<String> = "The path of the enclosing step, such as `agent#1/tool#2`.",
-    force: bool = "Repeat a step that has used up its retries, although later steps may have compensated for it.",
+    force: bool = "Go on although the task, its parent or a descendant may have compensated.",
 } }
 
 verb! { "Limit the rate of claims or of paid calls, for a queue or a rate key, across all workers. Use it to keep all workers together below the rate limit of a provider."

@@ -144,7 +144,8 @@ impl Docs {
     /// Adds an entry whose dot was not seen before.
     pub(super) fn put_entry(&mut self, cx: &Context<'_>, doc: Serial, dot: Dot, row: Row) {
         if cx.settings.rules().keeps_named_blobs() {
-            self.tables.named.put(dot.0, dot.1, &crate::content::named_in(&row.value));
+            let key = self.tables.keys.get(row.key).map_or("", |key| &key.name);
+            self.tables.named.put(dot.0, dot.1, &crate::content::named_in(&[key, &row.value].join(" ")));
         }
         let key = row.key;
         let rule = self.rule_of(doc, Some(key));

@@ -130,9 +130,12 @@ impl Fleet {
     }
 
     /// Lets the holds of a lease fall due, and has its waiting calls refused.
-    pub(crate) fn end_holds(&mut self, fence: Serial, now: Millis) {
+    ///
+    /// A call that may cost more than its loss would count stays held for a time, if its worker can still report it.
+    pub(crate) fn end_holds(&mut self, fence: Serial, can_report: bool, now: Millis) {
         for (_, hold) in self.tables.holds_of.under(fence) {
-            self.tables.lapses.set(hold, now);
+            let awaited = self.tables.holds.get(hold).filter(|call| can_report && call.if_lost != call.usage);
+            self.tables.lapses.set(hold, now.plus(awaited.map_or(0, |call| call.ttl_ms)));
         }
         self.serve_at(now);
     }

@@ -121,6 +121,7 @@ impl Queues {
 
     pub(super) fn release(&mut self, cx: &Context<'_>, release: &Release, out: &mut Out) -> Verdict {
         self.held_lease(cx, release.task, release.fence, "release")?;
+        self.note_deserted(release.task);
         self.hand_back(cx, release.task, out);
         let state = self.tables.tasks.get(release.task).map_or(State::Ready, |row| row.state);
         out.reply(&Moved { state })
@@ -132,6 +133,7 @@ impl Queues {
             cx,
             leases,
             |own, task, _, out| {
+                own.note_deserted(task);
                 own.hand_back(cx, task, out);
                 Ok(())
             },

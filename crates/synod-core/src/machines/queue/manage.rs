@@ -82,7 +82,7 @@ impl Queues {
                 reply.compensating.extend(goes_on.then_some(task));
                 reply.tasks.push(task);
             } else {
-                self.cancel_one(task, cancel.reason, cx.now(), cx.settings, out);
+                self.cancel_at_once(cx, task, cancel.reason, out);
                 reply.tasks.push(task);
                 if let Some(next) = cancel.replaced_by {
                     self.check_successor(cx, task, next)?;
@@ -121,6 +121,12 @@ impl Queues {
     }
 
     pub(super) fn retry(&mut self, cx: &Context<'_>, retry: &Retry<'_>, out: &mut Out) -> Verdict {
+        for &task in retry.tasks.iter().filter(|_| cx.settings.rules().orders_compensations()) {
+            if self.state_of(task).is_some_and(|it| it.ended() && (it != State::Done || retry.from.is_some()))
+            {
+                self.check_retry(task, retry)?;
+            }
+        }
         if let Some(step) = retry.from {
             self.rewind(cx, retry, step, out)?;
         }
@@ -150,7 +156,9 @@ impl Queues {
                 }
                 None => {}
             }
-            self.check_retry(task, retry.force, cx.settings.rules())?;
+            if retry.force {
+                self.reopen_by_force(task, cx.settings.rules());
+            }
             self.retry_one(cx, task, out)?;
             reply.tasks.push(task);
         }

@@ -269,18 +269,29 @@ impl Queues {
         }
     }
 
+    /// Notes that the holder of a lease that ends now has died or stops, so that its calls get no report.
+    pub(super) fn note_deserted(&mut self, task: Serial) {
+        if let Some(lease) = self.tables.leases.get(task).filter(|lease| lease.has_holds) {
+            self.tables.deserted_leases.put(Serial(lease.fence.0));
+        }
+    }
+
     pub(crate) fn has_ends(&self) -> bool {
         !self.tables.ended_leases.is_empty() || !self.tables.deleted_runs.is_empty()
     }
 
-    /// Takes the fences of the watched leases that have ended, and the runs whose last task is deleted.
-    pub(crate) fn take_ends(&mut self) -> (Vec<Serial>, Vec<Serial>) {
+    /// Takes the fences of the watched leases that have ended, the deserted ones among them, and the runs whose last task is deleted.
+    pub(crate) fn take_ends(&mut self) -> (Vec<Serial>, Vec<Serial>, Vec<Serial>) {
         let take = |table: &mut Ordered<Serial>| {
             let mut all: Vec<Serial> = table.iter().collect();
             all.retain(|key| table.del(*key));
             all
         };
-        (take(&mut self.tables.ended_leases), take(&mut self.tables.deleted_runs))
+        (
+            take(&mut self.tables.ended_leases),
+            take(&mut self.tables.deserted_leases),
+            take(&mut self.tables.deleted_runs),
+        )
     }
 
     pub(crate) fn note_budgets(&mut self, any: bool) {

@@ -35,6 +35,7 @@ mod store;
 mod suspend;
 mod transcript;
 mod turn;
+mod undone;
 mod wait;
 
 pub(super) use question::check_details;

@@ -82,6 +82,7 @@ impl Queues {
         };
         self.note_attempt(task, reason, now);
         self.count_expiry(task, &lease, now, settings, out);
+        self.note_deserted(task);
         self.lose_lease(task, settings);
         self.end_lease(task);
         // Only a task that keeps killing its workers backs off.

@@ -11,12 +11,7 @@ impl Queues {
         let mut because: Vec<Box<str>> = Vec::new();
         let mut say = |sentence: String| because.push(sentence.into());
         let mut next = Millis(0);
-        let retry = || {
-            format!(
-                "retry it with `synod queue retry {task}{}`",
-                self.retry_flags(task, view.settings.rules())
-            )
-        };
+        let retry = || self.retry_advice(task, view.settings.rules());
         match row.state {
             State::Waiting => next = self.why_waiting(view, task, row, &mut say),
             State::Ready => match self.why_limited(task, row, view.moment.time, &mut say) {

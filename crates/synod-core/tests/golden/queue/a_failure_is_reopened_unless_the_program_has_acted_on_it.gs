@@ -31,4 +31,4 @@
 {"tasks":[{"task":2,"fence":4,"attempt":2,"until":31000,"priority":100,"steps":3}]}
   queue.failed {"task":2,"state":"dead","reason":"failed without a reason"}
 {"state":"dead","at":0}
-{"state":"dead","because":["dead since 00:00:01 UTC, after 2 of 20 attempts","retry it with `synod queue retry 2 --from STEP`","it has 3 steps, the last is `mail`; list them with `synod queue steps 2`","warning: the failure of `card` stays, because `bank`, `mail` followed it; give such steps `retries`, and run this task again with `synod queue retry 2 --from STEP`","attempt 2 by `heron` ended at 00:00:01 UTC: failed without a reason"],"next":0}
+{"state":"dead","because":["dead since 00:00:01 UTC, after 2 of 20 attempts","retry it with `synod queue retry 2 --from STEP`, from the first step that it has undone","it has 3 steps, the last is `mail`; list them with `synod queue steps 2`","warning: the failure of `card` stays, because `bank`, `mail` followed it; give such steps `retries`, and run this task again with `synod queue retry 2 --from STEP`","attempt 2 by `heron` ended at 00:00:01 UTC: failed without a reason"],"next":0}

@@ -20,6 +20,8 @@ CONTEXT = 8_000
 """The same for a conversation that the provider keeps, and that this process has not seen."""
 LONG_OUTPUT = 32_768
 """The tokens that budgets keep free for an answer without a limit."""
+PACE = 500
+"""The tokens that such an answer is assumed to have for each second that its client has waited in vain."""
 RESPONSES_MAX = 10_000
 
 _LIMITS = ("max_completion_tokens", "max_output_tokens", "max_tokens", "maxOutputTokens")
@@ -229,13 +231,13 @@ class Reading:
         usage = {**usage, **_object(usage.get("prompt_tokens_details") or usage.get("input_tokens_details"))}
         return Tokens(*(sum(_count(usage, name) for name in names.split()) for names in _COUNTS[api]))
 
-    def assumed(self, content: bytes) -> Tokens:
+    def assumed(self, content: bytes, seconds: float = 0) -> Tokens:
         """Return what counts for an answer that lacks its usage."""
         (most, if_lost), so_far = self._request.estimates(), self._reported()
         if self.summary.get("status") in ("queued", "in_progress") and self._request.fields.get("background"):
             return most
         if not content and not self._request.fields.get("stream"):  # It goes on, and a timeout means a long answer.
-            return most
+            return most._replace(output=max(most.output, min(int(seconds) * PACE, self._request.open_end())))
         text = sum(map(len, _TEXT.findall(content)))
         # Most of a stream is the frames around its words.
         size = text if self.is_stream else len(content)

@@ -222,7 +222,7 @@ class Exchange:
                 return
             self._has_ended, reading = True, self.reading
             content, (model, tokens) = b"".join(self._passed), (self._request.model, reading.tokens())
-            counted = tokens or reading.assumed(content)
+            counted = tokens or reading.assumed(content, time.monotonic() - self._sent_at if self._sent_at else 0)
             dollars = prices.dollars(model, counted, self._request, tokens and reading.summary)
             is_free |= isinstance(failure, Reply)
             cost = 0 if is_free else cost_of(self._place, dollars)

@@ -12,6 +12,7 @@ import asyncio
 import functools
 import math
 import threading
+import time
 from collections import Counter
 from collections.abc import Callable, Iterator
 from contextlib import suppress
@@ -39,6 +40,8 @@ if TYPE_CHECKING:
 T = TypeVar("T")
 
 WAIT_MS = 300_000
+FRESH = 1.0
+"""A hold that took longer than this may have ended with its lease, while the process was frozen."""
 REPORT_DELAY = 0.1
 """How long a cost that a step has reported waits for the record of that step, in seconds."""
 INCLUDED = (
@@ -166,7 +169,9 @@ class Purse:
         self.flush()
         while True:
             try:
-                reply = held._client._send("fleet/reserve", fields)
+                began, reply = time.monotonic(), held._client._send("fleet/reserve", fields)
+                if "hold" in reply and "task" in fields and held._kind == "task" and time.monotonic() > began + FRESH:
+                    self._confirm(reply["hold"])
             except StaleError as stale:
                 self.stale = stale.detail
                 raise LeaseLostError(stale.detail) from None
@@ -177,6 +182,13 @@ class Purse:
             if reply["asked"]:
                 log.warning("%s %s waits for a person: %s", held._kind, held.id, reply["because"])
                 fields["patient"] = True
+
+    def _confirm(self, hold: int) -> None:
+        try:
+            self.held._client.queue.extend(self.held.id, self.held.fence)
+        except (Fault, Refusal):
+            self.flush({"usage": {}, "hold": hold, "unused": True})
+            raise
 
     @property
     def _compensating_run(self) -> Run | None:

@@ -413,6 +413,8 @@ class OrderedRun(Run):
             return
         # A branch may await something other than a call, and go on in a moment.
         if need is not Need.WATCH and self.has_branches and self._is_before(self._moved + STILL):
+            if self.replay.phase is Phase.CANCELLING:  # A wait that ended now would overtake the cancel.
+                return
             need = Need.WATCH
         if need is Need.WATCH and (not self.replay.has_new_waits or self._is_before(self._next_request)):
             return

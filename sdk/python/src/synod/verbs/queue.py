@@ -1672,7 +1672,7 @@ class Queue(Handle):
             from_: Forget the step with this name and all later steps, and the progress note. They run again with new idempotency keys, so their effects happen again. Works on a single task, even if it is done.
             occurrence: The step's position among the steps with this name, from 1. Default 1.
             inside: The path of the enclosing step, such as `agent#1/tool#2`.
-            force: Repeat a step that has used up its retries, although later steps may have compensated for it.
+            force: Go on although the task, its parent or a descendant may have compensated.
         """
         return self._call("retry", RetryReply, {"tasks": self._many(tasks)}, from_=from_, occurrence=occurrence, inside=inside, force=force or None)
 

@@ -7,38 +7,6 @@ use crate::refusal::{self, Reason};
 use crate::rules::Rules;
 
 impl Queues {
-    /// Refuses to go on after what may have been a compensation, unless the operator says that it was none.
-    pub(in super::super) fn check_retry(
-        &mut self,
-        task: Serial,
-        is_forced: bool,
-        rules: Rules,
-    ) -> Result<(), Refusal> {
-        let Course { has_given_up, is_strict, .. } = self.course(task);
-        // A strict task keeps its failure, so a plain retry is safe, and lets corrected code handle it.
-        match (is_strict, is_forced) {
-            (true, true) => Err(refusal::conflict(format!(
-                "task {task} is strict, and keeps the failures that steps have followed; retry it without `--force`, or with `--from STEP`"
-            ))),
-            (false, false) if has_given_up => Err(refusal::conflict(format!(
-                "task {task} may have compensated for its failure; retry it with `--from STEP`, from the first step that it has undone, or with `--force` if it has undone nothing"
-            ))),
-            (false, true) => {
-                self.unseal(task);
-                self.reopen_by_force(task, rules);
-                Ok(())
-            }
-            (_, false) => Ok(()),
-        }
-    }
-
-    /// What an operator must add to `queue retry`, so that an ended task goes on.
-    pub(in super::super) fn retry_flags(&self, task: Serial, rules: Rules) -> &'static str {
-        let has_undone =
-            || self.has_given_up(task) || !self.is_cancelling(task) && self.opened(task).follows_cancel(task);
-        if rules.orders_compensations() && has_undone() { " --from STEP" } else { "" }
-    }
-
     /// Prepares the steps of a task that is retried: a reopened child is retried by its next spawn.
     pub(in super::super) fn retry_run(&mut self, task: Serial, rules: Rules) -> Result<(), Refusal> {
         if let Some(ended) = Some(task).filter(|task| self.tables.orphans.has(*task)).or(self.doomed_by(task))
@@ -82,12 +50,12 @@ impl Queues {
         // A parent that goes on may have acted on the failure.
         let is_unused = |row: &StepRow| row.order.is_none() || self.followers(parent, step).1.is_empty();
         let has_ended = !self.is_unfinished(parent);
-        if self
-            .tables
-            .steps
-            .get(&(parent, step))
-            .is_some_and(|row| row.is_again() || row.has_failed() && has_ended && is_unused(row))
-        {
+        // A worker that sends `seen` gets no outcome without a number.
+        let is_unseen =
+            |row: &StepRow| rules.orders_compensations() && row.order.is_none() && row.seen.is_some();
+        if self.tables.steps.get(&(parent, step)).is_some_and(|row| {
+            row.is_again() || row.has_failed() && (has_ended && is_unused(row) || is_unseen(row))
+        }) {
             self.reopen_step(parent, step, task);
         }
         Ok(())
@@ -109,12 +77,25 @@ impl Queues {
         &mut self,
         cx: &Context<'_>,
         child: Serial,
+        owner: Owner,
         queue: u32,
         out: &mut Out,
     ) -> Result<bool, Refusal> {
         self.unseal(child);
         let state = self.tables.tasks.get(child).filter(|row| row.queue == queue).map(|row| row.state);
+        let is_ordered = cx.settings.rules().orders_compensations();
+        if is_ordered && state.is_some() {
+            if self.is_cancelling(child) && (self.is_unfinished(child) || self.cancel_step(child).is_some()) {
+                return Ok(false);
+            }
+            self.take_back(child, owner);
+        }
         match (state, self.tables.owners.get(child).copied()) {
+            // It has ended after its parent had given up on it. A replay hands its result up, and repeats no step.
+            (Some(State::Done), _) if is_ordered && !cx.needs_yes && !self.tables.orphans.has(child) => {
+                self.forget_result(child);
+                self.retry_one(cx, child, out).map(|()| true)
+            }
             (None | Some(State::Done), _) | (_, None) => Ok(false),
             (_, _) if self.tables.orphans.has(child) || self.has_compensated(child) => Ok(false),
             // A new task gets the question that this one has not passed.
@@ -129,6 +110,16 @@ impl Queues {
             (Some(_), Some(Owner { parent, step, .. })) => {
                 self.reopen_step(parent, step, child);
                 Ok(true)
+            }
+        }
+    }
+
+    /// Makes a task a child again that was dismissed at the end of its parent.
+    fn take_back(&mut self, child: Serial, owner: Owner) {
+        if !self.tables.owners.has(child) {
+            self.tables.owners.put(child, owner);
+            if self.is_unfinished(child) {
+                self.adopt(owner.parent, child);
             }
         }
     }
@@ -236,6 +227,10 @@ impl Queues {
         if self.tables.extras.has(task) {
             self.with_extra(task, |extra| extra.answered = None);
         }
+        self.forget_result(task);
+    }
+
+    fn forget_result(&mut self, task: Serial) {
         self.tables.doers.del(task);
         let Tables { results, notes, answers, bytes, .. } = &mut self.tables;
         for of in [results, notes, answers] {

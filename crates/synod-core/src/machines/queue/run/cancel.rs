@@ -49,6 +49,22 @@ impl Queues {
         true
     }
 
+    /// Ends a task now. If it has begun to compensate, a retry continues with that.
+    pub(in super::super) fn cancel_at_once(
+        &mut self,
+        cx: &Context<'_>,
+        task: Serial,
+        reason: Option<&str>,
+        out: &mut Out,
+    ) {
+        let has_begun = cx.settings.rules().orders_compensations() && self.cancel_step(task).is_some();
+        let kept = self.course(task).cancel.filter(|_| has_begun);
+        self.cancel_one(task, reason, cx.now(), cx.settings, out);
+        if kept.is_some() {
+            self.with_course(task, |course| course.cancel = kept);
+        }
+    }
+
     pub(crate) fn is_cancelling(&self, task: Serial) -> bool {
         self.tables.courses.get(task).is_some_and(|course| course.cancel.is_some())
     }
@@ -133,9 +149,13 @@ impl Queues {
     /// No holder could compensate while no node ran.
     pub(in super::super) fn prolong_cancels(&mut self, away_ms: u64) {
         for task in self.tables.winding_up.iter().collect::<Vec<_>>() {
-            if let Some(end) = self.tables.deadlines.get(task) {
-                self.tables.deadlines.set(task, end.plus(away_ms));
-            }
+            self.prolong_cancel(task, away_ms);
+        }
+    }
+
+    pub(in super::super) fn prolong_cancel(&mut self, task: Serial, span_ms: u64) {
+        if let Some(end) = self.tables.deadlines.get(task) {
+            self.tables.deadlines.set(task, end.plus(span_ms));
         }
     }
 

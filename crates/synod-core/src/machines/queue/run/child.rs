@@ -37,10 +37,11 @@ impl Queues {
         self.keep(cx, parent, None, true);
         let known = self.find_step(parent, StepKind::Child, push.inside, name, push.occurrence);
         let (is_ordered, mut replaced) = (cx.settings.rules().numbers_outcomes(), None);
+        let depth = self.tables.owners.get(parent).map_or(0, |owner| owner.depth) + 1;
         if let Some((number, child, is_again)) =
             known.and_then(|(number, row)| Some((number, row.child()?, row.is_again())))
         {
-            if !is_again || self.retry_child(cx, child, queue, out)? {
+            if !is_again || self.retry_child(cx, child, Owner { parent, step: number, depth }, queue, out)? {
                 return Ok(Pushed {
                     task: child,
                     state: self.state_of_child(parent, number, child),
@@ -54,7 +55,7 @@ impl Queues {
                 self.delete_step(parent, number);
             }
         }
-        let depth = self.tables.owners.get(parent).map_or(0, |owner| owner.depth) + 1;
+
         if depth > DEPTH_MAX {
             return Err(refusal::exhausted(format!(
                 "task {parent} is {DEPTH_MAX} levels below the first task, the maximum; push this task without `step`"

@@ -116,7 +116,11 @@ impl Queues {
             is_of_saga: rules.orders_compensations()
                 && row.details.as_ref().is_some_and(|it| it.is_last || it.child.is_some() && has_grace),
         };
-        failed.into_iter().filter(|(_, row)| is_met(row)).map(failure).collect()
+        // A task that handles its cancel must not revive the children from before it.
+        let is_cancelling = rules.orders_compensations() && self.is_cancelling(task);
+        let cancel = if is_cancelling { self.cancel_step(task).unwrap_or(u32::MAX) } else { 0 };
+        let failed = failed.into_iter().filter(|(number, row)| row.child().is_none() || *number > cancel);
+        failed.filter(|(_, row)| is_met(row)).map(failure).collect()
     }
 
     /// For the path of each step that has ended, the newest outcome before its beginning.
@@ -141,9 +145,10 @@ impl Queues {
     }
 
     /// Lets the retry that follows go past the failures of a saga.
-    pub(super) fn reopen_by_force(&mut self, task: Serial, rules: Rules) {
+    pub(in super::super) fn reopen_by_force(&mut self, task: Serial, rules: Rules) {
+        self.unseal(task);
         self.with_course(task, |course| course.has_given_up = false);
-        if self.course(task).is_stuck {
+        if let Course { is_stuck: true, is_strict: false, .. } = self.course(task) {
             let failures = self.failures(task, "", false, rules);
             self.reopen_all(task, &failures);
         }

@@ -264,9 +264,11 @@ impl Queues {
                 true => format!(
                     "it was cancelled, and compensates when {when}; `synod queue cancel {task} --force` ends it now"
                 ),
+                false if self.has_given_up(task) => "a step of its compensation has failed for good".into(),
                 false => "it has ended before it had handled its cancel; a retry continues with that".into(),
             });
         }
+        self.why_not_undone(task).into_iter().for_each(&mut *say);
         if self.shows_question(task) && self.tables.leases.has(task) {
             say("it has a question while its steps run; see `synod inbox`".into());
         }

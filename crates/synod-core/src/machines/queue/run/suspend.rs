@@ -114,8 +114,12 @@ impl Queues {
         let has_results = |n: usize| rows(n).all(|row| row.state == StepState::Done);
         if suspend.stay {
             // A child that the cancel has ended must not pass for a failure.
+            // And once a child is undone, no timer or signal may let the program go on.
+            let is_undone = self
+                .steps_after(task, 0)
+                .any(|(_, row)| row.state == StepState::Cancelled && row.order.is_none());
             let mut over = self.due_waits(suspend, waits, cx.now());
-            over.retain(|n| !is_ordered || !is_gather(*n) || has_results(*n));
+            over.retain(|n| !is_ordered || if is_gather(*n) { has_results(*n) } else { !is_undone });
             return Ok(over);
         }
         if is_ordered {

@@ -259,7 +259,7 @@ verbs! {
             occurrence: Option<u32> [1..=1_000_000_000],
             /// The path of the enclosing step, such as `agent#1/tool#2`.
             inside: Option<&'a str> [1..=4000],
-            /// Repeat a step that has used up its retries, although later steps may have compensated for it.
+            /// Go on although the task, its parent or a descendant may have compensated.
             force: bool,
         } -> Retried: Normal Write does [Writes] like push on [queue_of(each tasks)] args ["tasks"] refuses [NotFound, Conflict, Invalid]
             model "Use it when the cause of the failure is fixed: the tasks get new attempts." example r#"{"tasks":[871]}"#,
