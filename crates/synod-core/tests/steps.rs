@@ -262,22 +262,6 @@ fn a_grace_period_stands_still_while_no_node_runs() {
     }
 }
 
-#[test]
-fn a_grace_period_outlasts_the_lease_that_a_restart_renews() {
-    let mut world = World::new();
-    let task = number(&world.run_as("heron", "queue.push", json!({"queue": "q"}))["task"]);
-    let fence = world.run_as("heron", "queue.claim", json!({"queue": "q"}))["tasks"][0]["fence"].take();
-    world.run_as("heron", "queue.annotate", json!({"task": task, "fence": fence, "cancel_grace_ms": 5_000}));
-    world.run_as("heron", "queue.cancel", json!({"tasks": [task]}));
-    world.time += 1_000;
-    world.restart();
-    for _ in 0..120 {
-        world.time += 1_000;
-        world.pulse();
-    }
-    assert_eq!(claim(&mut world).map(|it| it.0), Some(task));
-}
-
 /// A space with one task that heron holds.
 fn holding() -> (World, u64, u64) {
     let mut world = World::new();

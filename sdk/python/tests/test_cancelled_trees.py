@@ -104,6 +104,9 @@ def test_a_retry_keeps_the_work_of_a_child_that_outlived_its_parent(client: Clie
         finally:
             may_end.set()
         ended(client, booked[0])
+        if not has_more:
+            with pytest.raises(synod.ConflictError, match="its parent has not got its result"):
+                client.queue.retry(task, from_="work")
         client.queue.retry(task)
         assert (ended(client, task).result, len(booked)) == (["room", True], 1)
 
@@ -209,3 +212,56 @@ def test_a_handler_ends_its_children_and_undoes_those_that_are_done(client: Clie
     with working(client, handle, **SAGA):
         ended(client, client.queue.push("work").task)
     assert undone == ["room"]
+
+
+@pytest.mark.parametrize("is_cancelled", [False, True])
+@pytest.mark.parametrize("undoes_in", ["step", "child"])
+def test_no_retry_forgets_the_compensation_of_a_failure(client: Client, is_cancelled: bool, undoes_in: str) -> None:
+    books, faults = list[str](), {"check", "undo"}
+
+    def effect(name: str) -> None:
+        if name == "undo" and is_cancelled:
+            client.queue.cancel(root)
+        return fail() if name in faults else books.append(name)
+
+    def handle(task: Task) -> Any:
+        once = task.with_options(retries=0, shielded=True)
+        if task.body == "undo":
+            return once.step("undo", effect, "undo")
+        if task.body == "parent":
+            return task.gather([task.spawn("work", "child", name="child")])
+        task.step("book", effect, "book")
+        try:
+            return once.step("check", effect, "check")
+        except OSError:
+            once.step(
+                "undo", lambda: effect("undo") if undoes_in == "step" else task.gather([task.spawn("work", "undo")])
+            )
+            raise
+
+    root = client.queue.push("work", "parent").task
+    with working(client, handle, **SAGA):
+        ended(client, root)
+        child = next(one.child for one in client.queue.steps(root))
+        faults.clear()
+        for task, step in (root, "child"), (child, "book"):
+            with pytest.raises(synod.ConflictError, match="completed its compensation"):
+                client.queue.retry(task, from_=step)
+        client.queue.retry(child)
+        assert (ended(client, child).state, books) == ("dead", ["book", "undo"])
+        client.queue.retry(root, from_="child")
+        assert (ended(client, root).state, books[2:]) == ("done", ["book", "check"])
+
+
+def test_a_cancel_reaches_the_children_while_their_parent_has_no_worker(client: Client) -> None:
+    def handle(task: Task) -> None:
+        task.gather([task.spawn("plain")])
+
+    with working(client, handle, **SAGA):
+        happens(client, "suspended", task := client.queue.push("work").task)
+    client.queue.cancel(task)
+    assert not client.queue.claim("plain").tasks
+    client.queue.cancel(task, force=True)
+    client.queue.retry(task)
+    with working(client, handle, **SAGA):
+        assert ended(client, task).state == "cancelled"

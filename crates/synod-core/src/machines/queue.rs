@@ -455,10 +455,6 @@ impl Hooks for Queues {
                 lease.timeout_at = lease.timeout_at.map(|at| at.max(floor));
                 let lease = *lease;
                 self.arm_lease(task, &lease, StuckLimits::of(settings));
-                // If its holder has ended with the node, no other can compensate before then.
-                if settings.rules().orders_compensations() && self.is_cancelling(task) {
-                    self.prolong_cancel(task, floor.since(now));
-                }
             }
         }
     }

@@ -78,7 +78,7 @@ impl Queues {
                     "task {task} is a question for people, and only a person or an admin may cancel it"
                 )));
             } else if !cancel.force && cancel.replaced_by.is_none() {
-                let goes_on = self.cancel_gently(task, cancel.reason, cx.now(), cx.settings, out);
+                let goes_on = self.cancel_tree(task, cancel.reason, cx.now(), cx.settings, out);
                 reply.compensating.extend(goes_on.then_some(task));
                 reply.tasks.push(task);
             } else {

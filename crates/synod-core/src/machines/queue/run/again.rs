@@ -157,6 +157,14 @@ impl Queues {
                 "task {task} has no step `{name}` with this occurrence; list its steps with `synod queue steps {task}`"
             )));
         };
+        if cx.settings.rules().orders_compensations() && self.undoing_since(task) >= Some(first) {
+            if !retry.force {
+                return Err(refusal::conflict(format!(
+                    "task {task} may not have completed its compensation, and `--from` would forget it; retry it without `--from` first, or add `--force`"
+                )));
+            }
+            self.with_course(task, |course| course.cancel = None);
+        }
         self.forget_from(cx, task, first, "its parent is retried from an earlier step", out);
         Ok(())
     }

@@ -49,7 +49,24 @@ impl Queues {
         true
     }
 
-    /// Ends a task now. If it has begun to compensate, a retry continues with that.
+    /// The same, but a task that waits passes the cancel on to its children at once: its workers may be busy.
+    pub(in super::super) fn cancel_tree(
+        &mut self,
+        task: Serial,
+        reason: Option<&str>,
+        now: Millis,
+        settings: &Settings,
+        out: &mut Out,
+    ) -> bool {
+        let passes_on = self.tables.awaits.get(task).is_some_and(|awaits| awaits.takes_cancel);
+        let goes_on = self.cancel_gently(task, reason, now, settings, out);
+        if goes_on && passes_on {
+            self.cancel_children(task, now, settings, out);
+        }
+        goes_on
+    }
+
+    /// Ends a task now. If it or its children may have begun to compensate, a retry continues with that.
     pub(in super::super) fn cancel_at_once(
         &mut self,
         cx: &Context<'_>,
@@ -57,8 +74,9 @@ impl Queues {
         reason: Option<&str>,
         out: &mut Out,
     ) {
-        let has_begun = cx.settings.rules().orders_compensations() && self.cancel_step(task).is_some();
-        let kept = self.course(task).cancel.filter(|_| has_begun);
+        let has_begun = self.cancel_step(task).is_some() || self.tables.spawned.first_under(task).is_some();
+        let kept =
+            self.course(task).cancel.filter(|_| has_begun && cx.settings.rules().orders_compensations());
         self.cancel_one(task, reason, cx.now(), cx.settings, out);
         if kept.is_some() {
             self.with_course(task, |course| course.cancel = kept);
@@ -121,23 +139,29 @@ impl Queues {
         let row = StepRow { seen: Some(0), ..StepRow::open(StepKind::Cancel, CANCEL, None, cx.now()) };
         let number = self.add_step(cx, task, row, None, out)?;
         self.end_step(task, number, StepState::Done, cx.now(), None);
-        self.cancel_children(cx, task, out);
+        self.cancel_children(task, cx.now(), cx.settings, out);
         Ok(number)
     }
 
     /// Returns the steps of the children that go on to compensate.
-    pub(super) fn cancel_children(&mut self, cx: &Context<'_>, task: Serial, out: &mut Out) -> Vec<u32> {
+    pub(super) fn cancel_children(
+        &mut self,
+        task: Serial,
+        now: Millis,
+        settings: &Settings,
+        out: &mut Out,
+    ) -> Vec<u32> {
         let (reason, mut steps, mut cut_off) =
             (format!("its parent, task {task}, was cancelled"), Vec::new(), None);
         for (_, child) in self.tables.children.under(task).collect::<Vec<_>>() {
             let is_leased = self.tables.leases.has(child);
-            if self.cancel_gently(child, Some(&reason), cx.now(), cx.settings, out) {
+            if self.cancel_tree(child, Some(&reason), now, settings, out) {
                 steps.extend(self.tables.owners.get(child).map(|owner| owner.step));
             } else if is_leased {
                 cut_off = Some(child);
             }
         }
-        if let Some(child) = cut_off.filter(|_| cx.settings.rules().orders_compensations()) {
+        if let Some(child) = cut_off.filter(|_| settings.rules().orders_compensations()) {
             self.warn(task, &format!(
             "its child, task {child}, was cancelled while it ran; check whether it had its effect, and give its worker a `cancel_grace`"
         ));
@@ -149,13 +173,9 @@ impl Queues {
     /// No holder could compensate while no node ran.
     pub(in super::super) fn prolong_cancels(&mut self, away_ms: u64) {
         for task in self.tables.winding_up.iter().collect::<Vec<_>>() {
-            self.prolong_cancel(task, away_ms);
-        }
-    }
-
-    pub(in super::super) fn prolong_cancel(&mut self, task: Serial, span_ms: u64) {
-        if let Some(end) = self.tables.deadlines.get(task) {
-            self.tables.deadlines.set(task, end.plus(span_ms));
+            if let Some(end) = self.tables.deadlines.get(task) {
+                self.tables.deadlines.set(task, end.plus(away_ms));
+            }
         }
     }
 
@@ -191,7 +211,7 @@ impl Queues {
         }
         self.tables.deadlines.del(task);
         let (reason, is_leased) = ("its deadline has passed", self.tables.leases.has(task));
-        if !self.cancel_gently(task, Some(reason), now, settings, out) && !is_leased {
+        if !self.cancel_tree(task, Some(reason), now, settings, out) && !is_leased {
             self.note_cancel(task, reason, now, out);
         }
     }

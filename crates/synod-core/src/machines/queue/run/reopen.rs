@@ -117,8 +117,7 @@ impl Queues {
                 && row.details.as_ref().is_some_and(|it| it.is_last || it.child.is_some() && has_grace),
         };
         // A task that handles its cancel must not revive the children from before it.
-        let is_cancelling = rules.orders_compensations() && self.is_cancelling(task);
-        let cancel = if is_cancelling { self.cancel_step(task).unwrap_or(u32::MAX) } else { 0 };
+        let cancel = self.cancel_step(task).filter(|_| rules.orders_compensations()).unwrap_or(0);
         let failed = failed.into_iter().filter(|(number, row)| row.child().is_none() || *number > cancel);
         failed.filter(|(_, row)| is_met(row)).map(failure).collect()
     }
@@ -199,6 +198,16 @@ impl Queues {
         self.state_of(task) == Some(State::Dead) && self.course(task).has_given_up
     }
 
+    /// The program has compensated for a failure. That also settles a cancel that came after the failure.
+    fn note_given_up(&mut self, task: Serial, failure: &Failure, rules: Rules) {
+        let is_settled = rules.orders_compensations()
+            && self.cancel_step(task).is_none_or(|cancel| failure.order < Some(cancel));
+        self.with_course(task, |course| {
+            course.has_given_up = rules.keeps_cancels();
+            course.cancel.take_if(|_| is_settled);
+        });
+    }
+
     /// Notes a failed attempt, and applies the rules that decide whether there is another one.
     pub(in super::super) fn sequel(&mut self, fail: &Fail<'_>, rules: Rules) -> Sequel {
         let task = fail.task;
@@ -213,7 +222,7 @@ impl Queues {
         });
         let escaped = with_causes(&failures, fail.causes.iter().copied());
         if let Some(stays) = failures.iter().find(|it| fail.strict && it.is_followed && it.is_in(&escaped)) {
-            self.with_course(task, |course| course.has_given_up = rules.keeps_cancels());
+            self.note_given_up(task, stays, rules);
             let (name, followers) = self.followers(task, stays.number);
             let is_advised = !(stays.needs_operator && rules.knows_last_tries());
             let advice = if is_advised { "give such steps `retries`, and " } else { "" };
@@ -223,7 +232,7 @@ impl Queues {
             return Sequel::Fatal;
         }
         if let Some(stays) = failures.iter().find(|it| it.needs_force() && it.is_in(&escaped)) {
-            self.with_course(task, |course| course.has_given_up = true);
+            self.note_given_up(task, stays, rules);
             self.note_needs_force(task, stays);
         }
         if failures.iter().any(|it| it.needs_operator && it.is_in(&escaped)) {

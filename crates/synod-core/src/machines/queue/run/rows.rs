@@ -143,6 +143,8 @@ record! {
         steps: Vec<u32>,
         /// Waits for children.
         groups: Vec<Group>,
+        /// Whether a cancel would end these waits: none of them is shielded.
+        takes_cancel: bool,
     }
     /// A wait for children.
     #[derive(Copy)]

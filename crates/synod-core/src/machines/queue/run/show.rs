@@ -268,7 +268,7 @@ impl Queues {
                 false => "it has ended before it had handled its cancel; a retry continues with that".into(),
             });
         }
-        self.why_not_undone(task).into_iter().for_each(&mut *say);
+        self.why_not_undone(task, say);
         if self.shows_question(task) && self.tables.leases.has(task) {
             say("it has a question while its steps run; see `synod inbox`".into());
         }

@@ -129,7 +129,7 @@ impl Queues {
             if !gathered.is_empty() {
                 return Ok(gathered);
             }
-            let children = self.cancel_children(cx, task, out);
+            let children = self.cancel_children(task, cx.now(), cx.settings, out);
             if !children.is_empty() {
                 *waits = vec![Awaited::Children(children, true)];
                 self.drop_other_waits(cx, suspend, waits, out);
@@ -150,7 +150,7 @@ impl Queues {
         out: &mut Out,
     ) -> State {
         let (task, until) = (suspend.task, self.first_deadline(suspend.task, waits));
-        self.begin_waits(task, waits, until);
+        self.begin_waits(task, waits, until, cx.settings.rules());
         self.note_underway(task, cx.settings.rules(), false);
         self.note_beginner(task, cx.settings);
         self.note_progress(task, cx.caller.agent, true);

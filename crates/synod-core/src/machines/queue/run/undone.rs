@@ -3,9 +3,12 @@
 use super::super::*;
 use crate::refusal::{Reason, conflict};
 use crate::rules::Rules;
+use std::cell::LazyCell;
 
 /// How many descendants one check looks at.
 const LOOKS_MAX: usize = 10_000;
+/// How many of them `why` names.
+const NAMED_MAX: usize = 10;
 
 impl Queues {
     pub(in super::super) fn check_retry(&self, task: Serial, retry: &Retry<'_>) -> Result<(), Refusal> {
@@ -18,33 +21,55 @@ impl Queues {
             (true, false, false) => Err(conflict(format!(
                 "task {task} may have compensated for its failure; retry it with `--from STEP`, from the first step that it has undone, or with `--force` if it has undone nothing"
             ))),
-            (_, _, false) if !self.is_cancelling(task) => self.check_relatives(task),
+            (_, _, false) if retry.from.is_some() || self.undoing_since(task).is_none() => {
+                self.check_relatives(task, retry.from.is_some())
+            }
             _ => Ok(()),
         }
     }
 
-    fn check_relatives(&self, task: Serial) -> Result<(), Refusal> {
+    fn check_relatives(&self, task: Serial, forgets: bool) -> Result<(), Refusal> {
         if let Some(parent) = self.left_behind_by(task) {
             return Err(conflict(format!(
                 "task {parent} has gone on after the failure of its child, task {task}, and would not get a new result; retry the parent, or add `--force`"
             )));
         }
-        match self.cancelling_below(task) {
+        // A plain retry takes up the others again.
+        match self.loose_ends(task).into_iter().find(|child| forgets || self.is_cancelling(*child)) {
             Some(child) if self.is_unfinished(child) => Err(conflict(format!(
                 "task {child}, below task {task}, is still being cancelled; try again when it has ended"
             ))
             .because(Reason::Cancelling)
             .retry_after(100)),
             Some(child) => Err(conflict(format!(
-                "task {child}, below task {task}, has not completed its compensation; retry that task first, or add `--force` to go on without that"
+                "task {child}, below task {task}, {}, or add `--force` to go on",
+                self.loose_end(child)
             ))),
             None => Ok(()),
         }
     }
 
-    /// The parent that has acted on the failure of a task, if both can compensate.
+    /// The number of the outcome for which a task still has to compensate: its cancel, or a failure whose handler has failed.
+    pub(super) fn undoing_since(&self, task: Serial) -> Option<u32> {
+        let course = self.tables.courses.get(task).filter(|course| course.grace_ms.is_some())?;
+        if course.cancel.is_some() {
+            return Some(self.cancel_step(task).unwrap_or(u32::MAX));
+        }
+        if course.has_given_up || self.state_of(task) != Some(State::Dead) {
+            return None;
+        }
+        let opened = self.opened(task);
+        let failed = || opened.steps_after(task, 0).map(|(_, row)| row).filter(|row| row.has_failed());
+        let escaped = failed().filter(|row| row.order.is_some_and(|order| course.escaped.contains(&order)));
+        let seen = escaped.filter_map(|row| row.seen).min()?;
+        let handled = failed().filter(|row| row.inside.is_none() && !row.name.starts_with('('));
+        handled.filter_map(|row| row.order).filter(|order| *order <= seen).max()
+    }
+
+    /// The parent that has acted on the failure of a task, if both can compensate and the task has nothing left to undo.
     fn left_behind_by(&self, task: Serial) -> Option<Serial> {
-        let &Owner { parent, step, .. } = self.tables.owners.get(task)?;
+        let &Owner { parent, step, .. } =
+            self.tables.owners.get(task).filter(|_| self.undoing_since(task).is_none())?;
         self.course(task).grace_ms.and(self.course(parent).grace_ms)?;
         let opened = self.opened(parent);
         let row =
@@ -52,12 +77,35 @@ impl Queues {
         (row.order.is_some() && !opened.followers(parent, step).1.is_empty()).then_some(parent)
     }
 
-    /// A descendant that has a cancel to handle.
-    fn cancelling_below(&self, task: Serial) -> Option<Serial> {
-        let children = |task| self.tables.spawned.under(task).map(|(_, child, _)| child);
-        let mut open: Vec<Serial> = children(task).collect();
-        let next = || open.pop().inspect(|task| open.extend(children(*task)));
-        std::iter::from_fn(next).take(LOOKS_MAX).find(|task| self.is_cancelling(*task))
+    /// The descendants that have yet to compensate, and those that became done after their parent had given up on them.
+    fn loose_ends(&self, task: Serial) -> Vec<Serial> {
+        let (mut parents, mut found, mut looks) = (vec![task], Vec::new(), LOOKS_MAX);
+        while let Some(parent) = parents.pop() {
+            let opened = LazyCell::new(|| self.opened(parent));
+            for (_, child, step) in self.tables.spawned.under(parent).take(looks) {
+                let is_unused = self.state_of(child) == Some(State::Done)
+                    && self.tables.courses.get(child).is_some_and(|course| course.grace_ms.is_some())
+                    && opened.tables.steps.get(&(parent, step)).is_some_and(StepRow::has_failed);
+                found.extend((is_unused || self.undoing_since(child).is_some()).then_some(child));
+                parents.push(child);
+                looks -= 1;
+            }
+        }
+        found
+    }
+
+    /// What is wrong with such a task, and what to do.
+    fn loose_end(&self, task: Serial) -> String {
+        match self.state_of(task) {
+            Some(State::Done) => {
+                "is done, but its parent has not got its result; check whether you must undo its work".into()
+            }
+            Some(State::Dead | State::Cancelled) => {
+                let what = if self.is_cancelling(task) { "has not" } else { "may not have" };
+                format!("{what} completed its compensation; continue that with `synod queue retry {task}`")
+            }
+            _ => format!("is still being cancelled; see `synod why {task}`"),
+        }
     }
 
     /// How an operator lets an ended task go on.
@@ -67,7 +115,7 @@ impl Queues {
             return plain("");
         }
         let is_cancelling = self.is_cancelling(task);
-        if let Some(parent) = self.left_behind_by(task).filter(|_| !is_cancelling) {
+        if let Some(parent) = self.left_behind_by(task) {
             return format!("its parent has gone on without it; see `synod why {parent}`");
         }
         match self.has_given_up(task) || !is_cancelling && self.opened(task).follows_cancel(task) {
@@ -76,11 +124,14 @@ impl Queues {
         }
     }
 
-    /// A sentence about a compensation that an ended task has left open.
-    pub(super) fn why_not_undone(&self, task: Serial) -> Option<String> {
-        let child = Some(task)
-            .filter(|task| !self.is_unfinished(*task))
-            .and_then(|task| self.cancelling_below(task))?;
-        Some(format!("task {child}, below it, has not completed its compensation; see `synod why {child}`"))
+    /// Sentences about what an ended task has left open below it.
+    pub(super) fn why_not_undone(&self, task: Serial, say: &mut impl FnMut(String)) {
+        let all = if self.is_unfinished(task) { Vec::new() } else { self.loose_ends(task) };
+        for &child in all.iter().take(NAMED_MAX) {
+            say(format!("task {child}, below it, {}", self.loose_end(child)));
+        }
+        if all.len() > NAMED_MAX {
+            say(format!("there are {} such tasks below it", all.len()));
+        }
     }
 }
