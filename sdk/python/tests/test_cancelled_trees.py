@@ -254,8 +254,8 @@ def test_no_retry_forgets_the_compensation_of_a_failure(client: Client, is_cance
 
 
 def test_a_cancel_reaches_the_children_while_their_parent_has_no_worker(client: Client) -> None:
-    def handle(task: Task) -> None:
-        task.gather([task.spawn("plain")])
+    async def handle(task: AsyncTask) -> None:
+        await task.gather([await task.spawn("plain")])
 
     with working(client, handle, **SAGA):
         happens(client, "suspended", task := client.queue.push("work").task)
@@ -265,3 +265,6 @@ def test_a_cancel_reaches_the_children_while_their_parent_has_no_worker(client: 
     client.queue.retry(task)
     with working(client, handle, **SAGA):
         assert ended(client, task).state == "cancelled"
+    client.queue.retry(marker := client.queue.cancel(client.queue.push("other").task).tasks[0])
+    retried = itertools.islice(client.events(after="0", event="queue.retried"), 2)
+    assert [event.data["task"] for event in retried] == [task, marker], "the child is not revived"

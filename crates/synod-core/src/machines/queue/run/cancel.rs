@@ -29,7 +29,9 @@ impl Queues {
             return false;
         };
         if !self.is_cancelling(task) {
-            self.with_course(task, |course| course.cancel = Some(reason.unwrap_or_default().into()));
+            self.with_course(task, |course| {
+                (course.cancel, course.has_passed_cancel) = (Some(reason.unwrap_or_default().into()), false);
+            });
             self.tables.deadlines.set(task, now.plus(grace_ms));
             self.announce(task);
             // A budget that is used up must not keep it from compensating.
@@ -151,6 +153,7 @@ impl Queues {
         settings: &Settings,
         out: &mut Out,
     ) -> Vec<u32> {
+        self.with_course(task, |course| course.has_passed_cancel = settings.rules().orders_compensations());
         let (reason, mut steps, mut cut_off) =
             (format!("its parent, task {task}, was cancelled"), Vec::new(), None);
         for (_, child) in self.tables.children.under(task).collect::<Vec<_>>() {

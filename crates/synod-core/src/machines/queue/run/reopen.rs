@@ -117,7 +117,8 @@ impl Queues {
                 && row.details.as_ref().is_some_and(|it| it.is_last || it.child.is_some() && has_grace),
         };
         // A task that handles its cancel must not revive the children from before it.
-        let cancel = self.cancel_step(task).filter(|_| rules.orders_compensations()).unwrap_or(0);
+        let is_passed = self.is_cancelling(task) && self.course(task).has_passed_cancel;
+        let cancel = if is_passed { self.cancel_step(task).unwrap_or(u32::MAX) } else { 0 };
         let failed = failed.into_iter().filter(|(number, row)| row.child().is_none() || *number > cancel);
         failed.filter(|(_, row)| is_met(row)).map(failure).collect()
     }

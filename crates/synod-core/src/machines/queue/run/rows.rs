@@ -67,6 +67,8 @@ record! {
         is_underway: bool,
         /// Whether its last attempt has ended with a failure that stays.
         has_given_up: bool,
+        /// Whether its newest cancel has been passed on to its children.
+        has_passed_cancel: bool,
     }
     /// A payload in the log.
     #[derive(Copy)]
