@@ -15,6 +15,7 @@ use super::replay::Replay;
 use crate::cli::common::args::Typed;
 use crate::cli::common::exit::{Exit, Failure};
 use crate::cli::common::place::Place;
+use crate::cli::operate::stop::holder;
 use crate::cli::show::paint::Paint;
 use crate::cli::show::time;
 use clap::ArgMatches;
@@ -68,7 +69,10 @@ pub fn run(place: &Place, matches: &ArgMatches, dir: &Path) -> Result<Exit, Fail
         return Ok(Exit::Done);
     }
     let (fold, torn) = (&replay.fold, &replay.log.torn);
-    let torn = torn.as_ref().map(|(file, at)| format!("{} at byte {at}", file.display()));
+    // A running node has removed what a crash left, so an incomplete record is one that it is writing.
+    let is_running = || dir.ancestors().nth(3).is_some_and(|data| matches!(holder(data), Ok(Some(_))));
+    let torn =
+        torn.as_ref().filter(|_| !is_running()).map(|(file, at)| format!("{} at byte {at}", file.display()));
     let (chain, outcomes) = (hex(&fold.chain()), hex(&fold.outcomes()));
     let report = json!({
         "clean": true, "log": dir, "from_position": replay.base + 1, "to_position": replay.log.durable.0,
