@@ -173,7 +173,7 @@ def test_a_child_is_retried_only_while_its_parent_can_use_it(client: Client, is_
 
 def test_a_later_signal_does_not_win_a_race_against_the_cancel(client: Client) -> None:
     async def handle(task: AsyncTask) -> None:
-        await task.first(task.receive("paid"), task.sleep("day", 600))
+        await task.first(task.receive("paid"), task.receive("declined"))
 
     with working(client, handle, **SAGA):
         happens(client, "suspended", task := client.queue.push("work").task)
