@@ -33,6 +33,7 @@ fn restored(dir: &Path) -> House {
     let mut house = House::empty();
     let said = house.run(&["restore", dir.to_str().unwrap()]);
     assert_eq!(said.exit, 0, "{said:?}");
+    assert!(said.out.contains("budgets, rights and redactions are as of that time"), "{said:?}");
     house.start();
     house
 }

@@ -37,6 +37,21 @@ fn the_log_verifies_beside_its_node_and_after_a_crash() {
 }
 
 #[test]
+fn half_a_record_is_a_crash_only_if_no_node_runs() {
+    let mut house = busy();
+    house.kill();
+    let file = segment(&house);
+    let mut bytes = std::fs::read(&file).unwrap();
+    bytes.truncate(bytes.iter().rposition(|byte| *byte != 0).unwrap());
+    std::fs::write(&file, bytes).unwrap();
+    let torn = || house.json(&["log", "verify", "--space", "default"])["torn"].take();
+    assert!(torn().is_string());
+    let lock = std::fs::File::open(house.path().join("lock")).unwrap();
+    rustix::fs::flock(&lock, rustix::fs::FlockOperation::LockExclusive).unwrap();
+    assert_eq!(torn(), Value::Null);
+}
+
+#[test]
 fn a_flipped_bit_is_found() {
     let mut house = busy();
     assert_eq!(house.stop(), Some(0));
