@@ -292,3 +292,15 @@ fn a_cost_that_may_be_meant_as_dollars_is_explained() {
     assert!(decimal.exit == 2 && decimal.err.contains("dollars such as '$1.50'"), "{decimal:?}");
     assert!(!budget("$50").err.contains("dollars"));
 }
+
+#[test]
+fn why_names_the_pause_of_the_space() {
+    let house = House::open();
+    let task = house.json(&["queue", "push", "q"])["task"].to_string();
+    for (command, is_paused) in [("pause", true), ("resume", false)] {
+        house.json(&[command]);
+        for about in [&task, "q"] {
+            assert_eq!(house.run(&["why", about]).out.contains("the space is paused"), is_paused);
+        }
+    }
+}

@@ -24,10 +24,19 @@ pub(super) fn task(subject: &mut Subject<'_>) -> Option<()> {
     {
         subject.say(format!("{}{result}", super::RESULT));
     }
+    if shown.state == queue::State::Ready {
+        mention_pause(subject);
+    }
     let (body, progress, answer) = (None, None, None);
     queue::Task { body, progress, answer, ..shown }.put(&mut record);
     subject.keep(spec, &record);
     Some(())
+}
+
+fn mention_pause(subject: &mut Subject<'_>) {
+    if subject.asker.fold.machines.fleet.is_space_paused() {
+        subject.say("the space is paused: no task can be claimed; resume it with `synod resume`");
+    }
 }
 
 pub(super) fn message(subject: &mut Subject<'_>) -> Option<()> {
@@ -98,6 +107,7 @@ pub(super) fn queue(subject: &mut Subject<'_>) -> Option<()> {
         (counts.done, "done"),
     ];
     subject.say(format!("it has {}", some_of(&states)));
+    mention_pause(subject);
     let limits = subject.ask::<fleet::Shown>(Query::Fleet(fleet::Query::Show(fleet::Show {})))?;
     let pause = limits
         .paused
