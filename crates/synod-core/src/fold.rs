@@ -34,6 +34,7 @@ mod enrolled;
 mod fleet;
 mod guards;
 mod holds;
+mod interrupted;
 mod news;
 mod opened;
 mod parked;

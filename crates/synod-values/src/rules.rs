@@ -4,12 +4,12 @@
 //! A node writes the newest version that it supports as soon as it leads. So the leader of a cluster is upgraded last: a member stops at an entry that it cannot read.
 //!
 //! A release with a new state machine also has a new version, so that older members stop instead of skipping its commands: version 4 has `text` and `agent.report`, version 5 has `redis`, version 6 has `ledger` and councils.
-//! So does one with new commands or fields: version 7 has fields of `lock.acquire`, version 8 has `queue.continue`, `lock.bind` and `fleet.spend`, version 9 has rate limits, version 10 has two options of `nack`, version 11 has steps, version 12 has calls, version 13 has more commands of Redis, version 14 has failed and nested steps, version 15 has holds and the accounts of customers, version 16 has labels, version 17 has rejected calls and the baggage of traces, version 18 has fractions in bids and transcripts, version 22 has `discard` for the tries of a step, version 23 has `force` for retries and `rate_tokens` for holds.
+//! So does one with new commands or fields: version 7 has fields of `lock.acquire`, version 8 has `queue.continue`, `lock.bind` and `fleet.spend`, version 9 has rate limits, version 10 has two options of `nack`, version 11 has steps, version 12 has calls, version 13 has more commands of Redis, version 14 has failed and nested steps, version 15 has holds and the accounts of customers, version 16 has labels, version 17 has rejected calls and the baggage of traces, version 18 has fractions in bids and transcripts, version 22 has `discard` for the tries of a step, version 23 has `force` for retries and `rate_tokens` for holds, version 24 has `abandoned` for calls and `renews` for grace periods.
 //!
 //! Only this module compares versions: code that depends on the version calls one of the methods below, through [`Settings::rules`](crate::settings::Settings::rules).
 
 /// The newest version that this build supports.
-pub const NEWEST: u16 = 23;
+pub const NEWEST: u16 = 24;
 
 /// The rules of one version.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -239,5 +239,15 @@ impl Rules {
     /// Texts and documents keep the blobs that they name.
     pub fn keeps_named_blobs(self) -> bool {
         self.0 >= 23
+    }
+
+    /// Budgets keep room for what an interrupted call may have cost, and rate limits for long answers.
+    pub fn expects_long_answers(self) -> bool {
+        self.0 >= 24
+    }
+
+    /// A grace period begins again after the death of a worker, and a longer one applies at once.
+    pub fn renews_grace(self) -> bool {
+        self.0 >= 24
     }
 }

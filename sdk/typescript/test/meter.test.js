@@ -22,20 +22,21 @@ const ANSWERS = readFileSync(new URL("../../python/tests/money/answers.jsonl", i
   .map((line) => JSON.parse(line));
 
 /** The costs of the calls so far. A stream waits after its first event. */
-let [bill, goesOn] = [0, latch()];
-beforeEach(() => void ([bill, goesOn] = [0, latch()]));
+let [bill, goesOn, isSent] = [0, latch(), latch()];
+beforeEach(() => void ([bill, goesOn, isSent] = [0, latch(), latch()]));
 const provider = createServer((request, response) => {
   void json(request).then(async (/** @type {import("synod").Payload} */ asked) => {
     if (asked.messages === "refused" || request.headers.trouble === "status") return response.writeHead(500).end();
     if (request.headers.trouble === "connection") return response.destroy();
     if (request.headers.trouble === "timeout") return undefined;
     if (request.headers.trouble === "cut") return response.writeHead(200, { "content-type": "application/json" }).write("{", () => response.destroy());
+    isSent.open();
     if (asked.messages === "slow") await goesOn.opened;
     const answer = ANSWERS[Number(request.headers.answer)]?.answer;
     if (typeof answer === "string") return response.writeHead(200, { "content-type": "text/event-stream" }).end(answer);
     if (answer) return response.end(JSON.stringify(answer));
     if (asked.messages === "long") return (bill++, response.end(JSON.stringify({ usage: { prompt_tokens: 1, completion_tokens: 30_000 } })));
-bill += 600;
+    bill += 600;
     const usage = { prompt_tokens: 400, completion_tokens: 500 };
     const usageMetadata = { promptTokenCount: 400, candidatesTokenCount: 400, thoughtsTokenCount: 100 };
     if (!asked.stream) return response.end(JSON.stringify({ usage, usageMetadata }));
@@ -303,4 +304,40 @@ test("a replay has the same winner of a race", async (context) => {
   };
   await ran(context, handler, { attemptsMax: 2, backoffMs: 0 });
   assert.deepEqual([winners, bill], [["fast", "fast"], 1_200]);
+});
+
+for (const replay of [false, true])
+  test(`an abandoned call delays no other, and has its real cost: replay ${replay}`, async (context) => {
+    meter({ replay });
+    context.after(() => meter({ replay: false }));
+    const handler = async (/** @type {import("synod").Task} */ { client }) => {
+      const leaving = new AbortController();
+      void isSent.opened.then(() => leaving.abort());
+      const slow = { model: "gpt-4o-2024-08-06", messages: "slow", max_tokens: undefined };
+      await assert.rejects(call(slow, fetch, undefined, { signal: leaving.signal }), /aborted/);
+      await think();
+      goesOn.open();
+      let reports = 0;
+      for await (const event of client.events({ after: "0", event: "fleet.spent" })) if (event && ++reports === 3) break;
+    };
+    const { state, total, estimated } = await ran(context, handler, { budget: 0.25 });
+    assert.deepEqual([state, total?.cost, estimated, bill], ["done", 1_200, undefined, 1_200]);
+  });
+
+test("no call begins on a hold that has ended on its way", async (context) => {
+  let freezes = 1;
+  const { state, total } = await ran(context, async ({ client, id, fence }) => {
+    const verbs = Object.getPrototypeOf(client.fleet);
+    const reserve = client.fleet.reserve.bind(client.fleet);
+    /** @type {typeof reserve} */
+    const frozen = async (...terms) => {
+      const [reply, now] = [await reserve(...terms), Date.now];
+      await client.queue.release(id, fence);
+      context.mock.method(Date, "now", () => now() + 2_000);
+      return reply;
+    };
+    if (freezes-- > 0) context.mock.method(verbs, "reserve", frozen, { times: 1 });
+    await think();
+  });
+  assert.deepEqual([state, total?.cost, bill, freezes], ["done", 600, 600, -1]);
 });

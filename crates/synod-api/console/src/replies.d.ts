@@ -1152,6 +1152,7 @@ export interface QueueAnnotate {
   warning?: string;
   cancel_grace_ms?: number;
   transcript?: QueueAnnotateTranscript[];
+  renews?: boolean;
 }
 
 export interface QueueAttend {
@@ -4195,6 +4196,7 @@ export interface FleetSettle {
   estimated?: boolean;
   unpriced?: boolean;
   unused?: boolean;
+  abandoned?: boolean;
 }
 
 export interface FleetShow {

@@ -208,7 +208,7 @@ impl Run {
         });
         let cancel_grace_ms = self.options.cancel_grace.map(|grace| grace.as_millis() as u64);
         if cancel_grace_ms.is_some() && cancel_grace_ms != about.cancel_grace_ms {
-            self.space.tell(&queue::Annotate { cancel_grace_ms, ..self.annotation() }).await?;
+            self.space.tell(&queue::Annotate { cancel_grace_ms, renews: true, ..self.annotation() }).await?;
         }
         Ok(())
     }

@@ -74,7 +74,7 @@ verb! { "Reserve the estimated usage of a paid call in all its budgets and rate 
     unpriced: Option<String> = "If the cost is unknown: a sentence that says how to set a price. If a cost budget applies, a person is asked.",
     covered: bool = "Do not wait for other holds. Use this if waiting would block the calls that must settle them.",
     within: Option<u64> = "The hold that this call is nested in. A nested call waits only for holds that have no nested calls.",
-    rate_tokens: Option<u64> = "The tokens that rate limits count until the call has ended. Default: those of `usage`.",
+    rate_tokens: Option<u64> = "The tokens of a usual call, which rate limits count while few such calls run. Default: those of `usage`.",
 } }
 
 verb! { "Report the actual usage of a call. It replaces the call's hold, or the estimate that was charged for a lost hold. Use it after each call that you have reserved."
@@ -86,6 +86,7 @@ verb! { "Report the actual usage of a call. It replaces the call's hold, or the 
     estimated: bool = "The usage is an estimate, because the call was cut off.",
     unpriced: bool = "Its cost is unknown.",
     unused: bool = "No request was sent, so it does not count for rate limits.",
+    abandoned: bool = "You have stopped waiting, but the provider may go on. The usage is an estimate, which one more report can replace.",
 } }
 
 verb! { "Show pauses, budgets, protected commands and who gets alerts. Use it to see why work is not handed out."

@@ -9,12 +9,14 @@ use super::Fold;
 use crate::ids::{Index, Millis, Serial, Timestamp};
 use crate::machine::{Done, Verdict};
 use crate::machines::fleet::{AccountKey, At, Call, Reserve, Reserved, Settle, Settled, UsageReported};
-use crate::machines::{Matter, Of, Question, Usage};
+use crate::machines::{Matter, Of, Question, Sums, Usage};
 use crate::refusal::{self, Refusal};
 use std::collections::BTreeSet;
 
 /// How long a hold without a task lasts, unless its request says so.
 const TTL_MS: u64 = 600_000;
+
+const IN_DOUBT: &str = "interrupted calls may have used up the budget, so one call runs at a time; ask again";
 
 /// Why a call cannot begin now.
 enum Obstacle {
@@ -102,13 +104,9 @@ impl Fold {
             limits: machines.queue.limits_of_call(task, it.rate_keys.iter().copied().chain(it.model)),
             unpriced: it.unpriced.map(Into::into),
             is_covered: it.covered,
-            is_inner: false,
-            is_outer: false,
             is_patient: it.patient,
-            lost: None,
-            because: None,
-            paced_by: None,
             rate_tokens: it.rate_tokens,
+            ..Call::default()
         })
     }
 
@@ -138,14 +136,12 @@ impl Fold {
         };
         let paced = || {
             call.limits.iter().find_map(|limit| {
-                let opens = self.machines.queue.call_opens(*limit, call.paced_tokens(), at.now);
                 let is_busy = busy.contains(limit);
-                (is_busy || opens.is_some()).then(|| {
-                    (
-                        Obstacle::Rate(*limit, opens.filter(|_| !is_busy)),
-                        self.machines.queue.rate_words(*limit),
-                    )
-                })
+                let opens = (!is_busy)
+                    .then(|| self.machines.queue.call_opens(*limit, size(call, at), at.now))
+                    .flatten();
+                (is_busy || opens.is_some())
+                    .then(|| (Obstacle::Rate(*limit, opens), self.machines.queue.rate_words(*limit)))
             })
         };
         spent().or_else(unpriced).or_else(held).or_else(paced)
@@ -155,10 +151,15 @@ impl Fold {
     fn admit_call(&mut self, call: &Call, busy: &BTreeSet<Serial>, moment: Timestamp) -> Admission {
         let at = At::of(moment, self.settings());
         let Some((obstacle, mut because)) = self.obstacle(call, busy, at) else {
+            let is_probe = call.accounts.iter().any(|key| self.machines.fleet.is_in_doubt(key, at));
+            // A call in line may be of the worker that has died. One that lives asks again.
+            if is_probe && call.because.is_some() && call.paced_by.is_none() {
+                return Admission::Reply(Obstacle::Holds.reply(IN_DOUBT.into()));
+            }
             let (limited, out) = (self.is_limited(&call.accounts, at), &mut self.out);
-            let hold = self.machines.with_fleet(|fleet| fleet.grant(call.clone(), at, out));
-            let tokens = call.paced_tokens();
-            self.machines.with_queue(|queues| queues.count_call(&call.limits, hold, tokens, at.now));
+            let hold =
+                self.machines.with_fleet(|fleet| fleet.grant(Call { is_probe, ..call.clone() }, at, out));
+            self.machines.with_queue(|queues| queues.count_call(&call.limits, hold, size(call, at), at.now));
             return Admission::Reply(Reserved { hold: Some(hold), limited, ..Reserved::default() });
         };
         let is_cancelling = call.task().is_some_and(|task| self.machines.queue.is_cancelling(task));
@@ -259,18 +260,18 @@ impl Fold {
         let mut is_stirred = false;
         while let Some(due) = self.machines.with_fleet(|fleet| fleet.next_due(moment.time)) {
             is_stirred = true;
-            let lost = due.and_then(|hold| self.machines.with_fleet(|it| it.take_hold(hold, moment.time)));
+            let lost = due.and_then(|hold| self.take_call(hold, moment));
             let Some((hold, call)) = due.zip(lost) else { continue };
             self.out.event(&UsageReported::of(&call.name, call.if_lost.sums()));
-            self.book(&call.accounts, call.task(), &call.if_lost, (true, call.unpriced.is_some()), moment);
-            self.machines.with_fleet(|fleet| fleet.keep_lost(hold, call, moment.time));
+            self.machines.with_queue(|queues| queues.correct_call(&call.limits, hold, call.paced_tokens()));
+            self.lose(hold, call, moment);
         }
         if is_stirred {
             self.serve_line(moment);
         }
     }
 
-    fn book(
+    pub(super) fn book(
         &mut self,
         accounts: &[AccountKey],
         task: Option<Serial>,
@@ -283,42 +284,76 @@ impl Fold {
             self.machines.with_queue(|queues| queues.count_usage(task, usage));
         }
         self.machines.with_fleet(|fleet| {
-            fleet.doubt(accounts, &if is_estimate { *usage } else { Usage::default() }, is_unpriced, at.now);
+            fleet.qualify(
+                accounts,
+                &if is_estimate { *usage } else { Usage::default() },
+                is_unpriced,
+                at.now,
+            );
             fleet.charge(accounts, usage, at, out);
         });
     }
 
+    /// Deletes a hold, and takes back all that was held or estimated for it.
+    pub(super) fn take_call(&mut self, hold: Serial, moment: Timestamp) -> Option<Call> {
+        let call = self.machines.with_fleet(|fleet| fleet.take_hold(hold, moment.time))?;
+        if let Some(task) = call.task().filter(|_| call.lost.is_some()) {
+            self.machines.with_queue(|queues| queues.change_usage(task, |sums| call.if_lost.take_from(sums)));
+        }
+        Some(call)
+    }
+
+    /// Replaces a hold, and returns its accounts.
+    fn settle_hold(
+        &mut self,
+        hold: Serial,
+        it: &Settle<'_>,
+        moment: Timestamp,
+    ) -> Result<Vec<AccountKey>, Refusal> {
+        let (agent, rules) = (self.memo.caller.agent, self.settings().rules());
+        let call = self.take_call(hold, moment).filter(|call| call.agent == agent).ok_or_else(|| {
+            refusal::not_found(format!(
+                "you have no hold {hold}: it is settled, or was lost long ago; report nothing more for it"
+            ))
+        })?;
+        let (mut news, tokens) = (it.usage.sums(), it.usage.tokens.unwrap_or(0));
+        call.lost.map(|_| call.if_lost).unwrap_or_default().take_from(&mut news);
+        self.machines.with_queue(|queues| {
+            queues.correct_call(&call.limits, hold, tokens);
+            if it.unused {
+                queues.uncount_call(&call.limits, hold);
+            }
+            if rules.expects_long_answers() && call.rate_tokens.is_some_and(|usual| tokens > usual) {
+                let unused = call.usage.tokens.unwrap_or(0).saturating_sub(tokens);
+                queues.note_long_call(&call.limits, unused, moment.time);
+            }
+        });
+        self.out.event(&UsageReported::of(&self.memo.caller.name, news));
+        if it.abandoned {
+            self.lose(hold, Call { if_lost: it.usage, is_abandoned: true, ..call.clone() }, moment);
+            return Ok(call.accounts);
+        }
+        // A cut stream is reported with its first estimate, which says nothing about other answers.
+        let is_cut = it.estimated && it.usage.tokens == call.if_lost.tokens;
+        if it.usage.sums() != Sums::default() && !is_cut {
+            self.learn(&call, &it.usage, moment);
+        }
+        self.book(&call.accounts, call.task(), &it.usage, (it.estimated, it.unpriced), moment);
+        Ok(call.accounts)
+    }
+
     pub(super) fn settle_call(&mut self, it: &Settle<'_>) -> Verdict {
         let (agent, moment) = (self.memo.caller.agent, self.moment());
-        let mut news = it.usage.sums();
-        let (accounts, task) = match it.hold {
+        let accounts = match it.hold {
+            Some(hold) => self.settle_hold(hold, it, moment)?,
             None => {
                 let task = it.task.filter(|task| self.machines.queue.has_worked_on(*task, agent));
-                (self.accounts_for(task, it.model), task)
-            }
-            Some(hold) => {
-                let call = self.machines.with_fleet(|fleet| fleet.take_hold(hold, moment.time));
-                let call = call.filter(|call| call.agent == agent).ok_or_else(|| {
-                    refusal::not_found(format!(
-                        "you have no hold {hold}: it is settled, or was lost long ago; report nothing more for it"
-                    ))
-                })?;
-                let booked = call.lost.map(|_| call.if_lost).unwrap_or_default();
-                booked.take_from(&mut news);
-                self.machines.with_queue(|queues| {
-                    queues.correct_call(&call.limits, hold, it.usage.tokens.unwrap_or(0));
-                    if it.unused {
-                        queues.uncount_call(&call.limits, hold);
-                    }
-                    if let Some(task) = call.task().filter(|_| call.lost.is_some()) {
-                        queues.change_usage(task, |sums| booked.take_from(sums));
-                    }
-                });
-                (call.accounts.clone(), call.task())
+                let accounts = self.accounts_for(task, it.model);
+                self.out.event(&UsageReported::of(&self.memo.caller.name, it.usage.sums()));
+                self.book(&accounts, task, &it.usage, (it.estimated || it.abandoned, it.unpriced), moment);
+                accounts
             }
         };
-        self.out.event(&UsageReported::of(&self.memo.caller.name, news));
-        self.book(&accounts, task, &it.usage, (it.estimated, it.unpriced), moment);
         self.close_queues(moment);
         let limited = self.is_limited(&accounts, At::of(moment, self.settings()));
         self.out.reply(&Settled { limited })
@@ -335,6 +370,11 @@ impl Obstacle {
             ..Reserved::default()
         }
     }
+}
+
+/// For rate limits: the usual tokens of a call, and how many more it may have.
+fn size(call: &Call, at: At) -> (u64, u64) {
+    (call.paced_tokens(), if at.rules.expects_long_answers() { call.spare_tokens() } else { 0 })
 }
 
 fn not_leased(task: Serial) -> Refusal {

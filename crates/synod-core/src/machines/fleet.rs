@@ -17,6 +17,7 @@ mod accounts;
 mod ask;
 mod budget;
 mod holds;
+mod lost;
 mod pause;
 mod protect;
 mod vocabulary;
@@ -116,6 +117,9 @@ tables! {
         lapses: Timers,
         /// Until when people have allowed calls without a price, by model.
         excused: Map<Box<str>, Millis>,
+    } later {
+        /// (task or 0, hold): the lost holds whose estimate a later answer can correct.
+        interrupted: Ordered<(Serial, Serial)>,
     }
 }
 

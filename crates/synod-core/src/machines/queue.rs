@@ -306,6 +306,11 @@ tables! {
     } later {
         /// Those of `ended_leases` whose holders have died or stop.
         deserted_leases: Ordered<Serial>,
+    } later {
+        /// Those of `paced` that run and may have more tokens: how many.
+        open_ended: Map<(Serial, Serial), u64>,
+        /// By rate limit: until when its longest call is remembered, and the tokens that it has left of its hold.
+        long_calls: Table<(Millis, u64)>,
     }
 }
 

@@ -4,9 +4,9 @@ import { NAME_MAX, shortened } from "../replay/call.js";
 import { callAround } from "../transport/blocks.js";
 import { addUsage, nothing } from "../values/usage.js";
 import type { FinishUsage } from "../verbs/queue.js";
-import type { Call, Tokens } from "./apis.js";
+import { type Call, Reading, type Tokens } from "./apis.js";
 import { advice, dollarsOf, listed } from "./prices.js";
-import { type Purse, Reservation, warnOnce } from "./purse.js";
+import { type Purse, Reservation, warnOnce, wasNotSent } from "./purse.js";
 import type { WireCall } from "./transcript/calls.js";
 
 /** What `meter` has turned on. */
@@ -73,12 +73,31 @@ export class Exchange {
     return (this.charged ??= dollars && this.purse.cost(dollars));
   }
 
-  book(tokens: Tokens, dollars: number | undefined, estimated = false): Promise<void> {
+  book(tokens: Tokens, dollars: number | undefined, estimated = false, abandoned = false): Promise<void> {
     const { purse, reservation, around } = this;
     const usage = { tokens: tokens.input + tokens.output, cost: this.cost(dollars) };
     // No program reports the tokens of an adapter's steps.
     purse.reports.book(reservation.step?.scope.path ?? "", around.model ? { cost: usage.cost } : usage);
     if (!around.model) purse.unrecorded.add(reservation.step);
-    return reservation.settle(usage, { estimated, unpriced: this.isUnknown(dollars) });
+    return reservation.settle(usage, { estimated, abandoned, unpriced: this.isUnknown(dollars) });
+  }
+
+  /** Books the real cost of a call that the program has abandoned. False if that stays unknown. */
+  async hearOut(call: Call, answer: Promise<Response>): Promise<boolean> {
+    let usage = {};
+    try {
+      const [response, reading] = [await answer, new Reading(call)];
+      reading.feed(new Uint8Array(await response.arrayBuffer()));
+      reading.feed();
+      const tokens = reading.tokens();
+      if (tokens) {
+        const cost = this.purse.cost(dollarsOf(this.model, tokens, call, reading.summary) ?? 0);
+        usage = { tokens: tokens.input + tokens.output, cost };
+      } else if (response.ok) return false;
+    } catch (error) {
+      if (!wasNotSent(error)) return false;
+    }
+    await this.reservation.correct(usage);
+    return true;
   }
 }

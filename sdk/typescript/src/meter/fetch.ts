@@ -3,7 +3,8 @@
 //   request ─┬─ a recorded answer
 //            └─ reserve ─▶ send ─┬─ not sent, or an error status ─▶ the hold is freed
 //                                ├─ a whole answer ─▶ its usage counts
-//                                └─ cut off ─▶ the estimate counts
+//                                ├─ cut off ─▶ the estimate counts
+//                                └─ abandoned ─▶ the estimate counts, until the answer has come
 //
 // The answer is read ahead: a reader that makes another call must not wait for the hold of this one.
 // The last event is passed on after the call is booked, because the task may end right after it.
@@ -114,7 +115,8 @@ async function metered(plain: Fetch, url: URL, ...[input, init]: Parameters<Fetc
   await Promise.all([loadPrices(), step?.unseen?.reservation.settle({}, { unused: true }), purse.held?.unlessHalted()]);
   const exchange = new Exchange(purse, call.model, call.estimates(), call);
   let [reading, type] = [new Reading(call), ""];
-  let waited = 0;
+  let [waited, hasLeft] = [0, false];
+  const isStream = Boolean(call.fields.stream) || call.url.pathname.includes(":stream");
   let ended: Promise<unknown> | undefined;
   const task = purse.held?.kind === "task" && !call.isEmbedding ? (purse.held as Task) : undefined;
   const noted =
@@ -136,13 +138,13 @@ async function metered(plain: Fetch, url: URL, ...[input, init]: Parameters<Fetc
       memo?.giveBack();
     } else if (memo) await memo.write(type, reading.text, { tokens: counted.input + counted.output, dollars });
     else if (settings.isOn && !step) task?.questions.unrecorded.add(exchange.reservation.step?.scope.path);
-    await Promise.all([exchange.book(counted, dollars, !tokens), written]);
+    const isAbandoned = !isStream && !reading.isWhole && signal?.aborted;
+    await Promise.all([exchange.book(counted, dollars, !tokens, isAbandoned), written]);
   };
-  const end = (error?: Error) => (ended ??= book(error));
+  const abortEarly = (): void => early.abort(signal?.reason);
+  const end = (error?: Error) => (signal?.removeEventListener("abort", abortEarly), (ended ??= book(error)));
   // A replay needs a whole answer, so one that has begun is read to its end, also if the program leaves it.
-  const abortEarly = () => early.abort(signal?.reason);
   // After a lost lease, only closing a stream saves money. Other calls go on, so that their real cost counts.
-  const isStream = Boolean(call.fields.stream) || call.url.pathname.includes(":stream");
   if (memo) init = { ...init, signal: isStream ? AbortSignal.any([early.signal, purse.held!.signal]) : early.signal };
   const send = async (body?: string): Promise<Response> => {
     const headers = new Headers(init?.headers ?? request?.headers);
@@ -150,6 +152,7 @@ async function metered(plain: Fetch, url: URL, ...[input, init]: Parameters<Fetc
     const response = await plain(input, body ? { ...init, headers, body } : init);
     if (body && [400, 422].includes(response.status) && (await response.clone().text()).includes("stream_options"))
       return send();
+    if (hasLeft) return response;
     if (response.ok && !body && call.askingForUsage()) strictHosts.add(call.url.href);
     type = response.headers.get("content-type") ?? "";
     reading = Reading.of(call, type, Boolean(body));
@@ -166,9 +169,16 @@ async function metered(plain: Fetch, url: URL, ...[input, init]: Parameters<Fetc
   if (cancelled) return cancelled;
   noted?.send(Boolean(memo));
   const sentAt = Date.now();
-  signal?.addEventListener("abort", abortEarly);
-  const response = await send(strictHosts.has(call.url.href) ? undefined : call.askingForUsage())
-    .finally(() => signal?.removeEventListener("abort", abortEarly))
+  const goesOn = !isStream && exchange.reservation.holdsMoney;
+  if (goesOn) init = { ...init, signal: early.signal };
+  let leave = abortEarly;
+  const left = new Promise<never>((_, fail) => {
+    if (goesOn) leave = () => ((hasLeft = true), fail(signal?.reason as Error));
+  });
+  signal?.addEventListener("abort", leave);
+  const answer = send(strictHosts.has(call.url.href) ? undefined : call.askingForUsage());
+  const response = await Promise.race([answer, left])
+    .finally(() => signal?.removeEventListener("abort", leave))
     .catch(async (error: Error) => {
       const isUnsent = wasNotSent(error);
       waited = (Date.now() - sentAt) / 1000;
@@ -177,7 +187,9 @@ async function metered(plain: Fetch, url: URL, ...[input, init]: Parameters<Fetc
       noted?.threw(error);
       await note();
       await memo?.fail(undefined, error, signal?.aborted);
-      await (isUnsent ? free() : end());
+      // Without its lease, the task makes no other call that would have to wait for this hold.
+      if (!(hasLeft && purse.held?.signal.aborted)) await (isUnsent ? free() : end());
+      if (hasLeft) void exchange.hearOut(call, answer).then((isKnown) => isKnown || end().catch(() => undefined));
       throw error;
     });
   if (!response.ok) await noted?.refused(response);
@@ -185,6 +197,7 @@ async function metered(plain: Fetch, url: URL, ...[input, init]: Parameters<Fetc
   if (!response.ok) await memo?.fail(response.clone());
   if (!response.ok || !response.body) return (await free(), response);
   if (step) step.isSeen = true;
+  if (goesOn && !memo) signal?.addEventListener("abort", abortEarly);
   // Clients take a cut stream for a whole one. Adapters check theirs.
   const body = relay(response.body, reading, end, settings.isOn && !step, memo && { signal });
   return Object.defineProperty(new Response(body, response), "url", { value: response.url });

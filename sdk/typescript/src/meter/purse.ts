@@ -316,6 +316,16 @@ export class Reservation {
     }
   }
 
+  /** @internal */
+  get holdsMoney(): boolean {
+    return Boolean(this.hold && this.estimate.cost);
+  }
+
+  /** @internal Replaces the hold, or the estimate of an abandoned call. */
+  correct(usage: FinishUsage): Promise<void> {
+    return this.isSettled ? this.purse.report(usage, this.hold, {}) : this.settle(usage);
+  }
+
   /** @internal Replaces the hold, once. */
   async settle(usage: FinishUsage, marks: SettleOptions = {}): Promise<void> {
     if (this.isSettled) return;

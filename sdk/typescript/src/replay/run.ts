@@ -115,7 +115,7 @@ export class Run {
     task.questions.addSteps(records);
     this.checks.begin(about?.warnings?.at(-1), records);
     if (cancelGraceMs && cancelGraceMs !== about?.cancelGraceMs)
-      await task.holder.queue.annotate(task.id, task.fence, { cancelGraceMs });
+      await task.holder.queue.annotate(task.id, task.fence, { cancelGraceMs, renews: true });
   }
 
   /** Returns records, and the last page. */

@@ -236,7 +236,7 @@ export interface ReserveOptions {
   covered?: boolean | undefined;
   /** The hold that this call is nested in. A nested call waits only for holds that have no nested calls. */
   within?: number | undefined;
-  /** The tokens that rate limits count until the call has ended. Default: those of `usage`. */
+  /** The tokens of a usual call, which rate limits count while few such calls run. Default: those of `usage`. */
   rateTokens?: number | undefined;
 }
 
@@ -252,6 +252,8 @@ export interface SettleOptions {
   unpriced?: boolean | undefined;
   /** No request was sent, so it does not count for rate limits. */
   unused?: boolean | undefined;
+  /** You have stopped waiting, but the provider may go on. The usage is an estimate, which one more report can replace. */
+  abandoned?: boolean | undefined;
 }
 
 /** The named arguments of `fleet.spent`. */

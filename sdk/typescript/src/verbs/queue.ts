@@ -1216,6 +1216,8 @@ export interface AnnotateOptions {
   cancelGraceMs?: number | undefined;
   /** Calls of models and tools, and their messages, to append to its transcript. */
   transcript?: AnnotateTranscript[] | undefined;
+  /** With a grace period: its workers renew their leases. The period then ends only at a renewal, so that it outlasts a dead worker. */
+  renews?: boolean | undefined;
 }
 
 /** The named arguments of `queue.attend`. */

@@ -41,6 +41,8 @@ record! {
         estimated: Option<Usage>,
         /// The sum of its holds that have calls inside of them.
         outer: Option<Usage>,
+        /// What its interrupted calls may have cost beyond their estimates.
+        doubt: Option<Usage>,
     }
 }
 

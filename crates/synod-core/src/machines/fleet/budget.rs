@@ -257,10 +257,23 @@ impl Fleet {
 
     /// Why no further call may begin, if holds have the rest of a budget.
     pub(crate) fn held_up(&self, key: &AccountKey, is_inner: bool, at: At) -> Option<String> {
-        let outer = self.tab(key, at.now).outer.filter(|_| is_inner).unwrap_or_default().sums();
-        let taken = |it: &Gauge| it.spent.saturating_add(it.held.saturating_sub(outer[it.counter]));
+        let tab = self.tab(key, at.now);
+        let [outer, doubt] =
+            [tab.outer.filter(|_| is_inner), tab.doubt].map(|it| it.unwrap_or_default().sums());
+        let taken = |it: &Gauge| match it.held.saturating_sub(outer[it.counter]) {
+            0 => it.spent,
+            held => it.spent.saturating_add(held).saturating_add(doubt[it.counter]),
+        };
         let is_full = self.gauges(key, at).iter().any(|it| taken(it) >= it.limit);
         is_full.then(|| format!("running calls hold the rest of the budget of {}", whose(key)))
+    }
+
+    /// Whether interrupted calls may have used up a budget.
+    pub(crate) fn is_in_doubt(&self, key: &AccountKey, at: At) -> bool {
+        self.tab(key, at.now).doubt.is_some_and(|doubt| {
+            let reaches = |it: &Gauge| it.spent.saturating_add(doubt.sums()[it.counter]) >= it.limit;
+            self.gauges(key, at).iter().any(reaches)
+        })
     }
 
     /// Deletes the budget of a run whose last task is deleted.

@@ -9,19 +9,16 @@
 //! A hold with calls inside of it cannot end before them, so such calls count only the holds that have none.
 //! The fold admits calls ([`fold/holds`](crate::fold)), because that also takes the leases and rate limits of queues.
 
-use super::budget::Period;
 use super::*;
 use crate::ids::{Fence, Index};
 use crate::refusal;
-
-/// How long a report can replace the estimate of a lost hold.
-const LATE_MS: u64 = 3_600_000;
 
 /// The key of the timer for the line.
 pub(super) const LINE: Serial = Serial(0);
 
 record! {
     /// A call that waits for a hold, or has one.
+    #[derive(Default)]
     pub(crate) struct Call {
         agent: Serial,
         /// The agent's name.
@@ -57,12 +54,25 @@ record! {
         paced_by: Option<Serial>,
         /// What rate limits count, if not its estimate.
         rate_tokens: Option<u64>,
+        /// Whether it began although interrupted calls may have used up a budget.
+        is_probe: bool,
+        /// Whether its worker has stopped waiting for it, and may still report it.
+        is_abandoned: bool,
+        /// Whether it is lost, and budgets keep room for the rest of its hold.
+        is_in_doubt: bool,
+        /// Its first estimate, while a later answer can correct what is booked.
+        least: Option<Usage>,
     }
 }
 
 impl Call {
     pub fn paced_tokens(&self) -> u64 {
         self.rate_tokens.or(self.usage.tokens).unwrap_or(0)
+    }
+
+    /// How many more tokens it may have.
+    pub fn spare_tokens(&self) -> u64 {
+        self.usage.tokens.unwrap_or(0).saturating_sub(self.paced_tokens())
     }
 
     pub fn task(&self) -> Option<Serial> {
@@ -119,7 +129,7 @@ impl Fleet {
             let (_, key) = self.tables.lapses.first().filter(|(at, _)| *at <= now)?;
             self.tables.lapses.del(key);
             match self.tables.holds.get(key) {
-                Some(Call { lost: Some(_), .. }) => drop(self.tables.holds.del(key)),
+                Some(Call { lost: Some(_), .. }) => self.forget_lost(key, now),
                 call => return Some(call.map(|_| key)),
             }
         }
@@ -178,6 +188,7 @@ impl Fleet {
     /// Deletes a hold, and takes back what was held or estimated for it. The next charge reviews its accounts.
     pub(crate) fn take_hold(&mut self, hold: Serial, now: Millis) -> Option<Call> {
         let call = self.tables.holds.get(hold)?.clone();
+        self.end_doubt(hold, &call, now);
         self.tables.holds.del(hold);
         self.tables.lapses.del(hold);
         if let Some((_, fence)) = call.lease {
@@ -198,31 +209,8 @@ impl Fleet {
         Some(call)
     }
 
-    fn refund(&mut self, key: &AccountKey, call: &Call, then: Millis, now: Millis) {
-        let is_same = |period: Period| period.number(then) == period.number(now);
-        let mut account = self.account(key, now);
-        call.if_lost.take_from(&mut account.total);
-        if is_same(Period::Day) {
-            call.if_lost.take_from(&mut account.today);
-        }
-        self.store(key.clone(), account);
-        self.with_tab(key, now, |tab| {
-            tab.estimated = minus(tab.estimated, &call.if_lost);
-            tab.unpriced = tab.unpriced.saturating_sub(call.unpriced.is_some().into());
-            if is_same(Period::Month) {
-                tab.this_month = minus(tab.this_month, &call.if_lost);
-            }
-        });
-    }
-
-    /// Keeps a hold whose estimate is booked, for a late report.
-    pub(crate) fn keep_lost(&mut self, hold: Serial, call: Call, now: Millis) {
-        self.tables.holds.put(hold, Call { lost: Some(now), ..call });
-        self.tables.lapses.set(hold, now.plus(LATE_MS));
-    }
-
     /// Notes that a charge is an estimate, or lacks its cost.
-    pub(crate) fn doubt(
+    pub(crate) fn qualify(
         &mut self,
         accounts: &[AccountKey],
         estimate: &Usage,
@@ -258,6 +246,7 @@ impl Fleet {
             assert_eq!(minus(tab.outer, &tab.held.unwrap_or_default()), None, "outer holds are holds");
         }
         assert!(held.values().all(Option::is_none));
+        self.check_doubts();
     }
 }
 
@@ -271,6 +260,6 @@ pub(super) fn plus(sum: Option<Usage>, more: &Usage) -> Option<Usage> {
     changed(sum, |sums| more.add_to(sums))
 }
 
-fn minus(sum: Option<Usage>, less: &Usage) -> Option<Usage> {
+pub(super) fn minus(sum: Option<Usage>, less: &Usage) -> Option<Usage> {
     changed(sum, |sums| less.take_from(sums))
 }

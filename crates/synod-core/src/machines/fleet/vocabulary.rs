@@ -125,7 +125,7 @@ verbs! {
             covered: bool,
             /// The hold that this call is nested in. A nested call waits only for holds that have no nested calls.
             within: Option<Serial>,
-            /// The tokens that rate limits count until the call has ended. Default: those of `usage`.
+            /// The tokens of a usual call, which rate limits count while few such calls run. Default: those of `usage`.
             rate_tokens: Option<u64> [0..=1_000_000_000_000],
         } -> Reserved: Normal Write does [EndsWork] on [] by left_to_fold args ["usage"] refuses [Invalid, Stale, Exhausted]
             model "Use it before paid work, so that parallel calls stay within their budgets." example r#"{"usage":{"cost":3500},"wait_ms":30000}"#,
@@ -145,6 +145,8 @@ verbs! {
             unpriced: bool,
             /// No request was sent, so it does not count for rate limits.
             unused: bool,
+            /// You have stopped waiting, but the provider may go on. The usage is an estimate, which one more report can replace.
+            abandoned: bool,
         } -> Settled: Reserved Write does [EndsWork] on [] by left_to_fold args ["usage", "hold"] refuses [NotFound]
             model "Use it after each call that you have reserved." example r#"{"usage":{"cost":3100},"hold":890}"#,
     }

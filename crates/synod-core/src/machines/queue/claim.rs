@@ -189,6 +189,8 @@ impl Queues {
             heard: now,
             stuck: false,
             process: taker.process,
+            is_overdue: false,
+            has_overrun: false,
             has_holds: false,
         };
         self.shift(task, State::Leased, now, out);

@@ -352,7 +352,11 @@ impl Queues {
         if heard {
             (lease.heard, lease.stuck) = (cx.now(), false);
         }
+        lease.has_overrun = lease.is_overdue;
         let lease = *lease;
+        if lease.has_overrun {
+            self.tables.deadlines.set(task, cx.now());
+        }
         self.arm_lease(task, &lease, StuckLimits::of(cx.settings));
         lease.until.shown()
     }

@@ -188,6 +188,9 @@ impl Queues {
             if lease.has_holds {
                 self.tables.ended_leases.put(Serial(lease.fence.0));
             }
+            if lease.is_overdue {
+                self.tables.deadlines.set(task, lease.since);
+            }
             self.tables.held.del((agent, task));
             self.add_load(agent, -1);
             self.tables.leases.del(task);

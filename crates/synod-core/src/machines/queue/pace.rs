@@ -1,12 +1,20 @@
 //! Rate limits for calls: at most so many requests and tokens in any span of time, counted with their holds.
 //!
 //! A call counts with its estimate until it is settled. One that exceeds the limit by itself goes alone.
+//! A call without a limit for its answer counts as a usual one, or as the longest of late, while few such calls run:
+//! three, and one more for each call that has ended in the span. Further ones begin only if all fit at their longest.
 
 use super::*;
 use crate::{record, span};
 
 /// A request reaches its provider some time after its grant, so it counts for this much longer.
 const MARGIN_MS: u64 = 1_000;
+
+/// How many calls without a limit count as usual ones, before any call has ended.
+const TRUSTED: u64 = 3;
+
+/// For how many spans a long call is remembered.
+const REMEMBERED: u64 = 10;
 
 record! {
     /// What a rate limit allows calls in its span, and what it has counted.
@@ -30,6 +38,8 @@ impl Queues {
         if (pace.requests_max, pace.tokens_max) == (0, 0) {
             self.tables.paces.del(id);
             self.tables.paced.del_under(id);
+            self.tables.open_ended.del_under(id);
+            self.tables.long_calls.del(id);
         } else {
             self.tables.paces.put(id, pace);
         }
@@ -66,11 +76,18 @@ impl Queues {
             .collect()
     }
 
-    /// When a limit allows a call with so many tokens; `None` if it does now.
-    pub(crate) fn call_opens(&self, id: Serial, tokens: u64, now: Millis) -> Option<Millis> {
+    /// When a limit allows a call with so many tokens and perhaps `spare` more; `None` if it does now.
+    pub(crate) fn call_opens(&self, id: Serial, (tokens, spare): (u64, u64), now: Millis) -> Option<Millis> {
         let (mut pace, row) = (*self.tables.paces.get(id)?, self.tables.limits.get(id)?);
-        let mut opens = row.held_until;
-        for (_, (ends, counted)) in self.tables.paced.under(id) {
+        let running = self.tables.open_ended.under(id).count() as u64;
+        let are_few = running + u64::from(spare > 0) <= TRUSTED + pace.requests - running;
+        let longest = self.tables.long_calls.get(id).filter(|(until, _)| now < *until);
+        let unused = if are_few { longest.map_or(u64::MAX, |(_, unused)| *unused) } else { 0 };
+        let more = |spare: &u64| spare.saturating_sub(unused);
+        pace.tokens += self.tables.open_ended.under(id).map(|(_, spare)| more(spare)).sum::<u64>();
+        let (tokens, mut opens) = (tokens + more(&spare), row.held_until);
+        for (key, (ends, counted)) in self.tables.paced.under(id) {
+            let counted = counted + self.tables.open_ended.get(key).map_or(0, more);
             let fits = |sum: u64, max: u64| max == 0 || sum <= max;
             if fits(pace.requests + 1, pace.requests_max) && fits(pace.tokens + tokens, pace.tokens_max) {
                 break;
@@ -81,14 +98,24 @@ impl Queues {
         Some(opens).filter(|opens| *opens > now)
     }
 
-    pub(crate) fn count_call(&mut self, limits: &[Serial], hold: Serial, tokens: u64, now: Millis) {
-        let Tables { paces, paced, limits: rows, .. } = &mut self.tables;
+    pub(crate) fn count_call(
+        &mut self,
+        limits: &[Serial],
+        hold: Serial,
+        (tokens, spare): (u64, u64),
+        now: Millis,
+    ) {
+        let Tables { paces, paced, open_ended, limits: rows, .. } = &mut self.tables;
         for &id in limits {
             let Some((pace, row)) = paces.edit(id).zip(rows.get(id)) else { continue };
             let over = paced.under(id).take_while(|(_, (ends, _))| *ends <= now);
             for (key, counted) in over.map(|(key, (_, counted))| (*key, *counted)).collect::<Vec<_>>() {
                 (pace.requests, pace.tokens) = (pace.requests - 1, pace.tokens - counted);
                 paced.del(&key);
+                open_ended.del(&key);
+            }
+            if spare > 0 {
+                open_ended.put((id, hold), spare);
             }
             (pace.requests, pace.tokens) = (pace.requests + 1, pace.tokens + tokens);
             paced.put((id, hold), (now.plus(row.per_ms).plus(MARGIN_MS.min(row.per_ms / 2)), tokens));
@@ -98,10 +125,22 @@ impl Queues {
     /// Replaces the estimate of a call with its tokens.
     pub(crate) fn correct_call(&mut self, limits: &[Serial], hold: Serial, tokens: u64) {
         for &id in limits {
+            self.tables.open_ended.del(&(id, hold));
             if let Some((pace, (_, counted))) =
                 self.tables.paces.edit(id).zip(self.tables.paced.edit(&(id, hold)))
             {
                 pace.tokens = pace.tokens - std::mem::replace(counted, tokens) + tokens;
+            }
+        }
+    }
+
+    /// Notes that a call was longer than usual, and has left only so many tokens of its hold.
+    pub(crate) fn note_long_call(&mut self, limits: &[Serial], unused: u64, now: Millis) {
+        for &id in limits.iter().filter(|id| self.tables.paces.has(**id)) {
+            let is_longest =
+                self.tables.long_calls.get(id).is_none_or(|(until, least)| *until <= now || unused <= *least);
+            if let Some(row) = self.tables.limits.get(id).filter(|_| is_longest) {
+                self.tables.long_calls.put(id, (now.plus(row.per_ms * REMEMBERED), unused));
             }
         }
     }

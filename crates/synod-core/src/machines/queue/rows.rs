@@ -255,6 +255,10 @@ record! {
         has_holds: bool,
         /// What is left of its timeout, while a call waits for a hold.
         timeout_left_ms: Option<u64>,
+        /// Whether its grace period is over, so that the next sign of its holder ends the task.
+        is_overdue: bool,
+        /// Whether that sign has come.
+        has_overrun: bool,
     }
 }
 

@@ -85,6 +85,10 @@ impl Queues {
         self.note_deserted(task);
         self.lose_lease(task, settings);
         self.end_lease(task);
+        // The next holder gets a whole grace period.
+        if settings.rules().renews_grace() && self.is_cancelling(task) {
+            self.tables.deadlines.del(task);
+        }
         // Only a task that keeps killing its workers backs off.
         let in_a_row = || {
             self.tables

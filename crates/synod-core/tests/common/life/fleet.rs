@@ -16,12 +16,13 @@ impl Life {
             2 => ("fleet.budget", json!({"of": "account", "cost": how % 90, "monthly": flag(3)})),
             3 => {
                 let hold = flag(3).then_some(fence + 1 + u64::from(how % 3));
-                ("fleet.settle", json!({"usage": usage, "task": task, "hold": hold}))
+                ("fleet.settle", json!({"usage": usage, "task": task, "hold": hold, "abandoned": flag(4)}))
             }
             _ => {
                 let fields = json!({
                     "usage": usage, "task": task, "fence": fence, "model": "m", "wait_ms": how % 3 * 5_000,
                     "patient": flag(3), "unpriced": (flag(4) && flag(5)).then_some("set a price"),
+                    "if_lost": flag(6).then(|| json!({})), "rate_tokens": flag(7).then_some(0),
                 });
                 ("fleet.reserve", fields)
             }

@@ -3,7 +3,8 @@
 begin ─┬─ a recorded answer
        └─ reserve ─▶ send ─┬─ not sent, or an error status ─▶ the hold is freed
                            ├─ a whole answer ─▶ its usage counts
-                           └─ cut off ─▶ the estimate counts
+                           ├─ cut off ─▶ the estimate counts
+                           └─ abandoned ─▶ the estimate counts, until the answer has come
 """
 
 from __future__ import annotations
@@ -26,7 +27,7 @@ from .._transport.lease import LeaseLostError
 from .._values.usage import DOLLAR, USAGE_MAX
 from . import prices
 from .answers import CUT, Answer, Reply
-from .apis import Reading, Request, Tokens
+from .apis import Reading, Request, Tokens, is_unsent
 from .place import Place, Settings, here
 from .purse import Reservation, UsedUp, covering, warn_once
 
@@ -93,14 +94,15 @@ class Exchange:
 
     def __init__(self, place: Place, request: Request) -> None:
         self._place, self._request, self.held = place, request, place.held
-        self.outlives_lease = Settings.is_on and not request.fields.get("stream") and ":stream" not in request.url
+        self._is_plain = not request.fields.get("stream") and ":stream" not in request.url
+        self.outlives_lease = self._is_plain and (Settings.is_on or place.held._purse.is_limited)
         """Whether it goes on after a lost lease. Closing its connection would save nothing."""
         self.body = (request.url not in _strict_hosts and request.asking_for_usage()) or request.body
         """What to send."""
         self._memo = Answer.of(place, request) if Settings.replays and not place.model_step else None
         self._reservation = reservation_for(place, request.model, *request.estimates(), request)
         self._passed: list[bytes] = []
-        self._is_read = False
+        self._is_read = self._is_abandoned = False
         self.broken: Exception | None = None
         """What has ended its stream."""
         self._ending, self._has_ended, self._type = threading.Lock(), False, ""
@@ -142,6 +144,12 @@ class Exchange:
     def is_recorded(self) -> bool:
         """Whether its answer is read to the end, also if the program leaves it: a replay needs a whole one."""
         return bool(self._memo)
+
+    @property
+    def is_being_paid(self) -> bool:
+        """Whether it is sent, and the node holds money for it."""
+        own = self._reservation
+        return bool(self._sent_at and own._hold and own._estimate.get("cost") and not self._has_ended)
 
     def recorded(self) -> Reply | None:
         """Return or raise what an earlier run has got."""
@@ -219,12 +227,14 @@ class Exchange:
         """Record and book the call, once."""
         with self._ending:
             if self._has_ended:
+                self._correct(failure)
                 return
             self._has_ended, reading = True, self.reading
             content, (model, tokens) = b"".join(self._passed), (self._request.model, reading.tokens())
             counted = tokens or reading.assumed(content, time.monotonic() - self._sent_at if self._sent_at else 0)
             dollars = prices.dollars(model, counted, self._request, tokens and reading.summary)
             is_free |= isinstance(failure, Reply)
+            self._is_abandoned = not is_free and not tokens and self._has_left(failure or self.broken)
             cost = 0 if is_free else cost_of(self._place, dollars)
             try:
                 used = {"synod.cost": 0} if is_free else writer.usage(counted, cost)
@@ -244,7 +254,27 @@ class Exchange:
                 if is_free:
                     self._reservation._settle({}, unused=isinstance(failure, asyncio.CancelledError))
                 else:
-                    settle(self._place, self._reservation, model, counted, cost, estimated=not tokens)
+                    marks = {"estimated": not tokens, "abandoned": self._is_abandoned}
+                    settle(self._place, self._reservation, model, counted, cost, **marks)
+
+    def _has_left(self, failure: Reply | BaseException | None) -> bool:
+        """Whether the program has given up on an answer that the provider goes on with."""
+        is_own = self.held.lost or not isinstance(failure, Exception) or "Timeout" in type(failure).__name__
+        return self._is_plain and is_own and bool(failure or not self._is_read)
+
+    def _correct(self, failure: Reply | BaseException | None) -> None:
+        """Replace the estimate of an abandoned call, if its answer has come after all."""
+        if not self._is_abandoned or not (hold := self._reservation._hold):
+            return
+        report: Fields = {"hold": hold, "usage": {}}
+        if tokens := self.reading.tokens():
+            cost = cost_of(
+                self._place, prices.dollars(self._request.model, tokens, self._request, self.reading.summary)
+            )
+            report.update(usage={"tokens": tokens.input + tokens.output, "cost": cost or 0}, unpriced=cost is None)
+        if tokens or isinstance(failure, Reply) or (failure and is_unsent(failure)):
+            self._is_abandoned = False
+            self.held._purse.flush(report)
 
     def _tell(self, content: bytes, failure: Reply | BaseException | None, used: Fields) -> None:
         """Write the call to the transcript."""

@@ -16,7 +16,18 @@ from typing import Any
 from .answers import Reply
 from .exchange import Exchange
 from .place import carry_into_threads
-from .relay import AsyncRelay, Part, Relay, Replayed, ended, sending, sending_async, to_its_end, to_its_end_async
+from .relay import (
+    AsyncRelay,
+    Part,
+    Relay,
+    Replayed,
+    after_its_calls,
+    ended,
+    sending,
+    sending_async,
+    to_its_end,
+    to_its_end_async,
+)
 
 _wrapping = threading.Lock()
 
@@ -92,7 +103,8 @@ def _httpx(httpx: Any) -> None:
             return await plain_async(client, request, **options)
         if recorded := await exchange.recorded_async():
             return again(request, recorded, options)
-        return await to_its_end_async(exchange, call_async(exchange, client, request, options))
+        pool = getattr(client, "_transport", None)
+        return await to_its_end_async(exchange, call_async(exchange, client, request, options), pool)
 
     async def call_async(exchange: Exchange, client: Any, request: Any, options: Any) -> Any:
         async with sending_async(exchange):
@@ -112,6 +124,8 @@ def _httpx(httpx: Any) -> None:
         return response if content == response.content else made(request, headers, content=content)
 
     httpx.Client.send, httpx.AsyncClient.send = send, send_async
+    for name in "aclose", "__aexit__":
+        setattr(httpx.AsyncHTTPTransport, name, after_its_calls(getattr(httpx.AsyncHTTPTransport, name)))
 
 
 @functools.cache

@@ -26,6 +26,8 @@ USAGE_WAIT = 5.0
 T = TypeVar("T")
 Part = bytes | BaseException | None
 _pumps: set[asyncio.Future[Any]] = set()
+_left: dict[asyncio.Future[Any], object] = {}
+"""The calls that go on after a cancel, and the pools of their connections."""
 
 
 def ended(
@@ -79,18 +81,48 @@ def to_its_end(exchange: Exchange) -> Iterator[None]:
         raise LeaseLostError(interrupt.why)
 
 
-async def to_its_end_async(exchange: Exchange, call: Awaitable[T]) -> T:
-    """The same in a coroutine, which is cancelled at once and leaves the call running."""
+async def to_its_end_async(exchange: Exchange, call: Awaitable[T], pool: object = None) -> T:
+    """The same in a coroutine, which is cancelled at once. A call with a hold goes on after any cancel."""
     if not exchange.outlives_lease:
         return await call
-    _pumps.add(own := asyncio.ensure_future(call))
-    own.add_done_callback(_pumps.discard)
+    own = _in_background(call)
     try:
         return await asyncio.shield(own)
-    except asyncio.CancelledError:
-        if not exchange.held.lost and own.cancel():
+    except asyncio.CancelledError as error:
+        _left[own] = pool
+        own.add_done_callback(_left.pop)
+        if exchange.held.lost:
+            raise
+        if exchange.is_being_paid:
+            await ended(exchange, error)
+        elif own.cancel():
             await asyncio.wait([own])
         raise
+
+
+def _in_background(work: Awaitable[T]) -> asyncio.Future[T]:
+    _pumps.add(own := asyncio.ensure_future(work))
+    own.add_done_callback(_pumps.discard)
+    own.add_done_callback(lambda _: own.cancelled() or own.exception())  # Or else asyncio logs it.
+    return own
+
+
+def after_its_calls(close: Callable[..., Awaitable[None]]) -> Callable[..., Awaitable[None]]:
+    """Let a pool stay open for the calls that go on. Frameworks close their client as soon as a run is cancelled."""
+
+    async def closing(pool: object, *error: object) -> None:
+        async def later() -> None:
+            try:
+                await asyncio.wait(calls)
+            finally:
+                await close(pool, *error)
+
+        if calls := [call for call, own in _left.copy().items() if own is pool]:
+            _in_background(later())
+        else:
+            await close(pool, *error)
+
+    return closing
 
 
 class Replayed:
@@ -178,9 +210,7 @@ class AsyncRelay:
         put: Callable[[Part], object] | None = None,
     ) -> None:
         self._exchange, self._close, self._parts = exchange, close, asyncio.Queue[Part]()
-        self._pump = asyncio.create_task(self._read(source, put or self._parts.put_nowait))
-        _pumps.add(self._pump)
-        self._pump.add_done_callback(_pumps.discard)
+        self._pump = _in_background(self._read(source, put or self._parts.put_nowait))
 
     async def _read(self, source: AsyncIterable[bytes], put: Callable[[Part], object]) -> None:
         exchange, is_booked = self._exchange, False

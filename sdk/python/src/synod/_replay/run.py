@@ -112,7 +112,7 @@ class Run:
         if about.get("warnings") and any(record.get("reopened") for record in earlier):
             log.warning("task %s: %s", task.id, about["warnings"][-1])
         if (grace := task._terms.cancel_grace) and about.get("cancel_grace_ms") != (ms := max(round(grace * 1000), 1)):
-            task._client.queue.annotate(task.id, task.fence, cancel_grace_ms=ms)
+            task._client.queue.annotate(task.id, task.fence, cancel_grace_ms=ms, renews=True)
 
     # What a driver provides.
 

@@ -404,7 +404,7 @@ class Fleet(Handle):
             unpriced: If the cost is unknown: a sentence that says how to set a price. If a cost budget applies, a person is asked.
             covered: Do not wait for other holds. Use this if waiting would block the calls that must settle them.
             within: The hold that this call is nested in. A nested call waits only for holds that have no nested calls.
-            rate_tokens: The tokens that rate limits count until the call has ended. Default: those of `usage`.
+            rate_tokens: The tokens of a usual call, which rate limits count while few such calls run. Default: those of `usage`.
         """
         return self._call("reserve", ReserveReply, {"usage": usage}, task=task, fence=fence, wait_ms=wait_ms, patient=patient or None, if_lost=if_lost, ttl_ms=ttl_ms, model=model, rate_keys=rate_keys, unpriced=unpriced, covered=covered or None, within=within, rate_tokens=rate_tokens)
 
@@ -418,6 +418,7 @@ class Fleet(Handle):
         estimated: bool = False,
         unpriced: bool = False,
         unused: bool = False,
+        abandoned: bool = False,
     ) -> SettleReply:
         """Report the actual usage of a call. It replaces the call's hold, or the estimate that was charged for a lost hold.
 
@@ -431,8 +432,9 @@ class Fleet(Handle):
             estimated: The usage is an estimate, because the call was cut off.
             unpriced: Its cost is unknown.
             unused: No request was sent, so it does not count for rate limits.
+            abandoned: You have stopped waiting, but the provider may go on. The usage is an estimate, which one more report can replace.
         """
-        return self._call("settle", SettleReply, {"usage": usage}, hold=hold, task=task, model=model, estimated=estimated or None, unpriced=unpriced or None, unused=unused or None)
+        return self._call("settle", SettleReply, {"usage": usage}, hold=hold, task=task, model=model, estimated=estimated or None, unpriced=unpriced or None, unused=unused or None, abandoned=abandoned or None)
 
     def show(
         self,
@@ -571,9 +573,10 @@ class AsyncFleet(AsyncHandle):
         estimated: bool = False,
         unpriced: bool = False,
         unused: bool = False,
+        abandoned: bool = False,
     ) -> SettleReply:
         """Report the actual usage of a call. It replaces the call's hold, or the estimate that was charged for a lost hold. See `Fleet.settle`."""
-        return await self._call("settle", SettleReply, {"usage": usage}, hold=hold, task=task, model=model, estimated=estimated or None, unpriced=unpriced or None, unused=unused or None)
+        return await self._call("settle", SettleReply, {"usage": usage}, hold=hold, task=task, model=model, estimated=estimated or None, unpriced=unpriced or None, unused=unused or None, abandoned=abandoned or None)
 
     async def show(
         self,

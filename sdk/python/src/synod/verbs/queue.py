@@ -1983,6 +1983,7 @@ class Queue(Handle):
         warning: str | None = None,
         cancel_grace_ms: int | None = None,
         transcript: Sequence[AnnotateTranscript] | None = None,
+        renews: bool = False,
     ) -> AnnotateReply:
         """Add a warning or transcript entries to a task that you hold, or set its grace period for cancellation.
 
@@ -1994,8 +1995,9 @@ class Queue(Handle):
             warning: A warning for `why`, which shows the newest five.
             cancel_grace_ms: How long the task may keep running to compensate after it is cancelled, in milliseconds.
             transcript: Calls of models and tools, and their messages, to append to its transcript.
+            renews: With a grace period: its workers renew their leases. The period then ends only at a renewal, so that it outlasts a dead worker.
         """
-        return self._call("annotate", AnnotateReply, {"task": task, "fence": fence}, warning=warning, cancel_grace_ms=cancel_grace_ms, transcript=transcript)
+        return self._call("annotate", AnnotateReply, {"task": task, "fence": fence}, warning=warning, cancel_grace_ms=cancel_grace_ms, transcript=transcript, renews=renews or None)
 
     def attend(
         self,
@@ -2638,9 +2640,10 @@ class AsyncQueue(AsyncHandle):
         warning: str | None = None,
         cancel_grace_ms: int | None = None,
         transcript: Sequence[AnnotateTranscript] | None = None,
+        renews: bool = False,
     ) -> AnnotateReply:
         """Add a warning or transcript entries to a task that you hold, or set its grace period for cancellation. See `Queue.annotate`."""
-        return await self._call("annotate", AnnotateReply, {"task": task, "fence": fence}, warning=warning, cancel_grace_ms=cancel_grace_ms, transcript=transcript)
+        return await self._call("annotate", AnnotateReply, {"task": task, "fence": fence}, warning=warning, cancel_grace_ms=cancel_grace_ms, transcript=transcript, renews=renews or None)
 
     async def attend(
         self,

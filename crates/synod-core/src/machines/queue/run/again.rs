@@ -215,7 +215,12 @@ impl Queues {
     fn forget_from(&mut self, cx: &Context<'_>, task: Serial, first: u32, reason: &str, out: &mut Out) {
         self.end_turns(task, cx.now(), out, |_, number, _| number >= first);
         self.with_course(task, |course| {
-            *course = Course { grace_ms: course.grace_ms, cancel: course.cancel.take(), ..Course::default() };
+            *course = Course {
+                grace_ms: course.grace_ms,
+                is_renewed: course.is_renewed,
+                cancel: course.cancel.take(),
+                ..Course::default()
+            };
         });
         let dropped: Vec<_> =
             self.steps_after(task, first - 1).map(|(number, row)| (number, row.child())).collect();

@@ -4,7 +4,7 @@
 //!   cancel ─▶ requested ── its holder waits ──▶ children are cancelled ── they end ──▶ an outcome ── it ends · the grace ends ──▶ cancelled
 //! ```
 //!
-//! The period is for the holder, so it begins again if it ends while the task waits for a worker.
+//! The period is for the holder, so it begins again if it ends while the task waits for a worker, or while its worker is dead.
 //! It also begins again after the children, which have periods of their own.
 //! A task that dies or runs out of time keeps its cancel, and a retry continues the compensation.
 
@@ -194,6 +194,27 @@ impl Queues {
         self.cancel_one(task, reason.as_deref(), now, settings, out);
     }
 
+    /// Whether the end of a grace period has to wait for a sign of the worker, or else for the end of its lease.
+    fn awaits_sign(&mut self, task: Serial, now: Millis) -> bool {
+        let is_renewed = self.course(task).is_renewed;
+        let lease =
+            self.tables.leases.edit(task).filter(|it| is_renewed && it.session.is_none() && !it.has_overrun);
+        let Some(lease) = lease else { return false };
+        lease.is_overdue = true;
+        self.tables.deadlines.set(task, lease.until.max(now).plus(1));
+        true
+    }
+
+    /// Sets the grace period. A longer one also applies to a cancel that is under way.
+    pub(super) fn set_grace(&mut self, task: Serial, grace_ms: u64, renews: bool, rules: Rules) {
+        let more = grace_ms.saturating_sub(self.course(task).grace_ms.unwrap_or(grace_ms));
+        self.with_course(task, |course| (course.grace_ms, course.is_renewed) = (Some(grace_ms), renews));
+        let is_running = rules.renews_grace() && self.is_cancelling(task);
+        if let Some(end) = self.tables.deadlines.get(task).filter(|_| is_running) {
+            self.tables.deadlines.set(task, end.plus(more));
+        }
+    }
+
     /// The deadline of a run, or the end of its grace period, has come.
     pub(in super::super) fn pass_deadline(
         &mut self,
@@ -204,6 +225,9 @@ impl Queues {
     ) {
         if self.is_cancelling(task) {
             let kept = self.course(task).cancel.filter(|_| settings.rules().keeps_cancels());
+            if self.awaits_sign(task, now) {
+                return;
+            }
             if kept.is_some() && self.tables.tasks.get(task).is_some_and(|row| row.state == State::Ready) {
                 self.tables.deadlines.del(task);
                 return;

@@ -67,7 +67,9 @@ impl Queues {
     ) -> Verdict {
         self.held_lease(cx, it.task, it.fence, "annotate")?;
         self.begin_course(it.task);
-        self.with_course(it.task, |course| course.grace_ms = it.cancel_grace_ms.or(course.grace_ms));
+        if let Some(grace_ms) = it.cancel_grace_ms {
+            self.set_grace(it.task, grace_ms, it.renews, cx.settings.rules());
+        }
         self.note_underway(it.task, cx.settings.rules(), true);
         if let Some(warning) = it.warning {
             self.warn(it.task, warning);

@@ -69,6 +69,8 @@ record! {
         has_given_up: bool,
         /// Whether its newest cancel has been passed on to its children.
         has_passed_cancel: bool,
+        /// Whether its workers renew their leases while they live. Only with `grace_ms`.
+        is_renewed: bool,
     }
     /// A payload in the log.
     #[derive(Copy)]

@@ -452,6 +452,8 @@ verbs! {
             cancel_grace_ms: Option<u64> [1..=31_536_000_000],
             /// Calls of models and tools, and their messages, to append to its transcript.
             transcript: Vec<NewEntry<'a>> [0..=1000],
+            /// With a grace period: its workers renew their leases. The period then ends only at a renewal, so that it outlasts a dead worker.
+            renews: bool,
         } -> Annotated: Reserved Write does [EndsWork] on [queue_of(task)] args ["task", "fence"] refuses [NotFound, Stale, Invalid]
             model "Use it when a run departs from its recorded steps."
             example r#"{"task":871,"fence":880,"warning":"the step `plan` was skipped"}"#,

@@ -1,0 +1,71 @@
+//! When the grace period of a cancel ends, if its worker may be dead.
+
+use crate::common::{OWNER, World};
+use serde_json::{Value, json};
+
+/// Claims the task as the worker of an SDK does, and returns its lease.
+fn claim(world: &mut World, grace_ms: u64) -> Value {
+    let held = world.run_as("wren", "queue.claim", json!({"queue": "q"}))["tasks"][0].take();
+    let (task, fence) = (&held["task"], &held["fence"]);
+    world.run_as(
+        "wren",
+        "queue.annotate",
+        json!({"task": task, "fence": fence, "cancel_grace_ms": grace_ms, "renews": true}),
+    );
+    json!({"task": task, "fence": fence})
+}
+
+fn cancelling(grace_ms: u64) -> (World, Value) {
+    let mut world = World::new();
+    world.run_as(OWNER, "queue.push", json!({"queue": "q"}));
+    let lease = claim(&mut world, grace_ms);
+    world.run_as(OWNER, "queue.cancel", json!({"tasks": [lease["task"]]}));
+    (world, lease)
+}
+
+/// The state of the task after so many seconds, in which a living worker renews its lease.
+fn after(world: &mut World, lease: &Value, seconds: u64, lives: bool) -> Value {
+    for _ in 0..seconds {
+        world.time += 1_000;
+        world.pulse();
+        if lives {
+            world.run_as("wren", "queue.extend", lease);
+            world.pulse();
+        }
+    }
+    world.asked("queue.show", json!({"task": lease["task"]}))["state"].take()
+}
+
+#[test]
+fn the_successor_of_a_dead_worker_gets_a_whole_period() {
+    for (seconds, restarts) in [5, 29, 31, 60].into_iter().flat_map(|it| [(it, false), (it, true)]) {
+        let (mut world, lease) = cancelling(seconds * 1_000);
+        if restarts {
+            world.restart();
+        }
+        assert_eq!(after(&mut world, &lease, 45, false), "ready");
+        let lease = claim(&mut world, seconds * 1_000);
+        assert_eq!(after(&mut world, &lease, seconds - 1, true), "leased");
+        assert_eq!(after(&mut world, &lease, 1, true), "cancelled");
+        world.check_replay();
+    }
+}
+
+#[test]
+fn a_wait_after_the_end_of_the_period_ends_the_task() {
+    let (mut world, mut lease) = cancelling(5_000);
+    after(&mut world, &lease, 6, false);
+    lease["question"] = "Refund it?".into();
+    world.run_as("wren", "queue.park", &lease);
+    assert_eq!(after(&mut world, &lease, 1, false), "cancelled");
+}
+
+#[test]
+fn a_longer_period_applies_to_the_first_retry() {
+    let (mut world, lease) = cancelling(5_000);
+    assert_eq!(after(&mut world, &lease, 5, true), "cancelled");
+    world.run_as(OWNER, "queue.retry", json!({"tasks": [lease["task"]]}));
+    let lease = claim(&mut world, 20_000);
+    assert_eq!(after(&mut world, &lease, 19, true), "leased");
+    assert_eq!(after(&mut world, &lease, 1, true), "cancelled");
+}
