@@ -171,3 +171,54 @@ fn a_rate_limit_holds_for_long_answers_and_is_used_by_short_ones() {
         }
     }
 }
+
+#[test]
+fn after_a_short_answer_only_the_fourth_crash_in_a_row_ends_the_budget() {
+    let mut writers = Writers::new(1, HOLD);
+    writers.begin();
+    writers.end_all(1);
+    for next in [1, 1, 1, 1, 0] {
+        assert_eq!(writers.begin(), next);
+        writers.kill(next);
+    }
+}
+
+#[test]
+fn a_short_repeat_does_not_vouch_for_the_other_calls_of_its_task() {
+    let mut writers = Writers::new(1, 100);
+    let in_parallel = |writers: &mut Writers| {
+        writers.begin();
+        let lease = writers.running[0].0.clone();
+        1 + (0..9).filter_map(|_| writers.reserve(&lease, 0)).count()
+    };
+    assert_eq!(in_parallel(&mut writers), 4);
+    writers.kill(1);
+    for length in [1, 30] {
+        assert_eq!(in_parallel(&mut writers), 1);
+        writers.end_all(length);
+    }
+    assert_eq!(writers.begin(), 0);
+}
+
+#[test]
+fn the_holds_of_ended_runs_do_not_lock_a_customer_out() {
+    let mut writers = Writers::new(4, 100);
+    for count in [4, 1] {
+        assert_eq!(writers.begin(), count);
+        writers.kill(count);
+    }
+    writers.world.time += 600_000;
+    assert_eq!(writers.begin(), 0, "the runs wait for a person");
+    writers.world.run_as(OWNER, "fleet.budget", json!({"of": "account", "unattended": true}));
+    for lease in std::mem::take(&mut writers.idle) {
+        let _ = writers.world.try_as(OWNER, "queue.cancel", json!({"tasks": [lease["task"]]}));
+    }
+    writers.world.time += 600_000;
+    (0..2).for_each(|_| {
+        drop(writers.world.run_as(OWNER, "queue.push", json!({"queue": "q", "account": "ann"})))
+    });
+    assert_eq!((writers.booked(), writers.begin()), (5 * USUAL, 1));
+    writers.end_all(1);
+    assert_eq!(writers.begin(), 2);
+    writers.world.check_replay();
+}

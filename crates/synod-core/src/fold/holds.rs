@@ -260,6 +260,10 @@ impl Fold {
         let mut is_stirred = false;
         while let Some(due) = self.machines.with_fleet(|fleet| fleet.next_due(moment.time)) {
             is_stirred = true;
+            if let Some((hold, call)) = due.and_then(|hold| self.machines.fleet.presumed(hold)) {
+                self.reconsider(hold, call, moment);
+                continue;
+            }
             let lost = due.and_then(|hold| self.take_call(hold, moment));
             let Some((hold, call)) = due.zip(lost) else { continue };
             self.out.event(&UsageReported::of(&call.name, call.if_lost.sums()));
@@ -335,7 +339,7 @@ impl Fold {
         }
         // A cut stream is reported with its first estimate, which says nothing about other answers.
         let is_cut = it.estimated && it.usage.tokens == call.if_lost.tokens;
-        if it.usage.sums() != Sums::default() && !is_cut {
+        if rules.expects_long_answers() && it.usage.sums() != Sums::default() && !is_cut {
             self.learn(&call, &it.usage, moment);
         }
         self.book(&call.accounts, call.task(), &it.usage, (it.estimated, it.unpriced), moment);

@@ -3,7 +3,7 @@
 //! ```text
 //!   interrupted ─▶ its estimate is booked, and ─┬─ a late report ───────────────▶ that counts
 //!                  the rest of its hold is      ├─ its repeat or a probe ends ──▶ it counts as much
-//!                  in doubt                     └─ a probe is interrupted ──────▶ its hold counts
+//!                  in doubt                     └─ a probe is interrupted ──────▶ its hold counts, while its task lasts
 //! ```
 //!
 //! Doubts take room in a budget as holds do, but one call may always run.
@@ -15,43 +15,55 @@ use crate::ids::{Serial, Timestamp};
 use crate::machines::Usage;
 use crate::machines::fleet::{At, Call, UsageReported};
 
+/// How many probes in a row may be interrupted, if the model has last given a short answer.
+const SPARED_PROBES: usize = 2;
+
 impl Fold {
     /// Books the estimate of a call whose hold is taken.
     pub(super) fn lose(&mut self, hold: Serial, call: Call, moment: Timestamp) {
-        let at = At::of(moment, self.settings());
+        let (at, fleet) = (At::of(moment, self.settings()), &self.machines.fleet);
         let is_in_doubt = at.rules.expects_long_answers() && call.model.is_some() && call.doubt().is_some();
-        let probed = (is_in_doubt && call.is_probe).then(|| self.machines.fleet.probed_by(&call, at));
+        let probed = fleet.probed_by(&call, at);
+        let earlier = probed.iter().filter(|(_, lost)| lost.is_probe).count();
+        let is_spared = earlier < SPARED_PROBES && fleet.answers_briefly(&call, at.now);
         let least = is_in_doubt.then_some(call.if_lost);
-        self.book_lost(hold, Call { is_in_doubt, least, is_probe: false, ..call.clone() }, moment);
+        self.book_lost(hold, Call { is_in_doubt, least, is_presumed: false, ..call.clone() }, moment);
         // Further probes could cost any amount, so the budget has to end.
-        for (hold, lost) in probed.into_iter().flatten() {
+        for (hold, lost) in probed.into_iter().filter(|_| is_in_doubt && !is_spared) {
             if call.accounts.iter().all(|key| self.machines.fleet.spent_up(key, at).is_none()) {
-                self.correct(hold, lost.usage, lost, moment);
+                self.correct(hold, lost.usage, Call { is_presumed: true, ..lost }, moment);
             }
         }
+    }
+
+    /// Takes back the hold that was booked for a call, once its task has ended. The customer's next call is a probe again.
+    pub(super) fn reconsider(&mut self, hold: Serial, lost: Call, moment: Timestamp) {
+        let is_presumed = lost.task().is_some_and(|task| self.machines.queue.is_unfinished(task));
+        let estimate = lost.least.filter(|_| !is_presumed).unwrap_or(lost.if_lost);
+        self.correct(hold, estimate, Call { is_presumed, ..lost }, moment);
     }
 
     /// Corrects the interrupted calls that were like one which has ended with this usage.
     pub(super) fn learn(&mut self, call: &Call, used: &Usage, moment: Timestamp) {
         let at = At::of(moment, self.settings());
-        for (hold, lost) in
-            call.is_probe.then(|| self.machines.fleet.probed_by(call, at)).into_iter().flatten()
-        {
-            let awaits_report =
-                lost.is_abandoned && lost.lost.is_some_and(|then| at.now < then.plus(lost.ttl_ms));
-            let awaits_repeat = lost.task() != call.task()
-                && lost.task().is_some_and(|task| self.machines.queue.is_unfinished(task));
-            let estimate = between(used, &lost.if_lost, &lost.usage);
-            self.correct(
-                hold,
-                estimate,
-                Call { is_in_doubt: awaits_report || awaits_repeat, ..lost },
-                moment,
+        self.machines.with_fleet(|fleet| fleet.note_answer(call, used, at.now));
+        for (hold, lost) in self.machines.fleet.probed_by(call, at) {
+            let is_recent = lost.lost.is_some_and(|then| at.now < then.plus(lost.ttl_ms));
+            let awaits_repeat = lost.task().is_some_and(|task| self.machines.queue.is_unfinished(task));
+            let (estimate, is_in_doubt) = (
+                between(used, &lost.if_lost, &lost.usage),
+                is_recent && (lost.is_abandoned || awaits_repeat),
             );
+            self.correct(hold, estimate, Call { is_in_doubt, is_probe: false, ..lost }, moment);
         }
         for (hold, lost) in self.machines.fleet.repeated_by(call) {
             let estimate = between(used, &lost.least.unwrap_or_default(), &lost.usage);
-            self.correct(hold, estimate, Call { is_in_doubt: false, least: None, ..lost }, moment);
+            self.correct(
+                hold,
+                estimate,
+                Call { is_in_doubt: false, least: None, is_presumed: false, ..lost },
+                moment,
+            );
         }
     }
 

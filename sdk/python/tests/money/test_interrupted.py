@@ -11,7 +11,7 @@ import httpx
 import pytest
 from billing import Billing, Workers, account, question
 from pydantic_ai import Agent
-from test_meter import CHAT, billing, fields
+from test_meter import CHAT, billing, call, fields, ran
 from workers import working
 
 import synod
@@ -97,3 +97,14 @@ def test_the_loser_of_a_race_has_its_real_cost(client: Client, billing: Billing,
                 break
         is_booked.set()
     assert account(client, "task", task).total.cost == billing.paid()
+
+
+def test_a_cut_stream_does_not_count_the_long_answer_of_another_call(client: Client, billing: Billing) -> None:
+    synod.meter()
+
+    def handler(_: Task) -> None:
+        call(max_tokens=None)
+        with suppress(httpx.HTTPError):
+            call("cut", max_tokens=None, stream=True)
+
+    assert ran(client, handler).estimated.tokens < 10_000

@@ -149,7 +149,7 @@ export class Call {
     const limit = this.isEmbedding ? 0 : (this.first(LIMITS) ?? usual);
     return [
       { input, output: limit * choices },
-      { input, output: Math.min(limit, usual) * choices },
+      { input, output: Math.min(limit, OUTPUT) * choices },
     ];
   }
 
@@ -278,13 +278,14 @@ export class Reading {
   assumed(seconds = 0): Tokens {
     const [[most, ifLost], { input, cached }] = [this.call.estimates(), this.reported()];
     if (["queued", "in_progress"].includes(this.summary.status as string) && this.call.fields.background) return most;
+    const [end, soFar] = [this.call.openEnd(), Math.max(ifLost.output, Math.floor(seconds) * PACE)];
     // The provider goes on, and a timeout means a long answer.
-    if (!this.text && !this.call.fields.stream)
-      return { ...most, output: Math.max(most.output, Math.min(Math.floor(seconds) * PACE, this.call.openEnd())) };
+    if (!this.text && !this.call.fields.stream) return end ? { ...most, output: Math.min(soFar, end) } : most;
     const words = new TextEncoder().encode([...this.text.matchAll(TEXT)].map(([, text]) => text).join("")).length;
     // Most of a stream is the frames around its words.
     const size = this.isStream ? words : this.text.length;
-    const output = this.isWhole ? Math.min(ifLost.output, Math.floor(size / 3)) : ifLost.output;
+    const known = Math.min(most.output, assumedOutput(this.call.model) * this.call.choices());
+    const output = Math.min(known, this.isWhole ? Math.floor(size / 3) : soFar);
     return { input: Math.max(most.input, input), output: Math.max(output, Math.floor(words / 4)), cached };
   }
 

@@ -127,7 +127,7 @@ async function metered(plain: Fetch, url: URL, ...[input, init]: Parameters<Fetc
   const free = () => (ended ??= (memo?.giveBack(), exchange.reservation.settle({})));
   const book = async (error?: Error): Promise<void> => {
     const tokens = reading.tokens();
-    const counted = tokens ?? reading.assumed(waited);
+    const counted = tokens ?? reading.assumed(waited || (Date.now() - sentAt) / 1000);
     const dollars = dollarsOf(call.model, counted, call, tokens && reading.summary);
     noted?.count(counted, exchange.cost(dollars), !tokens);
     noted?.answered(reading, error);

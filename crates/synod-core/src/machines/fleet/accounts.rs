@@ -43,6 +43,8 @@ record! {
         outer: Option<Usage>,
         /// What its interrupted calls may have cost beyond their estimates.
         doubt: Option<Usage>,
+        /// For a model: whether its last answer that might have been long was not.
+        is_brief: bool,
     }
 }
 

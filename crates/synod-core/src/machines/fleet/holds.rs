@@ -62,6 +62,8 @@ record! {
         is_in_doubt: bool,
         /// Its first estimate, while a later answer can correct what is booked.
         least: Option<Usage>,
+        /// Whether its whole hold is booked, for lack of any answer.
+        is_presumed: bool,
     }
 }
 
@@ -123,13 +125,13 @@ impl Fleet {
         }
     }
 
-    /// Takes a passed timer: a hold that is lost now, or `None` for the line.
+    /// Takes a passed timer: a hold that is lost now or presumed, or `None` for the line.
     pub(crate) fn next_due(&mut self, now: Millis) -> Option<Option<Serial>> {
         loop {
             let (_, key) = self.tables.lapses.first().filter(|(at, _)| *at <= now)?;
             self.tables.lapses.del(key);
             match self.tables.holds.get(key) {
-                Some(Call { lost: Some(_), .. }) => self.forget_lost(key, now),
+                Some(Call { lost: Some(_), is_presumed: false, .. }) => self.forget_lost(key, now),
                 call => return Some(call.map(|_| key)),
             }
         }

@@ -10,10 +10,17 @@ use crate::settings::DAY;
 /// How long a report can replace the estimate of a lost hold.
 const LATE_MS: u64 = 3_600_000;
 
+/// How often it is checked whether the task of a presumed call has ended.
+const PRESUMED_MS: u64 = 600_000;
+
 impl Call {
     /// What it may have cost beyond its estimate.
     pub fn doubt(&self) -> Option<Usage> {
         minus(Some(self.usage), &self.if_lost)
+    }
+
+    fn model_account(&self) -> Option<&AccountKey> {
+        self.accounts.iter().find(|key| kind(key) == Of::Model)
     }
 }
 
@@ -25,8 +32,13 @@ impl Fleet {
             self.tables.interrupted.put((call.task().unwrap_or_default(), hold));
         }
         // The repeat of a call may have to wait for a worker or a person.
-        self.tables.lapses.set(hold, now.plus(if call.least.is_some() { DAY } else { LATE_MS }));
+        let kept_ms = if call.least.is_some() { DAY } else { LATE_MS };
+        self.tables.lapses.set(hold, now.plus(if call.is_presumed { PRESUMED_MS } else { kept_ms }));
         self.tables.holds.put(hold, Call { lost: call.lost.or(Some(now)), ..call });
+    }
+
+    pub(crate) fn presumed(&self, hold: Serial) -> Option<(Serial, Call)> {
+        Some((hold, self.tables.holds.get(hold).filter(|call| call.is_presumed)?.clone()))
     }
 
     /// Deletes a lost hold. Its estimate stays booked.
@@ -51,14 +63,30 @@ impl Fleet {
         }
     }
 
-    /// The interrupted calls of the same task, model and size, which a call probably repeats.
+    /// The interrupted calls of the same task, model and size, which a call probably repeats: one of each lease.
     pub(crate) fn repeated_by(&self, call: &Call) -> Vec<(Serial, Call)> {
         let own = self.tables.interrupted.under(call.task().unwrap_or_default());
-        self.calls_among(own, |lost| lost.model == call.model && lost.usage == call.usage)
+        let mut alike = self.calls_among(own, |lost| lost.model == call.model && lost.usage == call.usage);
+        alike.dedup_by_key(|(_, lost)| lost.lease);
+        alike
     }
 
-    /// The calls of the same model that are in doubt, and may have used up one of the budgets of a call.
+    pub(crate) fn note_answer(&mut self, call: &Call, used: &Usage, now: Millis) {
+        if let Some(key) = call.model_account().filter(|_| call.doubt().is_some()) {
+            self.with_tab(key, now, |tab| tab.is_brief = used.tokens <= call.if_lost.tokens);
+        }
+    }
+
+    /// Whether the last answer of the model of a call has cost no more than its loss would have counted.
+    pub(crate) fn answers_briefly(&self, call: &Call, now: Millis) -> bool {
+        call.model_account().is_some_and(|key| self.tab(key, now).is_brief)
+    }
+
+    /// For a probe: the calls of its model that are in doubt, and may have used up one of its budgets.
     pub(crate) fn probed_by(&self, call: &Call, at: At) -> Vec<(Serial, Call)> {
+        if !call.is_probe {
+            return Vec::new();
+        }
         let full: Vec<_> = call.accounts.iter().filter(|key| self.is_in_doubt(key, at)).collect();
         self.calls_among(self.tables.interrupted.iter(), |lost| {
             lost.is_in_doubt && lost.model == call.model && full.iter().any(|key| lost.accounts.contains(key))

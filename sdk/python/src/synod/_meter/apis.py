@@ -124,7 +124,7 @@ class Request:
             given += _responses.get(str(earlier), CONTEXT)
         numbers, usual, choices = self._numbers(), assumed_output(self.model), self.choices()
         limit = next((numbers[name] for name in _LIMITS if name in numbers), usual)
-        return Tokens(given, limit * choices), Tokens(given, min(limit, usual) * choices)
+        return Tokens(given, limit * choices), Tokens(given, min(limit, OUTPUT) * choices)
 
     def open_end(self) -> int:
         """Return the output that budgets must have room for, if it has no limit of its own."""
@@ -237,11 +237,13 @@ class Reading:
         if self.summary.get("status") in ("queued", "in_progress") and self._request.fields.get("background"):
             return most
         if not content and not self._request.fields.get("stream"):  # It goes on, and a timeout means a long answer.
-            return most._replace(output=max(most.output, min(int(seconds) * PACE, self._request.open_end())))
+            end = self._request.open_end()
+            return most._replace(output=max(if_lost.output, min(int(seconds) * PACE, end))) if end else most
         text = sum(map(len, _TEXT.findall(content)))
         # Most of a stream is the frames around its words.
         size = text if self.is_stream else len(content)
-        output = min(if_lost.output, size // 3) if self.is_whole else if_lost.output
+        longest = min(most.output, assumed_output(self._request.model) * self._request.choices())
+        output = min(longest, size // 3 if self.is_whole else max(if_lost.output, int(seconds) * PACE))
         output = max(output, text // 4)
         return Tokens(max(most.input, so_far.input), output, so_far.cached)
 
