@@ -69,3 +69,35 @@ fn a_longer_period_applies_to_the_first_retry() {
     assert_eq!(after(&mut world, &lease, 19, true), "leased");
     assert_eq!(after(&mut world, &lease, 1, true), "cancelled");
 }
+
+#[test]
+fn a_cancel_comes_first_after_a_rest_unless_an_interrupted_step_is_left() {
+    for (was_interrupted, has_stepped) in [(false, false), (true, false), (true, true)] {
+        let (mut world, mut lease) = cancelling(5_000);
+        if was_interrupted {
+            world.run_as("wren", "queue.release", &lease);
+            lease = claim(&mut world, 5_000);
+        }
+        let (task, fence) = (&lease["task"], &lease["fence"]);
+        if has_stepped {
+            world.run_as("wren", "queue.step", json!({"task": task, "fence": fence, "name": "fee"}));
+        }
+        world.run_as("wren", "queue.annotate", json!({"task": task, "fence": fence, "rests": true}));
+        world.run_as("wren", "queue.release", &lease);
+        let next = world.run_as("wren", "queue.claim", json!({"queue": "q"}));
+        assert_eq!(next["tasks"][0]["cancelling"].is_u64(), has_stepped || !was_interrupted);
+    }
+}
+
+#[test]
+fn the_period_stands_still_while_a_call_waits_for_a_hold() {
+    let (mut world, lease) = cancelling(5_000);
+    world.run_as(OWNER, "queue.limit", json!({"name": "q", "requests": 1}));
+    after(&mut world, &lease, 2, true);
+    let call = json!({"task": lease["task"], "fence": lease["fence"], "usage": {}, "wait_ms": 300_000});
+    (0..2).for_each(|_| drop(world.run_as("wren", "fleet.reserve", &call)));
+    assert_eq!(after(&mut world, &lease, 61 + 2, true), "leased");
+    assert_eq!(after(&mut world, &lease, 1, true), "cancelled");
+    let shown = world.asked("queue.show", json!({"task": lease["task"]}));
+    assert!(shown["history"].to_string().contains("ended before it had compensated"), "{shown}");
+}

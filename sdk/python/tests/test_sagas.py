@@ -313,3 +313,22 @@ def test_the_retry_of_a_parent_keeps_the_compensation_of_its_child(client: Clien
     if strict:
         with pytest.raises(synod.ConflictError, match="is strict"):
             client.queue.retry(next(one.child for one in client.queue.steps(task)), force=True)
+
+
+@both
+def test_no_step_begins_after_a_cancel_that_meets_the_end_of_a_budget(client: Client, form: Form) -> None:
+    books: list[str] = []
+
+    async def order(task: Any, wait: Any) -> None:
+        await wait(task.step("draft", lambda: client.queue.cancel(task.id) and task.used(calls=1)))
+        try:
+            await wait(task.step("submit", books.append, "submit"))
+        except synod.TaskCancelled:
+            await wait(task.step("refund", books.append, "refund"))
+            raise
+
+    with working(client, form(order), **SAGA):
+        assert (ended(client, client.queue.push("work", budget={"calls": 1}).task).state, books) == (
+            "cancelled",
+            ["refund"],
+        )

@@ -141,3 +141,17 @@ test("a cancelled tree is undone from its leaves upwards", async (context) => {
   working(context, synod, book, { ...SAGA, concurrency: 3 });
   assert.deepEqual([(await ended(synod, root)).state, undone], ["cancelled", [0, 1, 2]]);
 });
+
+test("no step begins after a cancel that meets the end of a budget", async (context) => {
+  const { synod } = connect();
+  /** @type {string[]} */
+  const books = [];
+  /** @type {Handler} */
+  const order = async (task) => {
+    await task.step("draft", async ({ used }) => (await synod.queue.cancel([task.id]), used({ calls: 1 })));
+    await task.step("submit", () => books.push("submit")).catch(() => task.step("refund", () => books.push("refund")));
+  };
+  working(context, synod, order, SAGA);
+  const { state } = await ended(synod, (await synod.queue.push("work", null, { budget: { calls: 1 } })).task);
+  assert.deepEqual([state, books], ["cancelled", ["refund"]]);
+});

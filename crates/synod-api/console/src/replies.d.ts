@@ -1153,6 +1153,7 @@ export interface QueueAnnotate {
   cancel_grace_ms?: number;
   transcript?: QueueAnnotateTranscript[];
   renews?: boolean;
+  rests?: boolean;
 }
 
 export interface QueueAttend {

@@ -266,6 +266,10 @@ impl Run {
             match self.with(|state| (state.replay.advance(), state.replay.has_new_waits)) {
                 (Next::Poll, _) => {}
                 (Next::Release, _) => {
+                    if self.options.cancel_grace.is_some() {
+                        let rest = queue::Annotate { rests: true, ..self.annotation() };
+                        self.space.tell(&rest).await.map_err(Failure::of_node)?;
+                    }
                     return self.space.queue().release(task, fence).await.map_err(Failure::of_node);
                 }
                 (Next::Skipped(name, record), _) => {

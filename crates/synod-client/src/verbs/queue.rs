@@ -247,6 +247,7 @@ verb! { "Add a warning or transcript entries to a task that you hold, or set its
     cancel_grace_ms: Option<u64> = "How long the task may keep running to compensate after it is cancelled, in milliseconds.",
     transcript: Vec<AnnotateTranscript> = "Calls of models and tools, and their messages, to append to its transcript.",
     renews: bool = "With a grace period: its workers renew their leases. The period then ends only at a renewal, so that it outlasts a dead worker.",
+    rests: bool = "No step is running, and you release the task next. A cancel then reaches its next holder before any step.",
 } }
 
 verb! { "Keep a connection open to show that your process is alive. If it closes, leases claimed with the same process number end after `gone_ms`. Use it in a worker that reaches the node without a proxy."

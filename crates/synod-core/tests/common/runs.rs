@@ -57,7 +57,10 @@ pub fn command(mut dice: u64, queue: &str, (task, fence): (u64, u64), other: u64
         17 | 18 => {
             let message = json!({"id": 1 + roll(3), "data": a.then_some(ms)});
             let transcript = [message, json!({"data": {"n": ms}, "step": inside})];
-            ("queue.annotate", json!({"cancel_grace_ms": ms, "warning": "w", "transcript": transcript}))
+            (
+                "queue.annotate",
+                json!({"cancel_grace_ms": ms, "renews": b, "rests": c, "warning": "w", "transcript": transcript}),
+            )
         }
         19 => (
             "queue.fail",

@@ -281,7 +281,11 @@ export class Run {
     const { task, replay } = this;
     if (need === "nothing" || (need === "watch" && (!replay.hasNewWaits || this.isBefore(this.nextRequest)))) return;
     if (need === "release")
-      return void this.endWith(({ queue }) => [this.between.mark(queue), queue.release(task.id, task.fence)]);
+      return void this.endWith(({ queue }) => [
+        this.between.mark(queue),
+        this.terms.cancelGraceMs && queue.annotate(task.id, task.fence, { rests: true }),
+        queue.release(task.id, task.fence),
+      ]);
     this.checks.waits(need === "suspend");
     if (replay.isOver) return;
     this.poll?.abort();

@@ -1218,6 +1218,8 @@ export interface AnnotateOptions {
   transcript?: AnnotateTranscript[] | undefined;
   /** With a grace period: its workers renew their leases. The period then ends only at a renewal, so that it outlasts a dead worker. */
   renews?: boolean | undefined;
+  /** No step is running, and you release the task next. A cancel then reaches its next holder before any step. */
+  rests?: boolean | undefined;
 }
 
 /** The named arguments of `queue.attend`. */

@@ -191,6 +191,7 @@ impl Queues {
             process: taker.process,
             is_overdue: false,
             has_overrun: false,
+            in_line_since: None,
             has_holds: false,
         };
         self.shift(task, State::Leased, now, out);

@@ -352,7 +352,7 @@ impl Queues {
         if heard {
             (lease.heard, lease.stuck) = (cx.now(), false);
         }
-        lease.has_overrun = lease.is_overdue;
+        lease.has_overrun |= lease.is_overdue && !heard;
         let lease = *lease;
         if lease.has_overrun {
             self.tables.deadlines.set(task, cx.now());

@@ -221,6 +221,7 @@ impl Queues {
         out: &mut Out,
     ) {
         self.tables.waiting_calls.put((task, ticket), because.into());
+        self.excuse_line(task, now);
         out.event(&TaskProgressed { task });
         if settings.rules().excuses_waiting_calls()
             && let Some(lease) = self.tables.leases.edit(task)
@@ -238,6 +239,7 @@ impl Queues {
         settings: &Settings,
     ) {
         self.tables.waiting_calls.del(&(task, ticket));
+        self.excuse_line(task, now);
         if settings.rules().excuses_waiting_calls()
             && !self.has_waiting_call(task)
             && let Some(lease) = self.tables.leases.edit(task)

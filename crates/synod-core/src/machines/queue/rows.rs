@@ -255,10 +255,12 @@ record! {
         has_holds: bool,
         /// What is left of its timeout, while a call waits for a hold.
         timeout_left_ms: Option<u64>,
-        /// Whether its grace period is over, so that the next sign of its holder ends the task.
+        /// Whether its grace period is over, so that its next renewal ends the task.
         is_overdue: bool,
-        /// Whether that sign has come.
+        /// Whether that renewal has come.
         has_overrun: bool,
+        /// Since when a call waits for a hold, if that stops a grace period.
+        in_line_since: Option<Millis>,
     }
 }
 

@@ -429,11 +429,12 @@ class Run:
         """Send a request, and block. An error ends the run, because the function must not catch it and go on."""
         stays = request.need is Need.WATCH
         suspend = self.command("suspend", waits=request.waits, ordered=True, stay=stays)
+        rest = [self.command("annotate", rests=True)] if self.task._terms.cancel_grace else []
         try:
             with self._sending:
                 self.output.flush()
                 request.reply = self._send_with_usage(
-                    [self.command("release") if request.need is Need.RELEASE else suspend]
+                    [*rest, self.command("release")] if request.need is Need.RELEASE else [suspend]
                 )
                 if request.reply["state"] != "leased":
                     self.task._is_halted, self.task._is_parked = True, request.reply["state"] == "parked"

@@ -1984,6 +1984,7 @@ class Queue(Handle):
         cancel_grace_ms: int | None = None,
         transcript: Sequence[AnnotateTranscript] | None = None,
         renews: bool = False,
+        rests: bool = False,
     ) -> AnnotateReply:
         """Add a warning or transcript entries to a task that you hold, or set its grace period for cancellation.
 
@@ -1996,8 +1997,9 @@ class Queue(Handle):
             cancel_grace_ms: How long the task may keep running to compensate after it is cancelled, in milliseconds.
             transcript: Calls of models and tools, and their messages, to append to its transcript.
             renews: With a grace period: its workers renew their leases. The period then ends only at a renewal, so that it outlasts a dead worker.
+            rests: No step is running, and you release the task next. A cancel then reaches its next holder before any step.
         """
-        return self._call("annotate", AnnotateReply, {"task": task, "fence": fence}, warning=warning, cancel_grace_ms=cancel_grace_ms, transcript=transcript, renews=renews or None)
+        return self._call("annotate", AnnotateReply, {"task": task, "fence": fence}, warning=warning, cancel_grace_ms=cancel_grace_ms, transcript=transcript, renews=renews or None, rests=rests or None)
 
     def attend(
         self,
@@ -2641,9 +2643,10 @@ class AsyncQueue(AsyncHandle):
         cancel_grace_ms: int | None = None,
         transcript: Sequence[AnnotateTranscript] | None = None,
         renews: bool = False,
+        rests: bool = False,
     ) -> AnnotateReply:
         """Add a warning or transcript entries to a task that you hold, or set its grace period for cancellation. See `Queue.annotate`."""
-        return await self._call("annotate", AnnotateReply, {"task": task, "fence": fence}, warning=warning, cancel_grace_ms=cancel_grace_ms, transcript=transcript, renews=renews or None)
+        return await self._call("annotate", AnnotateReply, {"task": task, "fence": fence}, warning=warning, cancel_grace_ms=cancel_grace_ms, transcript=transcript, renews=renews or None, rests=rests or None)
 
     async def attend(
         self,

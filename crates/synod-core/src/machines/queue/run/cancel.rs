@@ -14,6 +14,12 @@ use crate::rules::Rules;
 /// The name of the step that tells the program of the cancel.
 const CANCEL: &str = "(cancel)";
 
+const UNHANDLED: &str =
+    "its grace period ended before it had compensated; raise `cancel_grace`, and retry it";
+
+/// The shortest rest of a grace period that stands still, which is also how often that is checked.
+const REST_MS: u64 = 100;
+
 impl Queues {
     /// Cancels a task, with a grace period if its holder has asked for one. True if the task goes on for now.
     pub(in super::super) fn cancel_gently(
@@ -128,6 +134,7 @@ impl Queues {
             self.tables.deadlines.set(task, now.plus(grace_ms));
         }
         self.note_underway(task, rules, true);
+        self.with_course(task, |course| course.owes_repeat = was_underway && rules.renews_grace());
         self.tables.deadlines.get(task).filter(|_| self.owes_cancel(task) && !was_underway)
     }
 
@@ -194,8 +201,29 @@ impl Queues {
         self.cancel_one(task, reason.as_deref(), now, settings, out);
     }
 
-    /// Whether the end of a grace period has to wait for a sign of the worker, or else for the end of its lease.
-    fn awaits_sign(&mut self, task: Serial, now: Millis) -> bool {
+    /// Gives a grace period the time back for which calls have waited in line. True if it goes on for that reason.
+    pub(in super::super) fn excuse_line(&mut self, task: Serial, now: Millis) -> bool {
+        let Some(grace_ms) =
+            self.tables.courses.get(task).filter(|it| it.is_renewed).and_then(|it| it.grace_ms)
+        else {
+            return false;
+        };
+        let waits = self.has_waiting_call(task).then_some(now);
+        let lease = self.tables.leases.edit(task).filter(|lease| !lease.is_overdue);
+        let since = lease.and_then(|lease| std::mem::replace(&mut lease.in_line_since, waits));
+        let Some((since, end)) =
+            since.zip(self.tables.deadlines.get(task)).filter(|_| self.is_cancelling(task))
+        else {
+            return false;
+        };
+        let end =
+            end.plus(now.since(since)).max(now.plus(waits.map_or(0, |_| REST_MS))).min(now.plus(grace_ms));
+        self.tables.deadlines.set(task, end);
+        end > now
+    }
+
+    /// Whether the end of a grace period has to wait for a renewal by the worker, or else for the end of its lease.
+    fn awaits_renewal(&mut self, task: Serial, now: Millis) -> bool {
         let is_renewed = self.course(task).is_renewed;
         let lease =
             self.tables.leases.edit(task).filter(|it| is_renewed && it.session.is_none() && !it.has_overrun);
@@ -225,7 +253,7 @@ impl Queues {
     ) {
         if self.is_cancelling(task) {
             let kept = self.course(task).cancel.filter(|_| settings.rules().keeps_cancels());
-            if self.awaits_sign(task, now) {
+            if self.excuse_line(task, now) || self.awaits_renewal(task, now) {
                 return;
             }
             if kept.is_some() && self.tables.tasks.get(task).is_some_and(|row| row.state == State::Ready) {
@@ -233,7 +261,10 @@ impl Queues {
                 return;
             }
             self.warn(task, "its grace period ended before it had handled its cancel; check its steps, and raise `cancel_grace`");
-            self.complete_cancel(task, now, settings, out);
+            match self.course(task).is_renewed {
+                true => self.cancel_one(task, Some(UNHANDLED), now, settings, out),
+                false => self.complete_cancel(task, now, settings, out),
+            }
             return self.with_course(task, |course| course.cancel = kept);
         }
         self.tables.deadlines.del(task);

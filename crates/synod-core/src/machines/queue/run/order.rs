@@ -70,7 +70,7 @@ impl Queues {
         if let Some(grace_ms) = it.cancel_grace_ms {
             self.set_grace(it.task, grace_ms, it.renews, cx.settings.rules());
         }
-        self.note_underway(it.task, cx.settings.rules(), true);
+        self.note_underway(it.task, cx.settings.rules(), !it.rests || self.course(it.task).owes_repeat);
         if let Some(warning) = it.warning {
             self.warn(it.task, warning);
         }

@@ -34,6 +34,9 @@ impl Queues {
         if let Some(fence) = step.release {
             self.end_turns(task, cx.now(), out, |_, number, own| own == fence && number != WHOLE);
         }
+        if self.tables.courses.get(task).is_some_and(|course| course.owes_repeat) {
+            self.with_course(task, |course| course.owes_repeat = false);
+        }
         let until = self.keep(cx, task, None, true);
         let (Late(stop), cancelling) = (hold::told(cx), self.owes_cancel(task));
         out.reply(&Stepped { until, existing: done.is_some(), stop, order, reopened, cancelling })

@@ -454,6 +454,8 @@ verbs! {
             transcript: Vec<NewEntry<'a>> [0..=1000],
             /// With a grace period: its workers renew their leases. The period then ends only at a renewal, so that it outlasts a dead worker.
             renews: bool,
+            /// No step is running, and you release the task next. A cancel then reaches its next holder before any step.
+            rests: bool,
         } -> Annotated: Reserved Write does [EndsWork] on [queue_of(task)] args ["task", "fence"] refuses [NotFound, Stale, Invalid]
             model "Use it when a run departs from its recorded steps."
             example r#"{"task":871,"fence":880,"warning":"the step `plan` was skipped"}"#,
