@@ -140,8 +140,8 @@ fn a_large_file_comes_back_whole_while_memory_stays_small_and_others_are_served(
     let written = heron.metric("log_bytes");
     assert!(written > bytes as u64, "the first time wrote it: {written}");
     assert_eq!(put(&data, &path)["fresh"], false);
-    let more = heron.metric("log_bytes") - written;
-    assert!(more < MIB as u64, "the second time wrote {more} bytes");
+    let size = heron.metric("log_bytes");
+    assert!(size < written + MIB as u64, "the second time took the log from {written} to {size} bytes");
     assert!(node.stop().success());
     verify_clean(&data);
 }

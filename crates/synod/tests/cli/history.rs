@@ -42,7 +42,7 @@ fn half_a_record_is_a_crash_only_if_no_node_runs() {
     house.kill();
     let file = segment(&house);
     let mut bytes = std::fs::read(&file).unwrap();
-    bytes.truncate(bytes.iter().rposition(|byte| *byte != 0).unwrap());
+    *bytes.iter_mut().rfind(|byte| **byte != 0).unwrap() = 0;
     std::fs::write(&file, bytes).unwrap();
     let torn = || house.json(&["log", "verify", "--space", "default"])["torn"].take();
     assert!(torn().is_string());
