@@ -146,8 +146,7 @@ test("no step begins after a cancel that meets the end of a budget", async (cont
   const { synod } = connect();
   /** @type {string[]} */
   const books = [];
-  /** @type {Handler} */
-  const order = async (task) => {
+  const order = async (/** @type {import("synod").Task} */ task) => {
     await task.step("draft", async ({ used }) => (await synod.queue.cancel([task.id]), used({ calls: 1 })));
     await task.step("submit", () => books.push("submit")).catch(() => task.step("refund", () => books.push("refund")));
   };
