@@ -1,5 +1,6 @@
 """An order is cancelled at each of its effects, deployed under it, and restored. Its books must balance."""
 
+import asyncio
 import itertools
 import subprocess
 from collections import defaultdict
@@ -332,3 +333,15 @@ def test_no_step_begins_after_a_cancel_that_meets_the_end_of_a_budget(client: Cl
             "cancelled",
             ["refund"],
         )
+
+
+def test_a_step_that_outlasts_the_grace_period_is_named(client: Client) -> None:
+    async def order(task: synod.AsyncTask) -> None:
+        async def draft() -> None:
+            client.queue.cancel(task.id)
+            await asyncio.Event().wait()
+
+        await task.step("draft", draft)
+
+    with working(client, order, cancel_grace=0.1, lease_ms=9_000):
+        assert "before it had compensated" in ended(client, client.queue.push("work").task).history[-1].reason

@@ -7,6 +7,7 @@ import { createServer } from "node:http";
 import { json } from "node:stream/consumers";
 import { after, beforeEach, test } from "node:test";
 import { dollars } from "synod";
+import { Call, Reading } from "../dist/meter/apis.js";
 import { ended, latch } from "./support/steps.js";
 import { first, spaces, working } from "./support/workers.js";
 
@@ -340,4 +341,13 @@ test("no call begins on a hold that has ended on its way", async (context) => {
     await think();
   });
   assert.deepEqual([state, total?.cost, bill, freezes], ["done", 600, 600, -1]);
+});
+
+test("a cut stream counts its seconds up to the longest answer", () => {
+  const asked = Call.of(new URL("http://127.0.0.1/v1/chat/completions"), '{"model":"cut","messages":[],"stream":true}') ?? assert.fail();
+  const [earlier, cut] = [new Reading(asked, false, false), new Reading(asked, true, false)];
+  earlier.feed(Buffer.from('{"usage":{"prompt_tokens":1,"completion_tokens":20000}}'));
+  earlier.feed();
+  assert(earlier.tokens());
+  assert.deepEqual([1, 30, 600].map((seconds) => cut.assumed(seconds).output), [4_096, 15_000, 20_000]);
 });

@@ -1,6 +1,7 @@
 // An order is cancelled at each of its effects, and code is deployed under it. Its books must balance.
 
 import assert from "node:assert/strict";
+import { once } from "node:events";
 import { test } from "node:test";
 import { RateLimitedError } from "synod";
 import { ended, happens } from "./support/steps.js";
@@ -153,4 +154,13 @@ test("no step begins after a cancel that meets the end of a budget", async (cont
   working(context, synod, order, SAGA);
   const { state } = await ended(synod, (await synod.queue.push("work", null, { budget: { calls: 1 } })).task);
   assert.deepEqual([state, books], ["cancelled", ["refund"]]);
+});
+
+test("a step that outlasts the grace period is named", async (context) => {
+  const { synod } = connect();
+  const order = (/** @type {import("synod").Task} */ task) =>
+    task.step("draft", () => Promise.all([once(task.signal, "abort"), synod.queue.cancel([task.id])]));
+  working(context, synod, order, { cancelGraceMs: 100, leaseMs: 9_000 });
+  const { history } = await ended(synod, (await synod.queue.push("work", null)).task);
+  assert.match(String(history.at(-1)?.reason), /before it had compensated/);
 });

@@ -407,6 +407,54 @@ fn a_cancel_stops_no_compensation_in_rust() {
 }
 
 #[test]
+fn no_step_begins_after_a_cancel_that_meets_the_end_of_a_budget_in_rust() {
+    let (house, options) = (&House::open(), RunOptions::default().cancel_grace(Duration::from_secs(600)));
+    let (space, task, books) = (house.space().agent("heron"), &push(house), &Mutex::new(Vec::new()));
+    house.ask(&format!("fleet budget task {task} --calls 1"));
+    let function = |run: Run| async move {
+        let book = async |name| {
+            books.lock().unwrap().push(name);
+            Ok(())
+        };
+        let draft = run.step("draft", |step| async move {
+            step.used(FinishUsage { calls: Some(1), ..Default::default() });
+            Ok(house.ask(&format!("queue cancel {task}")))
+        });
+        draft.await?;
+        let submitted = run.step("submit", |_| book("submit")).await;
+        run.step("refund", |_| book("refund")).await.and(submitted)
+    };
+    block(async {
+        for expected in ["ready", "cancelled"] {
+            let claimed = space.queue().claim("q", Claim::default()).await.unwrap().remove(0);
+            space.queue().run_with(claimed, options, function).await.unwrap();
+            assert_eq!(house.ask(&format!("queue show {task}"))["state"], expected);
+        }
+    });
+    assert_eq!(*books.lock().unwrap(), ["refund"]);
+}
+
+#[test]
+fn a_step_that_outlasts_the_grace_period_is_named_in_rust() {
+    let (house, options) = (&House::open(), RunOptions::default().cancel_grace(Duration::from_millis(100)));
+    let (space, task) = (house.space().agent("heron"), &push(house));
+    let function = |run: Run| async move {
+        let draft = |_| async {
+            house.ask(&format!("queue cancel {task}"));
+            std::future::pending::<Result<(), _>>().await
+        };
+        run.step("draft", draft).await
+    };
+    block(async {
+        let terms = Claim { lease_ms: 9_000, ..Claim::default() };
+        let claimed = space.queue().claim("q", terms).await.unwrap().remove(0);
+        assert!(matches!(space.queue().run_with(claimed, options, function).await, Ok(Ran::Lost(_))));
+    });
+    let history = house.ask(&format!("queue show {task}"))["history"].to_string();
+    assert!(history.contains("before it had compensated"), "{history}");
+}
+
+#[test]
 fn a_cancel_between_two_tries_leaves_a_warning_in_rust() {
     let (house, long) = (&House::open(), Duration::from_secs(600));
     let (space, task) = (house.space().agent("heron"), &push(house));

@@ -35,3 +35,13 @@ def test_a_long_wait_without_an_answer_counts_as_a_long_answer(limit: int | None
     assert request
     reading = Reading(request, is_stream=False, hides_usage=False)
     assert [reading.assumed(b"", seconds).output for seconds in (1, 30, 600)] == counts
+
+
+def test_a_cut_stream_counts_its_seconds_up_to_the_longest_answer() -> None:
+    request = Request.of("http://127.0.0.1/v1/chat/completions", lambda: b'{"model":"cut","messages":[],"stream":true}')
+    assert request
+    earlier, cut = (Reading(request, is_stream=is_stream, hides_usage=False) for is_stream in (False, True))
+    earlier.feed(b'{"usage":{"prompt_tokens":1,"completion_tokens":20000}}')
+    earlier.end()
+    assert earlier.tokens()
+    assert [cut.assumed(b"", seconds).output for seconds in (1, 30, 600)] == [4_096, 15_000, 20_000]
