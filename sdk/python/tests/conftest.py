@@ -1,6 +1,7 @@
 """A node for tests, and a server that answers with recorded replies."""
 
 import datetime
+import gc
 import ipaddress
 import itertools
 import os
@@ -26,6 +27,11 @@ os.environ.update(
     OPENAI_AGENTS_DISABLE_TRACING="1", LANGSMITH_TRACING="false", OTEL_SDK_DISABLED="true",
     CREWAI_DISABLE_TELEMETRY="true", CREWAI_TRACING_ENABLED="false",
 )  # fmt: skip
+
+
+def pytest_collection_finish() -> None:
+    """Spare the garbage collector the frameworks that the tests have imported."""
+    gc.freeze()
 
 
 def closed_port() -> socket.socket:

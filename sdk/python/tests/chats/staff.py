@@ -4,6 +4,7 @@ Workers are forks, because importing a framework takes seconds. The clients repe
 """
 
 import asyncio
+import gc
 import json
 import os
 import sys
@@ -191,6 +192,7 @@ def work(adapter: str) -> None:
 if __name__ == "__main__":
     os.environ["OPENAI_API_KEY"] = "0"
     globals().get(sys.argv[1], object)()
+    gc.freeze()  # Or else each fork walks through the framework, and copies its pages.
     for line in sys.stdin:
         if not (process := os.fork()):
             os.environ.update(json.loads(line))

@@ -4,6 +4,7 @@ Each function makes an agent that takes a prompt. Those without an adapter are d
 """
 
 import asyncio
+import gc
 import json
 import os
 import sys
@@ -200,6 +201,7 @@ if __name__ == "__main__":
     ids = os.fdopen(os.dup(1), "w")
     os.dup2(2, 1)
     made = None if sys.argv[1].endswith(".js") else globals()[sys.argv[1]]()
+    gc.freeze()  # Or else each fork walks through the framework, and copies its pages.
     for line in sys.stdin:
         os.environ.update(json.loads(line))
         if not (process := os.fork()):

@@ -166,7 +166,8 @@ impl Open {
         if self.read > self.chunk.len() || self.chunk.len() - self.read < n {
             self.at += self.read as u64;
             self.read = 0;
-            self.chunk.resize(n.max(CHUNK), 0);
+            // Without optimisation, `resize` would write byte by byte.
+            self.chunk = vec![0; n.max(CHUNK)];
             let filled = read_at(&self.file, &mut self.chunk, self.at)?;
             self.chunk.truncate(filled);
         }
