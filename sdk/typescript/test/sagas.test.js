@@ -164,3 +164,48 @@ test("a step that outlasts the grace period is named", async (context) => {
   const { history } = await ended(synod, (await synod.queue.push("work", null)).task);
   assert.match(String(history.at(-1)?.reason), /before it had compensated/);
 });
+
+for (const paid of [0, 0.01, 0.1])
+  test(`the repeat of an interrupted step that has paid $${paid} gets no money`, async (context) => {
+    const { synod } = connect();
+    /** @type {string[]} */
+    const books = [];
+    const order = async (/** @type {import("synod").Task} */ task) => {
+      const book = async () => {
+        await task.reserve({ dollars: 0.1 }, ({ used }) => used({ dollars: paid }));
+        if (books.push("book") > 1) return;
+        await synod.queue.cancel([task.id]);
+        await synod.fleet.budget("task", String(task.id), { cost: "$0.10" });
+        await task.client.queue.release(task.id, task.fence);
+      };
+      await task.step("charge", ({ used }) => used({ dollars: 0.2 }));
+      const undo = (/** @type {string} */ name) => () => task.step(name, () => books.push(name));
+      await task.step("book", book).then(() => task.receive("visited").catch(undo("unbook")), undo("refund"));
+    };
+    working(context, synod, order, SAGA);
+    const { task } = await synod.queue.push("work", null, { budget: 1 });
+    const expected = paid === 0.1 ? ["dead", "book"] : ["cancelled", "book", "refund"];
+    assert.deepEqual([(await ended(synod, task)).state, ...books], expected);
+    assert.equal(String((await synod.queue.why(task)).because).includes("`book` may have had its effect"), paid > 0);
+    if (paid < 0.1) return;
+    await synod.fleet.budget("task", String(task), { cost: "$1" });
+    await synod.queue.retry([task]);
+    assert.deepEqual([(await ended(synod, task)).state, ...books], ["cancelled", "book", "book", "unbook"]);
+  });
+
+for (const [what, reason] of /** @type {const} */ ([["ask", /takes a text/], ["digest", /another digest/], ["spawn", /another input/], ["restart", /takes a text/]]))
+  test(`an error that ends the run does so inside of a step: ${what}`, async (context) => {
+    const { synod } = connect();
+    const order = (/** @type {import("synod").Task} */ task) =>
+      task.step("outer", async () => {
+        if (what === "restart" && !task.body) await task.restart("again");
+        if (what === "spawn") await task.spawn("other", task.attempt);
+        if (what === "ask" || task.body) await task.ask(/** @type {never} */ ({}));
+        await task.step("inner", () => 1, { digest: String(task.attempt) });
+        throw new Error("once more");
+      });
+    working(context, synod, order, SAGA);
+    const { state, history } = await ended(synod, (await synod.queue.push("work", null, { backoffMs: 0 })).task);
+    assert.equal(state, "dead");
+    assert.match(String(history.at(-1)?.reason), reason);
+  });

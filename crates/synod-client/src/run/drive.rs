@@ -204,6 +204,8 @@ impl Run {
             state.skipped = grant["emitted"].as_u64().unwrap_or(0);
             state.replay.is_checked = self.options.is_strict || about.warnings.is_empty();
             state.replay.begin(records);
+            let may_undo = self.options.cancel_grace.is_some() && state.replay.cancel.is_none();
+            state.resumed_at = may_undo.then_some(state.replay.highest);
             grant["cancelling"].is_u64().then(|| state.replay.enter(Phase::Cancelling));
         });
         let cancel_grace_ms = self.options.cancel_grace.map(|grace| grace.as_millis() as u64);
@@ -214,7 +216,7 @@ impl Run {
     }
 
     /// Returns records, and the last page.
-    async fn read(
+    pub(super) async fn read(
         &self,
         after: Option<u64>,
         since: Option<u64>,

@@ -1,9 +1,10 @@
 //! Holds for paid calls: reserved before the call, and settled once after it.
 
 use super::{Failure, RunningStep};
+use crate::Error;
 use crate::space::Space;
 use crate::verbs::fleet::{Reserve, ReserveReply, Settle, SpendUsage};
-use crate::verbs::queue::FinishUsage;
+use crate::verbs::queue::{FinishUsage, ShowUsage, Tree};
 use std::task::{Poll, Waker};
 
 /// How long one request waits for a hold.
@@ -76,12 +77,55 @@ impl RunningStep {
         // If the caller is dropped, a hold that comes later is freed.
         let granted = tokio::spawn(async move {
             let hold = wait_for_hold(&step.run().space, request).await?;
-            step.run().with(|state| state.reserving.push(Open { hold, path, waker }));
+            step.run().with(|state| {
+                state.has_reserved = true;
+                state.reserving.push(Open { hold, path, waker });
+            });
             Ok::<_, Failure>(Reservation { step, hold, is_settled: false, estimate: FinishUsage::default() })
         });
-        let mut reservation = granted.await??;
+        let mut reservation = match granted.await? {
+            Err(failure) if failure.is_fatal => return Err(self.refused(failure, &estimate).await),
+            granted => granted?,
+        };
         reservation.estimate = estimate;
         Ok(reservation)
+    }
+
+    /// Ends the run if an earlier one has paid this estimate without a record: the program would not undo that work.
+    async fn refused(&self, failure: Failure, estimate: &FinishUsage) -> Failure {
+        let (run, name, why) = (self.run(), &self.key.name, &failure.reason);
+        if run.with(|state| state.has_reserved || state.resumed_at < Some(self.seen)) {
+            return failure;
+        }
+        let lost = match self.unrecorded().await {
+            Ok(lost) => lost,
+            Err(error) => return run.end_with(Failure::of_node(error)).await,
+        };
+        let text = format!(
+            "`{name}` may have had its effect before an interruption, and its repeat gets no money ({why})"
+        );
+        let amounts = [estimate.tokens, estimate.cost, estimate.seconds, estimate.calls];
+        if amounts.iter().zip(lost).any(|(amount, lost)| (1..=lost).contains(&amount.unwrap_or(0))) {
+            return run.abort(format!("{text}; raise the budget and retry the task")).await;
+        }
+        if lost != [0; 4] {
+            run.change(|state| state.warning = Some(format!("{text}; check whether you must undo it")));
+        }
+        failure
+    }
+
+    /// For each counter, what the task has used beyond the records of its steps.
+    async fn unrecorded(&self) -> Result<[u64; 4], Error> {
+        let sums = |it: ShowUsage| [it.tokens, it.cost, it.seconds, it.calls].map(Option::unwrap_or_default);
+        let (run, limit) = (self.run(), Some(1));
+        let own =
+            run.space.send(&Tree { task: run.task.task, limit, ..Default::default() }).await?.tasks.pop();
+        let mut rest = own.and_then(|own| own.usage).map(sums).unwrap_or_default();
+        let steps = run.read(None, None).await?.0.into_iter().filter(|record| record.kind == "step");
+        for used in steps.filter_map(|record| record.usage).map(sums) {
+            rest = std::array::from_fn(|n| rest[n].saturating_sub(used[n]));
+        }
+        Ok(rest)
     }
 }
 

@@ -52,7 +52,8 @@ impl StepOptions {
 /// A step that is running.
 #[derive(Clone, Debug)]
 pub struct RunningStep {
-    key: Key,
+    pub(super) key: Key,
+    pub(super) seen: u64,
     used: Arc<Used>,
     settled: Arc<Mutex<[u64; 4]>>,
 }
@@ -141,7 +142,12 @@ impl Run {
                 let used = Arc::new(Used(self.clone(), Mutex::default()));
                 let settled = Arc::<Mutex<[u64; 4]>>::default();
                 let (step, began) = (
-                    RunningStep { key: call.key.clone(), used: used.clone(), settled: settled.clone() },
+                    RunningStep {
+                        key: call.key.clone(),
+                        seen: call.seen,
+                        used: used.clone(),
+                        settled: settled.clone(),
+                    },
                     Instant::now(),
                 );
                 let one = async {

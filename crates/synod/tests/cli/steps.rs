@@ -435,6 +435,40 @@ fn no_step_begins_after_a_cancel_that_meets_the_end_of_a_budget_in_rust() {
 }
 
 #[test]
+fn an_interrupted_step_is_undone_although_its_repeat_gets_no_money_in_rust() {
+    let (house, options) = (&House::open(), RunOptions::default().cancel_grace(Duration::from_secs(600)));
+    let (space, task, books) = (&house.space().agent("heron"), &push(house), &Mutex::new(Vec::new()));
+    let function = |run: Run| async move {
+        let own = run.task();
+        let book = run.step("book", |step| async move {
+            let _hold = step.reserve(FinishUsage { calls: Some(1), ..Default::default() }).await?;
+            books.lock().unwrap().push("book");
+            if books.lock().unwrap().len() == 1 {
+                house.ask(&format!("queue cancel {task}"));
+                space.queue().release(own.task, own.fence).await?;
+            }
+            Ok(())
+        });
+        if book.await.is_ok() && run.receive::<()>("visited", None).await.is_err() {
+            books.lock().unwrap().push("unbook");
+        }
+        Ok(())
+    };
+    block(async {
+        for (calls, expected) in [(1, "ready"), (1, "dead"), (9, "cancelled")] {
+            house.ask(&format!("fleet budget task {task} --calls {calls}"));
+            if calls > 1 {
+                house.ask(&format!("queue retry {task}"));
+            }
+            let claimed = space.queue().claim("q", Claim::default()).await.unwrap().remove(0);
+            space.queue().run_with(claimed, options, function).await.unwrap();
+            assert_eq!(house.ask(&format!("queue show {task}"))["state"], expected);
+        }
+    });
+    assert_eq!(*books.lock().unwrap(), ["book", "book", "unbook"]);
+}
+
+#[test]
 fn a_step_that_outlasts_the_grace_period_is_named_in_rust() {
     let (house, options) = (&House::open(), RunOptions::default().cancel_grace(Duration::from_millis(100)));
     let (space, task) = (house.space().agent("heron"), &push(house));

@@ -4,7 +4,7 @@ import asyncio
 import contextvars
 import itertools
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import nullcontext, suppress
+from contextlib import ExitStack, nullcontext, suppress
 from typing import Any
 
 import openai
@@ -160,3 +160,73 @@ def test_a_call_gets_the_cancel_after_the_children(client: Client, billing: Bill
     with working(client, form(order), **SAGA):
         own = starved(client) if end == "budget" else client.queue.push("work").task
         assert (ended(client, own).state, books, len(billing.bill)) == ("cancelled", ["child", "parent"], 1)
+
+
+@both
+@pytest.mark.parametrize("shielded", [False, True])
+@pytest.mark.parametrize("is_settled", [False, True])
+def test_an_interrupted_step_is_undone_although_its_repeat_gets_no_money(
+    client: Client, form: Form, shielded: bool, is_settled: bool
+) -> None:
+    books: list[str] = []
+
+    async def order(task: Any, wait: Any) -> None:
+        def book() -> None:
+            with ExitStack() as block:
+                block.enter_context(task.reserve(dollars=0.1))
+                books.append("book")
+                if is_settled:
+                    block.close()
+                if len(books) == 1:  # The step gets no record, as if its worker had died.
+                    client.queue.cancel(task.id)
+                    task._client.queue.release(task.id, task.fence)
+
+        undo = ["refund"]
+        await wait(task.step("charge", lambda: task.used(dollars=0.2)))
+        try:
+            await wait(task.with_options(shielded=shielded).step("book", book))
+            undo.append("unbook")
+            await wait(task.receive("visited"))
+        except Exception:
+            await wait(task.step("undo", books.extend, undo))
+            raise
+
+    with working(client, form(order), **SAGA):
+        own = client.queue.push("work", budget=0.25).task
+        assert ((shown := ended(client, own)).state, books) == ("dead", ["book"])
+        assert "`book` may have had its effect" in shown.history[-1].reason
+        client.fleet.budget("task", str(own), cost="$1")
+        client.queue.retry(own)
+        assert (ended(client, own).state, books) == ("cancelled", ["book", "book", "refund", "unbook"])
+
+
+@pytest.mark.parametrize("has_called", [False, True])
+def test_a_step_that_has_reserved_nothing_gets_the_cancel_after_an_interruption(
+    client: Client, has_called: bool
+) -> None:
+    synod.meter(replay=False)
+    books, model = list[str](), openai.OpenAI()
+
+    def order(task: Task) -> None:
+        def book() -> None:
+            if has_called:
+                model.chat.completions.create(**fields())
+            if not books:
+                books.append("begun")
+                client.queue.cancel(task.id)
+                client.fleet.budget("task", str(task.id), cost="$0.10")
+                task._client.queue.release(task.id, task.fence)
+            with task.reserve(dollars=0.1):
+                books.append("book")
+
+        task.step("charge", lambda: task.used(dollars=0.2))
+        try:
+            task.step("book", book)
+        except synod.TaskCancelled:
+            task.step("refund", books.append, "refund")
+            raise
+
+    with working(client, order, **SAGA):
+        own = client.queue.push("work", budget=1).task
+        assert (ended(client, own).state, books) == ("cancelled", ["begun", "refund"])
+    assert ("`book` may have had its effect" in str(client.queue.why(own).because)) == has_called

@@ -164,7 +164,7 @@ async function metered(plain: Fetch, url: URL, ...[input, init]: Parameters<Fetc
       if (signal?.aborted) await memo?.fail(undefined, error, true);
       await free();
       const run = error instanceof TaskCancelled && purse.compensatingRun;
-      return run ? throwing(await refusal(run, error.message)) : Promise.reject(error);
+      return run ? throwing(await refusal(run, purse, error.message)) : Promise.reject(error);
     });
   if (cancelled) return cancelled;
   noted?.send(Boolean(memo));

@@ -55,6 +55,7 @@ export class Purse {
   isOn = false;
   /** Whether a call has passed before that. */
   hasMissed = false;
+  hasPaid = false;
   readonly reports: Reports;
   readonly swallowed = new Swallowed();
   /** For the path of a step: its newest try that has called a model, and the last outcome of failed tries. */
@@ -141,9 +142,9 @@ export class Purse {
   }
 
   /** Throws the error of a reservation, which for a task that compensates may be its cancel. */
-  readonly refused = async (error: unknown): Promise<never> => {
+  readonly refused = async (error: unknown, estimate?: FinishUsage): Promise<never> => {
     const run = this.compensatingRun;
-    throw run && error instanceof TaskCancelled ? await refusal(run, error.message) : error;
+    throw run && error instanceof TaskCancelled ? await refusal(run, this, error.message, estimate) : error;
   };
 
   /** Waits until no budget is used up, or until the task has to compensate. */
@@ -161,7 +162,7 @@ export class Purse {
   async holding<T>({ rateKey, ...amounts }: Estimate, work: (hold: Reservation) => T | PromiseLike<T>): Promise<T> {
     const estimate = addUsage(nothing(), amounts);
     const own = new Reservation(this, estimate, { rateKeys: rateKey ? [rateKey] : undefined });
-    await own.reserve().catch(this.refused);
+    await own.reserve().catch((error: unknown) => this.refused(error, estimate));
     let hasFailed = true;
     try {
       const result = await inCall({ covering: own }, () => work(own));
@@ -186,6 +187,7 @@ export class Purse {
 
   /** Sends a report. The program gets no error, because it has paid for its answer. */
   async report(usage: FinishUsage, hold: number | undefined, options: SettleOptions): Promise<void> {
+    this.hasPaid ||= Object.values(usage).some(Boolean);
     const own = this.client.fleet.settle(usage, hold, options).then(
       (reply) => this.heard(reply),
       (error: Error) => {

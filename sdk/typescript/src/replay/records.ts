@@ -42,6 +42,8 @@ export class Records {
   readonly versions = new Map<string, number>();
   cancel?: Shown;
   highest = 0;
+  /** The newest outcome of earlier runs. */
+  resumedAt = 0;
 
   /** The newest outcome of earlier runs, if the last one may have ended inside of a step. */
   brokenAt?: number;
@@ -61,6 +63,7 @@ export class Records {
       for (let path = record.inside; path && !this.entered.has(path); path = path.replace(/\/?[^/]*$/, ""))
         this.entered.add(path);
     }
+    this.resumedAt = this.highest;
     if (isRetry) this.brokenAt = this.highest;
   }
 

@@ -373,15 +373,23 @@ export class Run {
   /** Like `abort`, for a call of the handler. */
   fail(error: Error): Promise<never> {
     this.abort(error);
+    return this.stall();
+  }
+
+  /** Never settles. A step around it gets an open call, or else the end of the run would wait for that step. */
+  stall(): Promise<never> {
+    this.current?.scope.calls.add(this.replay.call(this.scope, "step", "(end)"));
+    this.wake();
     return never();
   }
 
   /** Ends the run with commands that give the task back. */
   endWith(commands: (txn: ReturnType<Synod["txn"]>) => unknown): Promise<never> {
-    return this.task.end(async () => {
+    void this.task.end(async () => {
       await this.task.halt();
       await this.task.putAside(commands);
     });
+    return this.stall();
   }
 
   /** After the handler has returned: carries out the steps and the question that it has not awaited. */

@@ -7,7 +7,6 @@ import { stringify } from "../values/json.js";
 import { type Schema, jsonSchema } from "../values/schema.js";
 import type { PushOptions, SuspendWait } from "../verbs/queue.js";
 import { Branch, type Call, NAME_MAX, QUESTION_MAX, type Scope, checksum, fieldsOf, shortened } from "./call.js";
-import { never } from "./halt.js";
 import type { Shown } from "./records.js";
 import type { Run } from "./run.js";
 import { outcome, resultOf, step } from "./steps.js";
@@ -197,7 +196,7 @@ export async function spawn(run: Run, call: Call, queue: string, body: Payload, 
   if (refusal) throw refusal;
   if ((record.input ?? call.input) !== call.input)
     run.checks.depart(`the child \`${name}\` was recorded with another input`, record);
-  return replay.isOver && !task.lost ? never() : record.child!;
+  return replay.isOver && !task.lost ? run.stall() : record.child!;
 }
 
 /** @internal Waits until all children are done, or one has failed; with `all`, until all have ended. */

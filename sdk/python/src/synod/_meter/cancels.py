@@ -9,10 +9,11 @@ from __future__ import annotations
 import asyncio
 import sys
 import threading
+from collections import Counter
 from concurrent.futures import CancelledError
 from contextlib import suppress
 
-from .._errors import FatalError
+from .._errors import FatalError, SynodError
 from .._replay import calls
 from .._replay.machine import Phase, is_acted_on
 from .._replay.records import CANCEL
@@ -48,9 +49,11 @@ def check(run: Run, call: Call, seen: int, *, is_request: bool) -> None:
     check_run(run)
 
 
-def refusal(run: Run, scope: Scope, why: str) -> Exception:
+def refusal(run: Run, scope: Scope, why: str, estimate: Fields) -> Exception:
     """Return the error for a call that gets no money, and block. In a compensation it must not pass for the cancel."""
     order = run.records.by_key.get(CANCEL, {}).get("order", sys.maxsize)
+    if scope.call and scope.seen <= run.resumed_at < order:
+        _check_repeat(run, scope.call.key.name, why, estimate)
     if scope.must_end or (scope.seen >= order and not scope.is_refused):
         return _passed_on(FatalError(why))
     for _, later in run.records.all_unclaimed(scope.path):
@@ -65,6 +68,25 @@ def refusal(run: Run, scope: Scope, why: str) -> Exception:
     check_run(run)
     scope.seen = max(scope.seen, run.records.by_key.get(CANCEL, {}).get("order", 0))
     return _passed_on(TaskCancelled(why))
+
+
+def _check_repeat(run: Run, name: str, why: str, estimate: Fields) -> None:
+    """End the run if an earlier one has paid this estimate without a record: the program would not undo that work."""
+    try:
+        own = run.task._client._send("queue/tree", {"task": run.task.id, "limit": 1})["tasks"][0]
+        unrecorded = Counter[str](own.get("usage"))
+        for record in run.read()[0]:
+            unrecorded -= Counter(record.get("usage") if record["kind"] == "step" else None)
+    except SynodError as error:
+        run.abort(error)
+    else:
+        if +unrecorded and not run.task._purse.has_paid:
+            text = f"`{name}` may have had its effect before an interruption, and its repeat gets no money ({why})"
+            if any(0 < amount <= unrecorded[counter] for counter, amount in estimate.items()):
+                run.abort(StepError(f"{text}; raise the budget and retry the task"))
+            else:
+                run._note(f"{text}; check whether you must undo it")
+    check_run(run)
 
 
 def _await_cancel(run: Run, scope: Scope) -> bool:

@@ -82,6 +82,7 @@ class Purse:
         """Whether an adapter has turned the meter on."""
         self.has_missed = False
         """Whether a call has passed before that."""
+        self.has_paid = False
         self.is_limited = held._is_limited
         self._waiting: dict[Reservation, bool] = {}
         """The calls in line, and whether a person has to decide."""
@@ -218,6 +219,7 @@ class Purse:
     def flush(self, *reports: Fields) -> None:
         """Send reports. The program gets no error, because it has paid for its answer."""
         with self.lock:
+            self.has_paid |= any(any(one["usage"].values()) for one in reports)
             unsent, self._unsent = [*self._unsent, *reports], []
         for fields in unsent:
             try:
@@ -277,7 +279,8 @@ class Reservation:
         except TaskCancelled as error:
             if self._is_settled or not (run := self._purse._compensating_run):
                 raise
-            raise cancels.refusal(run, self._step or run.replay.root, str(error)) from None
+            estimate = {} if "model" in self._terms else self._estimate
+            raise cancels.refusal(run, self._step or run.replay.root, str(error), estimate) from None
 
     def _ask(self, *, leaves: bool) -> None:
         purse, outer = self._purse, covering.get()

@@ -69,7 +69,8 @@ class Run:
         self.task, self.is_strict, claimed = task, task._terms.strict, task._claimed
         earlier, about = self.read() if claimed.steps else ([], {})
         self.records = Records(earlier)
-        self.broken_at = self.records.highest if claimed.attempt > 1 else None
+        self.resumed_at = self.records.highest
+        self.broken_at = self.resumed_at if claimed.attempt > 1 else None
         """The newest outcome of earlier runs, if the last one may have ended inside of a step."""
         if claimed.attempt > 1:
             self.records.expect_last_version()
