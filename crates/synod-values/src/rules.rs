@@ -246,6 +246,11 @@ impl Rules {
         self.0 >= 24
     }
 
+    /// A purge leaves a grace period, a dead task keeps a cancel, and no retry begins inside of a compensation.
+    pub fn loses_no_compensation(self) -> bool {
+        self.0 >= 24
+    }
+
     /// A grace period begins again after the death of a worker, and a longer one applies at once.
     pub fn renews_grace(self) -> bool {
         self.0 >= 24

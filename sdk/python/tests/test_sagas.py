@@ -345,3 +345,35 @@ def test_a_step_that_outlasts_the_grace_period_is_named(client: Client) -> None:
 
     with working(client, order, cancel_grace=0.1, lease_ms=9_000):
         assert "before it had compensated" in ended(client, client.queue.push("work").task).history[-1].reason
+
+
+@both
+@pytest.mark.parametrize("end", ["purge", "cancel of a dead task"])
+def test_other_ways_to_cancel_compensate_too(client: Client, form: Form, end: str) -> None:
+    books, is_broken = list[str](), end != "purge"
+
+    async def order(task: Any, wait: Any) -> None:
+        await wait(task.step("charge", books.append, "charge"))
+        if is_broken:
+            raise synod.FatalError("a bad deployment")
+        try:
+            await wait(task.receive("delivered"))
+        except synod.TaskCancelled:
+            await wait(task.step("refund", books.append, "refund"))
+            raise
+
+    task = client.queue.push("work").task
+    with working(client, form(order), **SAGA):
+        happens(client, "failed" if is_broken else "suspended", task)
+    if is_broken:
+        assert client.queue.cancel(task).ended == [task]
+        assert "before it had handled its cancel" in str(client.queue.why(task).because)
+        client.queue.retry(task)
+    else:
+        assert [client.queue.purge("work").tasks for _ in range(2)] == [1, 0]
+    is_broken = False
+    with working(client, form(order), **SAGA):
+        assert (ended(client, task).state, books) == ("cancelled", ["charge", "refund"])
+    with pytest.raises(synod.ConflictError, match="`refund` has followed the cancel"):
+        client.queue.retry(task, from_="refund")
+    assert client.queue.retry(task, from_="charge").tasks == [task]

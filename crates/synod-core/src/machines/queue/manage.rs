@@ -71,6 +71,9 @@ impl Queues {
         for &task in &cancel.tasks {
             let row = self.tables.tasks.get(task).ok_or_else(|| self.no_task(cx.caller.agent, task))?;
             if row.state.ended() {
+                if row.state == State::Dead && !cancel.force && cancel.replaced_by.is_none() {
+                    self.cancel_dead(cx, task, cancel.reason);
+                }
                 reply.ended.push(task);
             } else if self.matter(task).is_some_and(|matter| matter != Matter::Task) && cx.rank == Rank::Agent
             {
@@ -346,11 +349,18 @@ impl Queues {
         let keyed = keyed.filter(|place| place.queue() == queue && !self.tables.ready.has(*place));
         let ready = ready.chain(keyed.map(|place| rows::of_rank(place.number())));
         let waiting = self.tables.waiting.under(queue).map(|(_, task)| task);
+        let is_gentle = cx.settings.rules().loses_no_compensation();
         // Waiting tasks first: cancelling a ready task may make a waiting one ready.
-        let tasks: Vec<Serial> = waiting.chain(ready).take(PURGE_MAX).collect();
+        let open = waiting.chain(ready).filter(|task| !(is_gentle && self.is_cancelling(*task)));
+        let tasks: Vec<Serial> = open.take(PURGE_MAX).collect();
         self.check_purge(cx, tasks.iter().copied())?;
         for &task in &tasks {
-            if self.tables.tasks.get(task).is_some_and(|row| !row.state.ended()) {
+            if self.tables.tasks.get(task).is_none_or(|row| row.state.ended()) {
+                continue;
+            }
+            if is_gentle {
+                self.cancel_tree(task, Some("purged"), cx.now(), cx.settings, out);
+            } else {
                 self.cancel_one(task, Some("purged"), cx.now(), cx.settings, out);
             }
         }

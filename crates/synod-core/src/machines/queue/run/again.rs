@@ -165,6 +165,17 @@ impl Queues {
             }
             self.with_course(task, |course| course.cancel = None);
         }
+        let is_inside =
+            !self.is_cancelling(task) && self.cancel_step(task).is_some_and(|cancel| cancel < first);
+        if is_inside
+            && state == State::Cancelled
+            && !retry.force
+            && cx.settings.rules().loses_no_compensation()
+        {
+            return Err(refusal::conflict(format!(
+                "`{name}` has followed the cancel of task {task}; retry it from the first step that it has undone, or add `--force`"
+            )));
+        }
         self.forget_from(cx, task, first, "its parent is retried from an earlier step", out);
         Ok(())
     }

@@ -91,6 +91,22 @@ impl Queues {
         }
     }
 
+    /// Keeps the cancel of a dead run that has undone nothing, so that a retry compensates. For a child, its parent decides.
+    pub(in super::super) fn cancel_dead(&mut self, cx: &Context<'_>, task: Serial, reason: Option<&str>) {
+        if cx.settings.rules().loses_no_compensation()
+            && !cx.is_outsider
+            && self.course(task).grace_ms.is_some()
+            && self.tables.owners.get(task).is_none()
+            && !self.has_given_up(task)
+            && self.undoing_since(task).is_none()
+        {
+            // Its death has cancelled its children.
+            self.with_course(task, |course| {
+                (course.cancel, course.has_passed_cancel) = (Some(reason.unwrap_or_default().into()), true);
+            });
+        }
+    }
+
     pub(crate) fn is_cancelling(&self, task: Serial) -> bool {
         self.tables.courses.get(task).is_some_and(|course| course.cancel.is_some())
     }
