@@ -70,7 +70,7 @@ pub const PACKERS: Need = package(
 pub const CHROMIUM: Need = package(
     "Chromium with its driver",
     "command -v chromium && command -v chromedriver",
-    "chromium chromium-driver",
+    "chromium chromium-driver chromium-headless-shell",
     NONE,
 );
 pub const TMUX: Need = package("tmux", "tmux -V", "tmux", NONE);

@@ -59,13 +59,13 @@ pub fn run(_: &[String]) -> Outcome {
     needs::require(Step::Sdks.needs())?;
     // `writer` edits a text together with the same program in the other languages.
     super::example::build()?;
-    match tests(false).failed {
+    match (lints() + tests(false)).failed {
         0 => Ok(()),
         n => Err(format!("{n} checks of the SDKs failed")),
     }
 }
 
-/// The same with the programs that are built already, as a number of checks.
+/// The tests with the programs that are built already, as a number of checks.
 ///
 /// With `long`, they compare many more random histories of docs, and run the SDKs of earlier releases.
 pub fn tests(long: bool) -> Tally {
@@ -84,16 +84,17 @@ pub fn tests(long: bool) -> Tally {
             .args(["--ignore", CHATS, "--ignore", MONEY, "--ignore", STORAGE]);
         suite(pytest.args(["-q", "-k", selection]).env("PYTHONPATH", "src").current_dir(root().join(PYTHON)))
     };
+    type Part<'a> = &'a (dyn Fn() -> Tally + Sync);
+    // When these begin, the other areas are ending.
+    let late: [Part; 2] = [&|| money(false), &|| storage_with(&python, false)];
     // The longest come first, so that none runs alone at the end.
-    let parts: [&(dyn Fn() -> Tally + Sync); 8] = [
+    let parts: [Part; 6] = [
         &|| pytest("not neo4j"),
         &|| isolated(&python, &FRAMEWORKS, false),
         &|| chats(false),
         &|| pytest("neo4j"),
-        &|| money(false),
-        &|| storage_with(&python, false),
+        &|| side_by_side(&late, 2, |part| part()),
         &|| suite(Command::new("npm").args(["test", "--silent"]).current_dir(root().join(TYPESCRIPT))),
-        &|| lint(&python),
     ];
     side_by_side(&parts, 2, |part| part())
 }
@@ -105,6 +106,11 @@ fn set_up() -> Result<Python, String> {
         Python::new(&target().join(folder), packages)?;
     }
     Python::new(&target().join("sdk"), &["-r", "sdk/python/requirements.txt"])
+}
+
+/// Runs the linters and type checkers, as a number of checks.
+pub fn lints() -> Tally {
+    set_up().map_or_else(|error| one(Err(error)), |python| lint(&python))
 }
 
 fn lint(python: &Python) -> Tally {

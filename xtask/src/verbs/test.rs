@@ -2,7 +2,7 @@
 //!
 //! ```text
 //!   set-up ─▶ build ─▶ the areas with Rust tests, one by one ─▶ the other areas, two at a time
-//!                      in idle time: the build of chain; with --ci also `check` and `platforms --host`
+//!                      in idle time: the build of chain and `lints`; with --ci also `check` and `platforms --host`
 //! ```
 //!
 //! Each area is a [job] with one line of output. A failure stops nothing, so that one run finds all failures.
@@ -23,7 +23,7 @@ use super::{chain, example, sdk};
 use crate::needs::{self, ALLOW_SKIPS, CC, GIT, Need};
 use crate::run::{self, Outcome, Tally, cargo, spoken};
 use crate::tools::NEXTEST;
-use areas::{AREAS, Area, CORE};
+use areas::{AREAS, Area, CLUSTER, CORE, LINTS};
 use runner::{Runner, Size};
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Instant;
@@ -127,7 +127,14 @@ impl Plan {
         }
         paired.extend(self.is_ci.then(|| ("clients", vec!["test", "clients", "core"])));
         let run = |(name, args): &(&str, Vec<&str>)| job::run(name, args);
-        side_by_side(&alone, 1, run) + side_by_side(&paired, 2, run)
+        // The linters build the SDK for TypeScript, which the other areas build or use too.
+        let lints = paired.extract_if(.., |(name, _)| *name == LINTS).next();
+        let last: Vec<_> = alone.pop_if(|(name, _)| *name == CLUSTER).into_iter().chain(lints).collect();
+        let beside = |job: &(&str, Vec<&str>)| match job {
+            (LINTS, args) => job::run_in_idle_time(LINTS, args),
+            _ => run(job),
+        };
+        side_by_side(&alone, 1, run) + side_by_side(&last, 2, beside) + side_by_side(&paired, 2, run)
     }
 }
 

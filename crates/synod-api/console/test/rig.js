@@ -85,10 +85,9 @@ export class Demo {
   }
 }
 
-function program(name) {
-  const found = process.env.PATH.split(":")
-    .map((dir) => join(dir, name))
-    .find(existsSync);
+function program(...names) {
+  const found = names.flatMap((name) => process.env.PATH.split(":").map((dir) => join(dir, name))).find(existsSync);
+  const name = names.at(-1);
   return found ?? assert.fail(`no ${name}; install it, on Debian with: apt-get install chromium chromium-driver`);
 }
 
@@ -97,7 +96,8 @@ export class Browser {
     const flags =
       "headless hide-scrollbars disable-gpu disable-quic disable-dev-shm-usage no-first-run no-proxy-server disable-background-networking disable-component-update disable-sync window-size=1280,1000 lang=en-US";
     const options = new chrome.Options()
-      .setChromeBinaryPath(program("chromium"))
+      // The shell has the same engine, and draws no window around the page.
+      .setChromeBinaryPath(program("chromium-headless-shell", "chromium"))
       .setLoggingPrefs({ browser: "SEVERE" });
     options.addArguments(
       ...flags.split(" ").map((flag) => `--${flag}`),

@@ -34,7 +34,7 @@ export const HANDS = Object.entries({
 
 /** Fails if axe finds something serious, or the page is too wide. */
 export async function check(page) {
-  await browser.script(axe.source);
+  if (await browser.script(() => !window.axe)) await browser.script(axe.source);
   const found = await browser.script(async () =>
     (await window.axe.run()).violations
       .filter(({ impact }) => ["serious", "critical"].includes(impact))

@@ -27,6 +27,7 @@ pub enum Step {
     /// The files for Compose and Kubernetes, against their schemas.
     Deployment,
     DocTests,
+    Lints,
     Sdks,
     Packages,
     Examples,
@@ -52,6 +53,7 @@ impl Step {
                 &NAMESPACES,
                 &crate::needs::MICROMAMBA,
             ],
+            Step::Lints => &[&NODE, &PYTHON],
             Step::Packages => &[&NODE, &PYTHON, &PACKERS],
             Step::Console => &[&NODE, &CHROMIUM, &NGINX],
             Step::Chain => &[&NODE, &CURL, &RUSTFMT, &CLIPPY],
@@ -66,6 +68,9 @@ pub const CORE: &Area = &AREAS[0];
 
 /// The area that needs the server of NATS.
 pub const CLUSTER: &str = "cluster";
+
+/// The area that runs in the idle time of the one before it.
+pub const LINTS: &str = "lints";
 
 pub const AREAS: &[Area] = &[
     Area {
@@ -115,6 +120,12 @@ pub const AREAS: &[Area] = &[
         others: Some("binary_id(synod-log::tmpfs)"),
         needs: &[&PYTHON, &NETWORK_TOOLS, &NAMESPACES, &TUN],
         steps: &[Step::Deployment],
+    },
+    Area {
+        name: LINTS,
+        about: "linters and type checkers of Python and TypeScript",
+        steps: &[Step::Lints],
+        ..EMPTY
     },
     Area {
         name: "sdk",
@@ -199,9 +210,18 @@ mod tests {
     #[test]
     fn every_step_is_in_one_area() {
         use Step::*;
-        for step in
-            [Deployment, ReleasedExamples, IoThreads, DocTests, Sdks, Packages, Examples, Console, Chain]
-        {
+        for step in [
+            Deployment,
+            ReleasedExamples,
+            IoThreads,
+            DocTests,
+            Lints,
+            Sdks,
+            Packages,
+            Examples,
+            Console,
+            Chain,
+        ] {
             assert_eq!(AREAS.iter().filter(|area| area.steps.contains(&step)).count(), 1, "{step:?}");
         }
     }

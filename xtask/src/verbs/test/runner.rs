@@ -71,6 +71,7 @@ impl Runner {
                 self.nextest(&filter, targets(false), &[("SYNOD_IO_THREADS", "1".into())])
             }
             Step::DocTests => counted(&mut cargo(&["test", "--doc", "--quiet"])),
+            Step::Lints => sdk::lints(),
             Step::Sdks => sdk::tests(self.size == Size::Long),
             Step::Packages => one(package::pack("debug")),
             Step::Deployment => one(deployment::check()),
