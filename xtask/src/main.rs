@@ -32,7 +32,7 @@ const VERBS: &[Verb] = &[
     Verb {
         name: "platforms",
         args: "[--host]",
-        about: "Type-check the workspace for macOS, and lint the workflows. Needs micromamba, and Python 3.10 with venv.",
+        about: "Type-check the workspace for macOS, and lint the default build and the workflows. Needs micromamba, and Python 3.10 with venv.",
         run: verbs::platforms::run,
     },
     Verb {

@@ -16,9 +16,6 @@ pub fn run(_: &[String]) -> Outcome {
     deny(&[])?;
     run::run(&mut cargo(&["fmt", "--all", "--check"]))?;
     run::run(cargo(&["clippy", "--quiet"]).args(ALL_TARGETS).args(["--", "-D", "warnings"]))?;
-    // The tests ask for all features, so the line above does not see the default build.
-    // Nor would this one with `--profile=test`, which adds the dependencies of tests.
-    run::run(&mut cargo(&["clippy", "--package", "synod", "--no-deps", "--quiet", "--", "-D", "warnings"]))?;
     println!("no problems found");
     Ok(())
 }

@@ -1,6 +1,6 @@
 //! `platforms`: checks what can be checked of other platforms on Linux.
 //!
-//! It type-checks the workspace for macOS, and lints the workflows for GitHub.
+//! It type-checks the workspace for macOS, and lints the default build and the workflows for GitHub.
 //! `--host` type-checks only `synod-host`, which has the code that differs between the platforms.
 
 use super::sdk::Python;
@@ -25,6 +25,19 @@ pub fn run(args: &[String]) -> Outcome {
         other => return Err(format!("unknown arguments `{other}`; `platforms` takes --host")),
     };
     needs::require(&[&GIT, &CC, &PYTHON, &MICROMAMBA])?;
+    if args.is_empty() {
+        // The tests ask for all features, so `check` does not see the default build. Nor would `--profile=test`.
+        run::run(&mut cargo(&[
+            "clippy",
+            "--package",
+            "synod",
+            "--no-deps",
+            "--quiet",
+            "--",
+            "-D",
+            "warnings",
+        ]))?;
+    }
     let (folder, programs) = (target().join("platforms"), target().join("platforms/tools/bin"));
     if !programs.join("actionlint").exists() {
         let mut create = Command::new("micromamba");
