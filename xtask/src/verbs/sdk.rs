@@ -86,9 +86,9 @@ pub fn tests(long: bool) -> Tally {
     };
     type Part<'a> = &'a (dyn Fn() -> Tally + Sync);
     // When these begin, the other areas are ending.
-    let late: [Part; 2] = [&|| money(false), &|| storage_with(&python, false)];
+    let late: [Part<'_>; 2] = [&|| money(false), &|| storage_with(&python, false)];
     // The longest come first, so that none runs alone at the end.
-    let parts: [Part; 6] = [
+    let parts: [Part<'_>; 6] = [
         &|| pytest("not neo4j"),
         &|| isolated(&python, &FRAMEWORKS, false),
         &|| chats(false),

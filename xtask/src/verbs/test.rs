@@ -130,11 +130,11 @@ impl Plan {
         // The linters build the SDK for TypeScript, which the other areas build or use too.
         let lints = paired.extract_if(.., |(name, _)| *name == LINTS).next();
         let last: Vec<_> = alone.pop_if(|(name, _)| *name == CLUSTER).into_iter().chain(lints).collect();
-        let beside = |job: &(&str, Vec<&str>)| match job {
+        let by_priority = |job: &(&str, Vec<&str>)| match job {
             (LINTS, args) => job::run_in_idle_time(LINTS, args),
             _ => run(job),
         };
-        side_by_side(&alone, 1, run) + side_by_side(&last, 2, beside) + side_by_side(&paired, 2, run)
+        side_by_side(&alone, 1, run) + side_by_side(&last, 2, by_priority) + side_by_side(&paired, 2, run)
     }
 }
 
