@@ -85,19 +85,22 @@ export class Demo {
   }
 }
 
-function program(...names) {
-  const found = names.flatMap((name) => process.env.PATH.split(":").map((dir) => join(dir, name))).find(existsSync);
-  const name = names.at(-1);
+function program(name) {
+  const found = process.env.PATH.split(":")
+    .map((dir) => join(dir, name))
+    .find(existsSync);
   return found ?? assert.fail(`no ${name}; install it, on Debian with: apt-get install chromium chromium-driver`);
 }
+
+/** The same engine without a window around the page. Through Debian's script, it would outlive its driver. */
+const SHELL = "/usr/lib/chromium/chromium-headless-shell";
 
 export class Browser {
   constructor() {
     const flags =
       "headless hide-scrollbars disable-gpu disable-quic disable-dev-shm-usage no-first-run no-proxy-server disable-background-networking disable-component-update disable-sync window-size=1280,1000 lang=en-US";
     const options = new chrome.Options()
-      // The shell has the same engine, and draws no window around the page.
-      .setChromeBinaryPath(program("chromium-headless-shell", "chromium"))
+      .setChromeBinaryPath(existsSync(SHELL) ? SHELL : program("chromium"))
       .setLoggingPrefs({ browser: "SEVERE" });
     options.addArguments(
       ...flags.split(" ").map((flag) => `--${flag}`),
