@@ -48,7 +48,7 @@ def release(tmp_path_factory: pytest.TempPathFactory) -> Path:
         ["tar", "-xC", folder], input=subprocess.check_output(["git", "archive", "e89a8e19", "sdk"], cwd=ROOT)
     )
     (folder / "sdk/typescript/node_modules").symlink_to(ROOT / "sdk/typescript/node_modules")
-    subprocess.run(["npm", "run", "--silent", "build", "--", "--noCheck"], cwd=folder / "sdk/typescript", check=True)
+    subprocess.run(["npm", "run", "--silent", "build"], cwd=folder / "sdk/typescript", check=True)
     return folder
 
 
