@@ -229,7 +229,7 @@ def test_a_plain_function_compensates_after_the_running_tool(client: Client, str
 def test_a_tool_that_outlasts_its_failed_agent_leaves_a_warning(
     client: Client, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr("synod._adapters.adapt.LINGER", 0)
+    monkeypatch.setattr("synod._replay.timeouts.LINGER", 0)
     begun, handled = asyncio.Event(), asyncio.Event()
 
     async def book() -> None:

@@ -377,3 +377,26 @@ def test_other_ways_to_cancel_compensate_too(client: Client, form: Form, end: st
     with pytest.raises(synod.ConflictError, match="`refund` has followed the cancel"):
         client.queue.retry(task, from_="refund")
     assert client.queue.retry(task, from_="charge").tasks == [task]
+
+
+@both
+@pytest.mark.parametrize("answer", ["yes", "no"])
+def test_a_refund_follows_either_answer_about_a_budget(client: Client, form: Form, answer: str) -> None:
+    books = list[str]()
+
+    async def order(task: Any, wait: Any) -> None:
+        def send() -> None:
+            task.used(dollars=2)
+            raise ValueError("no such address")
+
+        try:
+            await wait(task.step("send", send))
+        except ValueError:
+            await wait(task.step("refund", books.append, "refund"))
+
+    task = client.queue.push("work", budget=1.5).task
+    with working(client, form(order), **SAGA):
+        question = next(iter(client.events(after="0", event="queue.parked"))).data["task"]
+        assert books == []
+        client.queue.answer(question, answer)
+        assert (ended(client, task).state, books) == ("done", ["refund"])

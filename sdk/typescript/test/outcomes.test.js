@@ -7,7 +7,7 @@ import { text } from "node:stream/consumers";
 import { after, beforeEach, test } from "node:test";
 import { FatalError, OutageError, RateLimitedError, TaskCancelled, dollars } from "synod";
 import { meter, step } from "synod/meter";
-import { ended, happens } from "./support/steps.js";
+import { clockOf, ended, happens, latch } from "./support/steps.js";
 import { spaces, working } from "./support/workers.js";
 
 const connect = spaces();
@@ -210,3 +210,25 @@ test("changed code is noticed behind a model", async (context) => {
   });
   assert.deepEqual([state, paid], ["dead", 1]);
 });
+
+for (const isSlow of [false, true])
+  test(`a framework stops at the timeout of its step${isSlow ? ", with a warning for a slow tool" : ""}`, async (context) => {
+    const [books, undone, over] = [/** @type {string[]} */ ([]), latch(), latch()];
+    const { state, warnings } = await approved(context, async (task) => {
+      const agent = async (/** @type {ReturnType<typeof clockOf>} */ pass) => {
+        const book = step("book", async (/** @type {string} */ room) => {
+          await pass(isSlow ? 31_000 : 1_000);
+          for (let n = 0; n < 20; n++) await task.client.queue.show(task.id).catch(String);
+          if (isSlow) await undone.opened;
+          books.push(room);
+          if (isSlow) over.open();
+        });
+        for (const room of ["first", "second"]) await call({ room }).catch(String).then(() => book(room).catch(String));
+      };
+      let talk = Promise.resolve();
+      await assert.rejects(task.step("agent", (own) => (talk = agent(clockOf(own))), { timeoutMs: 500 }), { name: "TimeoutError" });
+      await task.step("undo", async () => void (books.push("undo"), undone.open(), await talk, isSlow && (await over.opened)));
+    });
+    assert.deepEqual([state, calls, books], ["done", 1, isSlow ? ["undo", "first"] : ["first", "undo"]]);
+    assert.equal(String(warnings).includes("still running when the step around it timed out"), isSlow);
+  });

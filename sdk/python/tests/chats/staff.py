@@ -10,12 +10,13 @@ import os
 import sys
 import urllib.request
 from collections import defaultdict
-from collections.abc import Awaitable, Callable
+from collections.abc import Awaitable, Callable, Iterator
 from contextlib import suppress
 from pathlib import Path
 from typing import Any
 
 import synod
+from synod._replay.steps import Scope
 
 
 async def effect(tool: str, input: str) -> None:
@@ -37,10 +38,28 @@ async def clash(input: str) -> None:
         await effect("work", input)
 
 
+overdue = dict[int, asyncio.Event]()
+
+
+def spans(step: Any, _: float) -> Iterator[float]:
+    """Let a step time out once, when a tool says so."""
+    while step.task.id not in overdue:
+        yield 0.01
+    overdue.pop(step.task.id).set()
+
+
+async def outlast_timeout(input: str) -> None:
+    await overdue.setdefault(synod.current_task().id, asyncio.Event()).wait()
+    for _ in range(20):
+        await effect("work", input)
+
+
 async def look(input: str) -> str:
     """Look up an order."""
     if "clash" in input:
         await clash(input)
+    if "overdue" in input:
+        await outlast_timeout(input)
     await effect("look", input)
     return input.ljust(60_000, ".") if "long" in input else "found"
 
@@ -176,13 +195,17 @@ def work(adapter: str) -> None:
         try:
             if "beside" in task.body:
                 await task.with_options(retries=1, backoff=0.2).step("tries", beside)
+            elif "overdue" in task.body:
+                Scope.spans = spans
+                await task.with_options(retries=task.body.count("retried"), backoff=0, timeout=1).step("tries", talk)
             else:
                 await (
                     task.with_options(retries=2, backoff=0).step("tries", talk) if "retried" in task.body else talk()
                 )
             await task.step("ship", int)
         except Exception as error:
-            await (task.step("release", effect, "release", "") if "clash" in task.body else task.ask("Undo?"))
+            is_urgent = "clash" in task.body or "overdue" in task.body
+            await (task.step("release", effect, "release", "") if is_urgent else task.ask("Undo?"))
             await task.step("undo", bool, isinstance(error, synod.TaskCancelled))
             raise
 

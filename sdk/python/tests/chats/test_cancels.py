@@ -114,6 +114,18 @@ def test_a_running_tool_ends_before_the_compensation(client: Client, desk: Desk,
 
 
 @only("pydantic_ai", "openai_agents", "langgraph")
+@pytest.mark.parametrize("text", ["look overdue", "pass look overdue nested"])
+def test_a_timeout_waits_for_a_running_tool(client: Client, desk: Desk, text: str) -> None:
+    agents, work = 1 + ("pass" in text), ["work"] * 20 + ["look"]
+    task, _ = cancel_at(client, desk, text, -1)
+    assert books(client, task) == ("dead", {"undo": False})
+    assert ([one["tool"] for one in desk.effects], len(desk.requests)) == ([*work, "release"], agents)
+    task, _ = cancel_at(client, desk, f"{text} retried", -1)
+    assert books(client, task) == ("done", {"ship": 0})
+    assert ([one["tool"] for one in desk.effects], len(desk.requests)) == (work, 2 * agents)
+
+
+@only("pydantic_ai", "openai_agents", "langgraph")
 @pytest.mark.parametrize("text", ["refund nested coupon", "pass refund nested coupon"])
 def test_a_handled_failure_does_not_keep_a_cancel_from_an_approval(client: Client, desk: Desk, text: str) -> None:
     for place in range(3 if "pass" in text else 2):

@@ -65,6 +65,7 @@ export function durableTools(
         (step) => {
           const [{ purse, run }, path] = [task, step.scope.path!];
           purse.reports.tools.add(path);
+          step.call.isOfTool = true;
           const noted = new Noted(Transcript.of(task), path, { name: toolName, id: call.toolCallId, input }, agent);
           const own = endingWith(task, call);
           const carryOut = async (): Promise<unknown> => {

@@ -10,6 +10,7 @@ import { advice, inBlob } from "../replay/results.js";
 import type { Run } from "../replay/run.js";
 import type { Step } from "../replay/step.js";
 import { resultOf } from "../replay/steps.js";
+import { barrier } from "../replay/timeouts.js";
 import { MARK, Turns } from "../replay/turns.js";
 import { callAround, workAround } from "../transport/blocks.js";
 import { sleep } from "../transport/http.js";
@@ -186,15 +187,21 @@ export class Memo {
     return again ? (again as Response) : ((await this.cancelled()) ?? void run.checks.paidIn.add(this.scope));
   }
 
-  /** If the task is cancelled: an answer whose body throws that. */
+  /** If the task is cancelled, or its step has timed out: an answer whose body throws that. */
   private async cancelled(): Promise<Response | undefined> {
     const {
       run,
       scope,
       run: { replay },
     } = this;
+    const step = run.current;
+    const refusal = (!step?.call.isOfTool || step.branch.isDropped) && barrier(step);
+    if (refusal) {
+      this.giveBack();
+      return refusal.catch(throwing);
+    }
     // Frameworks catch errors and ask again, so after a cancel only a new step may call a model.
-    const seen = run.current?.call.seen ?? 0;
+    const seen = step?.call.seen ?? 0;
     const isShielded =
       scope.mustEnd || (scope.inherited > 0 && scope.seen < (replay.records.cancel?.order ?? Infinity));
     if (isShielded || (replay.phase !== "cancelling" && seen >= (replay.records.cancel?.order ?? 0))) return undefined;
@@ -335,6 +342,7 @@ export function step<Args extends unknown[], Result>(
     const call = { inside: task.run.scope.path, name: named(name, stringify(given)) };
     const run = (own: Step): Promise<Result> => {
       tools.add(own);
+      own.call.isOfTool = true;
       return new ToolCall(transcript, own.scope.path, { name, id, input })
         .around(() => tool(...args))
         .catch((error: unknown) => {

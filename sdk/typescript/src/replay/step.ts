@@ -71,6 +71,8 @@ export class Step {
   settled?: Required<FinishUsage>;
   /** @internal Settles when the node has its cost so far. */
   reported?: Promise<unknown>;
+  /** @internal Exists once its time is over, and rejects when it is given up. */
+  timedOut?: Promise<never>;
   /** @internal The step around it. */
   outer?: Step;
   /** How many calls inside of it wait for a hold. Its clock stands at `mark` then, or else is behind by that. */

@@ -9,18 +9,16 @@ import { checkShapes, fitted } from "../values/schema.js";
 import type { StepOptions as Fields } from "../verbs/queue.js";
 import { type Call, fieldsOf, idOf, isBookkeeping, isByInput } from "./call.js";
 import { type Described, copied, described } from "./failures.js";
-import { never } from "./halt.js";
 import { PAUSE } from "./machine.js";
 import { checkSubject } from "./questions.js";
 import type { Shown } from "./records.js";
 import { advice, inBlob, sizeOf, stored, valueOf } from "./results.js";
 import { type Run, checkText, explained } from "./run.js";
 import { Step, type StepOptions, spaceOf } from "./step.js";
+import { barrier, limited } from "./timeouts.js";
 
 const DIGEST_MAX = 64;
 const DISCARDS_MAX = 100;
-/** The shortest time between two looks at a timeout. */
-const LOOK_MS = 20;
 /** The longest pause between two tries, as a multiple of the first. */
 const PAUSE_MAX = 100;
 /** The default of `body_max_bytes`. A larger result goes to a blob without asking the node first. */
@@ -78,6 +76,7 @@ export async function step(run: Run, call: Call, body: (step: Step) => unknown, 
   call.isShielded ||= terms.shielded ?? terms.release !== undefined;
   call.mustEnd = terms.shielded || run.current?.call.mustEnd;
   call.hasRetries = terms.retries !== undefined || run.current?.call.hasRetries;
+  call.isOfTool = !terms.isAdapted && run.current?.call.isOfTool;
   const tries = new Tries(run, call, body, terms);
   const isOwn = !terms.isAdapted && !isBookkeeping(call);
   if (isOwn) call.scope.unhandled.clear();
@@ -177,8 +176,11 @@ class Tries {
         if (run.between.isUnsent && !call.isFree) await run.between.send().then(() => mayBegin(step, "(budget)"));
         if (run.task.stop !== undefined && run.task.opened?.stays && !call.isFree)
           await run.task.purse.awaitBudget().then(() => mayBegin(step, "(budget)"));
+        const refusal = !call.isOfTool && barrier(step);
+        if (refusal) await refusal;
         began = performance.now();
-        return isBookkeeping(call) ? this.limited(step) : trying(run.task, call, () => this.limited(step));
+        const apply = () => limited(step, this.body, terms.timeoutMs);
+        return isBookkeeping(call) ? apply() : trying(run.task, call, apply);
       });
       // A framework has caught the cancel.
       if (step.scope.isRefused) throw cancelled(run);
@@ -210,30 +212,6 @@ class Tries {
           `\`${step.name}\` was cancelled between two tries; check whether it had its effect, or make it \`shielded\``,
         );
       throw error;
-    }
-  }
-
-  private async limited(step: Step): Promise<unknown> {
-    const { timeoutMs } = this.terms;
-    let timer: ReturnType<typeof setTimeout> | undefined;
-    const overdue =
-      timeoutMs === undefined
-        ? never()
-        : new Promise((_, fail) => {
-            const end = step.clock + timeoutMs;
-            const look = (): void => {
-              if (end - step.clock >= 1) return arm(Math.max(end - step.clock, LOOK_MS));
-              fail(new DOMException(`the step \`${step.name}\` took longer than ${timeoutMs} ms`, "TimeoutError"));
-              step.branch.drop();
-            };
-            const arm = (ms: number): void => void (timer = setTimeout(look, Math.min(ms, 2 ** 31 - 1)));
-            arm(timeoutMs);
-          });
-    step.onAbandon = () => this.run.replay.isOver && clearTimeout(timer);
-    try {
-      return await Promise.race([overdue, this.body.call(undefined, step)]);
-    } finally {
-      clearTimeout(timer);
     }
   }
 

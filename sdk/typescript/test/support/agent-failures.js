@@ -7,7 +7,7 @@ import { test } from "node:test";
 import { FatalError, OutageError } from "synod";
 import { z } from "zod";
 import { call, script } from "./scripted.js";
-import { all, ended, latch, outcome } from "./steps.js";
+import { all, clockOf, ended, latch, outcome } from "./steps.js";
 import { play, spaces, working } from "./workers.js";
 import { generateText, streamText } from "ai";
 import { durable } from "synod/ai";
@@ -112,3 +112,24 @@ test("a model is not asked again after a compensation", async (context) => {
   await synod.queue.retry(task);
   assert.deepEqual([(await ended(synod, task)).state, model.doGenerateCalls.length], ["dead", 1]);
 });
+
+for (const form of ["generateText", "streamText"])
+  for (const retries of [0, 1])
+    test(`${form}: a timeout waits for the running tool of a sub-agent, with ${retries} retries`, async (context) => {
+      const { synod } = connect();
+      /** @type {string[]} */
+      const books = [];
+      const model = new Mock(script([[call("only", "c")]], { before: () => void books.push("model") }));
+      const talk = (/** @type {Task} */ task, /** @type {ReturnType<typeof clockOf>} */ pass) => {
+        const book = async () => {
+          await pass(1_000);
+          for (let n = 0; n < 20; n++) await task.step("work", () => n);
+          return books.push("book");
+        };
+        return forms[form]?.(task, using(() => forms[form]?.(task, { ...using(book), model })));
+      };
+      const order = (/** @type {Task} */ task) =>
+        task.step("agent", (step) => talk(task, clockOf(step)), { retries, backoffMs: 0, timeoutMs: 500 }).catch((/** @type {Error} */ { name }) => books.push(name));
+      assert.equal((await outcome(context, synod, order)).state, "done");
+      assert.deepEqual(books, ["model", "book", retries ? "model" : "TimeoutError"]);
+    });

@@ -51,3 +51,10 @@ export function latch() {
   const opened = new Promise((done) => (open = done));
   return { open, opened };
 }
+
+/** Stops the clock of a step. Returns a function that moves it, and resolves when the timeout has read it. */
+export function clockOf(/** @type {object} */ step) {
+  let [now, read] = [Number(Reflect.get(step, "clock")), latch()];
+  Object.defineProperty(step, "clock", { get: () => (read.open(), now) });
+  return (/** @type {number} */ ms) => ((now += ms), (read = latch()).opened);
+}

@@ -15,7 +15,6 @@ import contextvars
 import hashlib
 import heapq
 import json
-import time
 from collections import Counter, defaultdict
 from collections.abc import AsyncIterator, Awaitable, Callable, Iterator, Sequence
 from concurrent.futures import Future
@@ -25,11 +24,10 @@ from typing import Any, TypeVar
 
 from .._errors import FatalError
 from .._meter.purse import UsedUp
-from .._replay import calls, results
-from .._replay.coroutines import LINGER
+from .._replay import calls, results, timeouts
 from .._replay.machine import Phase
 from .._replay.records import CANCEL
-from .._replay.run import STILL, Run
+from .._replay.run import Run
 from .._replay.steps import NAME_MAX, Call, Key, Options, Scope, StepError, TaskCancelled, running
 from .._replay.steps import shortened as shortened
 from .._replay.threads import on_new_thread
@@ -179,9 +177,8 @@ async def whole_run(task: Task[Any], name: str, wants_output: bool | None) -> As
             yield own
         except Exception:
             if not outer:
-                is_saga = run.is_strict or task._terms.cancel_grace or run.scope.has_retries
-                if is_saga and _running(run, own):
-                    await on_thread(lambda: _await_running(run, own))
+                if timeouts.is_saga(run, run.scope) and _running(run, own):
+                    await on_thread(lambda: timeouts.linger(run, lambda: _running(run, own), "its agent failed"))
                 run.troubles -= {(call.scope,) for call in own.unfinished}
             raise
 
@@ -193,18 +190,6 @@ def _running(run: Run, agent: AgentRun) -> list[Call]:
         return call is not None and (call in agent.unfinished or is_own(call.scope.call))
 
     return [call for call in run.replay.running.copy() if is_own(call) and not (call.inner and call.inner.calls)]
-
-
-def _await_running(run: Run, agent: AgentRun) -> None:
-    end = time.monotonic() + LINGER
-    with run.changed:
-        while (late := _running(run, agent)) and not run.is_over:
-            if time.monotonic() > end:
-                run._note(
-                    f"`{late[0].key.name}` was still running when its agent failed; check whether it had its effect"
-                )
-                return
-            run.changed.wait(STILL)
 
 
 def _cancel_of(task: Task[Any]) -> int | None:
@@ -294,6 +279,8 @@ async def tool_step(task: Task[Any], name: str, body: Body, call: ToolCall, numb
 
     async def counted() -> Any:
         task._purse.reports.tools.add((scope := task._run.scope).path)
+        assert scope.call
+        scope.call.is_of_tool = True
         result = await call.told(task, body)
         task._count({"calls": 0 if scope.usage and scope.usage["calls"] else 1}, scope)
         return result

@@ -14,7 +14,7 @@ from concurrent.futures import CancelledError
 from contextlib import suppress
 
 from .._errors import FatalError, SynodError
-from .._replay import calls
+from .._replay import calls, timeouts
 from .._replay.machine import Phase, is_acted_on
 from .._replay.records import CANCEL
 from .._replay.run import Run
@@ -40,6 +40,8 @@ def has_reached(run: Run, scope: Scope) -> bool:
 
 def check(run: Run, call: Call, seen: int, *, is_request: bool) -> None:
     """Raise an exception unless the call may begin."""
+    if timeouts.barrier(call):
+        raise _passed_on(FatalError(f"the step around `{call.key.name}` has timed out"))
     if cancel := due(run, call, seen):
         call.scope.seen = max(call.scope.seen, cancel["order"])
         call.scope.is_refused |= is_request

@@ -16,7 +16,7 @@ from collections.abc import Callable, Generator, Iterator
 from contextlib import closing, contextmanager, suppress
 from typing import Any, TypeVar, cast
 
-from .._replay import failures, results
+from .._replay import failures, results, timeouts
 from .._replay.calls import CONTROL
 from .._replay.run import Run
 from .._replay.steps import Call, Fields, Key, Scope, StepError, Suspended, current, data_of, running, shortened
@@ -59,7 +59,7 @@ class Memo:
         self._call, self._made = Call(self._key, scope, scope.seen), time.monotonic()
         self._seen = max(run.records.highest, run.newest_order)
         self._call.is_shielded = scope.must_end or (scope.is_shielded and not cancels.has_reached(run, scope))
-        self._call.must_end = scope.must_end
+        self._call.must_end, self._call.is_of_tool = scope.must_end, scope.is_of_tool
         self._handled = scope.seen
         """A cancel with a number up to this one does not stop it."""
         record = run.records.by_key.get(self._key)
@@ -98,6 +98,9 @@ class Memo:
                     yield self._cancelled_after + CANCEL_MARGIN
             finally:
                 self._end()
+        elif barrier := timeouts.barrier(self._call):
+            while not barrier.is_set():
+                yield LOOK
         elif cancel := cancels.due(self._run, self._call, self._handled):
             yield from self._turns.pauses(self._key, {**cancel, "digest": Turns.MARK, "input": 0})
             yield LOOK
@@ -183,6 +186,7 @@ class Memo:
         run = self._run
         scope = self._call.inner = Scope(run.task, self._call, self._call.seen)
         tokens = running.set(run.task), current.set(scope)
+        self._call.is_of_tool = True
         self.begin()
         if Settings.replays and self._call.scope.call:  # While the tool waits, the step around it keeps no worker.
             with run.changed:

@@ -18,7 +18,7 @@ from .._transport.lease import LeaseLostError
 from .._values.json import encode
 from .._values.providers import verdict
 from .._values.types import Shapes, read, sendable
-from . import failures, questions, results
+from . import failures, questions, results, timeouts
 from .machine import Phase
 from .records import CANCEL
 from .run import Run
@@ -33,6 +33,7 @@ from .steps import (
     Scope,
     Stage,
     StepError,
+    Suspended,
     TaskCancelled,
     current,
 )
@@ -42,13 +43,6 @@ CONTROL: list[type[BaseException]] = [LeaseLostError]
 DISCARDS_MAX = 100
 PAUSE_MAX = 100
 """The longest pause between two tries, as a multiple of the first."""
-
-
-class OverdueError(Exception):
-    """The function of a step has not ended in time."""
-
-    def __init__(self, *, is_last: bool) -> None:
-        self.is_last = is_last
 
 
 def cancelled(run: Run) -> TaskCancelled:
@@ -91,6 +85,7 @@ async def step(run: Run, call: Call, function: Callable[[], Any], options: Optio
     call.is_shielded |= options.is_shielded
     call.must_end = options.is_shielded or call.scope.must_end
     call.has_retries = options.retries is not None or call.scope.has_retries
+    call.is_of_tool = call.scope.is_of_tool and not options.is_adapted
     is_own = not options.is_adapted and not call.key.is_bookkeeping
     if is_own:
         call.scope.unhandled.clear()
@@ -158,6 +153,9 @@ async def _try(run: Run, call: Call, function: Callable[[], Any], options: Optio
             await run.blocking(run.task._purse.await_budget)
             if not run.may_begin(call):
                 await step(run, run.call("step", "(budget)"), type(None), Options())
+        if barrier := timeouts.barrier(call):
+            await run.blocking(barrier.wait)
+            raise Suspended(f"the step around `{name}` has timed out")
         with trace.stepping(run.task, call.key, CONTROL):
             value = await run.apply(scope, function, options.timeout, left + 1)
         if scope.is_cut_off:
@@ -175,7 +173,7 @@ async def _try(run: Run, call: Call, function: Callable[[], Any], options: Optio
             raise
         call.error = error
         run.blame(scope.reply, error)
-        if isinstance(error, OverdueError):
+        if isinstance(error, timeouts.OverdueError):
             call.error, left = (
                 TimeoutError(f"step `{name}` took longer than {options.timeout} s"),
                 0 if error.is_last else left,
@@ -189,6 +187,8 @@ async def _try(run: Run, call: Call, function: Callable[[], Any], options: Optio
         if scope.calls:
             with run.changed:
                 run.drop(run.replay.withdraw_inside(scope))
+        if scope.timed_out:
+            scope.timed_out.set()
     took_ms = int((time.monotonic() - began) * 1000)
     if scope.stop_reports:
         await run.blocking(scope.stop_reports)

@@ -20,12 +20,12 @@ from typing import TYPE_CHECKING, Any, NoReturn, TypeVar
 
 from .._errors import SynodError
 from .._transport.io import Blocking, Native
-from .calls import OverdueError
 from .cleanups import awaiting
 from .machine import Need, Phase
 from .records import withdrawal_of
 from .run import STILL, Request, Run
 from .steps import Call, Fields, Scope, Stage, current, running
+from .timeouts import LINGER, overdue
 
 if TYPE_CHECKING:
     from .._worker.task import Task
@@ -39,8 +39,6 @@ STREAK_MAX = 200
 """After this many replayed calls, other tasks get a turn of the loop."""
 LATE = 1.0
 """How long a replay waits for a branch that is behind its records, in seconds."""
-LINGER = 30.0
-"""How long a step that was cancelled for the failure of another may go on at the end of the attempt."""
 POLL_MS = 20_000
 WAIT_COST = 0.0002
 """The pause after a request next to running steps, for each of its waits."""
@@ -346,7 +344,7 @@ class OrderedRun(Run):
                 self.task._async_client._threads, contextvars.copy_context().run, function
             )
             if timeout is not None and not await self._ends_within(scope, thread, timeout * tries):
-                raise OverdueError(is_last=True)
+                raise await overdue(self, scope, is_last=True)
             if not inspect.isawaitable(value := await thread):
                 return value
         self._awaiting[scope] = asyncio.current_task()
@@ -356,7 +354,7 @@ class OrderedRun(Run):
             if timeout is not None and not await self._ends_within(
                 scope, value := asyncio.ensure_future(value), timeout
             ):
-                raise OverdueError(is_last=False)
+                raise await overdue(self, scope, is_last=False)
             return await value
         finally:
             self._awaiting.pop(scope, None)

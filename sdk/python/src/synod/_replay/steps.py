@@ -5,6 +5,7 @@ from __future__ import annotations
 import datetime
 import hashlib
 import json
+import threading
 import time
 import zlib
 from collections import Counter
@@ -106,6 +107,8 @@ class Scope:
     has_ended: bool = False
     is_cut_off: bool = False
     """Whether it was interrupted, so that what it returns or raises is no outcome."""
+    timed_out: threading.Event | None = None
+    """Exists once its time is over, and is set when it has been cut off."""
     is_refused: bool = False
     """Whether a paid call in it has got the cancel."""
     shield: int = 0
@@ -123,6 +126,10 @@ class Scope:
     @property
     def must_end(self) -> bool:
         return bool(self.call and self.call.must_end)
+
+    @property
+    def is_of_tool(self) -> bool:
+        return bool(self.call and self.call.is_of_tool)
 
     @property
     def has_retries(self) -> bool:
@@ -163,6 +170,13 @@ class Scope:
         return self.call.key.path if self.call else ""
 
 
+def steps_from(scope: Scope | None) -> Iterator[Scope]:
+    """Give a step, and those around it."""
+    while scope and scope.call:
+        yield scope
+        scope = scope.call.scope
+
+
 class Stage(Enum):
     """How far a call has come."""
 
@@ -199,6 +213,8 @@ class Call:
     """Whether the program itself has shielded it, or a step around it."""
     has_retries: bool = False
     """Whether it has the option `retries`, or a step around it."""
+    is_of_tool: bool = False
+    """Whether it is a tool that has begun, or a step that the code of such a tool calls."""
     awaits_cancel: bool = False
     """Whether its provider is down while the task is being cancelled. Its next try only takes the cancel."""
     locks: Sequence[str] = ()

@@ -17,10 +17,10 @@ from types import FrameType
 from typing import TYPE_CHECKING, Any, TypeVar
 
 from .._transport.io import Blocking
-from .calls import OverdueError
 from .machine import Need
 from .run import STILL, Run
 from .steps import Call, Fields, Scope, Stage, StepError, Suspended
+from .timeouts import overdue
 
 if TYPE_CHECKING:
     from .._worker.task import Task
@@ -146,7 +146,7 @@ class ThreadedRun(Run):
         if timeout is not None:
             future = on_new_thread(function)
             if not any(wait([future], span).done for span in scope.spans(timeout * tries)):
-                raise OverdueError(is_last=True)
+                raise await overdue(self, scope, is_last=True)
             function = future.result
         if inspect.iscoroutine(value := function()):
             value.close()

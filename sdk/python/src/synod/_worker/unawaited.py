@@ -6,8 +6,7 @@ import functools
 from collections.abc import Coroutine, Generator
 from typing import Any
 
-from .._client.repeats import steps_from
-from .._replay.steps import Stage
+from .._replay.steps import Stage, steps_from
 
 
 class _Watched(Coroutine[Any, Any, Any]):

@@ -1,0 +1,68 @@
+"""What follows the timeout of a step, so that no tool of an agent in it acts after the compensation.
+
+    the time is over ──▶ the running tools end and record ──▶ the step is cut off ──▶ `TimeoutError`
+
+From the first moment on, only the steps of those tools begin. Other calls wait, and then are refused.
+"""
+
+from __future__ import annotations
+
+import threading
+import time
+from collections.abc import Callable
+
+from .run import STILL, Run
+from .steps import Call, Scope, steps_from
+
+LINGER = 30.0
+"""How long a step may go on after the work around it has failed, in seconds."""
+
+
+class OverdueError(Exception):
+    """The function of a step has not ended in time."""
+
+    def __init__(self, *, is_last: bool) -> None:
+        self.is_last = is_last
+
+
+def is_saga(run: Run, scope: Scope) -> bool:
+    """Whether a failure in this scope may be followed by a compensation or another try."""
+    return bool(run.is_strict or run.task._terms.cancel_grace or scope.has_retries)
+
+
+def linger(run: Run, at_work: Callable[[], list[Call]], when: str) -> None:
+    """Block until these steps have ended, or leave a warning."""
+    end = time.monotonic() + LINGER
+    with run.changed:
+        while (late := at_work()) and not run.is_over:
+            if time.monotonic() > end:
+                run._note(f"`{late[0].key.name}` was still running when {when}; check whether it had its effect")
+                return
+            run.changed.wait(STILL)
+
+
+async def overdue(run: Run, scope: Scope, *, is_last: bool) -> OverdueError:
+    """Return the error for a step whose time is over, once its tools have ended."""
+    scope.timed_out = threading.Event()
+    if is_saga(run, scope) and _tools(run, scope):
+        await run.blocking(lambda: linger(run, lambda: _tools(run, scope), "the step around it timed out"))
+    return OverdueError(is_last=is_last)
+
+
+def _tools(run: Run, scope: Scope) -> list[Call]:
+    """Return the tools inside of a step that do not only wait for a sub-agent or a person."""
+
+    def is_at_work(call: Call) -> bool:
+        inner = call.inner.calls.copy() if call.inner else ()
+        return call.is_of_tool and (not inner or any(map(is_at_work, inner)))
+
+    calls = (*run.replay.running.copy(), *run.replay.unordered.copy())
+    return [call for call in calls if is_at_work(call) and scope in steps_from(call.scope)]
+
+
+def barrier(call: Call) -> threading.Event | None:
+    """If a timeout keeps this call from beginning, return the event at which it is refused."""
+    for step in steps_from(call.scope):
+        if step.timed_out and (step.timed_out.is_set() or not call.is_of_tool):
+            return step.timed_out
+    return None
