@@ -138,49 +138,55 @@ proptest! {
     fn a_space_set_back_is_as_if_it_had_never_been_ahead(
         dice in prop::collection::vec(any::<Dice>(), 1..60),
     ) {
-        let mut life = Life::default();
-        for dice in &dice {
-            life.step(dice);
-            // The calendar matters for schedules, not only how long ago something was.
-            prop_assume!(life.world.asked("schedule.list", "{}")["schedules"] == json!([]));
-        }
-        // All passed deadlines are handled before the entry that sets the time back.
-        while life.world.fold.due().is_some_and(|due| due <= life.world.fold.time()) {
-            life.world.pulse();
-        }
-        let before = life.world.log.clone();
-        let mut ahead_fold = replay(&later(&before, AHEAD)).unwrap();
-        // A fixed time in a command means something else when the clock is ahead.
-        prop_assume!(serial(&ahead_fold) == serial(&life.world.fold));
-        let to = life.world.fold.time();
-        let back = node(&space::Command::TurnBack(space::TurnBack { to }));
-        let mut back = life.world.compose(&[back]);
-        back[40..48].fill(0);
-        ahead_fold.apply(&back).unwrap();
-        let back_later = node(&space::Command::TurnBack(space::TurnBack { to: Millis(to.0 + AHEAD) }));
-        let back_later = life.world.compose(&[back_later]);
-        // The same time in the other space: every entry handles passed deadlines.
-        life.world.pulse();
-        prop_assert_eq!(ahead_fold.time(), to);
-        ahead_fold.check();
-        // Topics and journals keep the times of their history, docs their stamps, ballots and schedules their own times.
-        for machine in [1, 2, 3, 4, 5, 8, 9, 10, 13] {
-            let states = [&ahead_fold, &life.world.fold].map(|fold| fold.machines.state(machine));
-            // A call for bids contains its deadline in the text of a message, which does not change.
-            let has = |text: &[u8]| states[1].windows(text.len()).any(|part| part == text);
-            if has(b"reply_by") {
-                continue;
-            }
-            // A notification of A2A keeps its time too. With both spaces later, these times have equally many digits.
-            let states = if machine == MAIL && has(CHANGED) {
-                let mut fold = replay(&later(&before, 2 * AHEAD)).unwrap();
-                fold.apply(&later(std::slice::from_ref(&back_later), AHEAD)[0]).unwrap();
-                let never = replay(&later(&life.world.log, AHEAD)).unwrap();
-                [fold, never].map(|fold| in_one_calendar(fold.machines.state(machine)))
-            } else {
-                states
-            };
-            prop_assert!(states[0] == states[1], "machine {machine}: {:?} is not {:?}", states[0], states[1]);
-        }
+        set_back(&dice)?;
     }
+}
+
+fn set_back(dice: &[Dice]) -> Result<(), TestCaseError> {
+    let mut life = Life::default();
+    for dice in dice {
+        life.step(dice);
+        // The calendar matters for schedules, not only how long ago something was.
+        prop_assume!(life.world.asked("schedule.list", "{}")["schedules"] == json!([]));
+    }
+    // All passed deadlines are handled before the entry that sets the time back.
+    while life.world.fold.due().is_some_and(|due| due <= life.world.fold.time()) {
+        life.world.pulse();
+    }
+    let before = life.world.log.clone();
+    let mut ahead_fold = replay(&later(&before, AHEAD)).unwrap();
+    // A fixed time in a command means something else when the clock is ahead.
+    prop_assume!(serial(&ahead_fold) == serial(&life.world.fold));
+    let to = life.world.fold.time();
+    let back = node(&space::Command::TurnBack(space::TurnBack { to }));
+    let mut back = life.world.compose(&[back]);
+    back[40..48].fill(0);
+    ahead_fold.apply(&back).unwrap();
+    let back_later = node(&space::Command::TurnBack(space::TurnBack { to: Millis(to.0 + AHEAD) }));
+    let back_later = life.world.compose(&[back_later]);
+    // The same time in the other space: every entry handles passed deadlines.
+    life.world.pulse();
+    prop_assert_eq!(ahead_fold.time(), to);
+    ahead_fold.check();
+    // Topics and journals keep the times of their history, docs their stamps, ballots and schedules their own times.
+    for machine in [1, 2, 3, 4, 5, 8, 9, 10, 13] {
+        let states = [&ahead_fold, &life.world.fold].map(|fold| fold.machines.state(machine));
+        // A call for bids contains its deadline in the text of a message, which does not change.
+        let has = |text: &[u8]| states[1].windows(text.len()).any(|part| part == text);
+        if has(b"reply_by") {
+            continue;
+        }
+        // A notification of A2A keeps its time too, and a call for bids without its text keeps its length.
+        // With both spaces later, these times have equally many digits.
+        let states = if machine == MAIL && (has(CHANGED) || has(b"bids are called for")) {
+            let mut fold = replay(&later(&before, 2 * AHEAD)).unwrap();
+            fold.apply(&later(std::slice::from_ref(&back_later), AHEAD)[0]).unwrap();
+            let never = replay(&later(&life.world.log, AHEAD)).unwrap();
+            [fold, never].map(|fold| in_one_calendar(fold.machines.state(machine)))
+        } else {
+            states
+        };
+        prop_assert!(states[0] == states[1], "machine {machine}: {:?} is not {:?}", states[0], states[1]);
+    }
+    Ok(())
 }
