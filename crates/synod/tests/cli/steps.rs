@@ -469,6 +469,34 @@ fn an_interrupted_step_is_undone_although_its_repeat_gets_no_money_in_rust() {
 }
 
 #[test]
+fn an_interrupted_step_that_has_paid_less_than_its_estimate_is_named_in_rust() {
+    let (house, options) = (&House::open(), RunOptions::default().cancel_grace(Duration::from_secs(600)));
+    let (space, task) = (&house.space().agent("heron"), &push(house));
+    let calls = |calls| FinishUsage { calls: Some(calls), ..Default::default() };
+    let function = |run: Run| async move {
+        let own = run.task();
+        let book = run.step("book", |step| async move {
+            step.reserve(calls(2)).await?.settle(calls(1)).await?;
+            house.ask(&format!("queue cancel {task}"));
+            space.queue().release(own.task, own.fence).await?;
+            Ok(())
+        });
+        assert!(book.await.is_err());
+        run.receive::<()>("refunded", None).await.map(drop)
+    };
+    block(async {
+        for (calls, expected) in [(2, "ready"), (1, "cancelled")] {
+            house.ask(&format!("fleet budget task {task} --calls {calls}"));
+            let claimed = space.queue().claim("q", Claim::default()).await.unwrap().remove(0);
+            space.queue().run_with(claimed, options, function).await.unwrap();
+            assert_eq!(house.ask(&format!("queue show {task}"))["state"], expected);
+        }
+    });
+    let why = house.ask(&format!("queue why {task}")).to_string();
+    assert!(why.contains("check whether you must undo it"), "{why}");
+}
+
+#[test]
 fn a_step_that_outlasts_the_grace_period_is_named_in_rust() {
     let (house, options) = (&House::open(), RunOptions::default().cancel_grace(Duration::from_millis(100)));
     let (space, task) = (house.space().agent("heron"), &push(house));
