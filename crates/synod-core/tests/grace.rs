@@ -90,6 +90,26 @@ fn a_cancel_comes_first_after_a_rest_unless_an_interrupted_step_is_left() {
 }
 
 #[test]
+fn the_cancel_by_a_budget_comes_first_unless_a_step_was_interrupted() {
+    for (end, was_interrupted) in [("expire", true), ("release", true), ("rest", false), ("fail", false)] {
+        let mut world = World::new();
+        world.run_as(OWNER, "queue.push", json!({"queue": "q", "budget": {"calls": 1}, "unattended": true}));
+        let lease = claim(&mut world, 600_000);
+        let (task, fence) = (&lease["task"], &lease["fence"]);
+        let fee = json!({"task": task, "fence": fence, "name": "fee", "usage": {"calls": 1}});
+        world.run_as("wren", "queue.step", fee);
+        world.run_as("wren", "queue.annotate", json!({"task": task, "fence": fence, "rests": end == "rest"}));
+        if end != "expire" {
+            world.run_as("wren", if end == "fail" { "queue.fail" } else { "queue.release" }, &lease);
+        }
+        assert_eq!(after(&mut world, &lease, 60, false), "ready", "{end}");
+        let next = world.run_as("wren", "queue.claim", json!({"queue": "q"}))["tasks"][0].take();
+        assert_eq!((&next["task"], next["cancelling"].is_u64()), (task, !was_interrupted), "{end}");
+        world.check_replay();
+    }
+}
+
+#[test]
 fn the_period_stands_still_while_a_call_waits_for_a_hold() {
     let (mut world, lease) = cancelling(5_000);
     world.run_as(OWNER, "queue.limit", json!({"name": "q", "requests": 1}));

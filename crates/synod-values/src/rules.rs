@@ -9,7 +9,7 @@
 //! Only this module compares versions: code that depends on the version calls one of the methods below, through [`Settings::rules`](crate::settings::Settings::rules).
 
 /// The newest version that this build supports.
-pub const NEWEST: u16 = 24;
+pub const NEWEST: u16 = 25;
 
 /// The rules of one version.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -254,5 +254,10 @@ impl Rules {
     /// A grace period begins again after the death of a worker, and a longer one applies at once.
     pub fn renews_grace(self) -> bool {
         self.0 >= 24
+    }
+
+    /// An interrupted step is repeated before the compensation also if a budget has cancelled its task.
+    pub fn remembers_interruptions(self) -> bool {
+        self.0 >= 25
     }
 }

@@ -122,6 +122,7 @@ impl Queues {
     pub(super) fn release(&mut self, cx: &Context<'_>, release: &Release, out: &mut Out) -> Verdict {
         self.held_lease(cx, release.task, release.fence, "release")?;
         self.note_deserted(release.task);
+        self.note_interruption(release.task, cx.settings.rules());
         self.hand_back(cx, release.task, out);
         let state = self.tables.tasks.get(release.task).map_or(State::Ready, |row| row.state);
         out.reply(&Moved { state })
@@ -134,6 +135,7 @@ impl Queues {
             leases,
             |own, task, _, out| {
                 own.note_deserted(task);
+                own.note_interruption(task, cx.settings.rules());
                 own.hand_back(cx, task, out);
                 Ok(())
             },

@@ -83,6 +83,7 @@ impl Queues {
         self.note_attempt(task, reason, now);
         self.count_expiry(task, &lease, now, settings, out);
         self.note_deserted(task);
+        self.note_interruption(task, settings.rules());
         self.lose_lease(task, settings);
         self.end_lease(task);
         // The next holder gets a whole grace period.

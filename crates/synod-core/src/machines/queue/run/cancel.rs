@@ -134,6 +134,14 @@ impl Queues {
         }
     }
 
+    /// Notes that a holder has lost or released a task, unless it has said that no step was running.
+    pub(in super::super) fn note_interruption(&mut self, task: Serial, rules: Rules) {
+        let may_be_in_step = self.tables.courses.get(task).is_some_and(|it| it.is_renewed && it.is_underway);
+        if rules.remembers_interruptions() && may_be_in_step {
+            self.with_course(task, |course| course.owes_repeat = true);
+        }
+    }
+
     /// The end of the grace period, if a new holder must begin no step.
     ///
     /// A step that was interrupted may have had its effect. So its next holder repeats it, and learns of the cancel from its record.
@@ -301,8 +309,10 @@ impl Queues {
     ) {
         if !self.tables.leases.has(task) {
             self.note_cancel(task, reason, now, out);
-            // It was given back between two steps, and has no money for the next.
-            self.note_underway(task, settings.rules(), false);
+            if !(settings.rules().remembers_interruptions() && self.course(task).owes_repeat) {
+                // It was given back between two steps, and has no money for the next.
+                self.note_underway(task, settings.rules(), false);
+            }
         }
         self.cancel_gently(task, Some(reason), now, settings, out);
     }

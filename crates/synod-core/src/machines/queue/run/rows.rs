@@ -71,7 +71,7 @@ record! {
         has_passed_cancel: bool,
         /// Whether its workers renew their leases while they live. Only with `grace_ms`.
         is_renewed: bool,
-        /// Whether it was under way at its claim, and its holder has recorded no step since.
+        /// Whether it was under way at its claim or at the loss of its holder, and no step was recorded since.
         owes_repeat: bool,
     }
     /// A payload in the log.
