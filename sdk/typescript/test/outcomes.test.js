@@ -211,24 +211,81 @@ test("changed code is noticed behind a model", async (context) => {
   assert.deepEqual([state, paid], ["dead", 1]);
 });
 
-for (const isSlow of [false, true])
-  test(`a framework stops at the timeout of its step${isSlow ? ", with a warning for a slow tool" : ""}`, async (context) => {
+for (const [isSlow, isSubAgent] of [[false, false], [true, false], [false, true], [true, true]])
+  test(`a ${isSubAgent ? "sub-agent" : "framework"} stops at the timeout of its step${isSlow ? ", with a warning for a slow tool" : ""}`, async (context) => {
     const [books, undone, over] = [/** @type {string[]} */ ([]), latch(), latch()];
     const { state, warnings } = await approved(context, async (task) => {
       const agent = async (/** @type {ReturnType<typeof clockOf>} */ pass) => {
-        const book = step("book", async (/** @type {string} */ room) => {
+        const book = step("order", (/** @type {string} */ room) => task.step("book", async () => {
           await pass(isSlow ? 31_000 : 1_000);
           for (let n = 0; n < 20; n++) await task.client.queue.show(task.id).catch(String);
           if (isSlow) await undone.opened;
           books.push(room);
           if (isSlow) over.open();
-        });
+        }));
         for (const room of ["first", "second"]) await call({ room }).catch(String).then(() => book(room).catch(String));
       };
       let talk = Promise.resolve();
-      await assert.rejects(task.step("agent", (own) => (talk = agent(clockOf(own))), { timeoutMs: 500 }), { name: "TimeoutError" });
+      const top = (/** @type {ReturnType<typeof clockOf>} */ pass) => (isSubAgent ? step("helper", () => (talk = agent(pass)))() : (talk = agent(pass)));
+      await assert.rejects(task.step("agent", (own) => top(clockOf(own)), { timeoutMs: 500 }), { name: "TimeoutError" });
       await task.step("undo", async () => void (books.push("undo"), undone.open(), await talk, isSlow && (await over.opened)));
     });
     assert.deepEqual([state, calls, books], ["done", 1, isSlow ? ["undo", "first"] : ["first", "undo"]]);
     assert.equal(String(warnings).includes("still running when the step around it timed out"), isSlow);
   });
+
+for (const backoffMs of [0, 50])
+  for (const plan of ["tool outage check", "tool check check", "check outage outage", "outage check outage", "check outage check"])
+    test(`a try asks again only for an answer that it could not use: ${plan}, ${backoffMs}`, async (context) => {
+      const [faults, books, drafts] = [plan.split(" "), new Set(), new Set()];
+      const meets = (/** @type {string} */ fault) => faults[0] === fault && faults.shift();
+      const order = step("order", (/** @type {string} */ answer, /** @type {string} */ tag) => {
+        if (tag === "b" && meets("tool")) throw new OutageError("down");
+        books.add(answer);
+      });
+      const agent = async () => {
+        for (const tag of "ab") await call({ tag }).then((answer) => order(answer, tag)).catch(String);
+        const draft = await call();
+        if (meets("outage")) throw new OutageError("down");
+        if (meets("check")) drafts.add(draft);
+        assert(!drafts.has(draft));
+      };
+      const { state, warnings } = await approved(context, (task) => task.step("agent", agent, { retries: 3, backoffMs }));
+      assert.deepEqual([state, faults, books.size, calls, warnings ?? []], ["done", [], 2, 3 + drafts.size, []]);
+    });
+
+for (const depth of [0, 1])
+  for (const kind of [FatalError, OutageError])
+    test(`the ${kind.name} of a tool reaches the saga, through ${depth} sub-agents`, async (context) => {
+      let tries = 0;
+      const order = step("order", (/** @type {number} */ left) => (left ? agent(left - 1) : (tries++, Promise.reject(new kind("sold out")))));
+      /** @type {(left: number) => Promise<void>} */
+      const agent = async (left) => {
+        for (const tag of "ab") await call({ tag }).then(() => order(left)).catch(String);
+      };
+      const { state } = await approved(context, async (task) => {
+        await assert.rejects(task.step("agent", () => agent(depth), { retries: 1, backoffMs: 0 }), /sold out/);
+        await task.ask("Refund?");
+      });
+      assert.deepEqual([state, calls, tries], ["done", 1 + depth, kind === FatalError ? 1 : 2]);
+    });
+
+test("a saga without a step around its agent is told to add one", async (context) => {
+  const { synod } = connect();
+  working(context, synod, () => call().then(step("order", () => Promise.reject(new FatalError("sold out")))), { cancelGraceMs: 600_000 });
+  const { task, state } = await ended(synod, (await synod.queue.push("work")).task);
+  assert.equal(state, "dead");
+  assert.match(String((await synod.queue.why(task)).because), /put the agent into `task.step`/);
+});
+
+test("an interrupted step is noticed after a step with answers, if the budget cancels its task", async (context) => {
+  const { synod } = connect();
+  const order = async (/** @type {import("synod").Task} */ task) => {
+    await task.step("plan", () => call());
+    await task.step("book", () => task.reserve({ dollars: 0.1 }, async () => void (await task.client.queue.release(task.id, task.fence))));
+  };
+  working(context, synod, order, { cancelGraceMs: 600_000 });
+  const { state, history } = await ended(synod, (await synod.queue.push("work", null, { budget: 0.1, unattended: true })).task);
+  assert.equal(state, "dead");
+  assert.match(String(history.at(-1)?.reason), /`book` may have had its effect/);
+});

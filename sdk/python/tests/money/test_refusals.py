@@ -10,7 +10,7 @@ from typing import Any
 import openai
 import pytest
 from billing import Billing, question
-from test_meter import billing, fields
+from test_meter import billing, call, fields
 from test_outcomes import replaying
 from test_sagas import SAGA, fail
 from test_steps import Form, ended, happens
@@ -165,9 +165,11 @@ def test_a_call_gets_the_cancel_after_the_children(client: Client, billing: Bill
 @both
 @pytest.mark.parametrize("shielded", [False, True])
 @pytest.mark.parametrize("is_settled", [False, True])
+@pytest.mark.parametrize("unattended", [False, True])
 def test_an_interrupted_step_is_undone_although_its_repeat_gets_no_money(
-    client: Client, form: Form, shielded: bool, is_settled: bool
+    client: Client, form: Form, shielded: bool, is_settled: bool, unattended: bool
 ) -> None:
+    synod.meter(replay=True)
     books: list[str] = []
 
     async def order(task: Any, wait: Any) -> None:
@@ -178,10 +180,12 @@ def test_an_interrupted_step_is_undone_although_its_repeat_gets_no_money(
                 if is_settled:
                     block.close()
                 if len(books) == 1:  # The step gets no record, as if its worker had died.
-                    client.queue.cancel(task.id)
+                    if not unattended:
+                        client.queue.cancel(task.id)
                     task._client.queue.release(task.id, task.fence)
 
         undo = ["refund"]
+        await wait(task.step("plan", lambda: call().text))
         await wait(task.step("charge", lambda: task.used(dollars=0.2)))
         try:
             await wait(task.with_options(shielded=shielded).step("book", book))
@@ -192,7 +196,7 @@ def test_an_interrupted_step_is_undone_although_its_repeat_gets_no_money(
             raise
 
     with working(client, form(order), **SAGA):
-        own = client.queue.push("work", budget=0.25).task
+        own = client.queue.push("work", budget=0.25, unattended=unattended).task
         assert ((shown := ended(client, own)).state, books) == ("dead", ["book"])
         assert "`book` may have had its effect" in shown.history[-1].reason
         client.fleet.budget("task", str(own), cost="$1")

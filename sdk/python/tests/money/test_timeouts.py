@@ -9,7 +9,8 @@ from typing import Any
 import pytest
 from billing import Billing
 from test_meter import billing, call
-from workers import stops, working
+from test_steps import Form
+from workers import both, stops, working
 
 import synod
 from synod import AsyncTask, Client, Task
@@ -18,11 +19,12 @@ __all__ = ["billing"]
 
 
 @pytest.mark.parametrize("is_async", [False, True])
-@pytest.mark.parametrize("kind", ["saga", "slow tool", "no saga"])
+@pytest.mark.parametrize("kind", ["saga", "sub-agent", "slow tool", "no saga"])
 def test_a_framework_stops_at_the_timeout_of_its_step(
     client: Client, billing: Billing, monkeypatch: pytest.MonkeyPatch, kind: str, is_async: bool
 ) -> None:
     synod.meter(replay=True)
+    is_awaited = kind in ("saga", "sub-agent")
     books, (begun, overdue, undone, ended) = list[str](), (Event() for _ in range(4))
 
     def spans(*_: Any) -> Iterator[float]:
@@ -40,7 +42,7 @@ def test_a_framework_stops_at_the_timeout_of_its_step(
         overdue.wait()
         for _ in range(100):
             client.queue.show(pushed)
-        if kind != "saga":
+        if not is_awaited:
             undone.wait()
         books.append(room)
 
@@ -52,6 +54,8 @@ def test_a_framework_stops_at_the_timeout_of_its_step(
                 book(room)
         ended.set()
 
+    top = synod.step(agent) if kind == "sub-agent" else agent
+
     def undo() -> None:
         books.append("undo")
         undone.set()
@@ -59,16 +63,31 @@ def test_a_framework_stops_at_the_timeout_of_its_step(
 
     def plain(task: Task) -> None:
         with pytest.raises(TimeoutError):
-            task.with_options(timeout=1).step("agent", agent)
+            task.with_options(timeout=1).step("agent", top)
         task.step("undo", undo)
 
     async def awaited(task: AsyncTask) -> None:
         with pytest.raises(TimeoutError):
-            await task.with_options(timeout=1).step("agent", asyncio.to_thread, agent)
+            await task.with_options(timeout=1).step("agent", asyncio.to_thread, top)
         await task.step("undo", undo)
 
     pushed = client.queue.push("work", attempts_max=1).task
     with working(client, awaited if is_async else plain, strict=kind != "no saga"):
         assert next(stops(client, pushed)).state == "done", client.queue.why(pushed)
-    assert (books, len(billing.bill)) == (["first", "undo"] if kind == "saga" else ["undo", "first"], 1)
+    assert (books, len(billing.bill)) == (["first", "undo"] if is_awaited else ["undo", "first"], 1)
     assert ("still running when the step around it" in str(client.queue.why(pushed))) == (kind == "slow tool")
+
+
+@both
+def test_the_tries_of_a_function_that_blocks_wait_for_one_call(client: Client, form: Form) -> None:
+    calls, begun, over = list[None](), Event(), Event()
+
+    async def handler(task: Any, wait: Any) -> None:
+        steps = task.with_options(timeout=0.01, retries=2, backoff=0)
+        with pytest.raises(TimeoutError):
+            await wait(steps.step("slow", lambda: calls.append(None) or begun.set() or over.wait()))
+        over.set()
+
+    with working(client, form(handler)):
+        assert next(stops(client, client.queue.push("work").task)).state == "done"
+    assert (begun.wait(60), len(calls)) == (True, 1)

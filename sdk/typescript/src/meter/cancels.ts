@@ -1,10 +1,11 @@
 // How a cancel with a grace period reaches recorded calls of models, and calls that get no money.
 
 import { FatalError } from "../errors.js";
-import type { Scope } from "../replay/call.js";
+import { type Scope, pathOf } from "../replay/call.js";
 import { isActedOn } from "../replay/machine.js";
 import type { Run } from "../replay/run.js";
 import { outcome } from "../replay/steps.js";
+import { MARK } from "../replay/turns.js";
 import type { FinishUsage } from "../verbs/queue.js";
 
 const COUNTERS = ["cost", "tokens", "seconds", "calls"] as const;
@@ -46,9 +47,15 @@ export async function refusal(run: Run, payer: Payer, why: string, estimate: Fin
 async function unrecorded(run: Run): Promise<number[]> {
   const [own] = (await run.task.holder.queue.tree(run.task.id, { limit: 1 })).tasks;
   const steps = (await run.read())[0].filter(({ kind }) => kind === "step");
-  return COUNTERS.map((name) =>
-    steps.reduce((rest, { usage }) => rest - (usage?.[name] ?? 0), own?.usage?.[name] ?? 0),
-  );
+  return COUNTERS.map((name) => {
+    // The usage of an answer is also in the record of the step around it.
+    const recorded = new Map<string | undefined, number>();
+    for (const { inside, usage } of steps.filter(({ digest }) => digest === MARK))
+      recorded.set(inside, (recorded.get(inside) ?? 0) + (usage?.[name] ?? 0));
+    for (const step of steps.filter(({ digest }) => digest !== MARK))
+      recorded.set(pathOf(step), Math.max(recorded.get(pathOf(step)) ?? 0, step.usage?.[name] ?? 0));
+    return [...recorded.values()].reduce((rest, amount) => rest - amount, own?.usage?.[name] ?? 0);
+  });
 }
 
 /** An answer whose body throws an error. Clients would wrap an error of `fetch`, and retry. */

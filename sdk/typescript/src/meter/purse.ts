@@ -58,10 +58,6 @@ export class Purse {
   hasPaid = false;
   readonly reports: Reports;
   readonly swallowed = new Swallowed();
-  /** For the path of a step: its newest try that has called a model, and the last outcome of failed tries. */
-  readonly tries = new Map<string | undefined, { step: Step; last: number }>();
-  /** The ids of the answers that this run has recorded. */
-  readonly written = new Set<string>();
   /** The steps that have paid for a call of their own; `undefined` for the handler. */
   readonly unrecorded = new Set<Step | undefined>();
   /** Reports that are on their way. */

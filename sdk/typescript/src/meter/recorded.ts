@@ -8,9 +8,10 @@ import { type Identity, type Scope, idOf, pathOf, shortened } from "../replay/ca
 import type { Shown } from "../replay/records.js";
 import { advice, inBlob } from "../replay/results.js";
 import type { Run } from "../replay/run.js";
+import { staleBefore } from "../replay/stale.js";
 import type { Step } from "../replay/step.js";
 import { resultOf } from "../replay/steps.js";
-import { barrier } from "../replay/timeouts.js";
+import { barrier, stopAtBarrier } from "../replay/timeouts.js";
 import { MARK, Turns } from "../replay/turns.js";
 import { callAround, workAround } from "../transport/blocks.js";
 import { sleep } from "../transport/http.js";
@@ -25,7 +26,7 @@ import { type Call, parsed } from "./apis.js";
 import { takeCancel, throwing } from "./cancels.js";
 import { hiddenTexts } from "./plain.js";
 import type { Purse } from "./purse.js";
-import { endAttempt, isForWorker, words } from "./swallowed.js";
+import { endAttempt, isForWorker, passOn, words } from "./swallowed.js";
 import { ToolCall, messageOf } from "./transcript/calls.js";
 import { Transcript } from "./transcript/transcript.js";
 
@@ -95,25 +96,20 @@ function troubleOf(model: string, { status, body = "", headers, code }: Failure)
 const stepsAround = (step?: Step): Step[] =>
   step ? [...(tools.has(step) ? [] : [step]), ...stepsAround(step.outer)] : [];
 
-/** The number of the last outcome in failed tries of those steps. A new try wants new answers. */
-function failedUntil({ current: step, task, replay, newestOrder }: Run): number {
-  const [steps, { records }] = [stepsAround(step), replay];
-  if (!step || !steps.length) return 0;
-  const { path, asked } = step.scope;
-  const known = task.purse.tries.get(path);
-  if (known?.step === step) return known.last;
-  const orders = known
-    ? [records.highest, newestOrder]
-    : steps.map(({ call }) => records.byId.get(call.id)?.order ?? 0);
-  const last = Math.max(...orders);
-  task.purse.tries.set(path, { step, last });
-  if (last) task.questions.retried.add(path);
-  for (const record of records.ofEarlierRuns(path)) {
-    if (record.digest !== MARK || record.order! > last) continue;
-    records.claim(idOf(record));
-    if (record.state === "done") asked.add(idOf(record));
+/** Returns a test for the records that failed tries of those steps have made void. */
+function staleness({ current: step, task, replay: { records } }: Run): (record: Shown) => boolean {
+  const steps = stepsAround(step);
+  const spans = steps.flatMap(({ call }) => staleBefore(call));
+  const last = Math.max(0, ...steps.map(({ call }) => call.lastTry?.order ?? 0));
+  for (const one of steps) one.hasAnswers = true;
+  const isStale = ({ state, order = 0 }: Shown): boolean =>
+    state === "done" ? spans.some(([start, end]) => start < order && order <= end) : order <= last;
+  if (step && last) {
+    task.questions.retried.add(step.scope.path);
+    for (const record of records.ofEarlierRuns(step.scope.path))
+      if (record.digest === MARK && isStale(record)) records.claim(idOf(record));
   }
-  return last;
+  return isStale;
 }
 
 /** The step for one answer. */
@@ -121,18 +117,19 @@ export class Memo {
   private readonly own: Identity;
   private readonly made = performance.now();
   private readonly seen: number;
-  /** Outcomes with numbers up to this one do not count. */
-  private readonly after: number;
+  private readonly step: Step | undefined;
+  private readonly isStale: (record: Shown) => boolean;
 
   private constructor(
     private readonly run: Run,
     private readonly scope: Scope,
     private readonly call: Call,
   ) {
-    this.after = failedUntil(run);
+    [this.step, this.isStale] = [run.current, staleness(run)];
     const name = named(`${call.isEmbedding ? "embedding " : ""}model ${call.model}`, call.url.pathname + call.body);
     const own = (this.own = { inside: scope.path, kind: "step" as const, name, occurrence: 1 });
-    while (scope.asked.has(idOf(own)) || run.task.purse.written.has(idOf(own))) own.occurrence++;
+    const isVoid = (record?: Shown): boolean => record?.state === "done" && this.isStale(record);
+    while (scope.asked.has(idOf(own)) || isVoid(run.replay.records.byId.get(idOf(own)))) own.occurrence++;
     scope.asked.add(idOf(own));
     run.replay.records.claim(idOf(own));
     if (!turns.has(scope)) turns.set(scope, new Turns(run.replay.records, scope.path));
@@ -153,7 +150,7 @@ export class Memo {
   async answer(signal?: AbortSignal | null): Promise<Response | undefined> {
     const { run } = this;
     const known = run.replay.records.byId.get(idOf(this.own));
-    const record = known && known.order! > this.after ? known : undefined;
+    const record = known && !this.isStale(known) ? known : undefined;
     callAround().covering?.noteStep(Boolean(record && !record.reopened));
     if (record?.resultRedacted && !record.reopened)
       endAttempt(
@@ -179,34 +176,40 @@ export class Memo {
       return new Response(inParts(body), { headers: { "content-type": type } });
     }
     if (!record)
-      await run.task.purse.swallowed.checkRequest(run, this.scope.path, this.call.body).catch((error: unknown) => {
-        this.giveBack();
-        throw error;
-      });
+      await run.task.purse.swallowed
+        .checkRequest(run, stepsAround(run.current)[0], this.scope.path, this.call.body)
+        .catch((error: unknown) => {
+          this.giveBack();
+          throw error;
+        });
     const again = record?.result && !record.reopened && (await this.failAgain(record, signal));
     return again ? (again as Response) : ((await this.cancelled()) ?? void run.checks.paidIn.add(this.scope));
   }
 
-  /** If the task is cancelled, or its step has timed out: an answer whose body throws that. */
+  /** If the task is cancelled, or its step is given up: an answer whose body throws that. */
   private async cancelled(): Promise<Response | undefined> {
     const {
       run,
       scope,
       run: { replay },
     } = this;
-    const step = run.current;
-    const refusal = (!step?.call.isOfTool || step.branch.isDropped) && barrier(step);
+    const refusal = stopAtBarrier(this.step);
     if (refusal) {
       this.giveBack();
       return refusal.catch(throwing);
     }
     // Frameworks catch errors and ask again, so after a cancel only a new step may call a model.
-    const seen = step?.call.seen ?? 0;
+    const seen = run.current?.call.seen ?? 0;
     const isShielded =
       scope.mustEnd || (scope.inherited > 0 && scope.seen < (replay.records.cancel?.order ?? Infinity));
     if (isShielded || (replay.phase !== "cancelling" && seen >= (replay.records.cancel?.order ?? 0))) return undefined;
     this.giveBack();
     return throwing(await takeCancel(run, scope));
+  }
+
+  /** Whether its try was given up. The next one may have taken its name. */
+  private get isLate(): boolean {
+    return Boolean(this.step?.branch.isDropped && barrier(this.step));
   }
 
   private get tries(): number {
@@ -263,7 +266,7 @@ export class Memo {
     if (isAborted) result.abortedMs = Math.round(performance.now() - this.made);
     else if (error?.message === CUT) result.code = "CUT";
     else if (error) result.code = (error.cause as { code?: string } | undefined)?.code ?? "UNKNOWN";
-    if (this.run.replay.isOver) return;
+    if (this.run.replay.isOver || this.isLate) return;
     await this.record(async () => this.countFailure(result, await this.sendFailure(result)));
   }
 
@@ -310,16 +313,30 @@ export class Memo {
   }
 
   async write(type: string, body: string, usage: Amounts): Promise<void> {
+    if (this.isLate) return this.end();
     const [{ run, seen }, result] = [this, { type, body }];
     run.task.purse.unrecorded.add(run.current);
     run.checks.failedRequests.delete(idOf(this.own));
     run.replay.records.byId.delete(idOf(this.own));
-    run.task.purse.written.add(idOf(this.own));
     await this.record(async () => {
-      this.noteAnswer(await this.send({ ...(await this.stored(result)), seen, settled: addUsage(nothing(), usage) }));
+      const order = await this.send({ ...(await this.stored(result)), seen, settled: addUsage(nothing(), usage) });
+      // The next try may come in this run.
+      if (this.own.inside) run.replay.records.byId.set(idOf(this.own), { ...this.own, state: "done", order, result });
+      run.replay.records.claim(idOf(this.own));
+      this.noteAnswer(order);
     });
     this.end();
   }
+}
+
+/** Tells the steps around a tool that it has acted on the answers before its record. */
+function noteAction({ current, replay: { records } }: Run, call: Pick<Identity, "inside" | "name">): void {
+  for (
+    let occurrence = 1, record;
+    (record = records.byId.get(idOf({ ...call, kind: "step", occurrence })));
+    occurrence++
+  )
+    for (const step of stepsAround(current)) step.actedAt = Math.max(step.actedAt, record.order ?? 0);
 }
 
 /**
@@ -340,19 +357,24 @@ export function step<Args extends unknown[], Result>(
     const isAsked = transcript.expects(name);
     const id = transcript.claim(name, input);
     const call = { inside: task.run.scope.path, name: named(name, stringify(given)) };
-    const run = (own: Step): Promise<Result> => {
+    const run = async (own: Step): Promise<Result> => {
       tools.add(own);
+      if (isAsked) await stopAtBarrier(own);
       own.call.isOfTool = true;
       return new ToolCall(transcript, own.scope.path, { name, id, input })
         .around(() => tool(...args))
-        .catch((error: unknown) => {
+        .catch(async (error: unknown) => {
           // A model has asked for the tool, so its framework would catch the error.
-          if (isAsked && isForWorker(error)) endAttempt(task.run, error, own.scope.path!);
+          if (isAsked && isForWorker(error)) {
+            passOn(task.run, stepsAround(own)[0], error, own.scope.path!);
+            await stopAtBarrier(own);
+          }
           throw error;
         });
     };
     try {
       const result = await task.step(call.name, run);
+      if (isAsked) noteAction(task.run, call);
       task.opened?.swallowed.succeeded(call);
       return result;
     } catch (error) {

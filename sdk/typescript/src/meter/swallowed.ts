@@ -2,9 +2,11 @@
 //
 // Such an error is recognised by its text in a later request of the same scope. A fallback of the program has none.
 
-import { FatalError, SynodError, TaskCancelled } from "../errors.js";
+import { FatalError, SynodError, TaskCancelled, WithdrawnError } from "../errors.js";
 import { type Identity, pathOf } from "../replay/call.js";
 import type { Run } from "../replay/run.js";
+import type { Step } from "../replay/step.js";
+import { barrier, isInSaga } from "../replay/timeouts.js";
 import { CUT, verdict } from "../values/providers.js";
 
 type Named = Pick<Identity, "inside" | "name">;
@@ -22,8 +24,21 @@ const keyOf = (call: Named): string => pathOf({ ...call, kind: "step", occurrenc
 
 /** Whether the error of a tool ends the attempt. A model may read that a provider has refused an input. */
 export function isForWorker(error: unknown): error is Error {
-  const kind = error instanceof TaskCancelled ? undefined : verdict(error);
+  const kind = error instanceof TaskCancelled || error instanceof WithdrawnError ? undefined : verdict(error);
   return kind !== undefined && (kind === error || !(kind instanceof FatalError));
+}
+
+/** Fails the step around the framework, if a compensation or another try may follow. Otherwise it ends the attempt. */
+export function passOn(run: Run, step: Step | undefined, error: Error, path: string): void {
+  if (barrier(step)) return;
+  const isFatal = error instanceof FatalError;
+  if (step && !step.hasEnded && (isFatal ? isInSaga(step) : step.call.hasRetries))
+    return step.giveUp!(error, "its agent failed");
+  if (isFatal && run.terms.cancelGraceMs)
+    run.checks.note(
+      "the fatal error of a tool has bypassed your handler; to handle it, put the agent into `task.step`",
+    );
+  endAttempt(run, error, path);
 }
 
 /** Ends the run as if its handler had thrown the error of the step with this path. The steps around it get no record. */
@@ -57,12 +72,12 @@ export class Swallowed {
     if (call.name.startsWith("model ")) this.cut = undefined;
   }
 
-  /** Ends the attempt if a model is about to read such an error. */
-  async checkRequest(run: Run, path: string | undefined, request: string): Promise<void> {
+  /** Passes such an error on, if a model is about to read it. */
+  async checkRequest(run: Run, step: Step | undefined, path: string | undefined, request: string): Promise<void> {
     for (const [key, { inside, quote, before, error, forget }] of [...this.open].reverse()) {
       if (inside !== path || (request.match(quote)?.length ?? 0) <= before) continue;
       await forget?.();
-      endAttempt(run, error, key);
+      return passOn(run, step, error, key);
     }
   }
 

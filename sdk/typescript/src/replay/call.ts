@@ -106,6 +106,8 @@ export interface Call extends Identity {
   hasRetries?: boolean | undefined;
   /** Whether it is a tool that has begun, or a step that the code of such a tool calls. */
   isOfTool?: boolean | undefined;
+  /** The record of its newest failed try. */
+  lastTry?: { order?: number | undefined; result?: unknown } | undefined;
   inner?: Scope;
 }
 

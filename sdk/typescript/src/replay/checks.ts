@@ -199,14 +199,14 @@ export class Checks {
   returned(): void {
     const { task, replay } = this.run;
     task.opened?.swallowed.checkLast(this.run, (text) => this.note(text));
-    for (const [id, record] of replay.records.byId) {
+    for (const record of replay.records.byId.values()) {
       if (record.kind !== "step" || isBookkeeping(record)) continue;
       if (record.reopened)
         task.holder.logger.warn(
           `task ${task.id}: the step \`${record.name}\` failed, and the run then took another way; check whether it had its effect`,
         );
-      for (const { path, asked } of record.name.startsWith("model ") && record.state === "done" ? this.paidIn : [])
-        if (path === record.inside && !asked.has(id))
+      for (const { path } of record.name.startsWith("model ") && record.state === "done" ? this.paidIn : [])
+        if (path === record.inside && !replay.records.isClaimed(record))
           this.note(
             "calls were made again, although answers are recorded; their input has changed: wrap all tools in `step`, and take the time of a prompt from `task.now`",
           );

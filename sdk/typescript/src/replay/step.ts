@@ -71,8 +71,14 @@ export class Step {
   settled?: Required<FinishUsage>;
   /** @internal Settles when the node has its cost so far. */
   reported?: Promise<unknown>;
-  /** @internal Exists once its time is over, and rejects when it is given up. */
-  timedOut?: Promise<never>;
+  /** @internal Lets it fail with an error, once its tools have ended. `when` is for the warning if they do not. */
+  giveUp?: (error: Error, when: string, since?: number) => void;
+  /** @internal Exists from then on, and rejects when it fails. */
+  givenUp?: Promise<never>;
+  /** @internal Whether the meter records answers of models in it. */
+  hasAnswers = false;
+  /** @internal The newest outcome of a tool in it that a model has asked for. */
+  actedAt = 0;
   /** @internal The step around it. */
   outer?: Step;
   /** How many calls inside of it wait for a hold. Its clock stands at `mark` then, or else is behind by that. */

@@ -14,6 +14,7 @@ import { checkSubject } from "./questions.js";
 import type { Shown } from "./records.js";
 import { advice, inBlob, sizeOf, stored, valueOf } from "./results.js";
 import { type Run, checkText, explained } from "./run.js";
+import { staleAfter } from "./stale.js";
 import { Step, type StepOptions, spaceOf } from "./step.js";
 import { barrier, limited } from "./timeouts.js";
 
@@ -146,6 +147,7 @@ class Tries {
   async carryOut(): Promise<void> {
     const { run, call } = this;
     const space = await spaceOf(run.agent, Boolean(run.claimed.oldKeys) && !call.inside);
+    call.lastTry = run.replay.records.byId.get(call.id);
     for (let tries = run.replay.records.byId.get(call.id)?.tries ?? 0; call.stage === "running"; tries++) {
       const step = new Step(run, call, space);
       [call.inner, step.outer] = [step.scope, this.outer];
@@ -192,7 +194,7 @@ class Tries {
       fields =
         call.stage === "withdrawn" || run.task.lost || run.checks.hasTripped(error)
           ? undefined
-          : this.failed(wrapsCancel ? cancelled(run) : error, tries);
+          : this.failed(step, wrapsCancel ? cancelled(run) : error, tries);
     }
     if (run.isTroubled(step.scope.path!)) fields = undefined;
     step.hasEnded = !step.branch.isDropped;
@@ -236,7 +238,7 @@ class Tries {
     }
   }
 
-  private failed(error: unknown, tries: number): Fields {
+  private failed(step: Step, error: unknown, tries: number): Fields {
     const {
       run,
       terms: { retries, backoffMs = 1_000 },
@@ -246,7 +248,7 @@ class Tries {
     const kind = verdict(error);
     const isLast = tries >= (retries ?? 0) || kind instanceof FatalError;
     const fields = {
-      result: described(error),
+      result: { ...described(error), stale: staleAfter(step, error) },
       failed: true,
       causes: run.checks.causes(error).map(({ order }) => order!),
       strict: run.terms.strict,
@@ -319,6 +321,7 @@ class Tries {
         state: own.failed ? "failed" : "done",
         order: reply.order,
       });
+    call.lastTry = { order: reply.order, result: own.result };
     replay.records.byId.delete(idOf({ inside: step.scope.path, kind: "sleep", name: PAUSE, occurrence: 1 }));
     for (const inner of reply.reopened?.length ? replay.records.byId.values() : [])
       inner.reopened ||= reply.reopened?.includes(inner.order!);

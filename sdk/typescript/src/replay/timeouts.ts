@@ -3,9 +3,9 @@
 //   the time is over ─▶ the running tools end and record ─▶ the step is given up, with a `TimeoutError`
 //
 // From the first moment on, only the steps of those tools begin. Other calls wait, and then are refused.
+// The meter gives a step up in the same way for an error that a framework would catch.
 
 import type { Call } from "./call.js";
-import { never } from "./halt.js";
 import type { Step } from "./step.js";
 
 /** The shortest time between two looks at a timeout. */
@@ -19,46 +19,50 @@ const isAtWork = ({ isOfTool, inner }: Call): boolean =>
 
 const isInside = ({ outer }: Step, around: Step): boolean => outer === around || (!!outer && isInside(outer, around));
 
-/** A running tool that a compensation or another try could overtake. */
-function toolIn(step: Step): Step | undefined {
-  const { terms, steps } = step.run;
-  if (!terms.strict && !terms.cancelGraceMs && !step.call.hasRetries) return undefined;
-  return [...steps].find((one) => isAtWork(one.call) && isInside(one, step));
-}
+/** Whether its failure may be followed by a compensation or another try. */
+export const isInSaga = ({ run: { terms }, call }: Step): boolean =>
+  Boolean(terms.strict || terms.cancelGraceMs || call.hasRetries);
 
-/** If the time of this step or of one around it is over: a promise that rejects when that is given up. */
-export const barrier = (step?: Step): Promise<never> | undefined => step && (step.timedOut ?? barrier(step.outer));
+/** If this step or one around it is given up: a promise that rejects when that fails. */
+export const barrier = (step?: Step): Promise<never> | undefined => step && (step.givenUp ?? barrier(step.outer));
+
+/** The same for code that stops there, so that the tools around it are no longer at work. */
+export function stopAtBarrier(step?: Step): Promise<never> | undefined {
+  const refusal = barrier(step);
+  for (let one = step; refusal && one && !one.givenUp; one = one.outer) one.call.isOfTool = false;
+  return refusal;
+}
 
 /** Calls the function of a step. */
 export async function limited(step: Step, body: (step: Step) => unknown, timeoutMs?: number): Promise<unknown> {
   const { run, name } = step;
   let timer: ReturnType<typeof setTimeout> | undefined;
-  const overdue: Promise<never> =
-    timeoutMs === undefined
-      ? never()
-      : new Promise((_, fail) => {
-          const end = step.clock + timeoutMs;
-          const look = (): void => {
-            const left = end - step.clock;
-            if (left >= 1) return arm(Math.max(left, LOOK_MS));
-            step.timedOut = overdue;
-            const tool = toolIn(step)?.name;
-            if (tool && -left < LINGER_MS) return arm(LOOK_MS);
-            if (tool)
-              run.checks.note(
-                `\`${tool}\` was still running when the step around it timed out; check whether it had its effect`,
-              );
-            fail(new DOMException(`the step \`${name}\` took longer than ${timeoutMs} ms`, "TimeoutError"));
-            step.branch.drop();
-          };
-          const arm = (ms: number): void => void (timer = setTimeout(look, Math.min(ms, 2 ** 31 - 1)));
-          arm(timeoutMs);
-        });
+  const later = (look: () => void, ms = LOOK_MS): void => void (timer = setTimeout(look, Math.min(ms, 2 ** 31 - 1)));
+  const failed: Promise<never> = new Promise((_, fail) => {
+    step.giveUp = (error, when, since = step.clock) => {
+      step.givenUp = failed;
+      clearTimeout(timer);
+      const tool = isInSaga(step) && [...run.steps].find((one) => isAtWork(one.call) && isInside(one, step));
+      if (tool && step.clock - since < LINGER_MS) return later(() => step.giveUp!(error, when, since));
+      if (tool) run.checks.note(`\`${tool.name}\` was still running when ${when}; check whether it had its effect`);
+      fail(error);
+      step.branch.drop();
+    };
+  });
+  if (timeoutMs !== undefined) {
+    const end = step.clock + timeoutMs;
+    const look = (): void => {
+      if (end - step.clock >= 1) return later(look, Math.max(end - step.clock, LOOK_MS));
+      const error = new DOMException(`the step \`${name}\` took longer than ${timeoutMs} ms`, "TimeoutError");
+      step.giveUp!(error, "the step around it timed out", end);
+    };
+    later(look, timeoutMs);
+  }
   step.onAbandon = () => run.replay.isOver && clearTimeout(timer);
   try {
-    return await Promise.race([overdue, body(step)]);
+    return await Promise.race([failed, body(step)]);
   } finally {
-    if (step.timedOut) await overdue;
+    if (step.givenUp) await failed;
     clearTimeout(timer);
   }
 }

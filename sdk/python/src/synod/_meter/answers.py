@@ -7,14 +7,14 @@ Clients repeat such a request: a replay lets it fail as often as before, and the
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from typing import Any, NamedTuple, cast
 from urllib.parse import urlsplit
 
 from .._errors import OutageError, RateLimitedError, StreamError
-from .._replay import failures, results
+from .._replay import failures, results, stale
 from .._replay.run import Run
-from .._replay.steps import Call, Fields
+from .._replay.steps import Call, Fields, steps_from
 from .._replay.turns import Turns
 from .._transcript import wire
 from .._values.providers import RETRY_AFTER, UNPAID
@@ -66,30 +66,29 @@ def _trouble(model: str, failure: Fields) -> tuple[Exception, str] | None:
 
 def _steps_around(place: Place) -> list[Call]:
     """Return the calls of `task.step` around a request."""
-    calls, scope = [], place.step
-    while scope and scope.call:
-        calls.append(scope.call)
-        scope = scope.call.scope
-    return [call for call in calls if call.work]
+    return [step.call for step in steps_from(place.step) if step.call and step.call.work]
 
 
-def _failed_until(place: Place) -> int:
-    """Return the number of the last outcome in failed tries of those steps. A new try wants new answers."""
-    if not place.step or not (steps := _steps_around(place)):
-        return 0
-    run: Run = cast("Any", place.held)._run
-    tries, path, records = place.held._purse.tries, place.step.path, run.records
-    with run.changed:
-        if path not in tries:
-            tries[path] = place.step, max(records.by_key.get(call.key, {}).get("order", 0) for call in steps)
-        elif tries[path][0] is not place.step:
-            tries[path] = place.step, max(records.highest, run.newest_order)
-        if last := tries[path][1]:
-            run.task._questions.retried.add(path)
-            for key, record in records.all_unclaimed(path):
-                if record.get("digest") == Turns.MARK and record["order"] <= last:
-                    records.claim(key)
-        return last
+def _staleness(place: Place) -> Callable[[Fields], bool]:
+    """Return a test for the records that failed tries of those steps have made void."""
+    steps = _steps_around(place)
+    spans = [span for call in steps for span in stale.before(call)]
+    last = max((call.last_try["order"] for call in steps if call.last_try), default=0)
+
+    def is_stale(record: Fields) -> bool:
+        own = spans if record["state"] == "done" else [[0, last]]
+        return any(start < record["order"] <= end for start, end in own)
+
+    for step in steps_from(place.step):
+        step.has_answers = True
+    if place.step and last:
+        run: Run = cast("Any", place.held)._run
+        with run.changed:
+            run.task._questions.retried.add(place.step.path)
+            for key, record in run.records.all_unclaimed(place.step.path):
+                if record.get("digest") == Turns.MARK and is_stale(record):
+                    run.records.claim(key)
+    return is_stale
 
 
 class Answer(Memo):
@@ -97,11 +96,11 @@ class Answer(Memo):
 
     def __init__(self, place: Place, request: Request) -> None:
         name, self._request = f"{'embedding ' * request.is_embedding}model {request.model}", request
-        super().__init__(place, name, urlsplit(request.url).path.encode() + request.body, _failed_until(place))
+        super().__init__(place, name, urlsplit(request.url).path.encode() + request.body, _staleness(place))
         # Frameworks catch errors and ask again, so after a cancel only a new step may call a model.
         self._handled = around.seen if (around := self._call.scope.call) else 0
         if not self.record:
-            self._purse.swallowed.check_request(self._run, self._key.inside, request.body)
+            self._purse.swallowed.check_request(self._run, self._call.scope, request.body)
 
     @staticmethod
     def of(place: Place, request: Request) -> Answer | None:
@@ -150,7 +149,16 @@ class Answer(Memo):
         at_once = {"retry-after-ms": "1"} if self._tries < own["tries"] else {}
         return Reply(own["status"], {**own["headers"], **at_once}, own["body"].encode(), error)
 
+    @property
+    def _is_late(self) -> bool:
+        """Whether its try was given up. The next one may have taken its key."""
+        steps = steps_from(self._call.scope)
+        return any(step.timed_out.is_set() if step.timed_out else step.failure and step.has_ended for step in steps)
+
     def succeed(self, media_type: str, body: bytes, usage: Fields) -> None:
+        if self._is_late:
+            self.give_back()
+            return
         self._run.failed_requests.pop(self._key, None)
         texts = [] if self._request.is_embedding else hidden_texts(body)
         result = {"type": media_type, "body": body.decode(), "texts": texts}
@@ -159,10 +167,11 @@ class Answer(Memo):
 
     def fail(self, why: Reply | BaseException | None) -> None:
         """End without an answer, and block."""
-        if isinstance(why, asyncio.CancelledError) and not self._run.is_over:
+        is_outcome = not self._run.is_over and not self._is_late
+        if isinstance(why, asyncio.CancelledError) and is_outcome:
             self.write_cancel()
             return
-        if isinstance(why, (Reply, Exception)) and not self._run.is_over:
+        if isinstance(why, (Reply, Exception)) and is_outcome:
             self.write({"result": {**_described(why), "tries": self._tries + 1}, "failed": True, "seen": 0})
             if self.record:
                 self._count_failure(self.record)

@@ -9,16 +9,17 @@ from __future__ import annotations
 import asyncio
 import sys
 import threading
-from collections import Counter
+from collections import Counter, defaultdict
 from concurrent.futures import CancelledError
 from contextlib import suppress
 
 from .._errors import FatalError, SynodError
 from .._replay import calls, timeouts
 from .._replay.machine import Phase, is_acted_on
-from .._replay.records import CANCEL
+from .._replay.records import CANCEL, key_of
 from .._replay.run import Run
 from .._replay.steps import Call, Fields, Options, Scope, StepError, Suspended, TaskCancelled
+from .._replay.turns import Turns
 from .swallowed import check_run
 
 PASSED_ON = {"openai": "OpenAIError", "anthropic": "AnthropicError"}
@@ -40,8 +41,8 @@ def has_reached(run: Run, scope: Scope) -> bool:
 
 def check(run: Run, call: Call, seen: int, *, is_request: bool) -> None:
     """Raise an exception unless the call may begin."""
-    if timeouts.barrier(call):
-        raise _passed_on(FatalError(f"the step around `{call.key.name}` has timed out"))
+    if (timeouts.barrier(call) or not call.is_of_tool) and timeouts.cut_off(call.scope):
+        raise given_up(call)
     if cancel := due(run, call, seen):
         call.scope.seen = max(call.scope.seen, cancel["order"])
         call.scope.is_refused |= is_request
@@ -49,6 +50,10 @@ def check(run: Run, call: Call, seen: int, *, is_request: bool) -> None:
     if run.replay.phase is Phase.CANCELLING and not _is_exempt(run, call):
         _end_execution(run)
     check_run(run)
+
+
+def given_up(call: Call) -> Exception:
+    return _passed_on(FatalError(f"the step around `{call.key.name}` has timed out or failed"))
 
 
 def refusal(run: Run, scope: Scope, why: str, estimate: Fields) -> Exception:
@@ -76,9 +81,7 @@ def _check_repeat(run: Run, name: str, why: str, estimate: Fields) -> None:
     """End the run if an earlier one has paid this estimate without a record: the program would not undo that work."""
     try:
         own = run.task._client._send("queue/tree", {"task": run.task.id, "limit": 1})["tasks"][0]
-        unrecorded = Counter[str](own.get("usage"))
-        for record in run.read()[0]:
-            unrecorded -= Counter(record.get("usage") if record["kind"] == "step" else None)
+        unrecorded = Counter[str](own.get("usage")) - _recorded(run.read()[0])
     except SynodError as error:
         run.abort(error)
     else:
@@ -89,6 +92,17 @@ def _check_repeat(run: Run, name: str, why: str, estimate: Fields) -> None:
             else:
                 run._note(f"{text}; check whether you must undo it")
     check_run(run)
+
+
+def _recorded(records: list[Fields]) -> Counter[str]:
+    """Return the usage of these steps. That of an answer is also in the record of the step around it."""
+    usage, answers = dict[str, Counter[str]](), defaultdict[str, Counter[str]](Counter)
+    for record in records:
+        if record.get("digest") == Turns.MARK and record["name"].startswith(("model ", "embedding model ")):
+            answers[record.get("inside", "")].update(record.get("usage"))
+        elif record["kind"] == "step":
+            usage[key_of(record).path] = Counter(record.get("usage"))
+    return sum((usage.get(path, Counter()) | answers[path] for path in {*usage, *answers}), Counter[str]())
 
 
 def _await_cancel(run: Run, scope: Scope) -> bool:

@@ -76,8 +76,6 @@ class Purse:
     def __init__(self, held: Held) -> None:
         self.held, self.lock, self.reports = held, threading.Lock(), Reports(held)
         self.branches, self.swallowed = Branches(), Swallowed()
-        self.tries: dict[str, tuple[Scope, int]] = {}
-        """For the path of a step: its newest try that has called a model, and the last outcome of failed tries."""
         self.is_on = False
         """Whether an adapter has turned the meter on."""
         self.has_missed = False

@@ -19,7 +19,19 @@ from typing import Any, TypeVar, cast
 from .._replay import failures, results, timeouts
 from .._replay.calls import CONTROL
 from .._replay.run import Run
-from .._replay.steps import Call, Fields, Key, Scope, StepError, Suspended, current, data_of, running, shortened
+from .._replay.steps import (
+    Call,
+    Fields,
+    Key,
+    Scope,
+    StepError,
+    Suspended,
+    current,
+    data_of,
+    running,
+    shortened,
+    steps_from,
+)
 from .._replay.threads import on_new_thread
 from .._replay.turns import LOOK, Turns
 from .._transcript import writer
@@ -27,7 +39,7 @@ from .._transcript.messages import Said, tool_response
 from . import cancels
 from .place import Place, Settings, here
 from .purse import covering
-from .swallowed import check_run, end_attempt, is_for_worker, words
+from .swallowed import check_run, is_for_worker, pass_on, words
 
 F = TypeVar("F", bound=Callable[..., Any])
 
@@ -40,15 +52,17 @@ CANCEL_MARGIN = 1.0
 class Memo:
     """One such step."""
 
-    def __init__(self, place: Place, name: str, content: bytes, after: int = 0) -> None:
-        """Take an occurrence. Outcomes with numbers up to `after` do not count."""
+    def __init__(
+        self, place: Place, name: str, content: bytes, is_stale: Callable[[Fields], bool] = lambda _: False
+    ) -> None:
+        """Take an occurrence whose outcome is not stale."""
         self._run: Run = cast("Any", place.held)._run
         run, name = self._run, f"{shortened(name, 180)} {hashlib.sha256(content).hexdigest()[:16]}"
         scope, self._purse = place.step or run.replay.root, place.held._purse
 
         def is_free(key: Key) -> bool:
             known = run.records.by_key.get(key)
-            return key not in scope.memos and not (known and known["state"] == "done" and known["order"] <= after)
+            return key not in scope.memos and not (known and known["state"] == "done" and is_stale(known))
 
         check_run(run)
         with run.changed:
@@ -59,11 +73,11 @@ class Memo:
         self._call, self._made = Call(self._key, scope, scope.seen), time.monotonic()
         self._seen = max(run.records.highest, run.newest_order)
         self._call.is_shielded = scope.must_end or (scope.is_shielded and not cancels.has_reached(run, scope))
-        self._call.must_end, self._call.is_of_tool = scope.must_end, scope.is_of_tool
+        self._call.must_end = scope.must_end
         self._handled = scope.seen
         """A cancel with a number up to this one does not stop it."""
         record = run.records.by_key.get(self._key)
-        self.record = record if record and not record.get("reopened") and record["order"] > after else None
+        self.record = record if record and not record.get("reopened") and not is_stale(record) else None
         if block := covering.get():
             block._note_step(is_replayed=self.has_outcome)
         if self.record and self.record.get("result_redacted"):  # A client would catch an error, and call again.
@@ -99,6 +113,10 @@ class Memo:
             finally:
                 self._end()
         elif barrier := timeouts.barrier(self._call):
+            for step in steps_from(self._call.scope):  # The tools around a sub-agent are no longer at work.
+                if step.timed_out or not step.call:
+                    break
+                step.call.is_of_tool = False
             while not barrier.is_set():
                 yield LOOK
         elif cancel := cancels.due(self._run, self._call, self._handled):
@@ -194,10 +212,11 @@ class Memo:
         try:
             yield
         except BaseException as error:
-            if isinstance(error, Exception) and not isinstance(error, tuple(CONTROL)) and not run.is_over:
+            is_outcome = not run.is_over and not scope.is_cut_off
+            if isinstance(error, Exception) and not isinstance(error, tuple(CONTROL)) and is_outcome:
                 causes = [record["order"] for record in run.causes(error)]
                 self.write({"result": failures.described(error), "failed": True, "causes": causes})
-            elif isinstance(error, asyncio.CancelledError) and not run.is_over:
+            elif isinstance(error, asyncio.CancelledError) and is_outcome and not timeouts.cut_off(scope):
                 self.write_cancel()
             if self.record:
                 self._passes_on(error, self.record)
@@ -211,10 +230,11 @@ class Memo:
 
     def returned(self, function: Any, value: Any) -> Any:
         """Record the result of a tool, and return it as a replay will."""
-        if (scope := self._call.inner) and scope.is_cut_off and self._run.is_over:
+        if (scope := self._call.inner) and scope.is_cut_off and (self._run.is_over or timeouts.cut_off(scope)):
             self._run.task._adopt_usage(scope)
             self.give_back()
             check_run(self._run)
+            raise cancels.given_up(self._call)
         try:
             self.write(results.stored(function, value, self._key.name, True, self._run.warn))
         except Exception as error:
@@ -235,6 +255,19 @@ class _Tool(Memo):
         self._name, self._given, self._call.is_shielded = function.__name__, given, self._call.scope.shields(self._key)
         self._label = label if isinstance(label, str) else self._name
         self._replies = self._run.task._transcript.replies.copy() if place.is_metered else None
+        self._call.is_of_tool = self._call.scope.is_of_tool and not self._is_asked
+
+    @functools.cached_property
+    def _is_asked(self) -> bool:
+        """Whether a model has called it by its name."""
+        return any(map(self._is_named_in, reversed(self._replies or ())))
+
+    def result(self, function: Any = None) -> Any:
+        value = super().result(function)
+        for step in steps_from(self._call.scope):
+            if self.record and self._is_asked:
+                step.acted_at = max(step.acted_at, self.record["order"])
+        return value
 
     def tell(self, value: Any, error: Exception | None = None) -> None:
         """Write the call to the transcript, and block."""
@@ -250,13 +283,13 @@ class _Tool(Memo):
         transcript.tool(self.path, about, lambda: self._given, outcome)
 
     def check(self, error: Exception) -> None:
-        """If a model has asked for the tool, end the attempt for an error that its framework must not catch."""
-        if is_for_worker(error) and any(map(self._is_named_in, self._replies or ())):
-            end_attempt(self._run, error, self.path)
+        """If a model has asked for the tool, pass on an error that its framework must not catch."""
+        if is_for_worker(error) and self._is_asked:
+            pass_on(self._run, self._call.inner or self._call.scope, error, self.path)
 
     def check_wait(self) -> None:
         """Let the threads of a framework end after a wait, so that the function that blocks on them frees its slot."""
-        if Settings.replays and not self._run.is_ordered and any(map(self._is_named_in, self._replies or ())):
+        if Settings.replays and not self._run.is_ordered and self._is_asked:
             self._purse.swallowed.has_waiting_tool = True
             check_run(self._run)
 

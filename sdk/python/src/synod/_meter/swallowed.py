@@ -12,8 +12,9 @@ from collections.abc import Callable
 from typing import NamedTuple
 
 from .._errors import FatalError, StreamError, SynodError
+from .._replay import timeouts
 from .._replay.run import Run
-from .._replay.steps import ChildFailedError, Key, Suspended, TaskCancelled
+from .._replay.steps import ChildFailedError, Key, Scope, Suspended, TaskCancelled, steps_from
 from .._values.providers import verdict
 from .branches import coroutine
 
@@ -33,7 +34,22 @@ def is_for_worker(error: BaseException) -> bool:
     return kind is error or bool(kind and not isinstance(kind, FatalError))
 
 
-def end_attempt(run: Run, error: BaseException, path: str) -> None:
+def pass_on(run: Run, scope: Scope, error: Exception, path: str) -> None:
+    """Fail the step around the framework, if a compensation or another try may follow. Otherwise end the attempt."""
+    if timeouts.cut_off(scope):
+        return
+    step = next((one for one in steps_from(scope) if one.call and one.call.work), None)
+    is_fatal = isinstance(error, FatalError)
+    if step and (timeouts.is_saga(run, step) if is_fatal else step.has_retries):
+        step.failure = error
+        timeouts.cut_off(scope)
+        return
+    if is_fatal and run.task._terms.cancel_grace:
+        run._note("the fatal error of a tool has bypassed your function; to handle it, put the agent into `task.step`")
+    _end_attempt(run, error, path)
+
+
+def _end_attempt(run: Run, error: BaseException, path: str) -> None:
     """End the run as if its function had raised the error of the step with this path."""
     # Other failed requests were handled, and are not its cause.
     run.failed_requests = {key: one for key, one in run.failed_requests.copy().items() if key.inside.startswith(path)}
@@ -82,13 +98,14 @@ class Swallowed:
         if key.name.startswith("model "):
             self._cut = None
 
-    def check_request(self, run: Run, path: str, request: bytes) -> None:
-        """End the attempt if a model is about to read such an error."""
+    def check_request(self, run: Run, scope: Scope, request: bytes) -> None:
+        """Pass such an error on, if a model is about to read it."""
         for key, trouble in reversed(self._open.copy().items()):
-            if key.inside == path and len(trouble.quote.findall(request)) > trouble.before:
+            if key.inside == scope.path and len(trouble.quote.findall(request)) > trouble.before:
                 if trouble.forget:
                     trouble.forget()
-                end_attempt(run, trouble.error, key.path)
+                return pass_on(run, scope, trouble.error, key.path)
+        return None
 
     def check_last(self, run: Run) -> None:
         """Report those that a function has returned without, unless a step has dealt with them."""

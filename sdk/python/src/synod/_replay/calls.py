@@ -18,7 +18,7 @@ from .._transport.lease import LeaseLostError
 from .._values.json import encode
 from .._values.providers import verdict
 from .._values.types import Shapes, read, sendable
-from . import failures, questions, results, timeouts
+from . import failures, questions, results, stale, timeouts
 from .machine import Phase
 from .records import CANCEL
 from .run import Run
@@ -127,8 +127,8 @@ def _failure(run: Run, call: Call, record: Fields, options: Options) -> BaseExce
 
 async def _tries(run: Run, call: Call, function: Callable[[], Any], options: Options) -> None:
     """Call the function of a step until it has a result, or no tries are left."""
-    known = run.records.by_key
-    tries = known[call.key].get("tries", 0) if call.key in known else 0
+    known = run.records.by_key.get(call.key, {})
+    tries, call.last_try = known.get("tries", 0), known if "order" in known else None
     while await _try(run, call, function, options, tries):
         tries += 1
 
@@ -137,7 +137,9 @@ async def _try(run: Run, call: Call, function: Callable[[], Any], options: Optio
     """Record one try. Return whether another follows."""
     name, left = call.key.name, max((options.retries or 0) - tries, 0)
     is_entered = bool(run.records.entered) and call.key.path in run.records.entered
-    scope = call.inner = Scope(run.task, call, call.seen, has_calls=is_entered)
+    scope = call.inner = Scope(
+        run.task, call, call.seen, has_calls=is_entered, has_answers=stale.listed(call) is not None
+    )
     token, began = current.set(scope), time.monotonic()
     try:
         if call.awaits_cancel:
@@ -162,6 +164,8 @@ async def _try(run: Run, call: Call, function: Callable[[], Any], options: Optio
             raise StepError(f"step `{name}` went on after it was interrupted; do not catch BaseException")
         if scope.is_refused:  # A framework has caught the cancel.
             raise cancelled(run)
+        if scope.failure:
+            raise scope.failure
         if options.is_adapted:
             fields = {"result": sendable(value, f"the result of step `{name}`")}
         else:
@@ -181,6 +185,9 @@ async def _try(run: Run, call: Call, function: Callable[[], Any], options: Optio
             scope.is_cut_off = True
         elif scope.is_refused and scope.seen == run.records.by_key.get(CANCEL, {}).get("order"):
             call.error = cancelled(run)  # A framework may have wrapped it.
+        elif scope.failure:
+            call.error = scope.failure
+            await timeouts.await_tools(run, scope, "its agent failed")
         fields = _failed(run, scope, call.error, options, tries, left)
     finally:
         current.reset(token)
@@ -237,7 +244,10 @@ def _discarded(run: Run, scope: Scope, error: BaseException, *, is_last: bool) -
 
 def _failed(run: Run, scope: Scope, error: BaseException, options: Options, tries: int, left: int) -> Fields:
     causes = [record["order"] for record in run.causes(error)]
-    fields = {"result": failures.described(error), "failed": True, "causes": causes, "strict": run.is_strict}
+    failure = failures.described(error)
+    fields = {"result": failure, "failed": True, "causes": causes, "strict": run.is_strict}
+    if scope.has_answers:
+        failure["stale"] = stale.after(scope, error, max(run.records.highest, run.newest_order))
     kind = verdict(error)
     is_last = not left or isinstance(kind, FatalError)
     if scope.has_retries and (discard := _discarded(run, scope, error, is_last=is_last)):
@@ -279,6 +289,7 @@ async def _record(run: Run, call: Call, fields: Fields, usage: Fields) -> None:
             if "retry_ms" not in fields:
                 call.awaits_cancel = bool(reply.get("cancelling")) and _is_provider_down(call, record)
                 return None if call.awaits_cancel else run.replay.recorded(call, record)
+            call.last_try = record
             run.records.by_key.pop(Key(key.path, "sleep", PAUSE, 1), None)
             for inner in run.records.by_key.values() if reply.get("reopened") else ():
                 if inner.get("order") in reply["reopened"]:

@@ -109,6 +109,12 @@ class Scope:
     """Whether it was interrupted, so that what it returns or raises is no outcome."""
     timed_out: threading.Event | None = None
     """Exists once its time is over, and is set when it has been cut off."""
+    failure: Exception | None = None
+    """What it ends with, although a framework has caught that."""
+    has_answers: bool = False
+    """Whether the meter records answers of models in it."""
+    acted_at: int = 0
+    """The newest outcome of a tool in it that a model has asked for."""
     is_refused: bool = False
     """Whether a paid call in it has got the cancel."""
     shield: int = 0
@@ -215,6 +221,8 @@ class Call:
     """Whether it has the option `retries`, or a step around it."""
     is_of_tool: bool = False
     """Whether it is a tool that has begun, or a step that the code of such a tool calls."""
+    last_try: Fields | None = None
+    """The record of its newest failed try."""
     awaits_cancel: bool = False
     """Whether its provider is down while the task is being cancelled. Its next try only takes the cancel."""
     locks: Sequence[str] = ()

@@ -44,9 +44,13 @@ def linger(run: Run, at_work: Callable[[], list[Call]], when: str) -> None:
 async def overdue(run: Run, scope: Scope, *, is_last: bool) -> OverdueError:
     """Return the error for a step whose time is over, once its tools have ended."""
     scope.timed_out = threading.Event()
-    if is_saga(run, scope) and _tools(run, scope):
-        await run.blocking(lambda: linger(run, lambda: _tools(run, scope), "the step around it timed out"))
+    await await_tools(run, scope, "the step around it timed out")
     return OverdueError(is_last=is_last)
+
+
+async def await_tools(run: Run, scope: Scope, when: str) -> None:
+    if is_saga(run, scope) and _tools(run, scope):
+        await run.blocking(lambda: linger(run, lambda: _tools(run, scope), when))
 
 
 def _tools(run: Run, scope: Scope) -> list[Call]:
@@ -66,3 +70,12 @@ def barrier(call: Call) -> threading.Event | None:
         if step.timed_out and (step.timed_out.is_set() or not call.is_of_tool):
             return step.timed_out
     return None
+
+
+def cut_off(scope: Scope) -> bool:
+    """Return whether a step around this scope has timed out or failed. Those between the two then get no record."""
+    steps = list(steps_from(scope))
+    end = next((n for n, step in enumerate(steps) if step.timed_out or step.failure), None)
+    for step in steps[: end or 0]:
+        step.is_cut_off = True
+    return end is not None
