@@ -289,3 +289,18 @@ test("an interrupted step is noticed after a step with answers, if the budget ca
   assert.equal(state, "dead");
   assert.match(String(history.at(-1)?.reason), /`book` may have had its effect/);
 });
+
+test("a cancel that a framework wraps after its sub-agent has had it stays a cancel", async (context) => {
+  const { synod } = connect();
+  const order = (/** @type {import("synod").Task} */ task) =>
+    task.step("agent", async () => {
+      await step("helper", () => task.step("book", () => synod.queue.cancel([task.id])).then(() => call()))().catch(String);
+      await call().catch((cause) => Promise.reject(new Error("cannot read the response", { cause })));
+    }).catch(async (/** @type {Error} */ error) => {
+      await task.step("refund", () => error instanceof TaskCancelled);
+      throw error;
+    });
+  working(context, synod, order, { strict: true, cancelGraceMs: 600_000 });
+  const { task, state } = await ended(synod, (await synod.queue.push("work")).task);
+  assert.deepEqual([state, (await synod.queue.steps(task)).steps.at(-1)?.result], ["cancelled", true]);
+});

@@ -4,7 +4,7 @@ import { FatalError, RateLimitedError, Refusal, TaskCancelled, UnknownError } fr
 import type { Payload } from "../handle.js";
 import { stepAround, stepping } from "../transport/blocks.js";
 import { trying } from "../transport/trace.js";
-import { verdict } from "../values/providers.js";
+import { chain, verdict } from "../values/providers.js";
 import { checkShapes, fitted } from "../values/schema.js";
 import type { StepOptions as Fields } from "../verbs/queue.js";
 import { type Call, fieldsOf, idOf, isBookkeeping, isByInput } from "./call.js";
@@ -121,6 +121,13 @@ async function mayBegin(around: Step, name: string): Promise<void> {
 const emptyStep = ({ run, scope }: Step, name: string): Promise<unknown> =>
   step(run, run.replay.call(scope, "step", name), () => undefined, {});
 
+/** Whether a framework has made this error from the cancel of a paid call. That of a compensation has a record. */
+function wrapsCancel({ run, scope }: Step, error: unknown): boolean {
+  if (!scope.isRefused) return false;
+  if (scope.seen === run.replay.records.cancel?.order) return true;
+  return chain(error).some((one) => one instanceof TaskCancelled) && !run.checks.causes(error).length;
+}
+
 function note({ task }: Run, text: string): void {
   if (noted.size < 1_000 && noted.size < noted.add(text).size) task.holder.logger.warn(`task ${task.id}: ${text}`);
 }
@@ -190,11 +197,10 @@ class Tries {
       fields = step.isInterrupted ? undefined : this.stored(value);
       if (fields && terms.schema) await fitted(terms.schema, valueOf(fields, true), "result");
     } catch (error) {
-      const wrapsCancel = step.scope.isRefused && step.scope.seen === run.replay.records.cancel?.order;
       fields =
         call.stage === "withdrawn" || run.task.lost || run.checks.hasTripped(error)
           ? undefined
-          : this.failed(step, wrapsCancel ? cancelled(run) : error, tries);
+          : this.failed(step, wrapsCancel(step, error) ? cancelled(run) : error, tries);
     }
     if (run.isTroubled(step.scope.path!)) fields = undefined;
     step.hasEnded = !step.branch.isDropped;
