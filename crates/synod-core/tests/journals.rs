@@ -517,6 +517,17 @@ impl Pair {
     }
 }
 
+#[test]
+fn the_removal_of_one_old_event_frees_the_log_of_many_later_ones() {
+    let mut pair = Pair::default();
+    let delete = |journal| Action::Delete { journal, forever: true, expected: None };
+    let one = Action::Race { journal: 2, writers: 2, together: false };
+    for action in [one, Action::Fill { journal: 1 }, Action::Fill { journal: 0 }, delete(1), delete(2)] {
+        pair.step(0, &action);
+    }
+    assert_eq!(pair.world.fold.machines.oldest().map(|index| index.0), Some(pair.model.kept(0)[0].index));
+}
+
 proptest! {
     #![proptest_config(games(64))]
 

@@ -260,4 +260,9 @@ impl Rules {
     pub fn remembers_interruptions(self) -> bool {
         self.0 >= 25
     }
+
+    /// The removal of a few old events also frees the places of many later ones that were removed before.
+    pub fn frees_places(self) -> bool {
+        self.0 >= 25
+    }
 }

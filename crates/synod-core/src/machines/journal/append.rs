@@ -77,7 +77,7 @@ impl Journals {
         }
         let count = append.events.len() as u64;
         self.tables.kept.set(self.tables.kept.get() + count);
-        self.clean_up(category, count as usize);
+        self.clean_up(category, count as usize, cx.settings.rules());
         let revision = first + count - 1;
         out.event(&JournalAppended { journal: append.journal, first, revision });
         out.reply(&Appended { first, revision, repeated: false })

@@ -8,7 +8,7 @@ use crate::refusal::conflict;
 const NAMES_MAX: usize = 100;
 
 impl Journals {
-    pub(super) fn truncate(&mut self, _: &Context<'_>, truncate: &Truncate<'_>, out: &mut Out) -> Verdict {
+    pub(super) fn truncate(&mut self, cx: &Context<'_>, truncate: &Truncate<'_>, out: &mut Out) -> Verdict {
         let journal = self.existing(truncate.journal)?;
         let range = self.tables.events.range(journal);
         if truncate.before > range.end {
@@ -22,7 +22,7 @@ impl Journals {
             return Err(at_revision(conflict(text), self.revision(journal)));
         }
         let removed = self.tables.events.trim(journal, truncate.before);
-        self.removed(journal, removed);
+        self.removed(cx, journal, removed);
         self.drop_mentions(journal, truncate.before);
         let oldest = self.tables.events.range(journal).start;
         // Events between these snapshots and the first kept event are missing.
@@ -71,7 +71,7 @@ impl Journals {
         self.drop_mentions(journal, u64::MAX);
         self.drop_snapshots(journal, |_, _| true);
         self.end(journal, Ended { next, at: cx.now(), by: by.clone(), forever, order: out.serial() });
-        self.removed(journal, removed);
+        self.removed(cx, journal, removed);
         let category = self.category(journal);
         self.count(category, |counts| counts.journals -= 1);
         if self.tables.counts.get(category).is_some_and(|counts| counts.journals == 0) {
@@ -114,14 +114,14 @@ impl Journals {
     }
 
     /// Updates the counts for removed events and cleans up the category's list.
-    fn removed(&mut self, journal: Serial, removed: u64) {
+    fn removed(&mut self, cx: &Context<'_>, journal: Serial, removed: u64) {
         let category = self.category(journal);
         self.count(category, |counts| {
             counts.kept -= removed;
             counts.removed += removed;
         });
         self.tables.kept.set(self.tables.kept.get() - removed);
-        self.clean_up(category, removed as usize);
+        self.clean_up(category, removed as usize, cx.settings.rules());
     }
 
     /// Removes the mentions of blobs by a journal's events before a revision.

@@ -15,6 +15,7 @@
 
 use super::*;
 use crate::ids::Millis;
+use crate::rules::Rules;
 use std::ops::Range;
 
 /// Unused places that are allowed in addition to one for each kept event.
@@ -64,8 +65,8 @@ impl Journals {
         self.lists(category).into_iter().map(|list| len(self.tables.placed.range(list))).sum()
     }
 
-    /// Removes unused places: at the front, and elsewhere if there are too many. The work is proportional to `moved`, the number of appended or removed events.
-    pub(super) fn clean_up(&mut self, category: Serial, moved: usize) {
+    /// Removes unused places: at the front, and elsewhere if there are too many. The copying is proportional to `moved`, the number of appended or removed events.
+    pub(super) fn clean_up(&mut self, category: Serial, moved: usize, rules: Rules) {
         let kept = self.tables.counts.get(category).map_or(0, |counts| counts.kept);
         if self.places(category) == kept {
             return;
@@ -74,7 +75,8 @@ impl Journals {
             return self.forget_places(category);
         }
         let most = moved.saturating_mul(2).saturating_add(16).min(CLEAN_UP_MAX);
-        let looked = self.trim_front(category, most);
+        // An unused place at the front keeps the log from being trimmed.
+        let looked = self.trim_front(category, if rules.frees_places() { CLEAN_UP_MAX } else { most });
         if self.places(category) > kept.saturating_mul(2).saturating_add(UNUSED_MAX) {
             self.move_front(category, most.saturating_sub(looked));
         }
