@@ -12,11 +12,11 @@ from contextlib import contextmanager
 from typing import TYPE_CHECKING, Any
 
 from .._errors import FatalError, Refusal
-from .._replay.steps import Scope, steps_from
 from .._transport.http import log
 from .._values.json import encode
 
 if TYPE_CHECKING:
+    from .._replay.steps import Scope
     from .._worker.task import Held
     from .blocking import Client
 
@@ -52,6 +52,13 @@ def report(text: str, *, is_stored: bool = True) -> None:
         task._run.warn(text)
     else:
         _log(text)
+
+
+def steps_from(scope: Scope | None) -> Iterator[Scope]:
+    """Give a step, and those around it."""
+    while scope and scope.call:
+        yield scope
+        scope = scope.call.scope
 
 
 def _step(client: Client) -> Scope | None:

@@ -11,10 +11,11 @@ from collections.abc import Callable, Mapping
 from typing import Any, NamedTuple, cast
 from urllib.parse import urlsplit
 
+from .._client.repeats import steps_from
 from .._errors import OutageError, RateLimitedError, StreamError
 from .._replay import failures, results, stale
 from .._replay.run import Run
-from .._replay.steps import Call, Fields, steps_from
+from .._replay.steps import Call, Fields
 from .._replay.turns import Turns
 from .._transcript import wire
 from .._values.providers import RETRY_AFTER, UNPAID

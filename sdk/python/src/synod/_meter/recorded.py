@@ -16,22 +16,11 @@ from collections.abc import Callable, Generator, Iterator
 from contextlib import closing, contextmanager, suppress
 from typing import Any, TypeVar, cast
 
+from .._client.repeats import steps_from
 from .._replay import failures, results, timeouts
 from .._replay.calls import CONTROL
 from .._replay.run import Run
-from .._replay.steps import (
-    Call,
-    Fields,
-    Key,
-    Scope,
-    StepError,
-    Suspended,
-    current,
-    data_of,
-    running,
-    shortened,
-    steps_from,
-)
+from .._replay.steps import Call, Fields, Key, Scope, StepError, Suspended, current, data_of, running, shortened
 from .._replay.threads import on_new_thread
 from .._replay.turns import LOOK, Turns
 from .._transcript import writer

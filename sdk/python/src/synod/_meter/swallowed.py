@@ -11,10 +11,11 @@ import threading
 from collections.abc import Callable
 from typing import NamedTuple
 
+from .._client.repeats import steps_from
 from .._errors import FatalError, StreamError, SynodError
 from .._replay import timeouts
 from .._replay.run import Run
-from .._replay.steps import ChildFailedError, Key, Scope, Suspended, TaskCancelled, steps_from
+from .._replay.steps import ChildFailedError, Key, Scope, Suspended, TaskCancelled
 from .._values.providers import verdict
 from .branches import coroutine
 

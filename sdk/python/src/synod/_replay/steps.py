@@ -176,13 +176,6 @@ class Scope:
         return self.call.key.path if self.call else ""
 
 
-def steps_from(scope: Scope | None) -> Iterator[Scope]:
-    """Give a step, and those around it."""
-    while scope and scope.call:
-        yield scope
-        scope = scope.call.scope
-
-
 class Stage(Enum):
     """How far a call has come."""
 

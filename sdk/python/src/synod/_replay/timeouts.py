@@ -11,8 +11,9 @@ import threading
 import time
 from collections.abc import Callable
 
+from .._client.repeats import steps_from
 from .run import STILL, Run
-from .steps import Call, Scope, steps_from
+from .steps import Call, Scope
 
 LINGER = 30.0
 """How long a step may go on after the work around it has failed, in seconds."""

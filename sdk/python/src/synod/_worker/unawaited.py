@@ -6,7 +6,8 @@ import functools
 from collections.abc import Coroutine, Generator
 from typing import Any
 
-from .._replay.steps import Stage, steps_from
+from .._client.repeats import steps_from
+from .._replay.steps import Stage
 
 
 class _Watched(Coroutine[Any, Any, Any]):
