@@ -100,3 +100,23 @@ def test_a_saga_without_a_step_around_its_agent_is_told_to_add_one(client: Clien
     with working(client, lambda _: order(asks_for_order("a")), cancel_grace=600):
         assert ended(client, task := client.queue.push("work").task).state == "dead"
     assert "put the agent into `task.step`" in str(client.queue.why(task).because)
+
+
+@both
+def test_no_step_follows_the_caught_error_of_a_tool(client: Client, form: Form) -> None:
+    books = list[str]()
+
+    @synod.step
+    def order(_: str) -> None:
+        raise synod.FatalError("sold out")
+
+    async def agent(task: Any, wait: Any) -> None:
+        with suppress(Exception):
+            order(asks_for_order("a"))
+        await wait(task.step("confirm", books.append, "confirm"))
+
+    async def handler(task: Any, wait: Any) -> None:
+        with pytest.raises(synod.FatalError, match="sold out"):
+            await wait(task.step("agent", form(agent), task))
+
+    assert (approved(client, form(handler)).state, books) == ("done", [])

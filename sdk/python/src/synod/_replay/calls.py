@@ -158,6 +158,8 @@ async def _try(run: Run, call: Call, function: Callable[[], Any], options: Optio
         if barrier := timeouts.barrier(call):
             await run.blocking(barrier.wait)
             raise Suspended(f"the step around `{name}` has timed out")
+        if not call.is_of_tool and timeouts.cut_off(scope):
+            raise FatalError(f"the step around `{name}` has failed")
         with trace.stepping(run.task, call.key, CONTROL):
             value = await run.apply(scope, function, options.timeout, left + 1)
         if scope.is_cut_off:
