@@ -24,6 +24,8 @@ struct Deployed<'c> {
     /// By account.
     keys: Vec<PrivateKeySigner>,
     target: Address,
+    /// That of all its decisions, so that equal arguments give an equal decision at any time.
+    until: u64,
 }
 
 fn seats(keys: &[PrivateKeySigner]) -> Vec<Seat> {
@@ -37,12 +39,11 @@ impl<'c> Deployed<'c> {
         keys.sort_by_key(PrivateKeySigner::address);
         let roster = Roster { version: 0, seats: seats(&keys), rule: Rule::Byzantine, k: None };
         let contract = chain.send(None, roster.deployment()).unwrap().contract_address.unwrap();
-        Deployed { chain, contract, keys, target: chain.target() }
+        Deployed { chain, contract, keys, target: chain.target(), until: synod_chain::now() + 3_600 }
     }
 
     fn decision(&self, ballot: u64, call: &impl SolCall) -> Decision {
-        let (space, terms, until) =
-            (contracts::space("space"), contracts::space("terms"), synod_chain::now() + 3_600);
+        let (space, terms, until) = (contracts::space("space"), contracts::space("terms"), self.until);
         Decision {
             space,
             ballot,
