@@ -261,6 +261,11 @@ impl Rules {
         self.0 >= 25
     }
 
+    /// No retry begins between the hold of an exclusive key and its release.
+    pub fn repeats_whole_blocks(self) -> bool {
+        self.0 >= 25
+    }
+
     /// The removal of a few old events also frees the places of many later ones that were removed before.
     pub fn frees_places(self) -> bool {
         self.0 >= 25

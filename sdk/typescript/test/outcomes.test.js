@@ -12,15 +12,19 @@ import { spaces, working } from "./support/workers.js";
 
 const connect = spaces();
 let calls = 0;
-beforeEach(() => ((calls = 0), meter({ replay: true })));
+/** @type {(nth: number) => unknown} */
+let beforeAnswer = Number;
+beforeEach(() => ((calls = 0), (beforeAnswer = Number), meter({ replay: true })));
 
 const provider = createServer((request, response) => {
-  void text(request).then((asked) => {
-    const isFirst = ++calls === 1;
+  void text(request).then(async (asked) => {
+    const id = ++calls;
+    const isFirst = id === 1;
+    await beforeAnswer(id);
     if (asked.includes("flaky") && isFirst) return response.writeHead(503).end('{"error":{"message":"overloaded"}}');
     const message = { tool_calls: [{ id: "a", type: "function", function: { name: "order", arguments: "{}" } }] };
     const usage = { prompt_tokens: 1_000, total_tokens: 1_000 };
-    if (!asked.includes("stream")) return response.end(JSON.stringify({ id: calls, choices: [{ message }], usage }));
+    if (!asked.includes("stream")) return response.end(JSON.stringify({ id, choices: [{ message }], usage }));
     response.writeHead(200, { "content-type": "text/event-stream" }).write('data: {"choices":[{"delta":{"content":"J\\u00fcr"}}]}\n\n');
     return response.end(isFirst ? "" : 'data: {"choices":[{"delta":{"content":"gen"},"finish_reason":"stop"}]}\n\n');
   });
@@ -234,17 +238,17 @@ for (const [isSlow, isSubAgent] of [[false, false], [true, false], [false, true]
     assert.equal(String(warnings).includes("still running when the step around it timed out"), isSlow);
   });
 
-for (const backoffMs of [0, 50])
+for (const [backoffMs, name] of /** @type {const} */ ([[0, "order"], [50, "order"], [0, "renamed"]]))
   for (const plan of ["tool outage check", "tool check check", "check outage outage", "outage check outage", "check outage check"])
-    test(`a try asks again only for an answer that it could not use: ${plan}, ${backoffMs}`, async (context) => {
+    test(`a try asks again only for an answer that it could not use: ${plan}, ${backoffMs}, ${name}`, async (context) => {
       const [faults, books, drafts] = [plan.split(" "), new Set(), new Set()];
       const meets = (/** @type {string} */ fault) => faults[0] === fault && faults.shift();
-      const order = step("order", (/** @type {string} */ answer, /** @type {string} */ tag) => {
+      const order = step(name, (/** @type {string} */ answer, /** @type {string} */ tag) => {
         if (tag === "b" && meets("tool")) throw new OutageError("down");
         books.add(answer);
       });
       const agent = async () => {
-        for (const tag of "ab") await call({ tag }).then((answer) => order(answer, tag)).catch(String);
+        for (const tag of "ab") await call({ tag }).then((answer) => order(answer, tag)).catch(name === "order" ? String : undefined);
         const draft = await call();
         if (meets("outage")) throw new OutageError("down");
         if (meets("check")) drafts.add(draft);
@@ -303,4 +307,119 @@ test("a cancel that a framework wraps after its sub-agent has had it stays a can
   working(context, synod, order, { strict: true, cancelGraceMs: 600_000 });
   const { task, state } = await ended(synod, (await synod.queue.push("work")).task);
   assert.deepEqual([state, (await synod.queue.steps(task)).steps.at(-1)?.result], ["cancelled", true]);
+});
+
+test("the try after a timeout keeps the answers so far, and a late one changes nothing", async (context) => {
+  const [retried, late, answers] = [latch(), latch(), /** @type {string[]} */ ([])];
+  let tries = 0;
+  const { state } = await approved(context, (task) =>
+    task.step("agent", async (own) => {
+      const pass = clockOf(own);
+      if (!tries++) beforeAnswer = (nth) => (nth === 2 ? pass(1_000).then(() => retried.opened) : nth === 3 && (retried.open(), late.opened));
+      const isFirst = tries === 1;
+      const got = [await call({ tag: "plan" }), await call({ tag: "draft" }).finally(late.open)];
+      if (!isFirst) answers.push(got.map((one) => JSON.parse(one).id).join());
+      await task.ask("Send?");
+    }, { retries: 1, backoffMs: 0, timeoutMs: 500 }));
+  assert.deepEqual([state, calls, answers], ["done", 3, ["1,3", "1,3"]]);
+});
+
+test("after the error of a tool its running sibling ends before the compensation, and no other call begins", async (context) => {
+  const [books, begun, failed] = [/** @type {string[]} */ ([]), latch(), latch()];
+  const { state, steps } = await approved(context, async (task) => {
+    const order = step("order", async (/** @type {string} */ item) => {
+      if (item === "tea") return begun.opened.then(() => Promise.reject(new FatalError("sold out")));
+      begun.open();
+      await failed.opened;
+      for (let n = 0; n < 20; n++) await task.client.queue.show(task.id);
+      return books.push(item);
+    });
+    const agent = async (/** @type {object} */ own) => {
+      const pass = clockOf(own);
+      await call();
+      const tools = Promise.allSettled([order("tea"), order("cake")]);
+      await pass(0);
+      const others = Promise.allSettled([task.step("late", () => 1), task.spawn("others", 1, { name: "late" }), task.ask("late"), task.hold("late", () => 1)]);
+      failed.open();
+      await Promise.all([tools, others]);
+    };
+    await assert.rejects(task.step("agent", agent), /sold out/);
+    await task.step("undo", () => books.push("undo"));
+  });
+  assert.deepEqual([state, books, steps.filter(({ name }) => name === "late")], ["done", ["cake", "undo"], []]);
+});
+
+/** @param {import("synod").Synod} synod @param {string} exclusive */
+async function isTaken({ queue }, exclusive) {
+  const { task } = await queue.push("probes", null, { exclusive });
+  const { state } = await queue.show(task);
+  await queue.cancel([task]);
+  return state === "waiting";
+}
+
+for (const around of ["step", "tries", "pauses", "nested", "tool"])
+  test(`a block has its key in each try and then frees it: ${around}`, async (context) => {
+    const { synod } = connect();
+    /** @type {{ name: string, fence: number, isHeld: boolean }[]} */
+    const books = [];
+    const count = (/** @type {string} */ name) => books.filter((one) => one.name === name).length;
+    working(context, synod, async (task) => {
+      const effect = async (/** @type {string} */ name, fence = 0) => {
+        books.push({ name, fence, isHeld: await isTaken(synod, "account") });
+        if (name === task.body.fails && count(name) <= task.body.times) throw around === "tool" ? new OutageError("down") : new Error("down");
+      };
+      const block = () => task.hold("account", async (fence) => {
+        for (const name of ["read", "write"]) await (task.body.hasSteps ? task.step(name, () => effect(name, fence)) : effect(name, fence));
+      }).then(() => effect("check"));
+      const nested = () => task.step("inner", block);
+      const body = { nested, tool: () => call().then(() => step("order", block)()).catch(String) }[around] ?? block;
+      await (around === "step" ? nested() : task.step("outer", async () => body(), { retries: 1, backoffMs: around === "pauses" ? 50 : 0 }).catch(String));
+      await task.ask("Go on?");
+    }, { strict: true });
+    for (const body of [true, false].flatMap((hasSteps) => ["read", "write", "check"].flatMap((fails) => [1, 2].map((times) => ({ hasSteps, fails, times }))))) {
+      books.length = 0;
+      const { task } = await synod.queue.push("work", body, { backoffMs: 0 });
+      await happens(synod, "parked", task);
+      const story = JSON.stringify([body, books]);
+      assert(!(await isTaken(synod, "account")) && count(body.fails) >= 2, story);
+      assert(books.every(({ name, isHeld }) => isHeld === (name !== "check")), story);
+      if (body.hasSteps && body.fails === "write") assert.equal(new Set(books.map(({ fence }) => fence).filter(Boolean)).size, 1, story);
+      await synod.queue.answer(task, "yes");
+      assert.deepEqual([(await ended(synod, task)).state, (await synod.queue.steps(task)).warnings ?? []], ["done", []], story);
+    }
+  });
+
+for (const reads of [false, true])
+  test(`no step of a block begins after its release: ${reads}`, async (context) => {
+    const { synod } = connect();
+    const writes = /** @type {boolean[]} */ ([]);
+    const write = async () => assert(writes.push(await isTaken(synod, "account")) > 1);
+    working(context, synod, (task) =>
+      task.hold("account", async () => [reads && (await task.step("read", () => 1)), await task.step("write", write)]).catch(async (error) => {
+        await task.step("notify", () => 1);
+        throw error;
+      }));
+    const { task, state, history } = await ended(synod, (await synod.queue.push("work", null, { backoffMs: 0 })).task);
+    if (reads) assert.deepEqual([state, writes, history.at(-1)?.reason.includes(`retry ${task} --from account`)], ["dead", [true], true]);
+    if (reads) await synod.queue.retry([task], { from: "account" });
+    assert.deepEqual([(await ended(synod, task)).state, writes], ["done", [true, true]]);
+  });
+
+test("a step that times out frees its key", async (context) => {
+  const { state } = await approved(context, async (task) => {
+    const book = (/** @type {ReturnType<typeof clockOf>} */ pass) => task.hold("account", () => pass(1_000).then(() => latch().opened));
+    await assert.rejects(task.step("book", (own) => book(clockOf(own)), { timeoutMs: 500 }), { name: "TimeoutError" });
+    await task.hold("account", () => task.step("undo", () => 1), { timeoutMs: 20_000 });
+  });
+  assert.equal(state, "done");
+});
+
+test("a task does not wait for a key that its failed try or branch has kept", async (context) => {
+  const names = ["first"];
+  const { state } = await approved(context, async (task) => {
+    const block = () => task.hold("account", () => Promise.reject(new Error("down")));
+    await Promise.allSettled([block(), task.step("inner", block), block()]);
+    await assert.rejects(task.step("book", () => task.step(names.pop() ?? "second", block), { retries: 1, backoffMs: 0 }), /down/);
+  });
+  assert.equal(state, "done");
 });

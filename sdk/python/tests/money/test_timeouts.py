@@ -7,8 +7,9 @@ from threading import Event
 from typing import Any
 
 import pytest
-from billing import Billing
+from billing import Billing, Handler
 from test_meter import billing, call
+from test_outcomes import approved
 from test_steps import Form
 from workers import both, stops, working
 
@@ -18,6 +19,19 @@ from synod import AsyncTask, Client, Task
 __all__ = ["billing"]
 
 
+def times_out_at(monkeypatch: pytest.MonkeyPatch, begun: Event) -> Event:
+    """Let one step time out at this event. Return the event that follows."""
+    overdue = Event()
+
+    def spans(*_: Any) -> Iterator[float]:
+        while overdue.is_set() or not begun.is_set():
+            yield 0.01
+        overdue.set()
+
+    monkeypatch.setattr("synod._replay.steps.Scope.spans", spans)
+    return overdue
+
+
 @pytest.mark.parametrize("is_async", [False, True])
 @pytest.mark.parametrize("kind", ["saga", "sub-agent", "slow tool", "no saga"])
 def test_a_framework_stops_at_the_timeout_of_its_step(
@@ -25,14 +39,8 @@ def test_a_framework_stops_at_the_timeout_of_its_step(
 ) -> None:
     synod.meter(replay=True)
     is_awaited = kind in ("saga", "sub-agent")
-    books, (begun, overdue, undone, ended) = list[str](), (Event() for _ in range(4))
-
-    def spans(*_: Any) -> Iterator[float]:
-        while not begun.is_set():
-            yield 0.01
-        overdue.set()
-
-    monkeypatch.setattr("synod._replay.steps.Scope.spans", spans)
+    books, (begun, undone, ended) = list[str](), (Event() for _ in range(3))
+    overdue = times_out_at(monkeypatch, begun)
     if kind == "slow tool":
         monkeypatch.setattr("synod._replay.timeouts.LINGER", 0)
 
@@ -91,3 +99,29 @@ def test_the_tries_of_a_function_that_blocks_wait_for_one_call(client: Client, f
     with working(client, form(handler)):
         assert next(stops(client, client.queue.push("work").task)).state == "done"
     assert (begun.wait(60), len(calls)) == (True, 1)
+
+
+def test_the_next_try_keeps_the_answers_so_far_and_a_late_one_changes_nothing(
+    client: Client, billing: Billing, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    synod.meter(replay=True)
+    begun, retried, late = Event(), Event(), Event()
+    times_out_at(monkeypatch, begun)
+    answers, answer = list[list[str]](), Handler.do_POST
+    turns = iter([int, lambda: begun.set() or retried.wait(60), lambda: retried.set() or late.wait(60)])
+    monkeypatch.setattr(Handler, "do_POST", lambda own: [next(turns, int)(), answer(own)])
+
+    def think() -> list[str]:
+        try:
+            return [call(words).json()["id"] for words in ("plan", "draft")]
+        finally:
+            late.set()
+
+    async def agent(task: AsyncTask) -> None:
+        answers.append(await asyncio.to_thread(think))
+        await task.ask("Send?")
+
+    async def handler(task: AsyncTask) -> None:
+        await task.with_options(timeout=1, retries=1, backoff=0).step("agent", agent, task)
+
+    assert (approved(client, handler).state, len(billing.bill), answers) == ("done", 3, answers[:1] * 2)

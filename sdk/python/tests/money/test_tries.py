@@ -1,7 +1,9 @@
 """An agent without an adapter, in a step of a saga. The provider's bill and the books judge each series of failures."""
 
 import itertools
-from contextlib import suppress
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import nullcontext, suppress
+from threading import Event
 from typing import Any
 
 import pytest
@@ -23,25 +25,26 @@ def asks_for_order(tag: str) -> str:
 
 
 @both
-@pytest.mark.parametrize("backoff", [0, 0.05])
+@pytest.mark.parametrize(("backoff", "name"), [(0, "order"), (0.05, "order"), (0, "renamed")])
 def test_a_try_asks_again_only_for_an_answer_that_it_could_not_use(
-    client: Client, billing: Billing, form: Form, backoff: float
+    client: Client, billing: Billing, form: Form, backoff: float, name: str
 ) -> None:
     books, faults, drafts = list[str](), list[str](), list[str]()
 
     def meets(fault: str) -> bool:
         return faults[:1] == [fault] and bool(faults.pop(0))
 
-    @synod.step
     def order(item: str, is_paid: bool) -> None:
         if is_paid and meets("tool"):
             raise synod.OutageError("down")
         books.append(item)
 
+    order.__name__ = name
+
     def agent() -> str:
         for tag in "ab":
-            with suppress(Exception):
-                order(asks_for_order(tag), tag == "b")
+            with suppress(Exception) if name == "order" else nullcontext():
+                synod.step(order)(asks_for_order(tag), tag == "b")
         draft = call().text
         if meets("outage"):
             raise synod.OutageError("down")
@@ -102,21 +105,46 @@ def test_a_saga_without_a_step_around_its_agent_is_told_to_add_one(client: Clien
     assert "put the agent into `task.step`" in str(client.queue.why(task).because)
 
 
+LATER = {
+    "step": lambda task: task.step("late", int),
+    "child": lambda task: task.spawn("others", name="late"),
+    "question": lambda task: task.ask("late"),
+    "signal": lambda task: task.receive("late", timeout=0),
+    "key": lambda task: task.hold("late").__aenter__() if task._run.is_ordered else task.hold("late").__enter__(),
+}
+
+
 @both
-def test_no_step_follows_the_caught_error_of_a_tool(client: Client, form: Form) -> None:
-    books = list[str]()
+@pytest.mark.parametrize("later", LATER)
+def test_the_caught_error_of_a_tool_lets_its_sibling_end_and_no_call_begin(
+    client: Client, form: Form, later: str
+) -> None:
+    books, begun, failed, pool = list[str](), Event(), Event(), ThreadPoolExecutor()
 
     @synod.step
-    def order(_: str) -> None:
-        raise synod.FatalError("sold out")
+    def order(item: str) -> None:
+        if item == "tea":
+            begun.wait(60)
+            raise synod.FatalError("sold out")
+        begun.set()
+        failed.wait(60)
+        for _ in range(50):
+            client.queue.list()
+        books.append(item)
 
     async def agent(task: Any, wait: Any) -> None:
+        asks_for_order("a")
+        pool.submit(order, "cake")
         with suppress(Exception):
-            order(asks_for_order("a"))
-        await wait(task.step("confirm", books.append, "confirm"))
+            order("tea")
+        failed.set()
+        await wait(LATER[later](task))
 
-    async def handler(task: Any, wait: Any) -> None:
+    async def handler(task: Any, wait: Any) -> list[str]:
         with pytest.raises(synod.FatalError, match="sold out"):
             await wait(task.step("agent", form(agent), task))
+        await wait(task.step("undo", books.append, "undo"))
+        return [one.name for one in client.queue.steps(task.id, all=True).steps if one.name == "late"]
 
-    assert (approved(client, form(handler)).state, books) == ("done", [])
+    with pool:
+        assert (approved(client, form(handler)).result, books) == ([], ["cake", "undo"])

@@ -10,7 +10,7 @@ import { advice, inBlob } from "../replay/results.js";
 import type { Run } from "../replay/run.js";
 import { staleBefore } from "../replay/stale.js";
 import type { Step } from "../replay/step.js";
-import { resultOf } from "../replay/steps.js";
+import { freeKeys, resultOf } from "../replay/steps.js";
 import { barrier, stopAtBarrier } from "../replay/timeouts.js";
 import { MARK, Turns } from "../replay/turns.js";
 import { callAround, workAround } from "../transport/blocks.js";
@@ -101,7 +101,7 @@ function staleness({ current: step, task, replay: { records } }: Run): (record: 
   const steps = stepsAround(step);
   const spans = steps.flatMap(({ call }) => staleBefore(call));
   const last = Math.max(0, ...steps.map(({ call }) => call.lastTry?.order ?? 0));
-  for (const one of steps) one.hasAnswers = true;
+  for (const one of steps) [one.hasAnswers, one.actedAt] = [true, one.toolAt];
   const isStale = ({ state, order = 0 }: Shown): boolean =>
     state === "done" ? spans.some(([start, end]) => start < order && order <= end) : order <= last;
   if (step && last) {
@@ -182,6 +182,7 @@ export class Memo {
           this.giveBack();
           throw error;
         });
+    freeKeys(run, { ...this.own, scope: this.scope });
     const again = record?.result && !record.reopened && (await this.failAgain(record, signal));
     return again ? (again as Response) : ((await this.cancelled()) ?? void run.checks.paidIn.add(this.scope));
   }
@@ -330,13 +331,20 @@ export class Memo {
 }
 
 /** Tells the steps around a tool that it has acted on the answers before its record. */
-function noteAction({ current, replay: { records } }: Run, call: Pick<Identity, "inside" | "name">): void {
+function noteAction(
+  { current, replay: { records } }: Run,
+  call: Pick<Identity, "inside" | "name">,
+  isAsked: boolean,
+): void {
   for (
     let occurrence = 1, record;
     (record = records.byId.get(idOf({ ...call, kind: "step", occurrence })));
     occurrence++
   )
-    for (const step of stepsAround(current)) step.actedAt = Math.max(step.actedAt, record.order ?? 0);
+    for (const step of stepsAround(current)) {
+      step.toolAt = Math.max(step.toolAt, record.order ?? 0);
+      if (isAsked) step.actedAt = step.toolAt;
+    }
 }
 
 /**
@@ -374,7 +382,7 @@ export function step<Args extends unknown[], Result>(
     };
     try {
       const result = await task.step(call.name, run);
-      if (isAsked) noteAction(task.run, call);
+      noteAction(task.run, call, isAsked);
       task.opened?.swallowed.succeeded(call);
       return result;
     } catch (error) {

@@ -68,11 +68,11 @@ export class Replay {
   }
 
   /** Makes a call. Without an occurrence it gets the next one. */
-  call(scope: Scope, kind: Kind, name: string, occurrence?: number): Call {
+  call(scope: Scope, kind: Kind, name: string, occurrence?: number, inside = scope.path): Call {
     if (occurrence === undefined)
       scope.counts.set(`${kind} ${name}`, (occurrence = (scope.counts.get(`${kind} ${name}`) ?? 0) + 1));
-    const id = idOf({ inside: scope.path, kind, name, occurrence });
-    const call: Call = { inside: scope.path, kind, name, occurrence, id, scope, seen: scope.seen, stage: "open" };
+    const id = idOf({ inside, kind, name, occurrence });
+    const call: Call = { inside, kind, name, occurrence, id, scope, seen: scope.seen, stage: "open" };
     const less = (left: number): number => (left && (kind === "step" || kind === "child") ? left - 1 : 0);
     scope.shield = less(scope.shield);
     if (name !== PAUSE && !scope.mustEnd) scope.inherited = less(scope.inherited);

@@ -5,6 +5,9 @@ import type { StepsStep, SuspendWait } from "../verbs/queue.js";
 import { type Call, type Identity, NAME_MAX, idOf, isBookkeeping, pathOf, shortened } from "./call.js";
 
 export const VERSION = "(version) ";
+/** Marks the key of a conversation, which the record of its turn releases. */
+export const TURN = "/turn/";
+const RELEASE = /^\(release (\d+)\) /;
 
 /** A record. One that this run has made lacks what only the node knows. */
 export interface Shown extends Identity, Partial<Omit<StepsStep, keyof Identity | "result">> {
@@ -40,6 +43,12 @@ export class Records {
   private readonly claimed = new WeakSet<Shown>();
   /** The versions that the task follows, by the names of their steps. */
   readonly versions = new Map<string, number>();
+  /** The holds of exclusive keys that are not released, by their fences. */
+  readonly held = new Map<number, Shown>();
+  /** For the other fences, the number of the release. */
+  readonly released = new Map<number, number>();
+  /** The records by the numbers of their calls' outcomes. */
+  readonly byOrder = new Map<number | undefined, Shown>();
   cancel?: Shown;
   highest = 0;
   /** The newest outcome of earlier runs. */
@@ -69,9 +78,19 @@ export class Records {
 
   add(record: Shown): void {
     this.byId.set(idOf(record), record);
+    this.byOrder.set(record.child === undefined ? record.order : record.number, record);
     this.highest = Math.max(this.highest, record.order ?? 0);
     if (record.child !== undefined) this.children.set(record.child, record);
     if (record.kind === "cancel") this.cancel = record;
+    if (record.holdFence && !record.name.includes(TURN) && !this.released.has(record.holdFence))
+      this.held.set(record.holdFence, record);
+    const release = record.state === "done" && RELEASE.exec(record.name);
+    if (release) this.release(Number(release[1]), record.order!);
+  }
+
+  release(fence: number, order: number): void {
+    this.released.set(fence, Math.min(order, this.released.get(fence) ?? order));
+    this.held.delete(fence);
   }
 
   claim(id: string): void {

@@ -19,6 +19,7 @@ import { type Call, type Kind, NAME_MAX, type Scope, isBookkeeping } from "./cal
 import { Checks } from "./checks.js";
 import type { ErrorClass } from "./failures.js";
 import { Halted, isFinal, never } from "./halt.js";
+import { Keys } from "./keys.js";
 import { type Need, Replay } from "./machine.js";
 import { Outbox } from "./output.js";
 import type { Shown } from "./records.js";
@@ -62,6 +63,7 @@ interface Waiter {
 export class Run {
   readonly replay = new Replay();
   readonly checks = new Checks(this);
+  readonly keys = new Keys(this);
   readonly between = new Between(this);
   /** Set until the records of earlier runs are read. */
   loading: Promise<void> | undefined;

@@ -77,7 +77,9 @@ export class Step {
   givenUp?: Promise<never>;
   /** @internal Whether the meter records answers of models in it. */
   hasAnswers = false;
-  /** @internal The newest outcome of a tool in it that a model has asked for. */
+  /** @internal The newest outcome of a tool in it. */
+  toolAt = 0;
+  /** @internal The same among those that a model has asked for, or that a request has followed. */
   actedAt = 0;
   /** @internal The step around it. */
   outer?: Step;

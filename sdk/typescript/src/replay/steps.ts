@@ -2,13 +2,14 @@
 
 import { FatalError, RateLimitedError, Refusal, TaskCancelled, UnknownError } from "../errors.js";
 import type { Payload } from "../handle.js";
-import { stepAround, stepping } from "../transport/blocks.js";
+import { inBranch, stepAround, stepping } from "../transport/blocks.js";
 import { trying } from "../transport/trace.js";
 import { chain, verdict } from "../values/providers.js";
 import { checkShapes, fitted } from "../values/schema.js";
 import type { StepOptions as Fields } from "../verbs/queue.js";
-import { type Call, fieldsOf, idOf, isBookkeeping, isByInput } from "./call.js";
+import { Branch, type Call, NAME_MAX, Scope, fieldsOf, idOf, isBookkeeping, isByInput, shortened } from "./call.js";
 import { type Described, copied, described } from "./failures.js";
+import { type Next, withoutKey } from "./keys.js";
 import { PAUSE } from "./machine.js";
 import { checkSubject } from "./questions.js";
 import type { Shown } from "./records.js";
@@ -44,10 +45,32 @@ export async function outcome(run: Run, call: Call, work?: () => Promise<void>):
   if (call.kind === "answer") checkSubject(run, call);
   if (call.kind === "child") call.scope.unhandled.clear();
   run.task.opened?.noteCall(run, call);
-  const record = await run.outcome(call, work);
+  const refusal = call.inside && call.kind !== "step" && !run.current?.call.isOfTool && barrier(run.current);
+  if (refusal && !run.current?.branch.isDropped) await refusal;
+  freeKeys(run, call);
+  let record: Shown;
+  try {
+    record = await run.outcome(call, work);
+  } finally {
+    if (call.kind === "step") run.keys.passOut(call);
+    freeKeys(run);
+  }
   if (record.kind === "cancel") throw cancelled(run);
   if (call.kind === "child") run.checks.actedOn = Math.max(run.checks.actedOn, call.seen);
   return record;
+}
+
+/** Releases the exclusive keys that errors have left behind, if the program goes on without them. */
+export function freeKeys(run: Run, before?: Next): void {
+  if (!run.replay.records.held.size || run.replay.isOver) return;
+  // A replay leaves these steps out, so they belong to no scope of the program.
+  for (const hold of run.keys.takeDue(before))
+    inBranch(new Branch(), () => release(run, new Scope(), hold)).catch(() => undefined);
+}
+
+export function release(run: Run, scope: Scope, { name, holdFence }: Shown): Promise<unknown> {
+  const call = run.replay.call(scope, "step", shortened(`(release ${holdFence}) ${name}`, NAME_MAX), 1);
+  return step(run, call, () => undefined, { release: holdFence! });
 }
 
 /** The result in a record. */
@@ -185,8 +208,14 @@ class Tries {
         if (run.between.isUnsent && !call.isFree) await run.between.send().then(() => mayBegin(step, "(budget)"));
         if (run.task.stop !== undefined && run.task.opened?.stays && !call.isFree)
           await run.task.purse.awaitBudget().then(() => mayBegin(step, "(budget)"));
-        const refusal = !call.isOfTool && barrier(step);
+        const refusal = call.inside && !call.isOfTool && barrier(step);
         if (refusal) await refusal;
+        const lapse = withoutKey(run.task.id, call);
+        if (lapse) {
+          run.troubled.add(step.scope.path!);
+          run.abort(lapse);
+          throw lapse;
+        }
         began = performance.now();
         const apply = () => limited(step, this.body, terms.timeoutMs);
         return isBookkeeping(call) ? apply() : trying(run.task, call, apply);

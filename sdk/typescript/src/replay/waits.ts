@@ -2,14 +2,15 @@
 
 import { FailedError, FatalError, Refusal } from "../errors.js";
 import type { Payload } from "../handle.js";
-import { around, here, inBranch } from "../transport/blocks.js";
+import { around, here, inCall } from "../transport/blocks.js";
 import { stringify } from "../values/json.js";
 import { type Schema, jsonSchema } from "../values/schema.js";
 import type { PushOptions, SuspendWait } from "../verbs/queue.js";
-import { Branch, type Call, NAME_MAX, QUESTION_MAX, type Scope, checksum, fieldsOf, shortened } from "./call.js";
+import { type Call, QUESTION_MAX, checksum, fieldsOf, shortened } from "./call.js";
+import { type Block, renewal } from "./keys.js";
 import type { Shown } from "./records.js";
 import type { Run } from "./run.js";
-import { outcome, resultOf, step } from "./steps.js";
+import { freeKeys, outcome, release, resultOf } from "./steps.js";
 
 /** How much of a question that is cut becomes its details, in bytes. */
 const DETAILS_MAX = 400_000;
@@ -146,22 +147,25 @@ export async function hold<T>(
   timeoutMs: number | undefined,
 ): Promise<T> {
   if (typeof body !== "function") throw new FatalError("`task.hold` takes a name, and then a function");
-  const { holdFence: fence } = await waitFor(run, "hold", name, timeoutMs);
+  const { scope, keys, replay } = run;
+  let record = await waitFor(run, "hold", name, timeoutMs);
+  while (keys.needsRenewal(scope, record)) {
+    const call = replay.call(scope, "hold", name, 1, renewal(scope, record).inside);
+    record = await wait(run, call, { hold: name, forMs: span("hold", timeoutMs) });
+  }
+  const fence = record.holdFence;
   if (fence === undefined)
     throw new DOMException(`task ${run.task.id} got no hold of \`${name}\` in time`, "TimeoutError");
-  const release = (scope: Scope): Promise<unknown> =>
-    step(run, run.replay.call(scope, "step", shortened(`(release ${fence}) ${name}`, NAME_MAX), 1), () => undefined, {
-      release: fence,
-    });
-  // A step begins only if the handler goes on. If an error ends the attempt, the next one goes on with the key.
-  const releaseLater = (): void => void inBranch(new Branch(), () => release(run.replay.root)).catch(() => undefined);
+  const block: Block = { hold: record, scope, isRunning: true };
+  keys.blocks.set(fence, block);
   try {
-    const result = await body(fence);
-    await release(run.scope);
+    const result = await inCall(replay.records.held.has(fence) ? {} : { lapsed: block }, () => body(fence));
+    block.isRunning = false;
+    await release(run, run.scope, record);
     return result;
-  } catch (error) {
-    releaseLater();
-    throw error;
+  } finally {
+    [block.isRunning, block.isGivenUp] = [false, true];
+    freeKeys(run);
   }
 }
 

@@ -10,6 +10,7 @@ import { isServer } from "../find.js";
 import type { ModelStep } from "../meter/exchange.js";
 import type { Reservation } from "../meter/purse.js";
 import type { Branch } from "../replay/call.js";
+import type { Block as UnderKey } from "../replay/keys.js";
 import type { Step } from "../replay/step.js";
 import type { Held } from "../worker/held.js";
 import { atMost } from "./http.js";
@@ -29,16 +30,18 @@ export interface Block {
   hasEnded?: boolean;
 }
 
-/** What the meter knows about the running code. */
-interface Paying {
+/** What the meter and the steps know about the running code. */
+interface Around {
   /** The `task.reserve` around it. */
   readonly covering?: Reservation;
   readonly model?: ModelStep;
   /** Whether it sends a request that is metered already. */
   readonly isSending?: boolean;
+  /** The `task.hold` around it that is replayed after its release. */
+  readonly lapsed?: UnderKey;
 }
 
-interface Scope extends Paying {
+interface Scope extends Around {
   readonly blocks: Block[];
   readonly work?: Held;
   readonly step?: Step;
@@ -59,10 +62,10 @@ let newest: Held | undefined;
 export const newestWork = (): Held | undefined => newest;
 export const workAround = (): Held | undefined => storage?.getStore()?.work;
 
-export const callAround = (): Paying => scope();
+export const callAround = (): Around => scope();
 
-export function inCall<T>(paying: Paying, call: () => T): T {
-  return storage ? storage.run({ ...scope(), ...paying }, call) : call();
+export function inCall<T>(own: Around, call: () => T): T {
+  return storage ? storage.run({ ...scope(), ...own }, call) : call();
 }
 
 /** Calls a handler, outside of all blocks. */

@@ -81,7 +81,7 @@ def _staleness(place: Place) -> Callable[[Fields], bool]:
         return any(start < record["order"] <= end for start, end in own)
 
     for step in steps_from(place.step):
-        step.has_answers = True
+        step.has_answers, step.acted_at = True, step.tool_at
     if place.step and last:
         run: Run = cast("Any", place.held)._run
         with run.changed:

@@ -17,8 +17,8 @@ from contextlib import closing, contextmanager, suppress
 from typing import Any, TypeVar, cast
 
 from .._client.repeats import steps_from
-from .._replay import failures, results, timeouts
-from .._replay.calls import CONTROL
+from .._replay import failures, keys, results, timeouts
+from .._replay.calls import CONTROL, free_keys
 from .._replay.run import Run
 from .._replay.steps import Call, Fields, Key, Scope, StepError, Suspended, current, data_of, running, shortened
 from .._replay.threads import on_new_thread
@@ -153,6 +153,7 @@ class Memo:
             self._purse.swallowed.add(self._key, error, words(str(error)))
 
     def begin(self) -> None:
+        free_keys(self._run, before=self._call)
         self._run.replay.unordered.add(self._call)
         self._run.paid_in.add(self._key.inside)
         self.record = None
@@ -168,6 +169,8 @@ class Memo:
         self._run.unordered_at = time.monotonic()
         self._run.replay.unordered.discard(self._call)
         self._run.stir()
+        if self.has_outcome or self._call.inner:
+            free_keys(self._run, after=self._call)
 
     def write(self, fields: Fields) -> None:
         run, took_ms = self._run, round((time.monotonic() - self._made) * 1000)
@@ -191,6 +194,9 @@ class Memo:
         """Run a tool, and record its exception."""
         self.check_cancel()
         run = self._run
+        if lapse := keys.without_key(run.task.id, self._key):
+            run.abort(lapse)
+            check_run(run)
         scope = self._call.inner = Scope(run.task, self._call, self._call.seen)
         tokens = running.set(run.task), current.set(scope)
         self._call.is_of_tool = True
@@ -254,8 +260,8 @@ class _Tool(Memo):
     def result(self, function: Any = None) -> Any:
         value = super().result(function)
         for step in steps_from(self._call.scope):
-            if self.record and self._is_asked:
-                step.acted_at = max(step.acted_at, self.record["order"])
+            step.tool_at = max(step.tool_at, self.record["order"] if self.record else 0)
+            step.acted_at = step.tool_at if self._is_asked else step.acted_at
         return value
 
     def tell(self, value: Any, error: Exception | None = None) -> None:

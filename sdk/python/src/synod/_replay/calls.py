@@ -18,11 +18,12 @@ from .._transport.lease import LeaseLostError
 from .._values.json import encode
 from .._values.providers import verdict
 from .._values.types import Shapes, read, sendable
-from . import failures, questions, results, stale, timeouts
+from . import failures, keys, questions, results, stale, timeouts
 from .machine import Phase
 from .records import CANCEL
 from .run import Run
 from .steps import (
+    NAME_MAX,
     PAUSE,
     Call,
     Child,
@@ -36,6 +37,7 @@ from .steps import (
     Suspended,
     TaskCancelled,
     current,
+    shortened,
 )
 
 CONTROL: list[type[BaseException]] = [LeaseLostError]
@@ -54,7 +56,14 @@ async def _outcome(run: Run, call: Call) -> Fields:
         questions.check_subject(run, call)
     if "_purse" in vars(run.task):
         run.task._purse.note_call(run, call)
-    record = await run.outcome(call)
+    if call.scope.call and call.key.kind != "step" and not call.scope.is_of_tool:
+        await _check_around(run, call, call.scope)
+    free_keys(run, before=call)
+    try:
+        record = await run.outcome(call)
+    finally:
+        if call.key.kind == "step":
+            free_keys(run, after=call)
     if record["kind"] == "cancel":
         raise cancelled(run)
     if call.key.kind == "child":
@@ -66,6 +75,35 @@ async def _outcome(run: Run, call: Call) -> Fields:
         run.depart(f"the {call.key.kind} `{call.key.name}` was recorded with another input", record)
         run.check()
     return record
+
+
+async def _check_around(run: Run, call: Call, scope: Scope) -> None:
+    """Refuse a call inside of a step that is given up."""
+    if barrier := timeouts.barrier(call):
+        await run.blocking(barrier.wait)
+        raise Suspended(f"the step around `{call.key.name}` has timed out")
+    if not call.is_of_tool and timeouts.cut_off(scope):
+        raise FatalError(f"the step around `{call.key.name}` has failed")
+
+
+def free_keys(run: Run, *, before: Call | None = None, after: Call | None = None) -> None:
+    """Release the exclusive keys that errors have left behind, if the program goes on without them."""
+    if not run.records.held or run.is_over:
+        return
+    with run.changed:
+        if after:
+            run.keys.pass_out(after)
+        due = run.keys.take_due(before)
+    for hold in due:  # A replay leaves these steps out, so they belong to no scope of the program.
+        run.aside(functools.partial(release, run, Scope(run.task), hold))
+
+
+async def release(run: Run, scope: Scope, hold: Fields) -> None:
+    name = shortened(f"(release {hold['hold_fence']}) {hold['name']}", NAME_MAX)
+    with run.changed:
+        call = run.replay.call_as(scope, Key(scope.path, "step", name, 1))
+    call.is_free = True
+    await step(run, call, type(None), Options(is_shielded=True, release=hold["hold_fence"]))
 
 
 async def _work(run: Run, call: Call, work: Callable[..., Any], *args: Any) -> None:
@@ -155,11 +193,10 @@ async def _try(run: Run, call: Call, function: Callable[[], Any], options: Optio
             await run.blocking(run.task._purse.await_budget)
             if not run.may_begin(call):
                 await step(run, run.call("step", "(budget)"), type(None), Options())
-        if barrier := timeouts.barrier(call):
-            await run.blocking(barrier.wait)
-            raise Suspended(f"the step around `{name}` has timed out")
-        if not call.is_of_tool and timeouts.cut_off(scope):
-            raise FatalError(f"the step around `{name}` has failed")
+        await _check_around(run, call, scope)
+        if lapse := keys.without_key(run.task.id, call.key):
+            run.abort(lapse)
+            run.check()
         with trace.stepping(run.task, call.key, CONTROL):
             value = await run.apply(scope, function, options.timeout, left + 1)
         if scope.is_cut_off:
@@ -371,7 +408,7 @@ async def gather(run: Run, call: Call, children: Sequence[Child[Any]], return_ex
 
 
 async def wait(run: Run, call: Call, terms: Fields) -> Any:
-    """Wait for a sleep, a signal, an answer or a key, and return its body or fence."""
+    """Wait for a sleep, a signal, an answer or a key. Return its body, or the record of the hold."""
     _, kind, name, _ = call.key
     call.terms, call.locks = terms, lock_names()
     if kind == "signal":
@@ -385,4 +422,4 @@ async def wait(run: Run, call: Call, terms: Fields) -> Any:
     if record["state"] == "timed_out":
         what = {"signal": "no signal", "answer": "no answer to", "hold": "no hold of"}[kind]
         raise TimeoutError(f"task {run.task.id} got {what} `{name:.200}` in time")
-    return record["hold_fence"] if kind == "hold" else results.result(run.task.id, record)
+    return record if kind == "hold" else results.result(run.task.id, record)

@@ -401,8 +401,11 @@ class OrderedRun(Run):
         helper.add_done_callback(self._helpers.discard, context=self._own)
         return helper
 
-    def defer(self, call: Callable[[], Any]) -> None:
-        self._help(call())
+    def aside(self, call: Callable[[], Any]) -> None:
+        if self._loop and asyncio._get_running_loop() is self._loop:
+            self._help(call())
+        elif self._loop:
+            self._loop.call_soon_threadsafe(lambda: self.is_over or self._help(call()))
 
     # Waits.
 

@@ -2,31 +2,46 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Coroutine
-from typing import Any
-
 from .._transport.io import finish
-from . import calls
+from . import calls, keys
 from .run import Run
-from .steps import NAME_MAX, Key, Options, shortened
+from .steps import Fields
 
 
 class Hold:
     """What `task.hold` returns. Its release is a step."""
 
-    def __init__(self, run: Run, name: str, acquire: Callable[[], Coroutine[Any, Any, int]]) -> None:
-        self._run, self._name, self._acquire = run, name, acquire
+    _may_resume = False
+    """Whether the block may go on with what it has read before a release."""
+
+    def __init__(self, run: Run, name: str, span: Fields) -> None:
+        self._run, self._name, self._terms = run, name, {"hold": name, **span}
 
     async def __aenter__(self) -> int:
-        self._fence = await self._acquire()
-        return self._fence
+        run, scope, call = self._run, self._run.scope, self._run.call("hold", self._name)
+        while True:
+            self._record = await calls.wait(run, call, self._terms)
+            fence: int = self._record["hold_fence"]
+            with run.changed:
+                if not run.keys.needs_renewal(scope, self._record, may_resume=self._may_resume):
+                    break
+                call = run.replay.call_as(scope, keys.renewal(scope, self._name, fence))
+        self._block, self._outer = keys.Block(self._record, scope), keys.lapsed.get()
+        run.keys.blocks[fence] = self._block
+        if fence not in run.records.held and not self._may_resume:
+            keys.lapsed.set(self._block)
+        return fence
 
     async def __aexit__(self, kind: type[BaseException] | None, *_: object) -> None:
-        if kind is None:
-            await self._release()
-        elif not self._run.is_over:
-            # If the exception ends the attempt, the next one goes on inside of the block.
-            self._run.defer(self._release)
+        self._block.is_running = False
+        if keys.lapsed.get() is self._block:
+            keys.lapsed.set(self._outer)
+        try:
+            if kind is None:
+                await calls.release(self._run, self._run.scope, self._record)
+        finally:
+            self._block.is_given_up = True
+            calls.free_keys(self._run)
 
     def __enter__(self) -> int:
         if self._run.is_ordered:
@@ -35,10 +50,3 @@ class Hold:
 
     def __exit__(self, kind: type[BaseException] | None, *_: object) -> None:
         finish(self.__aexit__(kind))
-
-    async def _release(self) -> None:
-        run, name = self._run, shortened(f"(release {self._fence}) {self._name}", NAME_MAX)
-        with run.changed:
-            call = run.replay.call_as(run.scope, Key(run.scope.path, "step", name, 1))
-        call.is_free = True
-        await calls.step(run, call, type(None), Options(is_shielded=True, release=self._fence))

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections import OrderedDict, defaultdict
 from collections.abc import Callable, Iterable
 
@@ -11,6 +12,7 @@ Outcome = tuple[int, Fields]
 """A number, and the record that has it."""
 
 CANCEL = Key("", "cancel", "(cancel)", 1)
+RELEASE = re.compile(r"\(release (\d+)\) ")
 VERSION = "(version) "
 WITHDRAWAL = "(cancelled) "
 """Begins the name of the failed step which says that the program itself has cancelled a call."""
@@ -47,6 +49,12 @@ class Records:
         self._has_withdrawals = False
         self.versions: dict[str, int] = {}
         """The versions that the task follows, by the names of their steps."""
+        self.held: dict[int, Fields] = {}
+        """The holds of exclusive keys that are not released, by their fences."""
+        self.released: dict[int, int] = {}
+        """For the other fences, the number of the release."""
+        self.by_order: dict[int, Key] = {}
+        """The calls with an outcome since the first hold."""
         for record in earlier:
             self.add(key := key_of(record), record)
             self._has_withdrawals |= key.name.startswith(WITHDRAWAL)
@@ -64,8 +72,18 @@ class Records:
     def add(self, key: Key, record: Fields) -> None:
         self.by_key[key] = record
         self.highest = max(self.highest, record.get("order", 0))
+        if (self.held or self.released) and (order := record.get("number" if "child" in record else "order")):
+            self.by_order[order] = key
         if "child" in record:
             self.children[record["child"]] = record
+        elif (fence := record.get("hold_fence")) and fence not in self.released:
+            self.held[fence] = record
+        elif (release := RELEASE.match(key.name)) and record["state"] == "done":
+            self.release(int(release[1]), record["order"])
+
+    def release(self, fence: int, order: int) -> None:
+        self.released.setdefault(fence, order)
+        self.held.pop(fence, None)
 
     def expect_last_version(self) -> None:
         """Let only code that asks for it go on from a version: the step behind it may have begun."""

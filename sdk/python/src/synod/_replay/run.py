@@ -6,6 +6,7 @@ A task makes its run when it has records or makes its first call, so plain tasks
 
 from __future__ import annotations
 
+import functools
 import threading
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import suppress
@@ -24,6 +25,7 @@ from .._values.reason import members
 from ..verbs.errors import StaleError
 from . import cleanups, questions
 from .between import Between
+from .keys import Keys
 from .machine import CHECKPOINT, Need, Phase, Replay, is_acted_on
 from .output import Output
 from .records import CANCEL, Records, repetition_of
@@ -138,8 +140,8 @@ class Run:
     def io(self) -> Blocking:
         raise NotImplementedError
 
-    def defer(self, call: Callable[[], Any]) -> None:
-        """Make a call if the program goes on."""
+    def aside(self, call: Callable[[], Any]) -> None:
+        """Make a call that the program does not await, from any thread."""
         raise NotImplementedError
 
     def drop(self, calls: Sequence[Call]) -> None:
@@ -159,6 +161,10 @@ class Run:
         raise NotImplementedError
 
     # Calls.
+
+    @functools.cached_property
+    def keys(self) -> Keys:
+        return Keys(self.replay)
 
     @property
     def scope(self) -> Scope:

@@ -113,8 +113,10 @@ class Scope:
     """What it ends with, although a framework has caught that."""
     has_answers: bool = False
     """Whether the meter records answers of models in it."""
+    tool_at: int = 0
+    """The newest outcome of a tool in it."""
     acted_at: int = 0
-    """The newest outcome of a tool in it that a model has asked for."""
+    """The same among those that a model has asked for, or that a request has followed."""
     is_refused: bool = False
     """Whether a paid call in it has got the cancel."""
     shield: int = 0

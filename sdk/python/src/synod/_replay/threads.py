@@ -16,7 +16,7 @@ from concurrent.futures import Future, wait
 from types import FrameType
 from typing import TYPE_CHECKING, Any, TypeVar
 
-from .._transport.io import Blocking
+from .._transport.io import Blocking, finish
 from .machine import Need
 from .run import STILL, Run
 from .steps import Call, Fields, Scope, Stage, StepError, Suspended
@@ -60,7 +60,6 @@ class ThreadedRun(Run):
         self._news = 0
         self._callers: dict[object, int] = {}
         self._is_asking = False
-        self._deferred: list[Callable[[], Any]] = []
 
     def _count(self, kind: str, name: str, input: int | None) -> Call:
         own = threading.get_ident()
@@ -71,8 +70,6 @@ class ThreadedRun(Run):
         return super()._count(kind, name, input)
 
     async def outcome(self, call: Call) -> Fields:
-        while self._deferred and not call.key.is_bookkeeping:
-            await self._deferred.pop()()
         replay = self.replay
         with self.changed:
             self.has_branches |= self.task._interrupt._thread != threading.get_ident()
@@ -166,8 +163,8 @@ class ThreadedRun(Run):
     def io(self) -> Blocking:
         return Blocking(self.task._client)
 
-    def defer(self, call: Callable[[], Any]) -> None:
-        self._deferred.append(call)
+    def aside(self, call: Callable[[], Any]) -> None:
+        finish(call())
 
     def drop(self, calls: Sequence[Call]) -> None:
         self.stir()

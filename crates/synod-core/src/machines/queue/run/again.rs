@@ -176,6 +176,9 @@ impl Queues {
                 "`{name}` has followed the cancel of task {task}; retry it from the first step that it has undone, or add `--force`"
             )));
         }
+        if !retry.force && cx.settings.rules().repeats_whole_blocks() {
+            self.check_keys(task, first, name)?;
+        }
         self.forget_from(cx, task, first, "its parent is retried from an earlier step", out);
         Ok(())
     }

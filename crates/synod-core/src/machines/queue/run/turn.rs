@@ -76,6 +76,27 @@ impl Queues {
         }
     }
 
+    /// Refuses to repeat an ended task from a step that its replay would reach with the record of a hold, but without the key.
+    ///
+    /// A record does not say what it has released, so this goes by the names that the SDKs and the shell choose.
+    /// The keys of conversations are exempt: a turn is appended, and overwrites nothing.
+    pub(super) fn check_keys(&self, task: Serial, first: u32, name: &str) -> Result<(), Refusal> {
+        let mut held = Vec::new();
+        for (_, row) in self.steps_after(task, 0).take_while(|(number, _)| *number < first) {
+            match row.details.as_ref().and_then(|details| details.fence) {
+                Some(fence) if !row.name.contains("/turn/") => {
+                    held.push((format!("(release {})", fence.0), row))
+                }
+                _ => held.retain(|(release, _)| !row.name.starts_with(release.as_str())),
+            }
+        }
+        let Some((_, StepRow { name: key, occurrence, inside, .. })) = held.first() else { return Ok(()) };
+        let inside = inside.as_ref().map(|path| format!(" --inside '{path}'")).unwrap_or_default();
+        Err(refusal::conflict(format!(
+            "`{name}` would run without the key `{key}`; retry task {task} with `--from '{key}' --occurrence {occurrence}{inside}`, or add `--force`"
+        )))
+    }
+
     /// Frees the keys of a task that has ended. If it is retried, it has to wait for them again.
     pub(in super::super) fn lose_turns(&mut self, task: Serial, state: State, now: Millis, out: &mut Out) {
         let held = self.tables.turns_of.range((task, 1)..=(task, u32::MAX)).filter(|_| state != State::Done);
