@@ -76,7 +76,10 @@ def test_a_block_has_its_key_in_each_try_and_then_frees_it(client: Client, form:
             books[:], body = [], {"has_steps": has_steps, "fails": fails, "times": times}
             task = client.queue.push("work", body, backoff_ms=0).task
             assert next(stops(client, task)).state == "parked", (body, client.queue.why(task))
-            assert not is_taken(client, f"key-{task}"), body
+            assert not is_taken(client, f"key-{task}"), (
+                body,
+                [one.name for one in client.queue.steps(task, all=True).steps],
+            )
             assert [one[0] for one in books].count(fails) >= 2, (body, books)
             assert all(is_held == (name != "check") for name, _, is_held in books), (body, books)
             if has_steps and fails == "write":

@@ -85,7 +85,7 @@ export class Records {
     if (record.holdFence && !record.name.includes(TURN) && !this.released.has(record.holdFence))
       this.held.set(record.holdFence, record);
     const release = record.state === "done" && RELEASE.exec(record.name);
-    if (release) this.release(Number(release[1]), record.order!);
+    if (release) this.release(Number(release[1]), record.input ?? record.order!);
   }
 
   release(fence: number, order: number): void {

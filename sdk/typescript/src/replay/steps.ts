@@ -65,11 +65,15 @@ export function freeKeys(run: Run, before?: Next): void {
   if (!run.replay.records.held.size || run.replay.isOver) return;
   // A replay leaves these steps out, so they belong to no scope of the program.
   for (const hold of run.keys.takeDue(before))
-    inBranch(new Branch(), () => release(run, new Scope(), hold)).catch(() => undefined);
+    inBranch(new Branch(), () =>
+      release(run, new Scope(), hold, run.replay.records.released.get(hold.holdFence!)),
+    ).catch(() => undefined);
 }
 
-export function release(run: Run, scope: Scope, { name, holdFence }: Shown): Promise<unknown> {
+/** Records the release. One that may follow later calls has the number at which its block has ended as its input. */
+export function release(run: Run, scope: Scope, { name, holdFence }: Shown, end?: number): Promise<unknown> {
   const call = run.replay.call(scope, "step", shortened(`(release ${holdFence}) ${name}`, NAME_MAX), 1);
+  call.input = end;
   return step(run, call, () => undefined, { release: holdFence! });
 }
 

@@ -95,14 +95,15 @@ def free_keys(run: Run, *, before: Call | None = None, after: Call | None = None
             run.keys.pass_out(after)
         due = run.keys.take_due(before)
     for hold in due:  # A replay leaves these steps out, so they belong to no scope of the program.
-        run.aside(functools.partial(release, run, Scope(run.task), hold))
+        run.aside(functools.partial(release, run, Scope(run.task), hold, run.records.released[hold["hold_fence"]]))
 
 
-async def release(run: Run, scope: Scope, hold: Fields) -> None:
+async def release(run: Run, scope: Scope, hold: Fields, end: int | None = None) -> None:
+    """Record the release. One that may follow later calls has the number at which its block has ended as its input."""
     name = shortened(f"(release {hold['hold_fence']}) {hold['name']}", NAME_MAX)
     with run.changed:
         call = run.replay.call_as(scope, Key(scope.path, "step", name, 1))
-    call.is_free = True
+    call.is_free, call.input = True, end
     await step(run, call, type(None), Options(is_shielded=True, release=hold["hold_fence"]))
 
 

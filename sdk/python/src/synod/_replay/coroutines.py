@@ -404,6 +404,7 @@ class OrderedRun(Run):
     def aside(self, call: Callable[[], Any]) -> None:
         if self._loop and asyncio._get_running_loop() is self._loop:
             self._help(call())
+            self.has_moved = True  # Or the next tick would suspend the task first.
         elif self._loop:
             self._loop.call_soon_threadsafe(lambda: self.is_over or self._help(call()))
 
