@@ -261,7 +261,7 @@ impl Rules {
         self.0 >= 25
     }
 
-    /// No retry begins between the hold of an exclusive key and its release.
+    /// A retry goes on between the hold of an exclusive key and its release only by force.
     pub fn repeats_whole_blocks(self) -> bool {
         self.0 >= 25
     }

@@ -37,5 +37,5 @@ export { Task } from "./worker/task.js";
 export { TextCopy, type TextStep } from "./client/text.js";
 export * from "./verbs/errors.js";
 export * as verbs from "./verbs/index.js";
-export type { AskOptions, Child, ReceiveOptions, SpawnOptions } from "./replay/waits.js";
+export type { AskOptions, Child, HoldOptions, ReceiveOptions, SpawnOptions } from "./replay/waits.js";
 export type { Handler, WorkOptions } from "./worker/work.js";

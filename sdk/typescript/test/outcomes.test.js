@@ -22,7 +22,7 @@ const provider = createServer((request, response) => {
     const isFirst = id === 1;
     await beforeAnswer(id);
     if (asked.includes("flaky") && isFirst) return response.writeHead(503).end('{"error":{"message":"overloaded"}}');
-    const message = { tool_calls: [{ id: "a", type: "function", function: { name: "order", arguments: "{}" } }] };
+    const message = { tool_calls: [{ id: "a", type: "function", function: { name: "order", arguments: '{"item":"tea"}' } }] };
     const usage = { prompt_tokens: 1_000, total_tokens: 1_000 };
     if (!asked.includes("stream")) return response.end(JSON.stringify({ id, choices: [{ message }], usage }));
     response.writeHead(200, { "content-type": "text/event-stream" }).write('data: {"choices":[{"delta":{"content":"J\\u00fcr"}}]}\n\n');
@@ -407,8 +407,10 @@ for (const reads of [false, true])
 
 test("a step that times out frees its key", async (context) => {
   const { state } = await approved(context, async (task) => {
-    const book = (/** @type {ReturnType<typeof clockOf>} */ pass) => task.hold("account", () => pass(1_000).then(() => latch().opened));
+    const over = latch();
+    const book = (/** @type {ReturnType<typeof clockOf>} */ pass) => task.hold("account", () => pass(1_000).then(() => over.opened));
     await assert.rejects(task.step("book", (own) => book(clockOf(own)), { timeoutMs: 500 }), { name: "TimeoutError" });
+    over.open();
     await task.hold("account", () => task.step("undo", () => 1), { timeoutMs: 20_000 });
   });
   assert.equal(state, "done");
@@ -422,4 +424,58 @@ test("a task does not wait for a key that its failed try or branch has kept", as
     await assert.rejects(task.step("book", () => task.step(names.pop() ?? "second", block), { retries: 1, backoffMs: 0 }), /down/);
   });
   assert.equal(state, "done");
+});
+
+test("a tool with another name is known by its arguments", async (context) => {
+  const tool = step("renamed", (/** @type {{ item: string }} */ { item }) => Promise.reject(new FatalError(`no ${item}`)));
+  assert.equal((await approved(context, () => call().then(() => tool({ item: "tea" })).catch(String))).state, "dead");
+});
+
+test("a branch that an error leaves behind ends its step under the key, and begins no other", async (context) => {
+  const [{ synod }, writes, noted] = [connect(), /** @type {boolean[]} */ ([]), latch()];
+  working(context, synod, async (task) => {
+    const write = () => task.step("write", async () => {
+      await noted.opened;
+      for (let n = 0; n < 10; n++) writes.push(await isTaken(synod, "account"));
+    });
+    let behind = Promise.resolve();
+    await task.hold("account", () => Promise.all([(behind = write().then(write)), task.step("pay", () => Promise.reject(new Error("down")))])).catch(String);
+    await task.step("note", noted.open);
+    await assert.rejects(behind, /without the key/);
+  });
+  assert.deepEqual([(await ended(synod, (await synod.queue.push("work")).task)).state, writes], ["done", Array(10).fill(true)]);
+});
+
+test("a nested block enters with the same fence", async (context) => {
+  const { state } = await approved(context, (task) => task.hold("account", (outer) => task.hold("account", (inner) => (assert.equal(inner, outer), task.ask("Go on?")))));
+  assert.equal(state, "done");
+});
+
+for (const shielded of [false, true])
+  test(`a cancel does not take the hold of a compensation: ${shielded}`, async (context) => {
+    const { synod } = connect();
+    let restocked = 0;
+    working(context, synod, async (task) => {
+      await task.step("ship", () => assert(shielded)).catch(String);
+      await task.step("refund", () => synod.queue.cancel([task.id]), { shielded });
+      await task.hold("account", () => task.step("restock", () => restocked++, { shielded }), { shielded });
+    }, { strict: true, cancelGraceMs: 600_000 });
+    await ended(synod, (await synod.queue.push("work")).task);
+    assert.equal(restocked, 1);
+  });
+
+test("a tool that waits for the key of a failed sibling gets it in the next try", async (context) => {
+  const books = /** @type {string[]} */ ([]);
+  const { state } = await approved(context, (task) => {
+    const tool = step("book", (/** @type {string} */ item) => task.hold("account", async () => {
+      await task.step("read", () => 1);
+      await task.step("write", () => books.push(item) > 1 || Promise.reject(new OutageError("down")));
+    }));
+    return task.step("agent", async () => {
+      const tools = [tool("tea"), tool("cake")];
+      await Promise.allSettled(tools);
+      await Promise.all(tools);
+    }, { retries: 1, backoffMs: 0 });
+  });
+  assert.deepEqual([state, books], ["done", ["tea", "tea", "cake"]]);
 });

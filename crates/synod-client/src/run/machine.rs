@@ -205,7 +205,8 @@ impl Replay {
             unclaimed.remove(&number);
         }
         self.places += 1;
-        let less = |left: u32| if wait.is_none() { left.saturating_sub(1) } else { 0 };
+        let goes_on = wait.is_none() || key.kind == "hold";
+        let less = |left: u32| if goes_on { left.saturating_sub(1) } else { 0 };
         scope.shield = less(scope.shield);
         if key.name != PAUSE {
             scope.inherited = less(scope.inherited);

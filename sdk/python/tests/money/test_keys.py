@@ -2,13 +2,17 @@
 
 import asyncio
 import itertools
+from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
+from pathlib import Path
+from textwrap import dedent
 from threading import Event
+from types import SimpleNamespace
 from typing import Any
 
 import pytest
 from test_meter import billing
-from test_outcomes import replaying
+from test_outcomes import approved, replaying
 from test_steps import Form, ended
 from test_timeouts import times_out_at
 from test_tries import asks_for_order
@@ -184,3 +188,142 @@ def test_no_retry_begins_inside_of_a_block(client: Client) -> None:
             client.queue.retry(task, from_=step, inside=inside, force=force)
             assert ended(client, task).state == "done"
     assert writes == [True, True, False]
+
+
+@pytest.mark.parametrize("how", ["from", "force", "nothing read", "child"])
+def test_a_task_that_has_died_in_a_block_does_not_go_on_with_what_it_has_read(client: Client, how: str) -> None:
+    books = list[str]()
+
+    def write() -> None:
+        books.append("write")
+        if books.count("write") == 1:
+            raise synod.FatalError("down")
+
+    def handler(task: Any) -> None:
+        if task.body == "child":
+            return task.gather([task.spawn("work")])
+        with task.hold("account"):
+            task.step("pay", books.append, "pay")
+        with task.hold("account"):
+            if how != "nothing read":
+                task.step("read", books.append, "read")
+            return task.step("write", write)
+
+    with working(client, handler):
+        task = client.queue.push("work", how, attempts_max=1).task
+        assert ended(client, task).state == "dead"
+        if how in ("from", "force"):
+            with pytest.raises(synod.Refusal, match="--from 'account' --occurrence 2`"):
+                client.queue.retry(task)
+        client.queue.retry(
+            task, **{"from": {"from_": "account", "occurrence": 2}, "force": {"force": True}}.get(how, {})
+        )
+        shown = ended(client, task)
+    assert "has lost the key `account`" in shown.history[-1].reason if how == "child" else shown.state == "done"
+    expected = {"from": "read write read write", "force": "read write write", "child": "read write"}
+    assert books == ["pay", *expected.get(how, "write write").split()]
+
+
+def test_a_branch_that_an_error_leaves_behind_ends_its_step_under_the_key_and_begins_no_other(client: Client) -> None:
+    writes, begun, noted = list[bool](), Event(), Event()
+
+    def write() -> None:
+        begun.set()
+        noted.wait(60)
+        writes.append(all(is_taken(client, "account") for _ in range(10)))
+
+    async def branch(task: Any) -> None:
+        for _ in range(2):
+            await task.step("write", write)
+
+    async def handler(task: Any) -> None:
+        with suppress(ValueError):
+            async with task.hold("account"):
+                behind = asyncio.create_task(branch(task))
+                await task.step("pay", lambda: begun.wait(60) and int("none"))
+        await task.step("note", noted.set)
+        with pytest.raises(synod.FatalError, match="without the key"):
+            await behind
+        await task.ask("Go on?")
+
+    assert (approved(client, handler).state, writes) == ("done", [True])
+
+
+@both
+def test_a_nested_block_enters_with_the_same_fence(client: Client, form: Form) -> None:
+    async def handler(task: Any, wait: Any) -> bool:
+        async with task.hold("account") as outer:
+            async with task.hold("account"), task.hold("account") as inner:
+                await wait(task.ask("Go on?"))
+            return inner == outer and is_taken(client, "account")
+
+    assert approved(client, form(handler)).result is True
+
+
+def test_threads_that_could_swap_their_holds_are_told_to_use_steps(client: Client) -> None:
+    def block(task: Any) -> None:
+        with task.hold("account"):
+            task.step("write", left.wait, 60)
+
+    def handler(task: Any) -> None:
+        with ThreadPoolExecutor() as pool:
+            for _ in range(2):
+                pool.submit(block, task).add_done_callback(lambda _: left.set())
+
+    left = Event()
+    with working(client, handler):
+        assert "each thread into a `task.step`" in ended(client, client.queue.push("work").task).history[-1].reason
+
+
+@both
+@pytest.mark.parametrize("has_failed", [False, True])
+def test_a_cancel_does_not_take_the_hold_of_a_compensation(client: Client, form: Form, has_failed: bool) -> None:
+    books = list[str]()
+
+    async def handler(task: Any, wait: Any) -> None:
+        with suppress(ValueError):
+            await wait(task.step("ship", int, "none" if has_failed else "1"))
+        steps = task.with_options(shielded=not has_failed)
+        await wait(steps.step("refund", lambda: client.queue.cancel(task.id).index))
+        async with steps.hold("account"):
+            await wait(steps.step("restock", books.append, "restock"))
+
+    with working(client, form(handler), strict=True, cancel_grace=600):
+        ended(client, client.queue.push("work").task)
+    assert books == ["restock"]
+
+
+def test_a_tool_that_waits_for_the_key_of_a_failed_sibling_gets_it_in_the_next_try(client: Client) -> None:
+    books = list[str]()
+
+    def write(item: str) -> None:
+        books.append(item)
+        if len(books) == 1:
+            raise synod.OutageError("down")
+
+    @synod.step
+    async def order(item: str) -> None:
+        task: Any = synod.current_task()
+        async with task.hold("account"):
+            await task.step("read", int)
+            await task.step("write", write, item)
+
+    async def agent() -> None:
+        asks_for_order("a")
+        await asyncio.gather(order("tea"), order("cake"), return_exceptions=True)
+
+    async def handler(task: Any) -> None:
+        await task.with_options(retries=1, backoff=0).step("agent", agent)
+
+    assert (approved(client, handler).state, books) == ("done", ["tea", "tea", "cake"])
+
+
+def test_the_example_of_the_manual_loses_no_update_and_has_rising_fences(client: Client) -> None:
+    page = (Path(__file__).parents[4] / "docs/reference/interfaces/steps.md").read_text()
+    example, writes = dedent(page.partition("## Exclusive keys")[2].split("\n\n")[2]), [(5, 0)]
+    stock = SimpleNamespace(read=lambda _: writes[-1][0], write=lambda *own: writes.append(own))
+    with working(client, lambda task: exec(example, {"task": task, "stock": stock}), concurrency=5):
+        for task in [client.queue.push("work").task for _ in range(5)]:
+            ended(client, task)
+    assert writes[-1][0] == 0
+    assert all(one[1] < later[1] for one, later in itertools.pairwise(writes))

@@ -1,6 +1,7 @@
 """An agent without an adapter, in a step of a saga. The provider's bill and the books judge each series of failures."""
 
 import itertools
+import json
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import nullcontext, suppress
 from threading import Event
@@ -148,3 +149,16 @@ def test_the_caught_error_of_a_tool_lets_its_sibling_end_and_no_call_begin(
 
     with pool:
         assert (approved(client, form(handler)).result, books) == ([], ["cake", "undo"])
+
+
+def test_a_tool_with_another_name_is_known_by_its_arguments(client: Client) -> None:
+    @synod.step
+    def renamed(**_: Any) -> None:
+        raise synod.FatalError("sold out")
+
+    def handler(_: Any) -> None:
+        asked = call(messages="JOB<a 1>").json()["choices"][0]["message"]["tool_calls"][0]["function"]
+        with suppress(Exception):
+            renamed(**json.loads(asked["arguments"]))
+
+    assert approved(client, handler).state == "dead"

@@ -362,7 +362,7 @@ export function step<Args extends unknown[], Result>(
     if (!task) return tool(...args);
     const given = args.filter((arg, n) => !n || typeof arg !== "object" || Array.isArray(arg));
     const [transcript, input] = [Transcript.of(task), given.length > 1 ? given : given[0]];
-    const isAsked = transcript.expects(name);
+    const isAsked = transcript.expects(name, input);
     const id = transcript.claim(name, input);
     const call = { inside: task.run.scope.path, name: named(name, stringify(given)) };
     const run = async (own: Step): Promise<Result> => {

@@ -6,12 +6,13 @@
 
 import { FatalError } from "../errors.js";
 import { callAround } from "../transport/blocks.js";
+import { verdict } from "../values/providers.js";
 import { type Call, type Identity, type Scope, idOf, isBookkeeping, pathOf } from "./call.js";
 import type { Shown } from "./records.js";
 import { advice } from "./results.js";
 import type { Run } from "./run.js";
 import type { Step } from "./step.js";
-import { barrier } from "./timeouts.js";
+import { LINGER_MS, LOOK_MS, barrier } from "./timeouts.js";
 import { MARK } from "./turns.js";
 
 /** One execution of the code under a key. */
@@ -21,10 +22,16 @@ export interface Block {
   scope: Scope;
   isRunning?: boolean;
   isGivenUp?: boolean;
+  /** Whether it is replayed after its release. */
+  isLapsed?: boolean;
+  /** What the step around it has thrown. */
+  error?: unknown;
+  /** Its function and those of its steps, while they run. */
+  readonly atWork: Set<Promise<unknown>>;
 }
 
 /** What the program goes on with. */
-export type Next = Identity & Pick<Call, "scope" | "terms">;
+export type Next = Identity & Pick<Call, "scope">;
 
 const isWithin = (path = "", around?: string): boolean => !around || `${path}/`.startsWith(`${around}/`);
 
@@ -34,53 +41,92 @@ export function renewal({ path }: Scope, { name, holdFence }: Shown): Identity {
   return { inside, kind: "hold", name, occurrence: 1 };
 }
 
-/** The error for a step that would begin in a block whose key is released. */
-export function withoutKey(task: number, call: Identity): FatalError | undefined {
-  const { lapsed } = callAround();
-  if (!lapsed?.isRunning || isBookkeeping(call)) return undefined;
-  return new FatalError(
-    `\`${call.name}\` would run without the key \`${lapsed.hold.name}\`, because the task has left its block; ${advice(task, lapsed.hold)}`,
-  );
+/** Delays the release of these keys while a function runs. */
+export function atWork<T>(blocks: readonly Block[], body: () => T | PromiseLike<T>): Promise<T> {
+  const running = new Promise<T>((done) => done(body()));
+  for (const block of blocks) block.atWork.add(running);
+  return running.finally(() => blocks.forEach((block) => block.atWork.delete(running)));
 }
 
 /** The blocks of one run, by their fences. */
 export class Keys {
   readonly blocks = new Map<number, Block>();
+  /** Frees the keys that are due, and returns whether the task has work again. */
+  beforeSuspension?: () => boolean;
 
   constructor(private readonly run: Run) {}
 
+  /** Fails a step whose key is released: in a replay of its block, or in a branch that an error has left behind. */
+  check(call: Call): void {
+    const { run } = this;
+    for (const { hold, isLapsed, isRunning, isGivenUp } of callAround().keys ?? []) {
+      const text = `\`${call.name}\` would run without the key \`${hold.name}\`, because the task has left its block`;
+      if (isLapsed && isRunning)
+        throw new FatalError(`${text}; ${advice(run.task.id, hold)}, which repeats all later steps too`);
+      if (isGivenUp && !run.replay.records.held.has(hold.holdFence!)) throw new FatalError(text);
+    }
+  }
+
+  /** Settles when nothing runs in a block any more, or leaves a warning. */
+  async linger({ name, holdFence }: Shown): Promise<void> {
+    const [running, end] = [this.blocks.get(holdFence!)?.atWork, performance.now() + LINGER_MS];
+    while (running?.size && performance.now() < end) await new Promise((done) => setTimeout(done, LOOK_MS));
+    if (running?.size)
+      this.run.checks.note(`\`${name}\` was still running when its key was released; check whether it had its effect`);
+  }
+
+  /** Ends the try of an agent whose tool has had an outage under a key, if its framework waits for a tool that needs a key. */
+  endTry(): boolean {
+    const { waits, records } = this.run.replay;
+    for (const fence of records.held.keys()) {
+      const { error, scope } = this.blocks.get(fence) ?? {};
+      const [step, kind] = [scope && this.stepOf(scope), verdict(error)];
+      if (!step?.call.hasRetries || step.givenUp || !kind || kind instanceof FatalError) continue;
+      const isRival = (call: Call): boolean => call.kind === "hold" && isWithin(call.inside, step.scope.path);
+      if (![...waits].some((call) => isRival(call) && this.stepOf(call.scope)?.call.isOfTool)) continue;
+      step.giveUp!(error as Error, "its agent failed");
+      return true;
+    }
+    return false;
+  }
+
   /** Gives the keys inside of a step that has ended to the scope around it. */
-  passOut(call: Call): void {
+  passOut(call: Call, error?: unknown): void {
     for (const [fence, hold] of this.run.replay.records.held)
       if (isWithin(hold.inside, pathOf(call)))
         this.blocks.set(
           fence,
-          Object.assign(this.blocks.get(fence) ?? { hold }, { scope: call.scope, isGivenUp: true }),
+          Object.assign(this.blocks.get(fence) ?? { hold, atWork: new Set<never>() }, {
+            scope: call.scope,
+            isGivenUp: true,
+            error,
+          }),
         );
   }
 
-  /** Returns the holds to release before a call, or for the waits that are open. */
+  /** Returns the holds to release before a call, or else before the task is suspended. */
   takeDue(call?: Next): Shown[] {
     const { records, waits } = this.run.replay;
     const calls = (call ? [call] : [...waits]).filter((one) => !isBookkeeping(one));
-    const due = [...records.held.values()].filter((hold) => calls.some((one) => this.frees(one, hold)));
+    const due = [...records.held.values()].filter((hold) => calls.some((one) => this.frees(one, hold, !call)));
     for (const { holdFence } of due) records.release(holdFence!, records.highest + 1);
     return due;
   }
 
-  private frees(call: Next, hold: Shown): boolean {
+  private frees(call: Next, hold: Shown, isResting: boolean): boolean {
     const block = this.blocks.get(hold.holdFence!);
     const step = block && this.stepOf(block.scope);
     if (!block || (block.scope.path && (!step || step.branch.isDropped))) {
       // A try that takes another way would wait for its own task.
-      const isOpen = this.run.replay.records.byId.get(idOf(call))?.order === undefined;
       return (
-        call.kind === "hold" && call.name === hold.name && isOpen && hold.order! < this.triedAt(call.scope, hold.inside)
+        call.kind === "hold" &&
+        call.name === hold.name &&
+        isResting &&
+        hold.order! < this.triedAt(call.scope, hold.inside)
       );
     }
     if (!block.isGivenUp || barrier(this.stepOf(call.scope))) return false;
-    // With a wait, the task may be suspended for a long time, or wait for this key.
-    return call.terms ? isWithin(call.scope.path, block.scope.path) : call.scope === block.scope && !block.isRunning;
+    return isResting ? isWithin(call.scope.path, block.scope.path) : call.scope === block.scope && !block.isRunning;
   }
 
   private stepOf(scope: Scope): Step | undefined {

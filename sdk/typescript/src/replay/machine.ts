@@ -73,7 +73,8 @@ export class Replay {
       scope.counts.set(`${kind} ${name}`, (occurrence = (scope.counts.get(`${kind} ${name}`) ?? 0) + 1));
     const id = idOf({ inside, kind, name, occurrence });
     const call: Call = { inside, kind, name, occurrence, id, scope, seen: scope.seen, stage: "open" };
-    const less = (left: number): number => (left && (kind === "step" || kind === "child") ? left - 1 : 0);
+    const less = (left: number): number =>
+      left && (kind === "step" || kind === "child" || kind === "hold") ? left - 1 : 0;
     scope.shield = less(scope.shield);
     if (name !== PAUSE && !scope.mustEnd) scope.inherited = less(scope.inherited);
     call.isShielded = scope.shield > 0 || scope.inherited > 0;

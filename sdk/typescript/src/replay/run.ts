@@ -288,6 +288,7 @@ export class Run {
         this.terms.cancelGraceMs && queue.annotate(task.id, task.fence, { rests: true }),
         queue.release(task.id, task.fence),
       ]);
+    if (need === "suspend" && this.keys.beforeSuspension?.()) return;
     this.checks.waits(need === "suspend");
     if (replay.isOver) return;
     this.poll?.abort();

@@ -2,14 +2,14 @@
 
 import { FatalError, RateLimitedError, Refusal, TaskCancelled, UnknownError } from "../errors.js";
 import type { Payload } from "../handle.js";
-import { inBranch, stepAround, stepping } from "../transport/blocks.js";
+import { callAround, inBranch, stepAround, stepping } from "../transport/blocks.js";
 import { trying } from "../transport/trace.js";
 import { chain, verdict } from "../values/providers.js";
 import { checkShapes, fitted } from "../values/schema.js";
 import type { StepOptions as Fields } from "../verbs/queue.js";
 import { Branch, type Call, NAME_MAX, Scope, fieldsOf, idOf, isBookkeeping, isByInput, shortened } from "./call.js";
 import { type Described, copied, described } from "./failures.js";
-import { type Next, withoutKey } from "./keys.js";
+import { type Next, atWork } from "./keys.js";
 import { PAUSE } from "./machine.js";
 import { checkSubject } from "./questions.js";
 import type { Shown } from "./records.js";
@@ -47,13 +47,13 @@ export async function outcome(run: Run, call: Call, work?: () => Promise<void>):
   run.task.opened?.noteCall(run, call);
   const refusal = call.inside && call.kind !== "step" && !run.current?.call.isOfTool && barrier(run.current);
   if (refusal && !run.current?.branch.isDropped) await refusal;
+  run.keys.beforeSuspension ??= () => run.keys.endTry() || freeKeys(run);
   freeKeys(run, call);
   let record: Shown;
   try {
     record = await run.outcome(call, work);
   } finally {
     if (call.kind === "step") run.keys.passOut(call);
-    freeKeys(run);
   }
   if (record.kind === "cancel") throw cancelled(run);
   if (call.kind === "child") run.checks.actedOn = Math.max(run.checks.actedOn, call.seen);
@@ -61,20 +61,23 @@ export async function outcome(run: Run, call: Call, work?: () => Promise<void>):
 }
 
 /** Releases the exclusive keys that errors have left behind, if the program goes on without them. */
-export function freeKeys(run: Run, before?: Next): void {
-  if (!run.replay.records.held.size || run.replay.isOver) return;
+export function freeKeys(run: Run, before?: Next): boolean {
+  if (!run.replay.records.held.size || run.replay.isOver) return false;
+  const due = run.keys.takeDue(before);
   // A replay leaves these steps out, so they belong to no scope of the program.
-  for (const hold of run.keys.takeDue(before))
+  for (const hold of due)
     inBranch(new Branch(), () =>
       release(run, new Scope(), hold, run.replay.records.released.get(hold.holdFence!)),
     ).catch(() => undefined);
+  return due.length > 0;
 }
 
 /** Records the release. One that may follow later calls has the number at which its block has ended as its input. */
-export function release(run: Run, scope: Scope, { name, holdFence }: Shown, end?: number): Promise<unknown> {
+export function release(run: Run, scope: Scope, hold: Shown, end?: number): Promise<unknown> {
+  const { name, holdFence } = hold;
   const call = run.replay.call(scope, "step", shortened(`(release ${holdFence}) ${name}`, NAME_MAX), 1);
   call.input = end;
-  return step(run, call, () => undefined, { release: holdFence! });
+  return step(run, call, () => end && run.keys.linger(hold), { release: holdFence! });
 }
 
 /** The result in a record. */
@@ -112,7 +115,11 @@ export async function step(run: Run, call: Call, body: (step: Step) => unknown, 
   if (terms.isAdapted || record.discard) call.scope.unhandled.add(record.order!);
   if (isOwn && !isByInput(call)) run.checks.actedOn = Math.max(run.checks.actedOn, call.seen);
   if (tries.badReply) run.checks.badReplies.set(record, tries.badReply);
-  if (record.state === "failed" && !record.resultRedacted) throw failure(run, call, record, tries.thrown, terms);
+  if (record.state === "failed" && !record.resultRedacted) {
+    const error = failure(run, call, record, tries.thrown, terms);
+    run.keys.passOut(call, error);
+    throw error;
+  }
   if (digest !== undefined && (record.digest ?? digest) !== digest)
     return run.fail(unusable(run, record, "was recorded with another digest of its input"));
   const result = resultOf(run, record, schema);
@@ -214,14 +221,11 @@ class Tries {
           await run.task.purse.awaitBudget().then(() => mayBegin(step, "(budget)"));
         const refusal = call.inside && !call.isOfTool && barrier(step);
         if (refusal) await refusal;
-        const lapse = withoutKey(run.task.id, call);
-        if (lapse) {
-          run.troubled.add(step.scope.path!);
-          run.abort(lapse);
-          throw lapse;
-        }
+        const blocks = !isBookkeeping(call) && callAround().keys;
+        if (blocks) run.keys.check(call);
         began = performance.now();
-        const apply = () => limited(step, this.body, terms.timeoutMs);
+        const apply = () =>
+          limited(step, blocks ? () => atWork(blocks, () => this.body(step)) : this.body, terms.timeoutMs);
         return isBookkeeping(call) ? apply() : trying(run.task, call, apply);
       });
       // A framework has caught the cancel.

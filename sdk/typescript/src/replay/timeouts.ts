@@ -9,9 +9,9 @@ import type { Call } from "./call.js";
 import type { Step } from "./step.js";
 
 /** The shortest time between two looks at a timeout. */
-const LOOK_MS = 20;
+export const LOOK_MS = 20;
 /** How long the tools get. */
-const LINGER_MS = 30_000;
+export const LINGER_MS = 30_000;
 
 /** Whether it is a tool that does not only wait for a sub-agent or a person. */
 const isAtWork = ({ isOfTool, inner }: Call): boolean =>

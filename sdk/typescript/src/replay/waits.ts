@@ -2,19 +2,27 @@
 
 import { FailedError, FatalError, Refusal } from "../errors.js";
 import type { Payload } from "../handle.js";
-import { around, here, inCall } from "../transport/blocks.js";
+import { around, callAround, here, inCall } from "../transport/blocks.js";
 import { stringify } from "../values/json.js";
 import { type Schema, jsonSchema } from "../values/schema.js";
 import type { PushOptions, SuspendWait } from "../verbs/queue.js";
 import { type Call, QUESTION_MAX, checksum, fieldsOf, shortened } from "./call.js";
-import { type Block, renewal } from "./keys.js";
+import { type Block, atWork, renewal } from "./keys.js";
 import type { Shown } from "./records.js";
 import type { Run } from "./run.js";
-import { freeKeys, outcome, release, resultOf } from "./steps.js";
+import { outcome, release, resultOf } from "./steps.js";
 
 /** How much of a question that is cut becomes its details, in bytes. */
 const DETAILS_MAX = 400_000;
 const AGAIN = " (The last answer was not valid.)";
+
+/** Options of `task.hold`. */
+export interface HoldOptions {
+  /** How long to wait for the key. */
+  timeoutMs?: number | undefined;
+  /** A cancel does not end that wait. */
+  shielded?: boolean | undefined;
+}
 
 /** Options of `task.ask`. */
 export interface AskOptions {
@@ -144,28 +152,41 @@ export async function hold<T>(
   run: Run,
   name: string,
   body: (fence: number) => T | PromiseLike<T>,
-  timeoutMs: number | undefined,
+  { timeoutMs, shielded = false }: HoldOptions,
 ): Promise<T> {
   if (typeof body !== "function") throw new FatalError("`task.hold` takes a name, and then a function");
   const { scope, keys, replay } = run;
-  let record = await waitFor(run, "hold", name, timeoutMs);
-  while (keys.needsRenewal(scope, record)) {
-    const call = replay.call(scope, "hold", name, 1, renewal(scope, record).inside);
-    record = await wait(run, call, { hold: name, forMs: span("hold", timeoutMs) });
-  }
+  const outer = callAround().keys ?? [];
+  let outerFence: number | undefined;
+  // Nested blocks re-enter, and exclude each other.
+  for (const { hold, isRunning } of outer)
+    if (isRunning && hold.name === name) [name, outerFence] = [`${name}/nested`, outerFence ?? hold.holdFence];
+  const acquire = (call: Call): Promise<Shown> => {
+    call.isShielded ||= shielded;
+    return wait(run, call, { hold: name, forMs: span("hold", timeoutMs) });
+  };
+  let record = await acquire(run.call("hold", "hold", name));
+  while (keys.needsRenewal(scope, record))
+    record = await acquire(replay.call(scope, "hold", name, 1, renewal(scope, record).inside));
   const fence = record.holdFence;
   if (fence === undefined)
     throw new DOMException(`task ${run.task.id} got no hold of \`${name}\` in time`, "TimeoutError");
-  const block: Block = { hold: record, scope, isRunning: true };
+  const block: Block = {
+    hold: record,
+    scope,
+    isRunning: true,
+    isLapsed: !replay.records.held.has(fence),
+    atWork: new Set(),
+  };
   keys.blocks.set(fence, block);
   try {
-    const result = await inCall(replay.records.held.has(fence) ? {} : { lapsed: block }, () => body(fence));
+    const result = await inCall({ keys: [...outer, block] }, () => atWork([block], () => body(outerFence ?? fence)));
     block.isRunning = false;
     await release(run, run.scope, record);
     return result;
-  } finally {
+  } catch (error) {
     [block.isRunning, block.isGivenUp] = [false, true];
-    freeKeys(run);
+    throw error;
   }
 }
 

@@ -37,8 +37,8 @@ interface Around {
   readonly model?: ModelStep;
   /** Whether it sends a request that is metered already. */
   readonly isSending?: boolean;
-  /** The `task.hold` around it that is replayed after its release. */
-  readonly lapsed?: UnderKey;
+  /** The blocks of `task.hold` in which it was started. */
+  readonly keys?: readonly UnderKey[];
 }
 
 interface Scope extends Around {

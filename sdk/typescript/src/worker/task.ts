@@ -21,6 +21,7 @@ import { version } from "../replay/versions.js";
 import {
   type AskOptions,
   Child,
+  type HoldOptions,
   type Outcomes,
   type ReceiveOptions,
   type Results,
@@ -268,12 +269,8 @@ export class Task<Body = Payload> extends Held<Body> {
    *
    * Tasks get a key in the order of their requests, and wait without a slot. Throws a `TimeoutError` after `timeoutMs`.
    */
-  hold<T>(
-    name: string,
-    body: (fence: number) => T | PromiseLike<T>,
-    { timeoutMs }: { timeoutMs?: number | undefined } = {},
-  ): Promise<T> {
-    return this.calling((run) => hold(run, name, body, timeoutMs));
+  hold<T>(name: string, body: (fence: number) => T | PromiseLike<T>, options: HoldOptions = {}): Promise<T> {
+    return this.calling((run) => hold(run, name, body, options));
   }
 
   /** Returns the time, and records it. */

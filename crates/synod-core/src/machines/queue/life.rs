@@ -290,7 +290,7 @@ impl Queues {
             self.with_course(task, |course| course.cancel = None);
         }
         if !self.tables.turns.is_empty() {
-            self.lose_turns(task, state, now, out);
+            self.lose_turns(task, state, now, settings.rules(), out);
         }
         let Some(row) = self.tables.tasks.get(task) else { return };
         let queue = row.queue;

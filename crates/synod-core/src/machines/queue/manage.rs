@@ -161,6 +161,8 @@ impl Queues {
             }
             if retry.force {
                 self.reopen_by_force(task, cx.settings.rules());
+            } else {
+                self.check_lost_keys(task)?;
             }
             self.retry_one(cx, task, out)?;
             reply.tasks.push(task);

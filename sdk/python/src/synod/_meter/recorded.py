@@ -24,7 +24,7 @@ from .._replay.steps import Call, Fields, Key, Scope, StepError, Suspended, curr
 from .._replay.threads import on_new_thread
 from .._replay.turns import LOOK, Turns
 from .._transcript import writer
-from .._transcript.messages import Said, tool_response
+from .._transcript.messages import Said, arguments, tool_response
 from . import cancels
 from .place import Place, Settings, here
 from .purse import covering
@@ -153,7 +153,7 @@ class Memo:
             self._purse.swallowed.add(self._key, error, words(str(error)))
 
     def begin(self) -> None:
-        free_keys(self._run, before=self._call)
+        free_keys(self._run, self._call)
         self._run.replay.unordered.add(self._call)
         self._run.paid_in.add(self._key.inside)
         self.record = None
@@ -166,11 +166,11 @@ class Memo:
     def _end(self) -> None:
         with self._run.changed:
             self._call.scope.calls.pop(self._call, None)
+            if self.has_outcome or self._call.inner:
+                self._run.keys.pass_out(self._call)
         self._run.unordered_at = time.monotonic()
         self._run.replay.unordered.discard(self._call)
         self._run.stir()
-        if self.has_outcome or self._call.inner:
-            free_keys(self._run, after=self._call)
 
     def write(self, fields: Fields) -> None:
         run, took_ms = self._run, round((time.monotonic() - self._made) * 1000)
@@ -194,9 +194,6 @@ class Memo:
         """Run a tool, and record its exception."""
         self.check_cancel()
         run = self._run
-        if lapse := keys.without_key(run.task.id, self._key):
-            run.abort(lapse)
-            check_run(run)
         scope = self._call.inner = Scope(run.task, self._call, self._call.seen)
         tokens = running.set(run.task), current.set(scope)
         self._call.is_of_tool = True
@@ -205,7 +202,8 @@ class Memo:
             with run.changed:
                 self._call.scope.calls[self._call] = None
         try:
-            yield
+            with keys.at_work(self._call):
+                yield
         except BaseException as error:
             is_outcome = not run.is_over and not scope.is_cut_off
             if isinstance(error, Exception) and not isinstance(error, tuple(CONTROL)) and is_outcome:
@@ -254,7 +252,7 @@ class _Tool(Memo):
 
     @functools.cached_property
     def _is_asked(self) -> bool:
-        """Whether a model has called it by its name."""
+        """Whether a model has called it by its name, or a tool with just these arguments."""
         return any(map(self._is_named_in, reversed(self._replies or ())))
 
     def result(self, function: Any = None) -> Any:
@@ -282,6 +280,9 @@ class _Tool(Memo):
         if is_for_worker(error) and self._is_asked:
             pass_on(self._run, self._call.inner or self._call.scope, error, self.path)
 
+    def check_keys(self) -> None:
+        self._run.keys.check(self._run.task.id, self._key)
+
     def check_wait(self) -> None:
         """Let the threads of a framework end after a wait, so that the function that blocks on them frees its slot."""
         if Settings.replays and not self._run.is_ordered and self._is_asked:
@@ -290,8 +291,12 @@ class _Tool(Memo):
 
     def _is_named_in(self, said: Callable[[], Said]) -> bool:
         with suppress(Exception):  # A reply may have any shape.
+            own = None if self._call.scope.is_of_tool else arguments(self._given)
+            forms = [own, *(one for one in own.values() if one and len(own) == 1)] if own else []  # Also `**arguments`.
             return any(
-                part.get("name") in (self._name, self._label) for one in said().messages for part in one["parts"]
+                part.get("name") in (self._name, self._label) or part.get("arguments") in forms
+                for one in said().messages
+                for part in one["parts"]
             )
         return False
 
@@ -338,6 +343,7 @@ def step(function: F) -> F:
             return memo.result(function)
         with memo.running():
             try:
+                memo.check_keys()
                 value = function(*args, **named)
             except Suspended:
                 memo.check_wait()
@@ -356,6 +362,7 @@ def step(function: F) -> F:
             return memo.result(function)
         with memo.running():
             try:
+                memo.check_keys()
                 value = await function(*args, **named)
             except Exception as error:
                 await asyncio.wrap_future(on_new_thread(functools.partial(memo.tell, None, error)))

@@ -6,10 +6,12 @@ They are written once, as coroutines: with the driver for threads they never sus
 from __future__ import annotations
 
 import functools
+import inspect
 import time
 from collections.abc import Callable, Sequence
 from typing import Any
 
+from .._client.repeats import steps_from
 from .._errors import FatalError, OutageError, RateLimitedError, Refusal, SynodError, UnknownError
 from .._record import encoded
 from .._transport import trace
@@ -20,7 +22,7 @@ from .._values.providers import verdict
 from .._values.types import Shapes, read, sendable
 from . import failures, keys, questions, results, stale, timeouts
 from .machine import Phase
-from .records import CANCEL
+from .records import CANCEL, key_of
 from .run import Run
 from .steps import (
     NAME_MAX,
@@ -58,12 +60,13 @@ async def _outcome(run: Run, call: Call) -> Fields:
         run.task._purse.note_call(run, call)
     if call.scope.call and call.key.kind != "step" and not call.scope.is_of_tool:
         await _check_around(run, call, call.scope)
-    free_keys(run, before=call)
+    free_keys(run, call)
     try:
         record = await run.outcome(call)
     finally:
-        if call.key.kind == "step":
-            free_keys(run, after=call)
+        if run.records.held and call.key.kind == "step":
+            with run.changed:
+                run.keys.pass_out(call)
     if record["kind"] == "cancel":
         raise cancelled(run)
     if call.key.kind == "child":
@@ -86,16 +89,24 @@ async def _check_around(run: Run, call: Call, scope: Scope) -> None:
         raise FatalError(f"the step around `{call.key.name}` has failed")
 
 
-def free_keys(run: Run, *, before: Call | None = None, after: Call | None = None) -> None:
+def before_suspension(run: Run) -> bool:
+    """End the waits inside of steps that have failed, or else free keys. Return whether the task has work again."""
+    waits = [call for call in run.replay.waits if any(step.failure for step in steps_from(call.scope))]
+    for call in waits:
+        timeouts.cut_off(call.scope)
+        run.replay.refuse(call, FatalError(f"the step around `{call.key.name}` has failed"))
+    return bool(waits) or free_keys(run)
+
+
+def free_keys(run: Run, before: Call | None = None) -> bool:
     """Release the exclusive keys that errors have left behind, if the program goes on without them."""
     if not run.records.held or run.is_over:
-        return
+        return False
     with run.changed:
-        if after:
-            run.keys.pass_out(after)
         due = run.keys.take_due(before)
     for hold in due:  # A replay leaves these steps out, so they belong to no scope of the program.
         run.aside(functools.partial(release, run, Scope(run.task), hold, run.records.released[hold["hold_fence"]]))
+    return bool(due)
 
 
 async def release(run: Run, scope: Scope, hold: Fields, end: int | None = None) -> None:
@@ -104,7 +115,14 @@ async def release(run: Run, scope: Scope, hold: Fields, end: int | None = None) 
     with run.changed:
         call = run.replay.call_as(scope, Key(scope.path, "step", name, 1))
     call.is_free, call.input = True, end
-    await step(run, call, type(None), Options(is_shielded=True, release=hold["hold_fence"]))
+    block = run.keys.blocks.get(hold["hold_fence"]) if end else None
+
+    def await_block() -> None:
+        if block:
+            own = [Call(key_of(hold), scope, 0)]
+            timeouts.linger(run, lambda: block.at_work.copy() or own * block.is_running, "its key was released")
+
+    await step(run, call, await_block, Options(is_shielded=True, release=hold["hold_fence"]))
 
 
 async def _work(run: Run, call: Call, work: Callable[..., Any], *args: Any) -> None:
@@ -195,11 +213,11 @@ async def _try(run: Run, call: Call, function: Callable[[], Any], options: Optio
             if not run.may_begin(call):
                 await step(run, run.call("step", "(budget)"), type(None), Options())
         await _check_around(run, call, scope)
-        if lapse := keys.without_key(run.task.id, call.key):
-            run.abort(lapse)
-            run.check()
+        run.keys.check(run.task.id, call.key)
         with trace.stepping(run.task, call.key, CONTROL):
-            value = await run.apply(scope, function, options.timeout, left + 1)
+            value = await (_apply_under_key if keys.around.get() else type(run).apply)(
+                run, scope, function, options.timeout, left + 1
+            )
         if scope.is_cut_off:
             raise StepError(f"step `{name}` went on after it was interrupted; do not catch BaseException")
         if scope.is_refused:  # A framework has caught the cancel.
@@ -249,6 +267,16 @@ async def _try(run: Run, call: Call, function: Callable[[], Any], options: Optio
             fields[field] = own
     await _record(run, call, fields, run.task._take_usage(scope))
     return ("retry_ms" in fields or call.awaits_cancel) and call.stage is Stage.RUNNING
+
+
+async def _apply_under_key(
+    run: Run, scope: Scope, function: Callable[[], Any], timeout: float | None, tries: int
+) -> Any:
+    assert scope.call
+    if not inspect.iscoroutinefunction(function):  # Its thread may outlast its timeout.
+        function = keys.at_work(scope.call)(function)
+    with keys.at_work(scope.call):
+        return await run.apply(scope, function, timeout, tries)
 
 
 async def _pause(run: Run, name: str, tries: int) -> None:

@@ -20,6 +20,7 @@ from typing import TYPE_CHECKING, Any, NoReturn, TypeVar
 
 from .._errors import SynodError
 from .._transport.io import Blocking, Native
+from .calls import before_suspension
 from .cleanups import awaiting
 from .machine import Need, Phase
 from .records import withdrawal_of
@@ -421,6 +422,9 @@ class OrderedRun(Run):
         if need is Need.WATCH and (not self.replay.has_new_waits or self._is_before(self._next_request)):
             return
         if need is Need.SUSPEND:
+            if before_suspension(self):
+                self._wake()
+                return
             self.check_waits()
             if any(not timer.cancelled() and timer.when() > self._loop.time() for timer in self.timeouts):
                 self.warn("a timeout of asyncio does not run while the task waits; race the wait with `task.sleep`")

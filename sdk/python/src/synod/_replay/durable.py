@@ -247,7 +247,7 @@ class Steps(_Calls):
 
         Tasks get a key in the order of their requests, and wait without a slot. Raises `TimeoutError` after `timeout`.
         """
-        return Hold(self._own._run, name, _span(timeout))
+        return Hold(self._own._run, name, _span(timeout), is_shielded=self._options.is_shielded)
 
     def now(self) -> datetime.datetime:
         """Return the time in UTC, and record it."""

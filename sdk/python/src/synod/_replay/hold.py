@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
+import threading
+
 from .._transport.io import finish
 from . import calls, keys
 from .run import Run
-from .steps import Fields
+from .steps import Fields, Scope, StepError
 
 
 class Hold:
@@ -14,34 +16,56 @@ class Hold:
     _may_resume = False
     """Whether the block may go on with what it has read before a release."""
 
-    def __init__(self, run: Run, name: str, span: Fields) -> None:
-        self._run, self._name, self._terms = run, name, {"hold": name, **span}
+    def __init__(self, run: Run, name: str, span: Fields, *, is_shielded: bool) -> None:
+        self._run, self._name, self._span, self._is_shielded = run, name, span, is_shielded
 
     async def __aenter__(self) -> int:
-        run, scope, call = self._run, self._run.scope, self._run.call("hold", self._name)
+        run, name, fences = self._run, self._name, list[int]()
+        outer = [block for block in keys.around.get() if block.is_running]
+        for block in outer:
+            if block.hold["name"] == name:  # Nested blocks re-enter, and exclude each other.
+                name = f"{name}/nested"
+                fences.append(block.hold["hold_fence"])
+        self._place = run.scope, name
+        self._check_thread()
+        try:
+            hold = await self._acquire(*self._place)
+        except BaseException:
+            run.keys.threads.pop(self._place, None)
+            raise
+        fences.append(fence := hold["hold_fence"])
+        self._block = run.keys.blocks[fence] = keys.Block(hold, run.scope, is_lapsed=fence not in run.records.held)
+        if not self._may_resume:
+            keys.around.set((*keys.around.get(), self._block))
+        return fences[0]
+
+    def _check_thread(self) -> None:
+        run, own = self._run, threading.get_ident()
+        if not run.is_ordered and not self._may_resume and run.keys.threads.setdefault(self._place, own) != own:
+            text = f"two threads ask for the key `{self._name}`, and a replay could swap their holds"
+            run.abort(StepError(f"{text}; put the work of each thread into a `task.step` with a name of its own"))
+            run.check()
+
+    async def _acquire(self, scope: Scope, name: str) -> Fields:
+        run, call = self._run, self._run.call("hold", name)
         while True:
-            self._record = await calls.wait(run, call, self._terms)
-            fence: int = self._record["hold_fence"]
+            call.is_shielded |= self._is_shielded
+            hold: Fields = await calls.wait(run, call, {"hold": name, **self._span})
             with run.changed:
-                if not run.keys.needs_renewal(scope, self._record, may_resume=self._may_resume):
-                    break
-                call = run.replay.call_as(scope, keys.renewal(scope, self._name, fence))
-        self._block, self._outer = keys.Block(self._record, scope), keys.lapsed.get()
-        run.keys.blocks[fence] = self._block
-        if fence not in run.records.held and not self._may_resume:
-            keys.lapsed.set(self._block)
-        return fence
+                if not run.keys.needs_renewal(scope, hold, may_resume=self._may_resume):
+                    return hold
+                call = run.replay.call_as(scope, keys.renewal(scope, name, hold["hold_fence"]))
 
     async def __aexit__(self, kind: type[BaseException] | None, *_: object) -> None:
-        self._block.is_running = False
-        if keys.lapsed.get() is self._block:
-            keys.lapsed.set(self._outer)
+        run, block = self._run, self._block
+        block.is_running = False
+        keys.around.set(tuple(one for one in keys.around.get() if one is not block))
+        run.keys.threads.pop(self._place, None)
         try:
             if kind is None:
-                await calls.release(self._run, self._run.scope, self._record)
+                await calls.release(run, run.scope, block.hold)
         finally:
-            self._block.is_given_up = True
-            calls.free_keys(self._run)
+            block.is_given_up |= bool(kind) or block.hold["hold_fence"] in run.records.held
 
     def __enter__(self) -> int:
         if self._run.is_ordered:

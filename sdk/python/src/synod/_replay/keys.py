@@ -8,13 +8,15 @@ An error may lead to another try or attempt, which replays the block and goes on
 from __future__ import annotations
 
 from collections.abc import Iterator
+from contextlib import contextmanager
 from contextvars import ContextVar
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 
 from .._client.repeats import steps_from
+from .._errors import FatalError
 from .machine import Replay
 from .results import advice
-from .steps import Call, Fields, Key, Scope, StepError
+from .steps import Call, Fields, Key, Scope
 from .turns import Turns
 
 
@@ -27,10 +29,26 @@ class Block:
     """Its own, or the one that its key has passed to."""
     is_running: bool = True
     is_given_up: bool = False
+    is_lapsed: bool = False
+    """Whether it is replayed after its release."""
+    at_work: list[Call] = field(default_factory=list)
+    """The steps inside of it whose functions run."""
 
 
-lapsed: ContextVar[Block | None] = ContextVar("lapsed", default=None)
-"""The block around the running code that is replayed after its release."""
+around: ContextVar[tuple[Block, ...]] = ContextVar("blocks", default=())
+"""The blocks in which the running code was started."""
+
+
+@contextmanager
+def at_work(call: Call) -> Iterator[None]:
+    """Delay the release of the keys around a step."""
+    for block in (blocks := () if call.key.is_bookkeeping else around.get()):
+        block.at_work.append(call)
+    try:
+        yield
+    finally:
+        for block in blocks:
+            block.at_work.remove(call)
 
 
 def _is_within(path: str, around: str) -> bool:
@@ -52,22 +70,23 @@ def renewal(scope: Scope, name: str, fence: int) -> Key:
     return Key(Key(scope.path, "step", f"(again {fence})", 1).path, "hold", name, 1)
 
 
-def without_key(task: int, key: Key) -> StepError | None:
-    """Return the error for a step that would begin in a block whose key is released."""
-    if key.is_bookkeeping or not (block := lapsed.get()) or not block.is_running:
-        return None
-    return StepError(
-        f"`{key.name}` would run without the key `{block.hold['name']}`, because the task has left its block; "
-        f"{advice(task, block.hold)}"
-    )
-
-
 class Keys:
     """The blocks of one run, by their fences."""
 
     def __init__(self, replay: Replay) -> None:
         self._replay, self._records = replay, replay.records
         self.blocks: dict[int, Block] = {}
+        self.threads: dict[tuple[Scope, str], int] = {}
+        """The thread that holds or awaits each key in each scope."""
+
+    def check(self, task: int, key: Key) -> None:
+        """Fail a step whose key is released: in a replay of its block, or in a branch that an error has left behind."""
+        for block in () if key.is_bookkeeping else around.get():
+            text = f"`{key.name}` would run without the key `{block.hold['name']}`, because the task has left its block"
+            if block.is_lapsed and block.is_running:
+                raise FatalError(f"{text}; {advice(task, block.hold)}, which repeats all later steps too")
+            if block.is_given_up and block.hold["hold_fence"] not in self._records.held:
+                raise FatalError(text)
 
     def pass_out(self, call: Call) -> None:
         """Give the keys inside of a step that has ended to the scope around it."""
@@ -77,22 +96,26 @@ class Keys:
                 block.scope, block.is_given_up = call.scope, True
 
     def take_due(self, call: Call | None) -> list[Fields]:
-        """Return the holds to release before a call, or for the waits that are open."""
+        """Return the holds to release before a call, or else before the task is suspended."""
         calls = [one for one in ([call] if call else self._replay.waits) if not one.key.is_bookkeeping]
-        due = [hold for hold in self._records.held.values() if any(self._frees(one, hold) for one in calls)]
+        due = [
+            hold
+            for hold in self._records.held.values()
+            if any(self._frees(one, hold, is_resting=not call) for one in calls)
+        ]
         for hold in due:
             self._records.release(hold["hold_fence"], self._records.highest + 1)
         return due
 
-    def _frees(self, call: Call, record: Fields) -> bool:
+    def _frees(self, call: Call, record: Fields, *, is_resting: bool) -> bool:
         block, steps = self.blocks.get(record["hold_fence"]), list(steps_from(call.scope))
         if not block or any(step.has_ended for step in steps_from(block.scope)):
             # A try that takes another way would wait for its own task.
-            is_rival = call.key[1:3] == ("hold", record["name"]) and not self._records.outcome(call)
+            is_rival = is_resting and call.key[1:3] == ("hold", record["name"])
             return is_rival and record["order"] < _tried_at(call.scope, record.get("inside", ""))
         if not block.is_given_up or any(step.timed_out or step.failure for step in steps):
             return False
-        if call.terms:  # The task may be suspended for a long time, or wait for this key.
+        if is_resting:
             return not block.scope.call or block.scope in steps
         return call.scope is block.scope and not block.is_running
 

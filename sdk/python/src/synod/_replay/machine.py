@@ -131,6 +131,13 @@ class Replay:
             heapq.heappush(self._lowest, (outcome[0], call.place, call))
         return True
 
+    def refuse(self, call: Call, error: Exception) -> None:
+        """End a wait with an error that has no record."""
+        del self.waits[call]
+        call.error, self.has_new_waits = error, True
+        self.ready[call] = self.records.highest, {"kind": call.key.kind, "state": "unrecorded"}
+        heapq.heappush(self._lowest, (self.records.highest, call.place, call))
+
     def first(self) -> Call | None:
         """Return the call whose outcome has the lowest number."""
         while self._lowest:

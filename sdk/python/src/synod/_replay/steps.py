@@ -150,7 +150,7 @@ class Scope:
 
     def shields(self, key: Key) -> bool:
         """Count a call, and return whether it is shielded."""
-        is_wait = key.kind not in ("step", "child")
+        is_wait = key.kind not in ("step", "child", "hold")
         self.shield = 0 if is_wait else max(self.shield - 1, 0)
         if key.name != PAUSE:
             self.inherited = 0 if is_wait else max(self.inherited - 1, 0)

@@ -17,6 +17,7 @@ from types import FrameType
 from typing import TYPE_CHECKING, Any, TypeVar
 
 from .._transport.io import Blocking, finish
+from .calls import before_suspension
 from .machine import Need
 from .run import STILL, Run
 from .steps import Call, Fields, Scope, Stage, StepError, Suspended
@@ -95,7 +96,7 @@ class ThreadedRun(Run):
         with self.changed:
             while True:
                 self.check()
-                if call.stage is Stage.WITHDRAWN or call.scope.is_cut_off:
+                if call.stage is Stage.WITHDRAWN or (call.scope.is_cut_off and not (call.terms and call.error)):
                     raise Suspended(f"the step around `{call.key.name}` has ended")
                 if self._is_asking:
                     self.changed.wait(LOOK)
@@ -116,6 +117,8 @@ class ThreadedRun(Run):
         elif need is Need.WATCH and not self.replay.has_new_waits and time.monotonic() < self._due:
             if not self.changed.wait(LOOK) and not self._is_asking:
                 self._unlocked(self._ask_for_news)
+        elif need is Need.SUSPEND and before_suspension(self):
+            self.changed.notify_all()
         else:
             if need is Need.SUSPEND:
                 self.check_waits()

@@ -98,9 +98,10 @@ export class Transcript {
     return found?.id;
   }
 
-  /** Whether a model has asked for a tool with this name. */
-  expects(name: string): boolean {
-    return this.expected.some((call) => call.name === name);
+  /** Whether a model has asked for a tool with this name, or with just these arguments. */
+  expects(name: string, input: unknown): boolean {
+    const own = this.expected.length > 0 && this.trying(() => sorted(valueOf(input ?? {})));
+    return this.expected.some((call) => call.name === name || (own !== sorted({}) && sorted(call.arguments) === own));
   }
 
   /** Settles when the node has the call, or will not get it. */

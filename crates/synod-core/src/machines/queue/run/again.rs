@@ -105,6 +105,7 @@ impl Queues {
             (Some(State::Dead | State::Cancelled), _) => {
                 // Its parent needs its result.
                 self.with_course(child, |course| course.cancel = None);
+                self.check_lost_keys(child)?;
                 self.retry_one(cx, child, out).map(|()| true)
             }
             (Some(_), Some(Owner { parent, step, .. })) => {

@@ -122,7 +122,7 @@ record! {
         /// Suggested answers.
         options: Vec<Box<str>>,
         form: Option<StepForm>,
-        /// How often it has failed.
+        /// How often it has failed. A hold has one try once it has lost its key.
         tries: Option<u32>,
         /// The outcomes inside of it that have caused its failure.
         causes: Vec<u32>,

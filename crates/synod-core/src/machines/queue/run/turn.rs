@@ -6,9 +6,12 @@
 use super::super::*;
 use crate::machines::check_name;
 use crate::refusal;
+use crate::rules::Rules;
 
 /// Stands for the whole task, in the place of the number of a step.
 pub(in super::super) const WHOLE: u32 = 0;
+/// Marks the key of a conversation. A turn may go on after it has lost that, because it overwrites nothing.
+const TURN: &str = "/turn/";
 
 pub(in super::super) fn check_key(cx: &Context<'_>, key: &str) -> Result<(), Refusal> {
     check_name("exclusive", key)?;
@@ -79,35 +82,84 @@ impl Queues {
     /// Refuses to repeat an ended task from a step that its replay would reach with the record of a hold, but without the key.
     ///
     /// A record does not say what it has released, so this goes by the names that the SDKs and the shell choose.
-    /// The keys of conversations are exempt: a turn is appended, and overwrites nothing.
     pub(super) fn check_keys(&self, task: Serial, first: u32, name: &str) -> Result<(), Refusal> {
         let mut held = Vec::new();
         for (_, row) in self.steps_after(task, 0).take_while(|(number, _)| *number < first) {
             match row.details.as_ref().and_then(|details| details.fence) {
-                Some(fence) if !row.name.contains("/turn/") => {
-                    held.push((format!("(release {})", fence.0), row))
-                }
+                Some(fence) if !row.name.contains(TURN) => held.push((format!("(release {})", fence.0), row)),
                 _ => held.retain(|(release, _)| !row.name.starts_with(release.as_str())),
             }
         }
-        let Some((_, StepRow { name: key, occurrence, inside, .. })) = held.first() else { return Ok(()) };
-        let inside = inside.as_ref().map(|path| format!(" --inside '{path}'")).unwrap_or_default();
+        let Some((_, hold)) = held.first() else { return Ok(()) };
         Err(refusal::conflict(format!(
-            "`{name}` would run without the key `{key}`; retry task {task} with `--from '{key}' --occurrence {occurrence}{inside}`, or add `--force`"
+            "`{name}` would run without the key `{}`; {}, or add `--force`",
+            hold.name,
+            advice(task, hold)
+        )))
+    }
+
+    /// Refuses to continue a task with results that it has got under a key which it has lost since.
+    pub(in super::super) fn check_lost_keys(&self, task: Serial) -> Result<(), Refusal> {
+        let opened = self.opened(task);
+        let is_result = |row: &StepRow| {
+            matches!(row.kind, StepKind::Step | StepKind::Child)
+                && row.state == StepState::Done
+                && !row.name.starts_with('(')
+        };
+        // A cancel that has come inside of the block leads out of it.
+        let cancel = opened
+            .steps_after(task, 0)
+            .find(|(_, row)| row.kind == StepKind::Cancel && self.is_cancelling(task));
+        let lost = opened.steps_after(task, cancel.map_or(0, |it| it.0)).find(|(number, hold)| {
+            let is_near = |row: &StepRow| hold.inside.as_deref().is_none_or(|path| row.is_inside(path));
+            is_lost(hold) && opened.steps_after(task, *number).any(|(_, row)| is_result(row) && is_near(row))
+        });
+        let Some((_, hold)) = lost else { return Ok(()) };
+        Err(refusal::conflict(format!(
+            "task {task} has lost the key `{}`, so what it has read may be outdated; {}, or go on with `synod queue retry {task} --force`",
+            hold.name,
+            advice(task, hold)
         )))
     }
 
     /// Frees the keys of a task that has ended. If it is retried, it has to wait for them again.
-    pub(in super::super) fn lose_turns(&mut self, task: Serial, state: State, now: Millis, out: &mut Out) {
+    pub(in super::super) fn lose_turns(
+        &mut self,
+        task: Serial,
+        state: State,
+        now: Millis,
+        rules: Rules,
+        out: &mut Out,
+    ) {
         let held = self.tables.turns_of.range((task, 1)..=(task, u32::MAX)).filter(|_| state != State::Done);
         for member in held.map(|(member, _)| *member).collect::<Vec<_>>() {
             let Some(row) = self.tables.steps.edit(&member).filter(|row| !row.is_open()) else { continue };
             (row.state, row.at, row.order, row.details) = (StepState::Open, Millis(0), None, None);
             let key = row.name.clone();
+            let advice = if rules.repeats_whole_blocks() && !key.contains(TURN) {
+                row.details.get_or_insert_default().tries = Some(1);
+                advice(task, row)
+            } else {
+                format!("retry it with `synod queue retry {task} --from '{key}'`")
+            };
             self.warn(task, &format!(
-                "it lost the key `{key}` when it ended, so what it read under the key may be outdated; retry it with `synod queue retry {task} --from '{key}'`"
+                "it lost the key `{key}` when it ended, so what it read under the key may be outdated; {advice}"
             ));
         }
         self.end_turns(task, now, out, |_, _, _| true);
     }
+}
+
+/// Whether it is a hold that has had its key, and has to wait for it again.
+fn is_lost(row: &StepRow) -> bool {
+    row.kind == StepKind::Hold
+        && row.is_open()
+        && row.details.as_ref().is_some_and(|details| details.tries.is_some())
+}
+
+fn advice(task: Serial, StepRow { name, occurrence, inside, .. }: &StepRow) -> String {
+    let inside = inside.as_ref().map(|path| format!(" --inside '{path}'")).unwrap_or_default();
+    format!(
+        "repeat all steps since its hold with `synod queue retry {task} --from '{name}' --occurrence {occurrence}{inside}`"
+    )
 }
