@@ -79,7 +79,7 @@ class Records:
         elif (fence := record.get("hold_fence")) and fence not in self.released:
             self.held[fence] = record
         elif (release := RELEASE.match(key.name)) and record["state"] == "done":
-            self.release(int(release[1]), record.get("input", record["order"]))
+            self.release(int(release[1]), record.get("input") or record["order"])
 
     def release(self, fence: int, order: int) -> None:
         self.released.setdefault(fence, order)
