@@ -479,3 +479,32 @@ test("a tool that waits for the key of a failed sibling gets it in the next try"
   });
   assert.deepEqual([state, books], ["done", ["tea", "tea", "cake"]]);
 });
+
+for (const by of ["attempt", "try", "handler"])
+  test(`the timeout of a hold is followed by a new wait, unless it was handled: ${by}`, async (context) => {
+    const { synod } = connect();
+    const { task: holder } = await synod.queue.push("others", null, { exclusive: "account" });
+    working(context, synod, (task) => {
+      const block = () => task.hold("account", () => 1, { timeoutMs: 0 }).catch(async (error) => {
+        await synod.queue.cancel([holder]);
+        if (by === "handler") await task.step("refund", () => 1);
+        throw error;
+      });
+      return by === "try" ? task.step("book", block, { retries: 1, backoffMs: 0 }) : block();
+    });
+    const { task } = await synod.queue.push("work", null, { attemptsMax: 2, backoffMs: 0 });
+    assert.equal((await ended(synod, task)).state, by === "handler" ? "dead" : "done");
+  });
+
+test("a key stays while a branch ends its work under another", async (context) => {
+  const { synod } = connect();
+  let writes = 0;
+  working(context, synod, (task) => {
+    const blocks = [1, 9].map((reads) => task.hold(`key${reads}`, async () => {
+      for (let n = 0; n < reads; n++) await task.step(`read ${reads}`, () => n);
+      await task.step(`write ${reads}`, () => assert(writes++));
+    }));
+    return Promise.allSettled(blocks).then(() => Promise.all(blocks));
+  });
+  assert.equal((await ended(synod, (await synod.queue.push("work", null, { backoffMs: 0 })).task)).state, "done");
+});

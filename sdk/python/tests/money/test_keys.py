@@ -327,3 +327,89 @@ def test_the_example_of_the_manual_loses_no_update_and_has_rising_fences(client:
             ended(client, task)
     assert writes[-1][0] == 0
     assert all(one[1] < later[1] for one, later in itertools.pairwise(writes))
+
+
+@both
+@pytest.mark.parametrize("by", ["attempt", "try", "handler"])
+def test_a_timeout_that_nothing_has_handled_is_followed_by_a_new_wait(client: Client, form: Form, by: str) -> None:
+    holder = client.queue.push("others", exclusive="account").task
+
+    async def block(task: Any, wait: Any) -> None:
+        try:
+            async with task.hold("account", timeout=0):
+                pass
+        except TimeoutError:
+            client.queue.cancel(holder)
+            if by == "handler":
+                await wait(task.step("refund", int))
+            raise
+
+    async def tries(task: Any, wait: Any) -> None:
+        await wait(task.with_options(retries=1, backoff=0).step("book", form(block), task))
+
+    with working(client, form(tries if by == "try" else block)):
+        task = client.queue.push("work", attempts_max=2, backoff_ms=0).task
+        assert ended(client, task).state == ("dead" if by == "handler" else "done")
+
+
+def test_such_waits_use_up_the_attempts(client: Client) -> None:
+    client.queue.push("others", exclusive="account")
+    with working(client, lambda task: task.hold("account", timeout=0.01).__enter__()):
+        assert ended(client, client.queue.push("work", attempts_max=3, backoff_ms=0).task).state == "dead"
+
+
+def test_a_key_stays_while_a_branch_ends_its_work_under_another(client: Client) -> None:
+    values = iter(["none"])
+
+    async def block(task: Any, key: str, reads: int) -> None:
+        async with task.hold(key):
+            for _ in range(reads):
+                await task.step(f"read {key}", int)
+            await task.step(f"write {key}", lambda: int(next(values, 1)))
+
+    async def handler(task: Any) -> None:
+        for error in filter(
+            None, await asyncio.gather(block(task, "a", 1), block(task, "b", 9), return_exceptions=True)
+        ):
+            raise error
+
+    with working(client, handler):
+        assert ended(client, client.queue.push("work", backoff_ms=0).task).state == "done"
+
+
+@pytest.mark.parametrize("is_async", [False, True])
+def test_tools_of_the_other_kind_take_turns(client: Client, is_async: bool) -> None:
+    books = list[str]()
+
+    def plain(name: str) -> None:
+        with (task := synod.current_task()).hold("account"):
+            for _ in range(2):
+                task.step("write", books.append, name)
+
+    @synod.step
+    async def awaited(name: str) -> None:
+        async with (task := synod.current_task()).hold("account"):
+            for _ in range(2):
+                await task.step("write", books.append, name)
+
+    async def agent(task: Any) -> None:
+        await asyncio.gather(*(task.step(name, plain, name) if is_async else awaited(name) for name in "ab"))
+
+    assert approved(client, agent if is_async else lambda task: asyncio.run(agent(task))).state == "done"
+    assert "".join(books) in ("aabb", "bbaa")
+
+
+def test_a_retry_knows_a_block_that_an_error_has_left_and_one_with_a_child(client: Client) -> None:
+    def handler(task: Any) -> None:
+        if task.body:
+            raise synod.FatalError("down")
+        with suppress(ValueError), task.hold("first"):
+            task.step("write", int, "none")
+        with task.hold("second"):
+            task.gather([task.spawn("work", "child")])
+
+    with working(client, handler):
+        ended(client, task := client.queue.push("work").task)
+        with pytest.raises(synod.Refusal, match="has lost the key `second`"):
+            client.queue.retry(task)
+        assert client.queue.retry(task, from_="second").tasks == [task]

@@ -6,7 +6,7 @@
 
 import { FatalError } from "../errors.js";
 import { callAround } from "../transport/blocks.js";
-import { verdict } from "../values/providers.js";
+import { chain, verdict } from "../values/providers.js";
 import { type Call, type Identity, type Scope, idOf, isBookkeeping, pathOf } from "./call.js";
 import type { Shown } from "./records.js";
 import { advice } from "./results.js";
@@ -22,6 +22,9 @@ export interface Block {
   scope: Scope;
   isRunning?: boolean;
   isGivenUp?: boolean;
+  /** The next number of an outcome when it was left. */
+  end?: number;
+  readonly outer?: readonly Block[];
   /** Whether it is replayed after its release. */
   isLapsed?: boolean;
   /** What the step around it has thrown. */
@@ -35,10 +38,18 @@ export type Next = Identity & Pick<Call, "scope">;
 
 const isWithin = (path = "", around?: string): boolean => !around || `${path}/`.startsWith(`${around}/`);
 
-/** The identity of the wait that takes a released key again. */
-export function renewal({ path }: Scope, { name, holdFence }: Shown): Identity {
-  const inside = pathOf({ inside: path, kind: "step", name: `(again ${holdFence})`, occurrence: 1 });
-  return { inside, kind: "hold", name, occurrence: 1 };
+/** The identity of the record which says that the timeout of a hold has ended an attempt. */
+const timeoutOf = ({ order }: Shown): Identity => ({ kind: "step", name: `(timeout ${order})`, occurrence: 1 });
+
+/** The identity of the wait that asks for a key again, after its release or a timeout. */
+export function renewal({ path }: Scope, hold: Shown): Identity {
+  const name = hold.holdFence ? `(again ${hold.holdFence})` : timeoutOf(hold).name;
+  return {
+    inside: pathOf({ inside: path, kind: "step", name, occurrence: 1 }),
+    kind: "hold",
+    name: hold.name,
+    occurrence: 1,
+  };
 }
 
 /** Delays the release of these keys while a function runs. */
@@ -51,6 +62,8 @@ export function atWork<T>(blocks: readonly Block[], body: () => T | PromiseLike<
 /** The blocks of one run, by their fences. */
 export class Keys {
   readonly blocks = new Map<number, Block>();
+  /** The holds that have timed out, by their errors. */
+  readonly timeouts = new Map<unknown, Shown>();
   /** Frees the keys that are due, and returns whether the task has work again. */
   beforeSuspension?: () => boolean;
 
@@ -62,7 +75,9 @@ export class Keys {
     for (const { hold, isLapsed, isRunning, isGivenUp } of callAround().keys ?? []) {
       const text = `\`${call.name}\` would run without the key \`${hold.name}\`, because the task has left its block`;
       if (isLapsed && isRunning)
-        throw new FatalError(`${text}; ${advice(run.task.id, hold)}, which repeats all later steps too`);
+        throw new FatalError(
+          `${text}; ${advice(run.task.id, hold)}, after you have undone the effects of all later steps`,
+        );
       if (isGivenUp && !run.replay.records.held.has(hold.holdFence!)) throw new FatalError(text);
     }
   }
@@ -109,7 +124,8 @@ export class Keys {
     const { records, waits } = this.run.replay;
     const calls = (call ? [call] : [...waits]).filter((one) => !isBookkeeping(one));
     const due = [...records.held.values()].filter((hold) => calls.some((one) => this.frees(one, hold, !call)));
-    for (const { holdFence } of due) records.release(holdFence!, records.highest + 1);
+    for (const { holdFence } of due)
+      records.release(holdFence!, this.blocks.get(holdFence!)?.end ?? records.highest + 1);
     return due;
   }
 
@@ -126,7 +142,12 @@ export class Keys {
       );
     }
     if (!block.isGivenUp || barrier(this.stepOf(call.scope))) return false;
-    return isResting ? isWithin(call.scope.path, block.scope.path) : call.scope === block.scope && !block.isRunning;
+    if (isResting) return isWithin(call.scope.path, block.scope.path);
+    // Work under another key may be that of a parallel branch, after which the error ends the attempt.
+    const isOther =
+      (call.kind === "hold" && call.name !== hold.name) ||
+      callAround().keys?.some((one) => one.isRunning && !block.outer?.includes(one));
+    return call.scope === block.scope && !block.isRunning && !isOther;
   }
 
   private stepOf(scope: Scope): Step | undefined {
@@ -139,6 +160,24 @@ export class Keys {
     for (let step = this.stepOf(scope); step; step = step.outer)
       if (isWithin(path, step.scope.path)) newest = Math.max(newest, step.call.lastTry?.order ?? 0);
     return newest;
+  }
+
+  /** Records that this error ends the attempt, if it is the timeout of a hold. If that fails, a later attempt does. */
+  async noteTimeout(error: unknown): Promise<void> {
+    const { task, replay } = this.run;
+    replay.enter("closed");
+    for (const hold of chain(error).flatMap((one) => this.timeouts.get(one) ?? []))
+      await task.holder.queue.step(task.id, task.fence, timeoutOf(hold).name, { seen: 0 }).catch(() => undefined);
+  }
+
+  /** Whether a timeout has ended a try or an attempt, and the program has not acted on it. */
+  waitsAgain(scope: Scope, hold: Shown): boolean {
+    const { byId, highest } = this.run.replay.records;
+    const hasEscaped = byId.has(idOf(timeoutOf(hold))) || hold.order! < this.triedAt(scope, scope.path);
+    return (
+      byId.has(idOf(renewal(scope, hold))) ||
+      (hasEscaped && Boolean(this.outcomes(scope, hold.order!, highest + 1).next().done))
+    );
   }
 
   /** Whether a released block is repeated for its effect, and has no results that may be outdated. */

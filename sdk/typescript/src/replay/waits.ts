@@ -166,13 +166,17 @@ export async function hold<T>(
     return wait(run, call, { hold: name, forMs: span("hold", timeoutMs) });
   };
   let record = await acquire(run.call("hold", "hold", name));
-  while (keys.needsRenewal(scope, record))
+  while (record.holdFence ? keys.needsRenewal(scope, record) : keys.waitsAgain(scope, record))
     record = await acquire(replay.call(scope, "hold", name, 1, renewal(scope, record).inside));
   const fence = record.holdFence;
-  if (fence === undefined)
-    throw new DOMException(`task ${run.task.id} got no hold of \`${name}\` in time`, "TimeoutError");
+  if (fence === undefined) {
+    const error = new DOMException(`task ${run.task.id} got no hold of \`${name}\` in time`, "TimeoutError");
+    keys.timeouts.set(error, record);
+    throw error;
+  }
   const block: Block = {
     hold: record,
+    outer,
     scope,
     isRunning: true,
     isLapsed: !replay.records.held.has(fence),
@@ -186,6 +190,7 @@ export async function hold<T>(
     return result;
   } catch (error) {
     [block.isRunning, block.isGivenUp] = [false, true];
+    if (!block.atWork.size) block.end = replay.records.highest + 1;
     throw error;
   }
 }

@@ -362,6 +362,7 @@ export class Task<Body = Payload> extends Held<Body> {
       // The node ends such a task as cancelled.
       if (error instanceof TaskCancelled && this.begun?.replay.records.cancel) return undefined;
       hasFailed = !this.begun?.checks.hasTripped(error);
+      if (this.begun?.keys.timeouts.size) await this.begun.keys.noteTimeout(error);
       throw error;
     } finally {
       if (this.begun) await this.begun.close(hasFailed);

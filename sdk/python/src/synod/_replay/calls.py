@@ -448,7 +448,9 @@ async def wait(run: Run, call: Call, terms: Fields) -> Any:
             ):
                 run.warn(f"an earlier `receive` of `{name}` is still open, and takes the next signal; use `task.first`")
     record = await _outcome(run, call)
+    if kind == "hold":
+        return record
     if record["state"] == "timed_out":
-        what = {"signal": "no signal", "answer": "no answer to", "hold": "no hold of"}[kind]
+        what = {"signal": "no signal", "answer": "no answer to"}[kind]
         raise TimeoutError(f"task {run.task.id} got {what} `{name:.200}` in time")
-    return record if kind == "hold" else results.result(run.task.id, record)
+    return results.result(run.task.id, record)

@@ -2,12 +2,19 @@
 
 from __future__ import annotations
 
+import asyncio
 import threading
+from collections.abc import Callable, Coroutine
+from concurrent.futures import CancelledError
+from typing import Any
 
 from .._transport.io import finish
 from . import calls, keys
 from .run import Run
-from .steps import Fields, Scope, StepError
+from .steps import Fields, Scope, StepError, Suspended
+from .threads import on_new_thread
+
+Work = Coroutine[Any, Any, Any]
 
 
 class Hold:
@@ -19,7 +26,7 @@ class Hold:
     def __init__(self, run: Run, name: str, span: Fields, *, is_shielded: bool) -> None:
         self._run, self._name, self._span, self._is_shielded = run, name, span, is_shielded
 
-    async def __aenter__(self) -> int:
+    async def _enter(self, via: Callable[[Work], Work]) -> int:
         run, name, fences = self._run, self._name, list[int]()
         outer = [block for block in keys.around.get() if block.is_running]
         for block in outer:
@@ -29,7 +36,7 @@ class Hold:
         self._place = run.scope, name
         self._check_thread()
         try:
-            hold = await self._acquire(*self._place)
+            hold = await via(self._acquire(*self._place))
         except BaseException:
             run.keys.threads.pop(self._place, None)
             raise
@@ -40,7 +47,7 @@ class Hold:
         return fences[0]
 
     def _check_thread(self) -> None:
-        run, own = self._run, threading.get_ident()
+        run, own = self._run, asyncio.current_task() if asyncio._get_running_loop() else threading.get_ident()
         if not run.is_ordered and not self._may_resume and run.keys.threads.setdefault(self._place, own) != own:
             text = f"two threads ask for the key `{self._name}`, and a replay could swap their holds"
             run.abort(StepError(f"{text}; put the work of each thread into a `task.step` with a name of its own"))
@@ -52,25 +59,54 @@ class Hold:
             call.is_shielded |= self._is_shielded
             hold: Fields = await calls.wait(run, call, {"hold": name, **self._span})
             with run.changed:
-                if not run.keys.needs_renewal(scope, hold, may_resume=self._may_resume):
+                if hold["state"] == "timed_out":
+                    if not run.keys.waits_again(scope, hold):
+                        error = TimeoutError(f"task {run.task.id} got no hold of `{name:.200}` in time")
+                        run.keys.timeouts[id(error)] = error, hold
+                        raise error
+                elif not run.keys.needs_renewal(scope, hold, may_resume=self._may_resume):
                     return hold
-                call = run.replay.call_as(scope, keys.renewal(scope, name, hold["hold_fence"]))
+                call = run.replay.call_as(scope, keys.renewal(scope, hold))
 
-    async def __aexit__(self, kind: type[BaseException] | None, *_: object) -> None:
+    async def _exit(self, via: Callable[[Work], Work], kind: type[BaseException] | None) -> None:
         run, block = self._run, self._block
-        block.is_running = False
+        block.is_running, block.end = False, 0 if block.at_work else run.records.highest + 1
         keys.around.set(tuple(one for one in keys.around.get() if one is not block))
         run.keys.threads.pop(self._place, None)
         try:
             if kind is None:
-                await calls.release(run, run.scope, block.hold)
+                await via(calls.release(run, run.scope, block.hold))
         finally:
             block.is_given_up |= bool(kind) or block.hold["hold_fence"] in run.records.held
 
+    # A tool may be of the other kind than the function of its worker.
+
+    async def _awaited(self, work: Work) -> Any:
+        if self._run.is_ordered or not asyncio._get_running_loop():
+            return await work
+        return await asyncio.wrap_future(on_new_thread(lambda: finish(work)))
+
+    async def _blocking(self, work: Work) -> Any:
+        if not self._run.is_ordered:
+            return await work
+        if not (function := self._run.task._coroutine):
+            work.close()
+            raise Suspended(f"the function of task {self._run.task.id} has ended")
+        try:
+            return asyncio.run_coroutine_threadsafe(work, function.get_loop()).result()
+        except CancelledError:
+            raise asyncio.CancelledError from None
+
+    async def __aenter__(self) -> int:
+        return await self._enter(self._awaited)
+
+    async def __aexit__(self, kind: type[BaseException] | None, *_: object) -> None:
+        await self._exit(self._awaited, kind)
+
     def __enter__(self) -> int:
-        if self._run.is_ordered:
+        if self._run.is_ordered and asyncio._get_running_loop():
             raise TypeError("in a coroutine, write `async with task.hold(…)`")
-        return finish(self.__aenter__())
+        return finish(self._enter(self._blocking))
 
     def __exit__(self, kind: type[BaseException] | None, *_: object) -> None:
-        finish(self.__aexit__(kind))
+        finish(self._exit(self._blocking, kind))

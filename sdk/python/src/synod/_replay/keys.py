@@ -20,7 +20,7 @@ from .steps import Call, Fields, Key, Scope
 from .turns import Turns
 
 
-@dataclass
+@dataclass(eq=False)
 class Block:
     """One execution of the code under a key."""
 
@@ -29,6 +29,9 @@ class Block:
     """Its own, or the one that its key has passed to."""
     is_running: bool = True
     is_given_up: bool = False
+    end: int = 0
+    """The next number of an outcome when it was left."""
+    outer: tuple[Block, ...] = field(default_factory=lambda: around.get()[:])
     is_lapsed: bool = False
     """Whether it is replayed after its release."""
     at_work: list[Call] = field(default_factory=list)
@@ -65,9 +68,15 @@ def _tried_at(scope: Scope, path: str) -> int:
     return max((call.last_try["order"] for call in calls if call and call.last_try), default=0)
 
 
-def renewal(scope: Scope, name: str, fence: int) -> Key:
-    """Return the identity of the wait that takes a released key again."""
-    return Key(Key(scope.path, "step", f"(again {fence})", 1).path, "hold", name, 1)
+def renewal(scope: Scope, hold: Fields) -> Key:
+    """Return the identity of the wait that asks for a key again, after its release or a timeout."""
+    name = f"(again {hold['hold_fence']})" if "hold_fence" in hold else timeout_of(hold).name
+    return Key(Key(scope.path, "step", name, 1).path, "hold", hold["name"], 1)
+
+
+def timeout_of(hold: Fields) -> Key:
+    """Return the identity of the record which says that the timeout of a hold has ended an attempt."""
+    return Key("", "step", f"(timeout {hold['order']})", 1)
 
 
 class Keys:
@@ -76,7 +85,9 @@ class Keys:
     def __init__(self, replay: Replay) -> None:
         self._replay, self._records = replay, replay.records
         self.blocks: dict[int, Block] = {}
-        self.threads: dict[tuple[Scope, str], int] = {}
+        self.timeouts: dict[int, tuple[Exception, Fields]] = {}
+        """The holds that have timed out, by the ids of their errors."""
+        self.threads: dict[tuple[Scope, str], object] = {}
         """The thread that holds or awaits each key in each scope."""
 
     def check(self, task: int, key: Key) -> None:
@@ -84,7 +95,9 @@ class Keys:
         for block in () if key.is_bookkeeping else around.get():
             text = f"`{key.name}` would run without the key `{block.hold['name']}`, because the task has left its block"
             if block.is_lapsed and block.is_running:
-                raise FatalError(f"{text}; {advice(task, block.hold)}, which repeats all later steps too")
+                raise FatalError(
+                    f"{text}; {advice(task, block.hold)}, after you have undone the effects of all later steps"
+                )
             if block.is_given_up and block.hold["hold_fence"] not in self._records.held:
                 raise FatalError(text)
 
@@ -104,7 +117,8 @@ class Keys:
             if any(self._frees(one, hold, is_resting=not call) for one in calls)
         ]
         for hold in due:
-            self._records.release(hold["hold_fence"], self._records.highest + 1)
+            block = self.blocks.get(fence := hold["hold_fence"])
+            self._records.release(fence, (block.end if block else 0) or self._records.highest + 1)
         return due
 
     def _frees(self, call: Call, record: Fields, *, is_resting: bool) -> bool:
@@ -117,14 +131,25 @@ class Keys:
             return False
         if is_resting:
             return not block.scope.call or block.scope in steps
-        return call.scope is block.scope and not block.is_running
+        # Work under another key may be that of a parallel branch, after which the error ends the attempt.
+        is_other = (call.key.kind == "hold" and call.key.name != record["name"]) or any(
+            one.is_running and one not in block.outer for one in around.get()
+        )
+        return call.scope is block.scope and not block.is_running and not is_other
+
+    def waits_again(self, scope: Scope, hold: Fields) -> bool:
+        """Whether a timeout has ended a try or an attempt, and the program has not acted on it."""
+        records = self._records
+        has_escaped = timeout_of(hold) in records.by_key or hold["order"] < _tried_at(scope, scope.path)
+        later = self._outcomes(scope, hold["order"], records.highest + 1)
+        return renewal(scope, hold) in records.by_key or (has_escaped and not any(later))
 
     def needs_renewal(self, scope: Scope, hold: Fields, *, may_resume: bool) -> bool:
         """Whether a released block is repeated for its effect, and has no results that may be outdated."""
         records, fence = self._records, hold["hold_fence"]
         if not (end := records.released.get(fence)):
             return False
-        if renewal(scope, hold["name"], fence) in records.by_key:
+        if renewal(scope, hold) in records.by_key:
             return True
         own = list(self._outcomes(scope, hold["order"], end))
         if not may_resume and any(record["state"] != "failed" and not _is_answer(record) for record in own):

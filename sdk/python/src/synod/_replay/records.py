@@ -72,7 +72,7 @@ class Records:
     def add(self, key: Key, record: Fields) -> None:
         self.by_key[key] = record
         self.highest = max(self.highest, record.get("order", 0))
-        if (self.held or self.released) and (order := record.get("number" if "child" in record else "order")):
+        if (self.by_order or key.kind == "hold") and (order := record.get("number" if "child" in record else "order")):
             self.by_order[order] = key
         if "child" in record:
             self.children[record["child"]] = record

@@ -25,7 +25,7 @@ from .._values.reason import members
 from ..verbs.errors import StaleError
 from . import cleanups, questions
 from .between import Between
-from .keys import Keys
+from .keys import Keys, timeout_of
 from .machine import CHECKPOINT, Need, Phase, Replay, is_acted_on
 from .output import Output
 from .records import CANCEL, Records, repetition_of
@@ -475,6 +475,8 @@ class Run:
         """Let nothing more begin, because the function has ended."""
         if not self.is_over and error is not None:
             self.repeats_for(error)
+            for _, hold in filter(None, (self.keys.timeouts.get(id(one)) for one in chain(error))):
+                self.last_words.append(self.command("step", name=timeout_of(hold).name, seen=0))
             if self.bad_reply(error):
                 self.last_words.append(self.command("step", name=BAD_REPLY, occurrence=self._bad_count(), seen=0))
             if 0 < (self.bad_reply(error) or 0) <= self.acted_on and (self.is_strict or self.task._has_tries(error)):

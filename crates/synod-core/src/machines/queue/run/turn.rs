@@ -84,7 +84,10 @@ impl Queues {
     /// A record does not say what it has released, so this goes by the names that the SDKs and the shell choose.
     pub(super) fn check_keys(&self, task: Serial, first: u32, name: &str) -> Result<(), Refusal> {
         let mut held = Vec::new();
-        for (_, row) in self.steps_after(task, 0).take_while(|(number, _)| *number < first) {
+        // After an error, a release comes later than the end of its block, which is its input.
+        let is_late =
+            |row: &StepRow| row.name.starts_with("(release ") && row.input.is_some_and(|end| end <= first);
+        for (_, row) in self.steps_after(task, 0).filter(|(number, row)| *number < first || is_late(row)) {
             match row.details.as_ref().and_then(|details| details.fence) {
                 Some(fence) if !row.name.contains(TURN) => held.push((format!("(release {})", fence.0), row)),
                 _ => held.retain(|(release, _)| !row.name.starts_with(release.as_str())),
@@ -102,9 +105,8 @@ impl Queues {
     pub(in super::super) fn check_lost_keys(&self, task: Serial) -> Result<(), Refusal> {
         let opened = self.opened(task);
         let is_result = |row: &StepRow| {
-            matches!(row.kind, StepKind::Step | StepKind::Child)
-                && row.state == StepState::Done
-                && !row.name.starts_with('(')
+            row.kind == StepKind::Child
+                || row.kind == StepKind::Step && row.state == StepState::Done && !row.name.starts_with('(')
         };
         // A cancel that has come inside of the block leads out of it.
         let cancel = opened
@@ -116,7 +118,7 @@ impl Queues {
         });
         let Some((_, hold)) = lost else { return Ok(()) };
         Err(refusal::conflict(format!(
-            "task {task} has lost the key `{}`, so what it has read may be outdated; {}, or go on with `synod queue retry {task} --force`",
+            "task {task} has lost the key `{}`, so what it has read may be outdated; if it is not, go on with `synod queue retry {task} --force`; otherwise {}",
             hold.name,
             advice(task, hold)
         )))
@@ -138,7 +140,7 @@ impl Queues {
             let key = row.name.clone();
             let advice = if rules.repeats_whole_blocks() && !key.contains(TURN) {
                 row.details.get_or_insert_default().tries = Some(1);
-                advice(task, row)
+                format!("if it is, {}", advice(task, row))
             } else {
                 format!("retry it with `synod queue retry {task} --from '{key}'`")
             };
@@ -160,6 +162,6 @@ fn is_lost(row: &StepRow) -> bool {
 fn advice(task: Serial, StepRow { name, occurrence, inside, .. }: &StepRow) -> String {
     let inside = inside.as_ref().map(|path| format!(" --inside '{path}'")).unwrap_or_default();
     format!(
-        "repeat all steps since its hold with `synod queue retry {task} --from '{name}' --occurrence {occurrence}{inside}`"
+        "undo the effects of all steps since its hold, also in other branches, and repeat them with `synod queue retry {task} --from '{name}' --occurrence {occurrence}{inside}`"
     )
 }
