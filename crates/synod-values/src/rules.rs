@@ -266,6 +266,11 @@ impl Rules {
         self.0 >= 25
     }
 
+    /// A grace period does not end while its task waits for an exclusive key.
+    pub fn excuses_keys(self) -> bool {
+        self.0 >= 25
+    }
+
     /// The removal of a few old events also frees the places of many later ones that were removed before.
     pub fn frees_places(self) -> bool {
         self.0 >= 25

@@ -413,3 +413,52 @@ def test_a_retry_knows_a_block_that_an_error_has_left_and_one_with_a_child(clien
         with pytest.raises(synod.Refusal, match="has lost the key `second`"):
             client.queue.retry(task)
         assert client.queue.retry(task, from_="second").tasks == [task]
+
+
+@both
+@pytest.mark.parametrize("options", [{}, {"strict": True, "cancel_grace": 600}], ids=["default", "saga"])
+def test_the_printed_retry_of_a_failed_refund_repeats_only_that(client: Client, form: Form, options: Any) -> None:
+    books = list[str]()
+
+    def write(key: str) -> None:
+        books.append(key)
+        assert books.count(key) > 1
+
+    async def change(task: Any, wait: Any, key: str) -> None:
+        async with task.hold(key):
+            await wait(task.step("read", int))
+            await wait(task.with_options(retries=0).step("write", write, key))
+
+    async def handler(task: Any, wait: Any) -> None:
+        await wait(task.step("sender", books.append, "debit"))
+        try:
+            await change(task, wait, "receiver")
+        except AssertionError:
+            await change(task, wait, "sender")
+
+    with working(client, form(handler), **options):
+        ended(client, task := client.queue.push("work").task)
+        with pytest.raises(synod.Refusal, match="--from 'sender' --occurrence 1`"):
+            client.queue.retry(task)
+        client.queue.retry(task, from_="sender")
+        assert (ended(client, task).state, books) == ("done", ["debit", "receiver", "sender", "sender"])
+    assert "--from" not in str(client.queue.why(task).because)
+
+
+def test_no_grace_period_runs_while_a_refund_waits_for_its_key(client: Client) -> None:
+    holder, books = client.queue.push("others", exclusive="account").task, list[str]()
+
+    def handler(task: Any) -> None:
+        task.step("pay", lambda: client.queue.cancel(task.id).index)
+        with pytest.raises(synod.TaskCancelled):
+            task.receive("go")
+        with task.hold("account"):
+            task.step("refund", books.append, "refund")
+
+    with working(client, handler, cancel_grace=600):
+        task = client.queue.push("work").task
+        next(iter(client.events(after="0", event="queue.suspended")))
+        because = str(client.queue.why(task).because)
+        assert ("waits for the key" in because, "may compensate until" in because) == (True, False)
+        client.queue.cancel(holder)
+        assert (ended(client, task).state, books) == ("cancelled", ["refund"])

@@ -144,9 +144,7 @@ export class Keys {
     if (!block.isGivenUp || barrier(this.stepOf(call.scope))) return false;
     if (isResting) return isWithin(call.scope.path, block.scope.path);
     // Work under another key may be that of a parallel branch, after which the error ends the attempt.
-    const isOther =
-      (call.kind === "hold" && call.name !== hold.name) ||
-      callAround().keys?.some((one) => one.isRunning && !block.outer?.includes(one));
+    const isOther = callAround().keys?.some((one) => one.isRunning && !block.outer?.includes(one));
     return call.scope === block.scope && !block.isRunning && !isOther;
   }
 

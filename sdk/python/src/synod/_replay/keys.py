@@ -132,9 +132,7 @@ class Keys:
         if is_resting:
             return not block.scope.call or block.scope in steps
         # Work under another key may be that of a parallel branch, after which the error ends the attempt.
-        is_other = (call.key.kind == "hold" and call.key.name != record["name"]) or any(
-            one.is_running and one not in block.outer for one in around.get()
-        )
+        is_other = any(one.is_running and one not in block.outer for one in around.get())
         return call.scope is block.scope and not block.is_running and not is_other
 
     def waits_again(self, scope: Scope, hold: Fields) -> bool:

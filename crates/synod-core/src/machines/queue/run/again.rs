@@ -2,6 +2,7 @@
 
 use super::super::*;
 use super::rows::Details;
+use super::turn::{is_lost, is_release_before};
 use crate::machines::{hold, let_go};
 use crate::refusal::{self, Reason};
 use crate::rules::Rules;
@@ -187,6 +188,12 @@ impl Queues {
     /// The lowest number of a step and of those inside of it. A step that has not ended has only those.
     fn beginning_of(&self, task: Serial, retry: &Retry<'_>, name: &str) -> Option<u32> {
         let occurrence = retry.occurrence.unwrap_or(1);
+        // A lost hold waits again by itself. It stays, so that a failure which it compensates for stays too.
+        if let Some((hold, _)) =
+            self.steps_named(task, retry.inside, name, Some(occurrence)).find(|it| is_lost(it.1))
+        {
+            return Some(hold + 1);
+        }
         let path = synod_values::steps::path(retry.inside, name, occurrence.into());
         let own = self.steps_named(task, retry.inside, name, Some(occurrence)).next();
         let inner = self.steps_after(task, 0).find(|(_, row)| row.is_inside(&path));
@@ -237,8 +244,11 @@ impl Queues {
                 ..Course::default()
             };
         });
-        let dropped: Vec<_> =
-            self.steps_after(task, first - 1).map(|(number, row)| (number, row.child())).collect();
+        let dropped: Vec<_> = self
+            .steps_after(task, first - 1)
+            .filter(|(_, row)| !is_release_before(row, first))
+            .map(|(number, row)| (number, row.child()))
+            .collect();
         for (number, child) in dropped {
             if let Some(child) = child.filter(|child| self.is_unfinished(*child)) {
                 self.dismiss_child(child, reason, cx.now(), cx.settings, out);

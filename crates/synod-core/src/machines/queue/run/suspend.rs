@@ -91,6 +91,16 @@ impl Queues {
                 .map(|until| until.since(cx.now()));
         } else {
             reply.state = self.give_up(cx, suspend, &waits, out);
+            // The next holder gets a whole grace period.
+            if self.is_cancelling(task)
+                && cx.settings.rules().excuses_keys()
+                && waits
+                    .iter()
+                    .flat_map(Awaited::steps)
+                    .any(|number| self.blocked_by(task, *number).is_some())
+            {
+                self.tables.deadlines.del(task);
+            }
         }
         out.reply(&reply)
     }

@@ -84,10 +84,9 @@ impl Queues {
     /// A record does not say what it has released, so this goes by the names that the SDKs and the shell choose.
     pub(super) fn check_keys(&self, task: Serial, first: u32, name: &str) -> Result<(), Refusal> {
         let mut held = Vec::new();
-        // After an error, a release comes later than the end of its block, which is its input.
-        let is_late =
-            |row: &StepRow| row.name.starts_with("(release ") && row.input.is_some_and(|end| end <= first);
-        for (_, row) in self.steps_after(task, 0).filter(|(number, row)| *number < first || is_late(row)) {
+        for (_, row) in
+            self.steps_after(task, 0).filter(|(number, row)| *number < first || is_release_before(row, first))
+        {
             match row.details.as_ref().and_then(|details| details.fence) {
                 Some(fence) if !row.name.contains(TURN) => held.push((format!("(release {})", fence.0), row)),
                 _ => held.retain(|(release, _)| !row.name.starts_with(release.as_str())),
@@ -140,7 +139,7 @@ impl Queues {
             let key = row.name.clone();
             let advice = if rules.repeats_whole_blocks() && !key.contains(TURN) {
                 row.details.get_or_insert_default().tries = Some(1);
-                format!("if it is, {}", advice(task, row))
+                "a retry checks that".to_owned()
             } else {
                 format!("retry it with `synod queue retry {task} --from '{key}'`")
             };
@@ -153,10 +152,15 @@ impl Queues {
 }
 
 /// Whether it is a hold that has had its key, and has to wait for it again.
-fn is_lost(row: &StepRow) -> bool {
+pub(super) fn is_lost(row: &StepRow) -> bool {
     row.kind == StepKind::Hold
         && row.is_open()
         && row.details.as_ref().is_some_and(|details| details.tries.is_some())
+}
+
+/// Whether it releases a block that has ended before a step. After an error it comes later, with that end as its input.
+pub(super) fn is_release_before(row: &StepRow, number: u32) -> bool {
+    row.name.starts_with("(release ") && row.input.is_some_and(|end| end <= number)
 }
 
 fn advice(task: Serial, StepRow { name, occurrence, inside, .. }: &StepRow) -> String {
