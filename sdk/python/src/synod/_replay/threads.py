@@ -33,6 +33,9 @@ LOOK = 0.1
 START = 0.001
 """How long threads that the function has just started get for their first calls."""
 
+caller: contextvars.ContextVar[object] = contextvars.ContextVar("caller", default=None)
+"""The coroutine for which this thread makes its next call. Its calls have an order, although their threads differ."""
+
 
 def on_new_thread(function: Callable[[], T]) -> Future[T]:
     """Run a function in the present context. In a pool, waiting steps could take all threads that others need."""
@@ -59,11 +62,12 @@ class ThreadedRun(Run):
         self._moved = self._due = 0.0
         """When the last call began or ended, and when the first wait ends."""
         self._news = 0
-        self._callers: dict[object, int] = {}
+        self._callers: dict[object, object] = {}
         self._is_asking = False
 
     def _count(self, kind: str, name: str, input: int | None) -> Call:
-        own = threading.get_ident()
+        own = caller.get() or threading.get_ident()
+        caller.set(None)
         # Threads come in another order in each run, so equal names are told apart only by their arguments.
         is_branch = own != self.task._interrupt._thread and kind in ("step", "child")
         if is_branch and self.is_checked and self._callers.setdefault((self.scope, kind, name, input), own) != own:

@@ -7,13 +7,16 @@ import concurrent.futures
 import inspect
 import sys
 from typing import Any
+from weakref import WeakKeyDictionary, WeakSet
 
 from .._replay.steps import StepError, Suspended, running
-from .._replay.threads import on_new_thread
+from .._replay.threads import caller, on_new_thread
 from .task import AsyncTask, Task
 
 AWAITED = {"step", "checked_step", "spawn", "gather", "sleep", "receive", "ask", "now", "random", "version"}
 AWAITED |= {"progress", "call_agent"}
+_pending: WeakKeyDictionary[object, WeakSet[concurrent.futures.Future[Any]]] = WeakKeyDictionary()
+"""The calls of each coroutine that may not have ended."""
 
 
 def current_task() -> Any:
@@ -47,7 +50,12 @@ class _View:
 
 class _Awaiting(_View):
     def _call(self, call: Any) -> Any:
-        return asyncio.wrap_future(on_new_thread(call))
+        own = asyncio.current_task() or self
+        pending = _pending.setdefault(own, WeakSet())
+        token = caller.set(own if all(one.done() for one in pending) else None)
+        pending.add(future := on_new_thread(call))
+        caller.reset(token)
+        return asyncio.wrap_future(future)
 
 
 class _Blocking(_View):
