@@ -107,7 +107,6 @@ def test_a_saga_without_a_step_around_its_agent_is_told_to_add_one(client: Clien
 
 
 LATER = {
-    "step": lambda task: task.step("late", int),
     "child": lambda task: task.spawn("others", name="late"),
     "question": lambda task: task.ask("late"),
     "signal": lambda task: task.receive("late", timeout=0),
@@ -116,7 +115,7 @@ LATER = {
 
 
 @both
-@pytest.mark.parametrize("later", LATER)
+@pytest.mark.parametrize("later", ["step", *LATER])
 def test_the_caught_error_of_a_tool_lets_its_sibling_end_and_no_call_begin(
     client: Client, form: Form, later: str
 ) -> None:
@@ -139,7 +138,7 @@ def test_the_caught_error_of_a_tool_lets_its_sibling_end_and_no_call_begin(
         with suppress(Exception):
             order("tea")
         failed.set()
-        await wait(LATER[later](task))
+        await wait(LATER[later](task) if later in LATER else task.step("late", books.append, "late"))
 
     async def handler(task: Any, wait: Any) -> list[str]:
         with pytest.raises(synod.FatalError, match="sold out"):
