@@ -508,3 +508,7 @@ test("a key stays while a branch ends its work under another", async (context) =
   });
   assert.equal((await ended(synod, (await synod.queue.push("work", null, { backoffMs: 0 })).task)).state, "done");
 });
+
+test("a key may look like that of a conversation", async (context) => {
+  assert.equal((await approved(context, (task) => task.hold("game/turn/3", () => task.step("move", () => 1)))).state, "done");
+});

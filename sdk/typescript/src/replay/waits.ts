@@ -174,6 +174,8 @@ export async function hold<T>(
     keys.timeouts.set(error, record);
     throw error;
   }
+  // Its name may look like that of a conversation.
+  if (!replay.records.released.has(fence)) replay.records.held.set(fence, record);
   const block: Block = {
     hold: record,
     outer,
