@@ -11,7 +11,7 @@
 //! Each page has a home directory of its own outside of any repository, so that it begins as its reader does.
 //! Its first command in an ordinary block, which names the node's directory, begins every terminal.
 //! The first page has no such command: its node comes first and uses the default directory.
-//! Numbers are compared as numbers and not as these numbers, spaces as one space, and `…` at the end of a line stands for the rest of it.
+//! Any number matches any other, and so does a duration. Spaces count as one, and `…` at the end of a line stands for the rest of it.
 //! `UPDATE_GOLDENFILES=1` (that is `cargo xtask golden`) writes what comes out into the page.
 
 mod agents;
@@ -359,12 +359,14 @@ fn plain(line: &str) -> String {
             c => out.push(c),
         }
     }
-    // "in 29 s" and "in 980 ms" are the same promise, and one hash is as good as another.
+    // One hash is as good as another.
     let hash = |word: &str| {
         word.len() > 8 && word.contains('#') && word.chars().all(|c| c.is_ascii_hexdigit() || c == '#')
     };
     let words: Vec<&str> = out.split(' ').map(|word| if hash(word) { "#" } else { word }).collect();
-    words.join(" ").replace("# ms", "# s").trim_end().to_owned()
+    // The units of a duration depend on the clock: an hour from now is "1 h 0 min" only for a millisecond.
+    let durations = ["# d # h", "# h # min", "# min # s", "# ms"];
+    durations.iter().fold(words.join(" "), |line, units| line.replace(units, "# s")).trim_end().to_owned()
 }
 
 #[test]
@@ -373,6 +375,10 @@ fn lines_are_alike_when_only_numbers_differ() {
     for (page, said, same) in [
         ("task  2", "task 17", true),
         ("in 1.9 s", "in 980 ms", true),
+        ("in 59 s", "in 1 min 0 s", true),
+        ("in 59 min 59 s", "in 1 h 0 min", true),
+        ("in 23 h 59 min", "in 1 d 0 h", true),
+        ("in 5 min 0 s", "5 min 0 s ago", false),
         ("since 09:03:01 UTC", "since 10:00:00 UTC", true),
         ("chain  f365097749af4e9a584642a0", "chain bc45c01a54d4d63348e1d0b9", true),
         ("sync 3 ms …", "sync 17 ms, and more", true),
