@@ -194,10 +194,15 @@ impl Space {
     pub fn opened(&mut self) -> Result<(), Fatal> {
         self.early.take().into_iter().flatten().for_each(|order| self.order(order));
         let away = self.shared.source.elapsed().saturating_sub(self.begun);
-        if away > SLOW_START && self.may_write() && self.parts.replica.fold.due().is_some() {
-            let away_ms = away.as_millis() as u64;
+        let away_ms = away.as_millis() as u64;
+        let grace_end = Millis(self.now()).plus(self.parts.replica.fold.settings().grace_ms);
+        // Each entry delays all other spaces by a flush.
+        let is_needed = |due| due < grace_end || away_ms >= WORTH_NOTING_MS;
+        if away > SLOW_START && self.may_write() && self.parts.replica.fold.due().is_some_and(is_needed) {
             self.write_own(&[own(&verbs::Command::GoOn(verbs::GoOn { away_ms }))])?;
         }
+        // If the entries of the following spaces take long, that is a pause too.
+        self.lead.iter_mut().for_each(|lead| lead.clock.rest(Some(Duration::ZERO)));
         Ok(())
     }
 

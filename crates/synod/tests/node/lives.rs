@@ -2,6 +2,9 @@
 
 use super::bed::*;
 use super::redact::patiently;
+use std::sync::Arc;
+use std::time::Duration;
+use synod::node::clock::Source;
 use synod::node::{AskError, At};
 
 /// Pushes bodies until a checkpoint has been made, and returns the newest index.
@@ -178,4 +181,45 @@ fn spaces_are_separate_and_survive_a_restart() {
 
 fn hex(bytes: &[u8]) -> String {
     bytes.iter().map(|byte| format!("{byte:02x}")).collect()
+}
+
+/// A clock by which each flush takes 100 ms.
+#[derive(Debug)]
+struct SlowDisk(Scripted);
+
+impl Source for SlowDisk {
+    fn wall_ms(&self) -> u64 {
+        1_000_000 + self.elapsed().as_millis() as u64
+    }
+    fn elapsed(&self) -> Duration {
+        Duration::from_millis(self.0.script.syncs() * 100)
+    }
+    fn sleep_for(&self, _: u64) -> Option<Duration> {
+        None
+    }
+}
+
+#[test]
+fn a_short_lock_outlasts_the_start_of_many_other_spaces() {
+    // The other spaces have a deadline within their grace period, or a far one.
+    for ttl_ms in [300_000, 3_000_000] {
+        let logs = Scripted::default();
+        let mut bed = Bed::with(|config| {
+            config.source = Arc::new(SlowDisk(logs.clone()));
+            config.logs = Arc::new(logs);
+        });
+        for nth in 0..40 {
+            let other = bed.node().create(&format!("other-{nth}")).unwrap();
+            let put = format!(r#"{{"key":"k","value":1,"ttl_ms":{ttl_ms}}}"#);
+            for (verb, json) in [("space.set", r#"{"name":"grace_ms","value":600000}"#), ("kv.put", &put)] {
+                let reply = shown(send(&other, "owner", None, verb, json).wait());
+                assert!(reply.starts_with('{'), "{reply}");
+            }
+        }
+        let held = bed.say("heron", "lock.acquire", r#"{"names":["a"],"ttl_ms":2000}"#);
+        bed.restart();
+        let [lock, fence] = ["lock", "fence"].map(|name| field_of(&held, name));
+        let renewed = bed.say("heron", "lock.renew", &format!(r#"{{"lock":{lock},"fence":{fence}}}"#));
+        assert!(renewed.contains("until"), "{ttl_ms}: {renewed}");
+    }
 }
