@@ -188,6 +188,11 @@ impl Server {
         let is_for_motions =
             matches!(call, Call::Submit(_) | Call::Members(_) | Call::Chosen) && self.is_member(key);
         if !is_for_motions && !self.handle.is_token_of(&principal, key) {
+            // A successor knows its new members only from its first entry on.
+            let entries = locked(&self.common.status).entries;
+            if self.common.home.roll.successions.iter().any(|it| entries <= it.entries) {
+                return Err(not_now("it has not taken over the log yet"));
+            }
             return Err((Trouble::Stranger, STRANGER.to_owned()));
         }
         match call {
