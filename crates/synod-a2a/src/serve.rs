@@ -167,7 +167,7 @@ impl Agents {
 
 fn parse(body: &[u8]) -> Result<&RawValue, String> {
     let body = body.strip_prefix("\u{feff}".as_bytes()).unwrap_or(body);
-    let sent: &RawValue = serde_json::from_slice(body).map_err(|error| error.to_string())?;
+    let sent: &RawValue = synod_values::json::raw(body).map_err(|error| error.to_string())?;
     match synod_values::json::paired(sent.get()) == sent.get() {
         true => Ok(sent),
         false => Err("a text has half of a surrogate pair".into()),

@@ -8,6 +8,7 @@
 //! A wait cannot be caught: the function is dropped at that point, and called again by the next holder.
 
 mod drive;
+mod keys;
 mod machine;
 mod reserve;
 mod step;
@@ -183,6 +184,7 @@ impl Run {
         };
         let mut record = turn(false).await;
         if record.is_none() {
+            self.check_keys(call).await;
             work.await?;
             record = turn(true).await;
         }

@@ -16,8 +16,8 @@ pub use decode::{Bodies, Hole, NoBodies, Render, fill, key, number};
 pub use encode::{Encoder, check, encode};
 pub use sift::sift;
 pub use synod_values::json::{
-    Allowance, Object, Shape, exact, exact_text, is_payload, items, outline, paired, portable, read, text_of,
-    typed, verbatim, write,
+    Allowance, Object, Shape, exact, exact_text, is_payload, items, outline, paired, portable, pretty, read,
+    text_of, typed, verbatim, write,
 };
 pub use words::words;
 

@@ -169,9 +169,10 @@ proptest! {
             world.set(name, value);
         }
         let (mut leases, mut newest) = (BTreeMap::from([(task, fence)]), task);
+        let mut granted = vec![(task, fence)];
         for dice in moves {
             world.time += dice % 200;
-            leases.extend((dice % 3 == 0).then(|| claim(&mut world)).flatten());
+            leases.extend((dice % 3 == 0).then(|| claim(&mut world)).flatten().inspect(|it| granted.push(*it)));
             let (task, fence) = leases.iter().rev().cycle().nth((dice >> 8) as usize % 4).unwrap();
             let (verb, fields) = runs::command(dice, "q", (*task, *fence), newest);
             let reply = world.try_as(if verb == "queue.answer" { OWNER } else { "heron" }, verb, fields);
@@ -180,6 +181,10 @@ proptest! {
         world.save_load();
         for task in array(&world.asked("queue.list", json!({"limit": 1000}))["tasks"]) {
             let _ = world.try_as(OWNER, "queue.cancel", json!({"tasks": [task["task"]], "force": true}));
+        }
+        // The worker has stopped them all.
+        for (task, fence) in granted {
+            let _ = world.try_as("heron", "queue.release_all", json!({"leases": [{"task": task, "fence": fence}]}));
         }
         for key in ["s0", "s1"] {
             prop_assert_eq!(&world.run_as(OWNER, "queue.push", json!({"queue": "q", "exclusive": key}))["state"], "ready");

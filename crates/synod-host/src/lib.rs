@@ -27,7 +27,7 @@ use std::path::PathBuf;
 use std::process::{Command, Stdio};
 use std::time::Duration;
 
-pub use system::{command_line, drop_cache, lower_thread_priority, memory, total_memory};
+pub use system::{command_line, drop_cache, is_passive, lower_thread_priority, memory, stream, total_memory};
 
 /// The longest chain of ancestors that is followed.
 const DEEP_MAX: usize = 64;

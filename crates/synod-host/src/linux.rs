@@ -32,6 +32,17 @@ pub fn command_line(id: u32) -> String {
     read(id, "cmdline").unwrap_or_default().trim_end_matches('\0').replace('\0', " ")
 }
 
+/// Whether a process has ended, or only waits for a pipe or a child. False if the system does not tell.
+pub fn is_passive(id: u32) -> bool {
+    let waits = |place: String| place.contains("pipe_") || place == "do_wait" || place.contains("sigsuspend");
+    read(id, "wchan").is_some_and(waits) || process(id).is_some_and(|it| it.is_zombie)
+}
+
+/// A name of the file or pipe that a process has open under a number, if the system tells.
+pub fn stream(id: u32, number: u8) -> Option<std::path::PathBuf> {
+    fs::read_link(format!("/proc/{id}/fd/{number}")).ok()
+}
+
 fn field<'t>(status: &'t str, name: &str) -> Option<&'t str> {
     status.lines().find_map(|line| line.strip_prefix(name)).map(str::trim)
 }

@@ -53,6 +53,16 @@ pub fn command_line(id: u32) -> String {
     about(id, basics().with_cmd(UpdateKind::Always), line).unwrap_or_default()
 }
 
+/// Whether a process has ended. Only Linux tells whether it waits for a pipe or a child.
+pub fn is_passive(id: u32) -> bool {
+    process(id).is_some_and(|it| it.is_zombie)
+}
+
+/// Only Linux tells what a process has open.
+pub fn stream(_: u32, _: u8) -> Option<std::path::PathBuf> {
+    None
+}
+
 /// The memory of a process, or else of this one.
 pub fn memory(id: Option<u32>) -> Memory {
     let memory = |it: &sysinfo::Process| {

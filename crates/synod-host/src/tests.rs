@@ -30,6 +30,7 @@ macro_rules! of_variant {
                 assert!(system::processes().contains(&expected));
                 assert_eq!(system::process(own).unwrap().parent, parent_id());
                 assert_eq!(system::command_line(id), "/bin/sh -c echo; read -r _ a name");
+                assert_eq!(system::stream(id, 0).is_some(), stringify!($variant) == "linux");
                 child.wait().unwrap();
                 assert_eq!((system::process(id), system::command_line(id)), (None, String::new()));
             }
@@ -47,6 +48,7 @@ macro_rules! of_variant {
                 while has_members() {
                     assert!(begun.elapsed() < Duration::from_secs(30), "a zombie counts");
                 }
+                assert!(system::is_passive(member.id()));
                 member.wait().and(leader.wait()).unwrap();
             }
 

@@ -9,7 +9,7 @@
 //! Only this module compares versions: code that depends on the version calls one of the methods below, through [`Settings::rules`](crate::settings::Settings::rules).
 
 /// The newest version that this build supports.
-pub const NEWEST: u16 = 25;
+pub const NEWEST: u16 = 26;
 
 /// The rules of one version.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -274,5 +274,15 @@ impl Rules {
     /// The removal of a few old events also frees the places of many later ones that were removed before.
     pub fn frees_places(self) -> bool {
         self.0 >= 25
+    }
+
+    /// A retry also guards a key that its task has taken again, and one that only resembles that of a conversation.
+    pub fn guards_all_keys(self) -> bool {
+        self.0 >= 26
+    }
+
+    /// A cancelled task keeps its exclusive keys until its worker has stopped it.
+    pub fn lets_keys_linger(self) -> bool {
+        self.0 >= 26
     }
 }

@@ -1,4 +1,4 @@
-//! The path and the idempotency key of a step. Every SDK computes the same.
+//! The paths, names and idempotency keys of steps. Every SDK computes the same.
 
 /// The path of a step, such as `agent#1/tool#2`, which the steps inside of it send as `inside`.
 pub fn path(inside: Option<&str>, name: &str, occurrence: u64) -> String {
@@ -26,4 +26,39 @@ pub fn key(
 pub fn checksum(text: &str) -> u32 {
     let bit = |sum: u32, _| (sum >> 1) ^ (0xedb8_8320 * (sum & 1));
     !text.bytes().fold(!0, |sum, byte| (0..8).fold(sum ^ u32::from(byte), bit))
+}
+
+/// The name of the step that releases an exclusive key. An SDK may append the key.
+pub fn release(fence: u64) -> String {
+    format!("(release {fence})")
+}
+
+/// The `inside` of the hold that takes a key again after the release of this fence.
+pub fn renewal(inside: Option<&str>, fence: u64) -> String {
+    path(inside, &format!("(again {fence})"), 1)
+}
+
+/// The path of the step whose code has made a call. It differs from `inside` only for a hold that takes its key again.
+pub fn scope(inside: Option<&str>) -> Option<&str> {
+    let (outer, last) = inside?.rsplit_once('/').map_or((None, inside?), |(outer, last)| (Some(outer), last));
+    if last.starts_with("(again ") || last.starts_with("(timeout ") { outer } else { inside }
+}
+
+/// Tells an operator how to repeat all that a task has done since a hold.
+pub fn repeat_advice(task: u64, inside: Option<&str>, key: &str, occurrence: u64) -> String {
+    let escaped = |word: &str| word.replace('\'', r"'\''");
+    let inside = inside.map(|path| format!(" --inside '{}'", escaped(path))).unwrap_or_default();
+    let key = escaped(key);
+    format!(
+        "undo the effects of all steps since its hold, also in other branches, and repeat them with `synod queue retry {task} --from '{key}' --occurrence {occurrence}{inside}`"
+    )
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn the_advice_can_be_typed() {
+        let advice = super::repeat_advice(7, Some("it's#1"), "o'neil", 2);
+        assert!(advice.contains(r"--from 'o'\''neil' --occurrence 2 --inside 'it'\''s#1'`"), "{advice}");
+    }
 }

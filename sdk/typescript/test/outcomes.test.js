@@ -512,3 +512,15 @@ test("a key stays while a branch ends its work under another", async (context) =
 test("a key may look like that of a conversation", async (context) => {
   assert.equal((await approved(context, (task) => task.hold("game/turn/3", () => task.step("move", () => 1)))).state, "done");
 });
+
+test("a step that does not end loses its key with a warning", async (context) => {
+  const over = latch();
+  const { state, warnings } = await approved(context, async (task) => {
+    let slow = Promise.resolve();
+    await task.hold("account", () => Promise.all([(slow = task.step("slow", () => over.opened)), task.step("pay", () => Promise.reject(new Error("down")))])).catch(String);
+    await task.hold("account", over.open);
+    await slow;
+  });
+  assert.equal(state, "done");
+  assert.match(String(warnings), /still running when its key was released/);
+});

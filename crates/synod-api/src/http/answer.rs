@@ -331,7 +331,7 @@ impl Server {
             false => Reply::try_from(self.command(caller, spec, body).await?)?,
         };
         if caller.options.pretty {
-            reply.json = super::wire::pretty::pretty(&reply.json);
+            reply.json = synod_core::json::pretty(&reply.json);
         }
         if spec.is_query() && reply.json.len() > self.limits.body_small_bytes() {
             reply.json.shrink_to_fit();

@@ -24,7 +24,6 @@ use super::connection::pace::Pace;
 use super::routes::{OfTable, TableVerb};
 use super::wire::body::Body;
 use super::wire::from_wire::{self, RequestOptions};
-use super::wire::pretty::pretty;
 use super::wire::problem::{No, Problem, invalid};
 use super::wire::to_wire;
 use bytes::Bytes;
@@ -34,6 +33,7 @@ use hyper::http::request::Parts;
 use hyper::{Method, Response};
 use std::sync::Arc;
 use synod_core::catalogue::{self, Spec};
+use synod_core::json::pretty;
 use synod_core::json::{self, Object};
 
 impl Server {

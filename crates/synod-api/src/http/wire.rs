@@ -2,6 +2,5 @@
 
 pub(crate) mod body;
 pub(crate) mod from_wire;
-pub(crate) mod pretty;
 pub(crate) mod problem;
 pub(crate) mod to_wire;

@@ -87,6 +87,21 @@ impl Queues<'_> {
         options: RunOptions,
         function: impl FnOnce(Run) -> Fut,
     ) -> Result<Ran, Error> {
+        let leases = serde_json::json!({"leases": [{"task": task.task, "fence": task.fence}]});
+        let ran = self.run_to_end(task, options, function).await;
+        if matches!(ran, Ok(Ran::Lost(_))) {
+            // This frees its exclusive keys. Without it they are freed later.
+            let _ = self.space.call("queue", "release_all", &leases).await;
+        }
+        ran
+    }
+
+    async fn run_to_end<T: Serialize, Fut: Future<Output = Result<T, Failure>>>(
+        &self,
+        task: Task,
+        options: RunOptions,
+        function: impl FnOnce(Run) -> Fut,
+    ) -> Result<Ran, Error> {
         let lease = self.keep(task.clone());
         let space = lease.space.traced(crate::Trace::of_task(&task.grant));
         let run = Run { space, task: Arc::new(task), options, shared: Arc::default() };
@@ -209,7 +224,9 @@ impl Run {
             grant["cancelling"].is_u64().then(|| state.replay.enter(Phase::Cancelling));
         });
         let cancel_grace_ms = self.options.cancel_grace.map(|grace| grace.as_millis() as u64);
-        if cancel_grace_ms.is_some() && cancel_grace_ms != about.cancel_grace_ms {
+        // After a cancel, the node then keeps the key until the function has ended.
+        let has_key = grant["exclusive"].is_string();
+        if has_key || cancel_grace_ms.is_some() && cancel_grace_ms != about.cancel_grace_ms {
             self.space.tell(&queue::Annotate { cancel_grace_ms, renews: true, ..self.annotation() }).await?;
         }
         Ok(())
@@ -304,6 +321,10 @@ impl Run {
 
     async fn suspend(&self, stay: bool) -> Result<queue::SuspendReply, Error> {
         let (waits, since) = self.with(|state| (state.replay.terms(), state.replay.highest));
+        if waits.iter().any(|wait| wait.hold.is_some()) {
+            // After a cancel, the node then keeps the key until the function has ended.
+            self.space.tell(&queue::Annotate { renews: true, ..self.annotation() }).await?;
+        }
         let suspend =
             queue::Suspend { task: self.task.task, fence: self.task.fence, waits, ordered: true, stay };
         let reply = self.space.send(&suspend).await?;

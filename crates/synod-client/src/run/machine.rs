@@ -37,6 +37,11 @@ impl Key {
         synod_values::steps::path(self.inside.as_deref(), &self.name, self.occurrence)
     }
 
+    /// The path of the step whose function makes the call.
+    fn scope(&self) -> Option<String> {
+        synod_values::steps::scope(self.inside.as_deref()).map(str::to_owned)
+    }
+
     /// A record with this identity.
     pub fn record(&self) -> StepsStep {
         let Key { inside, kind, name, occurrence } = self.clone();
@@ -112,6 +117,7 @@ struct Scope {
     inherited: u32,
     /// As for its step.
     must_end: bool,
+    lapses: BTreeMap<u64, String>,
 }
 
 /// The records and the calls of one run.
@@ -224,6 +230,11 @@ impl Replay {
         );
     }
 
+    /// The holds whose recorded release a scope has yet to reach: their fences, and what to say of a step that begins.
+    pub fn lapses(&mut self, inside: &Option<String>) -> &mut BTreeMap<u64, String> {
+        &mut self.scopes.entry(inside.clone()).or_default().lapses
+    }
+
     /// The oldest record of a scope that no call has asked for.
     pub fn unclaimed(&self, inside: &Option<String>) -> Option<(&u64, &Key)> {
         self.unclaimed.get(inside)?.first_key_value()
@@ -240,7 +251,7 @@ impl Replay {
 
     pub fn open(&mut self, call: Call) {
         let (place, is_wait) = (call.place, call.wait.is_some());
-        self.scopes.entry(call.key.inside.clone()).or_default().open += 1;
+        self.scopes.entry(call.key.scope()).or_default().open += 1;
         self.open.insert(place, Open { call, stage: Stage::Open, waker: None });
         self.pending.insert(place);
         self.review(place);
@@ -251,7 +262,7 @@ impl Replay {
     pub fn close(&mut self, place: u64) {
         let Some(Open { call, .. }) = self.open.remove(&place) else { return };
         self.has_new_waits |= self.pending.remove(&place) && matches!(&*call.key.kind, "answer" | "hold");
-        self.scopes.entry(call.key.inside).and_modify(|scope| scope.open = scope.open.saturating_sub(1));
+        self.scopes.entry(call.key.scope()).and_modify(|scope| scope.open = scope.open.saturating_sub(1));
     }
 
     /// The record of a call whose turn has come. `None` tells a call that has not begun to do so.
@@ -350,7 +361,7 @@ impl Replay {
                 self.set(place, Stage::Running);
                 return Next::Nothing;
             }
-            let scope = self.scopes.entry(open.call.key.inside.clone()).or_default();
+            let scope = self.scopes.entry(open.call.key.scope()).or_default();
             scope.seen = scope.seen.max(order);
             if scope.shield == 0
                 && open.call.key.kind != "child"

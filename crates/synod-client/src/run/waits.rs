@@ -198,19 +198,6 @@ impl Run {
         self.body("answer", question, SuspendWait { question: Some(question.into()), options, ..wait })
     }
 
-    /// Waits for an exclusive key without a worker, and returns its fence. The task holds it until [`Run::release`] or its end.
-    pub async fn hold(&self, key: &str) -> Result<u64, Failure> {
-        let held = self.wait("hold", key, SuspendWait { hold: Some(key.into()), ..limited(None) }).await?;
-        Ok(held.hold_fence.unwrap_or(0))
-    }
-
-    /// Releases the exclusive key with this fence.
-    pub async fn release(&self, fence: u64) -> Result<(), Failure> {
-        let mut options = StepOptions::default().shielded();
-        options.release = Some(fence);
-        self.step_with(&format!("(release {fence})"), options, |_| ready(Ok(()))).await
-    }
-
     /// Returns the position and the output of the branch that ends first, and drops the others.
     ///
     /// Every run has the same winner if the branches await only calls of the run.

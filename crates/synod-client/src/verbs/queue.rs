@@ -246,7 +246,7 @@ verb! { "Add a warning or transcript entries to a task that you hold, or set its
     warning: Option<String> = "A warning for `why`, which shows the newest five.",
     cancel_grace_ms: Option<u64> = "How long the task may keep running to compensate after it is cancelled, in milliseconds.",
     transcript: Vec<AnnotateTranscript> = "Calls of models and tools, and their messages, to append to its transcript.",
-    renews: bool = "With a grace period: its workers renew their leases. The period then ends only at a renewal, so that it outlasts a dead worker.",
+    renews: bool = "Its workers renew their leases. A grace period then ends only at a renewal, so that it outlasts a dead worker. After a cancel it keeps its exclusive keys until you call `release_all`, for at most 30 s.",
     rests: bool = "No step is running, and you release the task next. A cancel then reaches its next holder before any step.",
 } }
 

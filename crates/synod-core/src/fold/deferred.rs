@@ -223,241 +223,26 @@ impl Fold {
     }
 }
 
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::codec::{Reader, Wire};
-    use crate::deferred::Deferred;
-    use crate::entry::{Entry, Header, Request, compose};
-    use crate::fold::{Applied, Stop};
-    use crate::ids::Epoch;
-    use crate::ids::Millis;
-    use crate::machine::{Caller, Context, Out};
-    use crate::machines::space;
-    use crate::tables::Bodies;
-
-    /// A fold and the number of entries it has folded.
-    struct World {
-        fold: Fold,
-        seq: u64,
-    }
-
-    impl World {
-        fn new() -> World {
-            let mut world = World { fold: Fold::new(), seq: 0 };
-            let genesis = space::Genesis {
-                fold_version: 1,
-                id: "s",
-                name: "s",
-                seed: 1,
-                owner: "owner",
-                token: [1; 32],
-                secret: crate::entry::Payload {
-                    ordinal: 0,
-                    media: crate::entry::RAW,
-                    len: 0,
-                    hash: &[0; 32],
-                    blobs: &[],
-                    bytes: None,
-                    origin: None,
-                },
-                settings: Vec::new(),
-            };
-            let mut request = Request::new(&envelope("", ""));
-            request.bytes.extend_from_slice(&[0, 1]);
-            genesis.put(&mut request.bytes);
-            request.payload(crate::entry::RAW, [0; 16], b"");
-            // The record wrote its own reference; the section holds the payload.
-            request.bytes.truncate(request.bytes.len() - 35);
-            world.entry(&request);
-            world
-        }
-
-        fn entry(&mut self, request: &Request) {
-            self.seq += 1;
-            let header = Header {
-                fold_version: 1,
-                writer: 1,
-                epoch: Epoch(0),
-                seq: self.seq,
-                time: Millis(1_000 * self.seq),
-                known: Index(0),
-                known_digest: [0; 32],
-            };
-            self.fold.apply(&compose(&header, std::slice::from_ref(request))).expect("it folds");
-            let outcomes = &self.fold.effects().outcomes;
-            assert!(outcomes.iter().all(|outcome| outcome.what != crate::effects::What::Void));
-            self.fold.check();
-        }
-
-        /// Folds an empty entry whose writer had this digest at the current index.
-        fn confirm(&mut self, known_digest: [u8; 32]) -> Result<Applied, Stop> {
-            self.seq += 1;
-            let known = self.fold.index();
-            let time = Millis(1_000 * self.seq);
-            let header = Header {
-                fold_version: 1,
-                writer: 1,
-                epoch: Epoch(0),
-                seq: self.seq,
-                time,
-                known,
-                known_digest,
-            };
-            self.fold.apply(&compose(&header, &[]))
-        }
-
-        fn say(&mut self, name: &str, json: &str) {
-            self.entry(&request(name, json));
-            assert!(self.fold.effects().refusals.is_empty(), "{:?}", self.fold.effects().refusals);
-        }
-
-        /// Lets the next request trigger this deferred transaction of heron.
-        fn deferred(&mut self, told: &Told) {
-            self.fold.deferred.push(Due { machine: 0, key: Serial(1), told: Box::new(told.clone()) });
-            self.say("agent.heartbeat", "{}");
-        }
-
-        fn ask(&self, name: &str, json: &str) -> String {
-            let spec = spec(name);
-            let mut request = Request::default();
-            crate::json::encode(spec, json, &mut request, &mut |_| [0; 16]).expect("a query");
-            let query = crate::registry::Query::get(&mut Reader::new(&request.bytes)).expect("it reads");
-            let mut answer = Vec::new();
-            self.fold.ask("owner", query, &mut answer).expect("it is answered");
-            let mut json = String::new();
-            let bodies = (&self.fold, spec.machine_tag);
-            let render = crate::json::Render::new(&bodies);
-            render.object(spec.reply, &answer, &mut json).expect("it shows");
-            for hole in render.into_holes() {
-                json.push_str(&format!(" {}.{}@{:?}", hole.index, hole.ordinal, hole.at));
-            }
-            json
-        }
-    }
-
-    fn envelope<'a>(principal: &'a str, agent: &'a str) -> Envelope<'a> {
-        Envelope { principal, agent, ..Envelope::default() }
-    }
-
-    fn spec(name: &str) -> &'static crate::spec::Spec {
-        let (machine, verb) = name.split_once('.').expect("machine.verb");
-        crate::catalogue::find(machine, verb).expect("a spec")
-    }
-
-    fn request(name: &str, json: &str) -> Request {
-        let mut request = Request::new(&envelope("owner", "heron"));
-        crate::json::encode(spec(name), json, &mut request, &mut |_| [0; 16]).expect("a command");
-        request
-    }
-
-    /// The deferred transaction that a machine would make of these commands if they had come at index 2.
-    fn told(commands: &str) -> Result<Told, Refusal> {
-        let request = request("space.txn", &format!(r#"{{"commands":{commands}}}"#));
-        let header = Header {
-            fold_version: 1,
-            writer: 1,
-            epoch: Epoch(0),
-            seq: 1,
-            time: Millis(0),
-            known: Index(0),
-            known_digest: [0; 32],
-        };
-        let entry = compose(&header, &[request]);
-        let entry = Entry::parse(&entry).expect("an entry");
-        let mut from = entry.requests().next().expect("a request");
-        Envelope::get(&mut from).expect("an envelope");
-        let Ok(Command::Space(space::Command::Txn(txn))) = Command::get(&mut from) else { panic!("no txn") };
-        let caller = Caller { principal: "owner".into(), name: "heron".into(), ..Caller::default() };
-        let settings = crate::settings::Settings::unset();
-        let moment = crate::ids::Timestamp { index: Index(2), time: Millis(0) };
+/// For `tests/deferred.rs`. As unit tests, those would compile all machines a second time.
+#[cfg(debug_assertions)]
+#[doc(hidden)]
+impl Fold {
+    /// Lets the next request trigger commands that heron has sent at index 2, and returns their names.
+    pub fn defer(&mut self, commands: &Commands<'_>, principal: &str) -> Result<Vec<Box<str>>, Refusal> {
+        use crate::machine::{Caller, Context, Out};
+        let caller = Caller { principal: principal.into(), name: "heron".into(), ..Caller::default() };
+        let (settings, mut bodies) = (crate::settings::Settings::unset(), tables::Bodies::default());
+        let moment = crate::ids::Timestamp { index: Index(2), time: crate::ids::Millis(0) };
         let cx = Context::new(moment, &caller, &settings);
-        let mut bodies = Bodies::default();
-        let deferred = Deferred::keep(&cx, &txn.commands, &mut bodies, &mut Out::default())?;
-        Ok(deferred.told(&bodies))
+        let told =
+            crate::deferred::Deferred::keep(&cx, commands, &mut bodies, &mut Out::default())?.told(&bodies);
+        let names = told.names(&super::stored::Catalogue);
+        self.deferred.push(Due { machine: 0, key: Serial(1), told: Box::new(told) });
+        Ok(names)
     }
 
-    const BOTH: &str =
-        r#"[{"queue.push":{"queue":"q","body":"work"}},{"topic.publish":{"topic":"news","body":"told"}}]"#;
-
-    #[test]
-    fn a_deferred_is_carried_out_as_often_as_it_is_told() {
-        let mut world = World::new();
-        world.say("kv.put", r#"{"key":"k","value":1}"#);
-        let told = told(BOTH).unwrap();
-        assert_eq!(
-            told.names(&crate::fold::stored::Catalogue),
-            [Box::from("queue.push"), "topic.publish".into()]
-        );
-        world.deferred(&told);
-        world.deferred(&told);
-        // The task holds its body; the topic refers to the request that submitted it, each time with its own timestamp.
-        assert!(world.ask("queue.stats", r#"{"queue":"q"}"#).contains(r#""ready":2"#));
-        let page = world.ask("topic.read", r#"{"topic":"news"}"#);
-        assert!(page.contains("2.1@Some(Millis(3000)) 2.1@Some(Millis(4000))"), "{page}");
-        assert_eq!(world.fold.oldest(), Some(Index(2)));
-        let (bytes, _) = world.fold.save();
-        let loaded = Fold::load(&bytes).unwrap();
-        assert_eq!(loaded.save().0, bytes);
-        assert_eq!(loaded.lent(Index(3), LENT + 1), world.fold.lent(Index(3), LENT + 1));
-        // Erasing the submitted payload erases every copy.
-        assert_eq!(world.fold.erase([(Index(2), &[0][..])]), 2);
-    }
-
-    #[test]
-    fn a_refused_deferred_leaves_nothing_but_what_was_there() {
-        let mut world = World::new();
-        world.say("agent.heartbeat", "{}");
-        let mut told = told(&BOTH.replace("]", r#",{"queue.finish":{"task":9,"fence":9}}]"#)).unwrap();
-        world.deferred(&told);
-        assert!(world.fold.aliases.is_empty());
-        assert!(world.ask("queue.queues", "{}").contains(r#""queues":[]"#));
-        assert_eq!(world.fold.effects().events, 0);
-        // The same holds when the author has no rights any more.
-        told = self::told(BOTH).unwrap();
-        told.principal = "nobody".into();
-        world.deferred(&told);
-        assert!(world.ask("queue.queues", "{}").contains(r#""queues":[]"#));
-    }
-
-    #[test]
-    fn another_release_may_have_stored_a_refusal_in_other_words() {
-        let mut world = World::new();
-        let then = r#"[{"choice":"yes","commands":[{"queue.finish":{"task":9,"fence":9}}]}]"#;
-        world.say(
-            "ballot.open",
-            &format!(
-                r#"{{"name":"b","question":"?","options":["yes","no"],"voters":["heron"],"then":{then}}}"#
-            ),
-        );
-        let list = world.ask("ballot.list", "{}");
-        let ballot =
-            list.split("\"ballot\":").nth(1).and_then(|rest| rest.split(',').next()).expect("a ballot");
-        world.say("ballot.cast", &format!(r#"{{"ballot":{ballot},"choice":"yes"}}"#));
-        let shown = world.ask("ballot.show", &format!(r#"{{"ballot":{ballot}}}"#));
-        assert!(shown.contains("not_found: "), "{shown}");
-        assert!(world.confirm([7; 32]).is_ok(), "the text of the refusal may differ");
-        let now = world.fold.outcomes();
-        assert!(world.confirm(now).is_ok());
-        assert!(matches!(world.confirm([8; 32]), Err(Stop::Diverged { .. })), "only that outcome is exempt");
-    }
-
-    #[test]
-    fn aliases_go_when_what_refers_to_them_has_gone() {
-        let mut world = World::new();
-        world.say("topic.create", r#"{"topic":"news","max_count":3}"#);
-        let told = told(BOTH).unwrap();
-        for _ in 0..20 {
-            world.deferred(&told);
-        }
-        assert!(world.fold.aliases.lent.len() <= 4, "{}", world.fold.aliases.lent.len());
-        assert_eq!(world.fold.aliases.lent.len(), world.fold.aliases.origins.iter().count());
-    }
-
-    #[test]
-    fn what_cannot_be_carried_out_later_is_refused_now() {
-        let blob = r#"[{"blob.put":{"content":"x"}}]"#;
-        assert!(told(blob).unwrap_err().text.contains("storing an artefact cannot be deferred"));
-        assert!(told("[]").unwrap_err().text.contains("give at least one"));
+    /// The number of aliases, and that of their origins.
+    pub fn alias_counts(&self) -> (usize, usize) {
+        (self.aliases.lent.len(), self.aliases.origins.iter().count())
     }
 }

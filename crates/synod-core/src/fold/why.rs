@@ -56,6 +56,15 @@ const KINDS: [(&str, Explain); 21] = [
     ("job", work::job),
 ];
 
+/// With `KINDS` itself, the unit tests would compile the queries of all machines.
+const KIND_NAMES: [&str; KINDS.len()] = {
+    let (mut names, mut n) = ([""; KINDS.len()], 0);
+    while n < names.len() {
+        (names[n], n) = (KINDS[n].0, n + 1);
+    }
+    names
+};
+
 /// The caller, and the first refusal that it met.
 struct Asker<'f> {
     fold: &'f Fold,
@@ -228,7 +237,7 @@ fn named(about: &str) -> (Option<&'static str>, &str) {
     let Some((front, name)) = about.split_once([':', ' ', '#']) else { return (None, about) };
     let (name, is_named) = (name.trim_start_matches([' ', '#']), about[front.len()..].starts_with(':'));
     let front = if front == "step" { "job" } else { front };
-    let kind = KINDS.into_iter().map(|(kind, _)| kind).find(|kind| *kind == front);
+    let kind = KIND_NAMES.into_iter().find(|kind| *kind == front);
     // Names may contain spaces as well.
     match kind.filter(|_| is_named || number(name).is_some()) {
         Some(kind) if !name.is_empty() => (Some(kind), name),

@@ -311,6 +311,11 @@ tables! {
         open_ended: Map<(Serial, Serial), u64>,
         /// By rate limit: until when its longest call is remembered, and the tokens that it has left of its hold.
         long_calls: Table<(Millis, u64)>,
+    } later {
+        /// The lost leases that keep exclusive keys, by fence.
+        lingering: Table<rows::Lingering>,
+        /// When they free them at the latest.
+        linger_ends: Timers,
     }
 }
 
@@ -352,6 +357,10 @@ impl Hooks for Queues {
             *budget -= 1;
             self.pass_deadline(task, moment.time, settings, out);
         }
+        while let Some(lease) = passed(&self.tables.linger_ends, moment.time, *budget) {
+            *budget -= 1;
+            self.end_lingering(lease, moment.time, out);
+        }
         while let Some(task) = passed(&self.tables.unique_ends, moment.time, *budget) {
             *budget -= 1;
             self.free_kept_unique(task);
@@ -380,11 +389,9 @@ impl Hooks for Queues {
 
     fn due(&self) -> Option<Millis> {
         let orphans = (!self.tables.orphans.is_empty() || self.has_ends()).then_some(Millis(0));
-        let Tables { timers, keep, reopen, deadlines, unique_ends, absent, .. } = &self.tables;
-        [orphans, timers.due(), keep.due(), reopen.due(), deadlines.due(), unique_ends.due(), absent.due()]
-            .into_iter()
-            .flatten()
-            .min()
+        let Tables { timers, keep, reopen, deadlines, unique_ends, absent, linger_ends, .. } = &self.tables;
+        let all = [timers, keep, reopen, deadlines, unique_ends, absent, linger_ends];
+        all.into_iter().filter_map(Timers::due).chain(orphans).min()
     }
 
     fn unpark(&mut self, ticket: Index, why: Unpark, out: &mut Out) {

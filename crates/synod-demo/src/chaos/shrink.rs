@@ -58,9 +58,9 @@ pub async fn run(options: &Options, plan: &Plan, wrong: &Trial, folder: &Path) -
         eprintln!("looking for the cause: run {} with {size} of the faults", reduced.runs + 1);
         let (plan, folder) = (Plan { only: Some(only), ..plan.clone() }, folder.join("fewer"));
         let settle = options.settle.min(wrong.took + SETTLE);
-        // The same request can come later in another run.
-        let less =
-            Options { time: options.time.min(wrong.took * 2).max(wrong.took), settle, ..options.clone() };
+        // The same request can come later in another run, and on a busy machine much later than a short run took.
+        let time = if size == 0 { wrong.took * 2 } else { SETTLE.max(wrong.took * 2) };
+        let less = Options { time: options.time.min(time).max(wrong.took), settle, ..options.clone() };
         let trial = trial::run(&less, plan, &folder, None).await?;
         reduced.runs += 1;
         if trial.findings.iter().any(|other| kind(other) == kind(finding)) {

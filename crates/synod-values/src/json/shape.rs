@@ -56,6 +56,12 @@ impl Allowance {
     }
 }
 
+/// Checks that bytes are JSON. Other crates get their parser of bytes from here, where it is optimised.
+#[inline(never)]
+pub fn raw(bytes: &[u8]) -> serde_json::Result<&RawValue> {
+    serde_json::from_slice(bytes)
+}
+
 /// The items of valid JSON, one at a time; `None` if it is no list.
 pub fn items(json: &str) -> Option<impl Iterator<Item = &RawValue>> {
     let mut rest = json.trim_start().strip_prefix('[')?.trim_start();

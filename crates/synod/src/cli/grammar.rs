@@ -137,7 +137,8 @@ fn in_help(arg: Arg, spec: &Spec) -> Arg {
 
 /// Rewrites field names for the command line: `wait_ms` as --wait-ms, positional fields in capitals.
 fn as_typed(text: &str, spec: &Spec) -> String {
-    spec.fields.iter().fold(text.to_owned(), |text, field| {
+    let quoted: Vec<&str> = text.split('`').collect();
+    spec.fields.iter().filter(|field| quoted.contains(&field.name)).fold(text.to_owned(), |text, field| {
         let typed = match spec.positional.contains(&field.name) {
             true => field.name.to_uppercase(),
             false => format!("--{}", spelling(field.name)),

@@ -1,6 +1,8 @@
 //! Durable steps from the command line and from Rust, with killed workers and nodes.
 
 mod cancels;
+mod keys;
+mod scripts;
 
 use crate::common::block;
 use crate::common::child::{Said, search_path};
@@ -12,10 +14,20 @@ use synod_client::verbs::queue::FinishUsage;
 use synod_client::{Claim, Failure, Ran, Run, RunOptions, Space, StepOptions};
 
 /// Runs a script for each task of `q` until none is ready. `model WORD` counts a call in the file `calls`.
-fn drain(house: &House, script: &str) -> Said {
+fn worker(house: &House, flags: &[&str], script: &str) -> std::process::Command {
     let script = format!("set -e; body=$(cat); model='echo $0 >> calls; echo $0'\n{script}");
-    let mut command = house.command(&["work", "q", "--drain", "--raw", "--", "sh", "-c", &script]);
-    Said::from(command.env("PATH", search_path()).current_dir(house.path()).output().unwrap())
+    let mut command =
+        house.command(&[&["work", "q", "--drain", "--raw"], flags, &["--", "sh", "-c", &script]].concat());
+    command.env("PATH", search_path()).current_dir(house.path());
+    command
+}
+
+fn drain_with(house: &House, flags: &[&str], script: &str) -> Said {
+    Said::from(worker(house, flags, script).output().unwrap())
+}
+
+fn drain(house: &House, script: &str) -> Said {
+    drain_with(house, &[], script)
 }
 
 fn push(house: &House) -> String {

@@ -40,14 +40,25 @@ pub fn until<T>(what: &str, look: impl FnMut() -> Option<T>) -> T {
 }
 
 /// Polls with another time limit.
-pub fn until_within<T>(patience: Duration, what: &str, mut look: impl FnMut() -> Option<T>) -> T {
+pub fn until_within<T>(patience: Duration, what: &str, look: impl FnMut() -> Option<T>) -> T {
+    poll(patience, LOOK * 40, what, look)
+}
+
+/// The same with pauses that stay short, for a `look` that also does the work.
+pub fn work_until<T>(patience: Duration, what: &str, look: impl FnMut() -> Option<T>) -> T {
+    poll(patience, LOOK, what, look)
+}
+
+fn poll<T>(patience: Duration, pause_max: Duration, what: &str, mut look: impl FnMut() -> Option<T>) -> T {
     let begun = Instant::now();
     loop {
+        let looked = Instant::now();
         if let Some(found) = look() {
             return found;
         }
         assert!(begun.elapsed() < patience, "it never came: {what}");
-        std::thread::park_timeout(LOOK);
+        // A long wait must not take the processor from what it waits for.
+        std::thread::park_timeout((looked.elapsed() * 10).min(begun.elapsed() / 10).clamp(LOOK, pause_max));
     }
 }
 

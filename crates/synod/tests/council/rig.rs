@@ -9,7 +9,7 @@ use std::net::TcpListener;
 use std::path::PathBuf;
 use std::process::{Command, Stdio};
 use std::sync::{Arc, Mutex};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 use synod_client::{Options, Space, Synod};
 
 pub const OWNERS: [&str; 4] = ["ada", "bo", "cy", "dan"];
@@ -25,16 +25,8 @@ pub struct Council {
 }
 
 /// Repeats `look` until it finds something.
-#[track_caller]
-pub fn until<T>(what: &str, mut look: impl FnMut() -> Option<T>) -> T {
-    let begun = Instant::now();
-    loop {
-        if let Some(found) = look() {
-            return found;
-        }
-        assert!(begun.elapsed() < PATIENCE, "waited in vain for {what}");
-        std::thread::sleep(Duration::from_millis(20));
-    }
+pub fn until<T>(what: &str, look: impl FnMut() -> Option<T>) -> T {
+    crate::common::until_within(PATIENCE, what, look)
 }
 
 /// A free address. Each test process has a host of its own, so that no other takes the port while a node is down.

@@ -1,7 +1,7 @@
 //! Redacted data is removed from all files, before and after checkpoints, restarts and faults, and the log still folds.
 
 use super::bed::*;
-use crate::common::{files, until_within};
+use crate::common::{files, work_until};
 use std::path::Path;
 use synod_core::fold::Fold;
 use synod_core::ids::Index;
@@ -73,7 +73,7 @@ fn redact(bed: &Bed, index: u64) {
 
 /// Checks a condition repeatedly with pauses, because the work is done by a thread with low priority.
 pub fn patiently(mut so: impl FnMut() -> bool) {
-    until_within(LONG * 6, "background work", || so().then_some(()));
+    work_until(LONG * 6, "background work", || so().then_some(()));
 }
 
 fn erased(bed: &Bed) {

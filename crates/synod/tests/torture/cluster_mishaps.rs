@@ -187,7 +187,7 @@ impl Cluster {
                 let ballast = hosts().fill_disk(leader);
                 // The log has some room left, which this uses up.
                 let mut nth = 0;
-                until("another leader", || {
+                crate::common::work_until(crate::common::LONG, "another leader", || {
                     nth += 1;
                     self.write_large(&format!("large-{round}-{nth}"));
                     self.leader().filter(|now| *now != leader)

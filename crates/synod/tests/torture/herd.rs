@@ -117,7 +117,7 @@ fn a_thousand_wait_one_is_served_and_the_tasks_of_the_vanished_go_to_the_living(
     push(&mut asker, "living", living);
     let mut served = 0;
     let mut slowest = Duration::ZERO;
-    until("a task for each of the living", || {
+    crate::common::work_until(crate::common::LONG, "a task for each of the living", || {
         for (at, answer) in answered(&mut crowd).into_iter().rev() {
             assert_eq!(answer["tasks"].as_array().map(Vec::len), Some(1), "{answer}");
             assert_eq!(answer["tasks"][0]["attempt"], 1, "an attempt of the vanished does not count");

@@ -10,6 +10,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
+from browser import launch
 from desk import ROOT, Provider
 from playwright.sync_api import expect, sync_playwright
 from transcripts import INPUT, calls
@@ -42,9 +43,7 @@ def served(request: Any, tmp_path: Path) -> Iterator[tuple[str, list[str]]]:
 def test_a_chat_survives_reloads_and_asks_before_a_refund(served: tuple[str, list[str]]) -> None:
     url, node = served
     with sync_playwright() as playwright:
-        browser = playwright.chromium.launch(
-            executable_path=shutil.which("chromium") or shutil.which("chromium-browser")
-        )
+        browser = launch(playwright)
         page = browser.new_page()
         page.goto(url)
         page.get_by_label("Your name").fill("customer 17")

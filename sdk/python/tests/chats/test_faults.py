@@ -12,6 +12,7 @@ from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
+from browser import launch
 from desk import ROOT, Completions, Json, Provider
 from playwright.sync_api import Page, expect, sync_playwright
 from provider import script
@@ -74,8 +75,7 @@ def planted(folder: Path, file: str) -> list[str | Path]:
 @pytest.fixture(scope="module")
 def page() -> Iterator[Page]:
     with sync_playwright() as playwright:
-        program = shutil.which("chromium") or shutil.which("chromium-browser")
-        yield playwright.chromium.launch(executable_path=program).new_page(viewport={"width": 1200, "height": 1000})
+        yield launch(playwright).new_page(viewport={"width": 1200, "height": 1000})
 
 
 @pytest.mark.usefixtures("client")

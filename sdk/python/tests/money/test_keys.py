@@ -462,3 +462,59 @@ def test_no_grace_period_runs_while_a_refund_waits_for_its_key(client: Client) -
         assert ("waits for the key" in because, "may compensate until" in because) == (True, False)
         client.queue.cancel(holder)
         assert (ended(client, task).state, books) == ("cancelled", ["refund"])
+
+
+@pytest.mark.parametrize("key", ["account", "work/turn/3"])
+@pytest.mark.parametrize("before", ["nothing", "timeout", "release"])
+@pytest.mark.parametrize("is_nested", [False, True])
+def test_each_refused_retry_prints_one_that_repeats_the_block(
+    client: Client, key: str, before: str, is_nested: bool
+) -> None:
+    holders = [client.queue.push("others", exclusive=key).task] if before == "timeout" else []
+    errors = {"read": OSError("down") if before == "release" else None, "write": synod.FatalError("down")}
+    books = list[tuple[str, bool]]()
+
+    def effect(name: str) -> None:
+        if error := errors.pop(name, None):
+            raise error
+        books.append((name, is_taken(client, key)))
+
+    def block(task: Any) -> None:
+        try:
+            with task.hold(key, timeout=0):
+                for name in ("read", "write"):
+                    task.step(name, effect, name)
+        except OSError:
+            client.queue.cancel(holders) if holders else task.step("notify", int)
+            raise
+
+    with working(client, (lambda task: task.step("book", block, task)) if is_nested else block):
+        task = client.queue.push("work", backoff_ms=0).task
+        assert ended(client, task).state == "dead"
+        assert "has lost the key" in str(client.queue.why(task).because)
+        for refused in ({}, {"from_": "write", "inside": "book#1" if is_nested else None}):
+            with pytest.raises(synod.Refusal, match=f"--from '{key}' --occurrence 1") as refusal:
+                client.queue.retry(task, **refused)
+            inside = str(refusal.value).partition("--inside '")[2].partition("'")[0]
+            client.queue.retry(task, from_=key, inside=inside or None)
+            assert ended(client, task).state == "done"
+    assert books == [(name, True) for name in ("read", "read", "write", "read", "write")]
+
+
+def test_a_step_that_does_not_end_loses_its_key_with_a_warning(client: Client, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr("synod._replay.timeouts.LINGER", 0)
+    begun, over = Event(), Event()
+
+    async def handler(task: Any) -> None:
+        with suppress(ValueError):
+            async with task.hold("account"):
+                slow = asyncio.ensure_future(task.step("slow", lambda: begun.set() or over.wait(60)))
+                await task.step("pay", lambda: begun.wait(60) and int("none"))
+        async with task.hold("account"):
+            over.set()
+        assert await slow
+
+    with working(client, handler):
+        task = client.queue.push("work").task
+        assert ended(client, task).state == "done"
+    assert "`slow` was still running when its key was released" in str(client.queue.why(task).because)

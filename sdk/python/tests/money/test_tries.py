@@ -150,6 +150,19 @@ def test_the_caught_error_of_a_tool_lets_its_sibling_end_and_no_call_begin(
         assert (approved(client, form(handler)).result, books) == ([], ["cake", "undo"])
 
 
+def test_a_tool_with_long_arguments_is_known_by_its_name(client: Client) -> None:
+    @synod.step
+    def order(note: str) -> None:
+        raise synod.FatalError(f"no room for {len(note)} letters")
+
+    def handler(_: Any) -> None:
+        asks_for_order("a")
+        with suppress(Exception):
+            order("a" * 300_000)
+
+    assert approved(client, handler).state == "dead"
+
+
 def test_a_tool_with_another_name_is_known_by_its_arguments(client: Client) -> None:
     @synod.step
     def renamed(**_: Any) -> None:

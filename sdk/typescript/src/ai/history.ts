@@ -5,7 +5,6 @@
 import { FatalError, Refusal } from "../errors.js";
 import { NAME_MAX, shortened } from "../replay/call.js";
 import type { Terms } from "../replay/steps.js";
-import { TURN } from "../replay/records.js";
 import { waitFor } from "../replay/waits.js";
 import { parse, stringify } from "../values/json.js";
 import type { Task } from "../worker/task.js";
@@ -64,7 +63,7 @@ export class Turn {
     const { task, key, read } = this;
     if (!key)
       throw new FatalError("`history` has no conversation; push the task with `exclusive`, or pass `history: KEY`");
-    const held = shortened(`${task.queue}${TURN}${this.journal}`, NAME_MAX).replaceAll(" ", "");
+    const held = shortened(`${shortened(task.queue, 150)}/turn/${this.journal}`, NAME_MAX).replaceAll(" ", "");
     if (key !== task.exclusive) this.fence = (await waitFor(task.run, "hold", held, undefined)).holdFence;
     task.run.owed.push(new Promise((done) => (this.onSave = done)));
     const revisions = await task.step("(history)", () => this.choose());

@@ -211,6 +211,10 @@ export class Checks {
             "calls were made again, although answers are recorded; their input has changed: wrap all tools in `step`, and take the time of a prompt from `task.now`",
           );
     }
+    const hold = [...replay.waits].find(
+      ({ kind, inside, seen }) => kind === "hold" && !inside && seen === replay.root.seen,
+    );
+    if (hold) this.warn(`the hold of \`${hold.name}\` was never awaited, so its function has not run; add \`await\``);
     const unused = this.unusedAnswer;
     if (unused && !unused.inside && !this.run.task.questions.areRead)
       this.warn(`the answer to ${shown(unused)} was not used; ${ADVICE}`);

@@ -66,6 +66,8 @@ export class Keys {
   readonly timeouts = new Map<unknown, Shown>();
   /** Frees the keys that are due, and returns whether the task has work again. */
   beforeSuspension?: () => boolean;
+  /** The steps that have had their time to end. */
+  private readonly outlasting = new Set<Step>();
 
   constructor(private readonly run: Run) {}
 
@@ -83,11 +85,30 @@ export class Keys {
   }
 
   /** Settles when nothing runs in a block any more, or leaves a warning. */
-  async linger({ name, holdFence }: Shown): Promise<void> {
-    const [running, end] = [this.blocks.get(holdFence!)?.atWork, performance.now() + LINGER_MS];
-    while (running?.size && performance.now() < end) await new Promise((done) => setTimeout(done, LOOK_MS));
-    if (running?.size)
-      this.run.checks.note(`\`${name}\` was still running when its key was released; check whether it had its effect`);
+  linger(block: Block): Promise<void> {
+    return this.awaitEnd(() => (block.atWork.size ? block.hold.name : undefined), block);
+  }
+
+  /** The same for the steps that go on after their timeout or the end of their block: in this block, or else under any key. */
+  awaitLateSteps(block?: Block): Promise<void> {
+    return this.awaitEnd(() => this.lateSteps(block)[0]?.name, block);
+  }
+
+  private lateSteps(block?: Block): Step[] {
+    const hasKey = ({ blocks = [] }: Step): unknown =>
+      block ? blocks.includes(block) : blocks.length || this.run.task.exclusive;
+    const isLate = ({ givenUp, branch, blocks }: Step): unknown =>
+      givenUp ?? (branch.isDropped && blocks?.some((one) => one.isGivenUp ?? (!block && one.isRunning)));
+    return [...this.run.bodies.values()].filter((step) => isLate(step) && hasKey(step) && !this.outlasting.has(step));
+  }
+
+  private async awaitEnd(running: () => string | undefined, block?: Block): Promise<void> {
+    const [{ checks, task }, end] = [this.run, performance.now() + LINGER_MS];
+    while (running() && performance.now() < end) await new Promise((done) => setTimeout(done, LOOK_MS));
+    if (!running() || task.lost) return;
+    checks.note(`\`${running()}\` was still running when its key was released; check whether it had its effect`);
+    for (const step of this.lateSteps(block)) this.outlasting.add(step);
+    await checks.sent;
   }
 
   /** Ends the try of an agent whose tool has had an outage under a key, if its framework waits for a tool that needs a key. */

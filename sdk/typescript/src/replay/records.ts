@@ -6,7 +6,7 @@ import { type Call, type Identity, NAME_MAX, idOf, isBookkeeping, pathOf, shorte
 
 export const VERSION = "(version) ";
 /** Marks the key of a conversation, which the record of its turn releases. */
-export const TURN = "/turn/";
+const TURN = "/turn/conversation-";
 const RELEASE = /^\(release (\d+)\) /;
 
 /** A record. One that this run has made lacks what only the node knows. */

@@ -75,6 +75,8 @@ export class Run {
   newestOrder = 0;
   outbox?: Outbox;
   readonly steps = new Set<Step>();
+  /** The functions of steps while they run, also after their timeouts. */
+  readonly bodies = new Map<Promise<unknown>, Step>();
   /** For the path of each scope, and each agent in it: the newest reply of its model. */
   readonly replies = new Map<string | undefined, Map<string | undefined, { order: number; text: string }>>();
   /** The paths of the scopes whose newest call of a model has failed, or that have rejected the task. */

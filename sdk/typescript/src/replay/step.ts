@@ -81,6 +81,8 @@ export class Step {
   toolAt = 0;
   /** @internal The same among those that a model has asked for, or that a request has followed. */
   actedAt = 0;
+  /** @internal The blocks of exclusive keys around it. */
+  blocks?: readonly { isRunning?: boolean; isGivenUp?: boolean }[];
   /** @internal The step around it. */
   outer?: Step;
   /** How many calls inside of it wait for a hold. Its clock stands at `mark` then, or else is behind by that. */

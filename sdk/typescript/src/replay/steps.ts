@@ -77,7 +77,9 @@ export function release(run: Run, scope: Scope, hold: Shown, end?: number): Prom
   const { name, holdFence } = hold;
   const call = run.replay.call(scope, "step", shortened(`(release ${holdFence}) ${name}`, NAME_MAX), 1);
   call.input = end;
-  return step(run, call, () => end && run.keys.linger(hold), { release: holdFence! });
+  const block = run.keys.blocks.get(holdFence!);
+  const linger = () => block && (end ? run.keys.linger(block) : run.keys.awaitLateSteps(block));
+  return step(run, call, linger, { release: holdFence! });
 }
 
 /** The result in a record. */
@@ -222,7 +224,10 @@ class Tries {
         const refusal = call.inside && !call.isOfTool && barrier(step);
         if (refusal) await refusal;
         const blocks = !isBookkeeping(call) && callAround().keys;
-        if (blocks) run.keys.check(call);
+        if (blocks) {
+          run.keys.check(call);
+          step.blocks = blocks;
+        }
         began = performance.now();
         const apply = () =>
           limited(step, blocks ? () => atWork(blocks, () => this.body(step)) : this.body, terms.timeoutMs);

@@ -60,7 +60,11 @@ export async function limited(step: Step, body: (step: Step) => unknown, timeout
   }
   step.onAbandon = () => run.replay.isOver && clearTimeout(timer);
   try {
-    return await Promise.race([failed, body(step)]);
+    const running = Promise.resolve(body(step));
+    const forget = (): boolean => run.bodies.delete(running);
+    run.bodies.set(running, step);
+    running.then(forget, forget);
+    return await Promise.race([failed, running]);
   } finally {
     if (step.givenUp) await failed;
     clearTimeout(timer);

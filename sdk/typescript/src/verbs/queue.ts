@@ -976,7 +976,7 @@ export interface ClaimOptions {
   waitMs?: number | undefined;
   /** Bind the leases to your session: they last as long as it does, and each of its calls renews them. Requires a joined agent. */
   session?: boolean | undefined;
-  /** The number that your process sends with `attend`. The leases end soon after the process dies. */
+  /** The number that your process sends with `attend`. The leases end soon after the process dies. A cancelled task keeps its exclusive keys until you call `release_all`, for at most 30 s. */
   process?: number | undefined;
 }
 
@@ -1216,7 +1216,7 @@ export interface AnnotateOptions {
   cancelGraceMs?: number | undefined;
   /** Calls of models and tools, and their messages, to append to its transcript. */
   transcript?: AnnotateTranscript[] | undefined;
-  /** With a grace period: its workers renew their leases. The period then ends only at a renewal, so that it outlasts a dead worker. */
+  /** Its workers renew their leases. A grace period then ends only at a renewal, so that it outlasts a dead worker. After a cancel it keeps its exclusive keys until you call `release_all`, for at most 30 s. */
   renews?: boolean | undefined;
   /** No step is running, and you release the task next. A cancel then reaches its next holder before any step. */
   rests?: boolean | undefined;

@@ -51,6 +51,9 @@ export interface Failed {
 
 /** Calls the handler of a worker, and reports its failures. */
 export class Attempts {
+  /** What waits for the running steps of lost tasks. */
+  readonly lingering = new Set<Promise<unknown>>();
+
   constructor(
     private readonly source: Source,
     private readonly handler: (held: Held) => unknown,
@@ -124,7 +127,7 @@ export class Attempts {
     if (error instanceof Halted) return;
     if (held instanceof Task && error instanceof Rejected && !held.lost) {
       const failure = { reason: error.message, reject: true, ...held.causes(error) };
-      return void (await this.fail(held, failure).catch((refused: unknown) => this.onError(refused, held)));
+      return void (await this.fail(held, failure).catch((refused: unknown) => this.refused(refused, held)));
     }
     const kind = verdict(error);
     if (held instanceof Task && kind instanceof RateLimitedError && !held.lost && held.hasTries(error)) {
@@ -136,13 +139,15 @@ export class Attempts {
             causes: held.causes(error).causes,
           }),
       );
-      return throttled.catch((refused: unknown) => this.onError(refused, held));
+      return throttled.catch((refused: unknown) => this.refused(refused, held));
     }
     this.onError(error, held);
     if (held.lost) {
       // Work that is being released must not fail.
       if (held.isReleased) return;
       const ended = Promise.resolve(handled).catch(() => undefined);
+      if (held instanceof Task) this.linger(held.stepsEnded());
+      void ended.then(() => this.freeKeys(held));
       await atMost(CLEANUP_MS, ended);
       await this.reportLate(held);
       // A slow handler may count its first usage only at its end.
@@ -166,8 +171,22 @@ export class Attempts {
       retryMs,
       ...(held instanceof Task && kind instanceof OutageError && { outage: true, retryMs: kind.retryAfterMs }),
       ...(held instanceof Task && held.causes(error)),
-    }).catch((failure: unknown) => this.onError(failure, held));
+    }).catch((failure: unknown) => this.refused(failure, held));
     await this.spend(held);
+  }
+
+  private refused(error: unknown, held: Held): void {
+    this.onError(error, held);
+    if (error instanceof StaleError) this.freeKeys(held);
+  }
+
+  freeKeys(held: Held): void {
+    if (held instanceof Task) this.linger(held.freeKeys());
+  }
+
+  private linger(until: Promise<unknown>): void {
+    this.lingering.add(until);
+    void until.then(() => this.lingering.delete(until));
   }
 
   private fail(held: Held, failure: Failure, client = held.holder): Promise<unknown> {

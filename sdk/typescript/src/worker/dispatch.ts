@@ -271,8 +271,10 @@ export class Dispatcher {
   /** Reports a result that came too late, unless the handler has ended its work itself, in a transaction. */
   private async explain(held: Held, error: Error): Promise<void> {
     const now = held instanceof Task ? await this.client.queue.show(held.id).catch(() => undefined) : undefined;
-    if (!(now ? now.state === "done" && now.attempts === held.attempt : held.endsItself))
+    if (!(now ? now.state === "done" && now.attempts === held.attempt : held.endsItself)) {
       this.attempts.onError(error, held);
+      this.attempts.freeKeys(held);
+    }
     await this.attempts.spend(held);
   }
 }

@@ -24,8 +24,8 @@ export class Presence {
     this.client = client.withOptions({ patienceMs: 0 }).endingWith(this.ending.signal);
   }
 
-  /** Returns the number that claims send as `process`, unless the node cannot watch this worker. */
-  async begin(): Promise<number | undefined> {
+  /** Returns the number that claims send as `process`. It ends no lease if the node cannot watch this worker. */
+  async begin(): Promise<number> {
     const process = 1 + Math.floor(Math.random() * 2 ** 52);
     try {
       if (await this.client.isDirect()) {
@@ -39,7 +39,7 @@ export class Presence {
     const me = await this.client.space.me().catch(() => undefined);
     if (me && !me.spaceId)
       throw new SetupError("the node is older than this SDK; upgrade the node first, or use the SDK of its release");
-    return undefined;
+    return process;
   }
 
   async attend(): Promise<void> {

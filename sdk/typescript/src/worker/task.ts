@@ -15,6 +15,7 @@ import { type Entrant, type Winner, branched, first } from "../replay/first.js";
 import { Halted, never } from "../replay/halt.js";
 import { Questions } from "../replay/questions.js";
 import { type Durable, Run } from "../replay/run.js";
+import { LEAVING } from "../transport/lease.js";
 import type { Step, StepOptions } from "../replay/step.js";
 import { step } from "../replay/steps.js";
 import { version } from "../replay/versions.js";
@@ -122,6 +123,19 @@ export class Task<Body = Payload> extends Held<Body> {
   /** @internal */
   get run(): Run {
     return (this.begun ??= new Run(this, this.agent, this.claimed, this.terms));
+  }
+
+  /** @internal Settles when the functions of its steps have ended. */
+  stepsEnded(): Promise<unknown> {
+    return Promise.allSettled([...(this.begun?.bodies.keys() ?? [])]);
+  }
+
+  /** @internal Tells the node when no step runs any more, after a lost lease. Its exclusive keys wait for that. */
+  async freeKeys(): Promise<void> {
+    await this.stepsEnded();
+    const leases = [{ task: this.id, fence: this.fence }];
+    // Without it they are freed later.
+    await this.agent.withOptions(LEAVING).queue.releaseAll({ leases }).catch(String);
   }
 
   /** @internal */
@@ -367,6 +381,7 @@ export class Task<Body = Payload> extends Held<Body> {
     } finally {
       if (this.begun) await this.begun.close(hasFailed);
       if (this.ending) await this.ending;
+      if (this.begun?.bodies.size) await this.begun.keys.awaitLateSteps();
     }
   }
 }

@@ -141,7 +141,8 @@ async function serve(
     dispatcher.claim();
     if (!stop.aborted) await new Promise((done) => stop.addEventListener("abort", done));
     const idle = new Promise<void>((done) => (dispatcher.isIdle ? done() : (dispatcher.onIdle = done)));
-    await atMost(Math.max(graceMs, dispatcher.watch.held.size ? 0 : LAST_CLAIM_MS), idle);
+    const quiet = idle.then(() => Promise.all(attempts.lingering));
+    await atMost(Math.max(graceMs, dispatcher.watch.held.size ? 0 : LAST_CLAIM_MS), quiet);
     dispatcher.watch.end();
     dispatcher.presence.end();
     if (!dispatcher.isIdle)

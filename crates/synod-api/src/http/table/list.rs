@@ -7,7 +7,6 @@ use super::call::{Call, unreadable};
 use super::layout::Layout;
 use crate::http::shares::no_room;
 use crate::http::wire::body::Body;
-use crate::http::wire::pretty::pretty;
 use crate::http::wire::problem::{No, quoted};
 use crate::http::wire::{from_wire, to_wire};
 use bytes::Bytes;
@@ -18,6 +17,7 @@ use serde_json::value::RawValue;
 use serde_json::{Map, Value};
 use std::collections::BTreeMap;
 use synod_core::catalogue::Spec;
+use synod_core::json::pretty;
 use synod_node::node::encode_query;
 
 /// The default number of rows and the size of a page, as in `kv`.

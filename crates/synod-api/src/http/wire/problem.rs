@@ -232,7 +232,7 @@ impl Problem {
     pub fn response(&self, pretty: bool) -> Response<Body> {
         let mut json = self.json();
         if pretty {
-            json = super::pretty::pretty(&json);
+            json = synod_core::json::pretty(&json);
         }
         let mut response = Response::new(Body::full(json));
         *response.status_mut() = self.status;

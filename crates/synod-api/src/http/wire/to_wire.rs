@@ -3,7 +3,6 @@
 //! The node renders the JSON of a reply once; it is sent without being parsed or copied again.
 
 use super::body::{Body, Stream};
-use super::pretty::pretty;
 use super::problem::{INDEX, No, Problem};
 use crate::http::connection::pace::{Leaving, Pace};
 use crate::http::members::relay;
@@ -12,6 +11,7 @@ use hyper::Response;
 use hyper::header::{CACHE_CONTROL, CONTENT_TYPE, HeaderName, HeaderValue};
 use std::sync::Arc;
 use synod_core::ids::Index;
+use synod_core::json::pretty;
 use synod_node::node::{Answer, Outcome, Settled};
 
 /// The replicated time that an answer reflects, in milliseconds since 1970.

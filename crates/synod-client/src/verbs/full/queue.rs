@@ -80,7 +80,7 @@ verb! { "Claim tasks from a queue, and wait for one if there are none. Use it to
     lease_ms: Option<u64> = "Duration of the lease in milliseconds. Default: the setting `lease_ms`.",
     wait_ms: Option<u64> = "How long to wait when no task is ready, in milliseconds. Default: do not wait.",
     session: bool = "Bind the leases to your session: they last as long as it does, and each of its calls renews them. Requires a joined agent.",
-    process: Option<u64> = "The number that your process sends with `attend`. The leases end soon after the process dies.",
+    process: Option<u64> = "The number that your process sends with `attend`. The leases end soon after the process dies. A cancelled task keeps its exclusive keys until you call `release_all`, for at most 30 s.",
 } }
 
 verb! { "Extend the leases of several tasks that you hold. Stop working on the tasks that it returns as `stale`."

@@ -129,6 +129,7 @@ impl Queues {
     }
 
     pub(super) fn release_all(&mut self, cx: &Context<'_>, release: &ReleaseAll, out: &mut Out) -> Verdict {
+        release.leases.iter().for_each(|lease| self.note_stopped(cx, lease, out));
         let leases = release.leases.iter().map(|lease| (lease.task, lease.fence));
         let kept = self.each(
             cx,

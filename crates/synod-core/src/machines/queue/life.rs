@@ -220,6 +220,15 @@ impl Queues {
         }
     }
 
+    pub(super) fn is_last_attempt(&self, task: Serial, settings: &Settings) -> bool {
+        let Some(row) = self.tables.tasks.get(task) else { return true };
+        let is_capped = u64::from(row.attempts_max) != settings.attempts_max
+            || row.attempts == u16::MAX
+            || self.tables.extras.get(task).is_some_and(|extra| extra.is_capped);
+        let forgiven = self.tables.courses.get(task).filter(|_| !is_capped).map_or(0, |it| it.forgiven);
+        row.attempts.saturating_sub(forgiven) >= row.attempts_max
+    }
+
     /// After an unfinished attempt, the task waits, becomes ready or dies.
     pub(super) fn try_again(
         &mut self,
@@ -232,11 +241,7 @@ impl Queues {
     ) -> State {
         let Some(row) = self.tables.tasks.get(task).copied() else { return State::Dead };
         let in_a_row = row.attempts.saturating_sub(self.tables.courses.get(task).map_or(0, |it| it.forgiven));
-        let is_capped = u64::from(row.attempts_max) != settings.attempts_max
-            || row.attempts == u16::MAX
-            || self.tables.extras.get(task).is_some_and(|extra| extra.is_capped);
-        let counted = if is_capped { row.attempts } else { in_a_row };
-        if fatal || counted >= row.attempts_max {
+        if fatal || self.is_last_attempt(task, settings) {
             self.drop_question(task);
             self.end(task, State::Dead, now, settings, out);
             return State::Dead;

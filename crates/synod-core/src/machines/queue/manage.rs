@@ -116,6 +116,7 @@ impl Queues {
                 .past_attempts
                 .put((task, fence), rows::PastAttempt { attempt, agent, at: now, reason });
         }
+        self.linger(task, now, settings.rules());
         self.lose_lease(task, settings);
         self.end_lease(task);
         out.event(&TaskCancelled { task });
@@ -162,7 +163,7 @@ impl Queues {
             if retry.force {
                 self.reopen_by_force(task, cx.settings.rules());
             } else {
-                self.check_lost_keys(task)?;
+                self.check_lost_keys(task, cx.settings.rules())?;
             }
             self.retry_one(cx, task, out)?;
             reply.tasks.push(task);

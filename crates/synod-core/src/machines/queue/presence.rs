@@ -49,6 +49,7 @@ impl Queues {
         if settings.gone_ms == 0 || self.tables.processes.iter().any(|(_, own)| *own == (agent, process)) {
             return;
         }
+        self.note_gone(agent, process, now, out);
         for task in self.held_by(agent) {
             if self.tables.leases.get(task).is_some_and(|lease| lease.process == Some(process)) {
                 self.expire(task, "gone", now, settings, out);

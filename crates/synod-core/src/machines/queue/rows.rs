@@ -226,6 +226,17 @@ record! {
         /// The question.
         question: Option<Box<str>>,
     }
+    /// A lost lease whose worker has yet to stop.
+    pub(crate) struct Lingering {
+        /// Its task.
+        task: Serial,
+        /// The worker.
+        agent: Serial,
+        /// The exclusive keys that it keeps.
+        keys: Vec<Box<str>>,
+        /// The process that it ends with.
+        process: Option<u64>,
+    }
     /// A lease.
     #[derive(Copy)]
     pub(crate) struct LeaseRow {

@@ -10,16 +10,17 @@
 //! Invariants:
 //! - A suspended task is waiting or parked, and each step that it waits for is open.
 //! - An unfinished child has an unfinished parent, or one that is listed in `orphans`, unless the child was retried by itself or is in the grace period of its cancel.
-//! - Only unfinished tasks hold exclusive keys, or wait for them.
+//! - Only unfinished tasks wait for exclusive keys. Only they and lingering leases hold them.
 //! - The places, bytes and memory that are counted are those of the kept steps, chunks, signals and entries.
 //!
-//! Modules: `rows`, `store` (places, limits), `order` (numbers of outcomes), `step`, `suspend`, `wait`, `signal`, `question`, `turn` (exclusive keys), `child`, `output`, `transcript`, `reopen` (failures), `cancel`, `again` (retries, restarts), `show`, `check`.
+//! Modules: `rows`, `store` (places, limits), `order` (numbers of outcomes), `step`, `suspend`, `wait`, `signal`, `question`, `turn` and `linger` (exclusive keys), `child`, `output`, `transcript`, `reopen` (failures), `cancel`, `again` (retries, restarts), `show`, `check`.
 
 mod again;
 mod cancel;
 #[cfg(debug_assertions)]
 mod check;
 mod child;
+mod linger;
 mod order;
 mod output;
 mod pack;

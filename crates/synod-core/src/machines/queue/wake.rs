@@ -84,6 +84,9 @@ impl Queues {
         self.count_expiry(task, &lease, now, settings, out);
         self.note_deserted(task);
         self.note_interruption(task, settings.rules());
+        if matches!(why, "timeout" | "stuck") && self.is_last_attempt(task, settings) {
+            self.linger(task, now, settings.rules());
+        }
         self.lose_lease(task, settings);
         self.end_lease(task);
         // The next holder gets a whole grace period.

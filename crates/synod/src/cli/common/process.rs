@@ -55,6 +55,11 @@ impl Reach {
     }
 }
 
+/// Sends a signal to those of these processes that still exist.
+pub fn signal_all(ids: &[u32], signal: Signal) {
+    ids.iter().filter_map(|id| Pid::from_raw(*id as i32)).for_each(|pid| Reach::Program(pid).send(signal));
+}
+
 /// A background task that can fail.
 pub type Task = Pin<Box<dyn Future<Output = Result<(), Failure>> + Send>>;
 

@@ -9,6 +9,11 @@
 
 mod branches;
 mod carry;
+mod keys;
+mod pipes;
+mod program;
+mod scope;
+mod waits;
 
 use crate::cli::common::args::{Typed, flag, number, option, program, word};
 use crate::cli::common::exit::{Exit, Failure};
@@ -17,7 +22,10 @@ use crate::cli::show;
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use branches::Branch;
+pub use branches::{Branches, LATE};
 use clap::{ArgAction, ArgGroup, ArgMatches, Command};
+pub use scope::{ABORTED, GIVEN_BACK, Scope};
+use scope::{Failed, Kind};
 use serde_json::Value;
 use std::io::Write;
 use std::path::Path;
@@ -36,8 +44,6 @@ pub const FATAL_FILE: &str = "fatal";
 pub const STOP_FILE: &str = "stop";
 /// How long to wait for a node that is away.
 pub(super) const PATIENCE: Duration = Duration::from_secs(3_600);
-/// How long one request waits for news, next to running steps.
-const POLL_MS: u64 = 20_000;
 /// clap would list all kinds of steps in one line, which it does not wrap.
 const USAGE: &str = "synod step [OPTIONS] <NAME> -- <CMD>...
        synod step [OPTIONS] <NAME> <--spawn <QUEUE>|--gather|--sleep <MS>|--receive|--ask>
@@ -71,6 +77,7 @@ pub fn command() -> Command {
 }
 
 /// A step of the task that the calling program holds.
+#[derive(Clone)]
 struct Step<'a> {
     space: Space,
     task: u64,
@@ -80,6 +87,7 @@ struct Step<'a> {
     occurrence: u64,
     /// The path of the step around it.
     inside: Option<String>,
+    scope: Scope,
 }
 
 /// A number in the environment.
@@ -98,14 +106,16 @@ pub(super) fn count(kind: &str, name: &str) -> std::io::Result<u64> {
     std::io::Seek::stream_position(&mut file)
 }
 
+fn worker_stops() -> bool {
+    std::env::var_os("SYNOD_STEPS").is_some_and(|folder| Path::new(&folder).join(STOP_FILE).exists())
+}
+
 /// Releases the task if a pause, a budget or the end of the worker allows no further step.
 pub(super) async fn is_stopped(space: &Space, task: u64, fence: u64) -> Result<bool, synod_client::Error> {
     // The SDK's struct does not have the field `stop`.
     let extended =
         space.call("queue", "extend", &queue::Extend { task, fence, lease_ms: None }.json()).await?;
-    let stops =
-        std::env::var_os("SYNOD_STEPS").is_some_and(|folder| Path::new(&folder).join(STOP_FILE).exists());
-    let Some(stop) = extended["stop"].as_str().or(stops.then_some("the worker stops")) else {
+    let Some(stop) = extended["stop"].as_str().or(worker_stops().then_some("the worker stops")) else {
         return Ok(false);
     };
     show::note(show::harmless(stop));
@@ -114,11 +124,27 @@ pub(super) async fn is_stopped(space: &Space, task: u64, fence: u64) -> Result<b
 
 /// Gives the task back after its running steps, unless another branch does so first.
 async fn release(space: &Space, task: u64, fence: u64) -> Result<(), synod_client::Error> {
-    let branch = Branch::waiting();
-    branch.let_others_end().await;
+    let _waiting = Branch::waiting();
+    Branches::own().let_end().await;
     match space.queue().release(task, fence).await {
-        Err(error) if !error.is("stale") => Err(error),
-        _ => Ok(()),
+        Err(error) if !error.is("stale") => return Err(error),
+        Err(_) => {}
+        Ok(_) => drop(Scope::of(None).append(GIVEN_BACK, "")),
+    }
+    Ok(())
+}
+
+/// Finds the node. One that was stopped has no address until it starts again, and the program must not take that for a failed step.
+async fn space_of(place: &Place) -> Result<Space, Failure> {
+    let (began, told) = (std::time::Instant::now(), std::sync::Once::new());
+    loop {
+        match place.patient(PATIENCE) {
+            Err(failure) if failure.exit == Exit::Fault && began.elapsed() < PATIENCE => {
+                told.call_once(|| show::note(format!("the step waits: {}", failure.text)));
+                tokio::time::sleep(Duration::from_millis(200)).await;
+            }
+            found => return found,
+        }
     }
 }
 
@@ -133,23 +159,19 @@ pub async fn run(place: &Place, matches: &ArgMatches) -> Result<Exit, Failure> {
     };
     let (name, sleep_ms, timeout_ms) =
         (matches.text("name"), matches.span("sleep")?, matches.span("timeout")?);
-    let space = place.patient(PATIENCE)?;
+    let _asking = Branch::asking();
+    let space = space_of(place).await?;
     let inside = std::env::var("SYNOD_STEP").ok().filter(|_| outer.is_none());
-    if matches.is("gather") {
-        return Step { space, task, fence, kind: "child", name, occurrence: 0, inside }.gather().await;
+    let own_try = inside.as_ref().and(std::env::var("SYNOD_STEP_TRY").ok());
+    let scope = Scope::of(own_try.as_deref());
+    let step = Step { space, task, fence, kind: "child", name, occurrence: 0, inside: inside.clone(), scope };
+    if let Some(held) = matches.number("release") {
+        return step.release_key(held).await;
     }
-    if let release @ Some(held) = matches.number("release") {
-        space
-            .send(&queue::Step {
-                task,
-                fence,
-                name: format!("(release {held})"),
-                inside,
-                release,
-                ..Default::default()
-            })
-            .await?;
-        return Ok(Exit::Done);
+    step.scope.note_call();
+    step.release_due(&step.scope).await?;
+    if matches.is("gather") {
+        return step.gather().await;
     }
     let kinds = [
         ("child", matches.word("spawn").is_some()),
@@ -160,20 +182,19 @@ pub async fn run(place: &Place, matches: &ArgMatches) -> Result<Exit, Failure> {
     ];
     let kind = kinds.into_iter().find(|(_, is_given)| *is_given).map_or("step", |(kind, _)| kind);
     // Each try of a step counts the calls inside of it from the beginning.
-    let scope = inside.as_ref().and(std::env::var("SYNOD_STEP_TRY").ok()).unwrap_or_default();
+    let scope = own_try.unwrap_or_default();
     let occurrence =
         matches.number("occurrence").map_or_else(|| count(&format!("{scope}{kind}"), name), Ok)?;
     let for_ms = sleep_ms.or(timeout_ms);
-    let wait =
-        SuspendWait { occurrence: Some(occurrence), for_ms, inside: inside.clone(), ..Default::default() };
-    let step = Step { space, task, fence, kind, name, occurrence, inside };
+    let wait = SuspendWait { occurrence: Some(occurrence), for_ms, inside, ..Default::default() };
+    let step = Step { kind, occurrence, ..step };
     match (kind, step.recorded().await?.pop()) {
         ("child", recorded) => step.spawn(matches, recorded).await,
         ("step", recorded) => step.carry_out(matches, recorded).await,
+        ("hold", recorded) => step.hold(SuspendWait { hold: Some(name.into()), ..wait }, recorded).await,
         (_, Some(recorded)) if recorded.state != "open" => step.print(&recorded),
         ("sleep", _) => step.wait(SuspendWait { sleep: Some(name.into()), ..wait }).await,
         ("signal", _) => step.wait(SuspendWait { signal: Some(name.into()), ..wait }).await,
-        ("hold", _) => step.wait(SuspendWait { hold: Some(name.into()), ..wait }).await,
         _ => {
             let (options, to) = (matches.words("option"), matches.word("to").map(str::to_owned));
             step.wait(SuspendWait { question: Some(name.into()), options, to, ..wait }).await
@@ -185,21 +206,19 @@ impl Step<'_> {
     /// The records of this step; without an occurrence, of all with its name.
     async fn recorded(&self) -> Result<Vec<StepsStep>, Failure> {
         let (name, occurrence) = (Some(self.name.to_owned()), Some(self.occurrence).filter(|n| *n > 0));
-        let mut list = queue::Steps {
-            task: self.task,
-            name,
-            occurrence,
-            inside: self.inside.clone(),
-            all: true,
-            limit: Some(1_000),
-            ..Default::default()
-        };
+        let mut steps = self
+            .list(queue::Steps { name, occurrence, inside: self.inside.clone(), ..Default::default() })
+            .await?;
+        steps.retain(|step| step.kind == self.kind && step.inside == self.inside);
+        Ok(steps)
+    }
+
+    async fn list(&self, filter: queue::Steps) -> Result<Vec<StepsStep>, Failure> {
+        let mut list = queue::Steps { task: self.task, all: true, limit: Some(1_000), ..filter };
         let mut steps = Vec::new();
         loop {
             let page = self.space.send(&list).await?;
-            steps.extend(
-                page.steps.into_iter().filter(|step| step.kind == self.kind && step.inside == self.inside),
-            );
+            steps.extend(page.steps);
             list.after = page.next;
             if list.after.is_none() {
                 return Ok(steps);
@@ -215,9 +234,11 @@ impl Step<'_> {
                 "the result of the step `{name}` was redacted; run it again with `synod queue retry {task} --from '{name}'`"
             )));
         }
+        step.hold_fence.map_or(Ok(()), |held| self.note_shell(held))?;
+        Branch::printing();
         let mut out = std::io::stdout().lock();
         match (&result.base64, &result.value) {
-            _ if step.state == "timed_out" => return Ok(Exit::Nothing),
+            _ if step.state == "timed_out" => return self.timed_out(step),
             _ if step.kind == "hold" => writeln!(out, "{}", step.hold_fence.unwrap_or(0))?,
             (Some(bytes), _) => out.write_all(&STANDARD.decode(bytes).unwrap_or_default())?,
             (_, Value::String(text)) if self.kind == "step" => write!(out, "{text}")?,
@@ -229,25 +250,47 @@ impl Step<'_> {
         Ok(Exit::Done)
     }
 
-    /// Warns if a record was made with another input. Under `--strict` the task is dead then.
+    fn note_failure(
+        &self,
+        kind: Kind,
+        order: Option<u64>,
+        status: u8,
+        is_replayed: bool,
+    ) -> std::io::Result<()> {
+        order.map_or(Ok(()), |order| self.scope.note_failure(Failed { kind, order, status, is_replayed }))
+    }
+
     async fn check_input(&self, recorded: Option<&StepsStep>, input: u64) -> Result<(), Failure> {
         if recorded.and_then(|it| it.input).is_none_or(|known| known == input) {
             return Ok(());
         }
-        let Step { task, fence, kind, name, .. } = *self;
+        let Step { kind, name, .. } = *self;
         let text = format!(
             "the {kind} `{name}` was recorded with another input; code between steps must be deterministic"
         );
-        if variable("SYNOD_STRICT").is_some() {
-            let reason = Some(text.clone());
-            self.space
-                .send(&queue::Fail { task, fence, reason, fatal: true, strict: true, ..Default::default() })
-                .await?;
-            return Err(Failure::refused(text));
-        }
+        self.depart(text).await
+    }
+
+    /// Warns that a replay may go wrong. Under `--strict` the task is dead then.
+    async fn depart(&self, text: String) -> Result<(), Failure> {
+        if variable("SYNOD_STRICT").is_some() { self.abort(text).await } else { self.warn(text).await }
+    }
+
+    async fn warn(&self, text: String) -> Result<(), Failure> {
+        let Step { task, fence, .. } = *self;
         show::note(show::harmless(&text));
         self.space.send(&queue::Annotate { task, fence, warning: Some(text), ..Default::default() }).await?;
         Ok(())
+    }
+
+    /// Makes the task dead, whatever the program does with the failure.
+    async fn abort<T>(&self, text: String) -> Result<T, Failure> {
+        let (task, fence, reason) = (self.task, self.fence, Some(text.clone()));
+        self.space
+            .send(&queue::Fail { task, fence, reason, fatal: true, strict: true, ..Default::default() })
+            .await?;
+        Scope::of(None).append(ABORTED, &text)?;
+        Err(Failure::refused(text))
     }
 
     async fn spawn(&self, matches: &ArgMatches, recorded: Option<StepsStep>) -> Result<Exit, Failure> {
@@ -258,6 +301,9 @@ impl Step<'_> {
             steps::checksum(&serde_json::json!([matches.text("spawn"), matches.word("body")]).to_string())
                 .into();
         self.check_input(recorded.as_ref(), input).await?;
+        if recorded.as_ref().is_none_or(|it| it.reopened) {
+            self.check_keys().await?;
+        }
         let push = queue::Push {
             inside: self.inside.clone(),
             input: Some(input),
@@ -269,57 +315,19 @@ impl Step<'_> {
             fence: Some(self.fence),
             ..Default::default()
         };
-        let child = self.space.send(&push).await?.task;
+        let child = match self.space.send(&push).await {
+            // The child cannot go on without an operator.
+            Err(synod_client::Error::Refused(no))
+                if no.code == "conflict"
+                    && no.retry_after_ms.is_none()
+                    && recorded.is_some_and(|it| it.reopened) =>
+            {
+                return self.abort(no.detail).await;
+            }
+            pushed => pushed?.task,
+        };
+        self.scope.append(&self.children_file(), &format!("{child}\n"))?;
         writeln!(std::io::stdout(), "{child}")?;
         Ok(Exit::Done)
-    }
-
-    /// Suspends the task, unless the wait has ended.
-    async fn has_ended(&self, wait: SuspendWait) -> Result<bool, Failure> {
-        let (task, fence, branch) = (self.task, self.fence, Branch::waiting());
-        loop {
-            let stay = branch.others_are_busy();
-            let suspend =
-                queue::Suspend { task, fence, waits: vec![wait.clone()], stay, ..Default::default() };
-            let reply = self.space.send(&suspend).await?;
-            let news @ Some(_) = reply.news.filter(|_| stay) else { return Ok(reply.state == "leased") };
-            let wait_ms = Some(reply.left_ms.unwrap_or(POLL_MS).min(POLL_MS));
-            let watch = queue::Steps { task, news, wait_ms, ..Default::default() };
-            tokio::select! {
-                () = branch.let_others_end() => {}
-                changed = self.space.send(&watch) => drop(changed?),
-            }
-        }
-    }
-
-    async fn wait(&self, wait: SuspendWait) -> Result<Exit, Failure> {
-        if !self.has_ended(wait).await? {
-            return Ok(Exit::Status(SUSPENDED));
-        }
-        self.recorded().await?.first().map_or(Ok(Exit::Done), |step| self.print(step))
-    }
-
-    async fn gather(&self) -> Result<Exit, Failure> {
-        let children: Vec<u64> = self
-            .recorded()
-            .await?
-            .iter()
-            .filter(|step| !step.reopened)
-            .filter_map(|step| step.child)
-            .collect();
-        if !children.is_empty() && !self.has_ended(SuspendWait { children, ..Default::default() }).await? {
-            return Ok(Exit::Status(SUSPENDED));
-        }
-        let mut steps = self.recorded().await?;
-        steps.retain(|step| !step.reopened);
-        steps.sort_by_key(|step| step.occurrence);
-        let failed = steps
-            .iter()
-            .filter(|step| step.ended.is_some() && step.state != "done")
-            .min_by_key(|step| step.ended);
-        if let Some(StepsStep { child: Some(child), state, .. }) = failed {
-            return Err(Failure::refused(format!("the child {child} is {state}; see: synod why {child}")));
-        }
-        steps.iter().try_fold(Exit::Done, |_, step| self.print(step))
     }
 }

@@ -61,7 +61,7 @@ pub fn command() -> Command {
         .arg(option("expose", "DESCRIPTION", "Expose the queue as an agent that others can call over A2A"))
         .arg(flag("strict", "Never repeat a failed step once a later step has run. Fail a task whose steps change"))
         .arg(flag("text", "Pass CMD only the text of the body, such as the text of an A2A message").conflicts_with("raw"))
-        .after_help("CMD gets SYNOD_TASK, SYNOD_FENCE, SYNOD_ATTEMPT, SYNOD_QUEUE, SYNOD_SPACE, SYNOD_AGENT and the TRACEPARENT of the task in its environment, and the task's body as JSON on standard input.\nFor an A2A call, it also gets SYNOD_CALLER and SYNOD_CONVERSATION.\nExit status 0 finishes the task with the output of CMD as the result; any other status fails it with the end of standard error as the reason.\nOutput that is longer than the setting body_max_bytes, or not text, is stored as a blob; the result is then its name, for `synod blob get`.\nWith `synod step`, a later execution of CMD skips the finished steps.\n\nExample: synod work greetings --concurrency 4 -- ./greet.sh")
+        .after_help("CMD gets SYNOD_TASK, SYNOD_FENCE, SYNOD_ATTEMPT, SYNOD_QUEUE, SYNOD_SPACE, SYNOD_AGENT and the TRACEPARENT of the task in its environment, and the task's body as JSON on standard input.\nFor an A2A call, it also gets SYNOD_CALLER and SYNOD_CONVERSATION.\nExit status 0 finishes the task with the output of CMD as the result; any other status fails it with the end of standard error as the reason.\nOutput that is longer than the setting body_max_bytes, or not text, is stored as a blob; the result is then its name, for `synod blob get`.\nWith `synod step`, a later execution of CMD skips the finished steps. When the worker is stopped, running steps get 10 s to end.\n\nExample: synod work greetings --concurrency 4 -- ./greet.sh")
 }
 
 /// The options for running a program, whatever the source of the work.
@@ -257,7 +257,7 @@ async fn one(
     let input =
         if plan.text { synod_a2a::text_of(&piece.grant["body"]).into() } else { piece.input(plan.raw) };
     let child = Child::spawn(&plan.cmd, &env, input);
-    piece.is_strict = plan.is_strict;
+    (piece.is_strict, piece.steps) = (plan.is_strict, Some(steps.clone()));
     let held = piece.keep(agent)?;
     let child = match child {
         Ok(child) => child,
@@ -274,6 +274,7 @@ async fn one(
         crate::cli::common::process::stop_requested(stop).await;
         if std::fs::write(steps.join(STOP_FILE), "").is_ok() {
             tokio::time::sleep(STEP_GRACE).await;
+            super::step::Branches::of(&steps).close();
         }
         end.send_replace(true);
         std::future::pending().await

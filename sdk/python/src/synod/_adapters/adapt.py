@@ -216,11 +216,12 @@ def is_for_worker(task: Task[Any], error: BaseException) -> bool:
 @asynccontextmanager
 async def alone(task: Task[Any], key: str) -> AsyncIterator[None]:
     """Keep the other turns of a conversation out of a block, unless the push of the task has done that."""
-    hold = task.hold(f"{shortened(task.queue, 150)}/turn/{digest(key)}")
-    hold._may_resume = True  # A turn is appended, so it overwrites none that came in between.
     if key == task.exclusive:
         yield
-    elif isinstance(task, AsyncTask):
+        return
+    hold = task.hold(f"{shortened(task.queue, 150)}/turn/{digest(key)}")
+    hold._may_resume = True  # A turn is appended, so it overwrites none that came in between.
+    if isinstance(task, AsyncTask):
         async with hold:
             yield
     else:

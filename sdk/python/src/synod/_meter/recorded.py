@@ -292,7 +292,8 @@ class _Tool(Memo):
     def _is_named_in(self, said: Callable[[], Said]) -> bool:
         with suppress(Exception):  # A reply may have any shape.
             own = None if self._call.scope.is_of_tool else arguments(self._given)
-            forms = [own, *(one for one in own.values() if one and len(own) == 1)] if own else []  # Also `**arguments`.
+            inner = own.values() if isinstance(own, dict) and len(own) == 1 else ()  # Also `**arguments`.
+            forms = [one for one in (own, *inner) if one]
             return any(
                 part.get("name") in (self._name, self._label) or part.get("arguments") in forms
                 for one in said().messages

@@ -115,12 +115,14 @@ async def release(run: Run, scope: Scope, hold: Fields, end: int | None = None) 
     with run.changed:
         call = run.replay.call_as(scope, Key(scope.path, "step", name, 1))
     call.is_free, call.input = True, end
-    block = run.keys.blocks.get(hold["hold_fence"]) if end else None
+    block = run.keys.blocks.get(hold["hold_fence"])
 
     def await_block() -> None:
-        if block:
+        if block and end:
             own = [Call(key_of(hold), scope, 0)]
             timeouts.linger(run, lambda: block.at_work.copy() or own * block.is_running, "its key was released")
+        elif block:
+            timeouts.linger(run, lambda: run.late_steps(block), "its key was released")
 
     await step(run, call, await_block, Options(is_shielded=True, release=hold["hold_fence"]))
 

@@ -26,7 +26,8 @@ from .machine import Need, Phase
 from .records import withdrawal_of
 from .run import STILL, Request, Run
 from .steps import Call, Fields, Scope, Stage, current, running
-from .timeouts import LINGER, overdue
+from .threads import for_future
+from .timeouts import LINGER, await_late_steps, noted, overdue
 
 if TYPE_CHECKING:
     from .._worker.task import Task
@@ -57,10 +58,10 @@ def _run_of(context: contextvars.Context | None) -> OrderedRun | None:
 
 
 def _watch(loop: Any) -> None:
-    """Let a loop tell runs of their callbacks and timers."""
+    """Let a loop tell runs of their callbacks, timers and threads."""
     if "call_soon" in vars(loop):
         return
-    soon, at = loop.call_soon, loop.call_at
+    soon, at, elsewhere = loop.call_soon, loop.call_at, loop.run_in_executor
 
     def call_soon(callback: Any, *args: Any, context: Any = None) -> Any:
         if run := _run_of(context):
@@ -75,7 +76,10 @@ def _watch(loop: Any) -> None:
                 run.timeouts = [*(one for one in run.timeouts[-100:] if not one.cancelled()), timer]
         return timer
 
-    loop.call_soon, loop.call_at = call_soon, call_at
+    def run_in_executor(executor: Any, func: Any, *args: Any) -> Any:
+        return elsewhere(executor, noted(func) if executor is None else func, *args)
+
+    loop.call_soon, loop.call_at, loop.run_in_executor = call_soon, call_at, run_in_executor
 
 
 @dataclass(slots=True)
@@ -341,9 +345,8 @@ class OrderedRun(Run):
         if inspect.iscoroutinefunction(function):
             value = function()
         else:
-            thread = self._loop.run_in_executor(
-                self.task._async_client._threads, contextvars.copy_context().run, function
-            )
+            future = self.task._async_client._threads.submit(contextvars.copy_context().run, for_future, function)
+            thread = asyncio.wrap_future(self.note_thread(scope, future), loop=self._loop)
             if timeout is not None and not await self._ends_within(scope, thread, timeout * tries):
                 raise await overdue(self, scope, is_last=True)
             if not inspect.isawaitable(value := await thread):
@@ -472,4 +475,5 @@ class OrderedRun(Run):
 
     def end(self, error: BaseException | None) -> None:
         self.close(error)
+        await_late_steps(self)
         super().end(error)

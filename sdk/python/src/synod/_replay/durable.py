@@ -71,6 +71,10 @@ class _Calls:
     def _own(self) -> Task[Any]:
         return self._task or cast("Task[Any]", self)
 
+    def _watched(self, name: str, made: T) -> T:
+        run = self._own._run
+        return run.dropped.watch(made, name, run.scope)
+
     def _with(self, kind: type[S], retries: int | None, timeout: float | None, backoff: float, shielded: bool) -> S:
         if (retries or 0) < 0 or backoff < 0 or (timeout is not None and timeout <= 0):
             raise StepError("`retries` and `backoff` take a number from 0, and `timeout` one above 0")
@@ -83,7 +87,7 @@ class _Calls:
             raise StepError(f"step `{name}` takes a function and then its arguments, not {function!r:.60}")
         run, options = self._own._run, replace(self._options, digest=digest) if digest else self._options
         call = run.call("step", name, checksum([args, kwargs]) if (args or kwargs) and not digest else None)
-        return calls.step(run, call, functools.partial(function, *args, **kwargs), options)
+        return self._watched(name, calls.step(run, call, functools.partial(function, *args, **kwargs), options))
 
     def _call_spawn(self, queue: Any, body: Any, name: str | None, terms: dict[str, Any]) -> Later[Child[Any]]:
         if isinstance(queue, str):
@@ -93,18 +97,18 @@ class _Calls:
             queue, shapes = handle.name, handle._shapes
         run, body = self._own._run, shapes.write_body(body)
         call = run.call("child", queue if name is None else name, checksum([queue, sendable(body, "body")]))
-        return calls.spawn(run, call, queue, shapes, body, terms)
+        return self._watched(queue, calls.spawn(run, call, queue, shapes, body, terms))
 
     def _call_gather(self, children: Iterable[Child[Any]], return_exceptions: bool) -> Later[list[Any]]:
         run, children = self._own._run, list(children)
         for child in children:
             if not isinstance(child, Child):
                 raise StepError(f"`gather` takes what `spawn` returns, not {child!r:.60}")
-        return calls.gather(run, run.call("gather", "children"), children, return_exceptions)
+        return self._watched("gather", calls.gather(run, run.call("gather", "children"), children, return_exceptions))
 
     def _call_wait(self, kind: str, name: str, seconds: float | None) -> Later[Any]:
         run = self._own._run
-        return calls.wait(run, run.call(kind, name), {kind: name, **_span(seconds)})
+        return self._watched(name, calls.wait(run, run.call(kind, name), {kind: name, **_span(seconds)}))
 
     async def _call_ask(
         self, question: str, options: Sequence[str], to: Whom, timeout: float | None, details: Any, schema: Any
@@ -247,7 +251,7 @@ class Steps(_Calls):
 
         Tasks get a key in the order of their requests, and wait without a slot. Raises `TimeoutError` after `timeout`.
         """
-        return Hold(self._own._run, name, _span(timeout), is_shielded=self._options.is_shielded)
+        return self._watched(name, Hold(self._own._run, name, _span(timeout), is_shielded=self._options.is_shielded))
 
     def now(self) -> datetime.datetime:
         """Return the time in UTC, and record it."""

@@ -22,12 +22,14 @@ class Hold:
 
     _may_resume = False
     """Whether the block may go on with what it has read before a release."""
+    _is_entered = False
 
     def __init__(self, run: Run, name: str, span: Fields, *, is_shielded: bool) -> None:
         self._run, self._name, self._span, self._is_shielded = run, name, span, is_shielded
 
     async def _enter(self, via: Callable[[Work], Work]) -> int:
         run, name, fences = self._run, self._name, list[int]()
+        self._is_entered = True
         outer = [block for block in keys.around.get() if block.is_running]
         for block in outer:
             if block.hold["name"] == name:  # Nested blocks re-enter, and exclude each other.

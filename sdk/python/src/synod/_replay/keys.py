@@ -43,9 +43,9 @@ around: ContextVar[tuple[Block, ...]] = ContextVar("blocks", default=())
 
 
 @contextmanager
-def at_work(call: Call) -> Iterator[None]:
+def at_work(call: Call, outer: tuple[Block, ...] = ()) -> Iterator[None]:
     """Delay the release of the keys around a step."""
-    for block in (blocks := () if call.key.is_bookkeeping else around.get()):
+    for block in (blocks := () if call.key.is_bookkeeping else outer or around.get()):
         block.at_work.append(call)
     try:
         yield
@@ -87,6 +87,8 @@ class Keys:
         self.blocks: dict[int, Block] = {}
         self.timeouts: dict[int, tuple[Exception, Fields]] = {}
         """The holds that have timed out, by the ids of their errors."""
+        self.outlasting: set[Call] = set()
+        """The steps that have had their time to end."""
         self.threads: dict[tuple[Scope, str], object] = {}
         """The thread that holds or awaits each key in each scope."""
 

@@ -9,6 +9,7 @@ from __future__ import annotations
 import functools
 import threading
 from collections.abc import Callable, Iterator, Sequence
+from concurrent.futures import Future
 from contextlib import suppress
 from dataclasses import dataclass, field
 from types import FrameType
@@ -25,7 +26,8 @@ from .._values.reason import members
 from ..verbs.errors import StaleError
 from . import cleanups, questions
 from .between import Between
-from .keys import Keys, timeout_of
+from .dropped import Dropped
+from .keys import Block, Keys, timeout_of
 from .machine import CHECKPOINT, Need, Phase, Replay, is_acted_on
 from .output import Output
 from .records import CANCEL, Records, repetition_of
@@ -104,6 +106,8 @@ class Run:
         self.acted_on = 0
         """The number of the newest outcome that a `task.step` has followed."""
         self._takes_cancel = False
+        self.dropped = Dropped(self)
+        self._on_threads: dict[Future[Any], Call | None] = {}
         self.last_words: list[Fields] = []
         """Commands to send when the function has ended."""
         self._warnings: set[str] = set()
@@ -465,6 +469,27 @@ class Run:
 
     # The end.
 
+    def note_thread(self, scope: Scope, future: Future[T]) -> Future[T]:
+        """Count the function of a step as running until it returns, also after a timeout or a cancel."""
+        self._on_threads[future] = scope.call
+        future.add_done_callback(self._on_threads.pop)
+        return future
+
+    def late_steps(self, block: Block | None = None) -> list[Call]:
+        """Return the steps whose threads outlast them or their block: in this block, or else under any key."""
+        calls = {*filter(None, self._on_threads.copy().values())} - self.keys.outlasting
+        ended = calls - self.replay.running
+        if block:
+            return list(ended.intersection(block.at_work))
+        late = set(ended if self.task.exclusive else ())
+        for one in self.keys.blocks.copy().values():
+            late |= (calls if one.is_running or one.is_given_up else ended).intersection(one.at_work)
+        return list(late)
+
+    @property
+    def is_at_work(self) -> bool:
+        return bool(self._on_threads or self.replay.running)
+
     def keep_usage(self) -> None:
         """Give the usage of running steps to the task, because they will not be recorded."""
         for call in self.replay.running.copy():
@@ -482,6 +507,7 @@ class Run:
             if 0 < (self.bad_reply(error) or 0) <= self.acted_on and (self.is_strict or self.task._has_tries(error)):
                 self.note_handled_reply()
         elif not self.is_over:
+            self.dropped.check()
             questions.check_last(self)
             if skipped := self.records.unclaimed("", is_acted_on):
                 self.report_skipped(None, skipped)

@@ -21,7 +21,7 @@ from .calls import before_suspension
 from .machine import Need
 from .run import STILL, Run
 from .steps import Call, Fields, Scope, Stage, StepError, Suspended
-from .timeouts import overdue
+from .timeouts import await_late_steps, overdue
 
 if TYPE_CHECKING:
     from .._worker.task import Task
@@ -37,6 +37,14 @@ caller: contextvars.ContextVar[object] = contextvars.ContextVar("caller", defaul
 """The coroutine for which this thread makes its next call. Its calls have an order, although their threads differ."""
 
 
+def for_future(function: Callable[[], T]) -> T:
+    """Call a function. A future of asyncio takes no `StopIteration`, and would never end."""
+    try:
+        return function()
+    except StopIteration as error:
+        raise RuntimeError("the function raised StopIteration") from error
+
+
 def on_new_thread(function: Callable[[], T]) -> Future[T]:
     """Run a function in the present context. In a pool, waiting steps could take all threads that others need."""
     future: Future[T] = Future()
@@ -44,7 +52,7 @@ def on_new_thread(function: Callable[[], T]) -> Future[T]:
 
     def run() -> None:
         try:
-            future.set_result(function())
+            future.set_result(for_future(function))
         except BaseException as error:
             future.set_exception(error)
 
@@ -148,7 +156,7 @@ class ThreadedRun(Run):
 
     async def apply(self, scope: Scope, function: Callable[[], Any], timeout: float | None, tries: int) -> Any:
         if timeout is not None:
-            future = on_new_thread(function)
+            future = self.note_thread(scope, on_new_thread(function))
             if not any(wait([future], span).done for span in scope.spans(timeout * tries)):
                 raise await overdue(self, scope, is_last=True)
             function = future.result
@@ -190,4 +198,5 @@ class ThreadedRun(Run):
             # The next run would pay again for the steps of other threads.
             while self._is_asking or (self.replay.running and error is not None and not self.task.lost):
                 self.changed.wait(LOOK)
+        await_late_steps(self)
         super().end(error)

@@ -10,10 +10,14 @@ from __future__ import annotations
 import threading
 import time
 from collections.abc import Callable
+from concurrent.futures import Future
+from typing import Any
 
 from .._client.repeats import steps_from
+from . import keys
+from .machine import Phase
 from .run import STILL, Run
-from .steps import Call, Scope
+from .steps import Call, Scope, current, running
 
 LINGER = 30.0
 """How long a step may go on after the work around it has failed, in seconds."""
@@ -31,15 +35,39 @@ def is_saga(run: Run, scope: Scope) -> bool:
     return bool(run.is_strict or run.task._terms.cancel_grace or scope.has_retries)
 
 
-def linger(run: Run, at_work: Callable[[], list[Call]], when: str) -> None:
+def linger(run: Run, at_work: Callable[[], list[Call]], when: str, *, has_ended: bool = False) -> None:
     """Block until these steps have ended, or leave a warning."""
     end = time.monotonic() + LINGER
     with run.changed:
-        while (late := at_work()) and not run.is_over:
+        while (late := at_work()) and not (run.task.lost if has_ended else run.is_over):
             if time.monotonic() > end:
                 run._note(f"`{late[0].key.name}` was still running when {when}; check whether it had its effect")
+                run.keys.outlasting.update(late)
                 return
             run.changed.wait(STILL)
+
+
+def await_late_steps(run: Run) -> None:
+    """Block before the end of a task passes its keys on. One that is given back keeps them."""
+    if run.is_at_work and run.replay.phase is not Phase.GONE:
+        linger(run, run.late_steps, "its key was released", has_ended=True)
+
+
+def noted(function: Callable[..., Any]) -> Callable[..., Any]:
+    """Count what the present step gives to `asyncio.to_thread` as its own thread. A cancel does not stop that."""
+    scope, held = current.get(), running.get()
+    if not scope or not scope.call or not held or not (run := held.__dict__.get("_run")):
+        return function
+
+    @keys.at_work(scope.call, keys.around.get())
+    def work(*args: Any) -> Any:
+        ended = run.note_thread(scope, Future())
+        try:
+            return function(*args)
+        finally:
+            ended.set_result(None)
+
+    return work
 
 
 async def overdue(run: Run, scope: Scope, *, is_last: bool) -> OverdueError:

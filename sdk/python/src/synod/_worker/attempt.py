@@ -19,6 +19,7 @@ from collections.abc import Callable, Iterator
 from contextlib import nullcontext, suppress
 from dataclasses import dataclass
 from queue import SimpleQueue
+from types import AsyncGeneratorType, CoroutineType, GeneratorType
 from typing import Any
 
 from .._client.blocking import Client
@@ -27,6 +28,7 @@ from .._meter.libraries import install
 from .._meter.place import Settings
 from .._replay.sets import order_asyncio
 from .._replay.steps import RejectedError, Suspended, TaskCancelled, running
+from .._replay.timeouts import LINGER
 from .._transport import trace as _trace
 from .._transport.http import log
 from .._transport.lease import LeaseLostError
@@ -36,6 +38,8 @@ from .._values.reason import members, reason
 from .._values.types import Shapes
 from ..verbs.auction import AttendAsk
 from ..verbs.errors import StaleError
+from .forms import AWAITS_CALLS, PASSES_WORK, either, outline
+from .held import Message
 from .sources import Command, Failure, Market, Office, Source, Tasks
 from .task import Held, Job, Task
 
@@ -71,7 +75,13 @@ class Attempts:
         """Whether the function gets the objects for coroutines."""
         self.is_stopping = False
         self._is_coroutine = inspect.iscoroutinefunction(function)
+        self._is_open = is_async and not self._is_coroutine and not AWAITS_CALLS.search(outline(function))
+        """Whether it may call its client in both ways."""
+        self._blocks = self._is_open and not PASSES_WORK.search(outline(function))
+        """Whether it gets the objects for coroutines only once it has returned something to await."""
         self._coroutines: set[asyncio.Task[None]] = set()
+        self.lingering: set[asyncio.Task[None]] = set()
+        """What waits for the running steps of lost tasks."""
         self._inbox: SimpleQueue[Held | None] = SimpleQueue()
         self._outbox: deque[tuple[Held, Any, Result | None]] = deque()
         self._threads = self._busy = 0
@@ -156,7 +166,11 @@ class Attempts:
     def _block(self, held: Held) -> tuple[Any, Result | None]:
         """Run a function on this thread. Return how it has ended, or what it has left to be awaited."""
         running.set(held)
-        value, error = None, None
+        value, error, kind = None, None, type(held)
+        if self._is_open:
+            held._either, held._is_passed_on = either(held), not self._blocks
+        if self._blocks:
+            held.__class__ = kind.__bases__[-1]  # Each class for coroutines extends the one that blocks.
         try:
             with held._interrupt:
                 if held._needs_run:
@@ -165,6 +179,9 @@ class Attempts:
                     with _trace.processing(held, self._source.name):
                         value = self._call(held)
                         if self.is_async and inspect.isawaitable(value):
+                            held.__class__, held._either, held._is_passed_on = kind, None, True
+                            if self._blocks and held.__dict__.pop("_run", None):
+                                held._prepare()
                             return value, None
                         value = _whole(held, value)
                     for pause in self._pauses():
@@ -193,7 +210,7 @@ class Attempts:
         held._coroutine = None
         if run := held.__dict__.get("_run"):
             await run.settle(error)
-        if run and (run.last_words or run.paid_in or run.output.needs_flush):
+        if run and (run.last_words or run.paid_in or run.output.needs_flush or run.is_at_work):
             self._ended(await self._loop.run_in_executor(held._async_client._threads, self._result, held, value, error))
         else:
             self._ended(self._result(held, value, error))
@@ -241,6 +258,7 @@ class Attempts:
             log.warning("%s %s was lost: %s", held._kind, held.id, held._interrupt.why)
             if not is_released:  # Otherwise it must not fail.
                 await self._send(held, Failure("the lease was lost"), is_late=True)
+                await self.free_keys(held)
         elif isinstance(error, RejectedError):
             log.info("task %s is rejected: %s", held.id, error)
             await self._send(held, Failure(str(error), steps={**held._causes(error), "reject": True}), is_late=False)
@@ -251,8 +269,11 @@ class Attempts:
             await self._throttle(held, limit, held._causes(error).get("causes"))
         elif all(map(_is_cancel, members(error))) and held._has_cancel():
             log.info("task %s has handled its cancel", held.id)
-            with suppress(SynodError), held._report() as usage:  # The node ends it as cancelled.
-                await held._client._send_async("queue/finish", self._source.finish(held, None, usage)[1])
+            try:
+                with held._report() as usage:  # The node ends it as cancelled.
+                    await held._client._send_async("queue/finish", self._source.finish(held, None, usage)[1])
+            except SynodError as refused:
+                await self._after_refusal(held, refused)
         else:
             log.warning("%s %s failed", held._kind, held.id, exc_info=_own(error))
             await self._send(held, _failure(held, error), is_late=False)
@@ -266,6 +287,7 @@ class Attempts:
                 await txn._send_async("txn", {"commands": txn._commands})
         except SynodError as refused:
             log.warning("task %s: %s", task.id, refused)
+            await self._after_refusal(task, refused)
 
     async def _send(self, held: Held, failure: Failure, *, is_late: bool) -> None:
         """Report a failure. For a lost lease the node refuses it, but counts its usage once."""
@@ -281,9 +303,32 @@ class Attempts:
                 await held._client._send_async(f"{source.machine}/{verb}", fields)
         except Refusal as refusal:
             log.warning("%s %s: %s", held._kind, held.id, refusal)
+            await self._after_refusal(held, refusal)
         except Fault as fault:
             log.warning("cannot report the end of %s %s: %s", held._kind, held.id, fault)
         await self.spend(held)
+
+    async def _after_refusal(self, held: Held, error: SynodError) -> None:
+        if isinstance(error, StaleError):
+            await self.free_keys(held)
+
+    async def free_keys(self, held: Held) -> None:
+        """Tell the node when nothing of a lost task runs any more. Its exclusive keys wait for that."""
+        run, end = held.__dict__.get("_run"), time.monotonic() + LINGER
+
+        async def send() -> None:
+            while run and run.is_at_work and time.monotonic() < end:
+                await asyncio.sleep(LOOK)
+            with suppress(SynodError):
+                await held._client._send_async(
+                    "queue/release_all", {"leases": [{"task": held.id, "fence": held.fence}]}
+                )
+
+        if run and run.is_at_work:  # The slot does not wait for its steps.
+            self.lingering.add(task := self._loop.create_task(send()))
+            task.add_done_callback(self.lingering.discard)
+        elif isinstance(held, Task):
+            await send()
 
     async def spend(self, held: Held) -> None:
         """Report the usage of work whose commands take none."""
@@ -337,7 +382,11 @@ def release(source: Source, held: Held, client: Client) -> None:
 
 
 def _whole(held: Held, value: Any) -> Any:
-    """An exception of a generator is one of the function."""
+    """An exception of a generator is one of the function. Nothing else would notice an unused one for a message."""
+    if isinstance(held, Message) and isinstance(value, (AsyncGeneratorType, CoroutineType, GeneratorType)):
+        raise FatalError(
+            f"the function has returned `{value.__name__}` without running it; add `await`, or remove `yield`"
+        )
     return list(value) if isinstance(held, Job) and held._is_fan_out and isinstance(value, Iterator) else value
 
 

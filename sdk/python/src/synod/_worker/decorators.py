@@ -71,6 +71,9 @@ if TYPE_CHECKING:
 
 
 def _decorator(source: Source, **options: Any) -> Any:
+    if callable(source.name):
+        raise TypeError('the decorator needs a name, as in `@synod.worker("review")`')
+
     def decorate(handler: Handler) -> Worker:
         # Annotations that are postponed may name what is local to the caller.
         workers.append(made := Worker(source, handler, _names=sys._getframe(1).f_locals, **options))

@@ -291,3 +291,4 @@ class Dispatcher:
                     return
         log.warning("%s %s was lost: %s", held._kind, held.id, why)
         await self._attempts.spend(held)
+        await self._attempts.free_keys(held)

@@ -85,27 +85,24 @@ class Term(Held[None]):
         return super()._function_client().with_options(if_term=(self.election, self.id))
 
 
-class _Awaiting:
-    _async_client: Any
-
+class _Awaiting(Held[Body]):
     @property
-    def client(self) -> AsyncClient:
+    def client(self) -> AsyncClient:  # type: ignore[override]
         """A client for this work, whose methods are awaited."""
-        own: AsyncClient = self._async_client
-        return own
+        return self._either or self._async_client
 
 
-class AsyncMail(_Awaiting, Mail[Body]):  # type: ignore[misc]
+class AsyncMail(_Awaiting[Body], Mail[Body]):
     """A message from the mailbox, for a coroutine."""
 
 
-class AsyncMessage(_Awaiting, Message[Body]):  # type: ignore[misc]
+class AsyncMessage(_Awaiting[Body], Message[Body]):
     """A message of a topic, for a coroutine."""
 
 
-class AsyncAward(_Awaiting, Award[Body]):  # type: ignore[misc]
+class AsyncAward(_Awaiting[Body], Award[Body]):
     """An award, for a coroutine."""
 
 
-class AsyncTerm(_Awaiting, Term):  # type: ignore[misc]
+class AsyncTerm(_Awaiting[Any], Term):
     """A term, for a coroutine."""

@@ -34,8 +34,8 @@ class Presence:
         self._client._node._idle = []
         _all.add(self)
 
-    def begin(self) -> int | None:
-        """Return the number that claims send as `process`, unless the node cannot watch this worker."""
+    def begin(self) -> int:
+        """Return the number that claims send as `process`. It ends no lease if the node cannot watch this worker."""
         process = 1 + secrets.randbits(52)
         with suppress(SynodError):
             if self._client._node.is_direct():
@@ -43,7 +43,7 @@ class Presence:
                 threading.Thread(target=self._run, args=(process,), name="synod-presence", daemon=True).start()
                 return process
         self._check_version()
-        return None
+        return process
 
     def _check_version(self) -> None:
         """An older node would refuse the record of a step after it has run."""

@@ -113,6 +113,10 @@ class Held(Generic[Body]):
     _sent: Lazy[dict[object, object]] = Lazy(lambda _: {})
     """What the tries of its steps have sent with their keys."""
     _purse: Lazy[Purse] = Lazy(Purse)
+    _either: Any = None
+    """The client of a plain function under `serve`."""
+    _is_passed_on = False
+    """Whether that function gives its work to a coroutine."""
     _for_function: Lazy[Client] = Lazy(lambda held: held._function_client())
     _async_client: Lazy[AsyncClient] = Lazy(lambda held: held._agent._derived(held._for_function))
 
@@ -135,7 +139,7 @@ class Held(Generic[Body]):
     @property
     def client(self) -> Client:
         """A client for this work. Its locks and request keys belong to it; so do the trace and pushes of a task."""
-        return self._for_function
+        return self._either or self._for_function
 
     def used(
         self, *, tokens: float = 0, cost: float = 0, seconds: float = 0, calls: float = 0, dollars: float = 0
@@ -456,7 +460,7 @@ class AsyncTask(AsyncSteps, Task[Body]):
     @property
     def client(self) -> AsyncClient:  # type: ignore[override]
         """A client for the work on this task. See `Task.client`."""
-        return self._async_client
+        return self._either or self._async_client
 
     async def progress(self, note: Any) -> None:  # type: ignore[override]
         """Store a note about the progress."""
@@ -486,4 +490,4 @@ class AsyncJob(Job[Body]):
     @property
     def client(self) -> AsyncClient:  # type: ignore[override]
         """A client for this work."""
-        return self._async_client
+        return self._either or self._async_client

@@ -129,6 +129,9 @@ class Worker:
             self.stop()
             await work
             raise
+        finally:
+            if work.done():
+                self._reset()
 
     def stop(self) -> None:
         """Claim nothing more. Running functions may end; called again, they get no more time."""
@@ -225,7 +228,9 @@ class Worker:
         if busy := list(held.copy()):
             log.warning("stopping: waiting up to %g s for %d %ss", self.grace, len(busy), busy[0]._kind)
         # A claim that was granted just now ends within moments, and its work has to be given back.
-        while (held or dispatcher.requests) and time.monotonic() < since + max(self.grace, 0 if held else 1):
+        while held or dispatcher.requests or attempts.lingering:
+            if time.monotonic() >= since + max(self.grace, 0 if held else 1):
+                break
             time.sleep(LOOK)
         running = [one for one in held.copy() if held.pop(one, None) is not None]
         for one in running:

@@ -1421,7 +1421,7 @@ class Queue(Handle):
             lease_ms: Duration of the lease in milliseconds. Default: the setting `lease_ms`.
             wait_ms: How long to wait when no task is ready, in milliseconds. Default: do not wait.
             session: Bind the leases to your session: they last as long as it does, and each of its calls renews them. Requires a joined agent.
-            process: The number that your process sends with `attend`. The leases end soon after the process dies.
+            process: The number that your process sends with `attend`. The leases end soon after the process dies. A cancelled task keeps its exclusive keys until you call `release_all`, for at most 30 s.
         """
         return self._call("claim", ClaimReply, {"queue": queue}, max=max, lease_ms=lease_ms, wait_ms=wait_ms, session=session or None, process=process)
 
@@ -1996,7 +1996,7 @@ class Queue(Handle):
             warning: A warning for `why`, which shows the newest five.
             cancel_grace_ms: How long the task may keep running to compensate after it is cancelled, in milliseconds.
             transcript: Calls of models and tools, and their messages, to append to its transcript.
-            renews: With a grace period: its workers renew their leases. The period then ends only at a renewal, so that it outlasts a dead worker.
+            renews: Its workers renew their leases. A grace period then ends only at a renewal, so that it outlasts a dead worker. After a cancel it keeps its exclusive keys until you call `release_all`, for at most 30 s.
             rests: No step is running, and you release the task next. A cancel then reaches its next holder before any step.
         """
         return self._call("annotate", AnnotateReply, {"task": task, "fence": fence}, warning=warning, cancel_grace_ms=cancel_grace_ms, transcript=transcript, renews=renews or None, rests=rests or None)

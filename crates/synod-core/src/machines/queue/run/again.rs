@@ -3,6 +3,7 @@
 use super::super::*;
 use super::rows::Details;
 use super::turn::{is_lost, is_release_before};
+use super::undone::NEW_KEYS;
 use crate::machines::{hold, let_go};
 use crate::refusal::{self, Reason};
 use crate::rules::Rules;
@@ -25,7 +26,7 @@ impl Queues {
         }
         if resumes && self.has_compensated(task) {
             return Err(refusal::conflict(format!(
-                "task {task} has compensated for its cancel; retry it with `--from STEP`, from the first step that it has undone"
+                "task {task} has compensated for its cancel; retry it with `--from STEP`, from the first step that it has undone; {NEW_KEYS}"
             )));
         }
         self.cancel_step(task)
@@ -106,7 +107,7 @@ impl Queues {
             (Some(State::Dead | State::Cancelled), _) => {
                 // Its parent needs its result.
                 self.with_course(child, |course| course.cancel = None);
-                self.check_lost_keys(child)?;
+                self.check_lost_keys(child, cx.settings.rules())?;
                 self.retry_one(cx, child, out).map(|()| true)
             }
             (Some(_), Some(Owner { parent, step, .. })) => {
@@ -154,6 +155,7 @@ impl Queues {
             )));
         }
         self.unseal(task);
+        self.reopen_renewal(task, retry, name, cx.settings.rules());
         let Some(first) = self.beginning_of(task, retry, name) else {
             return Err(refusal::not_found(format!(
                 "task {task} has no step `{name}` with this occurrence; list its steps with `synod queue steps {task}`"
@@ -179,7 +181,7 @@ impl Queues {
             )));
         }
         if !retry.force && cx.settings.rules().repeats_whole_blocks() {
-            self.check_keys(task, first, name)?;
+            self.check_keys(task, first, name, cx.settings.rules())?;
         }
         self.forget_from(cx, task, first, "its parent is retried from an earlier step", out);
         Ok(())

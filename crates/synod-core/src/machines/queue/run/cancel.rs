@@ -222,7 +222,10 @@ impl Queues {
         out: &mut Out,
     ) {
         let reason = self.course(task).cancel.filter(|reason| !reason.is_empty());
+        let lease = self.tables.leases.get(task).map(|lease| Serial(lease.fence.0));
         self.cancel_one(task, reason.as_deref(), now, settings, out);
+        // Its holder has ended it, or is no worker.
+        lease.into_iter().for_each(|lease| self.end_lingering(lease, now, out));
     }
 
     /// Gives a grace period the time back for which calls have waited in line. True if it goes on for that reason.

@@ -60,7 +60,9 @@ impl Queues {
                 "a step ends with its child"
             );
         }
-        assert_eq!(tables.turns.len(), tables.turns_of.len());
+        let stand_ins: usize = tables.lingering.iter().map(|(_, row)| row.keys.len()).sum();
+        assert_eq!(tables.turns.len(), tables.turns_of.len() + stand_ins);
+        assert_eq!(tables.lingering.len(), tables.linger_ends.len());
         for ((task, number), _) in tables.turns_of.iter() {
             assert!(
                 self.is_unfinished(*task)

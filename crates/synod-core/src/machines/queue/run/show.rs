@@ -246,7 +246,7 @@ impl Queues {
             self.tables.turns_of.range((task, 0)..=(task, u32::MAX)).take(NAMED_MAX)
         {
             say(match self.blocked_by(task, *number) {
-                Some((_, holder)) => format!("it waits for the key `{key}`, which task {holder} holds"),
+                Some((_, holder)) => self.why_blocked(key, holder),
                 None => format!("it holds the key `{key}`"),
             });
         }

@@ -21,7 +21,7 @@ impl Queues {
             self.why_limited(task, row, view.moment.time, &mut say);
         } else if row.state == State::Waiting {
             if let Some((key, holder)) = self.blocked_by(task, WHOLE) {
-                say(format!("it waits for the key `{key}`, which task {holder} holds"));
+                say(self.why_blocked(key, holder));
             } else if let Some(last) = self.history(task).pop().filter(|_| !self.tables.awaits.has(task)) {
                 say(format!(
                     "its last attempt has ended: {}",

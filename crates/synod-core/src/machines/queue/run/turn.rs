@@ -7,11 +7,10 @@ use super::super::*;
 use crate::machines::check_name;
 use crate::refusal;
 use crate::rules::Rules;
+use synod_values::steps;
 
 /// Stands for the whole task, in the place of the number of a step.
 pub(in super::super) const WHOLE: u32 = 0;
-/// Marks the key of a conversation. A turn may go on after it has lost that, because it overwrites nothing.
-const TURN: &str = "/turn/";
 
 pub(in super::super) fn check_key(cx: &Context<'_>, key: &str) -> Result<(), Refusal> {
     check_name("exclusive", key)?;
@@ -67,6 +66,10 @@ impl Queues {
             self.tables.turns.del(&place);
             self.tables.turns_of.del(&member);
         }
+        self.pass_keys_on(&freed, now, out);
+    }
+
+    pub(super) fn pass_keys_on(&mut self, freed: &[Box<str>], now: Millis, out: &mut Out) {
         for (next, number) in freed.iter().filter_map(|key| self.holder_of(key)).collect::<Vec<_>>() {
             self.announce(next);
             let is_waiting = self.tables.tasks.get(next).is_some_and(|row| row.state == State::Waiting);
@@ -82,13 +85,21 @@ impl Queues {
     /// Refuses to repeat an ended task from a step that its replay would reach with the record of a hold, but without the key.
     ///
     /// A record does not say what it has released, so this goes by the names that the SDKs and the shell choose.
-    pub(super) fn check_keys(&self, task: Serial, first: u32, name: &str) -> Result<(), Refusal> {
+    pub(super) fn check_keys(
+        &self,
+        task: Serial,
+        first: u32,
+        name: &str,
+        rules: Rules,
+    ) -> Result<(), Refusal> {
         let mut held = Vec::new();
         for (_, row) in
             self.steps_after(task, 0).filter(|(number, row)| *number < first || is_release_before(row, first))
         {
             match row.details.as_ref().and_then(|details| details.fence) {
-                Some(fence) if !row.name.contains(TURN) => held.push((format!("(release {})", fence.0), row)),
+                Some(fence) if !is_of_conversation(&row.name, rules) => {
+                    held.push((steps::release(fence.0), row))
+                }
                 _ => held.retain(|(release, _)| !row.name.starts_with(release.as_str())),
             }
         }
@@ -101,7 +112,7 @@ impl Queues {
     }
 
     /// Refuses to continue a task with results that it has got under a key which it has lost since.
-    pub(in super::super) fn check_lost_keys(&self, task: Serial) -> Result<(), Refusal> {
+    pub(in super::super) fn check_lost_keys(&self, task: Serial, rules: Rules) -> Result<(), Refusal> {
         let opened = self.opened(task);
         let is_result = |row: &StepRow| {
             row.kind == StepKind::Child
@@ -112,15 +123,48 @@ impl Queues {
             .steps_after(task, 0)
             .find(|(_, row)| row.kind == StepKind::Cancel && self.is_cancelling(task));
         let lost = opened.steps_after(task, cancel.map_or(0, |it| it.0)).find(|(number, hold)| {
-            let is_near = |row: &StepRow| hold.inside.as_deref().is_none_or(|path| row.is_inside(path));
+            let is_near = |row: &StepRow| scope(hold, rules).is_none_or(|path| row.is_inside(path));
             is_lost(hold) && opened.steps_after(task, *number).any(|(_, row)| is_result(row) && is_near(row))
         });
-        let Some((_, hold)) = lost else { return Ok(()) };
+        let Some((_, hold)) = lost else {
+            let first = opened.steps_after(task, 0).find(|(_, row)| is_result(row) && row.inside.is_none());
+            return first.map_or(Ok(()), |(_, row)| self.check_pushed_key(task, &row.name, rules));
+        };
         Err(refusal::conflict(format!(
             "task {task} has lost the key `{}`, so what it has read may be outdated; if it is not, go on with `synod queue retry {task} --force`; otherwise {}",
             hold.name,
             advice(task, hold)
         )))
+    }
+
+    /// The same for the key of its push, if another task has got that since or will get it first.
+    ///
+    /// A compensation goes on, and so does the turn of a conversation, which overwrites nothing.
+    fn check_pushed_key(&self, task: Serial, first: &str, rules: Rules) -> Result<(), Refusal> {
+        let Some(key) = self.tables.extras.get(task).and_then(|extra| extra.exclusive.as_deref()) else {
+            return Ok(());
+        };
+        let goes_on = self.tables.transcribed.has(task)
+            || self.tables.calls.has(task)
+            || self.undoing_since(task).is_some();
+        let since = |task| self.tables.tasks.get(task).map(|row| row.at);
+        let later = self.turns_with(key, Serial(task.0 + 1)..=Serial(u64::MAX));
+        let line = self.tables.turns.range((key.into(), Fence(0))..=(key.into(), Fence(u64::MAX)));
+        let retried = self.turns_with(key, Serial(0)..=task).filter(|other| since(*other) > since(task));
+        match later.chain(line.map(|(_, member)| member.0)).chain(retried).find(|other| *other != task) {
+            Some(next) if rules.guards_all_keys() && !goes_on => Err(refusal::conflict(format!(
+                "task {task} has lost the key `{key}` to task {next}, so what it has read may be outdated; if it is not, go on with `synod queue retry {task} --force`; otherwise undo the effects of its steps, and repeat them with `synod queue retry {task} --from '{}'`",
+                first.replace('\'', r"'\''")
+            ))),
+            _ => Ok(()),
+        }
+    }
+
+    /// Lets a hold that has taken its key again wait once more. Without its record, a replay would stop at the first hold.
+    pub(super) fn reopen_renewal(&mut self, task: Serial, retry: &Retry<'_>, name: &str, rules: Rules) {
+        let hold = self.find_step(task, StepKind::Hold, retry.inside, name, retry.occurrence);
+        let number = hold.filter(|(_, row)| scope(row, rules) != retry.inside).map(|it| it.0);
+        number.and_then(|number| self.tables.steps.edit(&(task, number))).into_iter().for_each(lose);
     }
 
     /// Frees the keys of a task that has ended. If it is retried, it has to wait for them again.
@@ -135,12 +179,12 @@ impl Queues {
         let held = self.tables.turns_of.range((task, 1)..=(task, u32::MAX)).filter(|_| state != State::Done);
         for member in held.map(|(member, _)| *member).collect::<Vec<_>>() {
             let Some(row) = self.tables.steps.edit(&member).filter(|row| !row.is_open()) else { continue };
-            (row.state, row.at, row.order, row.details) = (StepState::Open, Millis(0), None, None);
+            lose(row);
             let key = row.name.clone();
-            let advice = if rules.repeats_whole_blocks() && !key.contains(TURN) {
-                row.details.get_or_insert_default().tries = Some(1);
+            let advice = if rules.repeats_whole_blocks() && !is_of_conversation(&key, rules) {
                 "a retry checks that".to_owned()
             } else {
+                row.details = None;
                 format!("retry it with `synod queue retry {task} --from '{key}'`")
             };
             self.warn(task, &format!(
@@ -149,6 +193,24 @@ impl Queues {
         }
         self.end_turns(task, now, out, |_, _, _| true);
     }
+}
+
+/// Whether an SDK has named the key for a conversation. A turn may go on after it has lost that, because it overwrites nothing.
+fn is_of_conversation(key: &str, rules: Rules) -> bool {
+    let is_digest = |text: &str| text.len() == 16 && text.bytes().all(|byte| byte.is_ascii_hexdigit());
+    key.rsplit_once("/turn/").is_some_and(|(_, own)| {
+        !rules.guards_all_keys() || is_digest(own) || own.starts_with("conversation-")
+    })
+}
+
+/// The path of the step that contains the block of a hold.
+fn scope(hold: &StepRow, rules: Rules) -> Option<&str> {
+    if rules.guards_all_keys() { steps::scope(hold.inside.as_deref()) } else { hold.inside.as_deref() }
+}
+
+fn lose(hold: &mut StepRow) {
+    (hold.state, hold.at, hold.order, hold.details) = (StepState::Open, Millis(0), None, None);
+    hold.details.get_or_insert_default().tries = Some(1);
 }
 
 /// Whether it is a hold that has had its key, and has to wait for it again.
@@ -164,8 +226,5 @@ pub(super) fn is_release_before(row: &StepRow, number: u32) -> bool {
 }
 
 fn advice(task: Serial, StepRow { name, occurrence, inside, .. }: &StepRow) -> String {
-    let inside = inside.as_ref().map(|path| format!(" --inside '{path}'")).unwrap_or_default();
-    format!(
-        "undo the effects of all steps since its hold, also in other branches, and repeat them with `synod queue retry {task} --from '{name}' --occurrence {occurrence}{inside}`"
-    )
+    steps::repeat_advice(task.0, inside.as_deref(), name, (*occurrence).into())
 }

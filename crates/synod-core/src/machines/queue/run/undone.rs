@@ -9,6 +9,8 @@ use std::cell::LazyCell;
 const LOOKS_MAX: usize = 10_000;
 /// How many of them `why` names.
 const NAMED_MAX: usize = 10;
+/// Ends the advice for `--from` after a compensation.
+pub(super) const NEW_KEYS: &str = "`--from` repeats all later effects, with new idempotency keys";
 
 impl Queues {
     pub(in super::super) fn check_retry(&self, task: Serial, retry: &Retry<'_>) -> Result<(), Refusal> {
@@ -16,10 +18,10 @@ impl Queues {
         // A strict task keeps its failure, so a plain retry is safe, and lets corrected code handle it.
         match (has_given_up && retry.from.is_none(), is_strict, retry.force) {
             (true, true, true) => Err(conflict(format!(
-                "task {task} is strict, and keeps the failures that steps have followed; retry it without `--force`, or with `--from STEP`"
+                "task {task} is strict, and keeps the failures that steps have followed; retry it without `--force`, or with `--from STEP`; {NEW_KEYS}"
             ))),
             (true, false, false) => Err(conflict(format!(
-                "task {task} may have compensated for its failure; retry it with `--from STEP`, from the first step that it has undone, or with `--force` if it has undone nothing"
+                "task {task} may have compensated for its failure; retry it with `--from STEP`, from the first step that it has undone, or with `--force` if it has undone nothing; {NEW_KEYS}"
             ))),
             (_, _, false) if retry.from.is_some() || self.undoing_since(task).is_none() => {
                 self.check_relatives(task, retry.from.is_some())
@@ -119,8 +121,8 @@ impl Queues {
             return format!("its parent has gone on without it; see `synod why {parent}`");
         }
         match self.has_given_up(task) || !is_cancelling && self.opened(task).follows_cancel(task) {
-            true => format!("{}, from the first step that it has undone", plain(" --from STEP")),
-            false => plain(""),
+            true => format!("{}, from the first step that it has undone; {NEW_KEYS}", plain(" --from STEP")),
+            false => self.check_lost_keys(task, rules).map_or_else(|no| no.text.to_string(), |()| plain("")),
         }
     }
 

@@ -97,7 +97,7 @@ verbs! {
             wait_ms: Option<u64> [0..=3_600_000],
             /// Bind the leases to your session: they last as long as it does, and each of its calls renews them. Requires a joined agent.
             session: bool,
-            /// The number that your process sends with `attend`. The leases end soon after the process dies.
+            /// The number that your process sends with `attend`. The leases end soon after the process dies. A cancelled task keeps its exclusive keys until you call `release_all`, for at most 30 s.
             process: Option<u64> [1..=9_007_199_254_740_991],
         } -> Claimed: Normal Write does [HandsOut] on [queue] args ["queue"] refuses [Invalid, Exhausted, Held, Unsupported]
             model "Use it to get your next task; finish, fail or extend it with its fence before the lease ends."
@@ -452,7 +452,7 @@ verbs! {
             cancel_grace_ms: Option<u64> [1..=31_536_000_000],
             /// Calls of models and tools, and their messages, to append to its transcript.
             transcript: Vec<NewEntry<'a>> [0..=1000],
-            /// With a grace period: its workers renew their leases. The period then ends only at a renewal, so that it outlasts a dead worker.
+            /// Its workers renew their leases. A grace period then ends only at a renewal, so that it outlasts a dead worker. After a cancel it keeps its exclusive keys until you call `release_all`, for at most 30 s.
             renews: bool,
             /// No step is running, and you release the task next. A cancel then reaches its next holder before any step.
             rests: bool,

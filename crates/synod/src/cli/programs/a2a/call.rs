@@ -9,7 +9,9 @@ use crate::cli::common::input;
 use crate::cli::common::place::Place;
 use crate::cli::common::process::Signals;
 use crate::cli::common::secret::random_token;
-use crate::cli::programs::step::{FATAL, FATAL_FILE, PATIENCE, SUSPENDED, count, is_stopped, variable};
+use crate::cli::programs::step::{
+    FATAL, FATAL_FILE, PATIENCE, SUSPENDED, Scope, count, is_stopped, variable,
+};
 use crate::cli::programs::work::child::TEXT_FILE;
 use crate::cli::show;
 use clap::{ArgMatches, Command};
@@ -217,6 +219,10 @@ pub async fn run(place: &Place, matches: &ArgMatches) -> Result<Exit, Failure> {
         .filter(|_| std::env::var_os("SYNOD_STEPS").is_some());
     let held =
         held.map(|(task, fence)| place.patient(PATIENCE).map(|space| (space, task, fence))).transpose()?;
+    if held.is_some() {
+        Scope::of(None).note_call();
+        Scope::of(None).note_work()?;
+    }
     let (record, mut signals) =
         (Record { held, conversation, is_suspended: AtomicBool::new(false) }, Signals::new()?);
     let outcome = tokio::select! {

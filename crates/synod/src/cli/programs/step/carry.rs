@@ -1,6 +1,8 @@
 //! Runs the program of a step, with its tries, and records its output or its failure.
 
-use super::{Branch, SUSPENDED, Step, is_stopped, release, variable};
+use super::pipes::await_input;
+use super::program::{Program, unread};
+use super::{Branch, Branches, Kind, SUSPENDED, Scope, Step, is_stopped, release, variable};
 use crate::cli::common::args::Typed;
 use crate::cli::common::exit::{Exit, Failure};
 use crate::cli::common::pages;
@@ -9,7 +11,8 @@ use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use clap::ArgMatches;
 use serde_json::{Value, json};
-use std::io::Write;
+use std::io::{Read, Write};
+use std::os::fd::AsFd;
 use std::process::Stdio;
 use std::time::{Duration, Instant};
 use synod_client::steps;
@@ -23,8 +26,19 @@ const OVERDUE: u8 = 124;
 const PAUSE_MAX: u64 = 100;
 /// How long one request waits for a hold.
 const WAIT_MS: u64 = 300_000;
+/// How often a running step looks whether its task is still held.
+const LOOK: Duration = Duration::from_secs(3);
+/// Begins the `digest` of a step that has read input, before `all` or the number of bytes. A replay reads as much.
+const READS: &str = "reads ";
+/// In the place of `all`, if a failed step has written that input.
+const OF_FAILURE: &str = "a failure";
+
+fn try_name(path: &str, tries: u64) -> String {
+    format!("{path} {tries} ")
+}
 
 fn pass_on(printed: &[u8], status: u8) -> Result<Exit, Failure> {
+    Branch::printing();
     std::io::stdout().write_all(printed)?;
     std::io::stdout().flush()?;
     Ok(Exit::Status(status))
@@ -39,10 +53,12 @@ impl Step<'_> {
         let Step { task, fence, name, occurrence, .. } = *self;
         let input = steps::checksum(&json!(matches.words("cmd")).to_string()).into();
         let mut tries = recorded.as_ref().and_then(|it| it.tries).unwrap_or(0);
+        let kind = if matches.number("retries").is_some() { Kind::Final } else { Kind::Step };
         if let Some(recorded) = recorded.filter(|it| !it.reopened) {
             self.check_input(Some(&recorded), input).await?;
-            return self.replay(recorded).await;
+            return self.replay(recorded, kind).await;
         }
+        self.check_keys().await?;
         let usage: Option<Value> = matches
             .word("usage")
             .map(serde_json::from_str)
@@ -50,6 +66,10 @@ impl Step<'_> {
             .map_err(|_| Failure::usage("--usage takes JSON, such as {\"calls\":1}"))?;
         let (retries, backoff_ms) = (matches.number("retries"), matches.span("backoff")?.unwrap_or(1_000));
         let path = steps::path(self.inside.as_deref(), name, occurrence);
+        let (given, known) = (unread(), self.scope.failures().len());
+        if !await_input().await {
+            return Ok(Exit::Status(SUSPENDED));
+        }
         loop {
             let pause = SuspendWait {
                 sleep: Some("(retry)".into()),
@@ -61,8 +81,8 @@ impl Step<'_> {
             if tries > 0 && retries.is_some() && !self.has_ended(pause).await? {
                 return Ok(Exit::Status(SUSPENDED));
             }
-            let _running = Branch::running(&path);
-            if is_stopped(&self.space, task, fence).await? {
+            let running = Branch::running(&path);
+            if !self.may_begin().await? {
                 return Ok(Exit::Status(SUSPENDED));
             }
             let hold = match &usage {
@@ -74,30 +94,90 @@ impl Step<'_> {
             }
             let (began, mut printed) = (Instant::now(), Vec::new());
             let limit = matches.span("timeout")?.map_or(Duration::MAX, Duration::from_millis);
-            let status = tokio::time::timeout(limit, self.run(matches, &path, (tries, hold), &mut printed))
-                .await
-                .unwrap_or(Ok(OVERDUE));
+            let status = tokio::select! {
+                ended = tokio::time::timeout(limit, self.run(matches, &path, (tries, hold), &mut printed)) => ended.unwrap_or(Ok(OVERDUE)),
+                () = self.abandoned(), if self.inside.is_none() => Ok(SUSPENDED),
+            };
             // A step inside of it has given the task back.
             let is_suspended = matches!(status, Ok(SUSPENDED))
                 && self.space.send(&queue::Extend { task, fence, lease_ms: None }).await.is_err();
             let settled =
                 self.settle(hold, usage.as_ref().filter(|_| status.is_ok() && !is_suspended)).await?;
-            let status = status?;
+            let status = status.unwrap_or_else(|failure| {
+                failure.tell(false);
+                failure.exit.code()
+            });
             if is_suspended {
                 return Ok(Exit::Status(SUSPENDED));
             }
             let goes_on = status != 0 && Some(tries) < retries;
+            let inner = Scope::of(Some(&try_name(&path, tries)));
+            match status {
+                0 => self.release_due(&inner).await?,
+                _ => inner.record_timeout(&self.space, task, fence).await?,
+            }
+            let left = unread();
+            let has_failed_input = status == 0 && self.has_failed_input().await?;
+            let (has_read, may_have_read) =
+                (left == Some(0) && (left != given || has_failed_input), left.is_none() || left != given);
+            let part = given.zip(left).filter(|(given, left)| given > left).map(|(given, left)| given - left);
+            let all = if has_failed_input { OF_FAILURE } else { "all" };
+            let read = if has_read { Some(all.to_owned()) } else { part.map(|bytes| bytes.to_string()) };
+            // It has not acted on a failure next to it, unless that step has written its input.
+            let parallel =
+                self.scope.failures().into_iter().skip(known).filter(|it| !it.is_replayed && !has_read);
             let record = json!({
                 "task": task, "fence": fence, "name": name, "occurrence": occurrence, "inside": self.inside,
                 "settled": settled, "input": input, "took_ms": began.elapsed().as_millis() as u64,
-                "failed": status != 0, "last": retries.is_some() && !goes_on,
+                "failed": status != 0, "last": retries.is_some() && !goes_on, "strict": variable("SYNOD_STRICT").is_some(),
+                "causes": inner.cause(Some(status.into()), false, false).as_slice(),
+                "seen": parallel.map(|it| it.order - 1).min(), "digest": read.map(|count| format!("{READS}{count}")),
                 "retry_ms": goes_on.then(|| backoff_ms * 2u64.saturating_pow(tries as u32).min(PAUSE_MAX)),
             });
-            self.record(record, &printed, status).await?;
+            let order = self.record(record, &printed, status).await?;
             if !goes_on {
+                self.note_failure(kind, order.filter(|_| status != 0), status, false)?;
+                self.pass_out(&inner)?;
+                if status != 0 {
+                    self.mark_output()?;
+                }
                 return pass_on(&printed, status);
             }
+            // Only a replay writes the input again.
+            if may_have_read {
+                drop(running);
+                release(&self.space, task, fence).await?;
+                return Ok(Exit::Status(SUSPENDED));
+            }
             tries += 1;
+        }
+    }
+
+    async fn may_begin(&self) -> Result<bool, Failure> {
+        let branches = Branches::own();
+        if self.inside.is_none() && branches.are_closed()
+            || is_stopped(&self.space, self.task, self.fence).await?
+        {
+            return Ok(false);
+        }
+        if let Some(path) = branches.killed() {
+            branches.list(false).into_iter().for_each(|(id, _)| branches.forget(id));
+            self.depart(format!("`{path:.100}` was killed before its record, so a replay runs it again; limit a step with `--timeout`")).await?;
+        }
+        self.scope.note_work()?;
+        Ok(true)
+    }
+
+    /// Resolves when the lease is lost, and no worker has ended this process for that: the worker was killed.
+    async fn abandoned(&self) {
+        let mut is_lost = false;
+        loop {
+            tokio::time::sleep(LOOK).await;
+            if is_lost {
+                return;
+            }
+            let shown = self.space.send(&synod_client::verbs::queue::Show { task: self.task }).await;
+            is_lost = shown.is_ok_and(|shown| shown.fence != Some(self.fence));
         }
     }
 
@@ -133,7 +213,18 @@ impl Step<'_> {
         }
     }
 
-    async fn replay(&self, mut recorded: StepsStep) -> Result<Exit, Failure> {
+    async fn replay(&self, mut recorded: StepsStep, kind: Kind) -> Result<Exit, Failure> {
+        if let Some(count) = recorded.digest.as_ref().and_then(|digest| digest.strip_prefix(READS)) {
+            if !await_input().await {
+                return Ok(Exit::Status(SUSPENDED));
+            }
+            // Without the buffer of `Stdin`, which would take more.
+            let input = std::fs::File::from(std::io::stdin().as_fd().try_clone_to_owned()?);
+            std::io::copy(&mut input.take(count.parse().unwrap_or(u64::MAX)), &mut std::io::sink())?;
+            if count == OF_FAILURE {
+                self.check_failed_input().await?;
+            }
+        }
         if let Some(content) = self.space.large_result(&recorded).await? {
             if recorded.result["form"] == "bytes" {
                 return pass_on(&content, 0);
@@ -144,10 +235,13 @@ impl Step<'_> {
             return self.print(&recorded);
         }
         let (output, status) = (recorded.result["output"].as_str(), recorded.result["status"].as_u64());
-        pass_on(output.unwrap_or_default().as_bytes(), status.unwrap_or(1) as u8)
+        let status = status.unwrap_or(1) as u8;
+        self.note_failure(kind, recorded.order, status, true)?;
+        self.mark_output()?;
+        pass_on(output.unwrap_or_default().as_bytes(), status)
     }
 
-    async fn record(&self, mut record: Value, printed: &[u8], status: u8) -> Result<(), Failure> {
+    async fn record(&self, mut record: Value, printed: &[u8], status: u8) -> Result<Option<u64>, Failure> {
         match std::str::from_utf8(printed) {
             _ if status != 0 => {
                 let output = String::from_utf8_lossy(printed);
@@ -160,11 +254,12 @@ impl Step<'_> {
         let (form, content) = record
             .get("result")
             .map_or_else(|| ("bytes", printed.to_vec()), |it| ("json", it.to_string().into()));
-        self.space
-            .record_step(record, form, content)
-            .await
-            .map(drop)
-            .map_err(|failure| Failure::refused(failure.reason))
+        match self.space.record_step(record, form, content).await {
+            Ok(reply) => Ok(reply.order),
+            // Another attempt would have the effect again, and no record either.
+            Err(failure) if failure.is_fatal => self.abort(failure.reason).await,
+            Err(failure) => Err(Failure::refused(failure.reason)),
+        }
     }
 
     /// Runs the program once, and returns its exit status.
@@ -179,19 +274,19 @@ impl Step<'_> {
         let (cmd, restarts) = (matches.words("cmd"), variable("SYNOD_RESTARTS").unwrap_or(0));
         let key =
             steps::key(&self.space.identity().await?, task, restarts, inside.as_deref(), name, occurrence);
-        let child = tokio::process::Command::new(&cmd[0])
+        let mut command = tokio::process::Command::new(&cmd[0]);
+        command
             .args(&cmd[1..])
             .env("SYNOD_STEP_KEY", key)
             .env("SYNOD_STEP", path)
-            .env("SYNOD_STEP_TRY", format!("{path} {tries} "))
+            .env("SYNOD_STEP_TRY", try_name(path, tries))
             .env("SYNOD_STEP_FENCE", fence.to_string())
             .env_remove("SYNOD_FENCE")
             .envs(hold.map(|hold| ("SYNOD_HOLD", hold.to_string())))
-            .stdout(Stdio::piped())
-            .kill_on_drop(true)
-            .spawn();
-        let mut child = child.map_err(|error| Failure::usage(format!("cannot run `{}`: {error}", cmd[0])))?;
-        if let Some(mut lines) = child.stdout.take().map(BufReader::new) {
+            .stdout(Stdio::piped());
+        let mut program = Program::spawn(&mut command)
+            .map_err(|error| Failure::usage(format!("cannot run `{}`: {error}", cmd[0])))?;
+        if let Some(mut lines) = program.child.stdout.take().map(BufReader::new) {
             while let len @ 1.. = lines.read_until(b'\n', printed).await? {
                 if matches.is("emit") {
                     let data = String::from_utf8_lossy(&printed[printed.len() - len..]).into();
@@ -206,6 +301,6 @@ impl Step<'_> {
                 }
             }
         }
-        Ok(child.wait().await?.code().map_or(1, |code| code as u8))
+        Ok(program.child.wait().await?.code().map_or(1, |code| code as u8))
     }
 }

@@ -4,7 +4,9 @@
 //! Its output is kept in memory; output above the limit fails the run, whatever the exit status.
 //! Reading never stops, so that the program never blocks on a full pipe.
 
-use crate::cli::common::process::Reach;
+use crate::cli::common::process::{Reach, signal_all};
+use crate::cli::programs::step::{Branches, LATE};
+use rustix::process::{Pid, Signal, getpgid, test_kill_process_group};
 use std::hash::{BuildHasher, RandomState};
 use std::io::Write;
 use std::path::PathBuf;
@@ -119,6 +121,20 @@ impl Child {
         }
     }
 
+    /// The same, and for its steps in the background. After a failure, no further one begins.
+    pub async fn ended_with_steps(&mut self, steps: &Branches) -> Ended {
+        let ended = self.ended().await;
+        if let (Ended::Well(_), Some(Reach::Group(group))) = (&ended, self.reach)
+            && test_kill_process_group(group).is_ok()
+        {
+            let leader = group.as_raw_nonzero().get() as u32;
+            steps.settle(|| if synod_host::has_members(leader) { LATE } else { Duration::ZERO }).await;
+        }
+        steps.close();
+        steps.let_end().await;
+        ended
+    }
+
     /// Reads the rest of the pipes, and returns whether standard output was closed or idle.
     async fn drained(&mut self) -> bool {
         let come = || self.out.0.lock().unwrap_or_else(PoisonError::into_inner).come;
@@ -133,6 +149,17 @@ impl Child {
             before = now;
         }
         true
+    }
+
+    /// As [`Child::kill`], and sends SIGTERM to what its steps run in other groups, as `timeout` does.
+    pub async fn kill_with_steps(&mut self, grace: Duration, steps: &Branches) {
+        let group = |id: u32| getpgid(Pid::from_raw(id as i32)).ok();
+        let of_step =
+            |(step, _)| synod_host::descendants(step).into_iter().filter(move |id| group(*id) != group(step));
+        let others: Vec<u32> = steps.list(true).into_iter().flat_map(of_step).collect();
+        // The steps end first, or they would record this as a failure.
+        self.kill(grace).await;
+        signal_all(&others, Signal::TERM);
     }
 
     /// Sends SIGTERM to the process group, and SIGKILL after the grace period.

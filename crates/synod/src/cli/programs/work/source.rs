@@ -8,7 +8,7 @@ use crate::cli::agents::setup::shell;
 use crate::cli::common::json::items;
 use crate::cli::common::pages::Pages;
 use crate::cli::common::process::stop_requested;
-use crate::cli::programs::step::SUSPENDED;
+use crate::cli::programs::step::{ABORTED, Branches, GIVEN_BACK, STOP_FILE, SUSPENDED, Scope};
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use serde::Deserialize;
@@ -133,6 +133,8 @@ pub struct Piece {
     fans_out: bool,
     /// Whether its failure reopens no step that the program has acted on.
     pub is_strict: bool,
+    /// The `$SYNOD_STEPS` of its program.
+    pub steps: Option<std::path::PathBuf>,
     /// The whole grant, for the program's environment and input.
     pub grant: Value,
 }
@@ -141,7 +143,10 @@ impl Source {
     /// Claims work; empty if none came in time.
     pub async fn take(&self, agent: &Agent, lease_ms: u64, wait_ms: u64) -> Result<Vec<Piece>, Error> {
         let (kind, verb, list, mut ask) = match self {
-            Source::Queue(queue) => (&TASK, "claim", "tasks", json!({"queue": queue})),
+            // With `process`, a cancelled task keeps its exclusive keys until its program has ended.
+            Source::Queue(queue) => {
+                (&TASK, "claim", "tasks", json!({"queue": queue, "process": std::process::id()}))
+            }
             Source::Stage { pipeline, stage } => {
                 let stage = Some(stage).filter(|stage| !stage.is_empty());
                 (&JOB, "take", "jobs", json!({"pipeline": pipeline, "stage": stage}))
@@ -150,7 +155,16 @@ impl Source {
         for (name, ms) in [("lease_ms", lease_ms), ("wait_ms", wait_ms)] {
             ask[name] = Some(ms).filter(|ms| *ms > 0).into();
         }
-        let mut reply = agent.call(kind.machine, verb, &ask).await?;
+        let mut reply = match agent.call(kind.machine, verb, &ask).await {
+            // A node of an earlier release does not know that field.
+            Err(error)
+                if error.is("invalid")
+                    && ask.as_object_mut().and_then(|ask| ask.remove("process")).is_some() =>
+            {
+                agent.call(kind.machine, verb, &ask).await?
+            }
+            reply => reply?,
+        };
         let grants = reply[list].as_array_mut().map(std::mem::take).unwrap_or_default();
         grants
             .into_iter()
@@ -227,7 +241,10 @@ impl Source {
             at: u64,
             awaits: Option<String>,
         }
-        let is_retry = |it: &Waiting| it.attempts > 0 && it.at > 0 && it.awaits.is_none();
+        let is_retry = |it: &Waiting| {
+            it.at > 0
+                && it.awaits.as_ref().map_or(it.attempts > 0, |wait| wait.contains("the sleep `(retry)`"))
+        };
         while let Ok(Some(page)) = pages.next().await {
             let waiting = page.iter().filter_map(|row| Waiting::deserialize(row).ok());
             if let Some(at) = waiting.filter(is_retry).map(|it| it.at).min() {
@@ -248,7 +265,17 @@ impl Source {
 
 impl Piece {
     fn new(kind: &'static Kind, (number, fence, attempt): (u64, u64, u64), grant: Value) -> Piece {
-        Piece { kind, number, fence, attempt, has_several: false, fans_out: false, is_strict: false, grant }
+        Piece {
+            kind,
+            number,
+            fence,
+            attempt,
+            has_several: false,
+            fans_out: false,
+            is_strict: false,
+            steps: None,
+            grant,
+        }
     }
 
     fn task(grant: Value) -> Result<Piece, Error> {
@@ -331,8 +358,15 @@ impl Renewed {
         is_fatal: impl Fn(i32) -> bool,
         stop: &mut watch::Receiver<bool>,
     ) -> End {
-        tokio::select! {
-            ended = child.ended() => match ended {
+        let noted = |name| Scope::top(self.piece.steps.as_ref()?).read(name);
+        let is_stopping = || self.piece.steps.as_ref().is_some_and(|steps| steps.join(STOP_FILE).exists());
+        let branches = self.piece.steps.as_deref().map(Branches::of).unwrap_or_default();
+        let end = tokio::select! {
+            ended = child.ended_with_steps(&branches) => match ended {
+                _ if noted(ABORTED).is_some() => ("failed", Ok(("dead".into(), noted(ABORTED).unwrap_or_default()))),
+                _ if noted(GIVEN_BACK).is_some() => ("suspended", Ok(Default::default())),
+                // A stop of all processes has killed a step, whatever the program has made of that.
+                _ if is_stopping() && branches.killed().is_some() => self.give_up().await,
                 Ended::Well(printed) => match self.finish(&child.result(printed)).await {
                     // The space does not accept the result; another attempt would not help.
                     Err(Error::Refused(no)) if ["invalid", "exhausted", "not_found"].contains(&&*no.code) => {
@@ -342,7 +376,7 @@ impl Renewed {
                 },
                 Ended::Badly(code, why) => {
                     let fatal = code.is_some_and(&is_fatal);
-                    match self.fail(why, fatal).await {
+                    match self.fail_with(why, fatal, self.cause(code).await).await {
                         // `synod step` has given the task back.
                         Err(error) if error.is("stale") && code == Some(SUSPENDED.into()) => ("suspended", Ok(Default::default())),
                         failed => ("failed", failed),
@@ -350,14 +384,23 @@ impl Renewed {
                 }
             },
             why = self.lost() => {
-                child.kill(GRACE).await;
+                child.kill_with_steps(GRACE, &branches).await;
                 ("lost", Ok((String::new(), why)))
             }
             () = stop_requested(stop) => {
-                child.kill(GRACE).await;
+                child.kill_with_steps(GRACE, &branches).await;
                 self.give_up().await
             }
+        };
+        // A step cannot tell a cancel from another branch that has given the task back.
+        let may_be_lost =
+            end.0 == "lost" || end.0 == "suspended" || end.1.as_ref().is_err_and(|it| it.is("stale"));
+        if may_be_lost && noted(GIVEN_BACK).is_none() && matches!(self.guard, Guard::Task(_)) {
+            let leases = json!({"leases": [{"task": self.piece.number, "fence": self.piece.fence}]});
+            // This frees its exclusive keys. Without it they are freed later.
+            let _ = self.agent.call("queue", "release_all", &leases).await;
         }
+        end
     }
 
     /// Waits until the lease is lost, and returns why.
@@ -409,9 +452,28 @@ impl Renewed {
 
     /// Reports a failed attempt, and returns the new state.
     pub async fn fail(&self, why: String, fatal: bool) -> Result<(String, String), Error> {
+        self.fail_with(why, fatal, None).await
+    }
+
+    /// The recorded failure that has ended the program.
+    async fn cause(&self, status: Option<i32>) -> Option<u64> {
+        let (scope, Piece { number, fence, attempt, is_strict, .. }) =
+            (Scope::top(self.piece.steps.as_ref()?), &self.piece);
+        scope.record_timeout(&self.agent, *number, *fence).await.ok()?;
+        scope.cause(status, *attempt > 1, *is_strict)
+    }
+
+    async fn fail_with(
+        &self,
+        why: String,
+        fatal: bool,
+        cause: Option<u64>,
+    ) -> Result<(String, String), Error> {
+        let causes = cause.map(|order| format!(",\"causes\":[{order}]")).unwrap_or_default();
         let fatal = if fatal && self.piece.kind.returns { ",\"fatal\":true" } else { "" };
         let strict = if self.piece.is_strict { ",\"strict\":true" } else { "" };
-        let reply = self.say("fail", &format!(",\"reason\":{}{fatal}{strict}", Value::from(&*why))).await?;
+        let reply =
+            self.say("fail", &format!(",\"reason\":{}{fatal}{strict}{causes}", Value::from(&*why))).await?;
         Ok((reply["state"].as_str().unwrap_or_default().to_owned(), why))
     }
 

@@ -1,0 +1,50 @@
+"""Notices a call of a task that is dropped without `await` or `with`. The task would end as done without it."""
+
+from __future__ import annotations
+
+import inspect
+import sys
+import weakref
+from typing import TYPE_CHECKING, Any, TypeVar
+
+from .steps import Scope, StepError
+
+if TYPE_CHECKING:
+    from .run import Run
+
+T = TypeVar("T")
+
+
+class Dropped:
+    """Keeps the newest call until the next one, or until the function returns."""
+
+    def __init__(self, run: Run) -> None:
+        self._run = run
+        self._newest: dict[None, tuple[Any, str, Scope, int]] = {}
+        """Threads take its one entry without a lock."""
+
+    def watch(self, made: T, name: str, scope: Scope) -> T:
+        """Take a coroutine or a hold."""
+        self.check()
+        self._newest[None] = made, name, scope, scope.seen
+        return made
+
+    def check(self) -> None:
+        """Report it, unless an outcome or an error may have made the program change its plan."""
+        if not (newest := self._newest.pop(None, None)):
+            return
+        made, name, scope, seen = newest
+        is_hold = not inspect.iscoroutine(made)
+        is_used = made._is_entered if is_hold else inspect.getcoroutinestate(made) != inspect.CORO_CREATED
+        if is_used or scope.seen != seen or scope.is_cut_off or sys.exc_info()[1]:
+            return
+        kept, is_wait = weakref.ref(made), not is_hold and made.__name__ in ("wait", "gather")
+        del made, newest
+        if kept() is not None:
+            return
+        advice = "write `with task.hold(…)`" if is_hold else "add `await`, in an `async def`"
+        text = f"the call `{name:.60}` was dropped, and so not carried out; {advice}"
+        if is_wait:
+            self._run.warn(text)
+        else:
+            self._run.abort(StepError(text))
