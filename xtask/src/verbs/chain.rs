@@ -6,8 +6,12 @@ use crate::needs;
 use crate::run::{self, Outcome, Tally, cargo, counted, root, target};
 use std::process::Command;
 
-/// Builds the node, then runs the checks.
-pub fn run(_: &[String]) -> Outcome {
+/// Builds the node, then runs the checks. `--ahead` only compiles them.
+pub fn run(args: &[String]) -> Outcome {
+    if args == ["--ahead"] {
+        build_in_idle_time();
+        return Ok(());
+    }
     needs::require(Step::Chain.needs())?;
     super::example::build()?;
     match tests().failed {

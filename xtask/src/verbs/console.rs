@@ -6,7 +6,7 @@ use crate::needs;
 use crate::run::{self, Outcome, Tally, cargo, counted, root, target};
 use std::process::Command;
 
-const FOLDER: &str = "crates/synod-api/console";
+pub const FOLDER: &str = "crates/synod-api/console";
 
 /// Runs the tests, takes the screenshots for the documentation, or measures a release build.
 pub fn run(args: &[String]) -> Outcome {

@@ -90,18 +90,40 @@ pub fn tests(long: bool) -> Tally {
     // The longest come first, so that none runs alone at the end.
     let parts: [Part<'_>; 6] = [
         &|| pytest("not neo4j"),
+        &|| suite(Command::new("npm").args(["test", "--silent"]).current_dir(root().join(TYPESCRIPT))),
         &|| isolated(&python, &FRAMEWORKS, false),
         &|| chats(false),
-        &|| pytest("neo4j"),
         &|| side_by_side(&late, 2, |part| part()),
-        &|| suite(Command::new("npm").args(["test", "--silent"]).current_dir(root().join(TYPESCRIPT))),
+        &|| pytest("neo4j"),
     ];
     side_by_side(&parts, 2, |part| part())
 }
 
 fn set_up() -> Result<Python, String> {
     install(TYPESCRIPT)?;
-    npm(&["run", "--silent", "build"])?;
+    if !is_built() {
+        npm(&["run", "--silent", "build"])?;
+    }
+    environments()
+}
+
+/// Whether the SDK for TypeScript was compiled after the last change of its files.
+fn is_built() -> bool {
+    let changed = |path: &str| fs::metadata(root().join(path)).and_then(|about| about.modified()).ok();
+    let built = changed(&format!("{TYPESCRIPT}/dist/index.js"));
+    let files = run::git(&["ls-files", "--cached", "--others", "--exclude-standard", TYPESCRIPT]);
+    files.is_ok_and(|files| files.lines().all(|file| changed(file).is_some() && changed(file) < built))
+}
+
+/// Installs all that [`tests`] needs.
+pub fn provide() -> Outcome {
+    install(TYPESCRIPT)?;
+    environments()?;
+    Python::new(&target().join("assistant"), &NEWEST_PACKAGES)?;
+    provide_s3()
+}
+
+fn environments() -> Result<Python, String> {
     for (folder, packages) in PEERS {
         Python::new(&target().join(folder), packages)?;
     }
@@ -175,11 +197,15 @@ pub fn storage_at_length() -> Outcome {
 
 /// Runs nodes on small disks, and backups against a real server for S3.
 fn storage_with(python: &Python, long: bool) -> Tally {
-    let server = target().join("s3");
-    match if server.join("bin/weed").exists() { Ok(()) } else { from_conda("seaweedfs=4.18", &server) } {
+    match provide_s3() {
         Ok(()) => isolated(python, &[STORAGE], long),
         failed => one(failed),
     }
+}
+
+fn provide_s3() -> Outcome {
+    let server = target().join("s3");
+    if server.join("bin/weed").exists() { Ok(()) } else { from_conda("seaweedfs=4.18", &server) }
 }
 
 fn from_conda(package: &str, folder: &Path) -> Outcome {

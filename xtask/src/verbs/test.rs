@@ -19,10 +19,10 @@ mod runner;
 pub use areas::Step;
 pub use runner::provide_nats;
 
-use super::{chain, example, sdk};
+use super::{chain, console, example, sdk};
 use crate::needs::{self, ALLOW_SKIPS, CC, GIT, Need};
 use crate::run::{self, Outcome, Tally, cargo, spoken};
-use crate::tools::NEXTEST;
+use crate::tools::{DENY, MDBOOK, NEXTEST, Tool};
 use areas::{AREAS, Area, CLUSTER, CORE, LINTS};
 use runner::{Runner, Size};
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -41,6 +41,9 @@ pub fn run(args: &[String]) -> Outcome {
     if let Some(("clients", checks)) = args.split_first().map(|(first, rest)| (first.as_str(), rest)) {
         return clients::run(checks);
     }
+    if args == ["--ahead"] {
+        return ahead();
+    }
     let start = Instant::now();
     let (long, args): (Vec<&str>, Vec<&str>) =
         args.iter().map(String::as_str).partition(|arg| *arg == "--long");
@@ -52,6 +55,13 @@ pub fn run(args: &[String]) -> Outcome {
     println!("total time: {}\n{tally}", spoken(start.elapsed()));
     // No message, so that the counts are the last line.
     if tally.failed == 0 { Ok(()) } else { Err(String::new()) }
+}
+
+/// Installs what the areas need below `target` and in `node_modules`. CI does so next to `cargo test`.
+fn ahead() -> Outcome {
+    [NEXTEST, DENY, MDBOOK].iter().try_for_each(Tool::provide)?;
+    [console::FOLDER, "chain"].into_iter().try_for_each(sdk::install)?;
+    provide_nats().and_then(|()| sdk::provide())
 }
 
 impl Plan {
@@ -114,6 +124,9 @@ impl Plan {
         if self.areas.iter().any(|area| area.filter().is_some()) {
             NEXTEST.provide()?;
             run::run(cargo(&["test", "--no-run", "--quiet"]).args(runner::targets(is_core)))?;
+            if !is_core {
+                runner::list_programs()?;
+            }
         }
         if is_core { Ok(()) } else { example::build() }
     }

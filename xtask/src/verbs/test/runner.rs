@@ -3,9 +3,11 @@
 use super::areas::{Area, CLUSTER, CORE, Step};
 use super::{deployment, one, releases};
 use crate::needs::{Need, PYTHON};
-use crate::run::{Outcome, Tally, cargo, counted, spoken, target};
+use crate::run::{self, Outcome, Tally, cargo, counted, spoken, target};
 use crate::tools::NEXTEST;
 use crate::verbs::{chain, check, console, example, package, sdk};
+use std::fs::File;
+use std::path::PathBuf;
 use std::process::Stdio;
 use std::time::Instant;
 
@@ -29,6 +31,17 @@ pub struct Runner {
 /// What cargo builds: for the area `core` the same as for `cargo test`, and otherwise all tests.
 pub fn targets(is_core: bool) -> &'static [&'static str] {
     if is_core { &[] } else { &["--workspace", "--lib", "--bins", "--test=*"] }
+}
+
+fn list_of_programs() -> PathBuf {
+    target().join("test-programs.json")
+}
+
+/// Lists all test programs for nextest. It would otherwise ask cargo, and wait while clippy locks the build.
+pub fn list_programs() -> Outcome {
+    let file = File::create(list_of_programs()).map_err(|error| error.to_string())?;
+    let list = ["list", "--cargo-quiet", "--list-type", "binaries-only", "--message-format", "json"];
+    run::run(NEXTEST.command(&list).args(targets(false)).stdout(file))
 }
 
 /// Installs the server of NATS where the tests find it. Debian's is too old, and conda-forge has none.
@@ -88,7 +101,11 @@ impl Runner {
     pub fn nextest(&self, filter: &str, targets: &[&str], env: &[(&str, String)]) -> Tally {
         let nextest = |args: &[&str], filter: &str| {
             let mut command = NEXTEST.command(args);
-            command.args(targets).args(["-E", filter]).envs(env.iter().cloned());
+            match self.size == Size::Usual && targets == self::targets(false) {
+                true => command.arg("--binaries-metadata").arg(list_of_programs()),
+                false => command.args(targets),
+            };
+            command.args(["-E", filter]).envs(env.iter().cloned());
             match self.size {
                 Size::Quick => command.env("SYNOD_QUICK", "1"),
                 Size::Usual => command.env_remove("SYNOD_QUICK"),
