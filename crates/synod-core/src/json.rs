@@ -1,6 +1,6 @@
 //! Converts JSON to the bytes of commands and back, by their specs.
 //!
-//! The APIs do not know what a command means: [`encode`] checks a JSON object against the fields of the spec and writes the command's bytes, and [`Render`] turns the bytes of a record back into JSON.
+//! The APIs do not know what a command means: [`encode()`] checks a JSON object against the fields of the spec and writes the command's bytes, and [`Render`] turns the bytes of a record back into JSON.
 //! Every limit in a spec is enforced here, before the request reaches the log; unknown fields are refused with a list of the valid ones.
 //!
 //! Payloads keep their original text: no number is rounded and no member reordered.

@@ -16,7 +16,7 @@
 //! Both orders give the same text; the tests check it for random pairs.
 //! Transform over edits one by one, never over their composition: a composition has lost where deleted text was, so ties can end differently.
 //!
-//! **Edits of language models.** A model names a text and what replaces it ([`replace`]), or sends a whole new text ([`diff`]), because it cannot count positions.
+//! **Edits of language models.** A model names a text and what replaces it ([`replace()`]), or sends a whole new text ([`diff`]), because it cannot count positions.
 //!
 //! An edit has one form: neighbours of one kind are joined, nothing is empty, and an insertion stands before a deletion at the same place.
 

@@ -70,7 +70,7 @@ record! {
         guards: Vec<Guard<'a>> [0..=16],
         /// Whether the node has verified every signature in the command. Set only by the node, and only for commands with signatures.
         verified: bool,
-        /// In a council: the encoded [`Signed`](crate::council::Signed).
+        /// In a council: the encoded `synod_core::council::Signed`.
         signed: Option<&'a [u8]>,
         /// W3C tracestate, kept with the tasks that the request pushes.
         tracestate: Option<&'a str>,

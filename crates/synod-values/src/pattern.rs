@@ -172,7 +172,7 @@ pub fn overlap(a: &str, b: &str) -> bool {
     intersect(&a, &b, |part| *part == ANY, |a, b| parts_overlap(a, b))
 }
 
-/// The [effort](crate::effort) of [`overlap`], with the look-up of a name. Only `?` makes it grow with the product of the lengths.
+/// The effort of [`overlap`], with the look-up of a name. Only `?` makes it grow with the product of the lengths.
 pub fn effort(a: &str, b: &str) -> u64 {
     let bytes = if a.contains('?') || b.contains('?') { a.len() * b.len() / 2 } else { a.len() + b.len() };
     300 + bytes as u64

@@ -1,8 +1,8 @@
 //! Declares a struct, its encoding and its documentation with one macro.
 //!
-//! A [`record!`] is a struct whose fields are encoded in the order of their declaration **[format]**:
+//! A [`record!`](crate::record!) is a struct whose fields are encoded in the order of their declaration **[format]**:
 //! first a varint mask with one bit for each optional field, if there are any; then the values that are present.
-//! An optional field may be added at the end: old bytes stay readable, and old readers never see its bit set.
+//! An optional field may be added at the end of a record that has one already: old bytes stay readable, and old readers never see its bit set.
 //!
 //! The same declaration gives the static [`Field`] list from which JSON, the command line, OpenAPI and the docs are generated, so they cannot differ from the encoding.
 //!

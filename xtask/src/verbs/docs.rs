@@ -19,5 +19,5 @@ pub fn run(args: &[String]) -> Outcome {
         run::run(&mut cargo(&args))?;
     }
     site::build()?;
-    run::run(&mut cargo(&["doc", "--workspace", "--no-deps", "--quiet"]))
+    run::run(&mut cargo(&["doc", "--workspace", "--no-deps", "--document-private-items", "--quiet"]))
 }

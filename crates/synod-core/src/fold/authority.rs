@@ -7,7 +7,7 @@
 //!                                               └─ queue.answer: the caller that is asked, or a person, but not the agent that asked
 //! ```
 //!
-//! Entries of version 1 fold by the rights of version 1 ([`Rules::guards_everything`]), where an admin limited to prefixes could write everywhere and every agent could answer questions.
+//! Entries of version 1 fold by the rights of version 1 ([`crate::rules::Rules::guards_everything`]), where an admin limited to prefixes could write everywhere and every agent could answer questions.
 
 use super::ask::allow;
 use super::{Fold, Memo};

@@ -13,7 +13,7 @@
 //! The last two are refused as a conflict if another agent has changed what they replace: two corrections of one word would otherwise both be inserted.
 //! `apply` is never refused for that reason, because a person who types cannot answer a conflict.
 //!
-//! A version is a [`Revision`](crate::ids::Revision): versions rise and are never reused, also if a text is deleted and created again.
+//! A version is a [`Revision`]: versions rise and are never reused, also if a text is deleted and created again.
 //! Each version keeps its edit and the edit that undoes it. So any kept version can be read, undone, or be the base of an edit.
 //! The oldest versions are deleted above `text_versions_max` and `text_history_max_bytes`; the text then still names the authors of its lines, but no longer their versions.
 //!

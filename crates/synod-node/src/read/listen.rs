@@ -191,7 +191,7 @@ impl Handle {
 }
 
 impl Handle {
-    /// The page of at most `max` events for [`Remote::events`]. Blocks and reads from disk.
+    /// The page of at most `max` events for `Remote::events`. Blocks and reads from disk.
     pub fn page(&self, principal: &str, after: Cursor, until: u64, max: usize) -> Result<Page, Silence> {
         let mut listener = self.listen(principal, after);
         listener.end_at(until);

@@ -16,7 +16,7 @@
 //!
 //! It does not install clients, start a node (`synod mcp` does), or mark a project as trusted.
 //!
-//! Modules: [`plan`] the parts for each client · [`json`], [`toml`] edits that keep the rest · [`block`] marked lines in a text · [`precommit`] git's hook · [`suggest`] settings for worktrees · [`file`] diffs, backups, atomic writes.
+//! Modules: [`plan`] the parts for each client · [`mod@json`], [`toml`] edits that keep the rest · [`block`] marked lines in a text · [`precommit`] git's hook · [`suggest`] settings for worktrees · [`mod@file`] diffs, backups, atomic writes.
 
 mod block;
 mod file;

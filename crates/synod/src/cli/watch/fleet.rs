@@ -4,7 +4,7 @@
 //!   agents · leased tasks · locks · waits · boxes ──look──▶ Fleet ──rows──▶ one row for each agent ──board──▶ text
 //! ```
 //!
-//! `status` and `top` show the same overview; [`rows`] defines the states.
+//! `status` and `top` show the same overview; [`mod@rows`] defines the states.
 //! The lists are queried one by one, so they are from slightly different indexes; for past state they are from the same one.
 //!
 //! At most five pages of each list are read; `synod export` returns everything.
