@@ -95,7 +95,7 @@ pub const AREAS: &[Area] = &[
         name: "cli",
         about: "the command line, the guide and the demos",
         programs: &["bench", "cli", "demo", "guide"],
-        needs: &[&CURL, &NODE, &PS, &PYTHON, &NETWORK_TOOLS, &NAMESPACES],
+        needs: &[&CURL, &NODE, &PS, &PYTHON, &REDIS, &NETWORK_TOOLS, &NAMESPACES],
         ..EMPTY
     },
     Area {
