@@ -6,7 +6,7 @@
 //! A release with a new state machine also has a new version, so that older members stop instead of skipping its commands: version 4 has `text` and `agent.report`, version 5 has `redis`, version 6 has `ledger` and councils.
 //! So does one with new commands or fields: version 7 has fields of `lock.acquire`, version 8 has `queue.continue`, `lock.bind` and `fleet.spend`, version 9 has rate limits, version 10 has two options of `nack`, version 11 has steps, version 12 has calls, version 13 has more commands of Redis, version 14 has failed and nested steps, version 15 has holds and the accounts of customers, version 16 has labels, version 17 has rejected calls and the baggage of traces, version 18 has fractions in bids and transcripts, version 22 has `discard` for the tries of a step, version 23 has `force` for retries and `rate_tokens` for holds, version 24 has `abandoned` for calls and `renews` and `rests` for grace periods.
 //!
-//! Only this module compares versions: code that depends on the version calls one of the methods below, through [`Settings::rules`](crate::settings::Settings::rules).
+//! Only this module compares versions: code that depends on the version calls one of the methods below, through `Settings::rules`.
 
 /// The newest version that this build supports.
 pub const NEWEST: u16 = 26;
@@ -66,7 +66,7 @@ impl Rules {
         self.0 >= 5
     }
 
-    /// Pauses, budgets and protections follow the [impact](crate::impact) that a command declares, also at the Redis port.
+    /// Pauses, budgets and protections follow the impact that a command declares, also at the Redis port.
     pub fn derives_guards(self) -> bool {
         self.0 >= 7
     }
@@ -91,7 +91,7 @@ impl Rules {
         self.0 >= 7
     }
 
-    /// The [effort](crate::effort) of a request is limited.
+    /// The effort of a request is limited.
     pub fn limits_effort(self) -> bool {
         self.0 >= 7
     }
@@ -283,6 +283,11 @@ impl Rules {
 
     /// A cancelled task keeps its exclusive keys until its worker has stopped it.
     pub fn lets_keys_linger(self) -> bool {
+        self.0 >= 26
+    }
+
+    /// The retry of a child that a saga has given up on needs `force`, also if the child has no grace period.
+    pub fn guards_all_children(self) -> bool {
         self.0 >= 26
     }
 }

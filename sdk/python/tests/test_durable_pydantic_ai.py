@@ -24,7 +24,7 @@ from pydantic_ai import (
 from pydantic_ai.capabilities import ModelFallback
 from pydantic_ai.durable_exec.conformance import DurableEngineSuite, EngineRun
 from pydantic_ai.models.function import DeltaToolCall, FunctionModel
-from workers import stops, working
+from workers import both, stops, working
 
 from synod import AsyncTask, Client, FatalError, Task
 from synod.pydantic_ai import Durability
@@ -118,6 +118,31 @@ def test_a_budget_stops_an_agent_at_its_next_step(client: Client, form: str) -> 
         next(client.events(after="0", event="queue.released"))
     assert calls == {"model": 1}
     assert client.queue.show(task).usage.tokens == 10
+
+
+@both
+@pytest.mark.parametrize("way", ["step", "checked step", "child"])
+@pytest.mark.parametrize("rest", ["step", "agent", "return"])
+def test_changed_code_may_not_leave_out_a_call_next_to_an_agent(client: Client, form: Any, way: str, rest: str) -> None:
+    books: list[str] = []
+    model = FunctionModel(lambda *_: books.append("model") or ModelResponse([TextPart("fine")]))
+    agent = Agent(model, name="clerk", capabilities=[Durability()])
+
+    async def order(task: Any, wait: Any) -> None:
+        await agent.run("look") if isinstance(task, AsyncTask) else agent.run_sync("look")
+        if task.attempt == 1:
+            call = {"step": ("refund", int), "checked step": ("refund", 1, int), "child": ("refund",)}[way]
+            await wait(getattr(task, way.replace(" ", "_").replace("child", "spawn"))(*call))
+            raise KeyError("the next deployment knows this")
+        if rest == "agent":
+            await agent.run("book") if isinstance(task, AsyncTask) else agent.run_sync("book")
+        elif rest == "step":
+            await wait(task.step("book", books.append, "book"))
+
+    with working(client, form(order), strict=True):
+        end = next(stops(client, client.queue.push("work", backoff_ms=0).task))
+    assert (end.state, books) == ("dead", ["model"])
+    assert "`refund`; code between calls" in end.history[-1].reason
 
 
 def test_parallel_runs_of_one_agent_keep_their_responses(client: Client) -> None:

@@ -51,8 +51,18 @@ def test_a_compensating_task_is_not_erased(client: Client) -> None:
     task = client.queue.push("work", "order", labels=["ada"]).task
     with working(client, lambda task: task.receive("never"), cancel_grace=600):
         next(iter(client.events(after="0", event="queue.suspended")))
+    assert "could not compensate" in run(client, *REDACT, "--label", "ada").stderr
     assert f"still compensating: {task}" in run(client, "queue", "cancel", "--label", "ada").stdout
     assert "still compensate" in run(client, *REDACT, "--label", "ada").stderr
     assert client.queue.show(task).body == "order"
     client.queue.cancel([task], force=True)
     run(client, *REDACT, "--label", "ada").check_returncode()
+
+
+def test_a_purge_names_what_goes_on(client: Client) -> None:
+    client.queue.push_all("work", [{}, {}, {}])
+    _, asking = (client.queue.claim("work").tasks[0] for _ in range(2))
+    client.queue.park(asking.task, asking.fence, "Go on?")
+    notes = run(client, "queue", "purge", "work").stderr
+    assert ("not purged: 1 leased" in notes, "not purged: 1 parked" in notes) == (True, True)
+    assert "Go on?" in run(client, *notes.rpartition("synod ")[2].split(), "--json").stdout

@@ -348,6 +348,43 @@ def test_a_step_that_outlasts_the_grace_period_is_named(client: Client) -> None:
 
 
 @both
+@pytest.mark.parametrize("kind", ["ask", "receive"])
+def test_an_order_that_has_waited_in_vain_frees_its_key(client: Client, form: Form, kind: str) -> None:
+    books: list[str] = []
+
+    async def order(task: Any, wait: Any) -> None:
+        try:
+            await wait(getattr(task, kind)("approval", timeout=0.01))
+        except TimeoutError:
+            await wait(task.step("refund", books.append, "refund"))
+            raise
+
+    with working(client, form(order), **SAGA):
+        ends = [ended(client, task) for task in [client.queue.push("work", exclusive="room").task for _ in range(2)]]
+    assert ([(end.state, end.attempts) for end in ends], books) == ([("dead", 1)] * 2, ["refund"] * 2)
+    assert "the timeout of a wait stays" in str(client.queue.why(ends[0].task).because)
+
+
+def test_a_child_without_a_grace_period_is_not_retried_after_a_refund(client: Client) -> None:
+    def order(task: Task) -> None:
+        try:
+            task.gather([task.spawn("pharmacy")])
+        except synod.FailedError:
+            task.step("refund", int)
+            raise
+
+    with working(client, order, **SAGA):
+        task = client.queue.push("work").task
+        happens(client, "suspended", task)
+        [child] = client.queue.claim("pharmacy").tasks
+        client.queue.fail(child.task, child.fence, fatal=True)
+        assert ended(client, task).state == "dead"
+    with pytest.raises(synod.ConflictError, match="would not get a new result"):
+        client.queue.retry([task, child.task])
+    assert client.queue.retry(child.task, force=True).tasks == [child.task]
+
+
+@both
 @pytest.mark.parametrize("end", ["purge", "cancel of a dead task"])
 def test_other_ways_to_cancel_compensate_too(client: Client, form: Form, end: str) -> None:
     books, is_broken = list[str](), end != "purge"

@@ -19,6 +19,7 @@ import { type Model, cancelledModel, durableModel } from "./ai/model.js";
 import { type Approval, type Tool, durableApproval, durableTools } from "./ai/tools.js";
 import { FatalError, SynodError, TaskCancelled } from "./errors.js";
 import { install } from "./meter/fetch.js";
+import { Replay } from "./replay/machine.js";
 import { verdict } from "./values/providers.js";
 import type { Task } from "./worker/task.js";
 
@@ -26,6 +27,7 @@ export type { History } from "./ai/history.js";
 
 // The clients of providers keep the `fetch` that exists when they are made.
 install();
+Replay.marksSteps = true;
 
 /** Options of `durable`. */
 export interface DurableOptions {

@@ -146,7 +146,7 @@ verb! { "Resume a paused queue. Use it to let workers claim from the queue again
     queue: String = "The queue's name.",
 } }
 
-verb! { "Cancel the ready and waiting tasks of a queue, or delete its ended tasks. Repeat it until it returns 0: one purge handles at most 1000 tasks."
+verb! { "Cancel the ready and waiting tasks of a queue, or delete its ended tasks. Repeat it until it returns 0: one purge handles at most 1000 tasks. Leased and parked tasks go on."
 "queue" "purge" Purge -> PurgeReply {
     queue: String = "The queue's name.",
     ended: bool = "Delete tasks that are done, dead or cancelled instead.",

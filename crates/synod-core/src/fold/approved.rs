@@ -15,6 +15,11 @@ impl Fold {
         self.machines.queue.is_unfinished(task) && self.machines.queue.is_cancelling(task)
     }
 
+    /// Whether a task has not ended, and would compensate for a cancel.
+    pub fn may_compensate(&self, task: Serial) -> bool {
+        self.machines.queue.is_unfinished(task) && self.machines.queue.has_grace(task)
+    }
+
     /// After an answer: refuses a yes to a command that its task no longer wants.
     pub(super) fn check_still_wanted(&self) -> Result<(), Refusal> {
         let mut senders = self.out.reactions.iter().filter_map(|reaction| {

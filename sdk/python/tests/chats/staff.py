@@ -184,8 +184,14 @@ def work(adapter: str) -> None:
                     await task.step("apologise", int)
                 raise failure
 
+        def bug(place: str) -> None:
+            if place in task.body and task.attempt == 1:
+                raise KeyError("the next deployment knows this")
+
         async def talk() -> None:
+            bug("bug before")
             await (task.step("agent", answer, task.body) if "nested" in task.body else answer(task.body))
+            bug("bug after")
 
         if "twice" in task.body:
             await talk()

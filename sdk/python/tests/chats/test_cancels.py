@@ -79,6 +79,13 @@ def test_a_refused_prompt_reaches_the_function(client: Client, desk: Desk) -> No
     assert "scripted" in client.queue.show(task).history[-1].reason
 
 
+@pytest.mark.parametrize("text", ["look bug before", "look bug after", "look nested bug after"])
+def test_corrected_code_does_not_go_on_after_a_compensation(client: Client, desk: Desk, text: str) -> None:
+    task, _ = cancel_at(client, desk, text, -1, backoff_ms=0)
+    assert (books(client, task), len(desk.requests)) == (("dead", {"undo": False}), 2 * ("after" in text))
+    assert "without the recorded step `undo`" in client.queue.show(task).history[-1].reason
+
+
 @only("pydantic_ai", "openai_agents")
 def test_a_model_is_not_asked_again_after_a_compensation(client: Client, desk: Desk) -> None:
     desk.faults["look", 0], desk.faults["look", 1] = ["unknown tool"], ["unknown tool"]

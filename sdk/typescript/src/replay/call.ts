@@ -104,6 +104,8 @@ export interface Call extends Identity {
   mustEnd?: boolean | undefined;
   /** Whether it has `retries`, or a step around it has. */
   hasRetries?: boolean | undefined;
+  /** Whether its record says that it was made outside of agents. */
+  isMarked?: boolean | undefined;
   /** Whether it is a tool that has begun, or a step that the code of such a tool calls. */
   isOfTool?: boolean | undefined;
   /** The record of its newest failed try. */

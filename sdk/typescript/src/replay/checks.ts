@@ -4,7 +4,6 @@ import { FatalError, OutageError } from "../errors.js";
 import { CUT, unusableOf, verdict } from "../values/providers.js";
 import { type Call, type Scope, isBookkeeping, shortened } from "./call.js";
 import type { Described } from "./failures.js";
-import { isActedOn } from "./machine.js";
 import { countUnused } from "./questions.js";
 import { type Shown, repetitionOf } from "./records.js";
 import { advice } from "./results.js";
@@ -15,6 +14,7 @@ const CAUSES_MAX = 1_000;
 /** After this many unused answers in a row, a task fails instead of asking again. */
 const UNUSED_MAX = 3;
 const RULE = "code between calls must be deterministic, and changed code needs `task.version`";
+const CAUTION = "; if it is a compensation, begin at the first step that it has undone instead";
 const ADVICE =
   "an answer counts only for the same words and options; make what the question quotes in a `task.step`, or store it with `task.progress` and read it from `task.note`";
 
@@ -68,12 +68,12 @@ export class Checks {
   }
 
   /** Reports, once, that the run does not follow its records. */
-  depart(what: string, record: Shown): void {
+  depart(what: string, record: Shown, caution = ""): void {
     if (this.areOn && this.run.terms.strict && this.run.replay.records.versions.size)
       void this.passOn(`${what}; ${RULE}`);
     else if (this.areOn)
       this.warn(
-        `${what}; ${RULE}; correct the code and retry the task, or to repeat the step, ${advice(this.run.task.id, record)}`,
+        `${what}; ${RULE}; correct the code and retry the task, or to repeat the step, ${advice(this.run.task.id, record)}${caution}`,
       );
     this.areOn = false;
   }
@@ -86,7 +86,7 @@ export class Checks {
   skipped(deed: string, record: Shown): void {
     const unknown = [...this.copies].findLast(([, lack]) => lack === "class");
     if (unknown) this.repeat(unknown[0]);
-    else this.depart(`the handler has ${deed} without the recorded ${record.kind} \`${record.name}\``, record);
+    else this.depart(`the handler has ${deed} without the recorded ${record.kind} \`${record.name}\``, record, CAUTION);
   }
 
   /** The recorded failures that have led to an error. The search stops at each of them. */
@@ -219,8 +219,7 @@ export class Checks {
     if (unused && !unused.inside && !this.run.task.questions.areRead)
       this.warn(`the answer to ${shown(unused)} was not used; ${ADVICE}`);
     // The loser of a `Promise.race` may have gone on for longer in an earlier run.
-    const skipped =
-      this.areOn && !this.run.replay.root.calls.size && this.run.replay.records.unclaimed(undefined, isActedOn);
+    const skipped = this.areOn && !replay.root.calls.size && replay.expected(undefined);
     if (skipped) this.skipped("returned", skipped);
   }
 }

@@ -39,7 +39,14 @@ export const isActedOn = (record: Shown): boolean =>
 
 /** The calls of one run. */
 export class Replay {
+  /** Whether the process has the adapter, whose steps a replay must tell from those of the handler. */
+  static marksSteps = false;
+
   readonly records = new Records();
+  /** Whether the adapter makes calls. The branches of a framework await more than calls. */
+  isAdapted = false;
+  /** Its open calls. */
+  readonly adapted = new Set<Call>();
   readonly root = new Scope();
   phase: Phase = "running";
   /** Steps and spawns that have no outcome, and have not begun. */
@@ -161,11 +168,17 @@ export class Replay {
     for (const calls of [this.fresh, this.waits, this.ready, call.scope.calls]) calls.delete(call);
   }
 
+  /** The oldest record of a scope that this run still has to ask for. */
+  expected(path: string | undefined): Shown | undefined {
+    return this.records.unclaimed(path, isActedOn, this.isAdapted);
+  }
+
   /** A record that earlier runs had made before this call, and that this run has not asked for. */
   skipped(call: Call): Shown | undefined {
-    const oldest =
-      isBookkeeping(call) || call.kind === "gather" ? undefined : this.records.unclaimed(call.inside, isActedOn);
+    const oldest = isBookkeeping(call) || call.kind === "gather" ? undefined : this.expected(call.inside);
     const own = oldest && this.records.byId.get(call.id);
+    // Other calls cannot wait for the branch of an agent, which may take any time.
+    if (this.isAdapted && (own || this.adapted.size > Number(this.adapted.has(call)))) return undefined;
     return (own ? oldest.number! < (own.number ?? 0) : !this.ready.has(call)) ? oldest : undefined;
   }
 

@@ -7,6 +7,8 @@ import { type Call, type Identity, NAME_MAX, idOf, isBookkeeping, pathOf, shorte
 export const VERSION = "(version) ";
 /** Marks the key of a conversation, which the record of its turn releases. */
 const TURN = "/turn/conversation-";
+/** In a process with the adapter, the digest of the steps that a handler makes while no call of an agent is open. */
+export const OWN = "own";
 const RELEASE = /^\(release (\d+)\) /;
 
 /** A record. One that this run has made lacks what only the node knows. */
@@ -32,6 +34,12 @@ export function repetitionOf({ result }: Shown): Identity {
   };
 }
 
+/** Whether no framework can have made a record. */
+function isOwn({ kind, state, digest, inside }: Shown): boolean {
+  if (kind === "child") return !inside;
+  return kind === "step" && state === "done" && (digest === OWN || Boolean(digest && !inside));
+}
+
 /** What earlier runs and this one have recorded. */
 export class Records {
   readonly byId = new Map<string, Shown>();
@@ -40,6 +48,8 @@ export class Records {
   private readonly entered = new Set<string>();
   /** For each scope, the records of earlier runs that no call has asked for, the oldest last. */
   private readonly earlier = new Map<string | undefined, Shown[]>();
+  /** Those of them that the handler has made outside of its agents. */
+  private readonly earlierOwn = new Map<string | undefined, Shown[]>();
   private readonly claimed = new WeakSet<Shown>();
   /** The versions that the task follows, by the names of their steps. */
   readonly versions = new Map<string, number>();
@@ -69,6 +79,10 @@ export class Records {
       if (!this.earlier.has(record.inside)) this.earlier.set(record.inside, []);
       if (record === expected || (!isBookkeeping(record) && !(record.reopened && record.kind === "step")))
         this.earlier.get(record.inside)!.push(record);
+      if (isOwn(record)) {
+        if (!this.earlierOwn.has(record.inside)) this.earlierOwn.set(record.inside, []);
+        this.earlierOwn.get(record.inside)!.push(record);
+      }
       for (let path = record.inside; path && !this.entered.has(path); path = path.replace(/\/?[^/]*$/, ""))
         this.entered.add(path);
     }
@@ -111,8 +125,8 @@ export class Records {
   }
 
   /** The oldest such record of a scope that no call has asked for. */
-  unclaimed(path: string | undefined, fits: (record: Shown) => boolean = Boolean): Shown | undefined {
-    const records = this.earlier.get(path);
+  unclaimed(path: string | undefined, fits: (record: Shown) => boolean = Boolean, onlyOwn = false): Shown | undefined {
+    const records = (onlyOwn ? this.earlierOwn : this.earlier).get(path);
     while (records?.length && this.claimed.has(records.at(-1)!)) records.pop();
     return records?.findLast((record) => !this.claimed.has(record) && fits(record));
   }

@@ -30,6 +30,8 @@ import type { Step } from "./step.js";
 const PAGE_MAX = 1_000;
 /** How long a replay waits for a branch that is behind its records. */
 const LATE_MS = 1_000;
+/** The same next to an agent, whose stream may be slowed down on purpose. */
+const AGENT_LATE_MS = 10_000;
 /** Waits next to running steps are watched with a long poll, which begins only after a moment: most steps are over by then. */
 const POLL_DELAY_MS = 50;
 const POLL_MS = 20_000;
@@ -221,7 +223,8 @@ export class Run {
   private isBehind(calls: Iterable<Call>): boolean {
     for (const call of this.checks.areOn ? calls : []) {
       const skipped = this.replay.skipped(call);
-      if (skipped && (this.replay.unordered.size || this.isBefore(this.moved + LATE_MS))) return true;
+      const lateMs = this.replay.isAdapted ? AGENT_LATE_MS : LATE_MS;
+      if (skipped && (this.replay.unordered.size || this.isBefore(this.moved + lateMs))) return true;
       if (skipped) this.checks.skipped(`called \`${call.name.slice(0, 60)}\``, skipped);
     }
     return this.replay.isOver;

@@ -10,9 +10,9 @@ import type { StepOptions as Fields } from "../verbs/queue.js";
 import { Branch, type Call, NAME_MAX, Scope, fieldsOf, idOf, isBookkeeping, isByInput, shortened } from "./call.js";
 import { type Described, copied, described } from "./failures.js";
 import { type Next, atWork } from "./keys.js";
-import { PAUSE } from "./machine.js";
+import { PAUSE, Replay } from "./machine.js";
 import { checkSubject } from "./questions.js";
-import type { Shown } from "./records.js";
+import { OWN, type Shown } from "./records.js";
 import { advice, inBlob, sizeOf, stored, valueOf } from "./results.js";
 import { type Run, checkText, explained } from "./run.js";
 import { staleAfter } from "./stale.js";
@@ -103,8 +103,8 @@ export async function step(run: Run, call: Call, body: (step: Step) => unknown, 
     throw new FatalError("`retries` and `backoffMs` take a number from 0, and `timeoutMs` one above 0");
   if (digest !== undefined) checkText("a digest", digest, DIGEST_MAX);
   if (schema) checkShapes({ result: schema });
-  // The branches of a framework await more than calls.
-  if (terms.isAdapted) run.checks.areOn = false;
+  const { replay } = run;
+  replay.isAdapted ||= Boolean(terms.isAdapted);
   call.isFree = terms.isFree ?? terms.release !== undefined;
   call.isShielded ||= terms.shielded ?? terms.release !== undefined;
   call.mustEnd = terms.shielded || run.current?.call.mustEnd;
@@ -113,7 +113,14 @@ export async function step(run: Run, call: Call, body: (step: Step) => unknown, 
   const tries = new Tries(run, call, body, terms);
   const isOwn = !terms.isAdapted && !isBookkeeping(call);
   if (isOwn) call.scope.unhandled.clear();
-  const record = await outcome(run, call, () => tries.carryOut());
+  call.isMarked = isOwn && Replay.marksSteps && !replay.adapted.size;
+  let record: Shown;
+  try {
+    if (terms.isAdapted) replay.adapted.add(call);
+    record = await outcome(run, call, () => tries.carryOut());
+  } finally {
+    replay.adapted.delete(call);
+  }
   if (terms.isAdapted || record.discard) call.scope.unhandled.add(record.order!);
   if (isOwn && !isByInput(call)) run.checks.actedOn = Math.max(run.checks.actedOn, call.seen);
   if (tries.badReply) run.checks.badReplies.set(record, tries.badReply);
@@ -122,7 +129,7 @@ export async function step(run: Run, call: Call, body: (step: Step) => unknown, 
     run.keys.passOut(call, error);
     throw error;
   }
-  if (digest !== undefined && (record.digest ?? digest) !== digest)
+  if (digest !== undefined && ![undefined, OWN, digest].includes(record.digest))
     return run.fail(unusable(run, record, "was recorded with another digest of its input"));
   const result = resultOf(run, record, schema);
   if (!call.inside) record.result = undefined;
@@ -333,7 +340,7 @@ class Tries {
     const {
       run,
       call,
-      terms: { digest, release },
+      terms: { digest = this.call.isMarked ? OWN : undefined, release },
     } = this;
     const { task, replay } = run;
     const { name, occurrence, inside } = call;

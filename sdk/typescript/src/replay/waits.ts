@@ -226,7 +226,7 @@ export async function spawn(run: Run, call: Call, queue: string, body: Payload, 
     here(() => run.write(push)),
   );
   if (refusal) throw refusal;
-  if ((record.input ?? call.input) !== call.input)
+  if ((record.input ?? call.input) !== call.input && !replay.isAdapted)
     run.checks.depart(`the child \`${name}\` was recorded with another input`, record);
   return replay.isOver && !task.lost ? run.stall() : record.child!;
 }

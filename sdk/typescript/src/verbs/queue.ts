@@ -1447,7 +1447,7 @@ export class Queue<C extends Caller = Caller> extends Handle<C> {
     return this.perform("resume", { queue });
   }
 
-  /** Cancel the ready and waiting tasks of a queue, or delete its ended tasks. Repeat it until it returns 0: one purge handles at most 1000 tasks. */
+  /** Cancel the ready and waiting tasks of a queue, or delete its ended tasks. Repeat it until it returns 0: one purge handles at most 1000 tasks. Leased and parked tasks go on. */
   purge(queue: string, options: PurgeOptions = {}): Promise<PurgeReply> {
     return this.perform("purge", { queue, ...options });
   }

@@ -34,7 +34,12 @@ function answer(task, prompt, history) {
 async function order(task) {
   try {
     const agent = () => answer(task, task.body, true);
+    const bug = (/** @type {string} */ place) => {
+      if (task.body.includes(place) && task.attempt === 1) throw new RangeError("the next deployment knows this");
+    };
+    bug("bug before");
     await (task.body.includes("nested") ? task.step("agent", agent) : agent());
+    bug("bug after");
     await task.step("ship", () => null);
   } catch (error) {
     await task.ask("Undo?");

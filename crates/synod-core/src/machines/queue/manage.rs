@@ -128,7 +128,7 @@ impl Queues {
         for &task in retry.tasks.iter().filter(|_| cx.settings.rules().orders_compensations()) {
             if self.state_of(task).is_some_and(|it| it.ended() && (it != State::Done || retry.from.is_some()))
             {
-                self.check_retry(task, retry)?;
+                self.check_retry(task, retry, cx.settings.rules())?;
             }
         }
         if let Some(step) = retry.from {

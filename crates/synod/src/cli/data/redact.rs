@@ -74,6 +74,12 @@ pub async fn run(place: &Place, matches: &ArgMatches) -> Result<Exit, Failure> {
             named(&findings.compensating)
         )));
     }
+    if !findings.sagas.is_empty() {
+        return Err(Failure::refused(format!(
+            "nothing was erased: these unfinished tasks could not compensate without their payloads: {}; cancel them with `synod queue cancel`, and erase them when they have ended",
+            named(&findings.sagas)
+        )));
+    }
     if matches!(which, Which::Containing(_)) && !place.json {
         note_tables(place).await;
     }

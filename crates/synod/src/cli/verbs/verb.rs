@@ -12,7 +12,7 @@ use clap::ArgMatches;
 use serde_json::Value;
 use std::io::Write;
 use synod_client::repository::Paths;
-use synod_client::verbs::queue::{Claim, Push, Stats};
+use synod_client::verbs::queue::{Claim, Purge, Push, Stats};
 use synod_client::{Call, Space};
 use synod_core::catalogue::Spec;
 use synod_core::json;
@@ -57,6 +57,8 @@ pub async fn send_body(
     let is_for_person = place.guessed && !place.json;
     let push: Option<Push> =
         if spec.name() == "queue.push" && is_for_person { pages::parse(&body).ok() } else { None };
+    let purge: Option<Purge> =
+        if spec.name() == "queue.purge" && !place.json { pages::parse(&body).ok() } else { None };
     let unchanged = (spec.name() == "space.set" && !place.json).then(|| unchanged_by(&body)).flatten();
     let mut text = call.at(at.as_deref()).body(body).send().await?;
     // The node sees only a small number, and asks whether dollars were meant.
@@ -75,6 +77,9 @@ pub async fn send_body(
     }
     if let Some(push) = push {
         note_workers_elsewhere(&space, &push.queue).await;
+    }
+    if let Some(purge) = purge.filter(|purge| !purge.ended) {
+        note_unpurged(&space, &purge.queue).await;
     }
     if matches!((spec.machine, spec.verb), ("fleet", "budget" | "protect")) && !place.json {
         rights::warn_without_agents(&space).await;
@@ -149,6 +154,18 @@ async fn note_workers_elsewhere(space: &Space, queue: &str) {
                 "no worker takes from `{queue}` in space `{here}`, but one does in `{other}`; push with --space {other}, or start the worker with SYNOD_SPACE={here}"
             );
             show::note(show::harmless(&line));
+        }
+    }
+}
+
+/// Prints how many tasks go on after a purge.
+async fn note_unpurged(space: &Space, queue: &str) {
+    let Ok(stats) = space.send(&Stats { queue: queue.into() }).await else { return };
+    for (count, state) in [(stats.leased, "leased"), (stats.parked, "parked")] {
+        if count > 0 {
+            show::note(show::harmless(&format!(
+                "not purged: {count} {state}; to cancel such tasks, list them with: synod queue list {queue} --state {state}"
+            )));
         }
     }
 }

@@ -18,7 +18,7 @@ import json
 from collections import Counter, defaultdict
 from collections.abc import AsyncIterator, Awaitable, Callable, Iterator, Sequence
 from concurrent.futures import Future
-from contextlib import asynccontextmanager, contextmanager, suppress
+from contextlib import asynccontextmanager, contextmanager, nullcontext, suppress
 from dataclasses import dataclass, field
 from typing import Any, TypeVar
 
@@ -40,6 +40,7 @@ from .telling import ModelCall, ToolCall
 T = TypeVar("T")
 
 ADAPTED = Options(is_adapted=True)
+Run.marks_steps = True
 DETAILS_MAX = 200_000
 """The longest arguments that an approval has as its details, in characters."""
 
@@ -112,7 +113,7 @@ class Numbers:
 
 
 def _numbers(task: Task[Any]) -> Numbers:
-    task._run.is_checked = False  # Frameworks resume from checkpoints, and their branches have no order.
+    task._run.replay.is_adapted = True
     numbers: Numbers = vars(task).get("_numbers") or vars(task).setdefault("_numbers", Numbers())
     return numbers
 
@@ -152,7 +153,8 @@ def agent_run(task: Task[Any], name: str, wants_output: bool | None) -> Iterator
         own.seen = outer.seen if outer else scope.seen
     token = _agent.set(own)
     try:
-        yield own
+        with nullcontext() if outer else task._run.running_agent():
+            yield own
         _check_cancel(task)
         if not outer:
             task._run.troubles.clear()
@@ -373,7 +375,8 @@ async def _blocking_step(task: Task[Any], own: Call, call: Callable[[], Awaitabl
 async def recorded(task: Task[Any], name: str) -> list[Any]:
     """Return what `record` has stored under a name in earlier runs."""
     run, found = task._run, list[Any]()
-    run.is_checked = False
+    run.replay.is_adapted = True
+    run.is_checked &= bool(run.replay.agents)  # Otherwise the steps of its nodes look like those of the program.
     while one := run.records.by_key.get(Key("", "step", name, len(found) + 1)):
         found.append(results.result(task.id, one))
     return found

@@ -22,7 +22,7 @@ from .._values.providers import verdict
 from .._values.types import Shapes, read, sendable
 from . import failures, keys, questions, results, stale, timeouts
 from .machine import Phase
-from .records import CANCEL, key_of
+from .records import CANCEL, OWN, key_of
 from .run import Run
 from .steps import (
     NAME_MAX,
@@ -74,7 +74,12 @@ async def _outcome(run: Run, call: Call) -> Fields:
     if record["state"] == "unrecorded":
         assert call.error
         raise call.error
-    if call.work and call.input is not None and record.get("input", call.input) != call.input:
+    if (
+        call.work
+        and call.input is not None
+        and record.get("input", call.input) != call.input
+        and not run.replay.is_adapted
+    ):
         run.depart(f"the {call.key.kind} `{call.key.name}` was recorded with another input", record)
         run.check()
     return record
@@ -146,8 +151,10 @@ async def step(run: Run, call: Call, function: Callable[[], Any], options: Optio
     call.has_retries = options.retries is not None or call.scope.has_retries
     call.is_of_tool = call.scope.is_of_tool and not options.is_adapted
     is_own = not options.is_adapted and not call.key.is_bookkeeping
+    call.is_adapted = options.is_adapted
     if is_own:
         call.scope.unhandled.clear()
+        call.is_marked = run.marks_steps and not run.replay.agents
     record, task = await _outcome(run, call), run.task.id
     if options.is_adapted or "discard" in record:
         call.scope.unhandled.add(record["order"])
@@ -155,7 +162,7 @@ async def step(run: Run, call: Call, function: Callable[[], Any], options: Optio
         run.acted_on = max(run.acted_on, call.seen)
     if record["state"] == "failed":
         raise _failure(run, call, record, options)
-    if options.digest and record.get("digest", options.digest) != options.digest:
+    if options.digest and record.get("digest", OWN) not in (OWN, options.digest):
         raise StepError(f"step `{call.key.name}` was recorded with another input; {results.advice(task, record)}")
     try:
         return results.result(task, record, function)
@@ -260,7 +267,7 @@ async def _try(run: Run, call: Call, function: Callable[[], Any], options: Optio
     if scope.stop_reports:
         await run.blocking(scope.stop_reports)
     for field, own in (
-        ("digest", options.digest),
+        ("digest", options.digest or (call.is_marked and OWN)),
         ("release", options.release),
         ("took_ms", took_ms),
         ("settled", scope.settled),
@@ -454,5 +461,7 @@ async def wait(run: Run, call: Call, terms: Fields) -> Any:
         return record
     if record["state"] == "timed_out":
         what = {"signal": "no signal", "answer": "no answer to"}[kind]
-        raise TimeoutError(f"task {run.task.id} got {what} `{name:.200}` in time")
+        error = TimeoutError(f"task {run.task.id} got {what} `{name:.200}` in time")
+        run.expired[id(error)] = error
+        raise error
     return results.result(run.task.id, record)

@@ -10,16 +10,13 @@ from __future__ import annotations
 
 import heapq
 import itertools
-import re
 from collections.abc import Iterable
 from enum import Enum, auto
 
-from .records import CANCEL, Outcome, Records, key_of
+from .records import CANCEL, CHECKPOINT, Outcome, Records, key_of
 from .steps import Call, Fields, Key, Scope, Stage
 from .turns import Turns
 
-CHECKPOINT = re.compile(r"graph(#\d+)?( [0-9a-f]{16})? checkpoint")
-"""The records of LangGraph's state. They are outside of all steps, also if their graph runs in one."""
 CHILDREN_MAX = 10_000
 """The most children in one `suspend`. The others are sent when these have ended."""
 
@@ -71,6 +68,10 @@ class Replay:
         self.ready: dict[Call, Outcome] = {}
         self.has_new_waits = False
         """Whether the node has yet to hear of the waits, or may end one of them now."""
+        self.is_adapted = False
+        """Whether an adapter makes calls. Frameworks resume from checkpoints, and their branches have no order."""
+        self.agents = 0
+        """How many agents of adapters are running, without their sub-agents."""
         self._is_ordered, self._places = is_ordered, itertools.count(1)
         self._lowest: list[tuple[int, int, Call]] = []
 
@@ -193,11 +194,18 @@ class Replay:
     def withdraw_inside(self, scope: Scope) -> list[Call]:
         return [one for call in list(scope.calls) for one in self.withdraw(call)]
 
+    def expected(self, path: str) -> Fields | None:
+        """Return the oldest record of a scope that this run still has to ask for."""
+        return (self.records.own_unclaimed if self.is_adapted else self.records.unclaimed)(path, is_acted_on)
+
     def skipped(self, call: Call) -> Fields | None:
         """Return a record that earlier runs had made before this call, and that this run has not asked for."""
-        if not (oldest := self.records.unclaimed(call.key.inside, is_acted_on)):
+        if not (oldest := self.expected(call.key.inside)):
             return None
         own = self.records.by_key.get(call.key)
+        # Other calls cannot wait for the branch of an agent, which may take any time.
+        if self.agents and (self.agents > 1 or own or not call.is_adapted):
+            return None
         if own is None:
             return (
                 oldest if call not in self.ready and call.key.kind != "gather" and not call.key.is_bookkeeping else None

@@ -12,6 +12,10 @@ Outcome = tuple[int, Fields]
 """A number, and the record that has it."""
 
 CANCEL = Key("", "cancel", "(cancel)", 1)
+CHECKPOINT = re.compile(r"graph(#\d+)?( [0-9a-f]{16})? checkpoint")
+"""The records of LangGraph's state. They are outside of all steps, also if their graph runs in one."""
+OWN = "own"
+"""In a process with an adapter, the digest of the steps that a program makes while no agent runs."""
 RELEASE = re.compile(r"\(release (\d+)\) ")
 VERSION = "(version) "
 WITHDRAWAL = "(cancelled) "
@@ -44,6 +48,8 @@ class Records:
         """The paths of the steps in which earlier runs have recorded calls."""
         self._unclaimed: defaultdict[str, OrderedDict[Key, Fields]] = defaultdict(OrderedDict)
         """For each scope, the records of earlier runs that no call has asked for, the oldest first."""
+        self._own_unclaimed: defaultdict[str, OrderedDict[Key, Fields]] = defaultdict(OrderedDict)
+        """Those of them that no framework can have made."""
         self.by_input: defaultdict[tuple[str, str, str, int | None], list[int]] = defaultdict(list)
         """The occurrences that earlier runs have recorded with each scope, kind, name and input."""
         self._has_withdrawals = False
@@ -55,11 +61,20 @@ class Records:
         """For the other fences, the number of the release."""
         self.by_order: dict[int, Key] = {}
         """The calls with an outcome since the first hold."""
+        unmarked: list[Key] = []
         for record in earlier:
             self.add(key := key_of(record), record)
             self._has_withdrawals |= key.name.startswith(WITHDRAWAL)
             if not key.is_bookkeeping and not (record.get("reopened") and key.kind == "step"):
                 self._unclaimed[key.inside][key] = record
+            digest = record.get("digest") if key.kind == "step" and record["state"] == "done" else None
+            if digest == OWN:
+                self._own_unclaimed[key.inside][key] = record
+            elif (digest or key.kind == "child") and not key.inside:
+                self._own_unclaimed[""][key] = record
+                unmarked.append(key)
+            while unmarked and CHECKPOINT.fullmatch(key.name):  # A graph resumes past the calls of its nodes.
+                del self._own_unclaimed[""][unmarked.pop()]
             if key.name.startswith(VERSION) and "result" in record:
                 self.versions.setdefault(key.name, record["result"])
             if "input" in record:
@@ -94,10 +109,15 @@ class Records:
     def claim(self, key: Key) -> None:
         if unclaimed := self._unclaimed.get(key.inside):
             unclaimed.pop(key, None)
+            self._own_unclaimed.get(key.inside, unclaimed).pop(key, None)
 
     def unclaimed(self, path: str, fits: Callable[[Fields], bool] = bool) -> Fields | None:
         """Return the oldest such record of a scope that no call has asked for."""
         return next(filter(fits, unclaimed.values()), None) if (unclaimed := self._unclaimed.get(path)) else None
+
+    def own_unclaimed(self, path: str, fits: Callable[[Fields], bool]) -> Fields | None:
+        """The same among the steps and children that the program has made outside of its agents."""
+        return next(filter(fits, self._own_unclaimed.get(path, {}).values()), None)
 
     def all_unclaimed(self, path: str) -> list[tuple[Key, Fields]]:
         return list(self._unclaimed.get(path, {}).items())

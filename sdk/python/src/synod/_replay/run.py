@@ -10,7 +10,7 @@ import functools
 import threading
 from collections.abc import Callable, Iterator, Sequence
 from concurrent.futures import Future
-from contextlib import suppress
+from contextlib import contextmanager, suppress
 from dataclasses import dataclass, field
 from types import FrameType
 from typing import TYPE_CHECKING, Any, NoReturn, TypeVar
@@ -28,9 +28,9 @@ from . import cleanups, questions
 from .between import Between
 from .dropped import Dropped
 from .keys import Block, Keys, timeout_of
-from .machine import CHECKPOINT, Need, Phase, Replay, is_acted_on
+from .machine import Need, Phase, Replay
 from .output import Output
-from .records import CANCEL, Records, repetition_of
+from .records import CANCEL, CHECKPOINT, Records, repetition_of
 from .results import BODY_MAX, advice, from_blob, in_blob
 from .steps import NAME_MAX, Call, Fields, Key, Scope, StepError, Suspended, shortened
 from .turns import Turns
@@ -48,6 +48,9 @@ REPLIES_MAX = 3
 """Steps with this name count the replies that a framework could not use. After this many, the task is dead."""
 REPLY_STAYS = "the unusable reply of a model stays, because a step followed it; to begin again, retry with `--from`"
 REPLY_REPLACED = "a model is asked again, although a step followed its unusable reply; make the worker `strict`"
+TIMEOUT_STAYS = (
+    "the timeout of a wait stays; retry with `--from`, from that wait or from the first step that was undone"
+)
 STILL = 0.05
 """How long a function with branches must make no call before its task is given back, in seconds."""
 
@@ -67,6 +70,8 @@ class Run:
     """What the two drivers share. Making it reads the records, and blocks."""
 
     is_ordered = False
+    marks_steps = False
+    """Whether the process has an adapter, whose steps a replay must tell from those of the program."""
     rule = "code between calls must be deterministic, changed code needs `task.version`"
 
     def __init__(self, task: Task[Any]) -> None:
@@ -91,6 +96,8 @@ class Run:
         """The recorded failures that the program has got, by the identity of their exceptions."""
         self.bad_replies: dict[int, tuple[BaseException, int]] = {}
         """The same for errors over a model's reply, with its number; 0 if a tool has acted on it."""
+        self.expired: dict[int, BaseException] = {}
+        """The timeouts of signals and questions."""
         self.troubles: set[Scope | tuple[Scope]] = set()
         """The scopes whose newest call of a model, or a node of whose graph, has failed; in a tuple, a tool."""
         self.paid_in: set[str] = set()
@@ -186,6 +193,17 @@ class Run:
     def _count(self, kind: str, name: str, input: int | None) -> Call:
         return self.replay.call_with(self.scope, kind, name, input)
 
+    @contextmanager
+    def running_agent(self) -> Iterator[None]:
+        """Count an agent that runs in no other."""
+        with self.changed:
+            self.replay.agents += 1
+        try:
+            yield
+        finally:
+            with self.changed:
+                self.replay.agents -= 1
+
     @property
     def stays(self) -> bool:
         """Whether the task waits for a budget in its worker, because paid calls have no record."""
@@ -237,13 +255,13 @@ class Run:
             log.warning("task %s: %s", self.task.id, text)
             self.last_words.insert(0, self.command("annotate", warning=shortened(text, 1_000)))
 
-    def depart(self, what: str, record: Fields) -> None:
+    def depart(self, what: str, record: Fields, caution: str = "") -> None:
         """Report, once, that the run does not follow its records."""
         if self.is_checked:
             self.is_checked = False
             if self.is_strict and self.records.versions:
                 self.pass_on(f"{what}; {self.rule}")
-            again = advice(self.task.id, record)
+            again = advice(self.task.id, record) + caution
             self.warn(f"{what}; {self.rule}; correct the code and retry the task, or to repeat the step, {again}")
 
     def pass_on(self, why: str) -> None:
@@ -258,7 +276,8 @@ class Run:
 
     def report_skipped(self, call: Call | None, record: Fields) -> None:
         where = f"called `{call.key.name:.60}`" if call else "returned"
-        self.depart(f"the function has {where} without the recorded {record['kind']} `{record['name']}`", record)
+        what = f"the function has {where} without the recorded {record['kind']} `{record['name']}`"
+        self.depart(what, record, "; if it is a compensation, begin at the first step that it has undone instead")
 
     def causes(self, error: BaseException, *, with_context: bool = False) -> list[Fields]:
         """Return the recorded failures that an exception passes on. The search stops at each of them.
@@ -299,6 +318,10 @@ class Run:
     def keeps_reply(self, error: BaseException) -> bool:
         """Whether that reply stays, because a step has followed it: the program may have compensated."""
         return self.is_strict and 0 < (self.bad_reply(error) or 0) <= self.acted_on
+
+    def keeps_timeout(self, error: BaseException) -> bool:
+        """Whether an exception passes on the timeout of a wait, which each further attempt would get too."""
+        return self.is_strict and any(id(one) in self.expired for one in chain(error))
 
     def note_handled_reply(self) -> None:
         self._note(REPLY_STAYS if self.is_strict else REPLY_REPLACED)
@@ -502,6 +525,8 @@ class Run:
             self.repeats_for(error)
             for _, hold in filter(None, (self.keys.timeouts.get(id(one)) for one in chain(error))):
                 self.last_words.append(self.command("step", name=timeout_of(hold).name, seen=0))
+            if self.keeps_timeout(error):
+                self._note(TIMEOUT_STAYS)
             if self.bad_reply(error):
                 self.last_words.append(self.command("step", name=BAD_REPLY, occurrence=self._bad_count(), seen=0))
             if 0 < (self.bad_reply(error) or 0) <= self.acted_on and (self.is_strict or self.task._has_tries(error)):
@@ -509,7 +534,7 @@ class Run:
         elif not self.is_over:
             self.dropped.check()
             questions.check_last(self)
-            if skipped := self.records.unclaimed("", is_acted_on):
+            if skipped := self.replay.expected(""):
                 self.report_skipped(None, skipped)
             for record in self.records.abandoned():
                 log.warning(

@@ -214,6 +214,10 @@ class Call:
     """Whether the program itself has shielded it, or a step around it."""
     has_retries: bool = False
     """Whether it has the option `retries`, or a step around it."""
+    is_adapted: bool = False
+    """Whether an adapter makes it."""
+    is_marked: bool = False
+    """Whether its record says that it was made outside of agents."""
     is_of_tool: bool = False
     """Whether it is a tool that has begun, or a step that the code of such a tool calls."""
     last_try: Fields | None = None

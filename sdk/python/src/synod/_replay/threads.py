@@ -13,6 +13,7 @@ import time
 import traceback
 from collections.abc import Callable, Iterator, Sequence
 from concurrent.futures import Future, wait
+from contextlib import AbstractContextManager
 from types import FrameType
 from typing import TYPE_CHECKING, Any, TypeVar
 
@@ -72,23 +73,32 @@ class ThreadedRun(Run):
         self._news = 0
         self._callers: dict[object, object] = {}
         self._is_asking = False
+        self._has_own_branches = False
+        """Whether the program has threads, and not only the framework of its agent."""
+
+    def running_agent(self) -> AbstractContextManager[None]:
+        self._has_own_branches |= bool(self.replay.agents) or self.task._interrupt._thread != threading.get_ident()
+        return super().running_agent()
 
     def _count(self, kind: str, name: str, input: int | None) -> Call:
         own = caller.get() or threading.get_ident()
         caller.set(None)
         # Threads come in another order in each run, so equal names are told apart only by their arguments.
         is_branch = own != self.task._interrupt._thread and kind in ("step", "child")
-        if is_branch and self.is_checked and self._callers.setdefault((self.scope, kind, name, input), own) != own:
+        is_checked = self.is_checked and not self.replay.is_adapted
+        if is_branch and is_checked and self._callers.setdefault((self.scope, kind, name, input), own) != own:
             self.warn(f"threads call the {kind} `{name}` alike, and may swap its results; give each its own name")
         return super()._count(kind, name, input)
 
     async def outcome(self, call: Call) -> Fields:
         replay = self.replay
         with self.changed:
-            self.has_branches |= self.task._interrupt._thread != threading.get_ident()
+            if self.task._interrupt._thread != threading.get_ident():
+                self.has_branches = True
+                self._has_own_branches |= not replay.agents
             self._moved = time.monotonic()
             replay.open(call)
-            if not self.has_branches and (skipped := replay.skipped(call)):
+            if not self._has_own_branches and (skipped := replay.skipped(call)):
                 self.report_skipped(call, skipped)
         try:
             while (record := self._wait(call)) is None:

@@ -382,7 +382,7 @@ class Task(Steps, Held[Body]):
         # An error of the SDK is no reason to try the steps again that the program has handled.
         is_strict = self._terms.strict or error is self._failure or error is self._final or isinstance(error, StepError)
         fields = {"causes": [record["order"] for record in self._run.causes(error)], "strict": is_strict}
-        if self._run.keeps_reply(error):
+        if self._run.keeps_reply(error) or self._run.keeps_timeout(error):
             fields["fatal"] = True
         elif (reply := self._run.bad_reply(error)) is not None:
             fields.update(discard=[reply], **({} if self._run.asks_again(error) else {"fatal": True}))

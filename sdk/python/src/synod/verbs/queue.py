@@ -1713,7 +1713,7 @@ class Queue(Handle):
     ) -> PurgeReply:
         """Cancel the ready and waiting tasks of a queue, or delete its ended tasks.
 
-        Repeat it until it returns 0: one purge handles at most 1000 tasks.
+        Repeat it until it returns 0: one purge handles at most 1000 tasks. Leased and parked tasks go on.
 
         Args:
             queue: The queue's name.

@@ -111,6 +111,10 @@ impl Queues {
         self.tables.courses.get(task).is_some_and(|course| course.cancel.is_some())
     }
 
+    pub(crate) fn has_grace(&self, task: Serial) -> bool {
+        self.tables.courses.get(task).is_some_and(|course| course.grace_ms.is_some())
+    }
+
     /// The step by which the program has learnt of its cancel.
     pub(in super::super) fn cancel_step(&self, task: Serial) -> Option<u32> {
         self.tables.courses.get(task)?.grace_ms?;

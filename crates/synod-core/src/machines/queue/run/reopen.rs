@@ -106,7 +106,7 @@ impl Queues {
         let seen_by = |row: &StepRow| {
             acted.get(row.audience()).map(|seen| if row.kind == StepKind::Child { newest } else { *seen })
         };
-        let has_grace = self.tables.courses.get(task).is_some_and(|course| course.grace_ms.is_some());
+        let has_grace = self.has_grace(task);
         let failure = |(number, row): (u32, &StepRow)| Failure {
             number,
             order: row.order,

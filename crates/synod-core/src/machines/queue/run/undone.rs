@@ -13,7 +13,12 @@ const NAMED_MAX: usize = 10;
 pub(super) const NEW_KEYS: &str = "`--from` repeats all later effects, with new idempotency keys";
 
 impl Queues {
-    pub(in super::super) fn check_retry(&self, task: Serial, retry: &Retry<'_>) -> Result<(), Refusal> {
+    pub(in super::super) fn check_retry(
+        &self,
+        task: Serial,
+        retry: &Retry<'_>,
+        rules: Rules,
+    ) -> Result<(), Refusal> {
         let Course { has_given_up, is_strict, .. } = self.course(task);
         // A strict task keeps its failure, so a plain retry is safe, and lets corrected code handle it.
         match (has_given_up && retry.from.is_none(), is_strict, retry.force) {
@@ -24,14 +29,14 @@ impl Queues {
                 "task {task} may have compensated for its failure; retry it with `--from STEP`, from the first step that it has undone, or with `--force` if it has undone nothing; {NEW_KEYS}"
             ))),
             (_, _, false) if retry.from.is_some() || self.undoing_since(task).is_none() => {
-                self.check_relatives(task, retry.from.is_some())
+                self.check_relatives(task, retry.from.is_some(), rules)
             }
             _ => Ok(()),
         }
     }
 
-    fn check_relatives(&self, task: Serial, forgets: bool) -> Result<(), Refusal> {
-        if let Some(parent) = self.left_behind_by(task) {
+    fn check_relatives(&self, task: Serial, forgets: bool, rules: Rules) -> Result<(), Refusal> {
+        if let Some(parent) = self.left_behind_by(task, rules) {
             return Err(conflict(format!(
                 "task {parent} has gone on after the failure of its child, task {task}, and would not get a new result; retry the parent, or add `--force`"
             )));
@@ -68,11 +73,12 @@ impl Queues {
         handled.filter_map(|row| row.order).filter(|order| *order <= seen).max()
     }
 
-    /// The parent that has acted on the failure of a task, if both can compensate and the task has nothing left to undo.
-    fn left_behind_by(&self, task: Serial) -> Option<Serial> {
+    /// The parent that has acted on the failure of a task, if it can compensate and the task has nothing left to undo.
+    fn left_behind_by(&self, task: Serial, rules: Rules) -> Option<Serial> {
         let &Owner { parent, step, .. } =
             self.tables.owners.get(task).filter(|_| self.undoing_since(task).is_none())?;
-        self.course(task).grace_ms.and(self.course(parent).grace_ms)?;
+        let is_guarded = rules.guards_all_children() || self.has_grace(task);
+        self.course(parent).grace_ms.filter(|_| is_guarded)?;
         let opened = self.opened(parent);
         let row =
             opened.tables.steps.get(&(parent, step)).filter(|row| row.has_failed() && !row.is_again())?;
@@ -86,7 +92,7 @@ impl Queues {
             let opened = LazyCell::new(|| self.opened(parent));
             for (_, child, step) in self.tables.spawned.under(parent).take(looks) {
                 let is_unused = self.state_of(child) == Some(State::Done)
-                    && self.tables.courses.get(child).is_some_and(|course| course.grace_ms.is_some())
+                    && self.has_grace(child)
                     && opened.tables.steps.get(&(parent, step)).is_some_and(StepRow::has_failed);
                 found.extend((is_unused || self.undoing_since(child).is_some()).then_some(child));
                 parents.push(child);
@@ -117,7 +123,7 @@ impl Queues {
             return plain("");
         }
         let is_cancelling = self.is_cancelling(task);
-        if let Some(parent) = self.left_behind_by(task) {
+        if let Some(parent) = self.left_behind_by(task, rules) {
             return format!("its parent has gone on without it; see `synod why {parent}`");
         }
         match self.has_given_up(task) || !is_cancelling && self.opened(task).follows_cancel(task) {

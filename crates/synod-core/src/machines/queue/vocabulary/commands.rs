@@ -284,7 +284,7 @@ verbs! {
             /// Delete tasks that are done, dead or cancelled instead.
             ended: bool,
         } -> Purged: Reserved Write does [Destroys] like cancel on [queue] args ["queue"] refuses [NotFound, Denied]
-            model "Repeat it until it returns 0: one purge handles at most 1000 tasks." example r#"{"queue":"q"}"#,
+            model "Repeat it until it returns 0: one purge handles at most 1000 tasks. Leased and parked tasks go on." example r#"{"queue":"q"}"#,
         /// Name a successor for a task that you hold. Once you finish the task, its dependents wait for the successor.
         // If you pushed the continuation for this task, it is cancelled when your attempt fails, expires or is taken back.
         19 continue Continue(Continue) {

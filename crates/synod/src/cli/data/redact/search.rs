@@ -75,6 +75,8 @@ pub struct Findings {
     pub unfinished: Vec<u64>,
     /// Those that undo their work after a cancel.
     pub compensating: Vec<u64>,
+    /// Those that would do so.
+    pub sagas: Vec<u64>,
     /// Other unfinished tasks that have led to them.
     pub parents: BTreeSet<u64>,
     /// The blobs that their payloads mention, and whether each is the large result of a step.
@@ -297,6 +299,7 @@ impl Search<'_> {
         let unfinished =
             tasks.iter().copied().filter(|task| fold.machines.queue.is_unfinished(Serial(*task))).collect();
         let compensating = tasks.iter().copied().filter(|task| fold.is_compensating(Serial(*task))).collect();
+        let sagas = tasks.iter().copied().filter(|task| fold.may_compensate(Serial(*task))).collect();
         let is_ours = |task: &Serial| tasks.binary_search(&task.0).is_ok();
         let parents = fold
             .machines
@@ -316,6 +319,6 @@ impl Search<'_> {
         let unexplained =
             base.filter(|_| !matches!(self.which, Which::Containing(_) | Which::Index(..) | Which::Key(_)));
         let has_turns = tasks.iter().any(|task| fold.machines.queue.is_turn(Serial(*task)));
-        Findings { requests, tasks, has_turns, unfinished, compensating, parents, blobs, unexplained }
+        Findings { requests, tasks, has_turns, unfinished, compensating, sagas, parents, blobs, unexplained }
     }
 }
