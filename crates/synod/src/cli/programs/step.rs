@@ -13,6 +13,7 @@ mod keys;
 mod pipes;
 mod program;
 mod scope;
+mod skips;
 mod waits;
 
 use crate::cli::common::args::{Typed, flag, number, option, program, word};
@@ -27,6 +28,7 @@ use clap::{ArgAction, ArgGroup, ArgMatches, Command};
 pub use scope::{ABORTED, GIVEN_BACK, Scope};
 use scope::{Failed, Kind};
 use serde_json::Value;
+pub use skips::Expected;
 use std::io::Write;
 use std::path::Path;
 use std::time::Duration;
@@ -104,6 +106,10 @@ pub(super) fn count(kind: &str, name: &str) -> std::io::Result<u64> {
     // An append is atomic, and leaves the position behind its own byte.
     file.write_all(b".")?;
     std::io::Seek::stream_position(&mut file)
+}
+
+fn is_strict() -> bool {
+    variable("SYNOD_STRICT").is_some()
 }
 
 fn worker_stops() -> bool {
@@ -188,7 +194,11 @@ pub async fn run(place: &Place, matches: &ArgMatches) -> Result<Exit, Failure> {
     let for_ms = sleep_ms.or(timeout_ms);
     let wait = SuspendWait { occurrence: Some(occurrence), for_ms, inside, ..Default::default() };
     let step = Step { kind, occurrence, ..step };
-    match (kind, step.recorded().await?.pop()) {
+    let recorded = step.recorded().await?.pop();
+    if matches!(kind, "child" | "step") {
+        step.check_skips(recorded.is_none()).await?;
+    }
+    match (kind, recorded) {
         ("child", recorded) => step.spawn(matches, recorded).await,
         ("step", recorded) => step.carry_out(matches, recorded).await,
         ("hold", recorded) => step.hold(SuspendWait { hold: Some(name.into()), ..wait }, recorded).await,
@@ -273,7 +283,7 @@ impl Step<'_> {
 
     /// Warns that a replay may go wrong. Under `--strict` the task is dead then.
     async fn depart(&self, text: String) -> Result<(), Failure> {
-        if variable("SYNOD_STRICT").is_some() { self.abort(text).await } else { self.warn(text).await }
+        if is_strict() { self.abort(text).await } else { self.warn(text).await }
     }
 
     async fn warn(&self, text: String) -> Result<(), Failure> {

@@ -40,6 +40,28 @@ fn a_replay_takes_the_way_of_the_first_run() {
 }
 
 #[test]
+fn a_corrected_script_does_not_go_on_after_its_refund() {
+    let saga = r#"synod step charge -- sh -c "$model" charge
+[ $SYNOD_ATTEMPT != 1 ] || { synod step refund -- sh -c "$model" refund; exit 1; }
+"#;
+    let book = r#"synod step book -- sh -c "$model" book"#;
+    for rest in [book, &format!("{book} | cat"), "synod step book --spawn other", "true"] {
+        for flags in [&["--strict"][..], &[]] {
+            let house = House::open();
+            let task = push(&house);
+            drain_with(&house, flags, &format!("{saga}{rest}"));
+            let why = house.ask(&format!("queue why {task}")).to_string();
+            assert!(why.contains("without the recorded step `refund`"), "{rest}: {why}");
+            let (state, calls) = (state(&house, &task).0, house.lines("calls").join(" "));
+            match flags {
+                [] => assert_eq!(state, "done", "{rest}"),
+                _ => assert_eq!((&*state, &*calls), ("dead", "charge refund"), "{rest}"),
+            }
+        }
+    }
+}
+
+#[test]
 fn a_background_step_is_recorded_although_its_script_has_failed() {
     let house = House::open();
     let task = push(&house);

@@ -2,7 +2,7 @@
 
 use super::pipes::await_input;
 use super::program::{Program, unread};
-use super::{Branch, Branches, Kind, SUSPENDED, Scope, Step, is_stopped, release, variable};
+use super::{Branch, Branches, Kind, SUSPENDED, Scope, Step, is_stopped, is_strict, release, variable};
 use crate::cli::common::args::Typed;
 use crate::cli::common::exit::{Exit, Failure};
 use crate::cli::common::pages;
@@ -129,7 +129,7 @@ impl Step<'_> {
             let record = json!({
                 "task": task, "fence": fence, "name": name, "occurrence": occurrence, "inside": self.inside,
                 "settled": settled, "input": input, "took_ms": began.elapsed().as_millis() as u64,
-                "failed": status != 0, "last": retries.is_some() && !goes_on, "strict": variable("SYNOD_STRICT").is_some(),
+                "failed": status != 0, "last": retries.is_some() && !goes_on, "strict": is_strict(),
                 "causes": inner.cause(Some(status.into()), false, false).as_slice(),
                 "seen": parallel.map(|it| it.order - 1).min(), "digest": read.map(|count| format!("{READS}{count}")),
                 "retry_ms": goes_on.then(|| backoff_ms * 2u64.saturating_pow(tries as u32).min(PAUSE_MAX)),

@@ -48,6 +48,11 @@ fn besides(ids: &[u32]) -> Vec<u32> {
         .collect()
 }
 
+/// Whether another process of the program does more than wait for a pipe or a child.
+pub(super) fn has_active_branch() -> bool {
+    !besides(&[std::process::id()]).into_iter().all(synod_host::is_passive)
+}
+
 /// Whether it has no other branch, also after a moment in which its shell could start one.
 async fn is_alone() -> bool {
     let look = || besides(&[std::process::id()]).is_empty() && !Branches::own().are_busy();

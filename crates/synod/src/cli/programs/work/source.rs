@@ -8,7 +8,7 @@ use crate::cli::agents::setup::shell;
 use crate::cli::common::json::items;
 use crate::cli::common::pages::Pages;
 use crate::cli::common::process::stop_requested;
-use crate::cli::programs::step::{ABORTED, Branches, GIVEN_BACK, STOP_FILE, SUSPENDED, Scope};
+use crate::cli::programs::step::{ABORTED, Branches, Expected, GIVEN_BACK, STOP_FILE, SUSPENDED, Scope};
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use serde::Deserialize;
@@ -367,13 +367,7 @@ impl Renewed {
                 _ if noted(GIVEN_BACK).is_some() => ("suspended", Ok(Default::default())),
                 // A stop of all processes has killed a step, whatever the program has made of that.
                 _ if is_stopping() && branches.killed().is_some() => self.give_up().await,
-                Ended::Well(printed) => match self.finish(&child.result(printed)).await {
-                    // The space does not accept the result; another attempt would not help.
-                    Err(Error::Refused(no)) if ["invalid", "exhausted", "not_found"].contains(&&*no.code) => {
-                        ("failed", self.fail(no.detail, no.code == "invalid").await)
-                    }
-                    done => ("done", done.map(|()| Default::default())),
-                },
+                Ended::Well(printed) => self.succeed(&child.result(printed)).await,
                 Ended::Badly(code, why) => {
                     let fatal = code.is_some_and(&is_fatal);
                     match self.fail_with(why, fatal, self.cause(code).await).await {
@@ -401,6 +395,27 @@ impl Renewed {
             let _ = self.agent.call("queue", "release_all", &leases).await;
         }
         end
+    }
+
+    /// Reports the output of a program that has ended well, unless it is strict and has skipped a record.
+    async fn succeed(&self, printed: &[u8]) -> End {
+        match self.departure().await {
+            Some(why) if self.piece.is_strict => return ("failed", self.fail(why, true).await),
+            Some(why) => drop(self.say("annotate", &format!(",\"warning\":{}", Value::from(why))).await),
+            None => {}
+        }
+        match self.finish(printed).await {
+            // The space does not accept the result; another attempt would not help.
+            Err(Error::Refused(no)) if ["invalid", "exhausted", "not_found"].contains(&&*no.code) => {
+                ("failed", self.fail(no.detail, no.code == "invalid").await)
+            }
+            done => ("done", done.map(|()| Default::default())),
+        }
+    }
+
+    async fn departure(&self) -> Option<String> {
+        let (scope, Piece { number, is_strict, .. }) = (Scope::top(self.piece.steps.as_ref()?), &self.piece);
+        Expected::read(&self.agent, *number, scope, *is_strict).await.ok()?.departure("ended")
     }
 
     /// Waits until the lease is lost, and returns why.
