@@ -65,4 +65,5 @@ def test_a_purge_names_what_goes_on(client: Client) -> None:
     client.queue.park(asking.task, asking.fence, "Go on?")
     notes = run(client, "queue", "purge", "work").stderr
     assert ("not purged: 1 leased" in notes, "not purged: 1 parked" in notes) == (True, True)
-    assert "Go on?" in run(client, *notes.rpartition("synod ")[2].split(), "--json").stdout
+    run(client, *notes.rpartition("synod ")[2].split()).check_returncode()
+    assert client.queue.show(asking.task).state == "cancelled"

@@ -348,13 +348,15 @@ def test_a_step_that_outlasts_the_grace_period_is_named(client: Client) -> None:
 
 
 @both
-@pytest.mark.parametrize("kind", ["ask", "receive"])
+@pytest.mark.parametrize("kind", ["ask", "receive", "hold"])
 def test_an_order_that_has_waited_in_vain_frees_its_key(client: Client, form: Form, kind: str) -> None:
     books: list[str] = []
+    client.queue.push("others", exclusive="vet")
 
     async def order(task: Any, wait: Any) -> None:
         try:
-            await wait(getattr(task, kind)("approval", timeout=0.01))
+            call = getattr(task, kind)("vet", timeout=0.01)
+            await (call.__aenter__() if kind == "hold" else wait(call))
         except TimeoutError:
             await wait(task.step("refund", books.append, "refund"))
             raise

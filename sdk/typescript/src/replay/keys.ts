@@ -189,6 +189,11 @@ export class Keys {
       await task.holder.queue.step(task.id, task.fence, timeoutOf(hold).name, { seen: 0 }).catch(() => undefined);
   }
 
+  /** Whether an error is the timeout of a hold that a step has followed. Each further attempt would get it too. */
+  keepsTimeout(error: unknown): boolean {
+    return chain(error).some((one) => (this.timeouts.get(one)?.order ?? Infinity) <= this.run.checks.actedOn);
+  }
+
   /** Whether a timeout has ended a try or an attempt, and the program has not acted on it. */
   waitsAgain(scope: Scope, hold: Shown): boolean {
     const { byId, highest } = this.run.replay.records;

@@ -323,7 +323,8 @@ export class Task<Body = Payload> extends Held<Body> {
   /** @internal What the report of a failure says about recorded steps. */
   causes(error: unknown): Pick<FailOptions, "causes" | "strict" | "discard" | "fatal"> {
     const causes = this.begun?.checks.causes(error).map(({ order }) => order!);
-    if (this.terms.strict && this.begun?.checks.followsBadReply(error)) return { causes, strict: true, fatal: true };
+    if (this.terms.strict && (this.begun?.checks.followsBadReply(error) || this.begun?.keys.keepsTimeout(error)))
+      return { causes, strict: true, fatal: true };
     const discard = this.begun?.checks.badReply(error);
     const again = discard !== undefined && {
       discard: [discard],

@@ -5,7 +5,7 @@ use crate::cli::common::args::{Typed, option};
 use crate::cli::common::exit::{Exit, Failure};
 use crate::cli::common::pages::Pages;
 use crate::cli::common::place::Place;
-use crate::cli::show::{Progress, counted};
+use crate::cli::show::{self, Progress, counted};
 use clap::{ArgGroup, ArgMatches, Command};
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
@@ -104,13 +104,18 @@ pub async fn run(place: &Place, name: &str, matches: &ArgMatches) -> Result<Exit
         (format!("{done} {}", counted(changed.len(), "task")), json!({"tasks": changed}));
     if !compensating.is_empty() {
         let named: Vec<_> = compensating.iter().map(u64::to_string).collect();
-        text += &format!(" (still compensating: {})", crate::cli::show::some(&named, 20, ", "));
+        text += &format!(" (still compensating: {})", show::some(&named, 20, ", "));
         json["compensating"] = json!(compensating);
     }
-    match refused.is_empty() {
-        true => place.say(json, text),
-        false => {
-            Err(Failure::refused(format!("{text}, but not {}", crate::cli::show::some(&refused, 5, "\n"))))
+    match &refused[..] {
+        [] => place.say(json, text),
+        [one] => Err(Failure::refused(format!("{text}, but not {one}"))),
+        _ if place.json => {
+            Err(Failure::refused(format!("{text}, but not {}", show::some(&refused, 5, "\n"))))
+        }
+        _ => {
+            refused.iter().for_each(|line| show::note(show::harmless(line)));
+            Err(Failure::refused(format!("{text}, but not the {} above", refused.len())))
         }
     }
 }

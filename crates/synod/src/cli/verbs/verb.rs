@@ -164,7 +164,8 @@ async fn note_unpurged(space: &Space, queue: &str) {
     for (count, state) in [(stats.leased, "leased"), (stats.parked, "parked")] {
         if count > 0 {
             show::note(show::harmless(&format!(
-                "not purged: {count} {state}; to cancel such tasks, list them with: synod queue list {queue} --state {state}"
+                "not purged: {count} {state}; cancel them with: synod queue cancel --queue {} --state {state}",
+                crate::cli::agents::setup::shell(queue)
             )));
         }
     }

@@ -321,7 +321,9 @@ class Run:
 
     def keeps_timeout(self, error: BaseException) -> bool:
         """Whether an exception passes on the timeout of a wait, which each further attempt would get too."""
-        return self.is_strict and any(id(one) in self.expired for one in chain(error))
+        holds = filter(None, (self.keys.timeouts.get(id(one)) for one in chain(error)))
+        is_followed = any(hold["order"] <= self.acted_on for _, hold in holds)  # Otherwise it waits again.
+        return self.is_strict and (is_followed or any(id(one) in self.expired for one in chain(error)))
 
     def note_handled_reply(self) -> None:
         self._note(REPLY_STAYS if self.is_strict else REPLY_REPLACED)

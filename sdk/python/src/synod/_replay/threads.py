@@ -13,7 +13,7 @@ import time
 import traceback
 from collections.abc import Callable, Iterator, Sequence
 from concurrent.futures import Future, wait
-from contextlib import AbstractContextManager
+from contextlib import contextmanager
 from types import FrameType
 from typing import TYPE_CHECKING, Any, TypeVar
 
@@ -76,9 +76,11 @@ class ThreadedRun(Run):
         self._has_own_branches = False
         """Whether the program has threads, and not only the framework of its agent."""
 
-    def running_agent(self) -> AbstractContextManager[None]:
+    @contextmanager
+    def running_agent(self) -> Iterator[None]:
         self._has_own_branches |= bool(self.replay.agents) or self.task._interrupt._thread != threading.get_ident()
-        return super().running_agent()
+        with super().running_agent():
+            yield
 
     def _count(self, kind: str, name: str, input: int | None) -> Call:
         own = caller.get() or threading.get_ident()
