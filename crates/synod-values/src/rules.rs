@@ -286,6 +286,11 @@ impl Rules {
         self.0 >= 26
     }
 
+    /// A failed attempt reopens the failures among its `discard`, also if the calls of a parallel agent have followed them.
+    pub fn trusts_unhandled_failures(self) -> bool {
+        self.0 >= 26
+    }
+
     /// The retry of a child that a saga has given up on needs `force`, also if the child has no grace period.
     pub fn guards_all_children(self) -> bool {
         self.0 >= 26

@@ -23,6 +23,7 @@ from workers import stops, working
 from synod import AsyncTask, Client, FatalError, Task
 from synod.langgraph import Checkpointer, run
 
+OWN = ("graph checkpoint", "(end) graph")
 USAGE = {"input_tokens": 7, "output_tokens": 3, "total_tokens": 10}
 
 
@@ -107,7 +108,7 @@ def play(client: Client, handle: Any, *answers: Any) -> tuple[list[str], Any]:
 
 def called(client: Client, task: int) -> list[Any]:
     """The steps of models and tools."""
-    return [step for step in client.queue.steps(task) if step.kind == "step" and step.name != "graph checkpoint"]
+    return [step for step in client.queue.steps(task) if step.kind == "step" and step.name not in OWN]
 
 
 def test_the_checkpointer_conforms(client: Client) -> None:

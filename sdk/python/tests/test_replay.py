@@ -230,6 +230,17 @@ def test_a_wait_that_cannot_work_is_reported(client: Client, mistake: str) -> No
     assert mistake in run(client, handle, strict=True).history[0].reason
 
 
+def test_a_thread_without_a_record_takes_none_of_another(client: Client) -> None:
+    def handle(task: Task) -> Any:
+        if task.attempt == 1:
+            task.step("same", str, "recorded")
+            raise OSError("killed")
+        with ThreadPoolExecutor(2) as pool:
+            return list(pool.map(lambda text: task.step("same", str, text), ["new", "recorded"]))
+
+    assert run(client, handle, strict=True).result == ["new", "recorded"]
+
+
 def test_threads_get_their_own_results(client: Client) -> None:
     order = [*range(5)]
 

@@ -100,7 +100,7 @@ class Durability(BaseDurabilityCapability[Any]):
         if not (task := _adapt.recording_task()):
             return await super().wrap_run(ctx, handler=handler)
         history = False if _adapt.current_agent() else self._history
-        async with _adapt.whole_run(task, self.name, self._emits) as own:
+        async with _adapt.whole_run(task, self.name, self._emits, ctx.prompt) as own:
             own.speaker = self.name
             async with turn_of(task, own.name, history) as turn:
                 if turn and turn.earlier:

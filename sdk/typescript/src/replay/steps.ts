@@ -20,7 +20,7 @@ import { Step, type StepOptions, spaceOf } from "./step.js";
 import { barrier, limited } from "./timeouts.js";
 
 const DIGEST_MAX = 64;
-const DISCARDS_MAX = 100;
+export const DISCARDS_MAX = 100;
 /** The longest pause between two tries, as a multiple of the first. */
 const PAUSE_MAX = 100;
 /** The default of `body_max_bytes`. A larger result goes to a blob without asking the node first. */

@@ -17,7 +17,7 @@ import { Questions } from "../replay/questions.js";
 import { type Durable, Run } from "../replay/run.js";
 import { LEAVING } from "../transport/lease.js";
 import type { Step, StepOptions } from "../replay/step.js";
-import { step } from "../replay/steps.js";
+import { DISCARDS_MAX, step } from "../replay/steps.js";
 import { version } from "../replay/versions.js";
 import {
   type AskOptions,
@@ -330,6 +330,9 @@ export class Task<Body = Payload> extends Held<Body> {
       discard: [discard],
       ...(this.attempt % REPLIES_MAX === 0 && { fatal: true }),
     };
+    // The calls of a parallel agent are no reaction to a failure.
+    const unhandled = causes?.filter((order) => this.begun!.replay.root.unhandled.has(order)).slice(0, DISCARDS_MAX);
+    if (this.terms.strict && !again && unhandled?.length) return { causes, strict: true, discard: unhandled };
     // An error of the SDK is no reason to try the steps again that the handler has dealt with.
     return causes ? { causes, strict: this.terms.strict || (this.isHalted && !causes.length), ...again } : {};
   }

@@ -2,7 +2,7 @@
 
 use super::claim::Taker;
 use super::rows;
-use super::run::check_details;
+use super::run::{check_details, unhandled};
 use super::*;
 use crate::codec::Late;
 use crate::entry::Payload;
@@ -86,8 +86,10 @@ impl Queues {
                 call.rejection = Some(fail.reason.unwrap_or_default().into());
             }
         }
-        if !fail.discard.is_empty() {
-            self.discard(fail.task, &fail.discard);
+        let unhandled = unhandled(fail, cx.settings.rules());
+        let unusable: Vec<u32> = fail.discard.iter().copied().filter(|it| !unhandled.contains(it)).collect();
+        if !unusable.is_empty() {
+            self.discard(fail.task, &unusable);
         }
         if sequel == Sequel::Free {
             self.put_back(fail.task, cx.now(), out);
@@ -108,7 +110,7 @@ impl Queues {
             self.reopen(
                 fail.task,
                 cx.settings.rules(),
-                Reopening { escaped: &fail.causes, is_strict: fail.strict, ..Reopening::default() },
+                Reopening { escaped: &fail.causes, discarded: &unhandled, is_strict: fail.strict, ..Reopening::default() },
             );
         }
         out.event(&TaskFailed { task: fail.task, state, reason });

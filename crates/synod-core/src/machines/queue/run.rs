@@ -40,7 +40,7 @@ mod undone;
 mod wait;
 
 pub(super) use question::check_details;
-pub(super) use reopen::{Reopening, Sequel};
+pub(super) use reopen::{Reopening, Sequel, unhandled};
 pub(super) use rows::{
     Awaits, ChunkRow, Course, EntryRow, Owner, Run, SignalRow, StepRow, Transcribed, Used,
 };

@@ -35,6 +35,7 @@ from .._transport.io import finish
 from .._values import providers
 from .._worker.task import AsyncTask, Task
 from . import metering
+from .runs import Runs, Start
 from .telling import ModelCall, ToolCall
 
 T = TypeVar("T")
@@ -55,6 +56,8 @@ class AgentRun:
     scope: Scope | None = None
     speaker: str | None = None
     """The agent that makes its calls now, unless each call names its own."""
+    mark: str | None = None
+    """The digest for its first record."""
     called: set[str] = field(default_factory=set)
     """The ids of the tool calls that have become steps, where an adapter needs them."""
     reply: int | None = None
@@ -118,6 +121,12 @@ def _numbers(task: Task[Any]) -> Numbers:
     return numbers
 
 
+def _runs(task: Task[Any]) -> Runs:
+    task._run.replay.is_adapted = True
+    runs: Runs = vars(task).get("_runs") or vars(task).setdefault("_runs", Runs(task._run))
+    return runs
+
+
 def current_agent() -> AgentRun | None:
     """Return the innermost run of an agent."""
     return _agent.get()
@@ -135,18 +144,19 @@ def emit(text: str) -> None:
 
 
 @contextmanager
-def agent_run(task: Task[Any], name: str, wants_output: bool | None) -> Iterator[AgentRun]:
-    """Begin a run, which is named by the order in which runs begin.
+def agent_run(task: Task[Any], name: str, wants_output: bool | None, given: Any) -> Iterator[AgentRun]:
+    """Begin a run with this input.
 
     One in a tool emits if its supervisor does, but a guardrail or a summariser does not.
     """
     metering.turn_on(task)
     scope, outer = task._run.scope, _agent.get()
-    count = _numbers(task).take(scope, f"(run) {name}")
+    start = given if isinstance(given, Start) else _runs(task).start(name, given)
+    count = _runs(task).take(start, name)
     scope.unhandled.clear()
     if wants_output is None:
         wants_output = bool(outer and outer.emits and outer.scope is not scope)
-    own = AgentRun(name if count == 1 else f"{name}#{count}", wants_output, scope)
+    own = AgentRun(name if count == 1 else f"{name}#{count}", wants_output, scope, mark=start.mark(count))
     if outer:
         own.unfinished = outer.unfinished
     if not scope.must_end:
@@ -168,13 +178,14 @@ def agent_run(task: Task[Any], name: str, wants_output: bool | None) -> Iterator
 
 
 @asynccontextmanager
-async def whole_run(task: Task[Any], name: str, wants_output: bool | None) -> AsyncIterator[AgentRun]:
+async def whole_run(task: Task[Any], name: str, wants_output: bool | None, given: Any) -> AsyncIterator[AgentRun]:
     """Like `agent_run`, but in a saga it fails only when its running calls have ended, before any compensation.
 
     Other workers get the error at once, as programs of release 0.3 expect.
     """
-    run, outer = task._run, _agent.get()
-    with agent_run(task, name, wants_output) as own:
+    run, outer, start = task._run, _agent.get(), _runs(task).start(name, given)
+    await _runs(task).await_owners(start)
+    with agent_run(task, name, wants_output, start) as own:
         try:
             yield own
         except Exception:
@@ -183,6 +194,27 @@ async def whole_run(task: Task[Any], name: str, wants_output: bool | None) -> As
                     await on_thread(lambda: timeouts.linger(run, lambda: _running(run, own), "its agent failed"))
                 run.troubles -= {(call.scope,) for call in own.unfinished}
             raise
+
+
+@asynccontextmanager
+async def ending_in_order(task: Task[Any], name: str) -> AsyncIterator[None]:
+    """Let a run end in the same order with other branches in each execution, although its replay skips its steps."""
+    run, key = task._run, Key(task._run.scope.path, "step", shortened(f"(end) {name}", NAME_MAX), 1)
+    order = run.records.by_key.get(key, {}).get("order")
+    run.replay.coming.update([order] if order else ())
+    try:
+        yield
+    finally:
+        run.replay.coming.discard(order)
+        run.stir()
+    if run.is_ordered and not _cancel_of(task):
+        call = run.replay.call_as(run.scope, key)
+        call.seen, call.is_free = 0, True
+        await calls.step(run, call, _nothing, Options(is_adapted=True, is_shielded=True))
+
+
+async def _nothing() -> None:
+    pass
 
 
 def _running(run: Run, agent: AgentRun) -> list[Call]:
@@ -323,6 +355,7 @@ async def _carry_out(task: Task[Any], own: Call, body: Body, numbers: Numbers) -
 
     shield, agent = own.scope.shield, _agent.get() or AgentRun("", False)
     agent.unfinished.add(own)
+    own.mark = agent.mark
     try:
         if isinstance(task, AsyncTask):
             result = await calls.step(task._run, own, call, ADAPTED)
@@ -334,6 +367,7 @@ async def _carry_out(task: Task[Any], own: Call, body: Body, numbers: Numbers) -
         agent.has_had_cancel |= isinstance(error, TaskCancelled)
         raise
     agent.unfinished.remove(own)
+    agent.mark = None
     return result
 
 
@@ -385,7 +419,8 @@ async def recorded(task: Task[Any], name: str) -> list[Any]:
 def record(task: Task[Any], name: str, occurrence: int, result: Any) -> None:
     """Store JSON as a step, and block. It saves finished work, so it also works in a step and past the budget."""
     if not _cancel_of(task):  # A replay must come to the cancel again, and not resume behind it.
-        task._run.store(Key("", "step", name, occurrence), result)
+        mark = agent.mark if occurrence == 1 and (agent := _agent.get()) else None
+        task._run.store(Key("", "step", name, occurrence), result, mark)
 
 
 def on_thread(function: Callable[[], T]) -> asyncio.Future[T]:

@@ -32,6 +32,7 @@ from langgraph.errors import GraphBubbleUp
 from langgraph.types import interrupt
 
 from .._errors import StreamError
+from .._replay import nodes
 from .._replay.calls import CONTROL
 from .._replay.steps import StepError
 from . import adapt as _adapt
@@ -102,13 +103,21 @@ def is_in_graph() -> bool:
 
 
 @contextmanager
-def recording(serde: Any) -> Iterator[None]:
-    """Record the calls in a block, with a serializer of LangGraph."""
-    token = _graph.set(_Graph(serde))
+def recording(serde: Any, thread: Any) -> Iterator[None]:
+    """Record the calls of a thread in a block, with a serializer of LangGraph."""
+
+    def node() -> str | None:
+        own = ensure_config()["configurable"]
+        # A graph that a node invokes may have no checkpoints here, and then has other ids in each execution.
+        is_resumed = own.get("__pregel_checkpointer") and str(own.get("thread_id")) == str(thread)
+        return _adapt.digest(own["checkpoint_ns"]) if is_resumed and own.get("checkpoint_ns") else None
+
+    tokens = _graph.set(_Graph(serde)), nodes.locate.set(node)
     try:
         yield
     finally:
-        _graph.reset(token)
+        _graph.reset(tokens[0])
+        nodes.locate.reset(tokens[1])
 
 
 @dataclass

@@ -37,11 +37,11 @@ async def run(graph: Any, given: Any, config: Any, emits: bool | None, history: 
     if is_in_graph() and task._step():  # LangGraph makes it a subgraph.
         if history is not False:
             raise StepError("a graph inside of another has no history of its own; leave out `history`")
-        with _adapt.agent_run(task, "graph", emits):
+        with _adapt.agent_run(task, "graph", emits, given):
             return await graph.ainvoke(given, config, **options)
     config = merge_configs({"configurable": (graph.config or {}).get("configurable", {})}, config)
     thread = config.get("configurable", {}).get("thread_id")
-    async with _adapt.whole_run(task, "graph", emits) as agent:
+    async with _adapt.whole_run(task, "graph", emits, given) as agent, _adapt.ending_in_order(task, agent.name):
         own = _Run(task, agent.name, graph, config, options)
         if thread is None:
             return await own.in_task(given, history)
@@ -68,7 +68,7 @@ class _Run:
         if _mark(state) == self.mark:
             given = await resume(self.task, state)
         while True:
-            with recording(self.graph.checkpointer.serde):
+            with recording(self.graph.checkpointer.serde, self.config["configurable"]["thread_id"]):
                 async with enclosing():
                     output = await self.graph.ainvoke(given, self.config, **self.options)
             state = await self.graph.aget_state(self.config)

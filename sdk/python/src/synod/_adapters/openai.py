@@ -52,7 +52,7 @@ async def run(
 ) -> RunResult:
     """Run an agent as one turn of its conversation."""
     task = _adapt.required_task("synod.openai_agents.run")
-    async with _adapt.whole_run(task, agent.name, emits) as own:
+    async with _adapt.whole_run(task, agent.name, emits, prompt) as own:
         copies = _Copies(task, own.name, options.pop("run_config", None))
         if (session := options.get("session")) is not None:
             options["session"] = DurableSession(task, own.name, session)
@@ -258,7 +258,7 @@ def _run(starting_agent: Agent[Any], input: Any, **options: Any) -> Any:
 def _run_streamed(starting_agent: Agent[Any], input: Any, *args: Any, **options: Any) -> Any:
     if not _is_in_run.get() or not (task := _adapt.recording_task()):
         return _plain_run_streamed(starting_agent, input, *args, **options)
-    with _adapt.agent_run(task, starting_agent.name, None) as own:
+    with _adapt.agent_run(task, starting_agent.name, None, input) as own:
         copies = _Copies(task, own.name, options.pop("run_config", None))
         return _plain_run_streamed(copies.agent(starting_agent), input, *args, run_config=copies.config(), **options)
 

@@ -22,6 +22,7 @@ from .._values.providers import verdict
 from .._values.types import Shapes, read, sendable
 from . import failures, keys, questions, results, stale, timeouts
 from .machine import Phase
+from .nodes import owner_key
 from .records import CANCEL, OWN, key_of
 from .run import Run
 from .steps import (
@@ -60,6 +61,10 @@ async def _outcome(run: Run, call: Call) -> Fields:
         run.task._purse.note_call(run, call)
     if call.scope.call and call.key.kind != "step" and not call.scope.is_of_tool:
         await _check_around(run, call, call.scope)
+    # After a cancel a graph stores no checkpoints, so its nodes have other ids in a replay.
+    if call.node and not run.records.owner(call.key) and CANCEL not in run.records.by_key:
+        run.records.has_nodes = True
+        run.store(owner_key(call.key), call.node)
     free_keys(run, call)
     try:
         record = await run.outcome(call)
@@ -154,7 +159,7 @@ async def step(run: Run, call: Call, function: Callable[[], Any], options: Optio
     call.is_adapted = options.is_adapted
     if is_own:
         call.scope.unhandled.clear()
-        call.is_marked = run.marks_steps and not run.replay.agents
+        call.mark = OWN if run.marks_steps and not run.replay.agents else None
     record, task = await _outcome(run, call), run.task.id
     if options.is_adapted or "discard" in record:
         call.scope.unhandled.add(record["order"])
@@ -267,7 +272,7 @@ async def _try(run: Run, call: Call, function: Callable[[], Any], options: Optio
     if scope.stop_reports:
         await run.blocking(scope.stop_reports)
     for field, own in (
-        ("digest", options.digest or (call.is_marked and OWN)),
+        ("digest", options.digest or call.mark),
         ("release", options.release),
         ("took_ms", took_ms),
         ("settled", scope.settled),

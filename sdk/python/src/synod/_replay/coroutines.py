@@ -12,6 +12,7 @@ from __future__ import annotations
 import asyncio
 import contextvars
 import inspect
+import math
 from collections.abc import Callable, Coroutine, Iterator, Sequence
 from contextlib import suppress
 from dataclasses import dataclass
@@ -272,6 +273,10 @@ class OrderedRun(Run):
 
     def _is_behind(self, calls: Sequence[Call]) -> bool:
         """Whether to wait for a branch that awaits something other than a call."""
+        if coming := self.replay.coming:
+            orders = (self.replay.ready[call][0] if call in self.replay.ready else math.inf for call in calls)
+            if max(orders, default=0) > min(coming) and self._is_before(self._moved + LINGER):
+                return True
         for call in calls if self.is_checked and self.task._claimed.steps else ():
             if skipped := self.replay.skipped(call):
                 awaits_model = any(not one.inner for one in self.replay.unordered.copy())

@@ -13,6 +13,7 @@ import itertools
 from collections.abc import Iterable
 from enum import Enum, auto
 
+from .nodes import has_owner, node_of
 from .records import CANCEL, CHECKPOINT, Outcome, Records, key_of
 from .steps import Call, Fields, Key, Scope, Stage
 from .turns import Turns
@@ -72,6 +73,8 @@ class Replay:
         """Whether an adapter makes calls. Frameworks resume from checkpoints, and their branches have no order."""
         self.agents = 0
         """How many agents of adapters are running, without their sub-agents."""
+        self.coming: set[int] = set()
+        """The recorded ends of running graphs. Later outcomes wait for them."""
         self._is_ordered, self._places = is_ordered, itertools.count(1)
         self._lowest: list[tuple[int, int, Call]] = []
 
@@ -81,6 +84,20 @@ class Replay:
 
     def call(self, scope: Scope, kind: str, name: str, wanted: Iterable[int] = ()) -> Call:
         """Count a call. It takes the first of the wanted occurrences that is free, or else the next one."""
+        if (node := node_of()) or self.records.has_nodes:
+            return self._call_of_node(scope, kind, name, wanted, node)
+        return self._count(scope, kind, name, wanted)
+
+    def _call_of_node(self, scope: Scope, kind: str, name: str, wanted: Iterable[int], node: str | None) -> Call:
+        """Count a call, and pass by the occurrences of other nodes."""
+        if not has_owner(kind, name):
+            return self._count(scope, kind, name, wanted)
+        later = itertools.chain(wanted, itertools.count(scope.counts.get((kind, name), 0) + 1))
+        own = (n for n in later if self.records.owner(Key(scope.path, kind, name, n)) in (None, node))
+        (call := self._count(scope, kind, name, own)).node = node
+        return call
+
+    def _count(self, scope: Scope, kind: str, name: str, wanted: Iterable[int]) -> Call:
         count = scope.counts.get((kind, name), 0)
         if not wanted and not scope.taken:
             scope.counts[kind, name] = count + 1

@@ -6,6 +6,7 @@ import re
 from collections import OrderedDict, defaultdict
 from collections.abc import Callable, Iterable
 
+from .nodes import NODE, owner_key
 from .steps import NAME_MAX, Call, Fields, Key, Stage, shortened
 
 Outcome = tuple[int, Fields]
@@ -16,6 +17,8 @@ CHECKPOINT = re.compile(r"graph(#\d+)?( [0-9a-f]{16})? checkpoint")
 """The records of LangGraph's state. They are outside of all steps, also if their graph runs in one."""
 OWN = "own"
 """In a process with an adapter, the digest of the steps that a program makes while no agent runs."""
+RUN = "run "
+"""Begins the digest of the first record of an agent's run."""
 RELEASE = re.compile(r"\(release (\d+)\) ")
 VERSION = "(version) "
 WITHDRAWAL = "(cancelled) "
@@ -52,7 +55,7 @@ class Records:
         """Those of them that no framework can have made."""
         self.by_input: defaultdict[tuple[str, str, str, int | None], list[int]] = defaultdict(list)
         """The occurrences that earlier runs have recorded with each scope, kind, name and input."""
-        self._has_withdrawals = False
+        self._has_withdrawals = self.has_nodes = False
         self.versions: dict[str, int] = {}
         """The versions that the task follows, by the names of their steps."""
         self.held: dict[int, Fields] = {}
@@ -65,12 +68,13 @@ class Records:
         for record in earlier:
             self.add(key := key_of(record), record)
             self._has_withdrawals |= key.name.startswith(WITHDRAWAL)
+            self.has_nodes |= key.name.startswith(NODE)
             if not key.is_bookkeeping and not (record.get("reopened") and key.kind == "step"):
                 self._unclaimed[key.inside][key] = record
             digest = record.get("digest") if key.kind == "step" and record["state"] == "done" else None
             if digest == OWN:
                 self._own_unclaimed[key.inside][key] = record
-            elif (digest or key.kind == "child") and not key.inside:
+            elif ((digest and not digest.startswith(RUN)) or key.kind == "child") and not key.inside:
                 self._own_unclaimed[""][key] = record
                 unmarked.append(key)
             while unmarked and CHECKPOINT.fullmatch(key.name):  # A graph resumes past the calls of its nodes.
@@ -126,6 +130,10 @@ class Records:
         """Return the failed steps that were reopened, and not tried again."""
         steps = (record for key, record in self.by_key.copy().items() if key.kind == "step" and not key.is_bookkeeping)
         return [record for record in steps if record.get("reopened")]
+
+    def owner(self, key: Key) -> str | None:
+        """Return the node that has made a call, if one has."""
+        return self.by_key.get(owner_key(key), {}).get("result") if self.has_nodes else None
 
     def is_unclaimed(self, key: Key) -> bool:
         return key in self._unclaimed.get(key.inside, ())

@@ -418,10 +418,10 @@ class Run:
             if task._is_limited and (mark := self.between.mark()):
                 self._tell("step", "report usage", **mark)
 
-    def store(self, key: Key, result: Any) -> None:
+    def store(self, key: Key, result: Any, digest: str | None = None) -> None:
         """Record JSON that no call waits for, and block."""
         if not self.replay.is_over:
-            self.record(key, {"result": result, "seen": 0})
+            self.record(key, {"result": result, "seen": 0, **({"digest": digest} if digest else {})})
 
     def record(self, key: Key, outcome: Fields) -> Fields | None:
         """Record a step that the machine does not deliver, and block. Return its record, unless the task is gone."""

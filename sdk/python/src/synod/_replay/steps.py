@@ -216,8 +216,10 @@ class Call:
     """Whether it has the option `retries`, or a step around it."""
     is_adapted: bool = False
     """Whether an adapter makes it."""
-    is_marked: bool = False
-    """Whether its record says that it was made outside of agents."""
+    mark: str | None = None
+    """The digest of its record, if that says who has made it."""
+    node: str | None = None
+    """The node of a graph in which the program makes it."""
     is_of_tool: bool = False
     """Whether it is a tool that has begun, or a step that the code of such a tool calls."""
     last_try: Fields | None = None

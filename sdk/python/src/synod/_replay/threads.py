@@ -21,8 +21,9 @@ from .._transport.io import Blocking, finish
 from .calls import before_suspension
 from .machine import Need
 from .run import STILL, Run
-from .steps import Call, Fields, Scope, Stage, StepError, Suspended
+from .steps import Call, Fields, Key, Scope, Stage, StepError, Suspended
 from .timeouts import await_late_steps, overdue
+from .turns import LATE
 
 if TYPE_CHECKING:
     from .._worker.task import Task
@@ -73,6 +74,7 @@ class ThreadedRun(Run):
         self._news = 0
         self._callers: dict[object, object] = {}
         self._is_asking = False
+        self._inputs_change = False
         self._has_own_branches = False
         """Whether the program has threads, and not only the framework of its agent."""
 
@@ -90,7 +92,23 @@ class ThreadedRun(Run):
         is_checked = self.is_checked and not self.replay.is_adapted
         if is_branch and is_checked and self._callers.setdefault((self.scope, kind, name, input), own) != own:
             self.warn(f"threads call the {kind} `{name}` alike, and may swap its results; give each its own name")
+        if is_branch and input is not None:
+            self._await_owner(kind, name, input)
         return super()._count(kind, name, input)
+
+    def _await_owner(self, kind: str, name: str, input: int) -> None:
+        """Leave the next record to another thread, if it has other arguments and this call has none of its own."""
+        scope, records = self.scope, self.records
+
+        def is_for_other() -> bool:
+            key = Key(scope.path, kind, name, scope.counts.get((kind, name), 0) + 1)
+            return records.is_unclaimed(key) and records.by_key[key].get("input", input) != input
+
+        if (scope.path, kind, name, input) not in records.by_input and not self._inputs_change:
+            began = time.monotonic()
+            while is_for_other() and not self.is_over and time.monotonic() < max(began, self._moved) + LATE:
+                self.changed.wait(LOOK)
+            self._inputs_change |= is_for_other()
 
     async def outcome(self, call: Call) -> Fields:
         replay = self.replay

@@ -23,6 +23,7 @@ from .._errors import Refusal, UnknownError
 from .._lazy import Lazy
 from .._meter.purse import Purse, Reservation, covering
 from .._record import encoded
+from .._replay.calls import DISCARDS_MAX
 from .._replay.coroutines import OrderedRun
 from .._replay.durable import AsyncSteps, Steps
 from .._replay.questions import Questions
@@ -381,11 +382,14 @@ class Task(Steps, Held[Body]):
             return {"strict": True} if self._needs_run else {}
         # An error of the SDK is no reason to try the steps again that the program has handled.
         is_strict = self._terms.strict or error is self._failure or error is self._final or isinstance(error, StepError)
-        fields = {"causes": [record["order"] for record in self._run.causes(error)], "strict": is_strict}
+        causes = [record["order"] for record in self._run.causes(error)]
+        fields: dict[str, Any] = {"causes": causes, "strict": is_strict}
         if self._run.keeps_reply(error) or self._run.keeps_timeout(error):
             fields["fatal"] = True
         elif (reply := self._run.bad_reply(error)) is not None:
             fields.update(discard=[reply], **({} if self._run.asks_again(error) else {"fatal": True}))
+        elif self._terms.strict and (unhandled := self._run.replay.root.unhandled.intersection(causes)):
+            fields["discard"] = sorted(unhandled)[:DISCARDS_MAX]  # The calls of a parallel agent are no reaction.
         return fields
 
     def _has_tries(self, error: BaseException) -> bool:

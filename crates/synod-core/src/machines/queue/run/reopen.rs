@@ -55,6 +55,12 @@ pub(in super::super) enum Sequel {
     Free,
 }
 
+/// The failures that have ended an attempt, and that its program has not acted on, whatever has followed them.
+pub(in super::super) fn unhandled(fail: &Fail<'_>, rules: Rules) -> Vec<u32> {
+    let is_meant = |order: &u32| rules.trusts_unhandled_failures() && fail.causes.contains(order);
+    fail.discard.iter().copied().filter(is_meant).collect()
+}
+
 /// These outcomes, and the inner failures that have caused them.
 fn with_causes(failures: &[Failure], orders: impl IntoIterator<Item = u32>) -> BTreeSet<u32> {
     let mut all: BTreeSet<u32> = orders.into_iter().collect();
@@ -214,6 +220,10 @@ impl Queues {
         let task = fail.task;
         let Some(before) = self.tables.courses.get(task).cloned() else { return Sequel::Usual };
         let mut failures = self.failures(task, "", fail.strict, rules);
+        let unhandled = unhandled(fail, rules);
+        for failure in &mut failures {
+            failure.is_followed &= !failure.order.is_some_and(|order| unhandled.contains(&order));
+        }
         let is_explained = fail.outage || !fail.causes.is_empty() || !fail.discard.is_empty();
         let is_own = !is_explained && failures.iter().all(|it| it.is_followed || it.needs_operator);
         self.with_course(task, |course| {

@@ -167,7 +167,7 @@ verbs! {
             strict: bool,
             /// A service that the task needs is down. Attempts do not count for up to `outage_max_ms`, unless the task allows only one attempt.
             outage: bool,
-            /// The `order` of each recorded result that would make every attempt fail. These steps run again.
+            /// The `order` of each recorded result that would make every attempt fail, and of each of the `causes` that the program has not acted on. These steps run again.
             discard: Vec<u32> [0..=100],
             /// Reject the task: it is dead at once. If the task is a call, its caller sees the `reason`.
             reject: bool,
