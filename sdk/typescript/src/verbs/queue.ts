@@ -1030,7 +1030,7 @@ export interface FailOptions {
   strict?: boolean | undefined;
   /** A service that the task needs is down. Attempts do not count for up to `outage_max_ms`, unless the task allows only one attempt. */
   outage?: boolean | undefined;
-  /** The `order` of each recorded result that would make every attempt fail. These steps run again. */
+  /** The `order` of each recorded result that would make every attempt fail, and of each of the `causes` that the program has not acted on. These steps run again. */
   discard?: number[] | undefined;
   /** Reject the task: it is dead at once. If the task is a call, its caller sees the `reason`. */
   reject?: boolean | undefined;

@@ -116,7 +116,7 @@ verb! { "Report that an attempt failed. Use it when you cannot do the task; it i
     causes: Vec<u64> = "The `order` of each recorded failure that caused this failure.",
     strict: bool = "Do not reopen a failure that the program has acted on.",
     outage: bool = "A service that the task needs is down. Attempts do not count for up to `outage_max_ms`, unless the task allows only one attempt.",
-    discard: Vec<u64> = "The `order` of each recorded result that would make every attempt fail. These steps run again.",
+    discard: Vec<u64> = "The `order` of each recorded result that would make every attempt fail, and of each of the `causes` that the program has not acted on. These steps run again.",
     reject: bool = "Reject the task: it is dead at once. If the task is a call, its caller sees the `reason`.",
 } }
 

@@ -110,7 +110,12 @@ impl Queues {
             self.reopen(
                 fail.task,
                 cx.settings.rules(),
-                Reopening { escaped: &fail.causes, discarded: &unhandled, is_strict: fail.strict, ..Reopening::default() },
+                Reopening {
+                    escaped: &fail.causes,
+                    discarded: &unhandled,
+                    is_strict: fail.strict,
+                    ..Reopening::default()
+                },
             );
         }
         out.event(&TaskFailed { task: fail.task, state, reason });

@@ -1528,7 +1528,7 @@ class Queue(Handle):
             causes: The `order` of each recorded failure that caused this failure.
             strict: Do not reopen a failure that the program has acted on.
             outage: A service that the task needs is down. Attempts do not count for up to `outage_max_ms`, unless the task allows only one attempt.
-            discard: The `order` of each recorded result that would make every attempt fail. These steps run again.
+            discard: The `order` of each recorded result that would make every attempt fail, and of each of the `causes` that the program has not acted on. These steps run again.
             reject: Reject the task: it is dead at once. If the task is a call, its caller sees the `reason`.
         """
         return self._call("fail", FailReply, {"task": task, "fence": fence}, reason=reason, fatal=fatal or None, retry_ms=retry_ms, usage=usage, causes=causes, strict=strict or None, outage=outage or None, discard=discard, reject=reject or None)
