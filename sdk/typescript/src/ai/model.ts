@@ -12,6 +12,7 @@ import { TOO_LONG, troubles, verdict } from "../values/providers.js";
 import type { Task } from "../worker/task.js";
 import { cancelledStream, checkCancel, passes, passesToStep } from "./passing.js";
 import { type Usage, metered } from "./metering.js";
+import { checkPlace } from "./runs.js";
 
 /** Takes the usage of a reply, and its parts for the transcript. */
 interface Report {
@@ -90,6 +91,7 @@ export function durableModel(
     const shield = (scope.shield = before?.shield ?? scope.shield);
     const own = task.run.call("step", "step", agent ? `${agent} model` : "model", before?.occurrence);
     failed.delete(prompt);
+    checkPlace(task.run, own, call.prompt);
     try {
       const parts: Part[] = [];
       const framed = { provider: model.provider, model: model.modelId, agent, call, parts };

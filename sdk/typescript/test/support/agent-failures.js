@@ -103,6 +103,33 @@ for (const fault of ["reply", "streamed reply", "sub-agent"])
       assert.deepEqual([state, calls], refunds ? ["dead", { own: 1, other: 2 }] : ["done", { own: 3, other: 2 }]);
     });
 
+for (const refunds of [false, true])
+  test(`a parallel agent does not keep an attempt from repeating a failed call${refunds ? ", but a refund does" : ""}`, async (context) => {
+    const [{ synod }, failed] = [connect(), latch()];
+    let calls = 0;
+    const flaky = { model: new Mock(script([], { before: () => calls++ || fail() })) };
+    const other = { ...using(() => 2), model: new Mock(script([[call("only", "c")]], { before: () => failed.opened })) };
+    working(context, synod, async (task) => {
+      const [first] = await Promise.allSettled([generateText(durable(task, { ...common, ...flaky })).finally(failed.open), generateText(durable(task, { ...common, ...other }, { name: "other" }))]);
+      if (first.status === "fulfilled") return;
+      if (refunds) await task.step("refund", () => 1);
+      throw first.reason;
+    }, { strict: true });
+    const { state } = await ended(synod, (await synod.queue.push("work", null, { backoffMs: 0 })).task);
+    assert.deepEqual([state, calls], refunds ? ["dead", 1] : ["done", 2]);
+  });
+
+for (const [before, after, state] of /** @type {const} */ ([["a b", "b", "dead"], ["b", "a b", "dead"], ["a b", "c d", "done"], ["a", "a a", "done"]]))
+  test(`a task with the runs ${before} is ${state} with the runs ${after}`, async (context) => {
+    const [{ synod }, model] = [connect(), new Mock(script([]))];
+    working(context, synod, async (task) => {
+      for (const prompt of (task.attempt === 1 ? before : after).split(" ")) await generateText(durable(task, { model, prompt }));
+      if (task.attempt === 1) fail();
+    }, { strict: true });
+    const end = await ended(synod, (await synod.queue.push("work", null, { backoffMs: 0 })).task);
+    assert.deepEqual([end.state, /recorded for another call/.test(end.history.at(-1)?.reason ?? "")], [state, state === "dead"]);
+  });
+
 test("a model is not asked again after a compensation", async (context) => {
   const [{ synod }, model] = [connect(), new Mock(script([]))];
   const output = (await import("ai")).Output.object({ schema: z.object({ n: z.number() }) });
