@@ -45,7 +45,8 @@ fn a_corrected_script_does_not_go_on_after_its_refund() {
 [ $SYNOD_ATTEMPT != 1 ] || { synod step refund -- sh -c "$model" refund; exit 1; }
 "#;
     let book = r#"synod step book -- sh -c "$model" book"#;
-    for rest in [book, &format!("{book} | cat"), "synod step book --spawn other", "true"] {
+    let piped = format!("{{ echo begun; until [ -s read ]; do :; done; {book}; }} | cat > read");
+    for rest in [book, &piped, "synod step book --spawn other", "true"] {
         for flags in [&["--strict"][..], &[]] {
             let house = House::open();
             let task = push(&house);

@@ -72,11 +72,15 @@ impl Step<'_> {
         let mut expected =
             Expected::read(&self.space, self.task, self.scope.clone(), super::is_strict()).await?;
         let (deed, began) = (format!("called `{:.100}`", self.name), Instant::now());
+        let mut alone_since = began;
         while let Some(text) = expected.departure(&deed) {
+            // The reader of a pipe is active too while it starts.
             if has_active_branch() {
-                return Ok(());
-            }
-            if began.elapsed() >= LATE {
+                if began.elapsed() >= LATE {
+                    return Ok(());
+                }
+                alone_since = Instant::now();
+            } else if alone_since.elapsed() >= LATE {
                 self.depart(text).await?;
                 break;
             }
