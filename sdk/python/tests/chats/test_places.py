@@ -17,6 +17,8 @@ from test_durable_langgraph import play
 from workers import stops, working
 
 from synod import AsyncTask, Client, Task, current_task
+from synod._adapters.adapt import current_agent
+from synod._adapters.graph_state import TaskSaver
 from synod.langgraph import run
 from synod.pydantic_ai import Durability
 
@@ -68,8 +70,18 @@ def strictly(client: Client, handle: Any) -> Any:
 
 
 @agents
-def test_branches_go_on_in_the_order_in_which_their_agents_have_ended(client: Client, framework: Any) -> None:
-    calls, overtaken = Counter[str](), asyncio.Event()
+def test_branches_go_on_in_the_order_in_which_their_agents_have_ended(
+    client: Client, framework: Any, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    calls, overtaken, restore = Counter[str](), asyncio.Event(), TaskSaver.restore
+
+    async def slowly(saver: TaskSaver) -> None:
+        """The graph that has ended first is restored last."""
+        for _ in range(20 if current_agent().name == "graph#2" else 0):
+            await asyncio.to_thread(client.space.show)
+        await restore(saver)
+
+    monkeypatch.setattr(TaskSaver, "restore", slowly)
 
     async def answer(text: str) -> str:
         await overtaken.wait() if text == "ann" else None
@@ -82,11 +94,12 @@ def test_branches_go_on_in_the_order_in_which_their_agents_have_ended(client: Cl
             return texts
 
         found = await asyncio.gather(candidate("ann"), candidate("bob"))
-        await task.sleep("replay", 0.2)
+        assert task.attempt > 1  # This forces a replay.
         return found
 
     agent = framework(answer)
-    assert strictly(client, handle).result == [[name, name, f"{name} again"] for name in ("ann", "bob")]
+    end = strictly(client, handle)
+    assert (end.result, end.attempts) == ([[name, name, f"{name} again"] for name in ("ann", "bob")], 2)
     assert set(calls.values()) == {1}
 
 
