@@ -89,6 +89,13 @@ impl Cluster {
         Cluster::of((0..3).map(|nth| hosts.disk(nth).join("data")).collect(), Some(hosts), nats, program())
     }
 
+    /// Three machines, of which none has a node yet.
+    pub fn of_empty_hosts(dir: &Path) -> Cluster {
+        let hosts = Hosts::start(dir, 3);
+        let (dirs, programs) = ((0..3).map(|nth| hosts.disk(nth).join("data")).collect(), vec![program(); 3]);
+        Cluster { dirs, nodes: vec![None, None, None], hosts: Some(hosts), nats: None, programs }
+    }
+
     fn of(dirs: Vec<PathBuf>, hosts: Option<Hosts>, nats: Option<Servers>, program: PathBuf) -> Cluster {
         let mut cluster =
             Cluster { dirs, nodes: vec![None, None, None], hosts, nats, programs: vec![program; 3] };

@@ -3,7 +3,7 @@
 use crate::common::client::Client;
 use crate::common::{LONG, until, until_within};
 use crate::hosts::{Hosts, isolated};
-use crate::members::{Anywhere, Cluster, shown};
+use crate::members::{Anywhere, Cluster, shown, told};
 use serde_json::{Value, json};
 use std::time::{Duration, Instant};
 
@@ -40,6 +40,22 @@ impl Cluster {
         until_within(SLOW, "the old leader with all entries", || self.is_whole().then_some(()));
         assert_eq!(count("with all three"), 3);
     }
+}
+
+#[test]
+fn a_machine_can_join_before_the_first_member_has_stored_an_entry() {
+    isolated(|| {
+        let dir = tempfile::tempdir().unwrap();
+        let mut cluster = Cluster::of_empty_hosts(dir.path());
+        cluster.tell(0, &["cluster", "init", "--no-start", "--address", &cluster.address(0)]);
+        let invited = told(&cluster.dirs[0], &["cluster", "invite"]);
+        cluster.machines().slow_flushes(0, 300);
+        cluster.run(0);
+        cluster.join(1, invited["invitation"].as_str().unwrap());
+        cluster.machines().slow_flushes(0, 0);
+        cluster.add(2, 0);
+        until("three voters", || cluster.is_whole().then_some(()));
+    });
 }
 
 fn thin_links(with_nats: bool) {

@@ -45,7 +45,7 @@ use hyper::header::AUTHORIZATION;
 use hyper::http::request::Parts;
 use synod_core::ids::Index;
 use synod_core::parts::PartId;
-use synod_node::cluster::{Change, Invitation, Placer, Upkeep, check_vacant, parts};
+use synod_node::cluster::{Change, Cluster, Invitation, Placer, Upkeep, check_vacant, parts};
 use synod_node::node::Fault;
 use synod_node::support::task::blocking;
 
@@ -273,12 +273,28 @@ impl Server {
                     .map_err(|why| Problem::of("conflict", why.to_string()))?;
                 if step == "join" {
                     cluster.change(&Change::Add { id, address, certificate }).await.map_err(unavailable)?;
+                } else {
+                    self.await_first_entry(cluster).await?;
                 }
                 b"{}".to_vec()
             }
             _ => return Err(Problem::of("not_found", "no such path for members")),
         };
         Ok(Response::new(Body::full(bytes)))
+    }
+
+    /// A new member learns the others from the entries in its copy. Without one, it would refuse them all.
+    async fn await_first_entry(&self, cluster: &Cluster) -> Result<(), No> {
+        let taken = |space: String| Some((cluster.group(&space)?.taken(), space));
+        match cluster.status().into_keys().filter_map(taken).max() {
+            Some((0, space)) => self.keep_up(cluster, &space).await?,
+            Some((_, space)) => {
+                let handle = self.node.handle(&space)?;
+                blocking(move || handle.flush()).await;
+            }
+            None => {}
+        }
+        Ok(())
     }
 
     /// Checks the invitation.
