@@ -47,7 +47,7 @@ fn a_council_of_release_0_3_is_upgraded_and_its_receipts_verify() {
         council.fails("ada", "queue push q 1 --labels new", "synod council propose upgrade");
         // A worker of 0.3 goes on, and a new one does nothing that it could not record.
         assert_eq!(step(&council, &old.to_string_lossy())["result"], 7);
-        assert!(step(&council, "synod").to_string().contains("`synod queue steps` is newer"));
+        council.fails("ada", "work steps --drain -- true", "`synod queue claim` is newer");
         assert!(python_worker(&council).contains("older than this SDK"));
         if name == "bo" {
             council.fails("ada", "council propose upgrade", "could not count on cy, dan");
