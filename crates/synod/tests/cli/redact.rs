@@ -27,6 +27,31 @@ fn confided(secret: &str) -> House {
 }
 
 #[test]
+fn a_text_is_found_in_base64_but_a_similar_one_is_not() {
+    use base64::prelude::{BASE64_STANDARD, Engine as _};
+    let house = confided("harmless");
+    let put = |key: &str, text: &str| {
+        house.json(&[
+            "kv",
+            "put",
+            key,
+            &serde_json::json!(["msgpack", BASE64_STANDARD.encode(text)]).to_string(),
+        ])
+    };
+    let keys =
+        ["", "a", "ab", "abc"].map(|before| (format!("state-{before}"), format!("{before}sk-live-4711")));
+    for (key, text) in &keys {
+        put(key, text);
+    }
+    put("similar", "ask-live-4712");
+    house.json(&["redact", "--containing", "sk-live-4711", "--reason", "it leaked", "--yes"]);
+    for (key, _) in &keys {
+        assert_eq!(house.json(&["kv", "get", key])["value_redacted"], true, "{key}");
+    }
+    assert_eq!(house.json(&["kv", "get", "similar"])["value"][0], "msgpack");
+}
+
+#[test]
 fn a_text_is_found_and_erased_wherever_the_log_holds_it() {
     let mut house = confided("sk-live-4711");
     assert!(!holding(&house, "sk-live-4711").is_empty());

@@ -21,6 +21,9 @@ use crate::cli::common::exit::Failure;
 use crate::cli::common::input;
 use crate::cli::common::json::typed;
 use crate::cli::data::log::request::LoggedRequest;
+use base64::Engine as _;
+use base64::alphabet::STANDARD;
+use base64::engine::general_purpose::{GeneralPurpose, NO_PAD};
 use clap::{ArgAction, ArgGroup, ArgMatches, Command};
 use memchr::memmem;
 use serde_json::Value;
@@ -31,6 +34,9 @@ use synod_core::entry::{Payload, Value as Stored};
 use synod_core::history::Recorded;
 use synod_core::json;
 use synod_core::machines::{self, journal, kv, mail, topic};
+
+/// A shorter text would be found in base64 by chance.
+const ENCODED_MIN: usize = 6;
 
 /// The selected payloads.
 pub enum Which {
@@ -209,13 +215,29 @@ impl Which {
     }
 }
 
-/// Whether a text occurs in these bytes; if they are JSON, also in a string that spells it with escapes.
+/// Whether a text occurs in these bytes, also in base64 or in a string of JSON that spells it with escapes.
 pub fn contains(bytes: &[u8], text: &[u8]) -> bool {
     memmem::find(bytes, text).is_some()
+        || text.len() >= ENCODED_MIN && in_base64(bytes, text)
         || bytes.contains(&b'\\')
             && strings(bytes)
                 .filter_map(|quoted| serde_json::from_slice::<String>(quoted).ok())
                 .any(|string| memmem::find(string.as_bytes(), text).is_some())
+}
+
+/// The adapter for LangGraph stores its states and replies like this.
+fn in_base64(bytes: &[u8], text: &[u8]) -> bool {
+    const LENIENT: GeneralPurpose =
+        GeneralPurpose::new(&STANDARD, NO_PAD.with_decode_allow_trailing_bits(true));
+    let has_text = |run: &[u8]| {
+        let whole = &run[..run.len() - usize::from(run.len() % 4 == 1)];
+        LENIENT.decode(whole).is_ok_and(|decoded| memmem::find(&decoded, text).is_some())
+    };
+    let runs = bytes.split(|byte| !(byte.is_ascii_alphanumeric() || matches!(byte, b'+' | b'/')));
+    // A part of a blob may begin in the middle of a group.
+    runs.enumerate()
+        .filter(|(_, run)| run.len() > text.len())
+        .any(|(nth, run)| (0..if nth == 0 { 4 } else { 1 }).any(|skip| has_text(&run[skip..])))
 }
 
 /// The strings of a JSON text, with their quotes.
