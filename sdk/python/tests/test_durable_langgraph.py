@@ -2,6 +2,7 @@
 
 import asyncio
 import operator
+import re
 from collections import Counter
 from collections.abc import AsyncIterator, Iterator
 from typing import Annotated, Any, TypedDict
@@ -23,7 +24,7 @@ from workers import stops, working
 from synod import AsyncTask, Client, FatalError, Task
 from synod.langgraph import Checkpointer, run
 
-OWN = ("graph checkpoint", "(end) graph")
+OWN = re.compile(r"graph checkpoint|\(")
 USAGE = {"input_tokens": 7, "output_tokens": 3, "total_tokens": 10}
 
 
@@ -108,7 +109,7 @@ def play(client: Client, handle: Any, *answers: Any) -> tuple[list[str], Any]:
 
 def called(client: Client, task: int) -> list[Any]:
     """The steps of models and tools."""
-    return [step for step in client.queue.steps(task) if step.kind == "step" and step.name not in OWN]
+    return [step for step in client.queue.steps(task) if step.kind == "step" and not OWN.match(step.name)]
 
 
 def test_the_checkpointer_conforms(client: Client) -> None:

@@ -48,7 +48,11 @@ def _graphs() -> Any:
     wrapped = [f"language_models:BaseChatModel.{name}" for name in ("generate", "agenerate", "stream", "astream")]
     others = ["tools:BaseTool.run", "tools:BaseTool.arun", "tracers.context:register_configure_hook"]
     versions.require("langchain-core", *(f"langchain_core.{name}" for name in wrapped + others))
-    versions.require("langgraph", "langgraph.errors:GraphBubbleUp", "langgraph.checkpoint.serde.types:RESUME")
+    inner = ["_runner:arun_with_retry", "_runner:run_with_retry", "_retry:_should_retry_on"]
+    inner += ["_retry:_reset_interrupt_counter"]
+    others = ["errors:GraphBubbleUp", "checkpoint.serde.types:RESUME", "types:_interrupt_id"]
+    others += ["runtime:Runtime.patch_execution_info", *(f"pregel.{name}" for name in inner)]
+    versions.require("langgraph", *(f"langgraph.{name}" for name in others))
     from ._adapters import graphs
 
     return graphs

@@ -15,6 +15,7 @@ import contextvars
 import hashlib
 import heapq
 import json
+import threading
 from collections import Counter, defaultdict
 from collections.abc import AsyncIterator, Awaitable, Callable, Iterator, Sequence
 from concurrent.futures import Future
@@ -26,7 +27,7 @@ from .._errors import FatalError
 from .._meter.purse import UsedUp
 from .._replay import calls, results, timeouts
 from .._replay.machine import Phase
-from .._replay.records import CANCEL
+from .._replay.records import CANCEL, RUN
 from .._replay.run import Run
 from .._replay.steps import NAME_MAX, Call, Key, Options, Scope, StepError, TaskCancelled, running
 from .._replay.steps import shortened as shortened
@@ -96,6 +97,22 @@ def required_task(caller: str) -> Task[Any]:
 def digest(text: str) -> str:
     """Return a short digest."""
     return hashlib.sha256(text.encode(errors="replace")).hexdigest()[:16]
+
+
+def text_of(value: Any) -> str:
+    """Return the same text in each process: without addresses of objects, and without ids of messages."""
+
+    def plain(other: Any) -> Any:
+        if hasattr(other, "model_dump") and not isinstance(other, type):
+            return other.model_dump(exclude={"id"} if hasattr(other, "content") else None)
+        if isinstance(other, (set, frozenset)):
+            return sorted(map(text_of, other))
+        return shown if " at 0x" not in (shown := repr(other)) else type(other).__name__
+
+    try:
+        return json.dumps(value, default=plain)
+    except (TypeError, ValueError):
+        return repr(value)
 
 
 class Numbers:
@@ -207,10 +224,15 @@ async def ending_in_order(task: Task[Any], name: str) -> AsyncIterator[None]:
     finally:
         run.replay.coming.discard(order)
         run.stir()
-    if run.is_ordered and not _cancel_of(task):
+    if _cancel_of(task):
+        return
+    if run.is_ordered:
         call = run.replay.call_as(run.scope, key)
         call.seen, call.is_free = 0, True
         await calls.step(run, call, _nothing, Options(is_adapted=True, is_shielded=True))
+    elif not order:
+        await on_thread(lambda: run.store(key, None))
+    run.scope.graphs_ended[threading.get_ident()] = run.records.by_key.get(key, {}).get("order", 0)
 
 
 async def _nothing() -> None:
@@ -221,7 +243,9 @@ def _running(run: Run, agent: AgentRun) -> list[Call]:
     """Return the steps of an agent that are at work, and do not only wait for calls inside of them."""
 
     def is_own(call: Call | None) -> bool:
-        return call is not None and (call in agent.unfinished or is_own(call.scope.call))
+        if call is None:
+            return False
+        return call in agent.unfinished or bool(call.visit and call.visit.has_ended) or is_own(call.scope.call)
 
     return [call for call in run.replay.running.copy() if is_own(call) and not (call.inner and call.inner.calls)]
 
@@ -280,7 +304,7 @@ async def model_step(task: Task[Any], name: str, body: Body, call: ModelCall, nu
     """Like `step`, for the call of a model."""
     run, agent, numbers = task._run, _agent.get() or AgentRun("", False), numbers or _numbers(task)
     own, token, _reader(run).reply = _call(task, name, numbers), _is_in_model.set(True), None
-    call.agent = call.agent or agent.speaker
+    call.agent, own.is_of_model = call.agent or agent.speaker, True
 
     async def metered() -> Any:
         try:
@@ -355,7 +379,7 @@ async def _carry_out(task: Task[Any], own: Call, body: Body, numbers: Numbers) -
 
     shield, agent = own.scope.shield, _agent.get() or AgentRun("", False)
     agent.unfinished.add(own)
-    own.mark = agent.mark
+    own.mark = agent.mark or (f"{RUN}node" if own.visit else None)
     try:
         if isinstance(task, AsyncTask):
             result = await calls.step(task._run, own, call, ADAPTED)

@@ -13,7 +13,6 @@ import asyncio
 import base64
 import functools
 import inspect
-import json
 from collections import Counter
 from collections.abc import AsyncIterator, Awaitable, Callable, Iterator
 from contextlib import contextmanager
@@ -35,8 +34,9 @@ from .._errors import StreamError
 from .._replay import nodes
 from .._replay.calls import CONTROL
 from .._replay.steps import StepError
+from .._worker.task import Task
 from . import adapt as _adapt
-from . import graph_messages, metering, versions
+from . import graph_answers, graph_messages, graph_nodes, metering, versions
 from .subgraphs import enclosing
 
 COUNTERS = ("interrupt_counter", "subgraph_counter", "call_counter")
@@ -103,21 +103,20 @@ def is_in_graph() -> bool:
 
 
 @contextmanager
-def recording(serde: Any, thread: Any) -> Iterator[None]:
+def recording(task: Task[Any], serde: Any, thread: Any) -> Iterator[graph_nodes.Graph]:
     """Record the calls of a thread in a block, with a serializer of LangGraph."""
-
-    def node() -> str | None:
-        own = ensure_config()["configurable"]
-        # A graph that a node invokes may have no checkpoints here, and then has other ids in each execution.
-        is_resumed = own.get("__pregel_checkpointer") and str(own.get("thread_id")) == str(thread)
-        return _adapt.digest(own["checkpoint_ns"]) if is_resumed and own.get("checkpoint_ns") else None
-
-    tokens = _graph.set(_Graph(serde)), nodes.locate.set(node)
+    own = graph_nodes.Graph(task._run, thread)
+    tokens = (
+        _graph.set(_Graph(serde)),
+        nodes.locate.set(lambda: own.node(ensure_config())),
+        graph_nodes.running.set(own),
+    )
     try:
-        yield
+        yield own
     finally:
         _graph.reset(tokens[0])
         nodes.locate.reset(tokens[1])
+        graph_nodes.running.reset(tokens[2])
 
 
 @dataclass
@@ -154,7 +153,7 @@ async def _step(graph: _Graph, kind: _Kind, called: Any, arguments: Arguments, c
         if not isinstance(draw := versions.member("langgraph", counters, counter), _Counted):
             object.__setattr__(counters, counter, _Counted(counters, counter, draw))
     what, given = kind.describe(called, arguments)
-    place = _adapt.digest(_text([execution, given]))
+    place = _adapt.digest(_adapt.text_of([execution, given]))
     drawn: Counter[str] = Counter()
     fresh: list[Any] = []
 
@@ -182,26 +181,10 @@ async def _step(graph: _Graph, kind: _Kind, called: Any, arguments: Arguments, c
     )
     for counter in (Counter(recorded) - drawn).elements():
         if counter == "interrupt_counter":
-            interrupt(None)  # It also keeps the answer for the next run of the node.
+            interrupt(graph_answers.REPLAYED)  # It also keeps the answer for the next run of the node.
         else:
             getattr(counters, counter)()
     return kind.unpack(graph.serde.loads_typed((how, base64.b64decode(data))))
-
-
-def _text(value: Any) -> str:
-    """Return the same text in each process: without addresses of objects, and without ids of messages."""
-
-    def plain(other: Any) -> Any:
-        if hasattr(other, "model_dump") and not isinstance(other, type):
-            return other.model_dump(exclude={"id"} if hasattr(other, "content") else None)
-        if isinstance(other, (set, frozenset)):
-            return sorted(map(_text, other))
-        return shown if " at 0x" not in (shown := repr(other)) else type(other).__name__
-
-    try:
-        return json.dumps(value, default=plain)
-    except (TypeError, ValueError):
-        return repr(value)
 
 
 def _tool(tool: Any, arguments: Arguments) -> tuple[str, Any]:

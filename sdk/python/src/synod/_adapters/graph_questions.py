@@ -6,6 +6,7 @@ interrupt.
 
 from __future__ import annotations
 
+import functools
 import json
 from typing import Any
 
@@ -14,6 +15,7 @@ from langgraph.types import Command
 from .._replay.steps import QUESTION_MAX, Key, shortened
 from .._worker.task import Task
 from . import adapt as _adapt
+from . import graph_answers
 
 Json = dict[str, Any]
 
@@ -35,7 +37,10 @@ DECISIONS = {
 
 async def resume(task: Task[Any], state: Any) -> Any:
     """Return the input with which a graph goes on."""
-    answers = {interrupt.id: await _answer(task, interrupt) for interrupt in state.interrupts}
+    answers = {}
+    for interrupt in state.interrupts:
+        answer = answers[interrupt.id] = await _answer(task, interrupt)
+        await _adapt.on_thread(functools.partial(graph_answers.note, task._run, interrupt, answer))
     return Command(resume=answers) if answers else None
 
 

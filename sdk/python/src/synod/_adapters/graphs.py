@@ -24,10 +24,14 @@ from .._worker.task import Task
 from . import adapt as _adapt
 from .checkpoints import Checkpointer
 from .graph_calls import is_in_graph, recording
+from .graph_nodes import give_back
 from .graph_questions import resume
 from .graph_state import TaskSaver
 from .history import Wanted, turn_of
 from .subgraphs import counting, enclosing
+
+NEXT = "branch:to:"
+"""With the name of a node, the channel that starts it."""
 
 
 async def run(graph: Any, given: Any, config: Any, emits: bool | None, history: Wanted, options: dict[str, Any]) -> Any:
@@ -66,15 +70,25 @@ class _Run:
     async def _finish(self, given: Any, state: Any) -> tuple[Any, Any]:
         """Return the output and the last state."""
         if _mark(state) == self.mark:
+            await self._check_nodes()
             given = await resume(self.task, state)
         while True:
-            with recording(self.graph.checkpointer.serde, self.config["configurable"]["thread_id"]):
+            with recording(self.task, self.graph.checkpointer.serde, self.config["configurable"]["thread_id"]) as nodes:
                 async with enclosing():
                     output = await self.graph.ainvoke(given, self.config, **self.options)
             state = await self.graph.aget_state(self.config)
             if not state.interrupts:
                 return output, state
             given = await resume(self.task, state)
+            if nodes.needs_replay:
+                await give_back(self.task._run)
+
+    async def _check_nodes(self) -> None:
+        """LangGraph would take a graph for finished if its next node is gone."""
+        saved = await self.graph.checkpointer.aget_tuple(self.config)
+        for channel in saved.checkpoint["channel_values"]:
+            if channel.startswith(NEXT) and (name := channel.removeprefix(NEXT)) not in self.graph.nodes:
+                raise StepError(f"the graph was to go on with the node `{name}`, which it lacks; restore that node")
 
     async def in_task(self, given: Any, history: Wanted) -> Any:
         self.config = merge_configs(self.config, {"configurable": {"thread_id": self.mark}})

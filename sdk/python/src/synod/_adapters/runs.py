@@ -16,7 +16,7 @@ from typing import Any, NamedTuple
 from .._replay.nodes import node_of
 from .._replay.records import RUN
 from .._replay.run import Run
-from .._replay.steps import Call, Key, Scope, checksum
+from .._replay.steps import Scope, checksum
 from .._replay.turns import LATE, LOOK
 
 MARK = re.compile(rf"{RUN}(\w+) (\d+) (\w+) (\w+)")
@@ -79,13 +79,9 @@ class Runs:
         if self._inputs_change or not (choice := self._choose(start))[1]:
             return
         run, looks = self._run, 0
-        run.replay.unordered.add(busy := Call(Key(start.scope.path, "step", RUN, 1), start.scope, 0))
-        try:
+        with run.busy():
             while choice[1] and not run.is_over and not self._inputs_change:
                 await asyncio.sleep(LOOK)
                 before, choice = choice, self._choose(start)
                 looks = looks + 1 if choice == before else 0
                 self._inputs_change |= looks * LOOK >= LATE
-        finally:
-            run.replay.unordered.discard(busy)
-            run.stir()

@@ -13,7 +13,7 @@ import itertools
 from collections.abc import Iterable
 from enum import Enum, auto
 
-from .nodes import has_owner, node_of
+from .nodes import has_owner, node_of, visit
 from .records import CANCEL, CHECKPOINT, Outcome, Records, key_of
 from .steps import Call, Fields, Key, Scope, Stage
 from .turns import Turns
@@ -128,7 +128,10 @@ class Replay:
         """Make a call with this identity."""
         self.records.claim(key)
         scope.has_calls = True
-        return Call(key, scope, scope.seen, place=next(self._places), is_shielded=scope.shields(key))
+        call = Call(key, scope, scope.seen, place=next(self._places), is_shielded=scope.shields(key), visit=visit.get())
+        if call.visit:
+            call.visit.note(call)
+        return call
 
     def open(self, call: Call) -> None:
         """Take a call that the program has begun to await."""
@@ -215,8 +218,16 @@ class Replay:
         """Return the oldest record of a scope that this run still has to ask for."""
         return (self.records.own_unclaimed if self.is_adapted else self.records.unclaimed)(path, is_acted_on)
 
+    def expected_of(self, path: str, node: str) -> Fields | None:
+        """The same for the steps and children of a node."""
+        own = (one for one in self.records.of_node(path, node) if one["kind"] in ("step", "child"))
+        return next(filter(is_acted_on, own), None)
+
     def skipped(self, call: Call) -> Fields | None:
         """Return a record that earlier runs had made before this call, and that this run has not asked for."""
+        is_new = call.key not in self.records.by_key and call not in self.ready and not call.key.is_bookkeeping
+        if call.node and is_new and (oldest := self.expected_of(call.key.inside, call.node)):
+            return oldest
         if not (oldest := self.expected(call.key.inside)):
             return None
         own = self.records.by_key.get(call.key)
@@ -224,9 +235,7 @@ class Replay:
         if self.agents and (self.agents > 1 or own or not call.is_adapted):
             return None
         if own is None:
-            return (
-                oldest if call not in self.ready and call.key.kind != "gather" and not call.key.is_bookkeeping else None
-            )
+            return oldest if is_new and call.key.kind != "gather" else None
         return oldest if oldest["number"] < own.get("number", 0) and not call.key.is_bookkeeping else None
 
     def allows(self, call: Call | None) -> bool:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 from collections import OrderedDict, defaultdict
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Iterator, Sequence
 
 from .nodes import NODE, owner_key
 from .steps import NAME_MAX, Call, Fields, Key, Stage, shortened
@@ -18,8 +18,10 @@ CHECKPOINT = re.compile(r"graph(#\d+)?( [0-9a-f]{16})? checkpoint")
 OWN = "own"
 """In a process with an adapter, the digest of the steps that a program makes while no agent runs."""
 RUN = "run "
-"""Begins the digest of the first record of an agent's run."""
+"""Begins the digest of the first record of an agent's run, and of the other records that adapters make in a node."""
 RELEASE = re.compile(r"\(release (\d+)\) ")
+RETRY = "(retry) "
+"""Begins the name of a step which lists failures that are not replayed, because their node is tried again."""
 VERSION = "(version) "
 WITHDRAWAL = "(cancelled) "
 """Begins the name of the failed step which says that the program itself has cancelled a call."""
@@ -40,10 +42,20 @@ def repetition_of(failure: Fields) -> Key:
     return Key("", "step", shortened(f"(repeat) {failure.get('name')}", NAME_MAX), 1)
 
 
+def _reopened(records: Sequence[Fields]) -> Sequence[Fields]:
+    """Mark the failures that the retry of a node repeats."""
+    marks = [one for one in records if one["name"].startswith(RETRY)]
+    before = {Key(*key): one["order"] for one in marks for key in one["result"]["calls"]}
+    for record in records if before else ():
+        if record["state"] == "failed" and record["order"] < before.get(key_of(record), 0):
+            record["reopened"] = True
+    return records
+
+
 class Records:
     """What earlier runs and this one have recorded."""
 
-    def __init__(self, earlier: Iterable[Fields]) -> None:
+    def __init__(self, earlier: Sequence[Fields]) -> None:
         self.by_key: dict[Key, Fields] = {}
         self.children: dict[int, Fields] = {}
         self.highest = 0
@@ -53,6 +65,8 @@ class Records:
         """For each scope, the records of earlier runs that no call has asked for, the oldest first."""
         self._own_unclaimed: defaultdict[str, OrderedDict[Key, Fields]] = defaultdict(OrderedDict)
         """Those of them that no framework can have made."""
+        self._of_nodes: defaultdict[tuple[str, str], list[Key]] = defaultdict(list)
+        """For each scope and node, the calls that the program has made there in earlier runs."""
         self.by_input: defaultdict[tuple[str, str, str, int | None], list[int]] = defaultdict(list)
         """The occurrences that earlier runs have recorded with each scope, kind, name and input."""
         self._has_withdrawals = self.has_nodes = False
@@ -65,12 +79,14 @@ class Records:
         self.by_order: dict[int, Key] = {}
         """The calls with an outcome since the first hold."""
         unmarked: list[Key] = []
-        for record in earlier:
+        for record in _reopened(earlier):
             self.add(key := key_of(record), record)
             self._has_withdrawals |= key.name.startswith(WITHDRAWAL)
             self.has_nodes |= key.name.startswith(NODE)
             if not key.is_bookkeeping and not (record.get("reopened") and key.kind == "step"):
                 self._unclaimed[key.inside][key] = record
+                if node := self.owner(key):
+                    self._of_nodes[key.inside, node].append(key)
             digest = record.get("digest") if key.kind == "step" and record["state"] == "done" else None
             if digest == OWN:
                 self._own_unclaimed[key.inside][key] = record
@@ -122,6 +138,15 @@ class Records:
     def own_unclaimed(self, path: str, fits: Callable[[Fields], bool]) -> Fields | None:
         """The same among the steps and children that the program has made outside of its agents."""
         return next(filter(fits, self._own_unclaimed.get(path, {}).values()), None)
+
+    def of_node(self, path: str, node: str) -> Iterator[Fields]:
+        """Give the records that the program has made in a node, and has not asked for again."""
+        return (self.by_key[key] for key in self._of_nodes.get((path, node), ()) if self.is_unclaimed(key))
+
+    def is_of_graph(self, record: Fields) -> bool:
+        """Whether a finished graph may have made a record, and so does not ask for it again."""
+        is_marked = record.get("digest", "").startswith(RUN) or self.owner(key_of(record))
+        return bool(is_marked or record["kind"] == "answer" or CHECKPOINT.fullmatch(record["name"]))
 
     def all_unclaimed(self, path: str) -> list[tuple[Key, Fields]]:
         return list(self._unclaimed.get(path, {}).items())

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import functools
 import threading
+import time
 from collections.abc import Callable, Iterator, Sequence
 from concurrent.futures import Future
 from contextlib import contextmanager, suppress
@@ -267,6 +268,17 @@ class Run:
     def pass_on(self, why: str) -> None:
         """End the run as in an outage. During a deployment, another worker has the code for this task."""
         self.abort(OutageError(f"{why}; it waits for a worker with other code"))
+
+    @contextmanager
+    def busy(self) -> Iterator[None]:
+        """Keep the task in its worker while a block awaits something other than a call."""
+        self.replay.unordered.add(call := Call(Key("", "step", "(busy)", 1), self.replay.root, 0))
+        try:
+            yield
+        finally:
+            self.replay.unordered.discard(call)
+            self.unordered_at = time.monotonic()
+            self.stir()
 
     def take_cancel(self) -> None:
         """End the run, so that the next one has the cancel among its records."""

@@ -103,6 +103,8 @@ class Scope:
     """The numbers of its agents' outcomes since the program itself has last begun a step, a child or an agent in it."""
     reply: int | None = None
     """Like that of an agent's run, for the models that it calls without one."""
+    graphs_ended: dict[int, int] = field(default_factory=dict)
+    """For each thread, the number of the end of its last graph."""
     has_calls: bool = False
     has_ended: bool = False
     is_cut_off: bool = False
@@ -220,6 +222,9 @@ class Call:
     """The digest of its record, if that says who has made it."""
     node: str | None = None
     """The node of a graph in which the program makes it."""
+    visit: Any = None
+    """The run of the node in which anything makes it."""
+    is_of_model: bool = False
     is_of_tool: bool = False
     """Whether it is a tool that has begun, or a step that the code of such a tool calls."""
     last_try: Fields | None = None

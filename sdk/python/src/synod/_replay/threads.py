@@ -118,7 +118,10 @@ class ThreadedRun(Run):
                 self._has_own_branches |= not replay.agents
             self._moved = time.monotonic()
             replay.open(call)
-            if not self._has_own_branches and (skipped := replay.skipped(call)):
+            # The branches of a node get their time to ask for their records.
+            while call.node and replay.skipped(call) and not self.is_over and time.monotonic() < self._moved + LATE:
+                self.changed.wait(LOOK)
+            if (call.node or not self._has_own_branches) and (skipped := replay.skipped(call)):
                 self.report_skipped(call, skipped)
         try:
             while (record := self._wait(call)) is None:

@@ -2,19 +2,26 @@
 
 from __future__ import annotations
 
+import threading
 from collections.abc import Coroutine
 from typing import Any
 
 from . import calls
+from .nodes import visit
 from .records import VERSION
 from .run import Run
-from .steps import Call, Options, StepError
+from .steps import Call, Fields, Options, StepError
 
 
 def version(run: Run, name: str, newest: int) -> Coroutine[Any, Any, int]:
     """Count the call at once, and return the coroutine that records its answer."""
     if not isinstance(newest, int) or newest < 1:
         raise StepError(f"a version is a whole number from 1, not {newest!r}")
+    if visit.get():
+        # A resumed graph skips nodes, so nobody can say whether the task has passed an earlier place of this version.
+        if (known := run.records.versions.get(VERSION + name)) is None:
+            raise StepError(f"a node cannot be the first to ask for the version `{name}`; ask before the graph too")
+        return _known(known)
     call = run.call("step", VERSION + name)
     has_passed = call.key not in run.records.by_key and _has_passed(run, call)
     is_new = not has_passed and call.key.name not in run.records.versions
@@ -24,17 +31,21 @@ def version(run: Run, name: str, newest: int) -> Coroutine[Any, Any, int]:
     if own > newest:
         run.pass_on(f"the task has version {own} of `{name}`, and this code only {newest}")
         run.check()
-    return _zero() if has_passed else calls.step(run, call, lambda: own, Options())
+    return _known(0) if has_passed else calls.step(run, call, lambda: own, Options())
 
 
 def _has_passed(run: Run, call: Call) -> bool:
     """Whether an earlier run has gone on from here, if only to a step that is tried again."""
-    path, counts = call.key.inside, call.scope.counts
-    return bool(run.records.unclaimed(path)) or any(
-        one.get("inside", "") == path and one["occurrence"] > counts.get(("step", one["name"]), 0)
+    path, counts, behind = call.key.inside, call.scope.counts, call.scope.graphs_ended.get(threading.get_ident(), 0)
+
+    def is_ahead(record: Fields) -> bool:
+        return record["number"] > behind or not run.records.is_of_graph(record)
+
+    return bool(run.records.unclaimed(path, is_ahead)) or any(
+        one.get("inside", "") == path and one["occurrence"] > counts.get(("step", one["name"]), 0) and is_ahead(one)
         for one in run.records.abandoned()
     )
 
 
-async def _zero() -> int:
-    return 0
+async def _known(version: int) -> int:
+    return version

@@ -1,0 +1,177 @@
+"""Runs the nodes of a durable graph. The functions with which LangGraph runs and retries a node are wrapped on import.
+
+A node that ran again in the same execution would count its calls on, and so make them anew with other keys.
+Therefore the task is given back instead, and its replay runs the node again.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import dataclasses
+import functools
+import time
+from collections.abc import Iterator
+from contextlib import contextmanager
+from contextvars import ContextVar
+from typing import Any
+
+from langgraph.errors import GraphInterrupt
+from langgraph.pregel import _retry, _runner
+from langgraph.runtime import Runtime
+
+from .._errors import FatalError
+from .._replay import nodes, reruns
+from .._replay.run import Run
+from .._replay.steps import ChildFailedError, Fields, TaskCancelled
+from .._values.providers import chain
+from . import graph_answers
+from .adapt import digest, on_thread
+
+
+class Graph:
+    """A graph with its subgraphs, from its start or an answer to its end or next interrupt."""
+
+    def __init__(self, run: Run, thread: Any) -> None:
+        self.run, self._thread = run, str(thread)
+        self.needs_replay = False
+        """Whether a node has made calls, and was then interrupted."""
+        self.ends: dict[str, asyncio.Event] = {}
+        """Of the running nodes, by their namespaces."""
+
+    def node(self, config: Any) -> str | None:
+        """Return the execution of a node, if it has the same id in each replay."""
+        own = config["configurable"]
+        # A graph that a node invokes may have no checkpoints here, and then has other ids in each execution.
+        is_resumed = own.get("__pregel_checkpointer") and str(own.get("thread_id")) == self._thread
+        return digest(own["checkpoint_ns"]) if is_resumed and own.get("checkpoint_ns") else None
+
+
+running: ContextVar[Graph | None] = ContextVar("synod_running_graph", default=None)
+
+
+class _Node:
+    """The tries of a node in one execution of its task."""
+
+    def __init__(self, graph: Graph, task: Any, policies: Any) -> None:
+        self.graph, self.name, self.id = graph, task.name, graph.node(task.config)
+        self.visit = nodes.Visit(nodes.visit.get())
+        self.earlier = reruns.earlier(graph.run, self.id)
+        self._tries = self.earlier.tries
+        self.replay: Fields | None = None
+        """The command that lets a replay try it again."""
+        own = [self._durable(one) for one in task.retry_policy or policies or ()]
+        self.task = dataclasses.replace(task, retry_policy=own)
+        graph_answers.check(graph.run, task.config)
+
+    def _durable(self, policy: Any) -> Any:
+        def retry_on(error: Exception) -> bool:
+            is_final = any(
+                isinstance(one, FatalError) and not isinstance(one, ChildFailedError) for one in chain(error)
+            )
+            return not is_final and bool(_retry._should_retry_on(policy, error)) and self._goes_on(policy, error)
+
+        return policy._replace(retry_on=retry_on, max_attempts=policy.max_attempts - self.earlier.tries)
+
+    def _goes_on(self, policy: Any, error: Exception) -> bool:
+        """Return whether LangGraph itself may try again, unless a replay does that."""
+        if self.replay:
+            return False
+        self._tries += 1
+        if self._tries >= policy.max_attempts:
+            return True  # It gives up.
+        pause = min(policy.max_interval, policy.initial_interval * policy.backoff_factor ** (self._tries - 1))
+        way = reruns.retry(self.graph.run, self.visit, self.id, self.name, error, reruns.Tries(self._tries, pause))
+        self.replay = None if isinstance(way, bool) else way
+        return way is True
+
+    @contextmanager
+    def running(self) -> Iterator[None]:
+        run, tokens = self.graph.run, (nodes.visit.set(self.visit), _earlier.set(self.earlier.tries))
+        try:
+            yield
+        except GraphInterrupt:
+            self.graph.needs_replay |= bool(self.visit.calls)
+            raise
+        finally:
+            self.visit.has_ended = True
+            nodes.visit.reset(tokens[0])
+            _earlier.reset(tokens[1])
+        if self.id and (skipped := run.replay.expected_of(run.scope.path, self.id)):
+            run.report_skipped(None, skipped)
+            run.check()
+
+
+_earlier: ContextVar[int] = ContextVar("synod_earlier_tries", default=0)
+
+
+async def give_back(run: Run, *commands: Fields) -> None:
+    """End the run, and let a replay go on."""
+    with run.busy():
+        if run.is_ordered:
+            reruns.give_back(run, *commands)
+        else:
+            await on_thread(lambda: reruns.give_back(run, *commands))
+    run.check()
+
+
+async def _run_async(task: Any, retry_policy: Any, *args: Any, **named: Any) -> Any:
+    if not (graph := running.get()):
+        return await _plain_async(task, retry_policy, *args, **named)
+    node, place = _Node(graph, task, retry_policy), task.config["configurable"]["checkpoint_ns"]
+    if node.earlier.pause:
+        with graph.run.busy():
+            await asyncio.sleep(node.earlier.pause)
+    end = graph.ends[place] = asyncio.Event()
+    try:
+        with node.running():
+            return await _plain_async(node.task, None, *args, **named)
+    except TaskCancelled:
+        # LangGraph would stop the other nodes of this round in the midst of their compensations.
+        end.set()
+        for other, its_end in list(graph.ends.items()):
+            if other.rpartition("|")[0] == place.rpartition("|")[0]:
+                await its_end.wait()
+        raise
+    except Exception:
+        if node.replay:
+            await give_back(graph.run, node.replay)
+        raise
+    finally:
+        graph.ends.pop(place, end).set()
+
+
+def _run(task: Any, retry_policy: Any, *args: Any, **named: Any) -> Any:
+    if not (graph := running.get()):
+        return _plain(task, retry_policy, *args, **named)
+    node = _Node(graph, task, retry_policy)
+    if node.earlier.pause:
+        with graph.run.busy():
+            time.sleep(node.earlier.pause)
+    try:
+        with node.running():
+            return _plain(node.task, None, *args, **named)
+    except Exception:
+        if node.replay:
+            with graph.run.busy():
+                reruns.give_back(graph.run, node.replay)
+            graph.run.check()
+        raise
+
+
+def _reset_counter(config: Any) -> Any:
+    config = _plain_reset(config)
+    return graph_answers.check(graph.run, config) if (graph := running.get()) else config
+
+
+def _patch_info(self: Any, **changes: Any) -> Any:
+    if "node_attempt" in changes:
+        changes["node_attempt"] += _earlier.get()
+    return _plain_patch(self, **changes)
+
+
+_plain_async, _plain, _plain_reset = _runner.arun_with_retry, _runner.run_with_retry, _retry._reset_interrupt_counter
+_plain_patch = Runtime.patch_execution_info
+_runner.arun_with_retry = functools.wraps(_plain_async)(_run_async)
+_runner.run_with_retry = functools.wraps(_plain)(_run)
+_retry._reset_interrupt_counter = functools.wraps(_plain_reset)(_reset_counter)
+Runtime.patch_execution_info = functools.wraps(_plain_patch)(_patch_info)
