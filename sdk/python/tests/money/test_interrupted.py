@@ -47,8 +47,9 @@ def test_kills_add_one_call_to_the_bill(
         workers.kill()
     billing.goes_on.set()
     workers.start(SYNOD_SPACE=client.space_name)
-    asked = next(client.events(after="0", event="queue.parked")).data["question"]
-    assert ("for interrupted calls" in asked, len(billing.bill)) == (True, 5)
+    asked = next(client.events(after="0", event="queue.parked")).data
+    assert ("for interrupted calls" in asked["question"], len(billing.bill)) == (True, 5)
+    assert client.queue.show(asked["task"]).question_id is None
     assert 100_000 <= account(client, "account", "ann").total.cost <= billing.paid()
 
 

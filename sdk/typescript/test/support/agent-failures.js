@@ -4,6 +4,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { setTimeout as delay } from "node:timers/promises";
 import { FatalError, OutageError } from "synod";
 import { z } from "zod";
 import { call, script } from "./scripted.js";
@@ -160,3 +161,16 @@ for (const form of ["generateText", "streamText"])
       assert.equal((await outcome(context, synod, order)).state, "done");
       assert.deepEqual(books, ["model", "book", retries ? "model" : "TimeoutError"]);
     });
+
+test("next to an agent, a replay waits for a branch that takes seconds to reach its record", async (context) => {
+  const { synod } = connect();
+  const handle = async (/** @type {Task} */ task) => {
+    await forms.generateText?.(task, using(() => "found"));
+    // The pause stands for a slow call that is no step.
+    const slow = async () => (await delay(task.attempt > 1 ? 2_000 : 0), task.step("old", () => "old"));
+    if (task.attempt === 1) fail(new Error(await slow()));
+    return Promise.all([slow(), task.step("new", () => "new")]);
+  };
+  working(context, synod, handle, { strict: true });
+  assert.deepEqual((await play(synod)).result, ["old", "new"]);
+});
