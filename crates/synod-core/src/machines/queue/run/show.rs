@@ -95,11 +95,11 @@ impl Queues {
                 && list.inside.is_none_or(|path| row.inside.as_deref() == Some(path));
             fits.then(|| (bytes + row.text_bytes() as u64, shown(number, row, list)))
         });
-        let Course { warnings, grace_ms, .. } = if list.all { self.course(task) } else { Course::default() };
+        let grace_ms = if list.all { self.course(task) } else { Course::default() }.grace_ms;
         Ok(StepsShown {
             next: page.rest.map(|(number, _)| u64::from(number) - 1),
             steps: page.rows,
-            warnings,
+            warnings: self.warnings(task).filter(|_| list.all).map(Into::into).collect(),
             cancel_grace_ms: grace_ms,
             ..StepsShown::default()
         })
@@ -194,12 +194,7 @@ impl Queues {
                 .awaits
                 .get(task)
                 .is_some_and(|it| it.steps.is_empty() && !it.groups.is_empty()),
-            warnings: self
-                .tables
-                .courses
-                .get(task)
-                .map(|it| it.warnings.len() as u32)
-                .filter(|count| *count > 0),
+            warnings: Some(self.warnings(task).count() as u32).filter(|count| *count > 0),
         })
     }
 
@@ -238,6 +233,11 @@ impl Queues {
             _ => waits.push(format!("its children {}", children.join(", "))),
         }
         Some(waits.join(", or ").into())
+    }
+
+    fn warnings(&self, task: Serial) -> impl Iterator<Item = &str> {
+        let stored = self.tables.courses.get(task).into_iter().flat_map(|course| &course.warnings);
+        stored.map(|warning| &**warning).filter(|warning| !super::turn::is_about_conversation(warning))
     }
 
     /// Sentences about the keys, deadline, unread signals and warnings of a task.
@@ -281,7 +281,7 @@ impl Queues {
         if self.tables.tasks.get(task).is_some_and(|row| row.state == State::Done) {
             self.opened(task).why_abandoned(task, say);
         }
-        self.course(task).warnings.iter().for_each(|warning| say(format!("warning: {warning}")));
+        self.warnings(task).for_each(|warning| say(format!("warning: {warning}")));
     }
 
     /// Sentences about what a finished run has left behind in steps that never ended.

@@ -197,10 +197,17 @@ impl Queues {
 
 /// Whether an SDK has named the key for a conversation. A turn may go on after it has lost that, because it overwrites nothing.
 fn is_of_conversation(key: &str, rules: Rules) -> bool {
-    let is_digest = |text: &str| text.len() == 16 && text.bytes().all(|byte| byte.is_ascii_hexdigit());
-    key.rsplit_once("/turn/").is_some_and(|(_, own)| {
-        !rules.guards_all_keys() || is_digest(own) || own.starts_with("conversation-")
-    })
+    key.rsplit_once("/turn/").is_some_and(|(_, own)| !rules.guards_all_keys() || names_conversation(own))
+}
+
+fn names_conversation(name: &str) -> bool {
+    name.len() == 16 && name.bytes().all(|byte| byte.is_ascii_hexdigit()) || name.starts_with("conversation-")
+}
+
+/// Whether a stored warning says that a turn has lost its key. It is not shown: its advice would repeat the whole turn.
+pub(super) fn is_about_conversation(warning: &str) -> bool {
+    let key = warning.strip_prefix("it lost the key `").and_then(|rest| rest.split_once("` when it ended"));
+    key.and_then(|(key, _)| key.rsplit_once("/turn/")).is_some_and(|(_, own)| names_conversation(own))
 }
 
 /// The path of the step that contains the block of a hold.
