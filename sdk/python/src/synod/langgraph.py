@@ -47,9 +47,10 @@ async def run(
 def _graphs() -> Any:
     wrapped = [f"language_models:BaseChatModel.{name}" for name in ("generate", "agenerate", "stream", "astream")]
     others = ["tools:BaseTool.run", "tools:BaseTool.arun", "tracers.context:register_configure_hook"]
+    others += ["runnables.retry:RunnableRetry._kwargs_retrying", "runnables.config:ContextThreadPoolExecutor"]
     versions.require("langchain-core", *(f"langchain_core.{name}" for name in wrapped + others))
     inner = ["_runner:arun_with_retry", "_runner:run_with_retry", "_retry:_should_retry_on"]
-    inner += ["_retry:_reset_interrupt_counter"]
+    inner += ["_retry:_reset_interrupt_counter", "_loop:PregelLoop._first", "main:Pregel._resolve_checkpointer"]
     others = ["errors:GraphBubbleUp", "checkpoint.serde.types:RESUME", "types:_interrupt_id"]
     others += ["runtime:Runtime.patch_execution_info", *(f"pregel.{name}" for name in inner)]
     versions.require("langgraph", *(f"langgraph.{name}" for name in others))

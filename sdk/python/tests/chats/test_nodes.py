@@ -23,7 +23,7 @@ EFFECTS = ["step", "step", "nested", "held", "tool", "agent"]
 WAITS = ["interrupt", "interrupt", "ask"]
 BEHIND = {"interrupt": "ask", "tool": "agent", "slow step": "step", "slow tool": "agent"}
 """What stands for these outside of a graph."""
-FLAKY = ["flaky step", "slow step", "slow tool"]
+FLAKY = ["flaky step", "flaky inside", "slow step", "slow tool"]
 AT_ONCE = RetryPolicy(initial_interval=0, jitter=False, max_attempts=20)
 SEEDS = range(200 if "SYNOD_LONG" in os.environ else 24)
 
@@ -98,6 +98,8 @@ class Program:
             return await called("step", "pay", lambda: self.effect(text))
         if kind == "flaky step":
             return await called("step", "pay", flaky)
+        if kind == "flaky inside":
+            return await called("step", "outer", lambda: current_task().step("pay", flaky))
         if kind.startswith("slow"):
             return await self.outlast(number, kind)
         if kind == "tool":

@@ -25,7 +25,7 @@ from typing import Any, TypeVar
 
 from .._errors import FatalError
 from .._meter.purse import UsedUp
-from .._replay import calls, results, timeouts
+from .._replay import calls, nodes, results, timeouts
 from .._replay.machine import Phase
 from .._replay.records import CANCEL, RUN
 from .._replay.run import Run
@@ -128,6 +128,9 @@ class Numbers:
         self._last[scope, name] += 1
         return self._last[scope, name]
 
+    def next(self, scope: Scope, name: str) -> int:
+        return min(self._free.get((scope, name)) or [self._last[scope, name] + 1])
+
     def give_back(self, call: Call) -> None:
         heapq.heappush(self._free[call.scope, call.key.name], call.key.occurrence)
 
@@ -214,13 +217,16 @@ async def whole_run(task: Task[Any], name: str, wants_output: bool | None, given
 
 
 @asynccontextmanager
-async def ending_in_order(task: Task[Any], name: str) -> AsyncIterator[None]:
-    """Let a run end in the same order with other branches in each execution, although its replay skips its steps."""
+async def ending_in_order(task: Task[Any], name: str) -> AsyncIterator[bool]:
+    """Let a run end in the same order with other branches in each execution, although its replay skips its steps.
+
+    Give whether it has ended before.
+    """
     run, key = task._run, Key(task._run.scope.path, "step", shortened(f"(end) {name}", NAME_MAX), 1)
     order = run.records.by_key.get(key, {}).get("order")
     run.replay.coming.update([order] if order else ())
     try:
-        yield
+        yield bool(order)
     finally:
         run.replay.coming.discard(order)
         run.stir()
@@ -245,7 +251,8 @@ def _running(run: Run, agent: AgentRun) -> list[Call]:
     def is_own(call: Call | None) -> bool:
         if call is None:
             return False
-        return call in agent.unfinished or bool(call.visit and call.visit.has_ended) or is_own(call.scope.call)
+        has_ended = call.visit and any(one.has_ended for one in call.visit.around())
+        return bool(call in agent.unfinished or has_ended or is_own(call.scope.call))
 
     return [call for call in run.replay.running.copy() if is_own(call) and not (call.inner and call.inner.calls)]
 
@@ -272,13 +279,14 @@ def is_for_worker(task: Task[Any], error: BaseException) -> bool:
 
 
 @asynccontextmanager
-async def alone(task: Task[Any], key: str) -> AsyncIterator[None]:
+async def alone(task: Task[Any], key: str, *, has_ended: bool = False) -> AsyncIterator[None]:
     """Keep the other turns of a conversation out of a block, unless the push of the task has done that."""
     if key == task.exclusive:
         yield
         return
     hold = task.hold(f"{shortened(task.queue, 150)}/turn/{digest(key)}")
     hold._may_resume = True  # A turn is appended, so it overwrites none that came in between.
+    hold._is_finished = has_ended
     if isinstance(task, AsyncTask):
         async with hold:
             yield
@@ -379,7 +387,7 @@ async def _carry_out(task: Task[Any], own: Call, body: Body, numbers: Numbers) -
 
     shield, agent = own.scope.shield, _agent.get() or AgentRun("", False)
     agent.unfinished.add(own)
-    own.mark = agent.mark or (f"{RUN}node" if own.visit else None)
+    own.mark = agent.mark or (f"{RUN}node {nodes.node_of()}" if own.visit else None)
     try:
         if isinstance(task, AsyncTask):
             result = await calls.step(task._run, own, call, ADAPTED)

@@ -13,7 +13,7 @@ from langgraph import types
 
 from .._replay import results
 from .._replay.run import Run
-from .._replay.steps import Key
+from .._replay.steps import Key, StepError
 from . import versions
 from .adapt import digest, text_of
 
@@ -54,6 +54,21 @@ def check(run: Run, config: Any) -> Any:
     return config
 
 
+def check_denials(run: Run, name: str, config: Any) -> None:
+    """End the run if a node has ended without a person's no. A yes may have made its question needless."""
+    counter = getattr(config.get("__pregel_scratchpad"), "interrupt_counter", None)
+    choice = getattr(counter, "draw", counter)
+    if isinstance(choice, _Choice) and any(_is_denial(one.value) for one in choice.unused()):
+        advice = "restore that question or the rule for that approval, and retry the task"
+        run.abort(StepError(f"the node `{name}` no longer asks a question to which the answer was no; {advice}"))
+
+
+def _is_denial(answer: Any) -> bool:
+    if isinstance(answer, dict):
+        return answer.get("type") in ("reject", "respond", "edit") or any(map(_is_denial, answer.get("decisions", ())))
+    return answer is False or (isinstance(answer, str) and answer.strip().lower() == "no")
+
+
 class _Choice:
     """Stands for the counter of a node's interrupts."""
 
@@ -61,6 +76,7 @@ class _Choice:
         self._run, self._node, self._pad, self._counter = run, node, pad, counter
         self._path = run.scope.path
         self._used: set[int] = set()
+        self._has_asked = False
 
     def _answers(self) -> list[Answer]:
         records, found = self._run.records.by_key, list[Answer]()
@@ -69,7 +85,12 @@ class _Choice:
             found.append(Answer(question, value, records.get(_asker_key(own, question), {}).get("result")))
         return found
 
+    def unused(self) -> list[Answer]:
+        """Return the answers that the node has not got, if it has asked nothing in this execution."""
+        return [] if self._has_asked else [one for one in self._answers() if one.asker is None]
+
     def __call__(self) -> int:
+        self._has_asked = True
         frame: Any = sys._getframe(1)
         while frame.f_code is not types.interrupt.__code__:
             frame = frame.f_back

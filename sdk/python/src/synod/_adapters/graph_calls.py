@@ -24,7 +24,7 @@ from langchain_core.callbacks import BaseCallbackHandler
 from langchain_core.exceptions import OutputParserException
 from langchain_core.language_models import BaseChatModel
 from langchain_core.outputs import ChatGeneration, LLMResult
-from langchain_core.runnables.config import ensure_config
+from langchain_core.runnables.config import ContextThreadPoolExecutor, ensure_config
 from langchain_core.tools import BaseTool
 from langchain_core.tracers.context import register_configure_hook
 from langgraph.errors import GraphBubbleUp
@@ -33,10 +33,12 @@ from langgraph.types import interrupt
 from .._errors import StreamError
 from .._replay import nodes
 from .._replay.calls import CONTROL
-from .._replay.steps import StepError
+from .._replay.run import Run
+from .._replay.steps import NAME_MAX, Scope, StepError, shortened
+from .._replay.threads import awaited_by
 from .._worker.task import Task
 from . import adapt as _adapt
-from . import graph_answers, graph_messages, graph_nodes, metering, versions
+from . import graph_answers, graph_messages, graph_nodes, graph_retries, metering, versions
 from .subgraphs import enclosing
 
 COUNTERS = ("interrupt_counter", "subgraph_counter", "call_counter")
@@ -46,6 +48,7 @@ ENDINGS = ("finish_reason", "stop_reason")
 CUT = ("length", "max_tokens", "incomplete")
 QUIET = {"nostream", "lc_internal_call"}
 """The tag and the metadata of calls whose text is not for the user."""
+BLOCKING = "a node that is `async def` calls a model or a tool with `invoke`, which is not recorded; await `ainvoke`"
 
 Arguments = dict[str, Any]
 
@@ -56,9 +59,10 @@ class _Graph(BaseCallbackHandler):  # type: ignore[misc]
     run_inline = True
 
     def __init__(self, serde: Any) -> None:
-        self.loop, self.serde = asyncio.get_running_loop(), serde
+        self.loop, self.serde, self.agent = asyncio.get_running_loop(), serde, _adapt.current_agent()
         self.numbers = _adapt.Numbers()
         """Its own, because a node runs again after an interrupt."""
+        self.tools: dict[tuple[Scope, str], graph_retries.Tool] = {}
         self._streams: set[object] = set()
         self._quiet: set[object] = set()
 
@@ -84,6 +88,11 @@ class _Graph(BaseCallbackHandler):  # type: ignore[misc]
             if usage := getattr(getattr(choices[0], "message", None), "usage_metadata", None) if choices else None:
                 model, made = choices[0].message.response_metadata.get("model_name"), usage["output_tokens"]
                 metering.count(model, max(usage["total_tokens"] - made, 0), made)
+
+    def tool(self, run: Run, name: str) -> graph_retries.Tool:
+        """Return the tries of the next call with this name."""
+        own = _adapt.digest(repr((run.scope.path, name, self.numbers.next(run.scope, shortened(name, NAME_MAX)))))
+        return self.tools.setdefault((run.scope, own), graph_retries.Tool(run, own))
 
     def is_this_thread(self) -> bool:
         try:
@@ -147,6 +156,7 @@ async def _step(graph: _Graph, kind: _Kind, called: Any, arguments: Arguments, c
     node, counters = config["metadata"], config["configurable"].get("__pregel_scratchpad")
     # The metadata of a chain or a middleware replaces that of its node.
     execution = node.get("langgraph_checkpoint_ns") or config["configurable"].get("checkpoint_ns")
+    execution = config["configurable"].get(graph_nodes.APART, execution)
     if config["configurable"].get("checkpoint_ns") and not counters:
         raise versions.refusal("langgraph", "`__pregel_scratchpad` is missing")
     for counter in COUNTERS if counters else ():
@@ -174,11 +184,15 @@ async def _step(graph: _Graph, kind: _Kind, called: Any, arguments: Arguments, c
 
     name = f"{node.get('langgraph_node', 'graph')} {what} {place}"
     task, told = _adapt.required_task("synod.langgraph.run"), (called, arguments, node, lambda: fresh[0])
-    how, data, recorded = await (
-        _adapt.model_step(task, name, stored, graph_messages.model_call(*told), graph.numbers)
-        if what == "model"
-        else _adapt.tool_step(task, name, stored, graph_messages.tool_call(*told), graph.numbers)
-    )
+    if graph.agent:  # The first checkpoint has that mark, and a call needs that of its node.
+        graph.agent.mark = None
+    if what == "model":
+        outcome = await _adapt.model_step(task, name, stored, graph_messages.model_call(*told), graph.numbers)
+    else:
+        await (tool := graph.tool(task._run, name)).begin()
+        with tool.trying():
+            outcome = await _adapt.tool_step(task, name, stored, graph_messages.tool_call(*told), graph.numbers)
+    how, data, recorded = outcome
     for counter in (Counter(recorded) - drawn).elements():
         if counter == "interrupt_counter":
             interrupt(graph_answers.REPLAYED)  # It also keeps the answer for the next run of the node.
@@ -242,12 +256,19 @@ def _wrap(owner: Any, name: str, kind: _Kind) -> None:
         graph = _graph.get()
         return graph if graph and _adapt.recording_task() else None
 
+    def blocks_loop(graph: _Graph) -> bool:
+        """A step needs the event loop, so a call that blocks the loop cannot be one."""
+        if (blocks := graph.is_this_thread() or awaited_by.loop is graph.loop) and (task := _adapt.running_task()):
+            task._run.warn(BLOCKING)
+            task._run.check()
+        return blocks
+
     def step(graph: _Graph, args: Any, named: Any, call: Callable[[], Awaitable[Any]]) -> Any:
         arguments = signature.bind(*args, **named).arguments
         return _step(graph, kind, arguments["self"], arguments, call)
 
     async def awaited(*args: Any, **named: Any) -> Any:
-        if not (graph := recorder()):
+        if not (graph := recorder()) or (awaited_by.loop and blocks_loop(graph)):
             return await method(*args, **named)
         call = functools.partial(method, _streaming(args[0]), *args[1:], **named)
         if graph.is_this_thread():
@@ -258,8 +279,7 @@ def _wrap(owner: Any, name: str, kind: _Kind) -> None:
         return await asyncio.wrap_future(asyncio.run_coroutine_threadsafe(there, graph.loop))
 
     def blocking(*args: Any, **named: Any) -> Any:
-        # A step needs the event loop, so a call that blocks the loop cannot be one.
-        if not (graph := recorder()) or graph.is_this_thread():
+        if not (graph := recorder()) or blocks_loop(graph):
             return method(*args, **named)
         call = functools.partial(method, _streaming(args[0]), *args[1:], **named)
         whole = (lambda: list(call())) if name == "stream" else call
@@ -282,6 +302,22 @@ def _wrap(owner: Any, name: str, kind: _Kind) -> None:
     setattr(owner, name, functools.wraps(method)(wrapper))
 
 
+def _submit(self: Any, function: Any, *args: Any, **named: Any) -> Any:
+    """LangChain uses these pools only in calls that block, such as `invoke` and `batch`."""
+    loop = awaited_by.loop or (graph.loop if (graph := _graph.get()) and graph.is_this_thread() else None)
+
+    def marked(*args: Any, **named: Any) -> Any:
+        awaited_by.loop = loop
+        try:
+            return function(*args, **named)
+        finally:
+            awaited_by.loop = None
+
+    return _plain_submit(self, marked if loop else function, *args, **named)
+
+
+_plain_submit = ContextThreadPoolExecutor.submit
+ContextThreadPoolExecutor.submit = functools.wraps(_plain_submit)(_submit)
 CONTROL.append(GraphBubbleUp)
 register_configure_hook(_graph, inheritable=True)
 _wrap(BaseChatModel, "generate", _Kind(_model, _pack, _unpack))

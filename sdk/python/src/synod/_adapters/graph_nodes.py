@@ -10,6 +10,7 @@ import asyncio
 import dataclasses
 import functools
 import time
+from collections import Counter
 from collections.abc import Iterator
 from contextlib import contextmanager
 from contextvars import ContextVar
@@ -19,30 +20,40 @@ from langgraph.errors import GraphInterrupt
 from langgraph.pregel import _retry, _runner
 from langgraph.runtime import Runtime
 
-from .._errors import FatalError
 from .._replay import nodes, reruns
+from .._replay.records import RUN
 from .._replay.run import Run
-from .._replay.steps import ChildFailedError, Fields, TaskCancelled
-from .._values.providers import chain
+from .._replay.steps import Fields, TaskCancelled
 from . import graph_answers
 from .adapt import digest, on_thread
+
+APART = "__synod_apart"
+"""In the config of a graph that is not resumed, the namespace of the node around it."""
+CANNOT_ASK = (
+    "a sub-agent with a `thread_id` of its own cannot ask; leave that out, or start it with `synod.langgraph.run`"
+)
 
 
 class Graph:
     """A graph with its subgraphs, from its start or an answer to its end or next interrupt."""
 
     def __init__(self, run: Run, thread: Any) -> None:
-        self.run, self._thread = run, str(thread)
+        self.run, self.thread = run, str(thread)
         self.needs_replay = False
         """Whether a node has made calls, and was then interrupted."""
         self.ends: dict[str, asyncio.Event] = {}
         """Of the running nodes, by their namespaces."""
+        self.interrupts: dict[str, Any] = {}
+        """Those that nodes have raised, by their ids."""
+        self.starts: Counter[str] = Counter()
+        """How often each sub-agent with a thread of its own has begun."""
 
     def node(self, config: Any) -> str | None:
         """Return the execution of a node, if it has the same id in each replay."""
         own = config["configurable"]
-        # A graph that a node invokes may have no checkpoints here, and then has other ids in each execution.
-        is_resumed = own.get("__pregel_checkpointer") and str(own.get("thread_id")) == self._thread
+        if APART in own:
+            return digest(own[APART])
+        is_resumed = own.get("__pregel_checkpointer") and str(own.get("thread_id")) == self.thread
         return digest(own["checkpoint_ns"]) if is_resumed and own.get("checkpoint_ns") else None
 
 
@@ -53,7 +64,11 @@ class _Node:
     """The tries of a node in one execution of its task."""
 
     def __init__(self, graph: Graph, task: Any, policies: Any) -> None:
-        self.graph, self.name, self.id = graph, task.name, graph.node(task.config)
+        config = self._config = task.config["configurable"]
+        self.graph, self.name, self.id = graph, task.name, None if APART in config else graph.node(task.config)
+        self.place: str = config.get(APART, config["checkpoint_ns"])
+        self.unanswered: set[str] = set()
+        """The threads of its sub-agents that have stopped at an interrupt."""
         self.visit = nodes.Visit(nodes.visit.get())
         self.earlier = reruns.earlier(graph.run, self.id)
         self._tries = self.earlier.tries
@@ -62,13 +77,13 @@ class _Node:
         own = [self._durable(one) for one in task.retry_policy or policies or ()]
         self.task = dataclasses.replace(task, retry_policy=own)
         graph_answers.check(graph.run, task.config)
+        if self.visit.outer:
+            self.visit.outer.note_graph()
 
     def _durable(self, policy: Any) -> Any:
         def retry_on(error: Exception) -> bool:
-            is_final = any(
-                isinstance(one, FatalError) and not isinstance(one, ChildFailedError) for one in chain(error)
-            )
-            return not is_final and bool(_retry._should_retry_on(policy, error)) and self._goes_on(policy, error)
+            is_wanted = not reruns.is_final(error) and _retry._should_retry_on(policy, error)
+            return bool(is_wanted) and self._goes_on(policy, error)
 
         return policy._replace(retry_on=retry_on, max_attempts=policy.max_attempts - self.earlier.tries)
 
@@ -86,22 +101,44 @@ class _Node:
 
     @contextmanager
     def running(self) -> Iterator[None]:
-        run, tokens = self.graph.run, (nodes.visit.set(self.visit), _earlier.set(self.earlier.tries))
+        run, tokens = self.graph.run, (nodes.visit.set(self.visit), _node.set(self))
         try:
             yield
-        except GraphInterrupt:
+        except GraphInterrupt as stop:
+            self.graph.interrupts.update({one.id: one for one in stop.args[0]})
             self.graph.needs_replay |= bool(self.visit.calls)
             raise
         finally:
             self.visit.has_ended = True
             nodes.visit.reset(tokens[0])
-            _earlier.reset(tokens[1])
+            _node.reset(tokens[1])
         if self.id and (skipped := run.replay.expected_of(run.scope.path, self.id)):
             run.report_skipped(None, skipped)
-            run.check()
+        if self.id and (tool := self._repeated_tool()):
+            run.warn(
+                f"the node `{self.name}` has called `{tool}` again, with other arguments or another id; {run.rule}"
+            )
+        if self.unanswered:
+            run.warn(CANNOT_ASK)
+        graph_answers.check_denials(run, self.name, self._config)
+        run.check() if run.task._is_halted else None
+
+    def _repeated_tool(self) -> str | None:
+        """Return a tool that has run, although this node has not asked for an earlier result of it."""
+        run, mark = self.graph.run, f"{RUN}node {self.id}"
+        new = {call.key.name.rpartition(" ")[0] for call in self.visit.calls if call.is_adapted and call.is_of_tool}
+        for key, record in run.records.all_unclaimed(run.scope.path) if new else ():
+            if record.get("digest") == mark and record["state"] == "done" and key.name.rpartition(" ")[0] in new:
+                return key.name.split(" ")[-2]
+        return None
 
 
-_earlier: ContextVar[int] = ContextVar("synod_earlier_tries", default=0)
+_node: ContextVar[_Node | None] = ContextVar("synod_running_node", default=None)
+
+
+def node_in(graph: Graph | None) -> _Node | None:
+    """Return the running node of a graph."""
+    return node if (node := _node.get()) and node.graph is graph else None
 
 
 async def give_back(run: Run, *commands: Fields) -> None:
@@ -132,9 +169,12 @@ async def _run_async(task: Any, retry_policy: Any, *args: Any, **named: Any) -> 
             if other.rpartition("|")[0] == place.rpartition("|")[0]:
                 await its_end.wait()
         raise
-    except Exception:
+    except Exception as error:
         if node.replay:
             await give_back(graph.run, node.replay)
+        elif type(error).__name__ == reruns.TIMEOUT:
+            with graph.run.busy():
+                await on_thread(lambda: reruns.await_threads(graph.run, node.visit))
         raise
     finally:
         graph.ends.pop(place, end).set()
@@ -164,8 +204,8 @@ def _reset_counter(config: Any) -> Any:
 
 
 def _patch_info(self: Any, **changes: Any) -> Any:
-    if "node_attempt" in changes:
-        changes["node_attempt"] += _earlier.get()
+    if "node_attempt" in changes and (node := _node.get()):
+        changes["node_attempt"] += node.earlier.tries
     return _plain_patch(self, **changes)
 
 

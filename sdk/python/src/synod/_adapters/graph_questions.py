@@ -35,10 +35,10 @@ DECISIONS = {
 """What LangChain's own form of each decision has."""
 
 
-async def resume(task: Task[Any], state: Any) -> Any:
+async def resume(task: Task[Any], interrupts: Any) -> Any:
     """Return the input with which a graph goes on."""
     answers = {}
-    for interrupt in state.interrupts:
+    for interrupt in interrupts:
         answer = answers[interrupt.id] = await _answer(task, interrupt)
         await _adapt.on_thread(functools.partial(graph_answers.note, task._run, interrupt, answer))
     return Command(resume=answers) if answers else None

@@ -19,40 +19,63 @@ from langgraph.checkpoint.serde.types import ERROR, RESUME
 from langgraph.types import Command
 from pydantic_core import to_jsonable_python
 
-from .._replay.steps import StepError
+from .._replay.steps import Key, StepError
 from .._worker.task import Task
 from . import adapt as _adapt
+from . import graph_starts as graph_starts
 from .checkpoints import Checkpointer
 from .graph_calls import is_in_graph, recording
-from .graph_nodes import give_back
+from .graph_nodes import give_back, running
 from .graph_questions import resume
 from .graph_state import TaskSaver
 from .history import Wanted, turn_of
 from .subgraphs import counting, enclosing
-
-NEXT = "branch:to:"
-"""With the name of a node, the channel that starts it."""
 
 
 async def run(graph: Any, given: Any, config: Any, emits: bool | None, history: Wanted, options: dict[str, Any]) -> Any:
     """Start or resume a graph, until no interrupt is left."""
     task = _adapt.required_task("synod.langgraph.run")
     _refuse_breakpoints(graph, options)
-    if is_in_graph() and task._step():  # LangGraph makes it a subgraph.
+    if is_in_graph() and task._step() and not _has_own_thread(config):  # LangGraph makes it a subgraph.
         if history is not False:
             raise StepError("a graph inside of another has no history of its own; leave out `history`")
         with _adapt.agent_run(task, "graph", emits, given):
             return await graph.ainvoke(given, config, **options)
     config = merge_configs({"configurable": (graph.config or {}).get("configurable", {})}, config)
     thread = config.get("configurable", {}).get("thread_id")
-    async with _adapt.whole_run(task, "graph", emits, given) as agent, _adapt.ending_in_order(task, agent.name):
+    async with (
+        _adapt.whole_run(task, "graph", emits, given) as agent,
+        _adapt.ending_in_order(task, agent.name) as has_ended,
+    ):
+        if thread is not None:
+            thread = await _adapt.on_thread(lambda: _first_thread(task, agent, thread))
+            config = merge_configs(config, {"configurable": {"thread_id": thread}})
         own = _Run(task, agent.name, graph, config, options)
         if thread is None:
-            return await own.in_task(given, history)
+            return await own.in_task(given, history, has_ended=has_ended)
         if history is not False:
             raise StepError("a thread keeps its history itself; leave out `history` or `thread_id`")
-        async with _adapt.alone(task, str(thread)):
+        async with _adapt.alone(task, str(thread), has_ended=has_ended):
             return await own.in_thread(given)
+
+
+def _has_own_thread(config: Any) -> bool:
+    own, outer = (config or {}).get("configurable", {}), running.get()
+    return (
+        "thread_id" in own and "__pregel_task_id" not in own and bool(outer and outer.thread != str(own["thread_id"]))
+    )
+
+
+def _first_thread(task: Task[Any], agent: _adapt.AgentRun, thread: Any) -> Any:
+    """Return the thread in which a run has begun, and block. In a new one, it would repeat all its calls."""
+    run = task._run
+    if not (first := run.records.by_key.get(key := Key(run.scope.path, "step", f"(thread id) {agent.name}", 1))):
+        run.store(key, str(thread), agent.mark)
+    elif first["result"] != str(thread):
+        run.warn("a graph has got another `thread_id` in a replay, and keeps its first; make it from `task.id`")
+        run.check()
+        return first["result"]
+    return thread
 
 
 class _Run:
@@ -70,30 +93,23 @@ class _Run:
     async def _finish(self, given: Any, state: Any) -> tuple[Any, Any]:
         """Return the output and the last state."""
         if _mark(state) == self.mark:
-            await self._check_nodes()
-            given = await resume(self.task, state)
+            given = await resume(self.task, state.interrupts)
         while True:
             with recording(self.task, self.graph.checkpointer.serde, self.config["configurable"]["thread_id"]) as nodes:
                 async with enclosing():
                     output = await self.graph.ainvoke(given, self.config, **self.options)
             state = await self.graph.aget_state(self.config)
-            if not state.interrupts:
+            # The state lacks the interrupt of a node's error handler.
+            if not (interrupts := state.interrupts or (state.next and [*nodes.interrupts.values()])):
                 return output, state
-            given = await resume(self.task, state)
+            given = await resume(self.task, interrupts)
             if nodes.needs_replay:
                 await give_back(self.task._run)
 
-    async def _check_nodes(self) -> None:
-        """LangGraph would take a graph for finished if its next node is gone."""
-        saved = await self.graph.checkpointer.aget_tuple(self.config)
-        for channel in saved.checkpoint["channel_values"]:
-            if channel.startswith(NEXT) and (name := channel.removeprefix(NEXT)) not in self.graph.nodes:
-                raise StepError(f"the graph was to go on with the node `{name}`, which it lacks; restore that node")
-
-    async def in_task(self, given: Any, history: Wanted) -> Any:
+    async def in_task(self, given: Any, history: Wanted, *, has_ended: bool) -> Any:
         self.config = merge_configs(self.config, {"configurable": {"thread_id": self.mark}})
         self.graph, rules = counting(self.graph), []
-        async with turn_of(self.task, self.name, history) as turn:
+        async with turn_of(self.task, self.name, history, has_ended=has_ended) as turn:
             earlier = messages_from_dict(turn.earlier) if turn else []
             if turn:
                 if not isinstance(given, dict) or "messages" not in given:

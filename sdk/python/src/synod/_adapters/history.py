@@ -112,7 +112,7 @@ class Turn:
 
 
 @asynccontextmanager
-async def turn_of(task: Task[Any], run: str, wanted: Wanted) -> AsyncIterator[Turn | None]:
+async def turn_of(task: Task[Any], run: str, wanted: Wanted, *, has_ended: bool = False) -> AsyncIterator[Turn | None]:
     """Wait for the turn of this task, and load the history, if one is wanted."""
     if wanted is False:
         yield None
@@ -121,7 +121,7 @@ async def turn_of(task: Task[Any], run: str, wanted: Wanted) -> AsyncIterator[Tu
     key = history.key(task) if callable(history.key) else task.exclusive if history.key is None else history.key
     if not key:
         raise StepError("`history` has no conversation; push the task with `exclusive=KEY`, or pass `history=KEY`")
-    async with _adapt.alone(task, str(key)):
+    async with _adapt.alone(task, str(key), has_ended=has_ended):
         await (turn := Turn(task, run, str(key), history.max_bytes)).load()
         try:
             yield turn

@@ -19,7 +19,7 @@ from langgraph.pregel import Pregel
 
 from .._replay.steps import StepError
 from . import adapt as _adapt
-from . import notes, versions
+from . import graph_nodes, notes, versions
 
 COUNTS = ("run_model_call_count", "run_tool_call_count")
 """The channels of LangChain's limits for one run, which it leaves out of checkpoints."""
@@ -58,9 +58,14 @@ def counting(graph: Any, mark: str = "") -> Any:
     return graph.copy({"channels": {**graph.channels, **kept}}) if kept else graph
 
 
-def _answerable(graph: Any, output: Any) -> Any:
-    if not graph.checkpointer and isinstance(output, dict) and output.get("__interrupt__"):
-        raise StepError("a sub-agent with a `thread_id` of its own cannot ask; leave that out of its config")
+def _answerable(graph: Any, output: Any, input: Any = None, config: Any = None, **_: Any) -> Any:
+    """A node that has the checkpointer of a sub-agent may answer it itself."""
+    asks = isinstance(output, dict) and output.get("__interrupt__")
+    if asks and not graph.checkpointer:
+        raise StepError(graph_nodes.CANNOT_ASK)
+    if node := graph_nodes.node_in(graph_nodes.running.get()):
+        thread = str((config or {}).get("configurable", {}).get("thread_id"))
+        (node.unanswered.add if asks else node.unanswered.discard)(thread)
     return output
 
 
@@ -69,7 +74,8 @@ async def _ainvoke(self: Any, *args: Any, **named: Any) -> Any:
         return await _plain_ainvoke(self, *args, **named)
     ends.append(end := Future[None]())
     try:
-        return _answerable(self, await _plain_ainvoke(self if self.checkpointer else counting(self), *args, **named))
+        output = await _plain_ainvoke(self if self.checkpointer else counting(self), *args, **named)
+        return _answerable(self, output, *args, **named)
     finally:
         end.set_result(None)
 
@@ -77,7 +83,8 @@ async def _ainvoke(self: Any, *args: Any, **named: Any) -> Any:
 def _invoke(self: Any, *args: Any, **named: Any) -> Any:
     if _ends.get() is None:
         return _plain_invoke(self, *args, **named)
-    return _answerable(self, _plain_invoke(self if self.checkpointer else counting(self), *args, **named))
+    output = _plain_invoke(self if self.checkpointer else counting(self), *args, **named)
+    return _answerable(self, output, *args, **named)
 
 
 def _keep_rulings() -> None:

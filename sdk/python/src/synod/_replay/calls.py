@@ -20,7 +20,7 @@ from .._transport.lease import LeaseLostError
 from .._values.json import encode
 from .._values.providers import verdict
 from .._values.types import Shapes, read, sendable
-from . import failures, keys, questions, results, stale, timeouts
+from . import failures, keys, questions, reruns, results, stale, timeouts
 from .machine import Phase
 from .nodes import owner_key
 from .records import CANCEL, OWN, key_of
@@ -193,6 +193,8 @@ def _failure(run: Run, call: Call, record: Fields, options: Options) -> BaseExce
         if reply is not None:
             run.bad_replies[id(error)] = error, reply
     run.raised[id(error)] = error, record
+    if call.visit:
+        call.visit.note_failure(record)
     return error
 
 
@@ -330,6 +332,8 @@ def _failed(run: Run, scope: Scope, error: BaseException, options: Options, trie
     fields = {"result": failure, "failed": True, "causes": causes, "strict": run.is_strict}
     if scope.has_answers:
         failure["stale"] = stale.after(scope, error, max(run.records.highest, run.newest_order))
+    if causes and scope.call and scope.call.visit:
+        failure["inner"] = reruns.inner_keys(run, scope, scope.call.visit, error)[:DISCARDS_MAX]
     kind = verdict(error)
     is_last = not left or isinstance(kind, FatalError)
     if scope.has_retries and (discard := _discarded(run, scope, error, is_last=is_last)):

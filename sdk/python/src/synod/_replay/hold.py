@@ -12,7 +12,7 @@ from .._transport.io import finish
 from . import calls, keys
 from .run import Run
 from .steps import Fields, Scope, StepError, Suspended
-from .threads import on_new_thread
+from .threads import in_loop, on_new_thread
 
 Work = Coroutine[Any, Any, Any]
 
@@ -22,6 +22,8 @@ class Hold:
 
     _may_resume = False
     """Whether the block may go on with what it has read before a release."""
+    _is_finished = False
+    """Whether an earlier run has done all its work, so that it need not ask for the key again."""
     _is_entered = False
 
     def __init__(self, run: Run, name: str, span: Fields, *, is_shielded: bool) -> None:
@@ -66,7 +68,9 @@ class Hold:
                         error = TimeoutError(f"task {run.task.id} got no hold of `{name:.200}` in time")
                         run.keys.timeouts[id(error)] = error, hold
                         raise error
-                elif not run.keys.needs_renewal(scope, hold, may_resume=self._may_resume):
+                elif (
+                    self._is_finished and keys.renewal(scope, hold) not in run.records.by_key
+                ) or not run.keys.needs_renewal(scope, hold, may_resume=self._may_resume):
                     return hold
                 call = run.replay.call_as(scope, keys.renewal(scope, hold))
 
@@ -95,7 +99,7 @@ class Hold:
             work.close()
             raise Suspended(f"the function of task {self._run.task.id} has ended")
         try:
-            return asyncio.run_coroutine_threadsafe(work, function.get_loop()).result()
+            return in_loop(work, function.get_loop())
         except CancelledError:
             raise asyncio.CancelledError from None
 

@@ -8,10 +8,11 @@ from __future__ import annotations
 
 import hashlib
 import sys
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
 from contextvars import ContextVar
 
-from .steps import Call, Key
+from .steps import Call, Fields, Key
 
 NODE = "(node) "
 """Begins the name of that record."""
@@ -21,15 +22,30 @@ locate: ContextVar[Callable[[], str | None] | None] = ContextVar("synod_node", d
 
 
 class Visit:
-    """One run of a node, with the calls that it and the nodes of its subgraphs make."""
+    """One run of a node or of a part of it, with the calls that it and the nodes of its subgraphs make."""
 
     def __init__(self, outer: Visit | None) -> None:
         self.outer, self.has_graph, self.has_ended = outer, False, False
         self.calls: list[Call] = []
         self.handled: list[BaseException] = []
         """The exceptions in whose handlers they were made."""
-        if outer:
-            outer.has_graph = True
+        self.failures: dict[int, tuple[Fields, int]] = {}
+        """By its number: each failure that the program has got, and how many calls it had made by then."""
+
+    def around(self) -> Iterator[Visit]:
+        yield self
+        yield from self.outer.around() if self.outer else ()
+
+    def note_graph(self) -> None:
+        for one in self.around():
+            one.has_graph = True
+
+    def note_failure(self, record: Fields) -> None:
+        for one in self.around():
+            one.failures.setdefault(record["order"], (record, len(one.calls)))
+
+    def calls_after(self, order: int) -> list[Call]:
+        return self.calls[self.failures[order][1] :] if order in self.failures else []
 
     def note(self, call: Call) -> None:
         self.calls.append(call)
@@ -39,10 +55,21 @@ class Visit:
             self.outer.note(call)
 
     def forget(self) -> None:
-        self.calls, self.handled = [], []
+        self.calls, self.handled, self.failures = [], [], {}
 
 
 visit: ContextVar[Visit | None] = ContextVar("synod_visit", default=None)
+
+
+@contextmanager
+def part() -> Iterator[Visit]:
+    """Collect the calls of a block in a node."""
+    own = Visit(outer := visit.get())
+    token = visit.set(own if outer else None)
+    try:
+        yield own
+    finally:
+        visit.reset(token)
 
 
 def node_of() -> str | None:

@@ -21,7 +21,7 @@ RUN = "run "
 """Begins the digest of the first record of an agent's run, and of the other records that adapters make in a node."""
 RELEASE = re.compile(r"\(release (\d+)\) ")
 RETRY = "(retry) "
-"""Begins the name of a step which lists failures that are not replayed, because their node is tried again."""
+"""Begins the name of a step which lists failures that are not replayed, because their node or tool is tried again."""
 VERSION = "(version) "
 WITHDRAWAL = "(cancelled) "
 """Begins the name of the failed step which says that the program itself has cancelled a call."""

@@ -13,13 +13,14 @@ import time
 from typing import NamedTuple
 
 from .._client.repeats import steps_from
+from .._errors import FatalError
 from .._values import providers
 from .machine import Phase
 from .nodes import Visit
 from .records import CANCEL, RETRY, key_of, withdrawal_of
 from .run import Run
-from .steps import Call, ChildFailedError, Fields, Key, Stage
-from .timeouts import linger
+from .steps import Call, ChildFailedError, Fields, Key, Scope, Stage
+from .timeouts import is_saga, linger
 
 TIMEOUT = "NodeTimeoutError"
 NETWORK = {"OSError", "TimeoutError", "HTTPError", "ClientError", TIMEOUT}
@@ -33,40 +34,74 @@ class Tries(NamedTuple):
     pause: float = 0.0
 
 
-def _marks(run: Run, node: str | None) -> list[Fields]:
+def mark_key(name: str, number: int) -> Key:
+    """Return the identity of the record of a failed try of a node or a tool."""
+    return Key("", "step", RETRY + name, number)
+
+
+def marks(run: Run, name: str | None) -> list[Fields]:
+    """Return these records, the oldest first."""
     found: list[Fields] = []
-    while node and (one := run.records.by_key.get(Key("", "step", RETRY + node, len(found) + 1))):
+    while name and (one := run.records.by_key.get(mark_key(name, len(found) + 1))):
         found.append(one["result"])
     return found
 
 
 def earlier(run: Run, node: str | None) -> Tries:
     """Return what the earlier executions of the task have left for a node."""
-    if not (marks := _marks(run, node)):
+    if not (found := marks(run, node)):
         return Tries()
-    return Tries(marks[-1]["tries"], max(min(marks[-1]["pause"], marks[-1]["until"] - time.time()), 0))
+    return Tries(found[-1]["tries"], max(min(found[-1]["pause"], found[-1]["until"] - time.time()), 0))
 
 
-def _failures(run: Run, error: BaseException) -> list[Fields]:
+def failures_of(run: Run, visit: Visit, error: BaseException) -> list[Fields]:
     """Return the recorded failures that an error passes on, with those inside of them."""
     found = run.causes(error)
-    for _, record in reversed(run.raised.copy().values()):
+    for record, _ in reversed(visit.failures.copy().values()):
         if record not in found and any(record["order"] in one.get("causes", ()) for one in found):
             found.append(record)
     return found
 
 
+def keys_of(failures: list[Fields]) -> list[Key]:
+    """Return the calls to repeat. A replay does not enter a failed step, so its record names the failures inside."""
+    inner = (one["result"].get("inner", ()) for one in failures if isinstance(one.get("result"), dict))
+    return [*dict.fromkeys([*map(key_of, failures), *(Key(*key) for keys in inner for key in keys)])]
+
+
+def inner_keys(run: Run, scope: Scope, visit: Visit, error: BaseException) -> list[Key]:
+    """Return the same for a step in a node that fails now, unless they are final or it has acted on them."""
+    failures = [one for one in failures_of(run, visit, error) if one.get("inside", "").startswith(scope.path)]
+    later = (call for one in failures for call in visit.calls_after(one["order"]))
+    is_followed = any(_acts(call) and scope in steps_from(call.scope) for call in later)
+    return [] if is_followed or any(one.get("last") or "child" in one for one in failures) else keys_of(failures)
+
+
 def _is_handled(visit: Visit, error: BaseException, failures: list[Fields]) -> bool:
     """Whether a step of the node has followed an error, and so may have undone earlier ones."""
     errors = [other for one in providers.chain(error) for other in (one, one.__context__)]
-    seen = max((call.seen for call in visit.calls if call.node and _acts(call)), default=0)
     return any(one is other for one in visit.handled for other in errors) or any(
-        one["order"] <= seen for one in failures
+        call.node and _acts(call) for one in failures for call in visit.calls_after(one["order"])
     )
+
+
+def stays(run: Run, tool: Visit, error: Exception) -> bool:
+    """Whether a tool with steps must not be tried again: one has failed for good, or they may have been undone."""
+    failures, own = failures_of(run, tool, error), tool.calls[:1]
+    if not any(map(_acts, tool.calls[1:])) or not tool.outer:
+        return False
+    later = (call for one in failures for call in tool.outer.calls_after(one["order"]))
+    is_followed = any(call.node and _acts(call) and call.scope is own[0].scope for call in later)
+    return is_followed or _is_handled(tool, error, failures) or any(one.get("last") for one in failures)
 
 
 def _acts(call: Call) -> bool:
     return call.key.kind in ("step", "child") and not call.key.is_bookkeeping and not call.is_of_model
+
+
+def is_final(error: BaseException) -> bool:
+    """Whether no framework may try again after an error. A child can be spawned again."""
+    return any(isinstance(one, FatalError) and not isinstance(one, ChildFailedError) for one in providers.chain(error))
 
 
 def _is_of_network(error: BaseException) -> bool:
@@ -82,9 +117,19 @@ def _stop(run: Run, calls: list[Call]) -> None:
         run.replay.running.difference_update(stopped)
 
 
+def await_threads(run: Run, visit: Visit) -> None:
+    """Block while steps outlast the timeout of their node, if a handler may compensate for it."""
+    if is_saga(run, run.scope):
+        linger(
+            run,
+            lambda: [call for call in run._on_threads.copy().values() if call and call in visit.calls],
+            "its node had timed out",
+        )
+
+
 def retry(run: Run, visit: Visit, node: str | None, name: str, error: Exception, tries: Tries) -> bool | Fields:
     """Return whether the framework may run a node again, or the command with which a replay does."""
-    failures, calls = _failures(run, error), list(visit.calls)
+    failures, calls = failures_of(run, visit, error), list(visit.calls)
     acting = next(filter(_acts, calls), None)
     # The second try of a model replaces its failure, unless that has come from a record.
     if not visit.has_graph and not acting and all(call.error or call.key.is_bookkeeping for call in calls):
@@ -100,9 +145,9 @@ def retry(run: Run, visit: Visit, node: str | None, name: str, error: Exception,
     else:
         if type(error).__name__ == TIMEOUT:
             _stop(run, calls)
-        keys = [*map(key_of, failures), *(withdrawal_of(call.key) for call in calls if call.stage is Stage.WITHDRAWN)]
+        keys = [*keys_of(failures), *(withdrawal_of(call.key) for call in calls if call.stage is Stage.WITHDRAWN)]
         mark = {**tries._asdict(), "until": time.time() + tries.pause, "calls": keys}
-        number = len(_marks(run, node)) + 1
+        number = len(marks(run, node)) + 1
         return run.command("step", name=RETRY + node, occurrence=number, result=mark, seen=0)
     visit.forget()
     if acting and run.is_strict:
@@ -112,6 +157,20 @@ def retry(run: Run, visit: Visit, node: str | None, name: str, error: Exception,
             f"the node `{name}` is tried again with all its calls, such as `{acting.key.name:.60}`, because {why}"
         )
     return not (acting and run.is_strict)
+
+
+def may_repeat(run: Run, visit: Visit, error: Exception) -> bool:
+    """Return whether `with_retry` may make its next try. If not, the error goes on to a retry that is a replay."""
+    if is_final(error):
+        return False
+    calls = [call for call in visit.calls if call.scope is visit.calls[0].scope and _acts(call)]
+    failed = {key_of(one) for one in failures_of(run, visit, error)}
+    # The second try of a tool has the same key.
+    acting = next((one for one in calls if visit.has_graph or not (one.is_adapted and one.key in failed)), None)
+    if acting and not failed and not _is_of_network(error) and not run.is_strict:
+        run._note(f"`with_retry` repeats `{acting.key.name:.60}`, because its code has raised {type(error).__name__}")
+        return True
+    return not acting
 
 
 def give_back(run: Run, *commands: Fields) -> None:

@@ -6,12 +6,13 @@ One of the threads that wait talks to the node for all of them. No step begins w
 
 from __future__ import annotations
 
+import asyncio
 import contextvars
 import inspect
 import threading
 import time
 import traceback
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Coroutine, Iterator, Sequence
 from concurrent.futures import Future, wait
 from contextlib import contextmanager
 from types import FrameType
@@ -37,6 +38,22 @@ START = 0.001
 
 caller: contextvars.ContextVar[object] = contextvars.ContextVar("caller", default=None)
 """The coroutine for which this thread makes its next call. Its calls have an order, although their threads differ."""
+
+
+class _AwaitedBy(threading.local):
+    loop: object = None
+    """The event loop that is blocked until this thread has done its work."""
+
+
+awaited_by = _AwaitedBy()
+
+
+def in_loop(work: Coroutine[Any, Any, T], loop: asyncio.AbstractEventLoop) -> T:
+    """Run a call of a task in the event loop of its function, and block."""
+    if awaited_by.loop is loop:
+        work.close()
+        raise StepError("cannot make a call below `invoke` in a node that is `async def`; await `ainvoke` there")
+    return asyncio.run_coroutine_threadsafe(work, loop).result()
 
 
 def for_future(function: Callable[[], T]) -> T:

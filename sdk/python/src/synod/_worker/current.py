@@ -10,7 +10,7 @@ from typing import Any
 from weakref import WeakKeyDictionary, WeakSet
 
 from .._replay.steps import StepError, Suspended, running
-from .._replay.threads import caller, on_new_thread
+from .._replay.threads import caller, in_loop, on_new_thread
 from .task import AsyncTask, Task
 
 AWAITED = {"step", "checked_step", "spawn", "gather", "sleep", "receive", "ask", "now", "random", "version"}
@@ -67,6 +67,6 @@ class _Blocking(_View):
         if not (function := self._task._coroutine):
             raise Suspended(f"the function of task {self._task.id} has ended")
         try:
-            return asyncio.run_coroutine_threadsafe(call(), function.get_loop()).result()
+            return in_loop(call(), function.get_loop())
         except concurrent.futures.CancelledError:
             raise asyncio.CancelledError from None  # Frameworks would take the other for a failure of the tool.

@@ -1,0 +1,118 @@
+"""What LangChain's own retries do in a durable graph: its middleware, and `with_retry`. They are wrapped on import.
+
+A second try of a tool in the same execution would get the recorded failures of its steps, and begin its sub-agents
+anew. So a replay makes that try. Each earlier try has a record, and fails again, so that the middleware counts on.
+"""
+
+from __future__ import annotations
+
+import functools
+import importlib.util
+from collections.abc import Iterator
+from contextlib import contextmanager
+from contextvars import ContextVar
+from typing import Any
+
+from langchain_core.runnables.retry import RunnableRetry
+
+from .._errors import FatalError
+from .._replay import failures, nodes, reruns
+from .._replay.run import Run
+from . import adapt as _adapt
+from . import graph_nodes, versions
+
+
+class Tool:
+    """The tries of one call of a tool, in one execution of its task."""
+
+    def __init__(self, run: Run, name: str) -> None:
+        self._run, self._name, self._tries = run, name, 0
+        self._failed: tuple[Exception, nodes.Visit] | None = None
+
+    async def begin(self) -> None:
+        """Return if this execution makes the next try."""
+        run, marks = self._run, reruns.marks(self._run, self._name)
+        if self._failed:
+            error, visit = self._failed
+            if isinstance(error, FatalError) or reruns.stays(run, visit, error):
+                raise error
+            if nodes.node_of():
+                keys = reruns.keys_of(reruns.failures_of(run, visit, error))
+                mark = {"failure": failures.described(error), "calls": keys}
+                with run.busy():
+                    await _adapt.on_thread(lambda: run.store(reruns.mark_key(self._name, len(marks) + 1), mark))
+                if visit.has_graph or len(visit.calls) > 1 or not all(call.error for call in visit.calls):
+                    await graph_nodes.give_back(run)
+            self._failed = None
+        elif self._tries < len(marks):
+            self._tries += 1
+            raise failures.copied(marks[self._tries - 1]["failure"])[0]
+        self._tries += 1
+
+    @contextmanager
+    def trying(self) -> Iterator[None]:
+        with nodes.part() as visit:
+            try:
+                yield
+            except Exception as error:
+                self._failed = (error, visit) if id(error) in self._run.raised else None
+                raise
+
+
+_retrying: ContextVar[nodes.Visit | None] = ContextVar("synod_retrying", default=None)
+
+
+@contextmanager
+def _watched() -> Iterator[None]:
+    with nodes.part() as visit:
+        token = _retrying.set(visit)
+        try:
+            yield
+        finally:
+            _retrying.reset(token)
+
+
+def _invoke(*args: Any, **named: Any) -> Any:
+    with _watched():
+        return _plain_invoke(*args, **named)
+
+
+async def _ainvoke(*args: Any, **named: Any) -> Any:
+    with _watched():
+        return await _plain_ainvoke(*args, **named)
+
+
+def _terms(self: Any) -> Any:
+    terms, visit, graph = _plain_terms(self), _retrying.get(), graph_nodes.running.get()
+    if not visit or not graph:
+        return terms
+    wanted = terms.get("retry", lambda state: state.outcome.failed)
+
+    def retry(state: Any) -> bool:
+        return bool(wanted(state)) and reruns.may_repeat(graph.run, visit, state.outcome.exception())
+
+    return {**terms, "retry": retry}
+
+
+def _pass_on(middleware: Any, *, is_of_model: bool) -> None:
+    """By default, this middleware makes a message of the last error, and the agent would end as if it had answered."""
+    plain = versions.member("langgraph", middleware, "_handle_failure")
+
+    def handle_failure(self: Any, *args: Any) -> Any:
+        error, task = args[-2], _adapt.recording_task() if graph_nodes.running.get() else None
+        if task and self.on_failure == "continue" and (is_of_model or _adapt.is_for_worker(task, error)):
+            raise error
+        return plain(self, *args)
+
+    middleware._handle_failure = handle_failure
+
+
+_plain_invoke, _plain_ainvoke = RunnableRetry.invoke, RunnableRetry.ainvoke
+_plain_terms = vars(RunnableRetry)["_kwargs_retrying"].fget
+RunnableRetry.invoke = functools.wraps(_plain_invoke)(_invoke)
+RunnableRetry.ainvoke = functools.wraps(_plain_ainvoke)(_ainvoke)
+RunnableRetry._kwargs_retrying = property(_terms)
+if importlib.util.find_spec("langchain"):
+    _middleware = importlib.import_module("langchain.agents.middleware")
+    _pass_on(_middleware.ModelRetryMiddleware, is_of_model=True)
+    _pass_on(_middleware.ToolRetryMiddleware, is_of_model=False)

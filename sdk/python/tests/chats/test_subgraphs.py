@@ -1,0 +1,135 @@
+"""Subgraphs, threads and error handlers that a replay cannot simply resume: they work, or they are no success."""
+
+import uuid
+from collections import Counter
+from typing import Any
+
+import pytest
+from langchain.agents import middleware
+from langchain_core.tools import tool
+from langgraph.checkpoint.memory import InMemorySaver
+from langgraph.graph import START, StateGraph
+from langgraph.types import Send, interrupt
+from test_durable_langgraph import handler, play
+from test_langchain import APPROVAL, agent
+from test_node_retries import Bank, single
+from test_node_retries import handler as of_graph
+from test_nodes import answered, warnings
+from test_places import State
+
+from synod import AsyncTask, Client, FatalError, current_task
+from synod.langgraph import run
+
+GO = {"messages": ["go"]}
+
+
+def in_thread(name: object) -> Any:
+    return {"configurable": {"thread_id": str(name)}}
+
+
+def said(client: Client, end: Any) -> str:
+    return " ".join([*warnings(client, end), *(one.reason for one in end.history or ())])
+
+
+def test_an_error_handler_can_ask(client: Client) -> None:
+    async def node(_: State) -> None:
+        await bank.step("send", 1)
+
+    async def handle(_: State) -> State:
+        await bank.step("look")
+        answer = interrupt("Refund?")
+        await bank.step("refund")
+        return {"texts": [answer]}
+
+    bank = Bank()
+    end = answered(client, of_graph(single(node, error_handler=handle)), strict=True)
+    assert (end.result, [*map(len, bank.keys.values())]) == (["yes"], [1, 1, 1])
+
+
+@pytest.mark.parametrize("place", ["subgraph", "send"])
+def test_a_task_fails_while_its_waiting_node_is_renamed(client: Client, place: str) -> None:
+    def node(_: State) -> State:
+        return {"texts": [interrupt("Pay?")]}
+
+    async def handle(_: AsyncTask) -> Any:
+        sending = StateGraph(State).add_node(names[-1], node)
+        sending.add_conditional_edges(START, lambda state: [Send(names[-1], state)])
+        return await run(sending.compile() if place == "send" else single(single(node, names[-1])), {"texts": []})
+
+    names = ["old"]
+    end = answered(client, handle, lambda _: names.append("new"))
+    assert (end.state, "with the node `old`, which it lacks" in said(client, end)) == ("dead", True)
+    names.append("old")
+    client.queue.retry(end.task)
+    assert answered(client, handle).state == "done"
+    assert client.queue.show(end.task).result == {"texts": ["yes"]}
+
+
+@pytest.mark.parametrize(("answer", "state", "booked"), [("no", "dead", 0), ("yes", "done", 1)])
+def test_a_no_is_not_lost_when_its_rule_is_removed(client: Client, answer: str, state: str, booked: int) -> None:
+    async def handle(_: AsyncTask) -> None:
+        rule = middleware.HumanInTheLoopMiddleware({"book": next(rulings, False), "other": True})
+        await run(agent(calls, ["book"], rule), GO)
+
+    calls, rulings = Counter[str](), iter([True])
+    assert (play(client, handle, answer)[1].state, calls["book"]) == (state, booked)
+
+
+@pytest.mark.parametrize("strict", [False, True])
+def test_a_random_thread_pays_once(client: Client, strict: bool) -> None:
+    async def handle(_: AsyncTask) -> None:
+        await run(agent(calls, ["book", "ask"], tools=[ask]), GO, in_thread(uuid.uuid4()))
+
+    def ask() -> str:
+        return interrupt("Go on?")
+
+    calls = Counter[str]()
+    end = answered(client, handle, strict=strict)
+    assert (end.state, calls["book"]) == ("dead" if strict else "done", 1)
+    assert "another `thread_id`" in said(client, end)
+
+
+def test_a_dead_turn_gets_no_advice_to_repeat_it(client: Client) -> None:
+    def fail() -> None:
+        raise FatalError("fraud")
+
+    async def handle(_: AsyncTask) -> None:
+        await run(agent(Counter(), ["book", "fail"], tools=[fail]), GO, in_thread("desk"))
+
+    end = answered(client, handle)
+    assert (end.state, warnings(client, end)) == ("dead", [])
+
+
+@pytest.mark.parametrize(("way", "reason"), [("kept", "begins again"), ("asks", "cannot ask"), ("run", "")])
+def test_a_sub_agent_with_its_own_checkpointer(client: Client, way: str, reason: str) -> None:
+    async def delegate() -> None:
+        await (run(sub, GO, in_thread("own")) if way == "run" else sub.ainvoke(GO, in_thread("own")))
+        await current_task().ask("Go on?") if way != "asks" else None
+
+    calls = Counter[str]()
+    (sub := agent(calls, ["book"], *[APPROVAL] * (way != "kept"))).checkpointer = InMemorySaver()
+    end = answered(client, handler(agent(Counter(), ["delegate"], tools=[delegate])), strict=True)
+    assert (end.state, calls["book"]) == ("dead" if reason else "done", way != "asks")
+    assert reason in said(client, end)
+
+
+def test_a_tool_with_a_new_id_in_each_replay_is_reported(client: Client) -> None:
+    async def node(_: State) -> None:
+        call = {"type": "tool_call", "id": str(uuid.uuid4()), "name": "pay", "args": {}}
+        await tool("pay", description="Pay.")(lambda: "paid").ainvoke(call)
+        interrupt("Go on?")
+
+    end = answered(client, of_graph(single(node)), strict=True)
+    assert (end.state, "has called `pay` again" in said(client, end)) == ("dead", True)
+
+
+@pytest.mark.parametrize(("turn", "state"), [("book", "done"), ("pay", "dead")])
+def test_invoke_in_a_coroutine_does_not_block_the_worker(client: Client, turn: str, state: str) -> None:
+    def pay() -> None:
+        current_task().step("pay", int)
+
+    async def node(_: State) -> None:
+        agent(Counter(), [turn], tools=[pay]).invoke(GO)
+
+    end = answered(client, of_graph(single(node)))
+    assert (end.state, "await `ainvoke`" in said(client, end)) == (state, True)

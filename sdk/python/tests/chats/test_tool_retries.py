@@ -1,0 +1,192 @@
+"""Generated tools below LangChain's retries: each effect has one key, and each failed call is really tried again."""
+
+import asyncio
+import time
+import uuid
+from collections import Counter, defaultdict
+from dataclasses import dataclass, field
+from random import Random
+from typing import Any
+
+import pytest
+from langchain.agents import middleware
+from langchain_core.tools import tool
+from langgraph.checkpoint.memory import InMemorySaver
+from langgraph.graph import START, StateGraph
+from langgraph.types import Send, interrupt
+from test_durable_langgraph import Scripted, handler
+from test_langchain import agent
+from test_node_retries import POLICY, Bank, single
+from test_node_retries import handler as of_graph
+from test_nodes import SEEDS, answered, warnings
+from test_places import State
+
+from synod import Client, FatalError, OutageError, current_task
+from synod.langgraph import run
+
+TOOLS = middleware.ToolRetryMiddleware(initial_delay=0, max_retries=20)
+SUB_AGENTS = ["agent", "agent with retries", "run", "stateless", "own thread", "saver", "run in thread"]
+
+
+@dataclass
+class Program:
+    """Parallel tools. Each operation has a number, a kind, and the number of its answers that are lost."""
+
+    tools: list[list[tuple[int, str, int]]]
+    keys: defaultdict[int, list[str]] = field(default_factory=lambda: defaultdict(list))
+    models: defaultdict[int, Counter[str]] = field(default_factory=lambda: defaultdict(Counter))
+
+    @staticmethod
+    def of(random: Random) -> "Program":
+        numbers, kinds = iter(range(100)), ["step", "step", "nested", "tool", "ask", "interrupt", *SUB_AGENTS]
+        sizes = [random.randint(1, 3) for _ in range(random.randint(1, 3))]
+        return Program([[(next(numbers), random.choice(kinds), random.randint(0, 2)) for _ in range(n)] for n in sizes])
+
+    async def operate(self, number: int, kind: str, lost: int) -> None:
+        def pay() -> str:
+            """Pay."""
+            self.keys[number].append(current_task().step_key)
+            if len(self.keys[number]) <= lost:
+                raise ConnectionError("the answer was lost")
+            return "paid"
+
+        if kind == "step":
+            await current_task().step("pay", pay)
+        elif kind == "nested":
+            await current_task().step("outer", lambda: current_task().step("pay", pay))
+        elif kind == "tool":
+            await tool(pay).ainvoke({"type": "tool_call", "id": str(number), "name": "pay", "args": {}})
+        elif kind == "ask":
+            await current_task().ask(f"Pass {number}?")
+        elif kind == "interrupt":
+            interrupt(f"Pass {number}?")
+        else:
+            sub = agent(self.models[number], ["book", "pay"], *[TOOLS] * ("retries" in kind), tools=[pay])
+            sub.checkpointer = {"stateless": False, "saver": InMemorySaver()}.get(kind)
+            thread = {"own thread": str(uuid.uuid4()), "saver": "sub", "run in thread": f"sub {number}"}.get(kind)
+            given = {"messages": [f"pay {number}"]}, thread and {"configurable": {"thread_id": thread}}
+            await (run(sub, *given) if "run" in kind else sub.ainvoke(*given))
+
+    def graph(self, retries: Any = TOOLS) -> Any:
+        def made(index: int) -> Any:
+            async def function() -> str:
+                for one in self.tools[index]:
+                    await self.operate(*one)
+                return "done"
+
+            function.__name__ = f"t{index}"
+            return function
+
+        tools = [made(index) for index in range(len(self.tools))]
+        return agent(Counter(), [" ".join(one.__name__ for one in tools)], retries, tools=tools)
+
+
+@pytest.mark.parametrize("seed", SEEDS)
+def test_a_tool_that_is_tried_again_repeats_only_its_failed_call(client: Client, seed: int) -> None:
+    program = Program.of(random := Random(seed))
+    end = answered(client, handler(program.graph(), random.choice(["async", "def"])), strict=True)
+    expected = " ".join(["done"] * len(program.tools))
+    assert (end.result, end.attempts, warnings(client, end)) == (expected, 1, []), (program, end.history)
+    for number, kind, lost in (one for own in program.tools for one in own if one[1] not in ("ask", "interrupt")):
+        assert program.keys[number] == program.keys[number][:1] * (lost + 1), program
+        assert program.models[number] == ({"model": 3, "book": 1} if kind in SUB_AGENTS else {}), program
+
+
+@pytest.mark.parametrize("form", ["async", "def"])
+def test_parallel_tools_that_fail_together_each_get_all_their_tries(client: Client, form: str) -> None:
+    program = Program([[(number, kind, 2)] for number, kind in enumerate(["step", "tool", "nested", "agent"])])
+    end = answered(client, handler(program.graph(middleware.ToolRetryMiddleware(initial_delay=0)), form))
+    assert (end.result, end.attempts) == ("done done done done", 1)
+
+
+@pytest.mark.parametrize(("way", "tries"), [("plain", 3), ("refund", 1), ("retries", 1)])
+def test_the_model_reads_of_a_tool_that_has_failed_for_good(client: Client, way: str, tries: int) -> None:
+    async def order() -> None:
+        await bank.step("pay")
+        try:
+            await bank.step("send", 9, **{"retries": 0} if way == "retries" else {})
+        except ConnectionError:
+            await bank.step("refund") if way == "refund" else None
+            raise
+
+    bank, retries = Bank(), middleware.ToolRetryMiddleware(initial_delay=0)
+    end = answered(client, handler(agent(Counter(), ["order"], retries, tools=[order])), strict=True)
+    assert ("failed after 3" in end.result, len(bank.keys["pay"]), len(bank.keys["send"])) == (True, 1, tries)
+
+
+@pytest.mark.parametrize("error", [FatalError("fraud"), OutageError("down", 0)])
+def test_middleware_passes_on_what_is_for_the_worker(client: Client, error: Exception) -> None:
+    def order() -> str:
+        calls["order"] += 1
+        if calls["order"] <= 3:
+            raise error
+        return "ordered"
+
+    calls, retries = Counter[str](), middleware.ToolRetryMiddleware(initial_delay=0)
+    end = answered(client, handler(agent(calls, ["order"], retries, tools=[order])))
+    assert (end.result, calls["order"]) == ((None, 1) if isinstance(error, FatalError) else ("ordered", 4))
+
+
+@pytest.mark.parametrize(("on_failure", "result"), [("continue", "booked"), (lambda _: "sorry", "sorry")])
+def test_the_failure_of_a_model_is_no_answer(client: Client, on_failure: Any, result: str) -> None:
+    def failing(**named: Any) -> Any:
+        return Scripted(fails_at=2, **named)
+
+    retries = middleware.ModelRetryMiddleware(max_retries=0, on_failure=on_failure)
+    assert answered(client, handler(agent(Counter(), ["book"], retries, kind=failing))).result == result
+
+
+@pytest.mark.parametrize("place", ["agent", "tool"])
+def test_with_retry_repeats_no_payment(client: Client, place: str) -> None:
+    async def order() -> None:
+        """Order."""
+        await bank.step("pay")
+        await bank.step("send", 1)
+
+    async def node(_: State) -> None:
+        inner = agent(Counter(), ["order"], tools=[order]) if place == "agent" else tool(order)
+        await inner.with_retry(wait_exponential_jitter=False).ainvoke({"messages": ["go"]})
+
+    bank = Bank()
+    end = answered(client, of_graph(single(node)), strict=True)
+    assert (end.state, end.attempts, bank.payments()) == ("done", 1 + (place == "agent"), {"pay": 1, "send": 1})
+
+
+def test_the_steps_of_parallel_nodes_do_not_handle_each_others_errors(client: Client) -> None:
+    def node(state: State) -> None:
+        own = state["texts"][0]
+        bank.step(f"book {own}")
+        interrupt(f"Pay {own}?")
+        bank.step(f"pay {own}", 1)
+
+    bank, graph = Bank(), StateGraph(State).add_node(node, retry_policy=POLICY)
+    graph.add_conditional_edges(START, lambda _: [Send("node", {"texts": [own]}) for own in "012345"])
+    end = answered(client, of_graph(graph.compile()), strict=True)
+    assert (end.state, [*bank.payments().values()]) == ("done", [1] * 12), end.history
+
+
+def test_a_policy_repeats_a_failure_inside_of_a_step(client: Client) -> None:
+    async def outer() -> None:
+        await bank.step("pay", 2)
+
+    async def node(_: State) -> None:
+        await current_task().step("outer", outer)
+
+    bank = Bank()
+    end = answered(client, of_graph(single(node, retry_policy=POLICY)), strict=True)
+    assert (end.state, end.attempts, len(bank.keys["pay"])) == ("done", 1, 3)
+
+
+def test_a_handler_waits_for_a_step_that_outlasts_its_node(client: Client) -> None:
+    async def pay() -> None:
+        await asyncio.to_thread(lambda: (time.sleep(3), order.append("pay")))
+
+    async def node(_: State) -> None:
+        await current_task().step("pay", pay)
+
+    async def refund(_: State) -> None:
+        await current_task().step("refund", order.append, "refund")
+
+    order: list[str] = []
+    answered(client, of_graph(single(node, timeout=2, error_handler=refund)), strict=True)
+    assert order in (["pay", "refund"], ["refund"])  # On a busy machine, the step does not begin in time.
