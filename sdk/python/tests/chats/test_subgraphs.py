@@ -1,5 +1,6 @@
 """Subgraphs, threads and error handlers that a replay cannot simply resume: they work, or they are no success."""
 
+import time
 import uuid
 from collections import Counter
 from typing import Any
@@ -116,11 +117,25 @@ def test_a_sub_agent_with_its_own_checkpointer(client: Client, way: str, reason:
 def test_a_tool_with_a_new_id_in_each_replay_is_reported(client: Client) -> None:
     async def node(_: State) -> None:
         call = {"type": "tool_call", "id": str(uuid.uuid4()), "name": "pay", "args": {}}
-        await tool("pay", description="Pay.")(lambda: "paid").ainvoke(call)
+        await tool("pay", description="Pay.")(lambda: paid.append(1)).ainvoke(call)
         interrupt("Go on?")
 
+    paid: list[int] = []
     end = answered(client, of_graph(single(node)), strict=True)
-    assert (end.state, "has called `pay` again" in said(client, end)) == ("dead", True)
+    assert (end.state, paid, "calls the tool pay again" in said(client, end)) == ("dead", [1], True)
+
+
+def test_a_node_asks_next_to_one_that_is_interrupted(client: Client) -> None:
+    async def asking(_: State) -> State:
+        await current_task().step("slow", time.sleep, 0.5)  # The interrupt is stored meanwhile.
+        return {"texts": [await current_task().ask("Pay?")]}
+
+    async def handle(_: AsyncTask) -> Any:
+        return await run(graph.compile(), {"texts": []})
+
+    graph = StateGraph(State).add_node(asking).add_node("other", lambda _: {"texts": [interrupt("Send?")]})
+    graph.add_edge(START, "asking").add_edge(START, "other")
+    assert answered(client, handle, strict=True).result == {"texts": ["yes", "yes"]}
 
 
 @pytest.mark.parametrize(("turn", "state"), [("book", "done"), ("pay", "dead")])

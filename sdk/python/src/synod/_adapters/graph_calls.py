@@ -13,6 +13,7 @@ import asyncio
 import base64
 import functools
 import inspect
+import time
 from collections import Counter
 from collections.abc import AsyncIterator, Awaitable, Callable, Iterator
 from contextlib import contextmanager
@@ -33,9 +34,11 @@ from langgraph.types import interrupt
 from .._errors import StreamError
 from .._replay import nodes
 from .._replay.calls import CONTROL
+from .._replay.records import RUN
 from .._replay.run import Run
-from .._replay.steps import NAME_MAX, Scope, StepError, shortened
+from .._replay.steps import NAME_MAX, Key, Scope, StepError, shortened
 from .._replay.threads import awaited_by
+from .._replay.turns import LATE, LOOK
 from .._worker.task import Task
 from . import adapt as _adapt
 from . import graph_answers, graph_messages, graph_nodes, graph_retries, metering, versions
@@ -91,7 +94,9 @@ class _Graph(BaseCallbackHandler):  # type: ignore[misc]
 
     def tool(self, run: Run, name: str) -> graph_retries.Tool:
         """Return the tries of the next call with this name."""
-        own = _adapt.digest(repr((run.scope.path, name, self.numbers.next(run.scope, shortened(name, NAME_MAX)))))
+        name = shortened(name, NAME_MAX)
+        run.records.claim(key := Key(run.scope.path, "step", name, self.numbers.next(run.scope, name)))
+        own = _adapt.digest(key.path)
         return self.tools.setdefault((run.scope, own), graph_retries.Tool(run, own))
 
     def is_this_thread(self) -> bool:
@@ -189,6 +194,7 @@ async def _step(graph: _Graph, kind: _Kind, called: Any, arguments: Arguments, c
     if what == "model":
         outcome = await _adapt.model_step(task, name, stored, graph_messages.model_call(*told), graph.numbers)
     else:
+        await _check_new(task._run, name, what)
         await (tool := graph.tool(task._run, name)).begin()
         with tool.trying():
             outcome = await _adapt.tool_step(task, name, stored, graph_messages.tool_call(*told), graph.numbers)
@@ -199,6 +205,26 @@ async def _step(graph: _Graph, kind: _Kind, called: Any, arguments: Arguments, c
         else:
             getattr(counters, counter)()
     return kind.unpack(graph.serde.loads_typed((how, base64.b64decode(data))))
+
+
+async def _check_new(run: Run, name: str, what: str) -> None:
+    """Warn before a new call of a tool, if its node leaves out an earlier one. Other branches may yet ask for it."""
+    mark, start = f"{RUN}node {nodes.node_of()}", name.rpartition(" ")[0] + " "
+
+    def is_left_out() -> bool:
+        records = run.records.all_unclaimed(run.scope.path)
+        return any(
+            one.get("digest") == mark and one["state"] == "done" and key.name.startswith(start) for key, one in records
+        )
+
+    if nodes.node_of() and Key(run.scope.path, "step", name, 1) not in run.records.by_key and is_left_out():
+        end = time.monotonic() + LATE
+        with run.busy():
+            while is_left_out() and time.monotonic() < end:
+                await asyncio.sleep(10 * LOOK)
+        if is_left_out():
+            run.warn(f"a node calls the {what} again, with other arguments or another id; {run.rule}")
+            run.check()
 
 
 def _tool(tool: Any, arguments: Arguments) -> tuple[str, Any]:

@@ -21,7 +21,6 @@ from langgraph.pregel import _retry, _runner
 from langgraph.runtime import Runtime
 
 from .._replay import nodes, reruns
-from .._replay.records import RUN
 from .._replay.run import Run
 from .._replay.steps import Fields, TaskCancelled
 from . import graph_answers
@@ -114,23 +113,10 @@ class _Node:
             _node.reset(tokens[1])
         if self.id and (skipped := run.replay.expected_of(run.scope.path, self.id)):
             run.report_skipped(None, skipped)
-        if self.id and (tool := self._repeated_tool()):
-            run.warn(
-                f"the node `{self.name}` has called `{tool}` again, with other arguments or another id; {run.rule}"
-            )
         if self.unanswered:
             run.warn(CANNOT_ASK)
         graph_answers.check_denials(run, self.name, self._config)
         run.check() if run.task._is_halted else None
-
-    def _repeated_tool(self) -> str | None:
-        """Return a tool that has run, although this node has not asked for an earlier result of it."""
-        run, mark = self.graph.run, f"{RUN}node {self.id}"
-        new = {call.key.name.rpartition(" ")[0] for call in self.visit.calls if call.is_adapted and call.is_of_tool}
-        for key, record in run.records.all_unclaimed(run.scope.path) if new else ():
-            if record.get("digest") == mark and record["state"] == "done" and key.name.rpartition(" ")[0] in new:
-                return key.name.split(" ")[-2]
-        return None
 
 
 _node: ContextVar[_Node | None] = ContextVar("synod_running_node", default=None)

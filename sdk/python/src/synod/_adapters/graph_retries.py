@@ -1,7 +1,7 @@
 """What LangChain's own retries do in a durable graph: its middleware, and `with_retry`. They are wrapped on import.
 
-A second try of a tool in the same execution would get the recorded failures of its steps, and begin its sub-agents
-anew. So a replay makes that try. Each earlier try has a record, and fails again, so that the middleware counts on.
+A second try of a tool in the same execution would get the recorded failures of its steps, and restart its
+sub-agents. So a replay makes that try. Each earlier try has a record, and fails again, so that middleware counts on.
 """
 
 from __future__ import annotations

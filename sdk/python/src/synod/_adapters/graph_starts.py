@@ -1,6 +1,6 @@
 """Checks each graph or subgraph that begins or resumes. The functions of LangGraph for that are wrapped on import.
 
-A sub-agent with a `thread_id` of its own is *apart*: it begins anew in each execution, with new ids.
+A sub-agent with a `thread_id` of its own is *apart*: it begins again in each execution, with new ids.
 Its calls therefore belong to the node around it.
 """
 

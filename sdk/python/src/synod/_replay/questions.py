@@ -126,8 +126,9 @@ def check_unused(run: Run) -> None:
     """Warn about a new question while the newest answer is unused, and end that after a few rounds."""
     if not (unused := _unused(run)):
         return
+    node = run.records.owner(key_of(unused))  # A graph asks about its interrupts before it resumes its other nodes.
     for call in run.replay.waits:
-        if call.key[:2] == key_of(unused)[:2] and call.key not in run.records.by_key:
+        if call.key[:2] == key_of(unused)[:2] and call.key not in run.records.by_key and node in (None, call.node):
             count = min((unused.get("input", 0) & COUNT) + 1, COUNT)
             call.input = (call.input or 0) & ~COUNT | count
             now = _shown({"name": call.key.name, **call.terms})
