@@ -1,5 +1,6 @@
 """Subgraphs, threads and error handlers that a replay cannot simply resume: they work, or they are no success."""
 
+import itertools
 import time
 import uuid
 from collections import Counter
@@ -13,10 +14,11 @@ from langgraph.graph import START, StateGraph
 from langgraph.types import Send, interrupt
 from test_durable_langgraph import handler, play
 from test_langchain import APPROVAL, agent
-from test_node_retries import Bank, single
+from test_node_retries import POLICY, Bank, single
 from test_node_retries import handler as of_graph
 from test_nodes import answered, warnings
 from test_places import State
+from workers import working
 
 from synod import AsyncTask, Client, FatalError, current_task
 from synod.langgraph import run
@@ -62,8 +64,8 @@ def test_a_task_fails_while_its_waiting_node_is_renamed(client: Client, place: s
     assert (end.state, "with the node `old`, which it lacks" in said(client, end)) == ("dead", True)
     names.append("old")
     client.queue.retry(end.task)
-    assert answered(client, handle).state == "done"
-    assert client.queue.show(end.task).result == {"texts": ["yes"]}
+    with working(client, handle):
+        assert client.queue.await_(end.task, wait_ms=60_000).result == {"texts": ["yes"]}
 
 
 @pytest.mark.parametrize(("answer", "state", "booked"), [("no", "dead", 0), ("yes", "done", 1)])
@@ -74,6 +76,16 @@ def test_a_no_is_not_lost_when_its_rule_is_removed(client: Client, answer: str, 
 
     calls, rulings = Counter[str](), iter([True])
     assert (play(client, handle, answer)[1].state, calls["book"]) == (state, booked)
+
+
+def test_the_second_try_of_a_node_takes_its_no(client: Client) -> None:
+    def node(_: State) -> State:
+        if not next(tries) % 2:
+            raise LookupError
+        return {"texts": [interrupt("Pay?")]}
+
+    tries = itertools.count()
+    assert play(client, of_graph(single(node, retry_policy=POLICY)), "no")[1].result == ["no"]
 
 
 @pytest.mark.parametrize("strict", [False, True])

@@ -65,7 +65,9 @@ def check_denials(run: Run, name: str, config: Any) -> None:
 
 def _is_denial(answer: Any) -> bool:
     if isinstance(answer, dict):
-        return answer.get("type") in ("reject", "respond", "edit") or any(map(_is_denial, answer.get("decisions", ())))
+        return answer.get("type") in ("reject", "respond", "edit") or _is_denial(answer.get("decisions"))
+    if isinstance(answer, list):
+        return any(map(_is_denial, answer))
     return answer is False or (isinstance(answer, str) and answer.strip().lower() == "no")
 
 

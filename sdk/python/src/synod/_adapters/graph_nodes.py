@@ -63,7 +63,7 @@ class _Node:
     """The tries of a node in one execution of its task."""
 
     def __init__(self, graph: Graph, task: Any, policies: Any) -> None:
-        config = self._config = task.config["configurable"]
+        config = self.config = task.config["configurable"]
         self.graph, self.name, self.id = graph, task.name, None if APART in config else graph.node(task.config)
         self.place: str = config.get(APART, config["checkpoint_ns"])
         self.unanswered: set[str] = set()
@@ -115,8 +115,9 @@ class _Node:
             run.report_skipped(None, skipped)
         if self.unanswered:
             run.warn(CANNOT_ASK)
-        graph_answers.check_denials(run, self.name, self._config)
-        run.check() if run.task._is_halted else None
+        graph_answers.check_denials(run, self.name, self.config)
+        if run.task._is_halted:
+            run.check()
 
 
 _node: ContextVar[_Node | None] = ContextVar("synod_running_node", default=None)
@@ -186,7 +187,9 @@ def _run(task: Any, retry_policy: Any, *args: Any, **named: Any) -> Any:
 
 def _reset_counter(config: Any) -> Any:
     config = _plain_reset(config)
-    return graph_answers.check(graph.run, config) if (graph := running.get()) else config
+    if node := node_in(running.get()):
+        node.config = graph_answers.check(node.graph.run, config)["configurable"]
+    return config
 
 
 def _patch_info(self: Any, **changes: Any) -> Any:
