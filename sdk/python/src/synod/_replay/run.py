@@ -499,6 +499,9 @@ class Run:
 
     def _send_with_usage(self, commands: list[Fields]) -> Fields:
         task, (words, self.last_words) = self.task, (self.last_words, [])
+        if commands:  # A branch has ended the run meanwhile. Its release would fail this request, and be lost with it.
+            self.last_words += [one for one in words if "queue.release" in one]
+            words = [one for one in words if "queue.release" not in one]
         with task._report() as usage:
             task._note_usage(txn := task._client.txn(), usage)
             reply: Fields = task._client._send("txn", {"commands": [*txn._commands, *words, *commands]})["replies"][-1]
