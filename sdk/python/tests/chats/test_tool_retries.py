@@ -1,7 +1,7 @@
 """Generated tools below LangChain's retries: each effect has one key, and each failed call is really tried again."""
 
 import asyncio
-import time
+import threading
 import uuid
 from collections import Counter, defaultdict
 from dataclasses import dataclass, field
@@ -179,14 +179,17 @@ def test_a_policy_repeats_a_failure_inside_of_a_step(client: Client) -> None:
 
 def test_a_handler_waits_for_a_step_that_outlasts_its_node(client: Client) -> None:
     async def pay() -> None:
-        await asyncio.to_thread(lambda: (time.sleep(3), order.append("pay")))
+        await asyncio.to_thread(lambda: (timed_out.wait(60), refunded.wait(1), order.append("pay")))
 
     async def node(_: State) -> None:
-        await current_task().step("pay", pay)
+        try:
+            await current_task().step("pay", pay)
+        finally:
+            timed_out.set()
 
     async def refund(_: State) -> None:
-        await current_task().step("refund", order.append, "refund")
+        await current_task().step("refund", lambda: order.append("refund") or refunded.set())
 
-    order: list[str] = []
+    timed_out, refunded, order = threading.Event(), threading.Event(), list[str]()
     answered(client, of_graph(single(node, timeout=2, error_handler=refund)), strict=True)
     assert order in (["pay", "refund"], ["refund"])  # On a busy machine, the step does not begin in time.

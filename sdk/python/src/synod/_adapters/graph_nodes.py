@@ -1,6 +1,6 @@
 """Runs the nodes of a durable graph. The functions with which LangGraph runs and retries a node are wrapped on import.
 
-A node that ran again in the same execution would count its calls on, and so make them anew with other keys.
+A node that ran again in the same execution would repeat its calls with new numbers and new keys.
 Therefore the task is given back instead, and its replay runs the node again.
 """
 

@@ -18,7 +18,7 @@ def version(run: Run, name: str, newest: int) -> Coroutine[Any, Any, int]:
     if not isinstance(newest, int) or newest < 1:
         raise StepError(f"a version is a whole number from 1, not {newest!r}")
     if visit.get():
-        # A resumed graph skips nodes, so nobody can say whether the task has passed an earlier place of this version.
+        # A resumed graph skips nodes, so it is unknown whether the task has passed an earlier place of this version.
         if (known := run.records.versions.get(VERSION + name)) is None:
             raise StepError(f"a node cannot be the first to ask for the version `{name}`; ask before the graph too")
         return _known(known)
