@@ -51,6 +51,7 @@ def _graphs() -> Any:
     versions.require("langchain-core", *(f"langchain_core.{name}" for name in wrapped + others))
     inner = ["_runner:arun_with_retry", "_runner:run_with_retry", "_retry:_should_retry_on"]
     inner += ["_retry:_reset_interrupt_counter", "_loop:PregelLoop._first", "main:Pregel._resolve_checkpointer"]
+    inner += ["_runner:PregelRunner._should_route_to_error_handler", "_loop:SyncPregelLoop", "_loop:AsyncPregelLoop"]
     others = ["errors:GraphBubbleUp", "checkpoint.serde.types:RESUME", "types:_interrupt_id"]
     others += ["runtime:Runtime.patch_execution_info", *(f"pregel.{name}" for name in inner)]
     versions.require("langgraph", *(f"langgraph.{name}" for name in others))

@@ -100,7 +100,7 @@ def test_a_step_keeps_its_key_after_the_timeout_of_its_node(client: Client) -> N
 
 @pytest.mark.parametrize("strict", [False, True])
 @pytest.mark.parametrize("why", ["a step has handled its error", "its own code has raised", "its call is final"])
-def test_what_a_replay_cannot_mend_is_repeated_with_a_warning(client: Client, why: str, strict: bool) -> None:
+def test_what_a_replay_cannot_mend_is_not_paid_twice(client: Client, why: str, strict: bool) -> None:
     async def node(_: State) -> None:
         await bank.step("pay")
         if "final" in why:
@@ -120,8 +120,31 @@ def test_what_a_replay_cannot_mend_is_repeated_with_a_warning(client: Client, wh
 
     bank = Bank()
     end = answered(client, handle, strict=strict)
-    assert (end.state, bank.payments()["pay"]) == (("dead", 1) if strict else ("done", 2))
+    assert (end.state, bank.payments()["pay"]) == (("done", 2) if "handled" in why and not strict else ("dead", 1))
     assert any(why in one and "`pay`" in one for one in warnings(client, end))
+
+
+@pytest.mark.parametrize("place", ["node", "subgraph"])
+def test_a_cancel_starts_no_fallback(client: Client, place: str) -> None:
+    async def node(_: State) -> None:
+        await current_task().ask("Pay by card?")
+
+    async def fallback(_: State) -> None:
+        await bank.step("wire")
+
+    async def handle(_: AsyncTask) -> None:
+        try:
+            await run(single(node if place == "node" else single(node), error_handler=fallback), {"texts": []})
+        except TaskCancelled:
+            await bank.step("release", shielded=True)
+            raise
+
+    bank = Bank()
+    with working(client, handle, cancel_grace=60):
+        shown = next(stops(client, task := client.queue.push("work").task))
+        client.queue.cancel(task)
+        next(one for one in client.events(after="0") if client.queue.show(task).state == "cancelled")
+    assert (bank.payments(), "does not get a cancel" in warnings(client, shown)[0]) == ({"release": 1}, True)
 
 
 def test_a_cancel_is_not_retried_and_each_parallel_node_compensates(client: Client) -> None:

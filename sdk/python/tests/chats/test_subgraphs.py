@@ -1,13 +1,15 @@
 """Subgraphs, threads and error handlers that a replay cannot simply resume: they work, or they are no success."""
 
+import asyncio
+import base64
 import itertools
-import time
 import uuid
 from collections import Counter
 from typing import Any
 
 import pytest
 from langchain.agents import middleware
+from langchain_core.runnables import RunnableConfig
 from langchain_core.tools import tool
 from langgraph.checkpoint.memory import InMemorySaver
 from langgraph.graph import START, StateGraph
@@ -113,33 +115,98 @@ def test_a_dead_turn_gets_no_advice_to_repeat_it(client: Client) -> None:
     assert (end.state, warnings(client, end)) == ("dead", [])
 
 
-@pytest.mark.parametrize(("way", "reason"), [("kept", "begins again"), ("asks", "cannot ask"), ("run", "")])
+@pytest.mark.parametrize(
+    ("way", "reason"), [("kept", ""), ("changed", "begins again"), ("asks", "cannot ask"), ("run", "")]
+)
 def test_a_sub_agent_with_its_own_checkpointer(client: Client, way: str, reason: str) -> None:
     async def delegate() -> None:
         await (run(sub, GO, in_thread("own")) if way == "run" else sub.ainvoke(GO, in_thread("own")))
         await current_task().ask("Go on?") if way != "asks" else None
 
     calls = Counter[str]()
-    (sub := agent(calls, ["book"], *[APPROVAL] * (way != "kept"))).checkpointer = InMemorySaver()
-    end = answered(client, handler(agent(Counter(), ["delegate"], tools=[delegate])), strict=True)
+    (sub := agent(calls, ["book"], *[APPROVAL] * (way in ("asks", "run")))).checkpointer = InMemorySaver()
+    other = (lambda _: sub.update_state(in_thread("own"), GO)) if way == "changed" else len
+    end = answered(client, handler(agent(Counter(), ["delegate"], tools=[delegate])), other, strict=True)
     assert (end.state, calls["book"]) == ("dead" if reason else "done", way != "asks")
     assert reason in said(client, end)
 
 
-def test_a_tool_with_a_new_id_in_each_replay_is_reported(client: Client) -> None:
-    async def node(_: State) -> None:
-        call = {"type": "tool_call", "id": str(uuid.uuid4()), "name": "pay", "args": {}}
-        await tool("pay", description="Pay.")(lambda: paid.append(1)).ainvoke(call)
-        interrupt("Go on?")
+@pytest.mark.parametrize("form", ["invoke", "ainvoke"])
+def test_the_thread_of_a_sub_agent_has_each_turn_once(client: Client, form: str) -> None:
+    def blocking(_: State) -> None:
+        for text in "ab":
+            sub.invoke({"messages": [text]}, in_thread("own"))
+            interrupt(f"After {text}?")
 
-    paid: list[int] = []
-    end = answered(client, of_graph(single(node)), strict=True)
-    assert (end.state, paid, "calls the tool pay again" in said(client, end)) == ("dead", [1], True)
+    async def coroutine(_: State) -> None:
+        for text in "ab":
+            await sub.ainvoke({"messages": [text]}, in_thread("own"))
+            interrupt(f"After {text}?")
+
+    calls = Counter[str]()
+    (sub := agent(calls, ["book"])).checkpointer = InMemorySaver()
+    for _ in range(2):
+        end = answered(client, of_graph(single(blocking if form == "invoke" else coroutine)))
+        assert (end.state, said(client, end)) == ("done", "")
+    asked = [one.content for one in sub.get_state(in_thread("own")).values["messages"] if one.type == "human"]
+    assert (asked, calls) == ([*"abab"], {"model": 5, "book": 1})
+
+
+def test_runs_with_one_input_keep_their_threads_in_any_order(client: Client) -> None:
+    def node(_: State, config: RunnableConfig) -> State:
+        return {"texts": [config["configurable"]["thread_id"]]}
+
+    async def handle(task: AsyncTask) -> Any:
+        runs = {name: run(single(node), {"texts": []}, in_thread(name)) for name in next(orders)}
+        ends = await asyncio.gather(*runs.values())
+        await task.ask("Go on?")
+        return {name: end["texts"] for name, end in zip(runs, ends, strict=True)}
+
+    orders = itertools.cycle(["abc", "cab"])
+    end = answered(client, handle)
+    assert (end.result, said(client, end)) == ({name: [name] for name in "abc"}, "")
+
+
+@pytest.mark.parametrize("kind", ["step", "tool"])
+def test_a_removed_question_lets_nothing_run_after_a_no(client: Client, kind: str) -> None:
+    async def node(_: State) -> None:
+        await bank.step("look")
+        if next(asks, False) and interrupt("Pay?") == "no":
+            return
+        await (bank.step("pay") if kind == "step" else tool("pay", description="Pay.")(pay).ainvoke({}))
+
+    def pay() -> None:
+        bank.keys["pay"].append("")
+
+    bank, asks = Bank(), iter([True])
+    end = play(client, of_graph(single(node)), "no")[1]
+    assert (end.state, bank.payments(), "the answer was no" in said(client, end)) == ("dead", {"look": 1}, True)
+
+
+def test_a_parallel_branch_may_begin_before_its_node_takes_a_no(client: Client) -> None:
+    async def asking() -> str:
+        await bank.step("look")
+        return interrupt("Pay?")
+
+    async def node(_: State) -> State:
+        late = [bank.step("note")] if next(executions) else []
+        return {"texts": [(await asyncio.gather(*late, asking()))[-1]]}
+
+    bank, executions = Bank(), itertools.count()
+    assert play(client, of_graph(single(node)), "no")[1].result == ["no"]
 
 
 def test_a_node_asks_next_to_one_that_is_interrupted(client: Client) -> None:
+    def await_interrupt(task: int) -> None:
+        def is_stored(_: object) -> bool:
+            records = (one.result for one in client.queue.steps(task, all=True).steps if one.name == "graph checkpoint")
+            pieces = (piece for record in records for _, *own in record for piece in own if isinstance(piece, str))
+            return any(b"__interrupt__" in base64.b64decode(piece) for piece in pieces)
+
+        next(filter(is_stored, client.events(after="0")))
+
     async def asking(_: State) -> State:
-        await current_task().step("slow", time.sleep, 0.5)  # The interrupt is stored meanwhile.
+        await current_task().step("slow", await_interrupt, current_task().id)
         return {"texts": [await current_task().ask("Pay?")]}
 
     async def handle(_: AsyncTask) -> Any:

@@ -25,7 +25,7 @@ from synod import Client, FatalError, OutageError, current_task
 from synod.langgraph import run
 
 TOOLS = middleware.ToolRetryMiddleware(initial_delay=0, max_retries=20)
-SUB_AGENTS = ["agent", "agent with retries", "run", "stateless", "own thread", "saver", "run in thread"]
+SUB_AGENTS = ["agent", "agent with retries", "run", "stateless", "own thread", "saver", "kept", "run in thread"]
 
 
 @dataclass
@@ -35,6 +35,7 @@ class Program:
     tools: list[list[tuple[int, str, int]]]
     keys: defaultdict[int, list[str]] = field(default_factory=lambda: defaultdict(list))
     models: defaultdict[int, Counter[str]] = field(default_factory=lambda: defaultdict(Counter))
+    saver: Any = field(default_factory=InMemorySaver)
 
     @staticmethod
     def of(random: Random) -> "Program":
@@ -62,8 +63,9 @@ class Program:
             interrupt(f"Pass {number}?")
         else:
             sub = agent(self.models[number], ["book", "pay"], *[TOOLS] * ("retries" in kind), tools=[pay])
-            sub.checkpointer = {"stateless": False, "saver": InMemorySaver()}.get(kind)
-            thread = {"own thread": str(uuid.uuid4()), "saver": "sub", "run in thread": f"sub {number}"}.get(kind)
+            sub.checkpointer = {"stateless": False, "saver": InMemorySaver(), "kept": self.saver}.get(kind)
+            named = dict.fromkeys(["saver", "kept", "run in thread"], f"sub {number}")
+            thread = {"own thread": str(uuid.uuid4()), **named}.get(kind)
             given = {"messages": [f"pay {number}"]}, thread and {"configurable": {"thread_id": thread}}
             await (run(sub, *given) if "run" in kind else sub.ainvoke(*given))
 

@@ -198,12 +198,14 @@ def agent_run(task: Task[Any], name: str, wants_output: bool | None, given: Any)
 
 
 @asynccontextmanager
-async def whole_run(task: Task[Any], name: str, wants_output: bool | None, given: Any) -> AsyncIterator[AgentRun]:
+async def whole_run(
+    task: Task[Any], name: str, wants_output: bool | None, given: Any, thread: Any = None
+) -> AsyncIterator[AgentRun]:
     """Like `agent_run`, but in a saga it fails only when its running calls have ended, before any compensation.
 
     Other workers get the error at once, as programs of release 0.3 expect.
     """
-    run, outer, start = task._run, _agent.get(), _runs(task).start(name, given)
+    run, outer, start = task._run, _agent.get(), _runs(task).start(name, given, thread)
     await _runs(task).await_owners(start)
     with agent_run(task, name, wants_output, start) as own:
         try:

@@ -13,7 +13,7 @@ from langgraph import types
 
 from .._replay import results
 from .._replay.run import Run
-from .._replay.steps import Key, StepError
+from .._replay.steps import Key
 from . import versions
 from .adapt import digest, text_of
 
@@ -54,13 +54,11 @@ def check(run: Run, config: Any) -> Any:
     return config
 
 
-def check_denials(run: Run, name: str, config: Any) -> None:
-    """End the run if a node has ended without a person's no. A yes may have made its question needless."""
+def has_unused_no(config: Any) -> bool:
+    """Whether a node has yet to take a person's no. A yes may have made its question needless."""
     counter = getattr(config.get("__pregel_scratchpad"), "interrupt_counter", None)
     choice = getattr(counter, "draw", counter)
-    if isinstance(choice, _Choice) and any(_is_denial(one.value) for one in choice.unused()):
-        advice = "restore that question or the rule for that approval, and retry the task"
-        run.abort(StepError(f"the node `{name}` no longer asks a question to which the answer was no; {advice}"))
+    return isinstance(choice, _Choice) and any(_is_denial(one.value) for one in choice.unused())
 
 
 def _is_denial(answer: Any) -> bool:

@@ -13,7 +13,6 @@ import asyncio
 import base64
 import functools
 import inspect
-import time
 from collections import Counter
 from collections.abc import AsyncIterator, Awaitable, Callable, Iterator
 from contextlib import contextmanager
@@ -32,13 +31,13 @@ from langgraph.errors import GraphBubbleUp
 from langgraph.types import interrupt
 
 from .._errors import StreamError
-from .._replay import nodes
+from .._replay import effects, nodes, results
 from .._replay.calls import CONTROL
 from .._replay.records import RUN
 from .._replay.run import Run
 from .._replay.steps import NAME_MAX, Key, Scope, StepError, shortened
 from .._replay.threads import awaited_by
-from .._replay.turns import LATE, LOOK
+from .._replay.turns import LATE, LATEST, lasts
 from .._worker.task import Task
 from . import adapt as _adapt
 from . import graph_answers, graph_messages, graph_nodes, graph_retries, metering, versions
@@ -52,6 +51,7 @@ CUT = ("length", "max_tokens", "incomplete")
 QUIET = {"nostream", "lc_internal_call"}
 """The tag and the metadata of calls whose text is not for the user."""
 BLOCKING = "a node that is `async def` calls a model or a tool with `invoke`, which is not recorded; await `ainvoke`"
+CHANGED = "take the time from `task.now`, and make its arguments and its id in a step or in an earlier node"
 
 Arguments = dict[str, Any]
 
@@ -208,7 +208,7 @@ async def _step(graph: _Graph, kind: _Kind, called: Any, arguments: Arguments, c
 
 
 async def _check_new(run: Run, name: str, what: str) -> None:
-    """Warn before a new call of a tool, if its node leaves out an earlier one. Other branches may yet ask for it."""
+    """Report a new call of a tool, if its node leaves out an earlier one. Other branches may yet ask for it."""
     mark, start = f"{RUN}node {nodes.node_of()}", name.rpartition(" ")[0] + " "
 
     def is_left_out() -> bool:
@@ -217,14 +217,25 @@ async def _check_new(run: Run, name: str, what: str) -> None:
             one.get("digest") == mark and one["state"] == "done" and key.name.startswith(start) for key, one in records
         )
 
-    if nodes.node_of() and Key(run.scope.path, "step", name, 1) not in run.records.by_key and is_left_out():
-        end = time.monotonic() + LATE
+    effect = functools.partial(effects.left_out, run, mark, start)
+
+    async def stays(condition: Callable[[], object], seconds: float) -> bool:
+        if not condition():
+            return False
         with run.busy():
-            while is_left_out() and time.monotonic() < end:
-                await asyncio.sleep(10 * LOOK)
-        if is_left_out():
-            run.warn(f"a node calls the {what} again, with other arguments or another id; {run.rule}")
-            run.check()
+            return await _adapt.on_thread(lambda: lasts(condition, seconds))
+
+    key = Key(run.scope.path, "step", shortened(name, NAME_MAX), 1)
+    if not nodes.node_of() or key in run.records.by_key or key in run.records.keyed:
+        return
+    text = f"a node calls the {what} again, with other arguments or another id; {CHANGED}"
+    if await stays(effect, LATEST) and (record := effect()):
+        again = results.advice(run.task.id, record)
+        run.abort(StepError(f"{text}; the earlier call may have had its effect; to make the new one anyway, {again}"))
+        run.check()
+    elif await stays(is_left_out, LATE):
+        run.warn(text)
+        run.check()
 
 
 def _tool(tool: Any, arguments: Arguments) -> tuple[str, Any]:

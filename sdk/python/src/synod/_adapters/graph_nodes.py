@@ -21,8 +21,10 @@ from langgraph.pregel import _retry, _runner
 from langgraph.runtime import Runtime
 
 from .._replay import nodes, reruns
+from .._replay.records import RUN
 from .._replay.run import Run
-from .._replay.steps import Fields, TaskCancelled
+from .._replay.steps import Call, Fields, Scope, StepError, TaskCancelled
+from .._replay.turns import LATEST, lasts
 from . import graph_answers
 from .adapt import digest, on_thread
 
@@ -30,6 +32,10 @@ APART = "__synod_apart"
 """In the config of a graph that is not resumed, the namespace of the node around it."""
 CANNOT_ASK = (
     "a sub-agent with a `thread_id` of its own cannot ask; leave that out, or start it with `synod.langgraph.run`"
+)
+LOST_NO = (
+    "the node `{}` {} a question to which the answer was no; "
+    "restore that question or the rule for that approval, and retry the task"
 )
 
 
@@ -44,6 +50,8 @@ class Graph:
         """Of the running nodes, by their namespaces."""
         self.interrupts: dict[str, Any] = {}
         """Those that nodes have raised, by their ids."""
+        self.cancelled: set[str] = set()
+        """The ids of the nodes that have ended with the cancel of the task."""
         self.starts: Counter[str] = Counter()
         """How often each sub-agent with a thread of its own has begun."""
 
@@ -78,6 +86,20 @@ class _Node:
         graph_answers.check(graph.run, task.config)
         if self.visit.outer:
             self.visit.outer.note_graph()
+        if graph_answers.has_unused_no(config):
+            self.visit.check = functools.partial(self._check_no, graph.run.scope)
+
+    async def _check_no(self, scope: Scope, call: Call) -> None:
+        """End the run before a new call that a person may have denied. A changed tool has its own report."""
+        run, mark = self.graph.run, f"{RUN}node {self.graph.node(self.task.config)}"
+        if call.scope is not scope or not reruns.acts(call) or not graph_answers.has_unused_no(self.config):
+            return
+        if call.is_adapted and any(one.get("digest") == mark for _, one in run.records.all_unclaimed(scope.path)):
+            return
+        with run.busy():
+            if await run.blocking(lambda: lasts(lambda: graph_answers.has_unused_no(self.config), LATEST)):
+                run.abort(StepError(LOST_NO.format(self.name, f"calls `{call.key.name:.60}`, and has not asked")))
+        run.check()
 
     def _durable(self, policy: Any) -> Any:
         def retry_on(error: Exception) -> bool:
@@ -107,6 +129,9 @@ class _Node:
             self.graph.interrupts.update({one.id: one for one in stop.args[0]})
             self.graph.needs_replay |= bool(self.visit.calls)
             raise
+        except TaskCancelled:
+            self.graph.cancelled.add(self.task.id)
+            raise
         finally:
             self.visit.has_ended = True
             nodes.visit.reset(tokens[0])
@@ -115,7 +140,8 @@ class _Node:
             run.report_skipped(None, skipped)
         if self.unanswered:
             run.warn(CANNOT_ASK)
-        graph_answers.check_denials(run, self.name, self.config)
+        if graph_answers.has_unused_no(self.config):
+            run.abort(StepError(LOST_NO.format(self.name, "no longer asks")))
         if run.task._is_halted:
             run.check()
 
@@ -189,7 +215,17 @@ def _reset_counter(config: Any) -> Any:
     config = _plain_reset(config)
     if node := node_in(running.get()):
         node.config = graph_answers.check(node.graph.run, config)["configurable"]
+        node.visit.check = None
     return config
+
+
+def _has_handler(self: Any, task: Any) -> bool:
+    """The handler of a node would take a cancel for a failure, and run its fallback."""
+    graph = running.get()
+    if not (has_handler := _plain_has_handler(self, task)) or not graph or task.id not in graph.cancelled:
+        return bool(has_handler)
+    graph.run._note(f"the `error_handler` of `{task.name}` does not get a cancel; compensate in a `try` around `run`")
+    return False
 
 
 def _patch_info(self: Any, **changes: Any) -> Any:
@@ -199,7 +235,8 @@ def _patch_info(self: Any, **changes: Any) -> Any:
 
 
 _plain_async, _plain, _plain_reset = _runner.arun_with_retry, _runner.run_with_retry, _retry._reset_interrupt_counter
-_plain_patch = Runtime.patch_execution_info
+_plain_patch, _plain_has_handler = Runtime.patch_execution_info, _runner.PregelRunner._should_route_to_error_handler
+_runner.PregelRunner._should_route_to_error_handler = functools.wraps(_plain_has_handler)(_has_handler)
 _runner.arun_with_retry = functools.wraps(_plain_async)(_run_async)
 _runner.run_with_retry = functools.wraps(_plain)(_run)
 _retry._reset_interrupt_counter = functools.wraps(_plain_reset)(_reset_counter)

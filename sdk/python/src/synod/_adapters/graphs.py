@@ -44,7 +44,7 @@ async def run(graph: Any, given: Any, config: Any, emits: bool | None, history: 
     config = merge_configs({"configurable": (graph.config or {}).get("configurable", {})}, config)
     thread = config.get("configurable", {}).get("thread_id")
     async with (
-        _adapt.whole_run(task, "graph", emits, given) as agent,
+        _adapt.whole_run(task, "graph", emits, given, thread) as agent,
         _adapt.ending_in_order(task, agent.name) as has_ended,
     ):
         if thread is not None:

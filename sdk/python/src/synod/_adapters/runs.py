@@ -29,6 +29,7 @@ class Start(NamedTuple):
     agent: str
     node: str
     input: str
+    """That of its thread follows after `_`, if it has one."""
 
     def mark(self, number: int) -> str:
         return f"{RUN}{self.agent} {number} {self.node} {self.input}"
@@ -49,16 +50,20 @@ class Runs:
                 agent, number, node, given = mark.groups()
                 self._known[agent][int(number)] = node, given
 
-    def start(self, name: str, given: Any) -> Start:
+    def start(self, name: str, given: Any, thread: Any = None) -> Start:
         scope = self._run.scope
-        return Start(scope, *(f"{checksum(one) or 0:x}" for one in ([scope.path, name], node_of(), given)))
+        agent, node, own, of_thread = (
+            f"{checksum(one) or 0:x}" for one in ([scope.path, name], node_of(), given, thread)
+        )
+        return Start(scope, agent, node, own if thread is None else f"{own}_{of_thread}")
 
     def _choose(self, start: Start) -> tuple[int, bool]:
         """Return a free number, and whether it was recorded with another input."""
         with self._lock:
             known, taken = self._known[start.agent], self._taken[start.scope, start.agent]
-            if own := [n for n, one in known.items() if n not in taken and one == (start.node, start.input)]:
-                return min(own), False
+            left = {n: given for n, (node, given) in known.items() if n not in taken and node == start.node}
+            if own := [n for n, given in left.items() if given.partition("_")[0] == start.input.partition("_")[0]]:
+                return (number := min(own, key=lambda n: (left[n] != start.input, n))), left[number] != start.input
             free = (n for n in itertools.count(1) if n not in taken and known.get(n, (start.node,))[0] == start.node)
             return (number := next(free)), number in known
 

@@ -67,7 +67,7 @@ def _step(client: Client) -> Scope | None:
 
 
 def _key_of(step: Any) -> str:
-    return str(step.task._key_of(step))
+    return str(step.task._key_of(step.call.key))
 
 
 def step_key(client: Client) -> str | None:

@@ -61,6 +61,9 @@ async def _outcome(run: Run, call: Call) -> Fields:
         run.task._purse.note_call(run, call)
     if call.scope.call and call.key.kind != "step" and not call.scope.is_of_tool:
         await _check_around(run, call, call.scope)
+    if call.visit and call.work and call.key not in run.records.by_key:
+        for visit in call.visit.around():
+            await visit.check(call) if visit.check else None
     # After a cancel a graph stores no checkpoints, so its nodes have other ids in a replay.
     if call.node and not run.records.owner(call.key) and CANCEL not in run.records.by_key:
         run.records.has_nodes = True

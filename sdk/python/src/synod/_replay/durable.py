@@ -19,9 +19,9 @@ from .._record import encoded
 from .._transport.io import finish
 from .._values.blake3 import blake3
 from .._values.types import PayloadError, Shapes, read, sendable
-from . import calls, versions
+from . import calls, effects, versions
 from .hold import Hold
-from .steps import QUESTION_MAX, Child, Fields, Options, StepError, Suspended, checksum, digest_of, shortened
+from .steps import QUESTION_MAX, Child, Fields, Key, Options, StepError, Suspended, checksum, digest_of, shortened
 
 if TYPE_CHECKING:
     from .._worker.decorators import _Function
@@ -179,7 +179,11 @@ class Steps(_Calls):
         task = self._own
         if not (scope := task._step()) or not scope.call:
             raise StepError("`step_key` has a value only inside of a step; read it in the function of the step")
-        key, restarts = scope.call.key, task._claimed.restarts or 0
+        effects.note(task._run, scope.call)
+        return task._key_of(scope.call.key)
+
+    def _key_of(self, key: Key) -> str:
+        task, restarts = self._own, self._own._claimed.restarts or 0
         if task._claimed.old_keys and not key.inside:
             return digest_of([task._space_id(is_old=True), task.id, restarts, key.name, key.occurrence])[:32]
         step = f"/{key.path}" if key.inside else f"{key.occurrence} {key.name}"

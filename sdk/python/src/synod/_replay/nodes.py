@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import hashlib
 import sys
-from collections.abc import Callable, Iterator
+from collections.abc import Awaitable, Callable, Iterator
 from contextlib import contextmanager
 from contextvars import ContextVar
 
@@ -27,8 +27,10 @@ class Visit:
     def __init__(self, outer: Visit | None) -> None:
         self.outer, self.has_graph, self.has_ended = outer, False, False
         self.calls: list[Call] = []
-        self.handled: list[BaseException] = []
-        """The exceptions in whose handlers they were made."""
+        self.handled: list[tuple[BaseException, Call]] = []
+        """Those that were made in the handler of an exception."""
+        self.check: Callable[[Call], Awaitable[None]] | None = None
+        """Awaited before a step or a child that has no record."""
         self.failures: dict[int, tuple[Fields, int]] = {}
         """By its number: each failure that the program has got, and how many calls it had made by then."""
 
@@ -50,7 +52,7 @@ class Visit:
     def note(self, call: Call) -> None:
         self.calls.append(call)
         if (error := sys.exc_info()[1]) and not call.key.is_bookkeeping and call.key.kind in ("step", "child"):
-            self.handled.append(error)
+            self.handled.append((error, call))
         if self.outer:
             self.outer.note(call)
 

@@ -15,6 +15,8 @@ Outcome = tuple[int, Fields]
 CANCEL = Key("", "cancel", "(cancel)", 1)
 CHECKPOINT = re.compile(r"graph(#\d+)?( [0-9a-f]{16})? checkpoint")
 """The records of LangGraph's state. They are outside of all steps, also if their graph runs in one."""
+KEYED = "(keyed) "
+"""Begins the name of a step which lists calls that have an effect."""
 OWN = "own"
 """In a process with an adapter, the digest of the steps that a program makes while no agent runs."""
 RUN = "run "
@@ -78,6 +80,10 @@ class Records:
         """For the other fences, the number of the release."""
         self.by_order: dict[int, Key] = {}
         """The calls with an outcome since the first hold."""
+        self.keyed: set[Key] = set()
+        """The calls in graphs that have read their idempotency keys."""
+        self.keyed_left: dict[Key, tuple[str | None, Fields]] = {}
+        """Those that no call has asked for, with their digests and the records that list them."""
         unmarked: list[Key] = []
         for record in _reopened(earlier):
             self.add(key := key_of(record), record)
@@ -97,6 +103,9 @@ class Records:
                 del self._own_unclaimed[""][unmarked.pop()]
             if key.name.startswith(VERSION) and "result" in record:
                 self.versions.setdefault(key.name, record["result"])
+            for call, mark in record.get("result", ()) if key.name.startswith(KEYED) else ():
+                self.keyed.add(Key(*call))
+                self.keyed_left[Key(*call)] = mark, record
             if "input" in record:
                 self.by_input[key.inside, key.kind, key.name, record["input"]].append(key.occurrence)
             path = key.inside
@@ -127,6 +136,7 @@ class Records:
             self._unclaimed[last.get("inside", "")][key_of(last)] = last
 
     def claim(self, key: Key) -> None:
+        self.keyed_left.pop(key, None)
         if unclaimed := self._unclaimed.get(key.inside):
             unclaimed.pop(key, None)
             self._own_unclaimed.get(key.inside, unclaimed).pop(key, None)

@@ -5,6 +5,7 @@
     the node has raised an error of its own, or has compensated ─▶ the framework repeats all calls, with a warning
 
 A node that raises an error of its own may poll, or reject a result, so a replay would only raise it again.
+The framework does not repeat a call that has an effect, unless another such call may have undone it.
 """
 
 from __future__ import annotations
@@ -19,7 +20,7 @@ from .machine import Phase
 from .nodes import Visit
 from .records import CANCEL, RETRY, key_of, withdrawal_of
 from .run import Run
-from .steps import Call, ChildFailedError, Fields, Key, Scope, Stage
+from .steps import Call, ChildFailedError, Fields, Key, Scope, Stage, StepError
 from .timeouts import is_saga, linger
 
 TIMEOUT = "NodeTimeoutError"
@@ -73,29 +74,29 @@ def inner_keys(run: Run, scope: Scope, visit: Visit, error: BaseException) -> li
     """Return the same for a step in a node that fails now, unless they are final or it has acted on them."""
     failures = [one for one in failures_of(run, visit, error) if one.get("inside", "").startswith(scope.path)]
     later = (call for one in failures for call in visit.calls_after(one["order"]))
-    is_followed = any(_acts(call) and scope in steps_from(call.scope) for call in later)
+    is_followed = any(acts(call) and scope in steps_from(call.scope) for call in later)
     return [] if is_followed or any(one.get("last") or "child" in one for one in failures) else keys_of(failures)
 
 
-def _is_handled(visit: Visit, error: BaseException, failures: list[Fields]) -> bool:
-    """Whether a step of the node has followed an error, and so may have undone earlier ones."""
+def _handlers(visit: Visit, error: BaseException, failures: list[Fields]) -> list[Call]:
+    """Return the steps of the node that have followed an error, and so may have undone earlier ones."""
     errors = [other for one in providers.chain(error) for other in (one, one.__context__)]
-    return any(one is other for one in visit.handled for other in errors) or any(
-        call.node and _acts(call) for one in failures for call in visit.calls_after(one["order"])
-    )
+    inside = [call for one, call in visit.handled if any(one is other for other in errors)]
+    return inside + [call for one in failures for call in visit.calls_after(one["order"]) if call.node and acts(call)]
 
 
 def stays(run: Run, tool: Visit, error: Exception) -> bool:
     """Whether a tool with steps must not be tried again: one has failed for good, or they may have been undone."""
     failures, own = failures_of(run, tool, error), tool.calls[:1]
-    if not any(map(_acts, tool.calls[1:])) or not tool.outer:
+    if not any(map(acts, tool.calls[1:])) or not tool.outer:
         return False
     later = (call for one in failures for call in tool.outer.calls_after(one["order"]))
-    is_followed = any(call.node and _acts(call) and call.scope is own[0].scope for call in later)
-    return is_followed or _is_handled(tool, error, failures) or any(one.get("last") for one in failures)
+    is_followed = any(call.node and acts(call) and call.scope is own[0].scope for call in later)
+    return is_followed or bool(_handlers(tool, error, failures)) or any(one.get("last") for one in failures)
 
 
-def _acts(call: Call) -> bool:
+def acts(call: Call) -> bool:
+    """Whether a call is a tool, or a step or a child of the program."""
     return call.key.kind in ("step", "child") and not call.key.is_bookkeeping and not call.is_of_model
 
 
@@ -130,11 +131,11 @@ def await_threads(run: Run, visit: Visit) -> None:
 def retry(run: Run, visit: Visit, node: str | None, name: str, error: Exception, tries: Tries) -> bool | Fields:
     """Return whether the framework may run a node again, or the command with which a replay does."""
     failures, calls = failures_of(run, visit, error), list(visit.calls)
-    acting = next(filter(_acts, calls), None)
+    acting = next(filter(acts, calls), None)
     # The second try of a model replaces its failure, unless that has come from a record.
     if not visit.has_graph and not acting and all(call.error or call.key.is_bookkeeping for call in calls):
         return True
-    if _is_handled(visit, error, failures):
+    if handlers := _handlers(visit, error, failures):
         why = "a step has handled its error"
     elif any(one.get("last") for one in failures) or isinstance(error, ChildFailedError) or id(error) in run.expired:
         why = "the failure of its call is final"
@@ -150,24 +151,34 @@ def retry(run: Run, visit: Visit, node: str | None, name: str, error: Exception,
         number = len(marks(run, node)) + 1
         return run.command("step", name=RETRY + node, occurrence=number, result=mark, seen=0)
     visit.forget()
-    if acting and run.is_strict:
-        run._note(f"the node `{name}` is not tried again, because {why}, and it would repeat `{acting.key.name:.60}`")
-    elif acting:
+    if not acting:
+        return True
+    effect = next((call for call in calls if call.key in run.records.keyed), None)
+    if not run.is_strict and (not effect or any(call.key in run.records.keyed for call in handlers)):
         run._note(
             f"the node `{name}` is tried again with all its calls, such as `{acting.key.name:.60}`, because {why}"
         )
-    return not (acting and run.is_strict)
+        return True
+    text = (
+        f"the node `{name}` is not tried again, because {why}, and it would repeat `{(effect or acting).key.name:.60}`"
+    )
+    if handlers and not run.is_strict:  # The next attempt would go on as if they had undone nothing.
+        run.abort(StepError(f"{text}; give the step that fails its own `retries`"))
+    else:
+        run._note(f"{text}; give that call a node of its own")
+    return False
 
 
 def may_repeat(run: Run, visit: Visit, error: Exception) -> bool:
     """Return whether `with_retry` may make its next try. If not, the error goes on to a retry that is a replay."""
     if is_final(error):
         return False
-    calls = [call for call in visit.calls if call.scope is visit.calls[0].scope and _acts(call)]
+    calls = [call for call in visit.calls if call.scope is visit.calls[0].scope and acts(call)]
     failed = {key_of(one) for one in failures_of(run, visit, error)}
     # The second try of a tool has the same key.
     acting = next((one for one in calls if visit.has_graph or not (one.is_adapted and one.key in failed)), None)
-    if acting and not failed and not _is_of_network(error) and not run.is_strict:
+    is_lenient = not run.is_strict and not any(call.key in run.records.keyed for call in calls)
+    if acting and not failed and not _is_of_network(error) and is_lenient:
         run._note(f"`with_retry` repeats `{acting.key.name:.60}`, because its code has raised {type(error).__name__}")
         return True
     return not acting

@@ -7,7 +7,7 @@ the calls that were made by then, and the outcomes with lower numbers. `input` h
 from __future__ import annotations
 
 import time
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 
 from .records import Records
 from .steps import Fields, Key
@@ -15,8 +15,18 @@ from .steps import Fields, Key
 LOOK = 0.002
 LATE = 1.0
 """How much longer than before a branch may take, in seconds. After that, the program has taken another way."""
+LATEST = 5.0
+"""The same before an error that also ends a task without `strict`."""
 GAP_MAX = 0.05
 """The most time that the program gets for an outcome before the next parallel one, in seconds."""
+
+
+def lasts(condition: Callable[[], object], seconds: float) -> bool:
+    """Return whether a condition still holds when other branches have had this time to end it, and block."""
+    end = time.monotonic() + seconds
+    while (holds := condition()) and time.monotonic() < end:
+        time.sleep(10 * LOOK)
+    return bool(holds)
 
 
 def _begun(record: Fields) -> float:

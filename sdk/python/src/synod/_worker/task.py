@@ -8,7 +8,6 @@ from __future__ import annotations
 
 import asyncio
 import base64
-import contextvars
 import threading
 from collections import Counter
 from collections.abc import Callable, Iterator, Mapping
@@ -356,11 +355,6 @@ class Task(Steps, Held[Body]):
         from .._a2a.remote import Remote
 
         return finish(Call(self, Remote(url, token, headers, metadata), name, context).run(message))
-
-    def _key_of(self, step: Scope) -> str:
-        context = contextvars.copy_context()
-        context.run(current.set, step)
-        return context.run(lambda: self.step_key)
 
     def _space_id(self, *, is_old: bool) -> str:
         """Return what stands for the space in the keys of steps."""
