@@ -53,6 +53,7 @@ def _graphs() -> Any:
     inner += ["_retry:_reset_interrupt_counter", "_loop:PregelLoop._first", "main:Pregel._resolve_checkpointer"]
     inner += ["_runner:PregelRunner._should_route_to_error_handler", "_loop:SyncPregelLoop", "_loop:AsyncPregelLoop"]
     others = ["errors:GraphBubbleUp", "checkpoint.serde.types:RESUME", "types:_interrupt_id"]
+    others += ["_internal._constants:ERROR_SOURCE_NODE", "_internal._constants:CONFIG_KEY_NODE_ERROR"]
     others += ["runtime:Runtime.patch_execution_info", *(f"pregel.{name}" for name in inner)]
     versions.require("langgraph", *(f"langgraph.{name}" for name in others))
     from ._adapters import graphs

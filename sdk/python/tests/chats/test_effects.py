@@ -7,23 +7,26 @@ from random import Random
 from typing import Any
 
 import pytest
+from langchain.agents.middleware import ToolRetryMiddleware
 from langchain_core.runnables import RunnableLambda
 from langchain_core.tools import tool
 from langgraph.types import interrupt
+from test_durable_langgraph import handler as of_agent
+from test_langchain import agent
 from test_node_retries import POLICY, handler, single
 from test_nodes import SEEDS, answered, warnings
 from test_places import State
-from test_subgraphs import said
+from test_subgraphs import GO, said
 from workers import stops, working
 
 from synod import Client, current_task
 
-PAYMENTS = ["step", "nested", "tool", "step in tool"]
+PAYMENTS = ["step", "nested", "tool", "step in tool", "subgraph", "agent"]
 
 
 @dataclass
 class Program:
-    """One node. Each operation has a number and a kind, and each error is raised once."""
+    """One node. Each operation has a number and a kind, and each error is raised twice."""
 
     operations: list[tuple[int, str]]
     keys: defaultdict[int, set[str]] = field(default_factory=lambda: defaultdict(set))
@@ -41,6 +44,10 @@ class Program:
         self.counts[number] += kind != "poll"
         if kind in ("step", "nested"):
             await current_task().step(f"pay {number}", pay if kind == "step" else outer)
+        elif kind == "subgraph":
+            await single(lambda _: outer()).ainvoke({"texts": []})
+        elif kind == "agent":
+            await agent(Counter(), ["pay"], tools=[pay]).ainvoke(GO)
         elif "tool" in kind:
             await tool(f"pay{number}")(pay if kind == "tool" else outer).ainvoke({})
         elif kind == "ask":
@@ -48,7 +55,7 @@ class Program:
         elif kind == "poll":
             if await current_task().step(f"poll {number}", self.poll, number) == 1:
                 raise LookupError
-        elif self.counts[number] == 1:
+        elif self.counts[number] <= 2:
             try:
                 raise LookupError
             except LookupError:
@@ -118,3 +125,59 @@ def test_a_changed_tool_does_not_follow_one_without_a_result(client: Client, los
     with working(client, changing(pay)):
         assert next(one for one in stops(client, end.task) if one.question).question.startswith("Go on?")
     assert len(set(keys)) == 2
+
+
+@pytest.mark.parametrize("change", ["name", "step", "later"])
+def test_a_payment_that_a_deployment_leaves_out_is_reported(client: Client, change: str) -> None:
+    def pay() -> None:
+        """Pay."""
+        keys.append(current_task().step_key)
+
+    async def node(_: State) -> None:
+        if not made or change == "name":
+            await tool("transfer" if made else "pay")(pay).ainvoke({})
+        elif change == "step":
+            await current_task().step("pay", pay)
+        interrupt("Go on?")
+
+    keys, made = list[str](), list[str]()
+    end = answered(client, handler(single(node)), made.append, strict=True)
+    assert (end.state, len(keys), "without the recorded step `only tool pay" in said(client, end)) == ("dead", 1, True)
+
+
+def test_a_node_may_skip_what_its_own_books_show_as_paid(client: Client) -> None:
+    @tool
+    def pay(item: str) -> None:
+        """Pay."""
+        paid[item] = current_task().step_key
+
+    async def node(_: State) -> None:
+        for item in [one for one in "abc" if one not in paid]:
+            await pay.ainvoke({"item": item})
+            interrupt("Go on?") if item == "a" else None
+
+    paid: dict[str, str] = {}
+    assert (answered(client, handler(single(node))).state, [*paid]) == ("done", [*"abc"])
+
+
+@pytest.mark.parametrize(("has_effect", "polls"), [(False, 3), (True, 1)])
+def test_middleware_lets_a_tool_poll_unless_it_has_paid(client: Client, has_effect: bool, polls: int) -> None:
+    @tool
+    def status() -> int:
+        """Poll."""
+        calls["status"] += 1
+        return calls["status"]
+
+    async def wait() -> None:
+        await current_task().step("pay", lambda: current_task().step_key) if has_effect else None
+        if await status.ainvoke({}) < 3:
+            raise LookupError
+
+    async def ask() -> None:
+        await current_task().ask("Go on?")
+
+    calls = Counter[str]()
+    graph = agent(calls, ["wait ask"], ToolRetryMiddleware(initial_delay=0), tools=[wait, ask])
+    end = answered(client, of_agent(graph))
+    assert (calls["status"], "failed after" in end.result) == (polls, has_effect)
+    assert ("keep their results" if has_effect else "with all its calls") in said(client, end)

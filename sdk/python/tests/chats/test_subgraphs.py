@@ -10,6 +10,7 @@ from typing import Any
 import pytest
 from langchain.agents import middleware
 from langchain_core.runnables import RunnableConfig
+from langchain_core.runnables.config import merge_configs
 from langchain_core.tools import tool
 from langgraph.checkpoint.memory import InMemorySaver
 from langgraph.graph import START, StateGraph
@@ -180,7 +181,7 @@ def test_a_removed_question_lets_nothing_run_after_a_no(client: Client, kind: st
 
     bank, asks = Bank(), iter([True])
     end = play(client, of_graph(single(node)), "no")[1]
-    assert (end.state, bank.payments(), "the answer was no" in said(client, end)) == ("dead", {"look": 1}, True)
+    assert (end.state, bank.payments(), "was not yes" in said(client, end)) == ("dead", {"look": 1}, True)
 
 
 def test_a_parallel_branch_may_begin_before_its_node_takes_a_no(client: Client) -> None:
@@ -227,3 +228,29 @@ def test_invoke_in_a_coroutine_does_not_block_the_worker(client: Client, turn: s
 
     end = answered(client, of_graph(single(node)))
     assert (end.state, "await `ainvoke`" in said(client, end)) == (state, True)
+
+
+@pytest.mark.parametrize("place", ["node", "tool"])
+@pytest.mark.parametrize("given", ["own", "merged", "node's"])
+def test_a_run_inside_of_a_graph_asks_once_and_remembers_in_its_thread(client: Client, place: str, given: str) -> None:
+    async def delegate(config: RunnableConfig) -> int:
+        own = {"own": in_thread("own"), "merged": merge_configs(config, in_thread("own")), "node's": config}[given]
+        return sum(one.type == "human" for one in (await run(sub, GO, own))["messages"])
+
+    async def node(_: State, config: RunnableConfig) -> State:
+        return {"texts": [str(await delegate(config))]}
+
+    calls = Counter[str]()
+    sub = agent(calls, ["book"], APPROVAL)
+    handle = of_graph(single(node)) if place == "node" else handler(agent(Counter(), ["delegate"], tools=[delegate]))
+    first, second = play(client, handle, "yes")[1], answered(client, handle)
+    assert [first.result[0], second.result[0]] == ["1", "1" if given == "node's" else "2"]
+
+
+@pytest.mark.parametrize(
+    ("answer", "state"), [("No.", "dead"), ("reject", "dead"), ({"approved": False}, "dead"), ("blue", "done")]
+)
+def test_an_answer_to_a_removed_question_is_not_lost_in_silence(client: Client, answer: Any, state: str) -> None:
+    asks = iter([True])
+    end = play(client, of_graph(single(lambda _: interrupt("Pay?") if next(asks, False) else None)), answer)[1]
+    assert (end.state, "no longer asks" in said(client, end)) == (state, True)

@@ -341,7 +341,9 @@ async def model_step(task: Task[Any], name: str, body: Body, call: ModelCall, nu
     return reply
 
 
-async def tool_step(task: Task[Any], name: str, body: Body, call: ToolCall, numbers: Numbers | None = None) -> Any:
+async def tool_step(
+    task: Task[Any], name: str, body: Body, call: ToolCall, numbers: Numbers | None = None, *, is_reaction: bool = False
+) -> Any:
     """Like `step`, for the call of a tool."""
     _reader(task._run).reply = None
     if agent := _agent.get():
@@ -356,7 +358,9 @@ async def tool_step(task: Task[Any], name: str, body: Body, call: ToolCall, numb
         return result
 
     try:
-        result = await step(task, name, counted, numbers, is_free=False)
+        numbers = numbers or _numbers(task)
+        own = _call(task, name, numbers, is_reaction=is_reaction)
+        result = await _carry_out(task, own, counted, numbers)
     except Exception:
         if agent:
             task._run.troubles.add((task._run.scope,))
@@ -373,13 +377,16 @@ async def step(task: Task[Any], name: str, body: Body, numbers: Numbers | None =
     return await _carry_out(task, own, body, numbers)
 
 
-def _call(task: Task[Any], name: str, numbers: Numbers) -> Call:
+def _call(task: Task[Any], name: str, numbers: Numbers, *, is_reaction: bool = False) -> Call:
     run, name = task._run, shortened(name, NAME_MAX)
-    _check_cancel(task)
+    if not is_reaction:
+        _check_cancel(task)
     with run.changed:
-        if agent := _agent.get():
+        if not is_reaction and (agent := _agent.get()):
             run.scope.shield = agent.shields.pop(run.scope, run.scope.shield)
-        return run.replay.call_as(run.scope, Key(run.scope.path, "step", name, numbers.take(run.scope, name)))
+        own = run.replay.call_as(run.scope, Key(run.scope.path, "step", name, numbers.take(run.scope, name)))
+    own.is_reaction = is_reaction
+    return own
 
 
 async def _carry_out(task: Task[Any], own: Call, body: Body, numbers: Numbers) -> Any:

@@ -6,6 +6,7 @@ It also does not look at the question. So two records say in which step a questi
 
 from __future__ import annotations
 
+import re
 import sys
 from typing import Any, NamedTuple
 
@@ -20,6 +21,8 @@ from .adapt import digest, text_of
 ADVICE = "make what it asks about in a step or in an earlier node, and change its words under a `task.version`"
 REPLAYED = ["a recorded tool has asked here"]
 """The value with which a replay draws the number of such an interrupt."""
+YES = re.compile(r"(y|yes|true|ok|approved?|accept(ed)?)\W*")
+NO = re.compile(r"(n|no|false|reject(ed)?|deny|denied|declined?|cancel|stop|respond|edit)\b")
 
 
 class Answer(NamedTuple):
@@ -54,19 +57,23 @@ def check(run: Run, config: Any) -> Any:
     return config
 
 
-def has_unused_no(config: Any) -> bool:
-    """Whether a node has yet to take a person's no. A yes may have made its question needless."""
+def unused(config: Any) -> list[Any]:
+    """Return the answers that a node has yet to take. A yes is left out: it may have made its question needless."""
     counter = getattr(config.get("__pregel_scratchpad"), "interrupt_counter", None)
     choice = getattr(counter, "draw", counter)
-    return isinstance(choice, _Choice) and any(_is_denial(one.value) for one in choice.unused())
+    answers = [one.value for one in choice.unused()] if isinstance(choice, _Choice) else []
+    return [one for one in answers if is_denial(one) or not any(map(YES.fullmatch, _words(one)))]
 
 
-def _is_denial(answer: Any) -> bool:
-    if isinstance(answer, dict):
-        return answer.get("type") in ("reject", "respond", "edit") or _is_denial(answer.get("decisions"))
-    if isinstance(answer, list):
-        return any(map(_is_denial, answer))
-    return answer is False or (isinstance(answer, str) and answer.strip().lower() == "no")
+def is_denial(answer: Any) -> bool:
+    """Whether an answer refuses, or changes, what was asked for."""
+    return any(map(NO.match, _words(answer)))
+
+
+def _words(answer: Any) -> list[str]:
+    if isinstance(answer, (dict, list)):
+        return [word for one in (answer.values() if isinstance(answer, dict) else answer) for word in _words(one)]
+    return [str(answer).strip().lower()]
 
 
 class _Choice:

@@ -25,7 +25,7 @@ from langchain_core.exceptions import OutputParserException
 from langchain_core.language_models import BaseChatModel
 from langchain_core.outputs import ChatGeneration, LLMResult
 from langchain_core.runnables.config import ContextThreadPoolExecutor, ensure_config
-from langchain_core.tools import BaseTool
+from langchain_core.tools import BaseTool, StructuredTool, Tool
 from langchain_core.tracers.context import register_configure_hook
 from langgraph.errors import GraphBubbleUp
 from langgraph.types import interrupt
@@ -35,7 +35,7 @@ from .._replay import effects, nodes, results
 from .._replay.calls import CONTROL
 from .._replay.records import RUN
 from .._replay.run import Run
-from .._replay.steps import NAME_MAX, Key, Scope, StepError, shortened
+from .._replay.steps import NAME_MAX, Call, Key, Scope, StepError, shortened
 from .._replay.threads import awaited_by
 from .._replay.turns import LATE, LATEST, lasts
 from .._worker.task import Task
@@ -51,7 +51,10 @@ CUT = ("length", "max_tokens", "incomplete")
 QUIET = {"nostream", "lc_internal_call"}
 """The tag and the metadata of calls whose text is not for the user."""
 BLOCKING = "a node that is `async def` calls a model or a tool with `invoke`, which is not recorded; await `ainvoke`"
-CHANGED = "take the time from `task.now`, and make its arguments and its id in a step or in an earlier node"
+CHANGED = (
+    "a node calls the {} again, with other arguments or another id; "
+    "take the time from `task.now`, and make its arguments and its id in a step or in an earlier node"
+)
 
 Arguments = dict[str, Any]
 
@@ -194,10 +197,12 @@ async def _step(graph: _Graph, kind: _Kind, called: Any, arguments: Arguments, c
     if what == "model":
         outcome = await _adapt.model_step(task, name, stored, graph_messages.model_call(*told), graph.numbers)
     else:
-        await _check_new(task._run, name, what)
-        await (tool := graph.tool(task._run, name)).begin()
+        await _check_new(task._run, name, what, has_id=bool(arguments.get("tool_call_id")))
+        while not await (tool := graph.tool(task._run, name)).begin():
+            graph.numbers.take(task._run.scope, shortened(name, NAME_MAX))
         with tool.trying():
-            outcome = await _adapt.tool_step(task, name, stored, graph_messages.tool_call(*told), graph.numbers)
+            told_call, is_reaction = graph_messages.tool_call(*told), nodes.handled_error() is not None
+            outcome = await _adapt.tool_step(task, name, stored, told_call, graph.numbers, is_reaction=is_reaction)
     how, data, recorded = outcome
     for counter in (Counter(recorded) - drawn).elements():
         if counter == "interrupt_counter":
@@ -207,35 +212,34 @@ async def _step(graph: _Graph, kind: _Kind, called: Any, arguments: Arguments, c
     return kind.unpack(graph.serde.loads_typed((how, base64.b64decode(data))))
 
 
-async def _check_new(run: Run, name: str, what: str) -> None:
+async def _check_new(run: Run, name: str, what: str, *, has_id: bool) -> None:
     """Report a new call of a tool, if its node leaves out an earlier one. Other branches may yet ask for it."""
-    mark, start = f"{RUN}node {nodes.node_of()}", name.rpartition(" ")[0] + " "
-
-    def is_left_out() -> bool:
-        records = run.records.all_unclaimed(run.scope.path)
-        return any(
-            one.get("digest") == mark and one["state"] == "done" and key.name.startswith(start) for key, one in records
-        )
-
-    effect = functools.partial(effects.left_out, run, mark, start)
-
-    async def stays(condition: Callable[[], object], seconds: float) -> bool:
-        if not condition():
-            return False
-        with run.busy():
-            return await _adapt.on_thread(lambda: lasts(condition, seconds))
-
-    key = Key(run.scope.path, "step", shortened(name, NAME_MAX), 1)
-    if not nodes.node_of() or key in run.records.by_key or key in run.records.keyed:
+    key, start = Key(run.scope.path, "step", shortened(name, NAME_MAX), 1), name.rpartition(" ")[0] + " "
+    if not (node := nodes.node_of()) or key in run.records.by_key or key in run.records.keyed:
         return
-    text = f"a node calls the {what} again, with other arguments or another id; {CHANGED}"
-    if await stays(effect, LATEST) and (record := effect()):
+
+    def is_changed() -> bool:
+        own = (one for key, one in run.records.all_unclaimed(run.scope.path) if key.name.startswith(start))
+        return any(one.get("digest") == f"{RUN}node {node}" and one["state"] == "done" for one in own)
+
+    async def stays(find: Callable[[], Any], seconds: float) -> Any:
+        if not find():
+            return None
+        with run.busy():
+            return await _adapt.on_thread(lambda: lasts(find, seconds) and find())
+
+    text, effect = CHANGED.format(what), functools.partial(effects.left_out, run, node, start)
+    # Without an id, other arguments may be the next item of a list from which the program drops what is paid.
+    if has_id and (record := await stays(effect, LATEST)):
         again = results.advice(run.task.id, record)
         run.abort(StepError(f"{text}; the earlier call may have had its effect; to make the new one anyway, {again}"))
-        run.check()
-    elif await stays(is_left_out, LATE):
+    elif await stays(lambda: is_changed() or effect(), LATE):
         run.warn(text)
-        run.check()
+    elif run.is_checked and (record := await stays(lambda: run.replay.expected_of(run.scope.path, node), LATE)):
+        run.report_skipped(Call(key, run.scope, 0), record)
+    else:
+        return
+    run.check()
 
 
 def _tool(tool: Any, arguments: Arguments) -> tuple[str, Any]:
@@ -321,7 +325,8 @@ def _wrap(owner: Any, name: str, kind: _Kind) -> None:
         call = functools.partial(method, _streaming(args[0]), *args[1:], **named)
         whole = (lambda: list(call())) if name == "stream" else call
         recorded = step(graph, args, named, lambda: _adapt.on_thread(whole))
-        result = asyncio.run_coroutine_threadsafe(recorded, graph.loop).result()
+        with nodes.in_handler():
+            result = asyncio.run_coroutine_threadsafe(recorded, graph.loop).result()
         return (chunk for chunk in result) if name == "stream" else result
 
     def streamed(*args: Any, **named: Any) -> Any:
@@ -353,6 +358,20 @@ def _submit(self: Any, function: Any, *args: Any, **named: Any) -> Any:
     return _plain_submit(self, marked if loop else function, *args, **named)
 
 
+def _keep_handler(kind: Any) -> None:
+    """`ainvoke` runs a tool that blocks on another thread."""
+    plain = kind.ainvoke
+
+    @functools.wraps(plain)
+    async def ainvoke(*args: Any, **named: Any) -> Any:
+        with nodes.in_handler():
+            return await plain(*args, **named)
+
+    kind.ainvoke = ainvoke
+
+
+_keep_handler(StructuredTool)
+_keep_handler(Tool)
 _plain_submit = ContextThreadPoolExecutor.submit
 ContextThreadPoolExecutor.submit = functools.wraps(_plain_submit)(_submit)
 CONTROL.append(GraphBubbleUp)

@@ -16,6 +16,7 @@ from contextlib import contextmanager
 from contextvars import ContextVar
 from typing import Any
 
+from langgraph._internal._constants import CONFIG_KEY_NODE_ERROR
 from langgraph.errors import GraphInterrupt
 from langgraph.pregel import _retry, _runner
 from langgraph.runtime import Runtime
@@ -34,7 +35,7 @@ CANNOT_ASK = (
     "a sub-agent with a `thread_id` of its own cannot ask; leave that out, or start it with `synod.langgraph.run`"
 )
 LOST_NO = (
-    "the node `{}` {} a question to which the answer was no; "
+    "the node `{}` {} a question to which the answer was not yes; "
     "restore that question or the rule for that approval, and retry the task"
 )
 
@@ -50,8 +51,10 @@ class Graph:
         """Of the running nodes, by their namespaces."""
         self.interrupts: dict[str, Any] = {}
         """Those that nodes have raised, by their ids."""
-        self.cancelled: set[str] = set()
-        """The ids of the nodes that have ended with the cancel of the task."""
+        self.failed: dict[str, tuple[Exception, nodes.Visit]] = {}
+        """By the ids of nodes."""
+        self.handled: dict[int, tuple[Exception, str]] = {}
+        """The errors that have gone to an `error_handler`, by their identities, with the ids of their nodes."""
         self.starts: Counter[str] = Counter()
         """How often each sub-agent with a thread of its own has begun."""
 
@@ -76,7 +79,7 @@ class _Node:
         self.place: str = config.get(APART, config["checkpoint_ns"])
         self.unanswered: set[str] = set()
         """The threads of its sub-agents that have stopped at an interrupt."""
-        self.visit = nodes.Visit(nodes.visit.get())
+        self.visit = nodes.Visit(nodes.visit.get(), graph.node(task.config))
         self.earlier = reruns.earlier(graph.run, self.id)
         self._tries = self.earlier.tries
         self.replay: Fields | None = None
@@ -86,18 +89,23 @@ class _Node:
         graph_answers.check(graph.run, task.config)
         if self.visit.outer:
             self.visit.outer.note_graph()
-        if graph_answers.has_unused_no(config):
+        if self._has_unused_no():
             self.visit.check = functools.partial(self._check_no, graph.run.scope)
+
+    def _has_unused_no(self) -> bool:
+        """A strict task takes each answer but a yes for one."""
+        answers = graph_answers.unused(self.config)
+        return bool(answers and (self.graph.run.is_strict or any(map(graph_answers.is_denial, answers))))
 
     async def _check_no(self, scope: Scope, call: Call) -> None:
         """End the run before a new call that a person may have denied. A changed tool has its own report."""
-        run, mark = self.graph.run, f"{RUN}node {self.graph.node(self.task.config)}"
-        if call.scope is not scope or not reruns.acts(call) or not graph_answers.has_unused_no(self.config):
+        run, mark = self.graph.run, f"{RUN}node {self.visit.node}"
+        if call.scope is not scope or not reruns.acts(call) or not self._has_unused_no():
             return
         if call.is_adapted and any(one.get("digest") == mark for _, one in run.records.all_unclaimed(scope.path)):
             return
         with run.busy():
-            if await run.blocking(lambda: lasts(lambda: graph_answers.has_unused_no(self.config), LATEST)):
+            if await run.blocking(lambda: lasts(self._has_unused_no, LATEST)):
                 run.abort(StepError(LOST_NO.format(self.name, f"calls `{call.key.name:.60}`, and has not asked")))
         run.check()
 
@@ -124,13 +132,15 @@ class _Node:
     def running(self) -> Iterator[None]:
         run, tokens = self.graph.run, (nodes.visit.set(self.visit), _node.set(self))
         try:
-            yield
+            with nodes.in_handler(getattr(self.config.get(CONFIG_KEY_NODE_ERROR), "error", None)):
+                yield
         except GraphInterrupt as stop:
             self.graph.interrupts.update({one.id: one for one in stop.args[0]})
             self.graph.needs_replay |= bool(self.visit.calls)
             raise
-        except TaskCancelled:
-            self.graph.cancelled.add(self.task.id)
+        except Exception as error:
+            if not self.replay:
+                self.graph.failed[self.task.id] = error, self.visit
             raise
         finally:
             self.visit.has_ended = True
@@ -140,8 +150,10 @@ class _Node:
             run.report_skipped(None, skipped)
         if self.unanswered:
             run.warn(CANNOT_ASK)
-        if graph_answers.has_unused_no(self.config):
+        if self._has_unused_no():
             run.abort(StepError(LOST_NO.format(self.name, "no longer asks")))
+        elif graph_answers.unused(self.config):
+            run.warn(f"the node `{self.name}` no longer asks a question, and ignores its answer; use `task.version`")
         if run.task._is_halted:
             run.check()
 
@@ -219,15 +231,6 @@ def _reset_counter(config: Any) -> Any:
     return config
 
 
-def _has_handler(self: Any, task: Any) -> bool:
-    """The handler of a node would take a cancel for a failure, and run its fallback."""
-    graph = running.get()
-    if not (has_handler := _plain_has_handler(self, task)) or not graph or task.id not in graph.cancelled:
-        return bool(has_handler)
-    graph.run._note(f"the `error_handler` of `{task.name}` does not get a cancel; compensate in a `try` around `run`")
-    return False
-
-
 def _patch_info(self: Any, **changes: Any) -> Any:
     if "node_attempt" in changes and (node := _node.get()):
         changes["node_attempt"] += node.earlier.tries
@@ -235,8 +238,7 @@ def _patch_info(self: Any, **changes: Any) -> Any:
 
 
 _plain_async, _plain, _plain_reset = _runner.arun_with_retry, _runner.run_with_retry, _retry._reset_interrupt_counter
-_plain_patch, _plain_has_handler = Runtime.patch_execution_info, _runner.PregelRunner._should_route_to_error_handler
-_runner.PregelRunner._should_route_to_error_handler = functools.wraps(_plain_has_handler)(_has_handler)
+_plain_patch = Runtime.patch_execution_info
 _runner.arun_with_retry = functools.wraps(_plain_async)(_run_async)
 _runner.run_with_retry = functools.wraps(_plain)(_run)
 _retry._reset_interrupt_counter = functools.wraps(_plain_reset)(_reset_counter)

@@ -29,8 +29,8 @@ class Tool:
         self._run, self._name, self._tries = run, name, 0
         self._failed: tuple[Exception, nodes.Visit] | None = None
 
-    async def begin(self) -> None:
-        """Return if this execution makes the next try."""
+    async def begin(self) -> bool:
+        """Return if this execution makes the next try: whether as this call, or as a new one that repeats all."""
         run, marks = self._run, reruns.marks(self._run, self._name)
         if self._failed:
             error, visit = self._failed
@@ -38,16 +38,22 @@ class Tool:
                 raise error
             if nodes.node_of():
                 keys = reruns.keys_of(reruns.failures_of(run, visit, error))
-                mark = {"failure": failures.described(error), "calls": keys}
+                is_new = reruns.polls(run, visit, error)
+                mark = {"failure": failures.described(error), "calls": [] if is_new else keys, "is_last": is_new}
                 with run.busy():
                     await _adapt.on_thread(lambda: run.store(reruns.mark_key(self._name, len(marks) + 1), mark))
+                if is_new:
+                    return False
                 if visit.has_graph or len(visit.calls) > 1 or not all(call.error for call in visit.calls):
                     await graph_nodes.give_back(run)
             self._failed = None
         elif self._tries < len(marks):
             self._tries += 1
             raise failures.copied(marks[self._tries - 1]["failure"])[0]
+        elif marks and marks[-1].get("is_last"):
+            return False
         self._tries += 1
+        return True
 
     @contextmanager
     def trying(self) -> Iterator[None]:

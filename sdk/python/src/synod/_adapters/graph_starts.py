@@ -16,9 +16,10 @@ from langgraph.pregel import Pregel
 from langgraph.pregel._loop import AsyncPregelLoop, PregelLoop, SyncPregelLoop
 from langgraph.types import Command
 
+from .._replay import effects
 from .._replay.steps import Key, StepError
 from . import adapt as _adapt
-from . import graph_nodes
+from . import graph_handlers, graph_nodes
 
 NEXT = "branch:to:"
 """With the name of a node, the channel that starts it."""
@@ -89,7 +90,9 @@ def _loading(loop: Any) -> Iterator[None]:
     if node and saver and not loop.is_nested:
         graph, is_turn = node.graph, loop.input is not None and not isinstance(loop.input, Command)
         writer = loop.config["metadata"][WRITER] = _adapt.digest(graph.run.scope.path + node.place)
-        if is_turn and (earlier := graph.run.records.by_key.get(_start_key(graph, loop, node.place))):
+        if not is_turn:
+            effects.excuse(graph.run, node.visit.node)
+        elif earlier := graph.run.records.by_key.get(_start_key(graph, loop, node.place)):
             loop.checkpointer = _before_turn(saver, writer, earlier["result"])
     try:
         yield
@@ -111,7 +114,8 @@ def _first(self: Any, **named: Any) -> Any:
     if graph := graph_nodes.running.get():
         node, own = graph_nodes.node_in(graph), self.config["configurable"]
         if node:
-            node.visit.note_graph()
+            node.visit.note_graph(is_resumed=self.is_nested and self.checkpoint_metadata["step"] > 0)
+        graph_handlers.restore(graph, self.checkpoint_pending_writes)
         if node and not self.is_nested:
             own[graph_nodes.APART] = node.place
             if self.checkpointer:

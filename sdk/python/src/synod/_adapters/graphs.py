@@ -12,7 +12,7 @@ from itertools import takewhile
 from typing import Any
 
 from langchain_core.messages import convert_to_messages, messages_from_dict, messages_to_dict
-from langchain_core.runnables.config import merge_configs
+from langchain_core.runnables.config import ensure_config, merge_configs
 from langgraph.checkpoint.base import empty_checkpoint
 from langgraph.checkpoint.memory import InMemorySaver
 from langgraph.checkpoint.serde.types import ERROR, RESUME
@@ -25,7 +25,7 @@ from . import adapt as _adapt
 from . import graph_starts as graph_starts
 from .checkpoints import Checkpointer
 from .graph_calls import is_in_graph, recording
-from .graph_nodes import give_back, running
+from .graph_nodes import give_back
 from .graph_questions import resume
 from .graph_state import TaskSaver
 from .history import Wanted, turn_of
@@ -36,11 +36,14 @@ async def run(graph: Any, given: Any, config: Any, emits: bool | None, history: 
     """Start or resume a graph, until no interrupt is left."""
     task = _adapt.required_task("synod.langgraph.run")
     _refuse_breakpoints(graph, options)
-    if is_in_graph() and task._step() and not _has_own_thread(config):  # LangGraph makes it a subgraph.
+    is_inside = task._step() or "__pregel_task_id" in (config or {}).get("configurable", {})
+    if is_in_graph() and is_inside and not _has_own_thread(config):  # LangGraph makes it a subgraph.
         if history is not False:
             raise StepError("a graph inside of another has no history of its own; leave out `history`")
         with _adapt.agent_run(task, "graph", emits, given):
             return await graph.ainvoke(given, config, **options)
+    if _has_own_thread(config):
+        config = {**config, "configurable": _apart(config["configurable"])}
     config = merge_configs({"configurable": (graph.config or {}).get("configurable", {})}, config)
     thread = config.get("configurable", {}).get("thread_id")
     async with (
@@ -60,10 +63,14 @@ async def run(graph: Any, given: Any, config: Any, emits: bool | None, history: 
 
 
 def _has_own_thread(config: Any) -> bool:
-    own, outer = (config or {}).get("configurable", {}), running.get()
-    return (
-        "thread_id" in own and "__pregel_task_id" not in own and bool(outer and outer.thread != str(own["thread_id"]))
-    )
+    own, outer = (config or {}).get("configurable", {}), ensure_config()["configurable"]
+    return is_in_graph() and "thread_id" in own and str(own["thread_id"]) != str(outer.get("thread_id"))
+
+
+def _apart(own: dict[str, Any]) -> dict[str, Any]:
+    """Return the values of a node's config and these, without what would make a graph a part of that node."""
+    values = {**ensure_config()["configurable"], **own}
+    return {name: value for name, value in values.items() if not name.startswith(("__", "checkpoint_"))}
 
 
 def _first_thread(task: Task[Any], agent: _adapt.AgentRun, thread: Any) -> Any:
@@ -83,7 +90,9 @@ class _Run:
         self.task, self.graph, self.options = task, graph, {**options, "durability": "sync"}
         self.name = f"{name} {_adapt.digest(path)}" if (path := task._run.scope.path) else name
         self.mark = f"task-{task.id}{self.name.removeprefix('graph')}"
-        self.config = merge_configs(config, {"metadata": {"synod_run": self.mark}})
+        # A config without `configurable` takes that of the node around it.
+        own = {"configurable": {}} if _has_own_thread(config) else {}
+        self.config = merge_configs(config, {"metadata": {"synod_run": self.mark}, **own})
         self.serde = getattr(graph.checkpointer, "serde", None)
 
     async def _begin(self, saver: Any) -> Any:

@@ -160,13 +160,14 @@ async def step(run: Run, call: Call, function: Callable[[], Any], options: Optio
     call.is_of_tool = call.scope.is_of_tool and not options.is_adapted
     is_own = not options.is_adapted and not call.key.is_bookkeeping
     call.is_adapted = options.is_adapted
-    if is_own:
+    if is_own or call.is_reaction:
         call.scope.unhandled.clear()
+    if is_own:
         call.mark = OWN if run.marks_steps and not run.replay.agents else None
     record, task = await _outcome(run, call), run.task.id
     if options.is_adapted or "discard" in record:
         call.scope.unhandled.add(record["order"])
-    if is_own:
+    if is_own or call.is_reaction:
         run.acted_on = max(run.acted_on, call.seen)
     if record["state"] == "failed":
         raise _failure(run, call, record, options)

@@ -19,7 +19,7 @@ from .._record import encoded
 from .._transport.io import finish
 from .._values.blake3 import blake3
 from .._values.types import PayloadError, Shapes, read, sendable
-from . import calls, effects, versions
+from . import calls, effects, nodes, versions
 from .hold import Hold
 from .steps import QUESTION_MAX, Child, Fields, Key, Options, StepError, Suspended, checksum, digest_of, shortened
 
@@ -178,7 +178,10 @@ class Steps(_Calls):
         """Inside of a step: an idempotency key for other services, the same in each try of this step."""
         task = self._own
         if not (scope := task._step()) or not scope.call:
-            raise StepError("`step_key` has a value only inside of a step; read it in the function of the step")
+            advice = ", and in a node that is `async def` await `ainvoke`" if nodes.visit.get() else ""
+            raise StepError(
+                f"`step_key` has a value only inside of a step; read it in the function of the step{advice}"
+            )
         effects.note(task._run, scope.call)
         return task._key_of(scope.call.key)
 

@@ -21,17 +21,28 @@ def note(run: Run, call: Call) -> None:
     name = KEYED + hashlib.sha256(call.key.path.encode()).hexdigest()[:16]
     if (key := Key("", "step", name, _era(run))) not in run.records.by_key:
         calls = [call, *(step.call for step in steps_from(call.scope) if step.call)]
-        run.record(key, {"result": [[one.key, one.mark] for one in calls], "seen": 0})
-        run.records.keyed.update(one.key for one in calls)
+        listed = {
+            "calls": [[one.key, one.visit and one.visit.node] for one in calls],
+            "nodes": [*{visit.node: None for visit in call.visit.around() if visit.node}],
+        }
+        run.record(key, {"result": listed, "seen": 0})
+        run.records.add_keyed(listed)
 
 
-def left_out(run: Run, mark: str, start: str) -> Fields | None:
-    """Return the record of such a call that this run has not asked for, with this digest and beginning of its name."""
+def left_out(run: Run, node: str, start: str) -> Fields | None:
+    """Return the record of such a call of a node that this run has not asked for, by the start of its name."""
     for key, (own, listing) in run.records.keyed_left.copy().items():
         record = run.records.by_key.get(key, listing if listing["occurrence"] == _era(run) else None)
-        if record and (key.inside, own) == (run.scope.path, mark) and key.name.startswith(start):
+        if record and (key.inside, own) == (run.scope.path, node) and key.name.startswith(start):
             return record
     return None
+
+
+def excuse(run: Run, node: str | None) -> None:
+    """Expect the tools of a node no longer, because the program itself resumes their agent."""
+    for key, (own, _) in run.records.keyed_left.copy().items():
+        if own == node and not run.records.owner(key):
+            run.records.claim(key)
 
 
 def _era(run: Run) -> int:

@@ -24,8 +24,11 @@ locate: ContextVar[Callable[[], str | None] | None] = ContextVar("synod_node", d
 class Visit:
     """One run of a node or of a part of it, with the calls that it and the nodes of its subgraphs make."""
 
-    def __init__(self, outer: Visit | None) -> None:
+    def __init__(self, outer: Visit | None, node: str | None = None) -> None:
         self.outer, self.has_graph, self.has_ended = outer, False, False
+        self.node: str | None = node or (outer.node if outer else None)
+        self.has_skipped = False
+        """Whether one of its graphs was resumed, so that `calls` lacks those of finished nodes."""
         self.calls: list[Call] = []
         self.handled: list[tuple[BaseException, Call]] = []
         """Those that were made in the handler of an exception."""
@@ -38,9 +41,10 @@ class Visit:
         yield self
         yield from self.outer.around() if self.outer else ()
 
-    def note_graph(self) -> None:
+    def note_graph(self, *, is_resumed: bool = False) -> None:
         for one in self.around():
             one.has_graph = True
+            one.has_skipped |= is_resumed
 
     def note_failure(self, record: Fields) -> None:
         for one in self.around():
@@ -51,7 +55,7 @@ class Visit:
 
     def note(self, call: Call) -> None:
         self.calls.append(call)
-        if (error := sys.exc_info()[1]) and not call.key.is_bookkeeping and call.key.kind in ("step", "child"):
+        if (error := handled_error()) and not call.key.is_bookkeeping and call.key.kind in ("step", "child"):
             self.handled.append((error, call))
         if self.outer:
             self.outer.note(call)
@@ -61,6 +65,23 @@ class Visit:
 
 
 visit: ContextVar[Visit | None] = ContextVar("synod_visit", default=None)
+handling: ContextVar[BaseException | None] = ContextVar("synod_handling", default=None)
+"""Carries the exception of a handler to the threads and coroutines in which a framework makes its calls."""
+
+
+def handled_error() -> BaseException | None:
+    """Return the exception in whose handler a node is."""
+    return (sys.exc_info()[1] or handling.get()) if visit.get() else None
+
+
+@contextmanager
+def in_handler(error: BaseException | None = None) -> Iterator[None]:
+    """Let the threads and coroutines of a block know that error, or else the one that is being handled."""
+    token = handling.set(error or handled_error())
+    try:
+        yield
+    finally:
+        handling.reset(token)
 
 
 @contextmanager

@@ -68,7 +68,7 @@ class Records:
         self._own_unclaimed: defaultdict[str, OrderedDict[Key, Fields]] = defaultdict(OrderedDict)
         """Those of them that no framework can have made."""
         self._of_nodes: defaultdict[tuple[str, str], list[Key]] = defaultdict(list)
-        """For each scope and node, the calls that the program has made there in earlier runs."""
+        """For each scope and node, the calls that the program has made there in earlier runs, and its keyed tools."""
         self.by_input: defaultdict[tuple[str, str, str, int | None], list[int]] = defaultdict(list)
         """The occurrences that earlier runs have recorded with each scope, kind, name and input."""
         self._has_withdrawals = self.has_nodes = False
@@ -83,7 +83,9 @@ class Records:
         self.keyed: set[Key] = set()
         """The calls in graphs that have read their idempotency keys."""
         self.keyed_left: dict[Key, tuple[str | None, Fields]] = {}
-        """Those that no call has asked for, with their digests and the records that list them."""
+        """Those that no call has asked for, with their nodes and the records that list them."""
+        self.keyed_in: dict[str, Key] = {}
+        """For each node with such a call in it, also in a subgraph, the first."""
         unmarked: list[Key] = []
         for record in _reopened(earlier):
             self.add(key := key_of(record), record)
@@ -91,7 +93,7 @@ class Records:
             self.has_nodes |= key.name.startswith(NODE)
             if not key.is_bookkeeping and not (record.get("reopened") and key.kind == "step"):
                 self._unclaimed[key.inside][key] = record
-                if node := self.owner(key):
+                if node := self.owner(key) or self.keyed_left.get(key, (None,))[0]:
                     self._of_nodes[key.inside, node].append(key)
             digest = record.get("digest") if key.kind == "step" and record["state"] == "done" else None
             if digest == OWN:
@@ -103,9 +105,9 @@ class Records:
                 del self._own_unclaimed[""][unmarked.pop()]
             if key.name.startswith(VERSION) and "result" in record:
                 self.versions.setdefault(key.name, record["result"])
-            for call, mark in record.get("result", ()) if key.name.startswith(KEYED) else ():
-                self.keyed.add(Key(*call))
-                self.keyed_left[Key(*call)] = mark, record
+            if key.name.startswith(KEYED) and "result" in record:
+                self.add_keyed(record["result"])
+                self.keyed_left.update({Key(*call): (node, record) for call, node in record["result"]["calls"]})
             if "input" in record:
                 self.by_input[key.inside, key.kind, key.name, record["input"]].append(key.occurrence)
             path = key.inside
@@ -124,6 +126,11 @@ class Records:
             self.held[fence] = record
         elif (release := RELEASE.match(key.name)) and record["state"] == "done":
             self.release(int(release[1]), record.get("input") or record["order"])
+
+    def add_keyed(self, listed: Fields) -> None:
+        self.keyed.update(Key(*call) for call, _ in listed["calls"])
+        for node in listed["nodes"]:
+            self.keyed_in.setdefault(node, Key(*listed["calls"][0][0]))
 
     def release(self, fence: int, order: int) -> None:
         self.released.setdefault(fence, order)

@@ -95,6 +95,17 @@ def stays(run: Run, tool: Visit, error: Exception) -> bool:
     return is_followed or bool(_handlers(tool, error, failures)) or any(one.get("last") for one in failures)
 
 
+def polls(run: Run, tool: Visit, error: Exception) -> bool:
+    """Whether the next try of a tool repeats the tools and agents in it, because it has rejected their results."""
+    own, *inner = tool.calls
+    if not (inner or tool.has_graph) or len(failures_of(run, tool, error)) > 1 or _is_of_network(error):
+        return False
+    repeats = not run.is_strict and own.key not in run.records.keyed and all(call.is_adapted for call in inner)
+    how = "with all its calls" if repeats else "but its calls keep their results; poll in a loop with `task.sleep`"
+    run._note(f"`{own.key.name:.60}` has raised {type(error).__name__}, and is tried again {how}")
+    return repeats
+
+
 def acts(call: Call) -> bool:
     """Whether a call is a tool, or a step or a child of the program."""
     return call.key.kind in ("step", "child") and not call.key.is_bookkeeping and not call.is_of_model
@@ -120,12 +131,15 @@ def _stop(run: Run, calls: list[Call]) -> None:
 
 def await_threads(run: Run, visit: Visit) -> None:
     """Block while steps outlast the timeout of their node, if a handler may compensate for it."""
-    if is_saga(run, run.scope):
-        linger(
-            run,
-            lambda: [call for call in run._on_threads.copy().values() if call and call in visit.calls],
-            "its node had timed out",
+
+    def at_work() -> list[Call]:
+        tools = (
+            call for call in run.replay.running.copy() if call.is_of_tool and not (call.inner and call.inner.calls)
         )
+        return [call for call in (*run._on_threads.copy().values(), *tools) if call and call in visit.calls]
+
+    if is_saga(run, run.scope) or any(call.key in run.records.keyed for call in at_work()):
+        linger(run, at_work, "its node had timed out")
 
 
 def retry(run: Run, visit: Visit, node: str | None, name: str, error: Exception, tries: Tries) -> bool | Fields:
@@ -151,21 +165,20 @@ def retry(run: Run, visit: Visit, node: str | None, name: str, error: Exception,
         number = len(marks(run, node)) + 1
         return run.command("step", name=RETRY + node, occurrence=number, result=mark, seen=0)
     visit.forget()
-    if not acting:
-        return True
-    effect = next((call for call in calls if call.key in run.records.keyed), None)
-    if not run.is_strict and (not effect or any(call.key in run.records.keyed for call in handlers)):
-        run._note(
-            f"the node `{name}` is tried again with all its calls, such as `{acting.key.name:.60}`, because {why}"
-        )
-        return True
-    text = (
-        f"the node `{name}` is not tried again, because {why}, and it would repeat `{(effect or acting).key.name:.60}`"
+    effect = next(
+        (call.key for call in calls if call.key in run.records.keyed), run.records.keyed_in.get(visit.node or "")
     )
+    if not (first := effect or (acting and acting.key)) and not visit.has_skipped:
+        return True
+    what = f"`{first.name:.60}`" if first else "the calls of its subgraph"
+    if not run.is_strict and (not effect or any(call.key in run.records.keyed for call in handlers)):
+        run._note(f"the node `{name}` is tried again with all its calls, such as {what}, because {why}")
+        return True
+    text = f"the node `{name}` is not tried again, because {why}, and it would repeat {what}"
     if handlers and not run.is_strict:  # The next attempt would go on as if they had undone nothing.
         run.abort(StepError(f"{text}; give the step that fails its own `retries`"))
     else:
-        run._note(f"{text}; give that call a node of its own")
+        run._note(f"{text}; give a step its own `retries`, and poll in a loop with `task.sleep`")
     return False
 
 
@@ -178,6 +191,8 @@ def may_repeat(run: Run, visit: Visit, error: Exception) -> bool:
     # The second try of a tool has the same key.
     acting = next((one for one in calls if visit.has_graph or not (one.is_adapted and one.key in failed)), None)
     is_lenient = not run.is_strict and not any(call.key in run.records.keyed for call in calls)
+    if visit.has_skipped and (run.is_strict or visit.node in run.records.keyed_in):
+        return False
     if acting and not failed and not _is_of_network(error) and is_lenient:
         run._note(f"`with_retry` repeats `{acting.key.name:.60}`, because its code has raised {type(error).__name__}")
         return True

@@ -224,6 +224,8 @@ class Call:
     """The node of a graph in which the program makes it."""
     visit: Any = None
     """The run of the node in which anything makes it."""
+    is_reaction: bool = False
+    """Whether it is a tool that the program calls in the handler of an exception. That may be a compensation."""
     is_of_model: bool = False
     is_of_tool: bool = False
     """Whether it is a tool that has begun, or a step that the code of such a tool calls."""

@@ -1,0 +1,143 @@
+"""Handlers in a graph: an `error_handler` gets its error in each replay, and a tool can be the compensation."""
+
+import threading
+from typing import Any
+
+import pytest
+from langchain_core.tools import tool
+from langgraph.errors import NodeError
+from langgraph.graph import START, StateGraph
+from langgraph.types import interrupt
+from test_node_retries import POLICY, handler, single
+from test_nodes import answered
+from test_places import State
+from workers import stops, working
+
+from synod import Client, TaskCancelled, current_task
+
+
+class Ledger:
+    """Has an entry for each key."""
+
+    def __init__(self, is_async: bool = False, **failures: int) -> None:
+        self.entries, self._failures, self._is_async = dict[str, str](), failures, is_async
+
+    def call(self, name: str) -> Any:
+        def blocking() -> None:
+            """Book."""
+            if self._failures.get(name):
+                self._failures[name] -= 1
+                raise LookupError(name)
+            self.entries[current_task().step_key] = name
+
+        async def coroutine() -> None:
+            """Book."""
+            blocking()
+
+        return tool(name)(coroutine if self._is_async else blocking).ainvoke({})
+
+    def node(self, name: str) -> Any:
+        async def node(_: State) -> None:
+            await self.call(name)
+
+        return node
+
+    def order(self, on_error: Any) -> Any:
+        graph = StateGraph(State).add_node("pay", self.node("pay")).add_node("mail", self.node("mail"))
+        graph.add_node("send", self.node("send"), error_handler=on_error)
+        return handler(graph.add_edge(START, "pay").add_edge("pay", "send").add_edge("send", "mail").compile())
+
+    def __str__(self) -> str:
+        return " ".join(self.entries.values())
+
+
+def cancelled(client: Client, task: int) -> None:
+    next(one for one in client.events(after="0") if client.queue.show(task).state == "cancelled")
+
+
+def test_a_handler_gets_the_class_of_its_error_after_a_wait(client: Client) -> None:
+    async def on_error(_: State, error: NodeError) -> State:
+        interrupt(f"Refund after {error.error!r}?")
+        return {"texts": [repr(error.error)]}
+
+    assert answered(client, Ledger(send=1).order(on_error), strict=True).result == ["LookupError('send')"]
+
+
+@pytest.mark.parametrize("strict", [False, True])
+@pytest.mark.parametrize("refunds", [False, True])
+def test_a_handler_that_passes_its_error_on_skips_no_node(client: Client, refunds: bool, strict: bool) -> None:
+    async def on_error(_: State, error: NodeError) -> None:
+        await ledger.call("refund") if refunds else None
+        raise error.error
+
+    ledger = Ledger(send=2)
+    end = answered(client, ledger.order(on_error), strict=strict)
+    assert (end.state, str(ledger)) == (("dead", "pay refund") if refunds else ("done", "pay send mail"))
+
+
+@pytest.mark.parametrize("is_async", [False, True])
+@pytest.mark.parametrize(("policy", "strict"), [(POLICY, False), (POLICY, True), (None, True)])
+def test_nothing_is_sent_after_a_refund_that_is_a_tool(
+    client: Client, policy: Any, strict: bool, is_async: bool
+) -> None:
+    async def node(_: State) -> None:
+        await ledger.call("pay")
+        try:
+            await ledger.call("send")
+        except LookupError:
+            await ledger.call("refund")
+            raise
+
+    ledger = Ledger(is_async, send=1)
+    end = answered(client, handler(single(node, retry_policy=policy)), strict=strict)
+    assert (end.state, str(ledger)) == (("dead", "pay refund") if strict else ("done", "pay refund pay send"))
+
+
+def test_a_tool_can_compensate_for_a_cancel(client: Client) -> None:
+    async def node(_: State) -> None:
+        try:
+            await current_task().ask("Send?")
+        except TaskCancelled:
+            await ledger.call("refund")
+        await ledger.call("send")
+
+    ledger = Ledger()
+    with working(client, handler(single(node)), cancel_grace=60):
+        client.queue.cancel(task := next(stops(client, client.queue.push("work").task)).task)
+        cancelled(client, task)
+    assert str(ledger) == "refund"
+
+
+def test_a_cancel_does_not_stop_a_handler_that_compensates(client: Client) -> None:
+    async def on_error(_: State) -> None:
+        await tool("look", description="Look.")(lambda: client.queue.cancel(task) and None).ainvoke({})
+        await ledger.call("refund")
+
+    ledger, task = Ledger(send=1), client.queue.push("work").task
+    with working(client, ledger.order(on_error), cancel_grace=60):
+        next(one for one in client.events(after="0") if client.queue.show(task).state in ("cancelled", "done"))
+    assert str(ledger) == "pay refund"
+
+
+def test_a_handler_waits_for_a_tool_that_outlasts_its_node(client: Client) -> None:
+    @tool
+    def pay() -> None:
+        """Pay, once the handler has had its chance."""
+        key = current_task().step_key
+        timed_out.wait(60)
+        refunded.wait(1)
+        ledger.entries[key] = "pay"
+
+    async def node(_: State) -> None:
+        try:
+            await pay.ainvoke({})
+        finally:
+            timed_out.set()
+
+    async def on_error(_: State) -> None:
+        await ledger.call("refund")
+        refunded.set()
+
+    ledger, timed_out, refunded = Ledger(), threading.Event(), threading.Event()
+    answered(client, handler(single(node, timeout=2, error_handler=on_error)), cancel_grace=60)
+    assert str(ledger) in ("pay refund", "refund")  # On a busy machine, the tool does not begin in time.
