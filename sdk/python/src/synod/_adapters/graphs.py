@@ -91,7 +91,7 @@ class _Run:
         self.name = f"{name} {_adapt.digest(path)}" if (path := task._run.scope.path) else name
         self.mark = f"task-{task.id}{self.name.removeprefix('graph')}"
         # A config without `configurable` takes that of the node around it.
-        own = {"configurable": {}} if _has_own_thread(config) else {}
+        own: Any = {"configurable": {}} if _has_own_thread(config) else {}
         self.config = merge_configs(config, {"metadata": {"synod_run": self.mark}, **own})
         self.serde = getattr(graph.checkpointer, "serde", None)
 
