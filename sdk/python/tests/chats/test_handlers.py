@@ -1,15 +1,22 @@
 """Handlers in a graph: an `error_handler` gets its error in each replay, and a tool can be the compensation."""
 
+import asyncio
 import threading
+from collections import Counter
+from contextlib import suppress
 from typing import Any
 
 import pytest
+from langchain.agents import create_agent
+from langchain.agents.middleware import ToolRetryMiddleware
 from langchain_core.tools import tool
 from langgraph.errors import NodeError
 from langgraph.graph import START, StateGraph
 from langgraph.types import interrupt
+from test_durable_langgraph import Scripted
+from test_durable_langgraph import handler as of_agent
 from test_node_retries import POLICY, handler, single
-from test_nodes import answered
+from test_nodes import answered, warnings
 from test_places import State
 from workers import stops, working
 
@@ -21,20 +28,27 @@ class Ledger:
 
     def __init__(self, is_async: bool = False, **failures: int) -> None:
         self.entries, self._failures, self._is_async = dict[str, str](), failures, is_async
+        self._answers = Counter[str]()
 
     def call(self, name: str) -> Any:
+        return self.tool(name).ainvoke({})
+
+    def tool(self, name: str, lost: int = 0) -> Any:
         def blocking() -> None:
             """Book."""
             if self._failures.get(name):
                 self._failures[name] -= 1
                 raise LookupError(name)
             self.entries[current_task().step_key] = name
+            self._answers[name] += 1
+            if self._answers[name] <= lost:
+                raise ConnectionError("the answer was lost")
 
         async def coroutine() -> None:
             """Book."""
             blocking()
 
-        return tool(name)(coroutine if self._is_async else blocking).ainvoke({})
+        return tool(name)(coroutine if self._is_async else blocking)
 
     def node(self, name: str) -> Any:
         async def node(_: State) -> None:
@@ -141,3 +155,54 @@ def test_a_handler_waits_for_a_tool_that_outlasts_its_node(client: Client) -> No
     ledger, timed_out, refunded = Ledger(), threading.Event(), threading.Event()
     answered(client, handler(single(node, timeout=2, error_handler=on_error)), cancel_grace=60)
     assert str(ledger) in ("pay refund", "refund")  # On a busy machine, the tool does not begin in time.
+
+
+@pytest.mark.parametrize("strict", [False, True])
+@pytest.mark.parametrize("policy", [POLICY, None])
+@pytest.mark.parametrize("form", ["except", "with_fallbacks"])
+def test_a_fallback_whose_answer_was_lost_is_tried_again(client: Client, form: str, policy: Any, strict: bool) -> None:
+    async def node(_: State) -> None:
+        invoice = ledger.tool("invoice", lost=1)
+        if form == "with_fallbacks":
+            return await ledger.tool("card").with_fallbacks([invoice]).ainvoke({})
+        try:
+            return await ledger.call("card")
+        except LookupError:
+            return await invoice.ainvoke({})
+
+    ledger = Ledger(card=1)
+    end = answered(client, handler(single(node, retry_policy=policy)), strict=strict)
+    assert (end.state, str(ledger), warnings(client, end)) == ("done", "invoice", [])
+
+
+def test_no_model_reads_that_the_answer_to_a_payment_was_lost(client: Client) -> None:
+    ledger, turn = Ledger(), [{"name": "pay", "args": {}, "id": "first"}]
+    model = Scripted(calls=Counter(), turns=[turn], disable_streaming=True)
+    graph = create_agent(model, [ledger.tool("pay", lost=4)], middleware=[ToolRetryMiddleware(initial_delay=0)])
+    end = answered(client, of_agent(graph))
+    assert (end.state, "failed" in end.result, str(ledger)) == ("done", False, "pay")
+
+
+@pytest.mark.parametrize(("way", "entries"), [("retry_policy", "pay"), ("error_handler", "refund")])
+def test_a_thread_that_outlives_its_node_begins_no_call(client: Client, way: str, entries: str) -> None:
+    def late() -> None:
+        assert goes_on.wait(60)
+        with suppress(BaseException):
+            ledger.tool("pay").invoke({})
+        has_tried.set()
+
+    async def after(name: str) -> None:
+        goes_on.set()
+        await asyncio.to_thread(has_tried.wait, 60)
+        await ledger.call(name)
+
+    async def node(_: State) -> None:
+        tries.append(None)
+        await (asyncio.to_thread(late) if len(tries) == 1 else after("pay"))
+
+    async def on_error(_: State) -> None:
+        await after("refund")
+
+    ledger, tries, goes_on, has_tried = Ledger(), list[None](), threading.Event(), threading.Event()
+    options = {way: POLICY if way == "retry_policy" else on_error}
+    assert (answered(client, handler(single(node, timeout=1, **options))).state, str(ledger)) == ("done", entries)

@@ -29,11 +29,11 @@ class Bank:
     def __init__(self) -> None:
         self.keys: defaultdict[str, list[str]] = defaultdict(list)
 
-    def step(self, name: str, failures: int = 0, **options: Any) -> Any:
+    def step(self, name: str, failures: int = 0, error: type[Exception] = ConnectionError, **options: Any) -> Any:
         def call() -> None:
             self.keys[name].append(current_task().step_key)
             if len(self.keys[name]) <= failures:
-                raise ConnectionError("the answer was lost")
+                raise error("the answer was lost")
 
         return current_task().with_options(**options).step(name, call)
 

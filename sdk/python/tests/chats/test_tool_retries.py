@@ -106,8 +106,8 @@ def test_the_model_reads_of_a_tool_that_has_failed_for_good(client: Client, way:
     async def order() -> None:
         await bank.step("pay")
         try:
-            await bank.step("send", 9, **{"retries": 0} if way == "retries" else {})
-        except ConnectionError:
+            await bank.step("send", 9, LookupError, **{"retries": 0} if way == "retries" else {})
+        except LookupError:
             await bank.step("refund") if way == "refund" else None
             raise
 

@@ -21,6 +21,7 @@ from langgraph.errors import GraphInterrupt
 from langgraph.pregel import _retry, _runner
 from langgraph.runtime import Runtime
 
+from .._errors import FatalError
 from .._replay import nodes, reruns
 from .._replay.records import RUN
 from .._replay.run import Run
@@ -176,6 +177,12 @@ async def give_back(run: Run, *commands: Fields) -> None:
     run.check()
 
 
+async def _refuse(scope: Scope, call: Call) -> None:
+    """A thread outlives the timeout of its node, and its call could follow the compensation."""
+    if call.scope is scope:
+        raise FatalError(f"the node around `{call.key.name}` has timed out")
+
+
 async def _run_async(task: Any, retry_policy: Any, *args: Any, **named: Any) -> Any:
     if not (graph := running.get()):
         return await _plain_async(task, retry_policy, *args, **named)
@@ -198,6 +205,7 @@ async def _run_async(task: Any, retry_policy: Any, *args: Any, **named: Any) -> 
         if node.replay:
             await give_back(graph.run, node.replay)
         elif type(error).__name__ == reruns.TIMEOUT:
+            node.visit.check = functools.partial(_refuse, graph.run.scope)
             with graph.run.busy():
                 await on_thread(lambda: reruns.await_threads(graph.run, node.visit))
         raise

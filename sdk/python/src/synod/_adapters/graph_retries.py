@@ -1,5 +1,6 @@
-"""What LangChain's own retries do in a durable graph: its middleware, and `with_retry`. They are wrapped on import.
+"""What LangChain's own retries do in a durable graph: its middleware, `with_retry` and `with_fallbacks`.
 
+They are wrapped on import.
 A second try of a tool in the same execution would get the recorded failures of its steps, and restart its
 sub-agents. So a replay makes that try. Each earlier try has a record, and fails again, so that middleware counts on.
 """
@@ -8,11 +9,12 @@ from __future__ import annotations
 
 import functools
 import importlib.util
-from collections.abc import Iterator
-from contextlib import contextmanager
+from collections.abc import Callable, Iterator
+from contextlib import AbstractContextManager, contextmanager
 from contextvars import ContextVar
 from typing import Any
 
+from langchain_core.runnables import RunnableWithFallbacks
 from langchain_core.runnables.retry import RunnableRetry
 
 from .._errors import FatalError
@@ -20,6 +22,9 @@ from .._replay import failures, nodes, reruns
 from .._replay.run import Run
 from . import adapt as _adapt
 from . import graph_nodes, versions
+
+IN_DOUBT = "_synod_in_doubt"
+"""Marks the error of a tool that its model must not read, because it would pay again under a new key."""
 
 
 class Tool:
@@ -62,6 +67,9 @@ class Tool:
                 yield
             except Exception as error:
                 self._failed = (error, visit) if id(error) in self._run.raised else None
+                vars(error)[IN_DOUBT] = reruns.is_in_doubt(self._run, error) and not reruns.stays(
+                    self._run, visit, error
+                )
                 raise
 
 
@@ -78,14 +86,32 @@ def _watched() -> Iterator[None]:
             _retrying.reset(token)
 
 
-def _invoke(*args: Any, **named: Any) -> Any:
-    with _watched():
-        return _plain_invoke(*args, **named)
+@contextmanager
+def _falling_back() -> Iterator[None]:
+    """LangChain raises the first error, but the next try must begin with a fallback that may have had its effect."""
+    with nodes.part() as visit:
+        visit.falls_back = True
+        try:
+            yield
+        except Exception as error:
+            last, graph = visit.error, graph_nodes.running.get()
+            if graph and last and last is not error and reruns.is_in_doubt(graph.run, last):
+                raise last  # noqa: B904 - the first error is not its cause.
+            raise
 
 
-async def _ainvoke(*args: Any, **named: Any) -> Any:
-    with _watched():
-        return await _plain_ainvoke(*args, **named)
+def _wrap(kind: Any, around: Callable[[], AbstractContextManager[None]]) -> None:
+    plain, plain_async = kind.invoke, kind.ainvoke
+
+    def invoke(*args: Any, **named: Any) -> Any:
+        with around():
+            return plain(*args, **named)
+
+    async def ainvoke(*args: Any, **named: Any) -> Any:
+        with around():
+            return await plain_async(*args, **named)
+
+    kind.invoke, kind.ainvoke = functools.wraps(plain)(invoke), functools.wraps(plain_async)(ainvoke)
 
 
 def _terms(self: Any) -> Any:
@@ -106,17 +132,20 @@ def _pass_on(middleware: Any, *, is_of_model: bool) -> None:
 
     def handle_failure(self: Any, *args: Any) -> Any:
         error, task = args[-2], _adapt.recording_task() if graph_nodes.running.get() else None
-        if task and self.on_failure == "continue" and (is_of_model or _adapt.is_for_worker(task, error)):
+        if (
+            task
+            and self.on_failure == "continue"
+            and (is_of_model or vars(error).get(IN_DOUBT) or _adapt.is_for_worker(task, error))
+        ):
             raise error
         return plain(self, *args)
 
     middleware._handle_failure = handle_failure
 
 
-_plain_invoke, _plain_ainvoke = RunnableRetry.invoke, RunnableRetry.ainvoke
 _plain_terms = vars(RunnableRetry)["_kwargs_retrying"].fget
-RunnableRetry.invoke = functools.wraps(_plain_invoke)(_invoke)
-RunnableRetry.ainvoke = functools.wraps(_plain_ainvoke)(_ainvoke)
+_wrap(RunnableRetry, _watched)
+_wrap(RunnableWithFallbacks, _falling_back)
 RunnableRetry._kwargs_retrying = property(_terms)
 if importlib.util.find_spec("langchain"):
     _middleware = importlib.import_module("langchain.agents.middleware")

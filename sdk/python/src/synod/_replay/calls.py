@@ -198,7 +198,8 @@ def _failure(run: Run, call: Call, record: Fields, options: Options) -> BaseExce
             run.bad_replies[id(error)] = error, reply
     run.raised[id(error)] = error, record
     if call.visit:
-        call.visit.note_failure(record)
+        call.visit.note_failure(record, error)
+        record["is_reaction"] = any(one is call for _, one in call.visit.handled)
     return error
 
 

@@ -29,6 +29,10 @@ class Visit:
         self.node: str | None = node or (outer.node if outer else None)
         self.has_skipped = False
         """Whether one of its graphs was resumed, so that `calls` lacks those of finished nodes."""
+        self.falls_back = False
+        """Whether its calls after a failure are fallbacks."""
+        self.error: BaseException | None = None
+        """The newest failure of a call."""
         self.calls: list[Call] = []
         self.handled: list[tuple[BaseException, Call]] = []
         """Those that were made in the handler of an exception."""
@@ -46,8 +50,9 @@ class Visit:
             one.has_graph = True
             one.has_skipped |= is_resumed
 
-    def note_failure(self, record: Fields) -> None:
+    def note_failure(self, record: Fields, error: BaseException) -> None:
         for one in self.around():
+            one.error = error
             one.failures.setdefault(record["order"], (record, len(one.calls)))
 
     def calls_after(self, order: int) -> list[Call]:
@@ -71,7 +76,9 @@ handling: ContextVar[BaseException | None] = ContextVar("synod_handling", defaul
 
 def handled_error() -> BaseException | None:
     """Return the exception in whose handler a node is."""
-    return (sys.exc_info()[1] or handling.get()) if visit.get() else None
+    if not (own := visit.get()):
+        return None
+    return sys.exc_info()[1] or handling.get() or next((one.error for one in own.around() if one.falls_back), None)
 
 
 @contextmanager

@@ -78,10 +78,13 @@ def inner_keys(run: Run, scope: Scope, visit: Visit, error: BaseException) -> li
     return [] if is_followed or any(one.get("last") or "child" in one for one in failures) else keys_of(failures)
 
 
-def _handlers(visit: Visit, error: BaseException, failures: list[Fields]) -> list[Call]:
+def _handlers(run: Run, visit: Visit, error: BaseException, failures: list[Fields]) -> list[Call]:
     """Return the steps of the node that have followed an error, and so may have undone earlier ones."""
-    errors = [other for one in providers.chain(error) for other in (one, one.__context__)]
-    inside = [call for one, call in visit.handled if any(one is other for other in errors)]
+    errors = list(providers.chain(error))
+    # If a handler's own call has failed, a replay comes to it again, as long as the first failure has a record.
+    contexts = [(one, one.__context__) for one in errors if one.__context__]
+    errors += [first for one, first in contexts if id(one) not in run.raised or id(first) not in run.raised]
+    inside = [call for one, call in visit.handled if acts(call) and any(one is other for other in errors)]
     return inside + [call for one in failures for call in visit.calls_after(one["order"]) if call.node and acts(call)]
 
 
@@ -92,7 +95,7 @@ def stays(run: Run, tool: Visit, error: Exception) -> bool:
         return False
     later = (call for one in failures for call in tool.outer.calls_after(one["order"]))
     is_followed = any(call.node and acts(call) and call.scope is own[0].scope for call in later)
-    return is_followed or bool(_handlers(tool, error, failures)) or any(one.get("last") for one in failures)
+    return is_followed or bool(_handlers(run, tool, error, failures)) or any(one.get("last") for one in failures)
 
 
 def polls(run: Run, tool: Visit, error: Exception) -> bool:
@@ -121,6 +124,14 @@ def _is_of_network(error: BaseException) -> bool:
     return bool(kinds & NETWORK or providers.verdict(error))
 
 
+def is_in_doubt(run: Run, error: BaseException, *, of_handler: bool = False) -> bool:
+    """Whether a call with an effect may have lost only its answer. Nothing but its own next try can tell."""
+    causes = (
+        one for one in run.causes(error) if not of_handler or (one.get("is_reaction") and one["order"] > run.acted_on)
+    )
+    return any(key_of(one) in run.records.keyed and not one.get("last") for one in causes) and _is_of_network(error)
+
+
 def _stop(run: Run, calls: list[Call]) -> None:
     """Interrupt the calls of a node that has timed out. The end of the run would wait for them."""
     with run.changed:
@@ -133,8 +144,9 @@ def await_threads(run: Run, visit: Visit) -> None:
     """Block while steps outlast the timeout of their node, if a handler may compensate for it."""
 
     def at_work() -> list[Call]:
+        begun = (call for call in run.replay.running.copy() if call.is_of_tool or not call.inner)
         tools = (
-            call for call in run.replay.running.copy() if call.is_of_tool and not (call.inner and call.inner.calls)
+            call for call in (*run.replay.fresh.copy(), *begun) if acts(call) and not (call.inner and call.inner.calls)
         )
         return [call for call in (*run._on_threads.copy().values(), *tools) if call and call in visit.calls]
 
@@ -147,9 +159,10 @@ def retry(run: Run, visit: Visit, node: str | None, name: str, error: Exception,
     failures, calls = failures_of(run, visit, error), list(visit.calls)
     acting = next(filter(acts, calls), None)
     # The second try of a model replaces its failure, unless that has come from a record.
-    if not visit.has_graph and not acting and all(call.error or call.key.is_bookkeeping for call in calls):
+    is_idle = not visit.has_graph and not acting and all(call.error or call.key.is_bookkeeping for call in calls)
+    if is_idle and type(error).__name__ != TIMEOUT:  # After a timeout, a thread may yet make a call.
         return True
-    if handlers := _handlers(visit, error, failures):
+    if handlers := _handlers(run, visit, error, failures):
         why = "a step has handled its error"
     elif any(one.get("last") for one in failures) or isinstance(error, ChildFailedError) or id(error) in run.expired:
         why = "the failure of its call is final"

@@ -22,6 +22,7 @@ from .._errors import Refusal, UnknownError
 from .._lazy import Lazy
 from .._meter.purse import Purse, Reservation, covering
 from .._record import encoded
+from .._replay import reruns
 from .._replay.calls import DISCARDS_MAX
 from .._replay.coroutines import OrderedRun
 from .._replay.durable import AsyncSteps, Steps
@@ -376,6 +377,7 @@ class Task(Steps, Held[Body]):
             return {"strict": True} if self._needs_run else {}
         # An error of the SDK is no reason to try the steps again that the program has handled.
         is_strict = self._terms.strict or error is self._failure or error is self._final or isinstance(error, StepError)
+        is_strict |= reruns.is_in_doubt(self._run, error, of_handler=True)  # The next attempt must come to it again.
         causes = [record["order"] for record in self._run.causes(error)]
         fields: dict[str, Any] = {"causes": causes, "strict": is_strict}
         if self._run.keeps_reply(error) or self._run.keeps_timeout(error):
