@@ -8,8 +8,9 @@ use crate::cli::common::secret::{TokenFile, random_token};
 use crate::cli::{grammar, show};
 use clap::{Arg, ArgMatches, Command};
 use serde_json::{Value, json};
+use std::collections::HashSet;
 use std::time::Duration;
-use synod_client::{KeyPlace, Table, TableInfo};
+use synod_client::{Error, KeyPlace, Table, TableInfo};
 use synod_core::catalogue::Spec;
 
 /// How long a cluster may take to create or delete all shards.
@@ -84,6 +85,22 @@ fn grant_command() -> Command {
         .arg(out.conflicts_with_all(["token", "keep-token"]))
 }
 
+/// Repeats a creation or a drop while it makes progress.
+///
+/// Any shard can change its leader meanwhile, and the patience of a call ends soon after its first fault.
+async fn persist<T, C: Future<Output = Result<T, Error>>, M: Future<Output = Option<usize>>>(
+    change: impl Fn() -> C,
+    missing: impl Fn() -> M,
+) -> Result<T, Error> {
+    let mut seen = HashSet::new();
+    loop {
+        match change().await {
+            Err(Error::Fault(_)) if missing().await.is_some_and(|count| seen.insert(count)) => {}
+            outcome => return outcome,
+        }
+    }
+}
+
 /// Runs a subcommand.
 pub async fn run(place: &Place, verb: &str, matches: &ArgMatches) -> Result<Exit, Failure> {
     let name = matches.text("table");
@@ -93,8 +110,9 @@ pub async fn run(place: &Place, verb: &str, matches: &ArgMatches) -> Result<Exit
     }
     let (table, place) = (place.space()?.dht(name), &place);
     let say = |info: TableInfo| place.say(json!(info), line(&info));
+    let missing = || async { Some(table.show().await.ok()?.missing.len()) };
     match verb {
-        "create" => say(table.create(matches.number("shards")).await?),
+        "create" => say(persist(|| table.create(matches.number("shards")), missing).await?),
         "show" => say(table.show().await?),
         "tables" => {
             let tables = place.synod()?.tables().await?;
@@ -110,7 +128,7 @@ pub async fn run(place: &Place, verb: &str, matches: &ArgMatches) -> Result<Exit
             show::harmless(name)
         ))),
         "drop" => {
-            let dropped = table.drop_table().await?;
+            let dropped = persist(|| table.drop_table(), missing).await?;
             place.say(
                 json!({"dropped": dropped}),
                 format!("{} table `{name}`", if dropped { "dropped" } else { "no" }),
@@ -178,4 +196,26 @@ fn located(place: &KeyPlace) -> String {
         text += "the space has no leader; see `synod cluster status`";
     }
     text
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use std::cell::Cell;
+    use synod_client::Fault;
+
+    #[tokio::test]
+    async fn a_creation_is_repeated_only_while_it_makes_progress() {
+        for (left, is_done, tries) in
+            [([Some(40), Some(9)], true, 3), ([Some(40); 2], false, 2), ([None; 2], false, 1)]
+        {
+            let count = Cell::new(0);
+            let change = || async {
+                count.set(count.get() + 1);
+                if count.get() < 3 { Err(Fault::Unavailable("no leader".into()).into()) } else { Ok(()) }
+            };
+            let outcome = persist(change, || async { left[count.get() - 1] }).await;
+            assert_eq!((outcome.is_ok(), count.get()), (is_done, tries));
+        }
+    }
 }
