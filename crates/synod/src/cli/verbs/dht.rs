@@ -87,7 +87,7 @@ fn grant_command() -> Command {
 
 /// Repeats a creation or a drop while it makes progress.
 ///
-/// Any shard can change its leader meanwhile, and the patience of a call ends soon after its first fault.
+/// Any shard can change its leader during that call, whose patience ends soon after its first fault.
 async fn persist<T, C: Future<Output = Result<T, Error>>, M: Future<Output = Option<usize>>>(
     change: impl Fn() -> C,
     missing: impl Fn() -> M,
