@@ -72,7 +72,7 @@ class Program:
         return {"texts": ["done"]}
 
 
-@pytest.mark.parametrize("seed", SEEDS)
+@pytest.mark.parametrize("seed", sorted({*SEEDS, 33, 87}))  # In these two, `with_retry` is around a resumed graph.
 def test_no_retry_pays_twice(client: Client, seed: int) -> None:
     random = Random(seed)
     kinds = [*random.choices([*PAYMENTS, "ask"], k=random.randint(0, 3)), *random.choices(PAYMENTS)]

@@ -16,7 +16,7 @@ from langgraph.pregel import Pregel
 from langgraph.pregel._loop import AsyncPregelLoop, PregelLoop, SyncPregelLoop
 from langgraph.types import Command
 
-from .._replay import effects
+from .._replay import effects, nodes
 from .._replay.steps import Key, StepError
 from . import adapt as _adapt
 from . import graph_handlers, graph_nodes
@@ -113,8 +113,8 @@ async def _aenter(self: Any) -> Any:
 def _first(self: Any, **named: Any) -> Any:
     if graph := graph_nodes.running.get():
         node, own = graph_nodes.node_in(graph), self.config["configurable"]
-        if node:
-            node.visit.note_graph(is_resumed=self.is_nested and self.checkpoint_metadata["step"] > 0)
+        if node and (visit := nodes.visit.get()):
+            visit.note_graph(is_resumed=self.is_nested and self.checkpoint_metadata["step"] > 0)
         graph_handlers.restore(graph, self.checkpoint_pending_writes)
         if node and not self.is_nested:
             own[graph_nodes.APART] = node.place
