@@ -25,7 +25,7 @@ BEHIND = {"interrupt": "ask", "tool": "agent", "slow step": "step", "slow tool":
 """What stands for these outside of a graph."""
 FLAKY = ["flaky step", "flaky inside", "slow step", "slow tool"]
 AT_ONCE = RetryPolicy(initial_interval=0, jitter=False, max_attempts=20)
-SEEDS = range(200 if "SYNOD_LONG" in os.environ else 16)
+SEEDS = range(200 if "SYNOD_LONG" in os.environ else 24)
 
 
 async def called(method: str, *args: Any) -> Any:

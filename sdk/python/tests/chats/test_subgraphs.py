@@ -14,7 +14,7 @@ from langchain_core.runnables.config import merge_configs
 from langchain_core.tools import tool
 from langgraph.checkpoint.memory import InMemorySaver
 from langgraph.graph import START, StateGraph
-from langgraph.types import Send, interrupt
+from langgraph.types import Command, Send, interrupt
 from test_durable_langgraph import handler, play
 from test_langchain import APPROVAL, agent
 from test_node_retries import POLICY, Bank, single
@@ -254,3 +254,19 @@ def test_an_answer_to_a_removed_question_is_not_lost_in_silence(client: Client, 
     asks = iter([True])
     end = play(client, of_graph(single(lambda _: interrupt("Pay?") if next(asks, False) else None)), answer)[1]
     assert (end.state, "no longer asks" in said(client, end)) == (state, True)
+
+
+def test_a_node_may_resume_its_sub_agent_itself(client: Client) -> None:
+    def pay() -> None:
+        keys.append(current_task().step_key)
+
+    async def node(_: State) -> None:
+        if not sub.get_state(in_thread("own")).next:
+            await sub.ainvoke(GO, in_thread("own"))
+        interrupt("Book?")
+        await sub.ainvoke(Command(resume={"decisions": [{"type": "approve"}]}), in_thread("own"))
+
+    keys, calls = list[str](), Counter[str]()
+    (sub := agent(calls, ["pay", "book"], APPROVAL, tools=[pay])).checkpointer = InMemorySaver()
+    end = answered(client, of_graph(single(node)), strict=True)
+    assert (end.state, len(keys), calls["book"], said(client, end)) == ("done", 1, 1, "")

@@ -103,11 +103,13 @@ def test_parallel_tools_that_fail_together_each_get_all_their_tries(client: Clie
 
 @pytest.mark.parametrize(("way", "tries"), [("plain", 3), ("refund", 1), ("retries", 1)])
 def test_the_model_reads_of_a_tool_that_has_failed_for_good(client: Client, way: str, tries: int) -> None:
+    error = LookupError if way == "plain" else ConnectionError  # A plain payment whose answer is lost ends the attempt.
+
     async def order() -> None:
         await bank.step("pay")
         try:
-            await bank.step("send", 9, LookupError, **{"retries": 0} if way == "retries" else {})
-        except LookupError:
+            await bank.step("send", 9, error, **{"retries": 0} if way == "retries" else {})
+        except error:
             await bank.step("refund") if way == "refund" else None
             raise
 
