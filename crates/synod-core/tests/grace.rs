@@ -109,6 +109,62 @@ fn the_cancel_by_a_budget_comes_first_unless_a_step_was_interrupted() {
     }
 }
 
+/// Lets a step fail in each attempt, until a holder is told of the cancel. Returns its lease, and the seconds until then.
+fn fail_until_told(world: &mut World, mut lease: Value, grace_ms: u64, how: &Value) -> Option<(Value, u64)> {
+    let (task, began) = (lease["task"].clone(), world.time);
+    for _ in 0..200 {
+        let step = json!({"task": task, "fence": lease["fence"], "name": "book", "failed": true});
+        let order = world.run_as("wren", "queue.step", step)["order"].take();
+        let mut fail = how.clone();
+        (fail["task"], fail["fence"], fail["causes"]) = (task.clone(), lease["fence"].take(), json!([order]));
+        let mut state = world.run_as("wren", "queue.fail", fail)["state"].take();
+        for _ in 0..=grace_ms / 1_000 {
+            if state == "waiting" {
+                state = after(world, &lease, 1, false);
+            }
+        }
+        if state != "ready" {
+            return None;
+        }
+        let next = world.run_as("wren", "queue.claim", json!({"queue": "q"}))["tasks"][0].take();
+        lease["fence"] = next["fence"].clone();
+        if next["cancelling"].is_u64() {
+            return Some((lease, (world.time - began) / 1_000));
+        }
+    }
+    None
+}
+
+#[test]
+fn a_step_that_keeps_failing_leaves_a_whole_period_for_the_compensation() {
+    let ways = [json!({}), json!({"outage": true}), json!({"retry_ms": 0}), json!({"retry_ms": 3_600_000})];
+    for (seconds, how) in [1, 5, 30, 600].into_iter().flat_map(|it| ways.iter().map(move |how| (it, how))) {
+        let (mut world, lease) = cancelling(seconds * 1_000);
+        let (mut lease, waited) = fail_until_told(&mut world, lease, seconds * 1_000, how).expect("a cancel");
+        assert!(waited * 2 <= seconds + 2, "{waited} s of {seconds}: {how}");
+        assert!(waited * 5 >= seconds || seconds < 30 || how["retry_ms"].is_u64(), "{waited} s: {how}");
+        assert_eq!(after(&mut world, &lease, seconds - 1, true), "leased");
+        lease["waits"] = json!([{"cancel": true}]);
+        world.run_as("wren", "queue.suspend", &lease);
+        let why = world.asked("queue.why", json!({"task": lease["task"]})).to_string();
+        assert!(why.contains("`book` was cancelled between two tries"), "{why}");
+        world.check_replay();
+    }
+}
+
+#[test]
+fn a_shielded_step_that_keeps_failing_prolongs_the_period_once_for_each_retry() {
+    let (mut world, mut lease) = cancelling(30_000);
+    for _ in 0..2 {
+        let (held, _) = fail_until_told(&mut world, lease, 30_000, &json!({})).expect("a cancel");
+        let task = held["task"].clone();
+        assert_eq!(fail_until_told(&mut world, held, 30_000, &json!({})), None);
+        assert_eq!(world.asked("queue.show", json!({"task": task}))["state"], "cancelled");
+        world.run_as(OWNER, "queue.retry", json!({"tasks": [task]}));
+        lease = claim(&mut world, 30_000);
+    }
+}
+
 #[test]
 fn the_period_stands_still_while_a_call_waits_for_a_hold() {
     let (mut world, lease) = cancelling(5_000);

@@ -9,7 +9,7 @@
 //! Only this module compares versions: code that depends on the version calls one of the methods below, through `Settings::rules`.
 
 /// The newest version that this build supports.
-pub const NEWEST: u16 = 26;
+pub const NEWEST: u16 = 27;
 
 /// The rules of one version.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -294,5 +294,10 @@ impl Rules {
     /// The retry of a child that a saga has given up on needs `force`, also if the child has no grace period.
     pub fn guards_all_children(self) -> bool {
         self.0 >= 26
+    }
+
+    /// A cancel waits for a step that keeps failing only during the first half of the grace period.
+    pub fn limits_repeats(self) -> bool {
+        self.0 >= 27
     }
 }

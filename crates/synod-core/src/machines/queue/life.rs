@@ -241,15 +241,17 @@ impl Queues {
     ) -> State {
         let Some(row) = self.tables.tasks.get(task).copied() else { return State::Dead };
         let in_a_row = row.attempts.saturating_sub(self.tables.courses.get(task).map_or(0, |it| it.forgiven));
-        if fatal || self.is_last_attempt(task, settings) {
+        let first =
+            self.tables.extras.get(task).and_then(|extra| extra.backoff_ms).unwrap_or(settings.backoff_ms);
+        let pause = pause_ms.unwrap_or(backoff::pause(first, in_a_row.into(), settings.backoff_max_ms));
+        let next = (!self.is_last_attempt(task, settings)).then(|| now.plus(pause));
+        let takes_cancel = !fatal && row.attempts_max > 1 && self.stop_repeats(task, next, settings.rules());
+        if !takes_cancel && (fatal || next.is_none()) {
             self.drop_question(task);
             self.end(task, State::Dead, now, settings, out);
             return State::Dead;
         }
-        let first =
-            self.tables.extras.get(task).and_then(|extra| extra.backoff_ms).unwrap_or(settings.backoff_ms);
-        let pause = pause_ms.unwrap_or(backoff::pause(first, in_a_row.into(), settings.backoff_max_ms));
-        if pause == 0 {
+        if takes_cancel || pause == 0 {
             self.shift(task, State::Ready, now, out);
             return self.tables.tasks.get(task).map_or(State::Ready, |row| row.state);
         }
@@ -291,8 +293,12 @@ impl Queues {
         self.end_in_tree(task, state, now, out);
         self.tables.winding_up.del(task);
         self.tables.deadlines.del(task);
-        if self.is_cancelling(task) && !(state == State::Dead && settings.rules().keeps_cancels()) {
-            self.with_course(task, |course| course.cancel = None);
+        if self.is_cancelling(task) {
+            let is_kept = state == State::Dead && settings.rules().keeps_cancels();
+            self.with_course(task, |course| {
+                course.cancel.take_if(|_| !is_kept);
+                course.has_waited = false;
+            });
         }
         if !self.tables.turns.is_empty() {
             self.lose_turns(task, state, now, settings.rules(), out);

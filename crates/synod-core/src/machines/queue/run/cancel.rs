@@ -166,6 +166,45 @@ impl Queues {
         self.tables.deadlines.get(task).filter(|_| self.owes_cancel(task) && !was_underway)
     }
 
+    /// Lets the cancel go first if the next attempt would come too late or not at all. True if so.
+    ///
+    /// A step that has failed may have had its effect, so attempts repeat it for half of the grace period.
+    /// This happens once, because a shielded step runs anyway, and the next holder gets a whole period.
+    pub(in super::super) fn stop_repeats(
+        &mut self,
+        task: Serial,
+        next: Option<Millis>,
+        rules: Rules,
+    ) -> bool {
+        let Some(end) = self.tables.deadlines.get(task).filter(|_| rules.limits_repeats()) else {
+            return false;
+        };
+        let Course { grace_ms: Some(grace_ms), has_waited: false, owes_repeat: false, .. } =
+            self.course(task)
+        else {
+            return false;
+        };
+        if !self.owes_cancel(task) || next.is_some_and(|next| next.plus(grace_ms / 2) < end) {
+            return false;
+        }
+        self.with_course(task, |course| (course.has_waited, course.is_underway) = (true, false));
+        self.tables.deadlines.del(task);
+        self.uncount_attempt(task);
+        true
+    }
+
+    /// Names the innermost steps whose repeats a cancel has stopped.
+    fn warn_of_stopped_repeats(&mut self, task: Serial) {
+        let is_innermost = |row: &StepRow| row.details.as_ref().is_some_and(|it| it.causes.is_empty());
+        let steps = self.steps_after(task, 0).map(|(_, row)| row).filter(|row| row.kind == StepKind::Step);
+        let failing = steps.filter(|row| row.has_failed() && row.is_again() && is_innermost(row));
+        let advice = "check whether it had its effect, or make it `shielded`";
+        let text = |row: &StepRow| format!("`{:.200}` was cancelled between two tries; {advice}", row.name);
+        for warning in failing.map(text).collect::<Vec<_>>() {
+            self.warn(task, &warning);
+        }
+    }
+
     /// Makes a requested cancel an outcome, and passes it on to the children.
     pub(super) fn record_cancel(
         &mut self,
@@ -177,6 +216,9 @@ impl Queues {
         let number = self.add_step(cx, task, row, None, out)?;
         self.end_step(task, number, StepState::Done, cx.now(), None);
         self.cancel_children(task, cx.now(), cx.settings, out);
+        if self.course(task).has_waited {
+            self.warn_of_stopped_repeats(task);
+        }
         Ok(number)
     }
 

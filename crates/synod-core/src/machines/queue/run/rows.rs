@@ -73,6 +73,8 @@ record! {
         is_renewed: bool,
         /// Whether it was under way at its claim or at the loss of its holder, and no step was recorded since.
         owes_repeat: bool,
+        /// Whether its cancel has stopped waiting for a step that keeps failing.
+        has_waited: bool,
     }
     /// A payload in the log.
     #[derive(Copy)]
