@@ -73,6 +73,44 @@ def test_a_cancel_between_two_tries_leaves_a_warning(client: Client) -> None:
     assert "`pay` was cancelled between two tries" in " ".join(client.queue.why(task).because)
 
 
+@both
+def test_a_cancel_outlasts_a_step_that_keeps_failing(client: Client, form: Form) -> None:
+    books: defaultdict[int, list[str]] = defaultdict(list)
+
+    async def order(task: Any, wait: Any) -> None:
+        def book() -> None:
+            client.queue.cancel(task.id)
+            books[task.id].append("try")
+            if books[task.id].count("try") <= task.body["failures"]:
+                raise (synod.OutageError if task.body["is_outage"] else OSError)("no answer")
+
+        undo = ["refund"]
+        await wait(task.step("charge", books[task.id].append, "charge"))
+        try:
+            await wait(task.step("book", book))
+            undo.insert(0, "unbook")
+            await wait(task.receive("delivered"))
+        except synod.TaskCancelled:
+            for name in undo:
+                await wait(task.step(name, books[task.id].append, name))
+            raise
+
+    async def handle(task: Any, wait: Any) -> None:
+        await (wait(task.step("order", form(order), task)) if task.body["is_nested"] else order(task, wait))
+
+    # It recovers, uses up its attempts, or would next be tried too late.
+    ways = [(2, 0, False), (2, 0, True), (99, 0, False), (99, 600_000, False), (99, 600_000, True)]
+    with working(client, form(handle), strict=True, cancel_grace=120):
+        for (failures, backoff_ms, is_outage), is_nested in itertools.product(ways, [False, True]):
+            case = {"failures": failures, "is_outage": is_outage, "is_nested": is_nested}
+            task = client.queue.push("work", case, backoff_ms=backoff_ms, attempts_max=4).task
+            assert ended(client, task).state == "cancelled", case
+            effects = [name for name in books[task] if name != "try"]
+            warned = [one.split("`")[1] for one in client.queue.why(task).because if "between two tries" in one]
+            expected = (["charge", "unbook", "refund"], []) if failures == 2 else (["charge", "refund"], ["book"])
+            assert (effects, warned) == expected, case
+
+
 def test_an_order_does_not_go_on_after_a_child_has_compensated(client: Client) -> None:
     tries = itertools.count()
 

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { test } from "node:test";
-import { RateLimitedError } from "synod";
+import { RateLimitedError, TaskCancelled } from "synod";
 import { ended, happens } from "./support/steps.js";
 import { spaces, working } from "./support/workers.js";
 
@@ -122,6 +122,21 @@ test("a cancel between two tries leaves a warning", async (context) => {
   const { task, state } = await ended(synod, (await synod.queue.push("work")).task);
   assert.equal(state, "cancelled");
   assert.match((await synod.queue.why(task)).because.join(), /`pay` was cancelled between two tries/);
+});
+
+test("a cancel outlasts a step that keeps failing", async (context) => {
+  const [{ synod }, books] = [connect(), /** @type {string[]} */ ([])];
+  working(context, synod, async (task) => {
+    try {
+      await task.step("book", () => synod.queue.cancel([task.id]).then(() => Promise.reject(new Error("no reply"))));
+    } catch (error) {
+      if (error instanceof TaskCancelled) await task.step("refund", () => books.push("refund"));
+      throw error;
+    }
+  }, SAGA);
+  const { task, state } = await ended(synod, (await synod.queue.push("work", null, { backoffMs: 0, attemptsMax: 3 })).task);
+  assert.deepEqual([state, books], ["cancelled", ["refund"]]);
+  assert.match((await synod.queue.why(task)).because.join(), /`book` was cancelled between two tries/);
 });
 
 test("a cancelled tree is undone from its leaves upwards", async (context) => {

@@ -7,13 +7,14 @@ from random import Random
 from typing import Any
 
 import pytest
+import tenacity
 from langchain.agents.middleware import ToolRetryMiddleware
 from langchain_core.runnables import RunnableLambda
 from langchain_core.tools import tool
 from langgraph.types import interrupt
 from test_durable_langgraph import handler as of_agent
 from test_langchain import agent
-from test_node_retries import POLICY, handler, single
+from test_node_retries import POLICY, Bank, handler, single
 from test_nodes import SEEDS, answered, warnings
 from test_places import State
 from test_subgraphs import GO, said
@@ -22,6 +23,7 @@ from workers import stops, working
 from synod import Client, current_task
 
 PAYMENTS = ["step", "nested", "tool", "step in tool", "subgraph", "agent"]
+THRICE = tenacity.retry(stop=tenacity.stop_after_attempt(3))
 
 
 @dataclass
@@ -80,6 +82,8 @@ def test_no_retry_pays_twice(client: Client, seed: int) -> None:
     program = Program(list(enumerate(kinds)))
     if is_policy := seed % 3:
         graph = single(program.node if seed % 2 else single(program.node), retry_policy=POLICY)
+    elif seed % 4 == 2:
+        graph = single(THRICE(program.node))
     else:
         graph = single(RunnableLambda(program.node).with_retry(wait_exponential_jitter=False))
     end = answered(client, handler(graph))
@@ -181,3 +185,50 @@ def test_middleware_lets_a_tool_poll_unless_it_has_paid(client: Client, has_effe
     end = answered(client, of_agent(graph))
     assert (calls["status"], "failed after" in end.result) == (polls, has_effect)
     assert ("keep their results" if has_effect else "with all its calls") in said(client, end)
+
+
+@pytest.mark.parametrize("policy", [None, POLICY])
+@pytest.mark.parametrize("form", ["async", "def"])
+def test_tenacity_leaves_a_payment_to_a_replay(client: Client, form: str, policy: Any) -> None:
+    async def awaiting(_: State) -> None:
+        await bank.step("pay")
+        await bank.step("book", 2)
+
+    def blocking(_: State) -> None:
+        bank.step("pay")
+        bank.step("book", 2)
+
+    bank = Bank()
+    end = answered(client, handler(single(THRICE(blocking if form == "def" else awaiting), retry_policy=policy)))
+    assert (end.state, bank.payments(), len(bank.keys["book"])) == ("done", {"pay": 1, "book": 1}, 3)
+    assert "`tenacity` gives up, because it would repeat `pay`" in said(client, end)
+
+
+def test_tenacity_goes_on_where_no_payment_would_be_repeated(client: Client) -> None:
+    def book() -> None:
+        """Book."""
+        keys.append(current_task().step_key)
+        if len(keys) % 3:
+            raise ConnectionError
+
+    async def saga() -> None:
+        await bank.step("debit")
+        try:
+            await bank.step("send", 1)
+        except ConnectionError:
+            await bank.step("refund")
+            raise
+
+    async def by_tool() -> None:
+        await tool(book).ainvoke({})
+
+    async def node(_: State) -> None:
+        await bank.step("pay")
+        await current_task().step("book", THRICE(book))
+        await THRICE(by_tool)()
+        await THRICE(saga)()
+
+    bank, keys = Bank(), list[str]()
+    end = answered(client, handler(single(node)))
+    assert (end.state, end.attempts, warnings(client, end), len(set(keys))) == ("done", 1, [], 2)
+    assert bank.payments() == {"pay": 1, "debit": 2, "send": 2, "refund": 1}

@@ -15,6 +15,7 @@ from langgraph.runtime import Runtime
 from langgraph.types import RetryPolicy, Send, interrupt
 from test_nodes import answered, warnings
 from test_places import State
+from test_steps import ended
 from workers import stops, working
 
 from synod import AsyncTask, Client, FatalError, TaskCancelled, current_task
@@ -165,6 +166,47 @@ def test_a_cancel_is_not_retried_and_each_parallel_node_compensates(client: Clie
         client.queue.cancel(task)
         next(one for one in client.events(after="0") if client.queue.show(task).state == "cancelled")
     assert bank.payments() == {"look": 9, "refund 0": 1, "refund 1": 1, "refund 2": 1}
+
+
+@pytest.mark.parametrize("failures", [2, 99])
+@pytest.mark.parametrize("form", ["async", "def", "tool"])
+@pytest.mark.parametrize("moment", ["call", "pause"])
+def test_a_cancel_does_not_wait_for_the_pauses_of_a_policy(
+    client: Client, moment: str, form: str, failures: int
+) -> None:
+    def book() -> None:
+        """Book."""
+        keys.append(current_task().step_key)
+        if moment == "call":
+            client.queue.cancel(current_task().id)
+        if len(keys) <= failures:
+            raise ConnectionError
+
+    async def awaiting(_: State) -> None:
+        await bank.step("pay")
+        await (tool(book).ainvoke({}) if form == "tool" else current_task().step("book", book))
+
+    def blocking(_: State) -> None:
+        bank.step("pay")
+        current_task().step("book", book)
+
+    async def handle(task: AsyncTask) -> None:
+        def retry_on(_: Exception) -> bool:
+            return bool(client.queue.cancel(task.id))
+
+        policy = RetryPolicy(initial_interval=3600, max_interval=3600, retry_on=retry_on)
+        try:
+            await run(single(blocking if form == "def" else awaiting, retry_policy=policy), {"texts": []})
+            await task.receive("delivered")
+        except TaskCancelled:
+            await bank.step("refund")
+            raise
+
+    bank, keys = Bank(), list[str]()
+    with working(client, handle, strict=True, cancel_grace=600):
+        end = ended(client, client.queue.push("work", backoff_ms=0, attempts_max=4).task)
+    assert (end.state, bank.payments(), len(set(keys))) == ("cancelled", {"pay": 1, "refund": 1}, 1)
+    assert any("between two tries" in one for one in warnings(client, end)) == (failures > 2), warnings(client, end)
 
 
 def test_a_handler_waits_for_the_step_of_a_parallel_node(client: Client) -> None:

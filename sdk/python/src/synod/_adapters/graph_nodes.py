@@ -187,9 +187,11 @@ async def _run_async(task: Any, retry_policy: Any, *args: Any, **named: Any) -> 
     if not (graph := running.get()):
         return await _plain_async(task, retry_policy, *args, **named)
     node, place = _Node(graph, task, retry_policy), task.config["configurable"]["checkpoint_ns"]
-    if node.earlier.pause:
+    if node.id and node.earlier.pause:
+        spans = reruns.pause_spans(graph.run, node.id, node.name, node.earlier.pause)
         with graph.run.busy():
-            await asyncio.sleep(node.earlier.pause)
+            while span := await on_thread(lambda: next(spans, 0.0)):
+                await asyncio.sleep(span)
     end = graph.ends[place] = asyncio.Event()
     try:
         with node.running():
@@ -217,9 +219,10 @@ def _run(task: Any, retry_policy: Any, *args: Any, **named: Any) -> Any:
     if not (graph := running.get()):
         return _plain(task, retry_policy, *args, **named)
     node = _Node(graph, task, retry_policy)
-    if node.earlier.pause:
+    if node.id and node.earlier.pause:
         with graph.run.busy():
-            time.sleep(node.earlier.pause)
+            for span in reruns.pause_spans(graph.run, node.id, node.name, node.earlier.pause):
+                time.sleep(span)
     try:
         with node.running():
             return _plain(node.task, None, *args, **named)

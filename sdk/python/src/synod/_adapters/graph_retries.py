@@ -1,4 +1,4 @@
-"""What LangChain's own retries do in a durable graph: its middleware, `with_retry` and `with_fallbacks`.
+"""What retries do in a durable graph: LangChain's middleware, `with_retry`, `with_fallbacks`, and `tenacity`.
 
 They are wrapped on import.
 A second try of a tool in the same execution would get the recorded failures of its steps, and restart its
@@ -14,6 +14,7 @@ from contextlib import AbstractContextManager, contextmanager
 from contextvars import ContextVar
 from typing import Any
 
+import tenacity
 from langchain_core.runnables import RunnableWithFallbacks
 from langchain_core.runnables.retry import RunnableRetry
 
@@ -126,6 +127,42 @@ def _terms(self: Any) -> Any:
     return {**terms, "retry": retry}
 
 
+_looping: ContextVar[tuple[object, nodes.Visit] | None] = ContextVar("synod_looping", default=None)
+"""The innermost retry of `tenacity` around a function, with the calls of its try."""
+
+
+@contextmanager
+def _loop(retrying: object) -> Iterator[None]:
+    with nodes.part() as visit:
+        token = _looping.set((retrying, visit))
+        try:
+            yield
+        finally:
+            _looping.reset(token)
+
+
+def _call(self: Any, /, *args: Any, **named: Any) -> Any:
+    with _loop(self):
+        return _plain_call(self, *args, **named)
+
+
+async def _call_async(self: Any, /, *args: Any, **named: Any) -> Any:
+    with _loop(self):
+        return await _plain_call_async(self, *args, **named)
+
+
+def _stop(self: Any) -> Any:
+    plain, own, graph = vars(self)["stop"], _looping.get(), graph_nodes.running.get()
+    if not graph or not own or own[0] is not self:
+        return plain
+
+    def stop(state: Any) -> bool:
+        error = state.outcome.exception()
+        return plain(state) or (error is not None and reruns.stops_loop(graph.run, own[1], error))
+
+    return stop
+
+
 def _pass_on(middleware: Any, *, is_of_model: bool) -> None:
     """By default, this middleware makes a message of the last error, and the agent would end as if it had answered."""
     plain = versions.member("langgraph", middleware, "_handle_failure")
@@ -147,6 +184,10 @@ _plain_terms = vars(RunnableRetry)["_kwargs_retrying"].fget
 _wrap(RunnableRetry, _watched)
 _wrap(RunnableWithFallbacks, _falling_back)
 RunnableRetry._kwargs_retrying = property(_terms)
+_plain_call, _plain_call_async = tenacity.Retrying.__call__, tenacity.AsyncRetrying.__call__
+tenacity.Retrying.__call__ = functools.wraps(_plain_call)(_call)
+tenacity.AsyncRetrying.__call__ = functools.wraps(_plain_call_async)(_call_async)
+tenacity.BaseRetrying.stop = property(_stop, lambda self, stop: vars(self).update(stop=stop))
 if importlib.util.find_spec("langchain"):
     _middleware = importlib.import_module("langchain.agents.middleware")
     _pass_on(_middleware.ModelRetryMiddleware, is_of_model=True)

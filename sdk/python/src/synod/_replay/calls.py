@@ -26,6 +26,7 @@ from .nodes import owner_key
 from .records import CANCEL, OWN, key_of
 from .run import Run
 from .steps import (
+    BETWEEN_TRIES,
     NAME_MAX,
     PAUSE,
     Call,
@@ -307,7 +308,7 @@ async def _pause(run: Run, name: str, tries: int) -> None:
         if not run.may_begin(run.scope.call):
             await step(run, run.call("step", f"(try {tries + 1})"), type(None), Options())
     except TaskCancelled:
-        run._note(f"`{name}` was cancelled between two tries; check whether it had its effect, or make it `shielded`")
+        run._note(BETWEEN_TRIES.format(name))
         raise
 
 

@@ -10,17 +10,20 @@ The framework does not repeat a call that has an effect, unless another such cal
 
 from __future__ import annotations
 
+import math
 import time
+from collections.abc import Iterator
+from contextlib import suppress
 from typing import NamedTuple
 
 from .._client.repeats import steps_from
-from .._errors import FatalError
+from .._errors import FatalError, SynodError
 from .._values import providers
 from .machine import Phase
 from .nodes import Visit
 from .records import CANCEL, RETRY, key_of, withdrawal_of
 from .run import Run
-from .steps import Call, ChildFailedError, Fields, Key, Scope, Stage, StepError
+from .steps import BETWEEN_TRIES, Call, ChildFailedError, Fields, Key, Scope, Stage, StepError
 from .timeouts import is_saga, linger
 
 TIMEOUT = "NodeTimeoutError"
@@ -53,6 +56,26 @@ def earlier(run: Run, node: str | None) -> Tries:
     if not (found := marks(run, node)):
         return Tries()
     return Tries(found[-1]["tries"], max(min(found[-1]["pause"], found[-1]["until"] - time.time()), 0))
+
+
+def pause_spans(run: Run, node: str, name: str, seconds: float) -> Iterator[float]:
+    """Give the times to sleep before the next try of a node. This may block, because a cancel ends a long pause."""
+    longest = (run.task._terms.cancel_grace or math.inf) / 4
+    while seconds > 0 and run.replay.phase is Phase.RUNNING and CANCEL not in run.records.by_key:
+        if seconds > longest and _is_cancelled(run, node):
+            return
+        yield (span := min(seconds, longest))
+        seconds -= span
+    if run.replay.phase is Phase.CANCELLING or CANCEL in run.records.by_key:
+        run._note(BETWEEN_TRIES.format(name))
+
+
+def _is_cancelled(run: Run, node: str) -> bool:
+    """Ask with a record that exists. The run does not hear the answer, so it first repeats the call that has failed."""
+    fields = {"task": run.task.id, "fence": run.task.fence, "name": RETRY + node, "seen": 0}
+    with suppress(SynodError):
+        return bool(run.task._client._send("queue/step", fields).get("cancelling"))
+    return False
 
 
 def failures_of(run: Run, visit: Visit, error: BaseException) -> list[Fields]:
@@ -170,6 +193,8 @@ def retry(run: Run, visit: Visit, node: str | None, name: str, error: Exception,
         why = f"its own code has raised {type(error).__name__}"
     elif not node or CANCEL in run.records.by_key:
         why = "it cannot be resumed"
+    elif run.replay.phase is Phase.CANCELLING:  # Attempts go on, because only the node knows when they must stop.
+        return False
     else:
         if type(error).__name__ == TIMEOUT:
             _stop(run, calls)
@@ -195,14 +220,33 @@ def retry(run: Run, visit: Visit, node: str | None, name: str, error: Exception,
     return False
 
 
+def _outermost(visit: Visit) -> list[Call]:
+    return [call for call in visit.calls if call.scope is visit.calls[0].scope and acts(call)]
+
+
+def _with_new_keys(visit: Visit, failed: set[Key]) -> list[Call]:
+    """Return the calls that a second try in this execution would make under new keys. A failed tool keeps its key."""
+    return [one for one in _outermost(visit) if visit.has_graph or not (one.is_adapted and one.key in failed)]
+
+
+def stops_loop(run: Run, visit: Visit, error: BaseException) -> bool:
+    """Whether `tenacity` must give up, because it would repeat a call with an effect that nothing has undone."""
+    failures, keyed = failures_of(run, visit, error), run.records.keyed
+    calls = (one.key for one in _with_new_keys(visit, set(map(key_of, failures))) if one.key in keyed)
+    effect = next(calls, run.records.keyed_in.get(visit.node or "") if visit.has_skipped else None)
+    if not effect or any(call.key in keyed for call in _handlers(run, visit, error, failures)):
+        visit.forget()
+        return False
+    run._note(f"`tenacity` gives up, because it would repeat `{effect.name:.60}`; give the node a `RetryPolicy`")
+    return True
+
+
 def may_repeat(run: Run, visit: Visit, error: Exception) -> bool:
     """Return whether `with_retry` may make its next try. If not, the error goes on to a retry that is a replay."""
     if is_final(error):
         return False
-    calls = [call for call in visit.calls if call.scope is visit.calls[0].scope and acts(call)]
-    failed = {key_of(one) for one in failures_of(run, visit, error)}
-    # The second try of a tool has the same key.
-    acting = next((one for one in calls if visit.has_graph or not (one.is_adapted and one.key in failed)), None)
+    calls, failed = _outermost(visit), {key_of(one) for one in failures_of(run, visit, error)}
+    acting = next(iter(_with_new_keys(visit, failed)), None)
     is_lenient = not run.is_strict and not any(call.key in run.records.keyed for call in calls)
     if visit.has_skipped and (run.is_strict or visit.node in run.records.keyed_in):
         return False
