@@ -153,6 +153,19 @@ fn a_step_that_keeps_failing_leaves_a_whole_period_for_the_compensation() {
 }
 
 #[test]
+fn a_compensation_does_not_inherit_the_pauses_of_an_outage() {
+    for outage in [false, true] {
+        let (mut world, lease) = cancelling(600_000);
+        let (mut lease, _) = fail_until_told(&mut world, lease, 600_000, &json!({"outage": outage})).unwrap();
+        let fail = json!({"task": lease["task"], "fence": lease["fence"], "outage": outage});
+        lease["waits"] = json!([{"cancel": true}]);
+        world.run_as("wren", "queue.suspend", &lease);
+        world.run_as("wren", "queue.fail", fail);
+        assert_eq!(after(&mut world, &lease, 2, false), "ready", "{outage}");
+    }
+}
+
+#[test]
 fn a_shielded_step_that_keeps_failing_prolongs_the_period_once_for_each_retry() {
     let (mut world, mut lease) = cancelling(30_000);
     for _ in 0..2 {

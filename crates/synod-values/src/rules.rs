@@ -296,7 +296,7 @@ impl Rules {
         self.0 >= 26
     }
 
-    /// A cancel waits for a step that keeps failing only during the first half of the grace period.
+    /// A cancel waits for a step that keeps failing only for half of the grace period, and its compensation begins with short pauses.
     pub fn limits_repeats(self) -> bool {
         self.0 >= 27
     }

@@ -73,6 +73,18 @@ def test_a_cancel_between_two_tries_leaves_a_warning(client: Client) -> None:
     assert "`pay` was cancelled between two tries" in " ".join(client.queue.why(task).because)
 
 
+def test_a_parent_shows_that_warning_of_its_descendant(client: Client) -> None:
+    def handle(task: Task) -> None:
+        if task.body:
+            task.gather([task.spawn("work", task.body - 1)])
+        task.with_options(retries=1, backoff=600).step("pay", lambda: (client.queue.cancel(root), fail()))
+
+    root = client.queue.push("work", 2).task
+    with working(client, handle, **SAGA):
+        assert ended(client, root).state == "cancelled"
+    assert "below it: `pay` was cancelled between two tries" in " ".join(client.queue.why(root).because)
+
+
 @both
 def test_a_cancel_outlasts_a_step_that_keeps_failing(client: Client, form: Form) -> None:
     books: defaultdict[int, list[str]] = defaultdict(list)

@@ -14,6 +14,9 @@ use crate::rules::Rules;
 /// The name of the step that tells the program of the cancel.
 const CANCEL: &str = "(cancel)";
 
+/// Follows the name of a step in a warning. The SDKs use the same words.
+pub(super) const BETWEEN_TRIES: &str = "was cancelled between two tries";
+
 const UNHANDLED: &str =
     "its grace period ended before it had compensated; raise `cancel_grace`, and retry it";
 
@@ -199,7 +202,7 @@ impl Queues {
         let steps = self.steps_after(task, 0).map(|(_, row)| row).filter(|row| row.kind == StepKind::Step);
         let failing = steps.filter(|row| row.has_failed() && row.is_again() && is_innermost(row));
         let advice = "check whether it had its effect, or make it `shielded`";
-        let text = |row: &StepRow| format!("`{:.200}` was cancelled between two tries; {advice}", row.name);
+        let text = |row: &StepRow| format!("`{:.200}` {BETWEEN_TRIES}; {advice}", row.name);
         for warning in failing.map(text).collect::<Vec<_>>() {
             self.warn(task, &warning);
         }
@@ -216,6 +219,10 @@ impl Queues {
         let number = self.add_step(cx, task, row, None, out)?;
         self.end_step(task, number, StepState::Done, cx.now(), None);
         self.cancel_children(task, cx.now(), cx.settings, out);
+        // The compensation must not inherit the long pauses of an outage before it.
+        if cx.settings.rules().limits_repeats() {
+            self.note_progress(task, cx.caller.agent, true);
+        }
         if self.course(task).has_waited {
             self.warn_of_stopped_repeats(task);
         }

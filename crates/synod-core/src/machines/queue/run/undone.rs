@@ -1,6 +1,7 @@
 //! Refuses the retries that would build on undone work, or do work twice. `force` overrules these checks.
 
 use super::super::*;
+use super::cancel::BETWEEN_TRIES;
 use crate::refusal::{Reason, conflict};
 use crate::rules::Rules;
 use std::cell::LazyCell;
@@ -141,5 +142,22 @@ impl Queues {
         if all.len() > NAMED_MAX {
             say(format!("there are {} such tasks below it", all.len()));
         }
+        for (child, warning) in self.doubts_below(task).into_iter().take(NAMED_MAX) {
+            say(format!("warning of task {child}, below it: {warning}"));
+        }
+    }
+
+    /// The warnings of descendants about steps that a cancel has left without an outcome.
+    fn doubts_below(&self, task: Serial) -> Vec<(Serial, &str)> {
+        let (mut parents, mut found, mut looks) = (vec![task], Vec::new(), LOOKS_MAX);
+        while let Some(parent) = parents.pop() {
+            for (_, child, _) in self.tables.spawned.under(parent).take(looks) {
+                let warnings = self.tables.courses.get(child).into_iter().flat_map(|it| &it.warnings);
+                found.extend(warnings.filter(|it| it.contains(BETWEEN_TRIES)).map(|it| (child, &**it)));
+                parents.push(child);
+                looks -= 1;
+            }
+        }
+        found
     }
 }
