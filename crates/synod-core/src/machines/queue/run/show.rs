@@ -280,8 +280,23 @@ impl Queues {
         }
         if self.tables.tasks.get(task).is_some_and(|row| row.state == State::Done) {
             self.opened(task).why_abandoned(task, say);
+        } else if self.state_of(task) == Some(State::Cancelled) {
+            self.opened(task).why_failed_after_cancel(task, say);
         }
         self.warnings(task).for_each(|warning| say(format!("warning: {warning}")));
+    }
+
+    /// A program or its framework may have caught the failure of a refund.
+    fn why_failed_after_cancel(&self, task: Serial, say: &mut impl FnMut(String)) {
+        let rows = || self.steps_after(task, 0).map(|(_, row)| row);
+        let Some(cancel) = rows().find(|row| row.kind == StepKind::Cancel) else { return };
+        let later = rows().filter(|row| row.kind == StepKind::Step && row.seen >= cancel.order);
+        for row in later.filter(|row| row.has_failed() && !row.name.starts_with('(')).take(NAMED_MAX) {
+            say(format!(
+                "the step `{}` has failed after the cancel; check whether you must complete it",
+                row.name
+            ));
+        }
     }
 
     /// Sentences about what a finished run has left behind in steps that never ended.
