@@ -73,6 +73,49 @@ def test_a_cancel_between_two_tries_leaves_a_warning(client: Client) -> None:
     assert "`pay` was cancelled between two tries" in " ".join(client.queue.why(task).because)
 
 
+def test_a_caught_failure_of_a_refund_is_shown(client: Client) -> None:
+    def handle(task: Task) -> None:
+        try:
+            task.step("pay", lambda: client.queue.cancel(task.id) and None)
+            task.receive("delivered")
+        except synod.TaskCancelled:
+            task.step("unpack", int)
+            with suppress(OSError):
+                task.step("refund", fail)
+
+    with working(client, handle, **SAGA):
+        assert ended(client, task := client.queue.push("work").task).state == "cancelled"
+    assert [one.split("`")[1] for one in client.queue.why(task).because if "after the cancel" in one] == ["refund"]
+
+
+@both
+@pytest.mark.parametrize("strict", [False, True])
+def test_a_loop_that_retries_a_payment_is_reported(client: Client, form: Form, strict: bool) -> None:
+    keys: defaultdict[int, list[str]] = defaultdict(list)
+
+    async def handle(task: Any, wait: Any) -> None:
+        def pay(_: Any = None) -> None:
+            keys[task.id].append("" if task.body == "search" else task.step_key)
+            raise LookupError if task.body == "declined" else ConnectionError
+
+        def pay_for(item: int) -> Any:
+            return lambda: pay(item)
+
+        for item in range(2):
+            with suppress(ConnectionError, LookupError):
+                call = {"arguments": (pay, item), "closure": (pay_for(item),)}.get(task.body, (lambda: pay(),))
+                await wait(task.step("pay", *call))
+            await wait(task.step("refund", int) if task.body == "refund" else task.sleep("pause", 0.01))
+
+    with working(client, form(handle), strict=strict):
+        for case in ["retry", "search", "declined", "arguments", "closure", "refund"]:
+            end = ended(client, task := client.queue.push("work", case).task)
+            expected = ("dead", 1) if strict and case == "retry" else ("done", 2)
+            assert (end.state, len(keys[task])) == expected, case
+            said = " ".join([*client.queue.why(task).because, *(one.reason for one in end.history or ())])
+            assert ("with a new idempotency key" in said) == (case == "retry"), case
+
+
 def test_a_parent_shows_that_warning_of_its_descendant(client: Client) -> None:
     def handle(task: Task) -> None:
         if task.body:

@@ -46,6 +46,13 @@ export function checkCancel(run: Run, seen: number): void {
   if (seen < order && order <= run.scope.seen && !run.scope.mustEnd) throw cancelled(run);
 }
 
+/** Whether a step has failed with which the running tool compensates. No model would read that error. */
+export function isFailedUndo(run: Run, error: unknown): boolean {
+  const order = run.replay.records.cancel?.order ?? Infinity;
+  const hasHadCancel = Boolean(run.current && run.current.call.seen < order && order <= run.scope.seen);
+  return hasHadCancel && run.checks.causes(error).some((one) => one.order! > order);
+}
+
 /** Returns a cancel, and throws any other error. */
 export function onlyCancel(error: unknown): TaskCancelled {
   if (error instanceof TaskCancelled) return error;

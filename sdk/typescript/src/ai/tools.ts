@@ -10,7 +10,7 @@ import { stringify } from "../values/json.js";
 import { chain, troubles, verdict } from "../values/providers.js";
 import { cut } from "../values/reason.js";
 import type { Task } from "../worker/task.js";
-import { type Conversion, checkCancel, passes, passesToStep, throwing, wasPassed } from "./passing.js";
+import { type Conversion, checkCancel, isFailedUndo, passes, passesToStep, throwing, wasPassed } from "./passing.js";
 import { endingWith } from "./model.js";
 
 /** The longest name of a step, and the most of an input that a question quotes, in bytes. */
@@ -135,10 +135,13 @@ async function outcomeOf(
     // The model reads that a provider has refused the input of a sub-agent, but not that it is down.
     const isForWorker = kind
       ? kind === error || !(kind instanceof FatalError)
-      : replies || chain(error).some((one) => troubles.has(one));
+      : replies || chain(error).some((one) => troubles.has(one)) || isFailedUndo(run, error);
     // The framework would catch it.
     if (isForWorker && !passesToStep(run, error))
-      run.abort(kind ?? new SynodError("a sub-agent has failed", { cause: error }));
+      run.abort(
+        kind ??
+          new SynodError(`a ${isFailedUndo(run, error) ? "compensation" : "sub-agent"} has failed`, { cause: error }),
+      );
     if (isForWorker || call.abortSignal?.aborted) throw error;
     return {
       error:

@@ -76,6 +76,18 @@ for (const [form, run] of Object.entries(forms)) {
     assert.deepEqual([(await ended(synod, task)).state, books], ["cancelled", ["model", "model"]]);
   });
 
+  test(`${form}: a tool whose refund fails after a cancel tries it again`, async (context) => {
+    const [{ synod }, books] = [connect(), /** @type {string[]} */ ([])];
+    const order = async (/** @type {Task} */ task) => {
+      await task.step("pay", () => synod.queue.cancel(task.id));
+      await task.ask("Send?").catch(() => task.step("refund", () => books.push("refund") === 1 && fail()));
+    };
+    const model = new Mock(script([[call("only", "o", {})]]));
+    working(context, synod, (task) => run(task, { model, tools: { only: tool({ inputSchema: z.object({}), execute: () => order(task) }) } }), { cancelGraceMs: 600_000 });
+    const { task } = await synod.queue.push("work", null, { backoffMs: 0 });
+    assert.deepEqual([(await ended(synod, task)).state, books], ["cancelled", ["refund", "refund"]]);
+  });
+
   test(`${form}: a denial stays one if the rule changes, and the model reads it`, async (context) => {
     let rulings = 0;
     const [{ synod }, { calls, settings }] = [connect(), writer({}, () => rulings++ === 0)];

@@ -6,6 +6,7 @@ back, and a replay gets the result of the call that succeeded without making the
 The call of a tool encloses the steps of its sub-agents, with numbers of their own. That of a model encloses none.
 
 Middleware and tools catch all errors. So once a run has had the cancel, each of its calls raises it, and its end too.
+If a compensation in it has failed, its end raises that error instead, so that the next attempt goes on with it.
 """
 
 from __future__ import annotations
@@ -29,7 +30,7 @@ from .._replay import calls, nodes, results, timeouts
 from .._replay.machine import Phase
 from .._replay.records import CANCEL, RUN
 from .._replay.run import Run
-from .._replay.steps import NAME_MAX, Call, Key, Options, Scope, StepError, TaskCancelled, running
+from .._replay.steps import BETWEEN_TRIES, NAME_MAX, Call, Key, Options, Scope, StepError, TaskCancelled, running
 from .._replay.steps import shortened as shortened
 from .._replay.threads import on_new_thread
 from .._transport.io import finish
@@ -66,6 +67,8 @@ class AgentRun:
     seen: int | None = None
     """The newest outcome before the outermost run; `None` inside of a shielded step."""
     has_had_cancel: bool = False
+    failed_undo: Exception | None = None
+    """The failure of a call after the cancel, which has left one of its tools or nodes."""
     shields: dict[Scope, int] = field(default_factory=dict)
     """What they were before a failure. A framework that goes on after it does not compensate."""
     unfinished: set[Call] = field(default_factory=set)
@@ -189,7 +192,13 @@ def agent_run(task: Task[Any], name: str, wants_output: bool | None, given: Any)
         if not outer:
             task._run.troubles.clear()
     except Exception as error:
+        if is_failed_undo(task, error):
+            raise
+        if own.failed_undo:
+            raise own.failed_undo from own.failed_undo.__cause__
         if own.has_had_cancel and not isinstance(error, TaskCancelled):
+            if isinstance(error.__context__, TaskCancelled) and not error.__cause__:
+                task._run._note(f"a handler of the cancel has raised {error!r:.200}; check that it has compensated")
             raise calls.cancelled(task._run) from error
         task._run.blame(own.reply, error)
         raise
@@ -273,6 +282,19 @@ def _check_cancel(task: Task[Any]) -> None:
         raise calls.cancelled(task._run)
 
 
+def is_failed_undo(task: Task[Any], error: BaseException) -> bool:
+    """Whether an error passes on the failure of a call that the running agent has made after its cancel."""
+    if not (order := _cancel_of(task)) or isinstance(error, TaskCancelled):
+        return False
+    return any(record.get("seen", 0) >= order for record in task._run.causes(error))
+
+
+def note_undo(task: Task[Any], error: Exception) -> None:
+    """Keep such an error for the end of the run. Its framework may catch it, or raise the cancel of another branch."""
+    if (agent := _agent.get()) and is_failed_undo(task, error):
+        agent.failed_undo = agent.failed_undo or error
+
+
 def is_for_worker(task: Task[Any], error: BaseException) -> bool:
     """Whether the error of a tool must end the attempt, although its framework would tell it to the model."""
     if verdict := providers.verdict(error):
@@ -353,19 +375,26 @@ async def tool_step(
         task._purse.reports.tools.add((scope := task._run.scope).path)
         assert scope.call
         scope.call.is_of_tool = True
-        result = await call.told(task, body)
+        try:
+            result = await call.told(task, body)
+        except Exception as error:
+            note_undo(task, error) if not is_reaction else None
+            raise
         task._count({"calls": 0 if scope.usage and scope.usage["calls"] else 1}, scope)
         return result
 
+    run, numbers, name = task._run, numbers or _numbers(task), shortened(name, NAME_MAX)
+    key = Key(run.scope.path, "step", name, numbers.next(run.scope, name))
     try:
-        numbers = numbers or _numbers(task)
-        own = _call(task, name, numbers, is_reaction=is_reaction)
-        result = await _carry_out(task, own, counted, numbers)
-    except Exception:
+        result = await _carry_out(task, _call(task, name, numbers, is_reaction=is_reaction), counted, numbers)
+    except Exception as error:
         if agent:
-            task._run.troubles.add((task._run.scope,))
+            run.troubles.add((run.scope,))
+        # An earlier try has read its key.
+        if isinstance(error, TaskCancelled) and id(error) not in run.raised and key in run.records.keyed:
+            run._note(BETWEEN_TRIES.format(name))
         raise
-    _reader(task._run).reply = 0
+    _reader(run).reply = 0
     return result
 
 

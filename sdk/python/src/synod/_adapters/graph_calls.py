@@ -123,6 +123,7 @@ def is_in_graph() -> bool:
 def recording(task: Task[Any], serde: Any, thread: Any) -> Iterator[graph_nodes.Graph]:
     """Record the calls of a thread in a block, with a serializer of LangGraph."""
     own = graph_nodes.Graph(task._run, thread)
+    nodes.carry_handlers(asyncio.get_running_loop())
     tokens = (
         _graph.set(_Graph(serde)),
         nodes.locate.set(lambda: own.node(ensure_config())),
@@ -355,7 +356,8 @@ def _submit(self: Any, function: Any, *args: Any, **named: Any) -> Any:
         finally:
             awaited_by.loop = None
 
-    return _plain_submit(self, marked if loop else function, *args, **named)
+    with nodes.in_handler():
+        return _plain_submit(self, marked if loop else function, *args, **named)
 
 
 def _keep_handler(kind: Any) -> None:

@@ -17,6 +17,7 @@ from .._replay import failures, reruns
 from .._replay.run import Run
 from .._replay.steps import Fields, Key, TaskCancelled
 from . import graph_nodes
+from .adapt import is_failed_undo
 
 
 def _records(run: Run, node: str) -> tuple[list[Fields | None], Key]:
@@ -45,6 +46,8 @@ def _has_handler(self: Any, task: Any) -> bool:
     run, (error, visit) = graph.run, graph.failed[task.id]
     if has_handler and isinstance(error, TaskCancelled):  # The handler would run its fallback.
         run._note(f"the `error_handler` of `{task.name}` does not get a cancel; compensate in a `try` around `run`")
+        return False
+    if is_failed_undo(run.task, error):
         return False
     del graph.failed[task.id]
     if has_handler:

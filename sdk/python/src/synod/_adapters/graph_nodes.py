@@ -28,7 +28,7 @@ from .._replay.run import Run
 from .._replay.steps import Call, Fields, Scope, StepError, TaskCancelled
 from .._replay.turns import LATEST, lasts
 from . import graph_answers
-from .adapt import digest, on_thread
+from .adapt import digest, note_undo, on_thread
 
 APART = "__synod_apart"
 """In the config of a graph that is not resumed, the namespace of the node around it."""
@@ -140,6 +140,7 @@ class _Node:
             self.graph.needs_replay |= bool(self.visit.calls)
             raise
         except Exception as error:
+            note_undo(run.task, error)
             if not self.replay:
                 self.graph.failed[self.task.id] = error, self.visit
             raise

@@ -109,7 +109,8 @@ def _wrap(kind: Any, around: Callable[[], AbstractContextManager[None]]) -> None
             return plain(*args, **named)
 
     async def ainvoke(*args: Any, **named: Any) -> Any:
-        with around():
+        # Python forgets the handlers of its callers while it resumes a coroutine with an exception.
+        with nodes.in_handler(), around():
             return await plain_async(*args, **named)
 
     kind.invoke, kind.ainvoke = functools.wraps(plain)(invoke), functools.wraps(plain_async)(ainvoke)
@@ -147,7 +148,7 @@ def _call(self: Any, /, *args: Any, **named: Any) -> Any:
 
 
 async def _call_async(self: Any, /, *args: Any, **named: Any) -> Any:
-    with _loop(self):
+    with nodes.in_handler(), _loop(self):
         return await _plain_call_async(self, *args, **named)
 
 

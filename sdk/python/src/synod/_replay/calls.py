@@ -20,7 +20,7 @@ from .._transport.lease import LeaseLostError
 from .._values.json import encode
 from .._values.providers import verdict
 from .._values.types import Shapes, read, sendable
-from . import failures, keys, questions, reruns, results, stale, timeouts
+from . import failures, keys, loops, questions, reruns, results, stale, timeouts
 from .machine import Phase
 from .nodes import owner_key
 from .records import CANCEL, OWN, key_of
@@ -164,6 +164,7 @@ async def step(run: Run, call: Call, function: Callable[[], Any], options: Optio
     if is_own or call.is_reaction:
         call.scope.unhandled.clear()
     if is_own:
+        loops.check(run, call, function) if call.scope.in_doubt else None
         call.mark = OWN if run.marks_steps and not run.replay.agents else None
     record, task = await _outcome(run, call), run.task.id
     if options.is_adapted or "discard" in record:
@@ -171,6 +172,7 @@ async def step(run: Run, call: Call, function: Callable[[], Any], options: Optio
     if is_own or call.is_reaction:
         run.acted_on = max(run.acted_on, call.seen)
     if record["state"] == "failed":
+        loops.note(call, function, record) if is_own else None
         raise _failure(run, call, record, options)
     if options.digest and record.get("digest", OWN) not in (OWN, options.digest):
         raise StepError(f"step `{call.key.name}` was recorded with another input; {results.advice(task, record)}")
@@ -308,7 +310,7 @@ async def _pause(run: Run, name: str, tries: int) -> None:
         if not run.may_begin(run.scope.call):
             await step(run, run.call("step", f"(try {tries + 1})"), type(None), Options())
     except TaskCancelled:
-        run._note(BETWEEN_TRIES.format(name))
+        await run.blocking(lambda: run.note_now(BETWEEN_TRIES.format(name)))
         raise
 
 
@@ -336,6 +338,8 @@ def _failed(run: Run, scope: Scope, error: BaseException, options: Options, trie
     causes = [record["order"] for record in run.causes(error)]
     failure = failures.described(error)
     fields = {"result": failure, "failed": True, "causes": causes, "strict": run.is_strict}
+    if scope.has_read_key and reruns.is_of_network(error):
+        failure[loops.IN_DOUBT] = True
     if scope.has_answers:
         failure["stale"] = stale.after(scope, error, max(run.records.highest, run.newest_order))
     if causes and scope.call and scope.call.visit:

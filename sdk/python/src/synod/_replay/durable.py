@@ -182,6 +182,7 @@ class Steps(_Calls):
             raise StepError(
                 f"`step_key` has a value only inside of a step; read it in the function of the step{advice}"
             )
+        scope.has_read_key = True
         effects.note(task._run, scope.call)
         return task._key_of(scope.call.key)
 

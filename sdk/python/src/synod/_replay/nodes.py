@@ -6,11 +6,13 @@ would get one of their records. Therefore a record names the node of each such c
 
 from __future__ import annotations
 
+import asyncio
 import hashlib
 import sys
 from collections.abc import Awaitable, Callable, Iterator
 from contextlib import contextmanager
 from contextvars import ContextVar
+from typing import Any
 
 from .steps import Call, Fields, Key
 
@@ -89,6 +91,32 @@ def in_handler(error: BaseException | None = None) -> Iterator[None]:
         yield
     finally:
         handling.reset(token)
+
+
+class _Carrier:
+    """Makes the tasks of an event loop. Those that a node starts in a handler know its exception."""
+
+    def __init__(self, plain: Any) -> None:
+        self._plain = plain
+
+    def __call__(self, loop: asyncio.AbstractEventLoop, work: Any, **named: Any) -> Any:
+        error = sys.exc_info()[1] if visit.get() else None
+        own = self._carried(work, error) if error else work
+        task = self._plain(loop, own, **named) if self._plain else asyncio.Task(own, loop=loop, **named)
+        if error:  # It may be cancelled before it begins.
+            task.add_done_callback(lambda _: work.close())
+        return task
+
+    @staticmethod
+    async def _carried(work: Any, error: BaseException) -> Any:
+        handling.set(error)
+        return await work
+
+
+def carry_handlers(loop: asyncio.AbstractEventLoop) -> None:
+    """Let a tool know its handler also through `asyncio.gather`, and through the wrappers of LangChain."""
+    if not isinstance(plain := loop.get_task_factory(), _Carrier):
+        loop.set_task_factory(_Carrier(plain))
 
 
 @contextmanager

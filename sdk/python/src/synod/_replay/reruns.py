@@ -124,7 +124,7 @@ def stays(run: Run, tool: Visit, error: Exception) -> bool:
 def polls(run: Run, tool: Visit, error: Exception) -> bool:
     """Whether the next try of a tool repeats the tools and agents in it, because it has rejected their results."""
     own, *inner = tool.calls
-    if not (inner or tool.has_graph) or len(failures_of(run, tool, error)) > 1 or _is_of_network(error):
+    if not (inner or tool.has_graph) or len(failures_of(run, tool, error)) > 1 or is_of_network(error):
         return False
     repeats = not run.is_strict and own.key not in run.records.keyed and all(call.is_adapted for call in inner)
     how = "with all its calls" if repeats else "but its calls keep their results; poll in a loop with `task.sleep`"
@@ -142,7 +142,7 @@ def is_final(error: BaseException) -> bool:
     return any(isinstance(one, FatalError) and not isinstance(one, ChildFailedError) for one in providers.chain(error))
 
 
-def _is_of_network(error: BaseException) -> bool:
+def is_of_network(error: BaseException) -> bool:
     kinds = {kind.__name__ for one in providers.chain(error) for kind in type(one).__mro__}
     return bool(kinds & NETWORK or providers.verdict(error))
 
@@ -152,7 +152,7 @@ def is_in_doubt(run: Run, error: BaseException, *, of_handler: bool = False) -> 
     causes = (
         one for one in run.causes(error) if not of_handler or (one.get("is_reaction") and one["order"] > run.acted_on)
     )
-    return any(key_of(one) in run.records.keyed and not one.get("last") for one in causes) and _is_of_network(error)
+    return any(key_of(one) in run.records.keyed and not one.get("last") for one in causes) and is_of_network(error)
 
 
 def _stop(run: Run, calls: list[Call]) -> None:
@@ -185,13 +185,15 @@ def retry(run: Run, visit: Visit, node: str | None, name: str, error: Exception,
     is_idle = not visit.has_graph and not acting and all(call.error or call.key.is_bookkeeping for call in calls)
     if is_idle and type(error).__name__ != TIMEOUT:  # After a timeout, a thread may yet make a call.
         return True
+    if CANCEL in run.records.by_key and not is_idle:  # Only another attempt can go on with a compensation.
+        return False
     if handlers := _handlers(run, visit, error, failures):
         why = "a step has handled its error"
     elif any(one.get("last") for one in failures) or isinstance(error, ChildFailedError) or id(error) in run.expired:
         why = "the failure of its call is final"
-    elif not failures and not _is_of_network(error):
+    elif not failures and not is_of_network(error):
         why = f"its own code has raised {type(error).__name__}"
-    elif not node or CANCEL in run.records.by_key:
+    elif not node:
         why = "it cannot be resumed"
     elif run.replay.phase is Phase.CANCELLING:  # Attempts go on, because only the node knows when they must stop.
         return False
@@ -250,7 +252,7 @@ def may_repeat(run: Run, visit: Visit, error: Exception) -> bool:
     is_lenient = not run.is_strict and not any(call.key in run.records.keyed for call in calls)
     if visit.has_skipped and (run.is_strict or visit.node in run.records.keyed_in):
         return False
-    if acting and not failed and not _is_of_network(error) and is_lenient:
+    if acting and not failed and not is_of_network(error) and is_lenient:
         run._note(f"`with_retry` repeats `{acting.key.name:.60}`, because its code has raised {type(error).__name__}")
         return True
     return not acting

@@ -256,6 +256,12 @@ class Run:
             log.warning("task %s: %s", self.task.id, text)
             self.last_words.insert(0, self.command("annotate", warning=shortened(text, 1_000)))
 
+    def note_now(self, text: str) -> None:
+        """Store a warning that no replay would give again, and block."""
+        self._note(text)
+        with suppress(SynodError):
+            self.task._client.queue.annotate(self.task.id, self.task.fence, warning=text)
+
     def depart(self, what: str, record: Fields, caution: str = "") -> None:
         """Report, once, that the run does not follow its records."""
         if self.is_checked:
