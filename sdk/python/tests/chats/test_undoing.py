@@ -50,10 +50,17 @@ class Order:
             if len(self.refunds) <= 3:
                 raise ConnectionError
 
+        def unpack() -> None:
+            """Unpack."""
+
+        def send() -> None:
+            """Send."""
+
         await current_task().step("pay", lambda: self.client.queue.cancel(current_task().id) and None)
         try:
-            await current_task().ask("Send?")
+            await WAYS[self.way](send)
         except TaskCancelled:
+            await WAYS[self.way](unpack)
             await WAYS[self.way](refund)
             raise
 
@@ -109,8 +116,8 @@ def test_a_cancel_between_two_tries_of_a_tool_leaves_a_warning(client: Client, w
 def test_a_bug_in_the_handler_of_a_cancel_leaves_a_warning(client: Client) -> None:
     async def node(_: State) -> None:
         try:
-            client.queue.cancel(current_task().id)
-            await current_task().ask("Send?")
+            await current_task().step("pay", lambda: client.queue.cancel(current_task().id) and None)
+            await tool("send", description="Send.")(lambda: None).ainvoke({})
         except TaskCancelled:
             await current_task().step("refund", int, {}["amount"])
 

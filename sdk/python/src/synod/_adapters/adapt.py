@@ -241,7 +241,7 @@ async def ending_in_order(task: Task[Any], name: str) -> AsyncIterator[bool]:
     finally:
         run.replay.coming.discard(order)
         run.stir()
-    if _cancel_of(task):
+    if cancel_of(task):
         return
     if run.is_ordered:
         call = run.replay.call_as(run.scope, key)
@@ -268,7 +268,7 @@ def _running(run: Run, agent: AgentRun) -> list[Call]:
     return [call for call in run.replay.running.copy() if is_own(call) and not (call.inner and call.inner.calls)]
 
 
-def _cancel_of(task: Task[Any]) -> int | None:
+def cancel_of(task: Task[Any]) -> int | None:
     """Return the number of the cancel, if it is newer than the running agent."""
     agent, cancel = _agent.get(), task._run.records.by_key.get(CANCEL)
     if not agent or not cancel or agent.seen is None or task._run.scope.must_end:
@@ -277,14 +277,14 @@ def _cancel_of(task: Task[Any]) -> int | None:
 
 
 def _check_cancel(task: Task[Any]) -> None:
-    if (order := _cancel_of(task)) and order <= task._run.scope.seen and (agent := _agent.get()):
+    if (order := cancel_of(task)) and order <= task._run.scope.seen and (agent := _agent.get()):
         agent.has_had_cancel = True
         raise calls.cancelled(task._run)
 
 
 def is_failed_undo(task: Task[Any], error: BaseException) -> bool:
     """Whether an error passes on the failure of a call that the running agent has made after its cancel."""
-    if not (order := _cancel_of(task)) or isinstance(error, TaskCancelled):
+    if not (order := cancel_of(task)) or isinstance(error, TaskCancelled):
         return False
     return any(record.get("seen", 0) >= order for record in task._run.causes(error))
 
@@ -488,7 +488,7 @@ async def recorded(task: Task[Any], name: str) -> list[Any]:
 
 def record(task: Task[Any], name: str, occurrence: int, result: Any) -> None:
     """Store JSON as a step, and block. It saves finished work, so it also works in a step and past the budget."""
-    if not _cancel_of(task):  # A replay must come to the cancel again, and not resume behind it.
+    if not cancel_of(task):  # A replay must come to the cancel again, and not resume behind it.
         mark = agent.mark if occurrence == 1 and (agent := _agent.get()) else None
         task._run.store(Key("", "step", name, occurrence), result, mark)
 

@@ -218,6 +218,8 @@ async def _check_new(run: Run, name: str, what: str, *, has_id: bool) -> None:
     key, start = Key(run.scope.path, "step", shortened(name, NAME_MAX), 1), name.rpartition(" ")[0] + " "
     if not (node := nodes.node_of()) or key in run.records.by_key or key in run.records.keyed:
         return
+    if _adapt.cancel_of(run.task) and not nodes.handled_error():  # It gets the cancel, which leaves no record.
+        return
 
     def is_changed() -> bool:
         own = (one for key, one in run.records.all_unclaimed(run.scope.path) if key.name.startswith(start))

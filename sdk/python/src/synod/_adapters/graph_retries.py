@@ -21,6 +21,7 @@ from langchain_core.runnables.retry import RunnableRetry
 from .._errors import FatalError
 from .._replay import failures, nodes, reruns
 from .._replay.run import Run
+from .._replay.steps import TaskCancelled
 from . import adapt as _adapt
 from . import graph_nodes, versions
 
@@ -158,7 +159,8 @@ def _stop(self: Any) -> Any:
         return plain
 
     def stop(state: Any) -> bool:
-        error = state.outcome.exception()
+        if isinstance(error := state.outcome.exception(), TaskCancelled):
+            raise error
         return plain(state) or (error is not None and reruns.stops_loop(graph.run, own[1], error))
 
     return stop
