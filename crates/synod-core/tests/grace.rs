@@ -109,7 +109,9 @@ fn the_cancel_by_a_budget_comes_first_unless_a_step_was_interrupted() {
     }
 }
 
-/// Lets a step fail in each attempt, until a holder is told of the cancel. Returns its lease, and the seconds until then.
+/// Fails a step in each attempt, until a claim reports the cancel.
+///
+/// Returns the lease of that claim, and how many seconds have passed.
 fn fail_until_told(world: &mut World, mut lease: Value, grace_ms: u64, how: &Value) -> Option<(Value, u64)> {
     let (task, began) = (lease["task"].clone(), world.time);
     for _ in 0..200 {
