@@ -9,6 +9,7 @@
 
 mod drive;
 mod keys;
+mod loops;
 mod machine;
 mod reserve;
 mod step;
@@ -22,6 +23,7 @@ use machine::{Call, Replay};
 pub use reserve::{Reservation, dollars};
 use serde::de::DeserializeOwned;
 use serde_json::Value;
+use std::collections::HashSet;
 use std::future::{pending, poll_fn};
 use std::sync::{Arc, Mutex, PoisonError};
 pub use step::{RunningStep, StepOptions};
@@ -99,6 +101,8 @@ struct State {
     warning: Option<String>,
     /// The reasons and numbers of the recorded failures that the function has got.
     thrown: Vec<(String, u64)>,
+    /// The numbers of those that are [in doubt](loops::IN_DOUBT).
+    doubtful: HashSet<u64>,
     /// Pieces of output outside of steps that an earlier attempt has emitted.
     skipped: u64,
     /// Usage of steps that were not recorded.

@@ -88,32 +88,56 @@ def test_a_caught_failure_of_a_refund_is_shown(client: Client) -> None:
     assert [one.split("`")[1] for one in client.queue.why(task).because if "after the cancel" in one] == ["refund"]
 
 
+LOOPS = {
+    "retry": ("done", 1, True),
+    "status": ("done", 1, True),
+    "nested": ("done", 1, True),
+    "paused": ("dead", 1, True),
+    "logged": ("dead", 1, True),
+    "retries": ("dead", 1, True),
+    "periodic": ("done", 2, True),
+    "search": ("done", 0, False),
+    "declined": ("done", 2, False),
+    "arguments": ("done", 2, False),
+    "closure": ("done", 2, False),
+}
+"""Under `strict`: the state of the task, its payments, and whether the loop is reported."""
+
+
 @both
 @pytest.mark.parametrize("strict", [False, True])
 def test_a_loop_that_retries_a_payment_is_reported(client: Client, form: Form, strict: bool) -> None:
     keys: defaultdict[int, list[str]] = defaultdict(list)
+    errors = {"declined": LookupError("no funds"), "status": RuntimeError("the bank says 504")}
 
     async def handle(task: Any, wait: Any) -> None:
         def pay(_: Any = None) -> None:
             keys[task.id].append("" if task.body == "search" else task.step_key)
-            raise LookupError if task.body == "declined" else ConnectionError
+            if len(keys[task.id]) == 1:
+                raise errors.get(task.body, ConnectionError())
 
         def pay_for(item: int) -> Any:
             return lambda: pay(item)
 
+        async def order_async() -> None:
+            await task.step("pay", pay)
+
+        order = order_async if isinstance(task, synod.AsyncTask) else lambda: task.step("pay", pay)
+        steps = task.with_options(retries=0) if task.body in ("retries", "periodic") else task
         for item in range(2):
-            with suppress(ConnectionError, LookupError):
-                call = {"arguments": (pay, item), "closure": (pay_for(item),)}.get(task.body, (lambda: pay(),))
-                await wait(task.step("pay", *call))
-            await wait(task.step("refund", int) if task.body == "refund" else task.sleep("pause", 0.01))
+            with suppress(ConnectionError, LookupError, RuntimeError):
+                calls = {"arguments": (pay, item), "closure": (pay_for(item),), "nested": (order,)}
+                return await wait(steps.step("pay", *calls.get(task.body, (lambda: pay(),))))
+            if task.body in ("paused", "periodic", "logged"):
+                await wait(task.step("log", int) if task.body == "logged" else task.sleep("pause", 0.01))
 
     with working(client, form(handle), strict=strict):
-        for case in ["retry", "search", "declined", "arguments", "closure", "refund"]:
-            end = ended(client, task := client.queue.push("work", case).task)
-            expected = ("dead", 1) if strict and case == "retry" else ("done", 2)
-            assert (end.state, len(keys[task])) == expected, case
+        for case, (state, paid, is_reported) in LOOPS.items():
+            end = ended(client, task := client.queue.push("work", case, backoff_ms=0).task)
+            expected = (state, paid) if strict else ("done", paid and 2)
+            assert (end.state, len({*keys[task]} - {""})) == expected, case
             said = " ".join([*client.queue.why(task).because, *(one.reason for one in end.history or ())])
-            assert ("with a new idempotency key" in said) == (case == "retry"), case
+            assert ("with a new idempotency key" in said) == is_reported, case
 
 
 def test_a_parent_shows_that_warning_of_its_descendant(client: Client) -> None:

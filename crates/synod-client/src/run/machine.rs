@@ -5,6 +5,7 @@
 //!     └── recorded before ──┘                      the ready call with the lowest number goes first
 //! ```
 
+use super::loops::Doubt;
 use crate::verbs::queue::full::{StepsStep, SuspendWait};
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use std::task::{Poll, Waker};
@@ -62,6 +63,8 @@ pub struct Call {
     pub is_shielded: bool,
     /// Whether the program itself has shielded it, or a step around it.
     pub must_end: bool,
+    /// The failure of the previous step with its name, if that is in doubt.
+    pub doubt: Option<Doubt>,
 }
 
 /// What may happen in a run. It only moves down this list, except from `Cancelling` to `Running`.
@@ -118,6 +121,7 @@ struct Scope {
     /// As for its step.
     must_end: bool,
     lapses: BTreeMap<u64, String>,
+    doubts: HashMap<String, Doubt>,
 }
 
 /// The records and the calls of one run.
@@ -218,7 +222,8 @@ impl Replay {
             scope.inherited = less(scope.inherited);
         }
         let is_shielded = scope.must_end || scope.shield > 0 || scope.inherited > 0;
-        Call { place: self.places, key, seen: scope.seen, wait, is_shielded, must_end: scope.must_end }
+        let doubt = if kind == "step" { scope.doubts.remove(name) } else { None };
+        Call { place: self.places, key, seen: scope.seen, wait, is_shielded, must_end: scope.must_end, doubt }
     }
 
     /// Lets the calls inside of a step count from the beginning.
@@ -233,6 +238,11 @@ impl Replay {
     /// The holds whose recorded release a scope has yet to reach: their fences, and what to say of a step that begins.
     pub fn lapses(&mut self, inside: &Option<String>) -> &mut BTreeMap<u64, String> {
         &mut self.scopes.entry(inside.clone()).or_default().lapses
+    }
+
+    /// The failures in doubt that a scope has got, by the names of their steps.
+    pub fn doubts(&mut self, inside: &Option<String>) -> &mut HashMap<String, Doubt> {
+        &mut self.scopes.entry(inside.clone()).or_default().doubts
     }
 
     /// The oldest record of a scope that no call has asked for.

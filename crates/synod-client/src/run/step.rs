@@ -1,5 +1,6 @@
 //! Carries out a step, with its tries, and turns its record into a result or a failure.
 
+use super::loops::IN_DOUBT;
 use super::machine::{Call, Key, PAUSE, Phase};
 use super::{Failure, INSIDE, Run, State};
 use crate::error::Error;
@@ -10,6 +11,7 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 use std::hash::{BuildHasher, RandomState};
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
@@ -56,6 +58,7 @@ pub struct RunningStep {
     pub(super) seen: u64,
     used: Arc<Used>,
     settled: Arc<Mutex<[u64; 4]>>,
+    has_read_key: Arc<AtomicBool>,
 }
 
 /// What a step has used. The task reports what no record takes.
@@ -137,6 +140,10 @@ impl Run {
         call.is_shielded |= call.must_end;
         let work = async {
             let first = self.with(|state| state.replay.records.get(&call.key)?.tries).unwrap_or(0);
+            let has_read_key = Arc::<AtomicBool>::default();
+            if first == 0 {
+                self.check_loop(&call).await;
+            }
             for tries in first.. {
                 self.with(|state| state.replay.begin_try(&call));
                 let used = Arc::new(Used(self.clone(), Mutex::default()));
@@ -147,6 +154,7 @@ impl Run {
                         seen: call.seen,
                         used: used.clone(),
                         settled: settled.clone(),
+                        has_read_key: has_read_key.clone(),
                     },
                     Instant::now(),
                 );
@@ -172,7 +180,9 @@ impl Run {
                             .abort(format!("cannot store the step `{}`: {error}", call.key.name))
                             .await;
                     }
-                    Err(failure) => self.failed(&failure, options, tries),
+                    Err(failure) => {
+                        self.failed(&failure, options, tries, has_read_key.load(Ordering::Relaxed))
+                    }
                 };
                 (record.usage, record.took_ms) =
                     (usage(used.take()), Some(began.elapsed().as_millis() as u64));
@@ -193,6 +203,9 @@ impl Run {
         }
         let about: Value = self.result(&record)?;
         let reason = about["message"].as_str().unwrap_or("the step has failed").to_owned();
+        if about[IN_DOUBT] == true {
+            self.note_doubt(&call, &record, &reason, options.retries.is_some());
+        }
         Err(self.thrown(Failure { reason, is_fatal: about["fatal"] == true }, &record))
     }
 
@@ -216,13 +229,18 @@ impl Run {
         }
     }
 
-    fn failed(&self, failure: &Failure, options: StepOptions, tries: u64) -> queue::Step {
+    fn failed(&self, failure: &Failure, options: StepOptions, tries: u64, has_read_key: bool) -> queue::Step {
         let goes_on = Some(tries) < options.retries && !failure.is_fatal;
         let pause = options.backoff.saturating_mul(2u32.saturating_pow(tries as u32).min(PAUSE_MAX));
+        let causes = self.causes(failure);
+        let mut about = json!({"message": failure.reason, "fatal": failure.is_fatal});
+        if !failure.is_fatal && (has_read_key || self.passes_doubt(&causes)) {
+            about[IN_DOUBT] = true.into();
+        }
         queue::Step {
-            result: Some(json!({"message": failure.reason, "fatal": failure.is_fatal})),
+            result: Some(about),
             failed: true,
-            causes: self.causes(failure),
+            causes,
             strict: self.options.is_strict,
             retry_ms: goes_on.then_some(pause.as_millis() as u64),
             last: !goes_on && options.retries.is_some(),
@@ -264,6 +282,7 @@ impl RunningStep {
     pub async fn key(&self) -> Result<String, Failure> {
         let (Run { space, task, .. }, Key { inside, name, occurrence, .. }) = (&self.used.0, &self.key);
         let restarts = task.grant["restarts"].as_u64().unwrap_or(0);
+        self.has_read_key.store(true, Ordering::Relaxed);
         Ok(synod_values::steps::key(
             &space.identity().await?,
             task.task,

@@ -2,6 +2,7 @@
 
 mod cancels;
 mod keys;
+mod loops;
 mod scripts;
 
 use crate::common::block;

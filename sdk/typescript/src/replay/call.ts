@@ -65,6 +65,8 @@ export class Scope {
   readonly asked = new Set<string>();
   /** The numbers of its agents' outcomes since the handler itself has last begun a step, a child or an agent in it. */
   readonly unhandled = new Set<number>();
+  /** Its failed steps that may have had their effect, by their names. A final one has used up its `retries`. */
+  readonly doubts = new Map<string, { error: unknown; digest: string | undefined; isFinal: boolean }>();
   /** Whether its newest outcome is that of a step. */
   followsStep = false;
   /** Counts down after a failure. Steps are shielded above 1, and only at 0 does it begin again. */

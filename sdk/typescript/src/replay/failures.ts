@@ -28,6 +28,8 @@ export interface Described {
   /** What was thrown, if that is no `Error`. */
   thrown?: unknown;
   partial?: boolean;
+  /** Whether the step has read its key, and may have lost only its answer. */
+  inDoubt?: true | undefined;
 }
 
 const BUILT_IN = [

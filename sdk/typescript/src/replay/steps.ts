@@ -10,6 +10,7 @@ import type { StepOptions as Fields } from "../verbs/queue.js";
 import { Branch, type Call, NAME_MAX, Scope, fieldsOf, idOf, isBookkeeping, isByInput, shortened } from "./call.js";
 import { type Described, copied, described } from "./failures.js";
 import { type Next, atWork } from "./keys.js";
+import { checkLoop, isInDoubt, noteFailure } from "./loops.js";
 import { PAUSE, Replay } from "./machine.js";
 import { checkSubject } from "./questions.js";
 import { OWN, type Shown } from "./records.js";
@@ -113,6 +114,7 @@ export async function step(run: Run, call: Call, body: (step: Step) => unknown, 
   const tries = new Tries(run, call, body, terms);
   const isOwn = !terms.isAdapted && !isBookkeeping(call);
   if (isOwn) call.scope.unhandled.clear();
+  if (isOwn) checkLoop(run, call, digest);
   call.isMarked = isOwn && Replay.marksSteps && !replay.adapted.size;
   let record: Shown;
   try {
@@ -127,6 +129,7 @@ export async function step(run: Run, call: Call, body: (step: Step) => unknown, 
   if (record.state === "failed" && !record.resultRedacted) {
     const error = failure(run, call, record, tries.thrown, terms);
     run.keys.passOut(call, error);
+    if (isOwn) noteFailure(call, record, error, terms);
     throw error;
   }
   if (digest !== undefined && ![undefined, OWN, digest].includes(record.digest))
@@ -303,7 +306,7 @@ class Tries {
     const kind = verdict(error);
     const isLast = tries >= (retries ?? 0) || kind instanceof FatalError;
     const fields = {
-      result: { ...described(error), stale: staleAfter(step, error) },
+      result: { ...described(error), stale: staleAfter(step, error), inDoubt: isInDoubt(step, error) || undefined },
       failed: true,
       causes: run.checks.causes(error).map(({ order }) => order!),
       strict: run.terms.strict,

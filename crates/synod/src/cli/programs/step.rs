@@ -10,6 +10,7 @@
 mod branches;
 mod carry;
 mod keys;
+mod loops;
 mod pipes;
 mod program;
 mod scope;
@@ -215,7 +216,11 @@ pub async fn run(place: &Place, matches: &ArgMatches) -> Result<Exit, Failure> {
 impl Step<'_> {
     /// The records of this step; without an occurrence, of all with its name.
     async fn recorded(&self) -> Result<Vec<StepsStep>, Failure> {
-        let (name, occurrence) = (Some(self.name.to_owned()), Some(self.occurrence).filter(|n| *n > 0));
+        self.recorded_at(self.occurrence).await
+    }
+
+    async fn recorded_at(&self, occurrence: u64) -> Result<Vec<StepsStep>, Failure> {
+        let (name, occurrence) = (Some(self.name.to_owned()), Some(occurrence).filter(|n| *n > 0));
         let mut steps = self
             .list(queue::Steps { name, occurrence, inside: self.inside.clone(), ..Default::default() })
             .await?;
@@ -295,11 +300,16 @@ impl Step<'_> {
 
     /// Makes the task dead, whatever the program does with the failure.
     async fn abort<T>(&self, text: String) -> Result<T, Failure> {
+        self.end_attempt(text, None).await
+    }
+
+    /// Ends the attempt with a recorded failure, as if the program had passed that on. Without one, the task is dead.
+    async fn end_attempt<T>(&self, text: String, cause: Option<u64>) -> Result<T, Failure> {
         let (task, fence, reason) = (self.task, self.fence, Some(text.clone()));
-        self.space
-            .send(&queue::Fail { task, fence, reason, fatal: true, strict: true, ..Default::default() })
-            .await?;
-        Scope::of(None).append(ABORTED, &text)?;
+        let (fatal, causes) = (cause.is_none(), cause.into_iter().collect());
+        let fail = queue::Fail { task, fence, reason, fatal, causes, strict: true, ..Default::default() };
+        let state = self.space.send(&fail).await?.state;
+        Scope::of(None).append(ABORTED, &format!("{state} {text}"))?;
         Err(Failure::refused(text))
     }
 

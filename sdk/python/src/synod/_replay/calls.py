@@ -172,6 +172,8 @@ async def step(run: Run, call: Call, function: Callable[[], Any], options: Optio
     if is_own or call.is_reaction:
         run.acted_on = max(run.acted_on, call.seen)
     if record["state"] == "failed":
+        if options.retries is not None:
+            record["last"] = True  # The node does not list this field.
         loops.note(call, function, record) if is_own else None
         raise _failure(run, call, record, options)
     if options.digest and record.get("digest", OWN) not in (OWN, options.digest):
@@ -338,7 +340,7 @@ def _failed(run: Run, scope: Scope, error: BaseException, options: Options, trie
     causes = [record["order"] for record in run.causes(error)]
     failure = failures.described(error)
     fields = {"result": failure, "failed": True, "causes": causes, "strict": run.is_strict}
-    if scope.has_read_key and reruns.is_of_network(error):
+    if loops.is_in_doubt(run, scope, error):
         failure[loops.IN_DOUBT] = True
     if scope.has_answers:
         failure["stale"] = stale.after(scope, error, max(run.records.highest, run.newest_order))

@@ -117,7 +117,7 @@ class Scope:
     has_answers: bool = False
     """Whether the meter records answers of models in it."""
     has_read_key: bool = False
-    in_doubt: list[tuple[Call, list[Any]]] = field(default_factory=list)
+    in_doubt: list[tuple[Call, list[Any], Fields]] = field(default_factory=list)
     """Its newest steps that may have lost only their answers, with what their functions consist of."""
     tool_at: int = 0
     """The newest outcome of a tool in it."""

@@ -17,7 +17,7 @@ const UNHANDLED: &str = "unhandled";
 const WORKED: &str = "worked";
 /// Tells the worker that a step has given the task back, whatever the program's exit status.
 pub const GIVEN_BACK: &str = "given-back";
-/// Tells it why a step has made the task dead.
+/// Tells it that a step has ended the attempt: the state of the task, and the reason.
 pub const ABORTED: &str = "aborted";
 
 /// What has failed.

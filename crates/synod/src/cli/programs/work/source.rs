@@ -359,11 +359,12 @@ impl Renewed {
         stop: &mut watch::Receiver<bool>,
     ) -> End {
         let noted = |name| Scope::top(self.piece.steps.as_ref()?).read(name);
+        let aborted = || noted(ABORTED)?.split_once(' ').map(|(state, why)| (state.into(), why.into()));
         let is_stopping = || self.piece.steps.as_ref().is_some_and(|steps| steps.join(STOP_FILE).exists());
         let branches = self.piece.steps.as_deref().map(Branches::of).unwrap_or_default();
         let end = tokio::select! {
             ended = child.ended_with_steps(&branches) => match ended {
-                _ if noted(ABORTED).is_some() => ("failed", Ok(("dead".into(), noted(ABORTED).unwrap_or_default()))),
+                _ if aborted().is_some() => ("failed", Ok(aborted().unwrap_or_default())),
                 _ if noted(GIVEN_BACK).is_some() => ("suspended", Ok(Default::default())),
                 // A stop of all processes has killed a step, whatever the program has made of that.
                 _ if is_stopping() && branches.killed().is_some() => self.give_up().await,

@@ -1,0 +1,68 @@
+// Loops around a payment whose first answer is lost. A strict task never pays twice, and any other says that it may.
+
+import assert from "node:assert/strict";
+import { once } from "node:events";
+import { createServer } from "node:http";
+import { test } from "node:test";
+import { ended } from "./support/steps.js";
+import { spaces, working } from "./support/workers.js";
+
+const connect = spaces();
+
+/** Under `strict`: the state of the task, its payments, and whether the loop is reported. @type {Record<string, [string, number, boolean]>} */
+const CASES = {
+  reset: ["done", 1, true],
+  status: ["done", 1, true],
+  timeout: ["done", 1, true],
+  nested: ["done", 1, true],
+  batch: ["done", 2, true],
+  logged: ["dead", 1, true],
+  paused: ["dead", 1, true],
+  retries: ["done", 2, true],
+  declined: ["done", 2, false],
+  names: ["done", 2, false],
+  digests: ["done", 2, false],
+  search: ["done", 0, false],
+};
+
+for (const strict of [false, true])
+  test(`a loop that retries a payment is reported, ${strict ? "with" : "without"} strict`, async (context) => {
+    const { synod } = connect();
+    let [kind, requests] = ["", 0];
+    const keys = new Set();
+    const bank = createServer((request, response) => {
+      if (request.url !== "/") keys.add(request.url);
+      if (requests++) response.end();
+      else if (kind === "status" || kind === "declined") response.writeHead(kind === "status" ? 504 : 402).end();
+      else request.socket.destroy();
+    }).listen(0, "127.0.0.1");
+    context.after(() => void bank.close().closeAllConnections());
+    await once(bank, "listening");
+    const { port } = /** @type {import("node:net").AddressInfo} */ (bank.address());
+    const pay = async (/** @type {{ key: string }} */ step) => {
+      const { ok, status } = await fetch(`http://127.0.0.1:${port}/${kind === "search" ? "" : step.key}`).catch((error) => {
+        throw kind === "timeout" ? new DOMException("no answer", "TimeoutError") : error;
+      });
+      if (!ok) throw new Error(`the bank says ${status}`);
+    };
+    const order = async (/** @type {import("synod").Task} */ task) => {
+      for (const round of ["a", "b"])
+        try {
+          const options = { ...(kind === "retries" && { retries: 0 }), ...(kind === "digests" && { digest: round }) };
+          await task.step(kind === "names" ? round : "pay", kind === "nested" ? () => task.step("inner", pay) : pay, options);
+          if (kind !== "batch") return;
+        } catch {
+          if (kind === "logged") await task.step("log", () => null);
+          if (kind === "paused") await task.sleep("pause", 1);
+        }
+    };
+    working(context, synod, order, { strict });
+    for (const [name, [state, paid, isReported]] of Object.entries(CASES)) {
+      [kind, requests] = [name, 0];
+      keys.clear();
+      const { task } = await synod.queue.push("work", null, { backoffMs: 0 });
+      const end = await ended(synod, task);
+      const isSaid = JSON.stringify([end.history, await synod.queue.why(task)]).includes("with a new idempotency key");
+      assert.deepEqual([end.state, keys.size, isSaid], strict ? [state, paid, isReported] : ["done", paid && 2, isReported], name);
+    }
+  });
