@@ -6,6 +6,7 @@ import uuid
 from collections import Counter, defaultdict
 from dataclasses import dataclass, field
 from random import Random
+from types import SimpleNamespace
 from typing import Any
 
 import pytest
@@ -20,8 +21,10 @@ from test_node_retries import POLICY, Bank, single
 from test_node_retries import handler as of_graph
 from test_nodes import SEEDS, answered, warnings
 from test_places import State
+from test_steps import ended
+from workers import working
 
-from synod import Client, FatalError, OutageError, current_task
+from synod import AsyncTask, Client, FatalError, OutageError, TaskCancelled, current_task
 from synod.langgraph import run
 
 TOOLS = middleware.ToolRetryMiddleware(initial_delay=0, max_retries=20)
@@ -138,6 +141,71 @@ def test_the_failure_of_a_model_is_no_answer(client: Client, on_failure: Any, re
 
     retries = middleware.ModelRetryMiddleware(max_retries=0, on_failure=on_failure)
     assert answered(client, handler(agent(Counter(), ["book"], retries, kind=failing))).result == result
+
+
+@pytest.mark.parametrize("failures", [1, 99])
+@pytest.mark.parametrize("form", ["async", "def"])
+@pytest.mark.parametrize("moment", ["call", "pause"])
+@pytest.mark.parametrize("failing", ["tool", "step", "model"])
+def test_a_cancel_does_not_wait_for_the_pauses_of_middleware(
+    client: Client, failing: str, moment: str, form: str, failures: int
+) -> None:
+    def cancel(_: object = None) -> bool:
+        return bool(client.queue.cancel(tasks[-1]))
+
+    def send() -> None:
+        keys.append(current_task().step_key if failing != "model" else "")
+        if moment == "call":
+            cancel()
+        if len(keys) <= failures:
+            raise ConnectionError
+
+    def order() -> None:
+        current_task().step("send", send) if failing == "step" else send()
+
+    class Flaky(Scripted):
+        def _generate(self, *args: Any, **named: Any) -> Any:
+            send() if failing == "model" else None
+            return super()._generate(*args, **named)
+
+    async def handle(task: AsyncTask) -> None:
+        kind = middleware.ModelRetryMiddleware if failing == "model" else middleware.ToolRetryMiddleware
+        graph = agent(
+            Counter(), ["order"], kind(initial_delay=3600, max_delay=3600, retry_on=cancel), tools=[order], kind=Flaky
+        )
+        tasks.append(task.id)
+        await bank.step("pay")
+        try:
+            if form == "async":
+                await run(graph, {"messages": ["go"]})
+            else:
+                await run(single(lambda _: graph.invoke({"messages": ["go"]}) and None), {"texts": []})
+            await task.receive("delivered")
+        except TaskCancelled:
+            await bank.step("refund")
+            raise
+
+    bank, keys, tasks = Bank(), list[str](), list[int]()
+    with working(client, handle, strict=True, cancel_grace=600):
+        end = ended(client, client.queue.push("work", backoff_ms=0, attempts_max=4).task)
+    assert (end.state, bank.payments(), len(set(keys))) == ("cancelled", {"pay": 1, "refund": 1}, 1)
+    is_in_doubt = failing != "model" and len(keys) <= failures
+    assert bool(warnings(client, end)) >= is_in_doubt, keys
+
+
+def test_a_replay_does_not_repeat_the_pauses_of_middleware(client: Client, monkeypatch: pytest.MonkeyPatch) -> None:
+    async def order() -> None:
+        await bank.step("pay")
+        await bank.step("send", 3)
+
+    async def sleep(seconds: float) -> None:
+        pauses.append(seconds)
+
+    bank, pauses = Bank(), list[float]()
+    monkeypatch.setattr("synod._adapters.graph_pauses.asyncio", SimpleNamespace(sleep=sleep))
+    retries = middleware.ToolRetryMiddleware(max_retries=3, jitter=False)
+    end = answered(client, handler(agent(Counter(), ["order"], retries, tools=[order])), strict=True)
+    assert (end.state, pauses) == ("done", [1, 2, 4])
 
 
 @pytest.mark.parametrize("place", ["agent", "tool"])

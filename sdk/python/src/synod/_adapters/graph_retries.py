@@ -9,6 +9,7 @@ from __future__ import annotations
 
 import functools
 import importlib.util
+import sys
 from collections.abc import Callable, Iterator
 from contextlib import AbstractContextManager, contextmanager
 from contextvars import ContextVar
@@ -23,7 +24,7 @@ from .._replay import failures, nodes, reruns
 from .._replay.run import Run
 from .._replay.steps import TaskCancelled
 from . import adapt as _adapt
-from . import graph_nodes, versions
+from . import graph_nodes, graph_pauses, versions
 
 IN_DOUBT = "_synod_in_doubt"
 """Marks the error of a tool that its model must not read, because it would pay again under a new key."""
@@ -56,7 +57,9 @@ class Tool:
             self._failed = None
         elif self._tries < len(marks):
             self._tries += 1
-            raise failures.copied(marks[self._tries - 1]["failure"])[0]
+            earlier = failures.copied(marks[self._tries - 1]["failure"])[0]
+            vars(earlier)[graph_pauses.REPLAYED] = True
+            raise earlier
         elif marks and marks[-1].get("is_last"):
             return False
         self._tries += 1
@@ -181,6 +184,7 @@ def _pass_on(middleware: Any, *, is_of_model: bool) -> None:
         return plain(self, *args)
 
     middleware._handle_failure = handle_failure
+    graph_pauses.shorten(sys.modules[middleware.__module__])
 
 
 _plain_terms = vars(RunnableRetry)["_kwargs_retrying"].fget

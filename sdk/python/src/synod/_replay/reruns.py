@@ -59,20 +59,31 @@ def earlier(run: Run, node: str | None) -> Tries:
 
 
 def pause_spans(run: Run, node: str, name: str, seconds: float) -> Iterator[float]:
-    """Give the times to sleep before the next try of a node. This may block, because a cancel ends a long pause."""
-    longest = (run.task._terms.cancel_grace or math.inf) / 4
-    while seconds > 0 and run.replay.phase is Phase.RUNNING and CANCEL not in run.records.by_key:
-        if seconds > longest and _is_cancelled(run, node):
-            return
-        yield (span := min(seconds, longest))
-        seconds -= span
-    if run.replay.phase is Phase.CANCELLING or CANCEL in run.records.by_key:
+    """Give the times to sleep before the next try of a node."""
+    yield from spans(run, mark_key(node, 1), seconds)
+    if _knows_cancel(run):
         run._note(BETWEEN_TRIES.format(name))
 
 
-def _is_cancelled(run: Run, node: str) -> bool:
-    """Ask with a record that exists. The run does not hear the answer, so it first repeats the call that has failed."""
-    fields = {"task": run.task.id, "fence": run.task.fence, "name": RETRY + node, "seen": 0}
+def spans(run: Run, key: Key, seconds: float) -> Iterator[float]:
+    """Give the parts of a pause, which a cancel ends. This may block, because it asks the node with a record."""
+    longest = (run.task._terms.cancel_grace or math.inf) / 4
+    while seconds > 0 and run.replay.phase is Phase.RUNNING and not _knows_cancel(run):
+        if seconds > longest and _is_cancelled(run, key):
+            return
+        yield (span := min(seconds, longest))
+        seconds -= span
+
+
+def _knows_cancel(run: Run) -> bool:
+    return run.replay.phase is Phase.CANCELLING or CANCEL in run.records.by_key
+
+
+def _is_cancelled(run: Run, key: Key) -> bool:
+    """The run does not hear the answer, so it first repeats the call that has failed."""
+    if key not in run.records.by_key:
+        run.store(key, None)
+    fields = {"task": run.task.id, "fence": run.task.fence, "name": key.name, "seen": 0}
     with suppress(SynodError):
         return bool(run.task._client._send("queue/step", fields).get("cancelling"))
     return False
