@@ -5,8 +5,10 @@ import itertools
 import subprocess
 from collections import defaultdict
 from contextlib import suppress
+from email.message import Message
 from pathlib import Path
 from typing import Any
+from urllib.error import HTTPError
 
 import pytest
 from conftest import SYNOD, Node
@@ -92,14 +94,18 @@ LOOPS = {
     "retry": ("done", 1, True),
     "status": ("done", 1, True),
     "nested": ("done", 1, True),
+    "page": ("done", 1, True),
+    "context": ("done", 1, True),
+    "round": ("done", 1, True),
     "paused": ("dead", 1, True),
     "logged": ("dead", 1, True),
     "retries": ("dead", 1, True),
     "periodic": ("done", 2, True),
     "search": ("done", 0, False),
     "declined": ("done", 2, False),
-    "arguments": ("done", 2, False),
-    "closure": ("done", 2, False),
+    "402": ("done", 2, False),
+    "arguments": ("done", 2, True),
+    "closure": ("done", 2, True),
 }
 """Under `strict`: the state of the task, its payments, and whether the loop is reported."""
 
@@ -108,7 +114,14 @@ LOOPS = {
 @pytest.mark.parametrize("strict", [False, True])
 def test_a_loop_that_retries_a_payment_is_reported(client: Client, form: Form, strict: bool) -> None:
     keys: defaultdict[int, list[str]] = defaultdict(list)
-    errors = {"declined": LookupError("no funds"), "status": RuntimeError("the bank says 504")}
+    errors = {
+        "declined": LookupError("no funds"),
+        "402": HTTPError("", 402, "no funds", Message(), None),
+        "status": RuntimeError("the bank says 504"),
+        "page": RuntimeError("invalid JSON in the answer"),
+        "context": RuntimeError("no deposit"),
+    }
+    errors["context"].__context__ = ConnectionError()
 
     async def handle(task: Any, wait: Any) -> None:
         def pay(_: Any = None) -> None:
@@ -125,7 +138,9 @@ def test_a_loop_that_retries_a_payment_is_reported(client: Client, form: Form, s
         order = order_async if isinstance(task, synod.AsyncTask) else lambda: task.step("pay", pay)
         steps = task.with_options(retries=0) if task.body in ("retries", "periodic") else task
         for item in range(2):
-            with suppress(ConnectionError, LookupError, RuntimeError):
+            if task.body == "round":
+                await wait(task.step("reserve", int))
+            with suppress(OSError, LookupError, RuntimeError):
                 calls = {"arguments": (pay, item), "closure": (pay_for(item),), "nested": (order,)}
                 return await wait(steps.step("pay", *calls.get(task.body, (lambda: pay(),))))
             if task.body in ("paused", "periodic", "logged"):
@@ -138,6 +153,85 @@ def test_a_loop_that_retries_a_payment_is_reported(client: Client, form: Form, s
             assert (end.state, len({*keys[task]} - {""})) == expected, case
             said = " ".join([*client.queue.why(task).because, *(one.reason for one in end.history or ())])
             assert ("with a new idempotency key" in said) == is_reported, case
+
+
+@pytest.mark.parametrize("strict", [False, True])
+def test_a_loop_that_gives_up_a_payment_and_repeats_it_is_reported(client: Client, strict: bool) -> None:
+    keys, begun = list[str](), asyncio.Event()
+
+    async def handle(task: synod.AsyncTask) -> None:
+        async def pay() -> None:
+            keys.append(task.step_key)
+            begun.set()
+            await asyncio.Event().wait() if len(keys) == 1 else None
+
+        paying = asyncio.ensure_future(task.step("pay", pay))
+        await begun.wait()
+        paying.cancel()
+        await asyncio.wait([paying])
+        await task.step("pay", pay)
+
+    with working(client, handle, strict=strict):
+        end = ended(client, task := client.queue.push("work").task)
+    assert (end.state, len(keys)) == (("dead", 1) if strict else ("done", 2))
+    assert "with a new idempotency key" in " ".join(client.queue.why(task).because)
+
+
+@both
+@pytest.mark.parametrize("retries", [None, 3])
+def test_a_retry_loop_does_not_swallow_a_cancel(client: Client, form: Form, retries: int | None) -> None:
+    books = list[str]()
+
+    async def handle(task: Any, wait: Any) -> None:
+        def bank(entry: str) -> None:
+            books.append(entry)
+            if entry == ("bill" if retries else "pay"):
+                client.queue.cancel(task.id)
+            if entry == "bill":
+                fail()
+
+        await wait(task.step("bank", bank, "pay"))
+        for _ in range(3):
+            with suppress(Exception):
+                return await wait(task.with_options(retries=retries, backoff=600).step("bank", bank, "bill"))
+        await wait(task.step("bank", bank, "refund"))
+
+    with working(client, form(handle), **SAGA):
+        assert ended(client, task := client.queue.push("work").task).state == "cancelled"
+    assert books == ["pay", *["bill"] * bool(retries), "refund"]
+    assert "after its cancel, and gets it again" in " ".join(client.queue.why(task).because)
+
+
+@both
+@pytest.mark.parametrize("strict", [False, True])
+@pytest.mark.parametrize("depth", [1, 2])
+@pytest.mark.parametrize("call", ["step", "wait"])
+def test_a_step_with_retries_repeats_the_refund_inside_of_it(
+    client: Client, form: Form, strict: bool, depth: int, call: str
+) -> None:
+    books = list[str]()
+
+    def refund() -> None:
+        books.append("refund")
+        fail() if len(books) < 3 else None
+
+    async def order(task: Any, wait: Any) -> None:
+        await wait(task.step("pay", lambda: client.queue.cancel(task.id) and None))
+        try:
+            await wait(task.step("send", books.append, "send") if call == "step" else task.receive("delivered"))
+        except synod.TaskCancelled:
+            await wait(task.step("refund", refund))
+            raise
+
+    async def middle(task: Any, wait: Any) -> None:
+        await wait(task.step("middle", form(order), task))
+
+    async def handle(task: Any, wait: Any) -> None:
+        await wait(task.with_options(retries=5, backoff=0.01).step("order", form([order, middle][depth - 1]), task))
+
+    with working(client, form(handle), strict=strict, cancel_grace=600):
+        end = ended(client, client.queue.push("work").task)
+    assert (end.state, books) == ("cancelled", ["refund"] * 3)
 
 
 def test_a_parent_shows_that_warning_of_its_descendant(client: Client) -> None:

@@ -15,6 +15,9 @@ const CASES = {
   status: ["done", 1, true],
   timeout: ["done", 1, true],
   nested: ["done", 1, true],
+  page: ["done", 1, true],
+  round: ["done", 1, true],
+  race: ["dead", 1, true],
   batch: ["done", 2, true],
   logged: ["dead", 1, true],
   paused: ["dead", 1, true],
@@ -28,11 +31,13 @@ const CASES = {
 for (const strict of [false, true])
   test(`a loop that retries a payment is reported, ${strict ? "with" : "without"} strict`, async (context) => {
     const { synod } = connect();
-    let [kind, requests] = ["", 0];
+    let [kind, requests, current] = ["", 0, 0];
     const keys = new Set();
     const bank = createServer((request, response) => {
       if (request.url !== "/") keys.add(request.url);
       if (requests++) response.end();
+      else if (kind === "page") response.writeHead(504).end("<html>");
+      else if (kind === "race") void synod.queue.signal(current, "late");
       else if (kind === "status" || kind === "declined") response.writeHead(kind === "status" ? 504 : 402).end();
       else request.socket.destroy();
     }).listen(0, "127.0.0.1");
@@ -40,14 +45,19 @@ for (const strict of [false, true])
     await once(bank, "listening");
     const { port } = /** @type {import("node:net").AddressInfo} */ (bank.address());
     const pay = async (/** @type {{ key: string }} */ step) => {
-      const { ok, status } = await fetch(`http://127.0.0.1:${port}/${kind === "search" ? "" : step.key}`).catch((error) => {
+      const response = await fetch(`http://127.0.0.1:${port}/${kind === "search" ? "" : step.key}`).catch((error) => {
         throw kind === "timeout" ? new DOMException("no answer", "TimeoutError") : error;
       });
-      if (!ok) throw new Error(`the bank says ${status}`);
+      if (kind === "page" && !response.ok) await response.json();
+      if (!response.ok) throw new Error(`the bank says ${response.status}`);
     };
     const order = async (/** @type {import("synod").Task} */ task) => {
+      current = task.id;
       for (const round of ["a", "b"])
         try {
+          if (kind === "round") await task.step("reserve", () => null);
+          if (kind === "race" && (await task.first(() => task.step("pay", pay), task.receive("late")))[0]) continue;
+          if (kind === "race") return;
           const options = { ...(kind === "retries" && { retries: 0 }), ...(kind === "digests" && { digest: round }) };
           await task.step(kind === "names" ? round : "pay", kind === "nested" ? () => task.step("inner", pay) : pay, options);
           if (kind !== "batch") return;

@@ -224,3 +224,50 @@ for (const [what, reason] of /** @type {const} */ ([["ask", /takes a text/], ["d
     assert.equal(state, "dead");
     assert.match(String(history.at(-1)?.reason), reason);
   });
+
+for (const retries of [undefined, 3])
+  test(`a retry loop does not swallow a cancel, with ${retries ?? "no"} retries in its step`, async (context) => {
+    const { synod } = connect();
+    /** @type {string[]} */
+    const books = [];
+    const order = async (/** @type {import("synod").Task} */ task) => {
+      const bank = async (/** @type {string} */ entry) => {
+        books.push(entry);
+        if (entry === (retries ? "bill" : "pay")) await synod.queue.cancel([task.id]);
+        if (entry === "bill") throw new Error("the service says no");
+      };
+      await task.step("bank", () => bank("pay"));
+      for (let round = 0; round < 3; round++) await task.step("bank", () => bank("bill"), { retries, backoffMs: 600_000 }).catch(() => undefined);
+      await task.step("bank", () => bank("refund"));
+    };
+    working(context, synod, order, SAGA);
+    const { task } = await synod.queue.push("work");
+    assert.deepEqual([(await ended(synod, task)).state, books], ["cancelled", ["pay", ...(retries ? ["bill"] : []), "refund"]]);
+    assert.match((await synod.queue.why(task)).because.join(), /after its cancel, and gets it again/);
+  });
+
+for (const strict of [false, true])
+  test(`a step with retries repeats the refund inside of it, ${strict ? "with" : "without"} strict`, async (context) => {
+    const { synod } = connect();
+    let [isNested, waits] = [false, false];
+    /** @type {string[]} */
+    const books = [];
+    const order = async (/** @type {import("synod").Task} */ task) => {
+      await task.step("pay", () => synod.queue.cancel([task.id]));
+      try {
+        await (waits ? task.receive("delivered") : task.step("send", () => books.push("send")));
+      } catch (error) {
+        await task.step("refund", () => assert.ok(books.push("refund") > 2));
+        throw error;
+      }
+    };
+    /** @type {Handler} */
+    const handler = (task) => task.step("order", () => (isNested ? task.step("middle", () => order(task)) : order(task)), { retries: 5, backoffMs: 10 });
+    working(context, synod, handler, { ...SAGA, strict });
+    for (isNested of [false, true])
+      for (waits of [false, true]) {
+        books.length = 0;
+        const { state } = await ended(synod, (await synod.queue.push("work")).task);
+        assert.deepEqual([state, books], ["cancelled", ["refund", "refund", "refund"]], `${isNested} ${waits}`);
+      }
+  });

@@ -1,48 +1,84 @@
-//! Notices a function that may retry a payment by calling its step again, which gives it a new idempotency key.
+//! Notices a function that retries by calling a step again, which gives that step a new idempotency key.
 //!
+//! After a cancel it would go on with the order, as if that were a compensation. After a lost answer it would pay twice.
 //! A closure does not show its arguments, so the next item of a batch looks the same. Both are right
 //! if the attempt ends with the failure: the next one repeats the failed step under its own key.
 
 use super::machine::Call;
 use super::{Failure, Run};
-use crate::verbs::queue::full::StepsStep;
+use std::collections::HashMap;
+use std::panic::Location;
 
-/// Marks the failure of a step that has read its key, and may have lost only its answer.
-pub const IN_DOUBT: &str = "in_doubt";
+const NEW_KEY: &str = "with a new idempotency key";
 
-/// Such a failure, which the function has got.
+/// A step that may have lost only its answer, or that has got the cancel.
 #[derive(Clone, Debug)]
-pub struct Doubt {
-    order: u64,
-    reason: String,
-    /// Whether the step has used up `retries` of its own.
+pub struct Miss {
+    name: String,
+    seen: u64,
+    site: Option<&'static Location<'static>>,
+    failure: Failure,
+    /// Whether it has used up `retries` of its own.
     is_final: bool,
 }
 
+/// Those of one scope.
+#[derive(Debug, Default)]
+pub struct Misses {
+    by_name: HashMap<String, Miss>,
+    /// The failure among them that no step has followed yet.
+    newest: Option<Miss>,
+}
+
+impl Misses {
+    /// The one that a step repeats, or whose round it begins again.
+    pub fn take(&mut self, name: &str, occurrence: u64) -> Option<Miss> {
+        let newest = self.newest.take().filter(|it| occurrence > 1 && !it.is_final);
+        self.by_name.remove(name).or(newest)
+    }
+}
+
 impl Run {
-    /// Takes the failure of a step that is in doubt.
-    pub(super) fn note_doubt(&self, call: &Call, record: &StepsStep, reason: &str, is_final: bool) {
-        let doubt = Doubt { order: record.order.unwrap_or(0), reason: reason.into(), is_final };
+    pub(super) fn note_miss(&self, call: &Call, failure: &Failure, is_final: bool) {
+        let Call { key, seen, site, .. } = call.clone();
+        let miss = Miss { name: key.name.clone(), seen, site, failure: failure.clone(), is_final };
         self.with(|state| {
-            state.doubtful.insert(doubt.order);
-            state.replay.doubts(&call.key.inside).insert(call.key.name.clone(), doubt);
+            let misses = state.replay.misses(&key.inside);
+            misses.newest = Some(miss.clone()).filter(|_| !failure.is_cancel());
+            misses.by_name.insert(key.name, miss);
         });
     }
 
-    /// Whether a failure passes on one that is in doubt.
-    pub(super) fn passes_doubt(&self, causes: &[u64]) -> bool {
-        self.with(|state| causes.iter().any(|order| state.doubtful.contains(order)))
-    }
-
-    /// Reports a step that is about to begin after such a failure of its name.
-    pub(super) async fn check_loop(&self, call: &Call) {
-        let Some(Doubt { reason, is_final, .. }) = &call.doubt else { return };
-        let text = format!(
-            "`{:.60}` is called again after a failure, with a new idempotency key; give the step `retries`, give each item a name of its own, or make a refusal `Failure::fatal`",
-            call.key.name
-        );
-        if self.options.is_strict && !is_final {
-            return self.end_with(Failure::new(format!("{text}: {reason}"))).await;
+    /// Looks at a step without a record, before it is opened.
+    pub(super) async fn check_loop(&self, call: &mut Call) {
+        let Some(miss) = call.miss.take() else { return };
+        let is_own = miss.name == call.key.name;
+        if self.with(|state| state.replay.records.contains_key(&call.key))
+            || call.must_end && (!is_own || miss.failure.is_cancel())
+        {
+            return;
+        }
+        let again = format!("`{:.60}` is called again after", call.key.name);
+        if miss.failure.is_cancel() {
+            if miss.site == call.site {
+                (call.seen, call.is_shielded) = (miss.seen, false);
+                let advice = "let that failure pass, and make a compensation `shielded`";
+                self.change(|it| {
+                    it.warning = Some(format!("{again} its cancel, and gets it again; {advice}"))
+                });
+            }
+            return;
+        }
+        let text = match is_own {
+            true => format!(
+                "{again} a failure, {NEW_KEY}; give the step `retries`, give each item a name of its own, or make a refusal `Failure::fatal`"
+            ),
+            false => {
+                format!("{again} a failure of `{0:.60}`, {NEW_KEY}; give `{0:.60}` `retries`", miss.name)
+            }
+        };
+        if self.options.is_strict && !miss.is_final {
+            return self.end_with(Failure::new(format!("{text}: {}", miss.failure.reason))).await;
         }
         self.change(|state| state.warning = Some(text));
     }

@@ -5,9 +5,10 @@
 //!     └── recorded before ──┘                      the ready call with the lowest number goes first
 //! ```
 
-use super::loops::Doubt;
+use super::loops::{Miss, Misses};
 use crate::verbs::queue::full::{StepsStep, SuspendWait};
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
+use std::panic::Location;
 use std::task::{Poll, Waker};
 
 /// The most children in one `suspend`. The others are sent when these have ended.
@@ -63,8 +64,10 @@ pub struct Call {
     pub is_shielded: bool,
     /// Whether the program itself has shielded it, or a step around it.
     pub must_end: bool,
-    /// The failure of the previous step with its name, if that is in doubt.
-    pub doubt: Option<Doubt>,
+    /// The step that it may repeat.
+    pub miss: Option<Miss>,
+    /// Where the program has called it.
+    pub site: Option<&'static Location<'static>>,
 }
 
 /// What may happen in a run. It only moves down this list, except from `Cancelling` to `Running`.
@@ -121,7 +124,7 @@ struct Scope {
     /// As for its step.
     must_end: bool,
     lapses: BTreeMap<u64, String>,
-    doubts: HashMap<String, Doubt>,
+    misses: Misses,
 }
 
 /// The records and the calls of one run.
@@ -222,8 +225,18 @@ impl Replay {
             scope.inherited = less(scope.inherited);
         }
         let is_shielded = scope.must_end || scope.shield > 0 || scope.inherited > 0;
-        let doubt = if kind == "step" { scope.doubts.remove(name) } else { None };
-        Call { place: self.places, key, seen: scope.seen, wait, is_shielded, must_end: scope.must_end, doubt }
+        let is_own_step = kind == "step" && !name.starts_with('(');
+        let miss = if is_own_step { scope.misses.take(name, key.occurrence) } else { None };
+        Call {
+            place: self.places,
+            key,
+            seen: scope.seen,
+            wait,
+            is_shielded,
+            must_end: scope.must_end,
+            miss,
+            site: None,
+        }
     }
 
     /// Lets the calls inside of a step count from the beginning.
@@ -240,9 +253,13 @@ impl Replay {
         &mut self.scopes.entry(inside.clone()).or_default().lapses
     }
 
-    /// The failures in doubt that a scope has got, by the names of their steps.
-    pub fn doubts(&mut self, inside: &Option<String>) -> &mut HashMap<String, Doubt> {
-        &mut self.scopes.entry(inside.clone()).or_default().doubts
+    pub fn misses(&mut self, inside: &Option<String>) -> &mut Misses {
+        &mut self.scopes.entry(inside.clone()).or_default().misses
+    }
+
+    /// Lets the calls inside of a step get the outcomes again that its pause has passed.
+    pub fn forget_pause(&mut self, call: &Call) {
+        self.scopes.entry(Some(call.key.path())).or_default().seen = call.seen;
     }
 
     /// The oldest record of a scope that no call has asked for.

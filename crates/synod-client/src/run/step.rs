@@ -1,22 +1,27 @@
 //! Carries out a step, with its tries, and turns its record into a result or a failure.
 
-use super::loops::IN_DOUBT;
 use super::machine::{Call, Key, PAUSE, Phase};
 use super::{Failure, INSIDE, Run, State};
 use crate::error::Error;
 use crate::space::Space;
-use crate::verbs::queue::full::{self as queue, EmitChunk, FinishUsage, StepsStep};
+use crate::verbs::queue::full::{self as queue, EmitChunk, FinishUsage, StepsStep, SuspendWait};
 use crate::verbs::{Verb, space};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 use std::hash::{BuildHasher, RandomState};
+use std::panic::Location;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
 /// The longest pause between two tries, as a multiple of the first.
 const PAUSE_MAX: u32 = 100;
+
+/// Marks the failure of a step that has read its key, and may have lost only its answer.
+const IN_DOUBT: &str = "in_doubt";
+/// Marks the failure of a call that has followed the cancel. The steps around a failure inherit both marks.
+const UNDOES: &str = "undoes";
 
 /// The default of `body_max_bytes`, and the largest result.
 const BODY_MAX: usize = 1 << 20;
@@ -95,6 +100,7 @@ impl Run {
     /// Calls a function, and records its result or failure. Later runs of the task get that without a call.
     ///
     /// The function may make calls of the run itself. A failure that ends the attempt is tried again in the next.
+    #[track_caller]
     pub fn step<T, F, Fut>(
         &self,
         name: &str,
@@ -111,6 +117,7 @@ impl Run {
     }
 
     /// The same with retries or a timeout.
+    #[track_caller]
     pub fn step_with<T, F, Fut>(
         &self,
         name: &str,
@@ -122,7 +129,8 @@ impl Run {
         F: FnMut(RunningStep) -> Fut,
         Fut: Future<Output = Result<T, Failure>>,
     {
-        self.clone().carry_out(self.call("step", name, None), options, function)
+        let call = Call { site: Some(Location::caller()), ..self.call("step", name, None) };
+        self.clone().carry_out(call, options, function)
     }
 
     pub(super) async fn carry_out<T, F, Fut>(
@@ -138,12 +146,13 @@ impl Run {
     {
         call.must_end |= options.is_shielded;
         call.is_shielded |= call.must_end;
+        self.check_loop(&mut call).await;
         let work = async {
             let first = self.with(|state| state.replay.records.get(&call.key)?.tries).unwrap_or(0);
             let has_read_key = Arc::<AtomicBool>::default();
-            if first == 0 {
-                self.check_loop(&call).await;
-            }
+            let mut undoes = self.with(|it| {
+                it.replay.records.get(&call.key).is_some_and(|it| it.result.value[UNDOES] == true)
+            });
             for tries in first.. {
                 self.with(|state| state.replay.begin_try(&call));
                 let used = Arc::new(Used(self.clone(), Mutex::default()));
@@ -160,7 +169,7 @@ impl Run {
                 );
                 let one = async {
                     if tries > 0 && options.retries > Some(0) {
-                        self.pause(call.is_shielded)
+                        self.pause(&call, undoes)
                             .await
                             .inspect_err(|failure| self.note_cancel(&call, failure))?;
                     }
@@ -188,6 +197,7 @@ impl Run {
                     (usage(used.take()), Some(began.elapsed().as_millis() as u64));
                 record.settled = usage(*settled.lock().unwrap_or_else(PoisonError::into_inner));
                 let goes_on = record.retry_ms.is_some();
+                undoes = record.result.as_ref().is_some_and(|about| about[UNDOES] == true);
                 if let Err(failure) = self.write(self.clone().record(call.clone(), record)).await {
                     return self.end_with(failure).await;
                 }
@@ -197,23 +207,44 @@ impl Run {
             }
             Ok(())
         };
-        let record = self.outcome(&call, work).await?;
+        let is_final = options.retries.is_some();
+        let note_cancel = |failure: &Failure| {
+            if failure.is_cancel() {
+                self.note_miss(&call, failure, is_final);
+            }
+        };
+        let record = self.outcome(&call, work).await.inspect_err(note_cancel)?;
         if record.state != "failed" {
             return self.result(&record);
         }
         let about: Value = self.result(&record)?;
         let reason = about["message"].as_str().unwrap_or("the step has failed").to_owned();
-        if about[IN_DOUBT] == true {
-            self.note_doubt(&call, &record, &reason, options.retries.is_some());
+        let failure = Failure { reason, is_fatal: about["fatal"] == true };
+        if about[IN_DOUBT] == true || failure.is_cancel() {
+            self.note_miss(&call, &failure, is_final);
         }
-        Err(self.thrown(Failure { reason, is_fatal: about["fatal"] == true }, &record))
+        self.with(|state| {
+            let follows_cancel = state.replay.cancel.as_ref().is_some_and(|(order, _)| call.seen >= *order);
+            let is_own = |mark: &&str| about[*mark] == true || *mark == UNDOES && follows_cancel;
+            let marks = [IN_DOUBT, UNDOES].into_iter().filter(is_own);
+            state.marks.extend(marks.map(|mark| (record.order.unwrap_or(0), mark)));
+        });
+        Err(self.thrown(failure, &record))
     }
 
     /// Waits for the sleep that the node has begun. A run that may begin no step ends here.
-    async fn pause(&self, is_shielded: bool) -> Result<(), Failure> {
-        self.sleep(PAUSE, Duration::ZERO).await?;
+    ///
+    /// A cancel does not end the pause if the last try has failed in its compensation.
+    async fn pause(&self, call: &Call, undoes: bool) -> Result<(), Failure> {
+        let wait = SuspendWait { sleep: Some(PAUSE.into()), for_ms: Some(0), ..Default::default() };
+        let mut pause = self.call("sleep", PAUSE, Some(wait));
+        pause.is_shielded |= undoes;
+        self.outcome(&pause, async { Ok(()) }).await?;
+        if undoes {
+            self.with(|state| state.replay.forget_pause(call));
+        }
         if self.with(|state| state.replay.phase)
-            > if is_shielded { Phase::Cancelling } else { Phase::Running }
+            > if call.is_shielded { Phase::Cancelling } else { Phase::Running }
         {
             self.outcome(&self.call("step", "(try)", None), async { Ok(()) }).await?;
         }
@@ -234,8 +265,13 @@ impl Run {
         let pause = options.backoff.saturating_mul(2u32.saturating_pow(tries as u32).min(PAUSE_MAX));
         let causes = self.causes(failure);
         let mut about = json!({"message": failure.reason, "fatal": failure.is_fatal});
-        if !failure.is_fatal && (has_read_key || self.passes_doubt(&causes)) {
+        let inherits =
+            |mark| self.with(|state| causes.iter().any(|order| state.marks.contains(&(*order, mark))));
+        if !failure.is_fatal && (has_read_key || inherits(IN_DOUBT)) {
             about[IN_DOUBT] = true.into();
+        }
+        if inherits(UNDOES) {
+            about[UNDOES] = true.into();
         }
         queue::Step {
             result: Some(about),

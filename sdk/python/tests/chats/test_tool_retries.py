@@ -4,6 +4,7 @@ import asyncio
 import threading
 import uuid
 from collections import Counter, defaultdict
+from contextlib import suppress
 from dataclasses import dataclass, field
 from random import Random
 from types import SimpleNamespace
@@ -206,6 +207,32 @@ def test_a_replay_does_not_repeat_the_pauses_of_middleware(client: Client, monke
     retries = middleware.ToolRetryMiddleware(max_retries=3, jitter=False)
     end = answered(client, handler(agent(Counter(), ["order"], retries, tools=[order])), strict=True)
     assert (end.state, pauses) == ("done", [1, 2, 4])
+
+
+@pytest.mark.parametrize("strict", [False, True])
+@pytest.mark.parametrize("error", [LookupError, ConnectionError])
+def test_a_monthly_tool_does_not_take_the_key_of_a_failed_month_silently(
+    client: Client, error: type[Exception], strict: bool
+) -> None:
+    def bill() -> None:
+        """Bill."""
+        keys.append(current_task().step_key)
+        if len(keys) == 2:
+            raise error
+
+    async def node(_: State) -> None:
+        for _month in range(4):
+            with suppress(error):
+                await tool(bill).ainvoke({})
+            await current_task().sleep("month", 0.01)
+
+    keys = list[str]()
+    end = answered(client, of_graph(single(node)), strict=strict)
+    if error is LookupError:
+        assert (end.state, len(keys), len(set(keys)), warnings(client, end)) == ("done", 4, 4, [])
+    else:
+        assert end.state == ("dead" if strict else "done")
+        assert "keeps its idempotency key" in " ".join(client.queue.why(end.task).because)
 
 
 @pytest.mark.parametrize("place", ["agent", "tool"])

@@ -55,6 +55,17 @@ export class Branch {
   };
 }
 
+/** A step that may have lost only its answer, or that has got the cancel. */
+export interface Miss {
+  call: Call;
+  error: unknown;
+  /** The source of its function. */
+  code: string;
+  digest: string | undefined;
+  /** Whether it has used up `retries` of its own. */
+  isFinal: boolean;
+}
+
 /** Code whose calls are counted together: the handler, or one try of a step. */
 export class Scope {
   /** For each kind and name, all occurrences up to this one are taken. */
@@ -65,8 +76,10 @@ export class Scope {
   readonly asked = new Set<string>();
   /** The numbers of its agents' outcomes since the handler itself has last begun a step, a child or an agent in it. */
   readonly unhandled = new Set<number>();
-  /** Its failed steps that may have had their effect, by their names. A final one has used up its `retries`. */
-  readonly doubts = new Map<string, { error: unknown; digest: string | undefined; isFinal: boolean }>();
+  /** By the names of their steps. */
+  readonly misses = new Map<string, Miss>();
+  /** The failure among them that no step has followed yet. */
+  newestMiss: Miss | undefined;
   /** Whether its newest outcome is that of a step. */
   followsStep = false;
   /** Counts down after a failure. Steps are shielded above 1, and only at 0 does it begin again. */
@@ -92,7 +105,7 @@ export interface Call extends Identity {
   readonly id: string;
   readonly scope: Scope;
   /** That of its scope when it was made. */
-  readonly seen: number;
+  seen: number;
   stage: "open" | "running" | "delivered" | "withdrawn";
   /** A checksum of its input. */
   input?: number | undefined;
@@ -110,6 +123,7 @@ export interface Call extends Identity {
   isMarked?: boolean | undefined;
   /** Whether it is a tool that has begun, or a step that the code of such a tool calls. */
   isOfTool?: boolean | undefined;
+  hasReadKey?: boolean;
   /** The record of its newest failed try. */
   lastTry?: { order?: number | undefined; result?: unknown } | undefined;
   inner?: Scope;

@@ -30,6 +30,8 @@ export interface Described {
   partial?: boolean;
   /** Whether the step has read its key, and may have lost only its answer. */
   inDoubt?: true | undefined;
+  /** Whether a call inside of the step has caused it, which had followed the cancel. */
+  undoes?: true | undefined;
 }
 
 const BUILT_IN = [

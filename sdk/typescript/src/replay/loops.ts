@@ -1,11 +1,12 @@
-// Notices a handler that may retry a payment by calling its step again, which gives it a new idempotency key.
+// Notices a handler that retries by calling a step again, which gives that step a new idempotency key.
 //
+// After a cancel it would go on with the order, as if that were a compensation. After a lost answer it would pay twice.
 // A closure does not show its arguments, so the next item of a batch looks the same. Both are right
 // if the attempt ends with the failure: the next one repeats the failed step under its own key.
 
-import { FatalError, SynodError } from "../errors.js";
+import { FatalError, SynodError, TaskCancelled, WithdrawnError } from "../errors.js";
 import { chain, verdict } from "../values/providers.js";
-import type { Call } from "./call.js";
+import type { Call, Miss } from "./call.js";
 import type { Described } from "./failures.js";
 import type { Shown } from "./records.js";
 import type { Run } from "./run.js";
@@ -13,8 +14,9 @@ import type { Step, StepOptions } from "./step.js";
 
 /** JavaScript has no common class for these errors, so their names, codes and messages count. */
 const NETWORK =
-  /time.?out|timed.out|abort|connect|network|socket|fetch|terminated|gateway|unavailable|\b(ECONN|EPIPE|UND_ERR)/i;
+  /time.?out|timed.out|abort|connect|network|socket|fetch|terminated|gateway|unavailable|server.?error|json|\b(ECONN|EPIPE|UND_ERR)/i;
 const STATUS = /\b(408|50[0-4])\b/;
+const NEW_KEY = "with a new idempotency key";
 
 function isOfNetwork(error: unknown): boolean {
   const kind = verdict(error);
@@ -29,21 +31,49 @@ function isOfNetwork(error: unknown): boolean {
 const isMarked = ({ result }: Shown): boolean => Boolean((result as Described | undefined)?.inDoubt);
 
 /** Whether a step that fails with this error, or one inside of it, may have lost only its answer. */
-export function isInDoubt({ run, hasReadKey }: Step, error: unknown): boolean {
-  return (hasReadKey && isOfNetwork(error)) || run.checks.causes(error).some(isMarked);
+export function isInDoubt({ run, call }: Step, error: unknown): boolean {
+  return Boolean(call.hasReadKey && isOfNetwork(error)) || run.checks.causes(error).some(isMarked);
 }
 
-/** Takes the failure that a step of the handler has got. */
-export function noteFailure(call: Call, record: Shown, error: unknown, { digest, retries }: StepOptions): void {
-  if (isMarked(record)) call.scope.doubts.set(call.name, { error, digest, isFinal: retries !== undefined });
+/** Takes the error that a step of the handler has thrown, with its record if it has one. */
+export function noteMiss(call: Call, body: unknown, terms: StepOptions, error: unknown, record?: Shown): void {
+  const miss = { call, error, code: String(body), digest: terms.digest, isFinal: terms.retries !== undefined };
+  if (record && isMarked(record)) call.scope.newestMiss = miss;
+  else if (!(error instanceof TaskCancelled || (error instanceof WithdrawnError && call.hasReadKey))) return;
+  call.scope.misses.set(call.name, miss);
 }
 
-/** Reports a new step that follows such a failure of its name. */
-export function checkLoop(run: Run, call: Call, digest?: string): void {
-  const doubt = call.scope.doubts.get(call.name);
-  call.scope.doubts.delete(call.name);
-  if (!doubt || doubt.digest !== digest || run.replay.records.byId.has(call.id)) return;
-  const text = `\`${call.name.slice(0, 60)}\` is called again after an error of the network, with a new idempotency key; give the step \`retries\`, or give each item a name of its own`;
-  if (run.terms.strict && !doubt.isFinal) run.abort(new SynodError(text, { cause: doubt.error }));
+/** Looks whether a step repeats one that has missed its result, or begins the round of that step again. */
+export function checkLoop(run: Run, call: Call, body: unknown, { digest }: StepOptions): void {
+  const { misses, newestMiss } = call.scope;
+  const own = misses.get(call.name);
+  misses.delete(call.name);
+  call.scope.newestMiss = undefined;
+  if (run.replay.records.byId.has(call.id) || (own && own.digest !== digest)) return;
+  const again = `${shown(call)} is called again after`;
+  if (own?.error instanceof TaskCancelled) {
+    if (call.mustEnd || own.code !== String(body)) return;
+    [call.seen, call.isShielded] = [own.call.seen, false];
+    run.checks.note(
+      `${again} its cancel, and gets it again; let \`TaskCancelled\` pass, and make a compensation \`shielded\``,
+    );
+  } else if (own)
+    stop(
+      run,
+      own,
+      `${again} an error of the network, ${NEW_KEY}; give the step \`retries\`, or give each item a name of its own`,
+    );
+  else if (newestMiss && !newestMiss.isFinal && call.occurrence > 1 && !call.mustEnd) {
+    const failed = shown(newestMiss.call);
+    stop(run, newestMiss, `${again} an error of the network in ${failed}, ${NEW_KEY}; give ${failed} \`retries\``);
+  }
+}
+
+const shown = ({ name }: Call): string => `\`${name.slice(0, 60)}\``;
+
+function stop(run: Run, { error, isFinal }: Miss, text: string): void {
+  // No attempt would repeat a step that has lost a race.
+  if (error instanceof WithdrawnError) run.checks.warn(text);
+  else if (run.terms.strict && !isFinal) run.abort(new SynodError(text, { cause: error }));
   else run.checks.note(text);
 }

@@ -16,6 +16,8 @@ export interface Shown extends Identity, Partial<Omit<StepsStep, keyof Identity 
   result?: Payload;
   resultRedacted?: boolean;
   causes?: readonly number[] | undefined;
+  /** Whether its call has followed the cancel. */
+  undoes?: boolean;
   discard?: readonly number[] | undefined;
 }
 

@@ -57,8 +57,6 @@ export function spaceOf(agent: Synod, isOld: boolean): Promise<string> {
 export class Step {
   /** @internal Whether its function has ended. What that left running is outside of the step. */
   hasEnded = false;
-  /** @internal */
-  hasReadKey = false;
   /** Its name. */
   readonly name: string;
   /** Which step with this name it is, from 1. */
@@ -114,7 +112,7 @@ export class Step {
       occurrence,
       call: { inside },
     } = this;
-    this.hasReadKey = true;
+    this.call.hasReadKey = true;
     const { task, restarts = 0, oldKeys } = this.run.claimed;
     const common = `${space} ${task} ${restarts} ${inside ? `/${this.scope.path}` : `${occurrence} ${name}`}`;
     const parts = oldKeys && !inside ? JSON.stringify([space, task, restarts, name, occurrence]) : common;

@@ -10,7 +10,7 @@ import type { StepOptions as Fields } from "../verbs/queue.js";
 import { Branch, type Call, NAME_MAX, Scope, fieldsOf, idOf, isBookkeeping, isByInput, shortened } from "./call.js";
 import { type Described, copied, described } from "./failures.js";
 import { type Next, atWork } from "./keys.js";
-import { checkLoop, isInDoubt, noteFailure } from "./loops.js";
+import { checkLoop, isInDoubt, noteMiss } from "./loops.js";
 import { PAUSE, Replay } from "./machine.js";
 import { checkSubject } from "./questions.js";
 import { OWN, type Shown } from "./records.js";
@@ -114,12 +114,15 @@ export async function step(run: Run, call: Call, body: (step: Step) => unknown, 
   const tries = new Tries(run, call, body, terms);
   const isOwn = !terms.isAdapted && !isBookkeeping(call);
   if (isOwn) call.scope.unhandled.clear();
-  if (isOwn) checkLoop(run, call, digest);
+  if (isOwn) checkLoop(run, call, body, terms);
   call.isMarked = isOwn && Replay.marksSteps && !replay.adapted.size;
   let record: Shown;
   try {
     if (terms.isAdapted) replay.adapted.add(call);
     record = await outcome(run, call, () => tries.carryOut());
+  } catch (error) {
+    if (isOwn) noteMiss(call, body, terms, error);
+    throw error;
   } finally {
     replay.adapted.delete(call);
   }
@@ -129,7 +132,8 @@ export async function step(run: Run, call: Call, body: (step: Step) => unknown, 
   if (record.state === "failed" && !record.resultRedacted) {
     const error = failure(run, call, record, tries.thrown, terms);
     run.keys.passOut(call, error);
-    if (isOwn) noteFailure(call, record, error, terms);
+    record.undoes = call.seen >= (replay.records.cancel?.order ?? Infinity);
+    if (isOwn) noteMiss(call, body, terms, error, record);
     throw error;
   }
   if (digest !== undefined && ![undefined, OWN, digest].includes(record.digest))
@@ -177,6 +181,10 @@ function wrapsCancel({ run, scope }: Step, error: unknown): boolean {
 function note({ task }: Run, text: string): void {
   if (noted.size < 1_000 && noted.size < noted.add(text).size) task.holder.logger.warn(`task ${task.id}: ${text}`);
 }
+
+/** Whether a failure is that of a compensation after the cancel. */
+const undoes = (record?: Pick<Shown, "undoes"> & { result?: unknown }): boolean =>
+  Boolean(record?.undoes || (record?.result as Described | undefined)?.undoes);
 
 /** The calls of the function of a step, in this run. */
 class Tries {
@@ -263,8 +271,12 @@ class Tries {
   /** Waits for the sleep that the node has begun, and then until a step may begin. */
   private async pause(step: Step, tries: number): Promise<void> {
     const { run, scope } = step;
+    const [pause, goesOnUndoing] = [run.replay.call(scope, "sleep", PAUSE), undoes(this.call.lastTry)];
+    pause.isShielded ||= goesOnUndoing;
     try {
-      await outcome(run, Object.assign(run.replay.call(scope, "sleep", PAUSE), { terms: { sleep: PAUSE, forMs: 0 } }));
+      await outcome(run, Object.assign(pause, { terms: { sleep: PAUSE, forMs: 0 } }));
+      // Its calls must get the cancel again, or it would go on with the order.
+      if (goesOnUndoing) scope.seen = this.call.seen;
       await mayBegin(step, `(try ${tries + 1})`);
     } catch (error) {
       if (error instanceof TaskCancelled)
@@ -306,7 +318,12 @@ class Tries {
     const kind = verdict(error);
     const isLast = tries >= (retries ?? 0) || kind instanceof FatalError;
     const fields = {
-      result: { ...described(error), stale: staleAfter(step, error), inDoubt: isInDoubt(step, error) || undefined },
+      result: {
+        ...described(error),
+        stale: staleAfter(step, error),
+        inDoubt: isInDoubt(step, error) || undefined,
+        undoes: run.checks.causes(error).some(undoes) || undefined,
+      },
       failed: true,
       causes: run.checks.causes(error).map(({ order }) => order!),
       strict: run.terms.strict,

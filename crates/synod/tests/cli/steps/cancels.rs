@@ -203,3 +203,61 @@ fn the_shield_of_a_failure_also_ends_inside_of_a_step_in_rust() {
         assert_eq!(*count.lock().unwrap(), expected);
     }
 }
+
+/// Runs a function with a grace period until its task has ended, and returns the state of that task.
+fn state_after<Fut>(house: &House, task: &str, function: impl Fn(Run) -> Fut + Copy) -> Value
+where
+    Fut: Future<Output = Result<(), Failure>>,
+{
+    let (space, options) =
+        (house.space().agent("heron"), RunOptions::default().cancel_grace(Duration::from_secs(600)));
+    block(async {
+        while let Some(claimed) = space.queue().claim("q", Claim::default()).await.unwrap().pop() {
+            space.queue().run_with(claimed, options, function).await.unwrap();
+        }
+    });
+    house.ask(&format!("queue show {task}"))["state"].clone()
+}
+
+#[test]
+fn a_step_with_retries_repeats_the_refund_inside_of_it_in_rust() {
+    let house = &House::open();
+    let (task, books) = (&push(house), &Mutex::new(Vec::new()));
+    let book = move |name| async move {
+        let mut books = books.lock().unwrap();
+        books.push(name);
+        if name == "refund" && books.len() < 4 { Err(Failure::new("busy")) } else { Ok(()) }
+    };
+    let order = move |run: Run| async move {
+        run.step("pay", |_| book("pay")).await?;
+        run.step("cancel", |_| async { Ok(house.ask(&format!("queue cancel {task}"))) }).await?;
+        let sent = run.step("send", |_| book("send")).await;
+        run.step("refund", |_| book("refund")).await.and(sent)
+    };
+    let again = StepOptions::default().retries(5, Duration::ZERO);
+    let function = |run: Run| async move { run.step_with("order", again, |_| order(run.clone())).await };
+    assert_eq!(state_after(house, task, function), "cancelled");
+    assert_eq!(*books.lock().unwrap(), ["pay", "refund", "refund", "refund"]);
+}
+
+#[test]
+fn a_retry_loop_does_not_swallow_a_cancel_in_rust() {
+    let house = &House::open();
+    let (task, books) = (&push(house), &Mutex::new(Vec::new()));
+    let function = |run: Run| async move {
+        let book = async |name| {
+            books.lock().unwrap().push(name);
+            Ok(())
+        };
+        run.step("pay", |_| async { Ok(house.ask(&format!("queue cancel {task}"))) }).await?;
+        for _ in 0..3 {
+            if run.step("bank", |_| book("bill")).await.is_ok() {
+                return Ok(());
+            }
+        }
+        run.step("bank", |_| book("refund")).await
+    };
+    assert_eq!(state_after(house, task, function), "cancelled");
+    assert_eq!(*books.lock().unwrap(), ["refund"]);
+    assert!(house.ask(&format!("queue why {task}")).to_string().contains("after its cancel"));
+}

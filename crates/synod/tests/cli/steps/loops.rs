@@ -18,6 +18,7 @@ fn a_loop_around_a_payment_is_noticed_in_rust() {
         ("retry", ("done", 1, true)),
         ("nested", ("done", 1, true)),
         ("batch", ("done", 2, true)),
+        ("round", ("done", 1, true)),
         ("followed", ("dead", 1, true)),
         ("retries", ("done", 2, true)),
         ("declined", ("done", 2, false)),
@@ -40,6 +41,9 @@ fn a_loop_around_a_payment_is_noticed_in_rust() {
             };
             let function = |run: Run| async move {
                 for _ in 0..2 {
+                    if case == "round" {
+                        run.step("reserve", |_| async { Ok(()) }).await?;
+                    }
                     let paid = match case {
                         "nested" => run.step("order", |_| run.step("pay", pay)).await,
                         "retries" => {
@@ -77,6 +81,7 @@ fn a_loop_around_a_payment_is_noticed_in_the_shell() {
         (r#"synod step pay -- sh -c "$pay" && break"#, ("done", 1, true)),
         ("synod step pay -- sh pay.sh && break", ("done", 1, true)),
         ("synod step pay -- sh pay.sh && break; synod step log -- true", ("dead", 1, true)),
+        ("synod step hold -- echo SYNOD_STEP_KEY; synod step pay -- sh pay.sh && break", ("done", 1, true)),
         ("synod step pay --retries 0 -- sh pay.sh && break", ("done", 2, true)),
         ("synod step pay -- sh pay.sh $n || true", ("done", 2, false)),
         (

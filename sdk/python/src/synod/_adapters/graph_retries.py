@@ -20,7 +20,7 @@ from langchain_core.runnables import RunnableWithFallbacks
 from langchain_core.runnables.retry import RunnableRetry
 
 from .._errors import FatalError
-from .._replay import failures, nodes, reruns
+from .._replay import failures, loops, nodes, reruns
 from .._replay.run import Run
 from .._replay.steps import TaskCancelled
 from . import adapt as _adapt
@@ -42,6 +42,14 @@ class Tool:
         run, marks = self._run, reruns.marks(self._run, self._name)
         if self._failed:
             error, visit = self._failed
+            if not _retrying.get() and not _looping.get() and reruns.has_waited(run, visit, error):
+                if not loops.is_marked(run.raised[id(error)][1]):
+                    return False
+                run.warn(
+                    f"`{visit.calls[0].key.name:.60}` is called again after a lost answer and a wait, and keeps its "
+                    "idempotency key; give a new call other arguments, or retry with a `RetryPolicy`"
+                )
+                run.check()
             if isinstance(error, FatalError) or reruns.stays(run, visit, error):
                 raise error
             if nodes.node_of():

@@ -8,6 +8,7 @@ from __future__ import annotations
 import functools
 import inspect
 import time
+from asyncio import CancelledError
 from collections.abc import Callable, Sequence
 from typing import Any
 
@@ -49,6 +50,8 @@ CONTROL: list[type[BaseException]] = [LeaseLostError]
 DISCARDS_MAX = 100
 PAUSE_MAX = 100
 """The longest pause between two tries, as a multiple of the first."""
+UNDOES = "undoes"
+"""Marks the failure of a call that has followed the cancel, and of the steps around it."""
 
 
 def cancelled(run: Run) -> TaskCancelled:
@@ -164,9 +167,16 @@ async def step(run: Run, call: Call, function: Callable[[], Any], options: Optio
     if is_own or call.is_reaction:
         call.scope.unhandled.clear()
     if is_own:
-        loops.check(run, call, function) if call.scope.in_doubt else None
+        loops.check(run, call, function) if call.scope.misses else None
         call.mark = OWN if run.marks_steps and not run.replay.agents else None
-    record, task = await _outcome(run, call), run.task.id
+    try:
+        record, task = await _outcome(run, call), run.task.id
+    except TaskCancelled:
+        loops.note_cancel(call, function) if is_own else None
+        raise
+    except CancelledError:
+        loops.note_withdrawal(call, function) if is_own else None
+        raise
     if options.is_adapted or "discard" in record:
         call.scope.unhandled.add(record["order"])
     if is_own or call.is_reaction:
@@ -174,8 +184,13 @@ async def step(run: Run, call: Call, function: Callable[[], Any], options: Optio
     if record["state"] == "failed":
         if options.retries is not None:
             record["last"] = True  # The node does not list this field.
-        loops.note(call, function, record) if is_own else None
-        raise _failure(run, call, record, options)
+        if (cancel := run.records.by_key.get(CANCEL)) and call.seen >= cancel["order"]:
+            record[UNDOES] = True
+        failure = _failure(run, call, record, options)
+        if is_own:
+            is_cancel = isinstance(failure, TaskCancelled)
+            loops.note_cancel(call, function) if is_cancel else loops.note_failure(call, function, record)
+        raise failure
     if options.digest and record.get("digest", OWN) not in (OWN, options.digest):
         raise StepError(f"step `{call.key.name}` was recorded with another input; {results.advice(task, record)}")
     try:
@@ -228,7 +243,7 @@ async def _try(run: Run, call: Call, function: Callable[[], Any], options: Optio
         if call.awaits_cancel:
             await step(run, run.call("step", "(outage)"), type(None), Options())
         if tries and options.retries:
-            await _pause(run, name, tries)
+            await _pause(run, call, scope, tries)
             began = time.monotonic()
         if run.between.is_unsent and not call.is_free:
             await run.blocking(run.send_usage)
@@ -305,10 +320,18 @@ async def _apply_under_key(
         return await run.apply(scope, function, timeout, tries)
 
 
-async def _pause(run: Run, name: str, tries: int) -> None:
+def _undoes(record: Fields) -> bool:
+    return bool(record.get(UNDOES) or (isinstance(failure := record.get("result"), dict) and failure.get(UNDOES)))
+
+
+async def _pause(run: Run, call: Call, scope: Scope, tries: int) -> None:
     """Wait for the sleep that the node has begun, and then until a step may begin."""
+    pause, name, goes_on_undoing = run.call("sleep", PAUSE), call.key.name, _undoes(call.last_try or {})
+    pause.is_shielded |= goes_on_undoing
     try:
-        await wait(run, run.call("sleep", PAUSE), {"sleep": PAUSE, "for_ms": 0})
+        await wait(run, pause, {"sleep": PAUSE, "for_ms": 0})
+        if goes_on_undoing:  # Its calls must get the cancel again, or it would go on with the order.
+            scope.seen = call.seen
         if not run.may_begin(run.scope.call):
             await step(run, run.call("step", f"(try {tries + 1})"), type(None), Options())
     except TaskCancelled:
@@ -342,6 +365,8 @@ def _failed(run: Run, scope: Scope, error: BaseException, options: Options, trie
     fields = {"result": failure, "failed": True, "causes": causes, "strict": run.is_strict}
     if loops.is_in_doubt(run, scope, error):
         failure[loops.IN_DOUBT] = True
+    if any(map(_undoes, run.causes(error))):
+        failure[UNDOES] = True
     if scope.has_answers:
         failure["stale"] = stale.after(scope, error, max(run.records.highest, run.newest_order))
     if causes and scope.call and scope.call.visit:

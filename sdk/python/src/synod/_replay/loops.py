@@ -1,22 +1,30 @@
-"""Notices a program that retries a payment by calling its step again, which gives it a new idempotency key."""
+"""Notices a program that retries by calling a step again, which gives that step a new idempotency key.
+
+After a lost answer it would pay twice. After a cancel it would go on with the order, as if that were a compensation.
+"""
 
 from __future__ import annotations
 
 import functools
 import re
+import sys
 from contextlib import suppress
 from typing import Any
 
 from .._errors import FatalError, SynodError
 from .._values.providers import chain
-from . import reruns
+from . import nodes, reruns
 from .run import Run
-from .steps import Call, Fields, Scope
+from .steps import Call, Fields, Miss, Scope
 
 IN_DOUBT = "in_doubt"
 """Marks the failure of a step that has read its key, and may have lost only its answer."""
-NETWORK = re.compile(r"time.?out|timed.out|connect|network|gateway|unavailable|\b(408|50[0-4])\b", re.IGNORECASE)
-"""Finds the errors that a client or a program makes of a lost answer, by their classes and messages."""
+LOST = re.compile(
+    r"time.?out|timed.out|connect|network|gateway|unavailable|server.?error|incomplete|json|\b(408|50[0-4])\b",
+    re.IGNORECASE,
+)
+"""Finds the errors that a client or a program makes of a lost answer, such as the error page of a proxy."""
+ADVICE = "give the step `retries`, or retry inside of it"
 
 
 def _parts(function: Any) -> list[Any]:
@@ -30,7 +38,11 @@ def _parts(function: Any) -> list[Any]:
     return [*parts, *(getattr(function, "__defaults__", None) or ())]
 
 
-def _is_marked(record: Fields) -> bool:
+def _is_same(miss: Miss, call: Call, function: Any) -> bool:
+    return miss.call.input == call.input and [*map(id, miss.parts)] == [*map(id, _parts(function))]
+
+
+def is_marked(record: Fields) -> bool:
     return isinstance(failure := record.get("result"), dict) and bool(failure.get(IN_DOUBT))
 
 
@@ -38,33 +50,66 @@ def is_in_doubt(run: Run, scope: Scope, error: BaseException) -> bool:
     """Whether a step that fails with this error, or one inside of it, may have lost only its answer."""
     if isinstance(error, FatalError):
         return False
-    is_lost = reruns.is_of_network(error) or any(NETWORK.search(f"{one!r:.1000}") for one in chain(error))
-    return (scope.has_read_key and is_lost) or any(map(_is_marked, run.causes(error)))
+    if any(map(is_marked, run.causes(error))):
+        return True
+    errors = [*chain(error), *(chain(error.__context__) if error.__context__ else ())]
+    if not scope.has_read_key or any(map(reruns.is_declined, errors)):
+        return False
+    return any(reruns.is_of_network(one) or LOST.search(f"{one!r:.1000}") for one in errors)
 
 
-def note(call: Call, function: Any, record: Fields) -> None:
+def note_failure(call: Call, function: Any, record: Fields) -> None:
     """Take the failure that a step of the program has got."""
-    if _is_marked(record):
-        call.scope.in_doubt.append((call, _parts(function), record))
+    if is_marked(record):
+        call.scope.misses[call.key.name] = call.scope.newest_miss = Miss(call, _parts(function), record)
+
+
+def note_withdrawal(call: Call, function: Any) -> None:
+    """Take a step that the program has given up, for example after a timeout of asyncio."""
+    if call.inner and call.inner.has_read_key and not call.visit:
+        call.scope.misses[call.key.name] = Miss(call, _parts(function))
+
+
+def note_cancel(call: Call, function: Any) -> None:
+    call.scope.misses[call.key.name] = Miss(call, _parts(function), is_cancel=True)
 
 
 def check(run: Run, call: Call, function: Any) -> None:
-    """Report a new step that repeats such a failed one. A strict attempt ends with that failure."""
-    doubts, own = call.scope.in_doubt, (call.key.name, call.input, [*map(id, _parts(function))])
-    same = [one for one in doubts if (one[0].key.name, one[0].input, [*map(id, one[1])]) == own]
-    # In a graph, the rules for its retries decide what a handler in between has undone.
-    call.scope.in_doubt = [one for one in doubts if not one[0].visit and all(one is not other for other in same)]
-    if not same or call.key in run.records.by_key:
+    """Look whether a step repeats one that has missed its result, or begins the round of that step again."""
+    scope, name = call.scope, f"`{call.key.name:.60}`"
+    miss, newest, scope.newest_miss = scope.misses.pop(call.key.name, None), scope.newest_miss, None
+    if call.visit:  # In a graph, the rules for its retries decide what a handler in between has undone.
+        scope.misses = {other: one for other, one in scope.misses.copy().items() if one.is_cancel}
+    if call.key in run.records.by_key:
         return
-    text = (
-        f"`{call.key.name:.60}` is called again after an error of the network, with a new idempotency key; "
-        "give the step `retries`, or retry inside of it"
-    )
-    failure = same[-1][2]
+    if miss and miss.is_cancel:
+        if not call.must_end and _is_same(miss, call, function):
+            call.seen, call.is_shielded = miss.call.seen, False
+            run._note(f"{name} is called again after its cancel, and gets it again; let `TaskCancelled` pass")
+    elif miss:
+        text = f"{name} is called again after an error of the network, with a new idempotency key; {ADVICE}"
+        _stop(run, call, miss, text) if _is_same(miss, call, function) else run._note(text)
+    elif newest and not (newest.failure or {}).get("last") and _begins_round(run, call):
+        failed = f"`{newest.call.key.name:.60}`"
+        text = f"{name} is called again after an error of the network in {failed}, with a new idempotency key"
+        _stop(run, call, newest, f"{text}; give {failed} `retries`")
+
+
+def _begins_round(run: Run, call: Call) -> bool:
+    previous = run.records.by_key.get(call.key._replace(occurrence=call.key.occurrence - 1))
+    is_handler = call.must_end or sys.exc_info()[1] or nodes.handled_error()
+    return bool(previous and previous.get("input") == call.input and not is_handler)
+
+
+def _stop(run: Run, call: Call, miss: Miss, text: str) -> None:
+    """End a strict attempt with the failure, so that the next one repeats that step under its own key."""
+    if not miss.failure:
+        run.warn(text)
     # After the last try of `retries` and a further call, this may be the next round of a periodic job.
-    if not run.is_strict or (failure.get("last") and failure["order"] < call.seen):
-        return run._note(text)
-    error = SynodError(text)
-    run.raised[id(error)] = error, failure
-    run.abort(error)
-    return run.check()
+    elif not run.is_strict or (miss.failure.get("last") and miss.failure["order"] < call.seen):
+        run._note(text)
+    else:
+        error = SynodError(text)
+        run.raised[id(error)] = error, miss.failure
+        run.abort(error)
+    run.check()

@@ -132,6 +132,12 @@ def stays(run: Run, tool: Visit, error: Exception) -> bool:
     return is_followed or bool(_handlers(run, tool, error, failures)) or any(one.get("last") for one in failures)
 
 
+def has_waited(run: Run, tool: Visit, error: Exception) -> bool:
+    """Whether the node has caught the failure of a tool, and has then waited. No retry of a framework does that."""
+    later = tool.outer.calls_after(run.raised[id(error)][1]["order"]) if tool.outer else []
+    return any(call.terms and not call.key.is_bookkeeping and call.scope is tool.calls[0].scope for call in later)
+
+
 def polls(run: Run, tool: Visit, error: Exception) -> bool:
     """Whether the next try of a tool repeats the tools and agents in it, because it has rejected their results."""
     own, *inner = tool.calls
@@ -158,12 +164,20 @@ def is_of_network(error: BaseException) -> bool:
     return bool(kinds & NETWORK or providers.verdict(error))
 
 
+def is_declined(error: BaseException) -> bool:
+    """Whether a service has answered with a status that leaves no doubt, such as 402."""
+    places = [(getattr(error, "response", None), "status_code"), (error, "status_code"), (error, "status")]
+    status = next((one for owner, name in places if isinstance(one := getattr(owner, name, None), int)), 0)
+    return 400 <= status < 500 and status not in (408, 409, 429)
+
+
 def is_in_doubt(run: Run, error: BaseException, *, of_handler: bool = False) -> bool:
     """Whether a call with an effect may have lost only its answer. Nothing but its own next try can tell."""
     causes = (
         one for one in run.causes(error) if not of_handler or (one.get("is_reaction") and one["order"] > run.acted_on)
     )
-    return any(key_of(one) in run.records.keyed and not one.get("last") for one in causes) and is_of_network(error)
+    has_effect = any(key_of(one) in run.records.keyed and not one.get("last") for one in causes)
+    return has_effect and is_of_network(error) and not any(map(is_declined, providers.chain(error)))
 
 
 def _stop(run: Run, calls: list[Call]) -> None:

@@ -79,6 +79,16 @@ class Key(NamedTuple):
         return self.name[0] == "("
 
 
+class Miss(NamedTuple):
+    """A step that may have lost only its answer, or that has got the cancel."""
+
+    call: Call
+    parts: list[Any]
+    """What its function consists of."""
+    failure: Fields | None = None
+    is_cancel: bool = False
+
+
 @dataclass(eq=False, slots=True)
 class Scope:
     """Code that makes calls: the function of a task, or one try of a step."""
@@ -117,8 +127,10 @@ class Scope:
     has_answers: bool = False
     """Whether the meter records answers of models in it."""
     has_read_key: bool = False
-    in_doubt: list[tuple[Call, list[Any], Fields]] = field(default_factory=list)
-    """Its newest steps that may have lost only their answers, with what their functions consist of."""
+    misses: dict[str, Miss] = field(default_factory=dict)
+    """By the names of their steps."""
+    newest_miss: Miss | None = None
+    """The failure among them that no step has followed yet."""
     tool_at: int = 0
     """The newest outcome of a tool in it."""
     acted_at: int = 0

@@ -54,9 +54,7 @@ impl Step<'_> {
         let input = steps::checksum(&json!(matches.words("cmd")).to_string()).into();
         let mut tries = recorded.as_ref().and_then(|it| it.tries).unwrap_or(0);
         let kind = if matches.number("retries").is_some() { Kind::Final } else { Kind::Step };
-        if recorded.is_none() {
-            self.check_loop(&matches.words("cmd"), input).await?;
-        }
+        self.check_loop(&matches.words("cmd"), input, recorded.is_none()).await?;
         if let Some(recorded) = recorded.filter(|it| !it.reopened) {
             self.check_input(Some(&recorded), input).await?;
             return self.replay(recorded, kind).await;

@@ -9,6 +9,8 @@ use crate::cli::common::exit::Failure;
 use std::fs;
 
 const VARIABLE: &str = "SYNOD_STEP_KEY";
+/// Exists if the newest step names that variable, and has the number of failures before it.
+const KEYED: &str = "keyed";
 /// A larger file is no script.
 const SCRIPT_MAX_BYTES: u64 = 1 << 20;
 
@@ -18,18 +20,24 @@ fn names_key(word: &str) -> bool {
 }
 
 impl Step<'_> {
-    /// Reports a new step if the previous one with its name and command has failed.
-    pub(super) async fn check_loop(&self, cmd: &[String], input: u64) -> Result<(), Failure> {
-        let failures = self.scope.failures();
-        if self.occurrence < 2 || failures.is_empty() || !cmd.iter().any(|word| names_key(word)) {
+    /// Notes this step. A new one is reported if it repeats a failed command, or begins the round of one again.
+    pub(super) async fn check_loop(&self, cmd: &[String], input: u64, is_new: bool) -> Result<(), Failure> {
+        let (failures, has_key) = (self.scope.failures(), cmd.iter().any(|word| names_key(word)));
+        let newest = self.scope.read(KEYED).and_then(|count| failures.get(count.parse::<usize>().ok()?));
+        self.scope.remove(KEYED);
+        if !has_key {
             return Ok(());
         }
-        let previous =
-            self.recorded_at(self.occurrence - 1).await?.pop().filter(|it| it.input == Some(input));
-        let order = previous.and_then(|it| it.order);
-        let Some(failed) = failures.iter().find(|it| Some(it.order) == order) else { return Ok(()) };
+        self.scope.append(KEYED, &failures.len().to_string())?;
+        if !is_new || self.occurrence < 2 || failures.is_empty() {
+            return Ok(());
+        }
+        let previous = self.recorded_at(self.occurrence - 1).await?.pop();
+        let Some(previous) = previous.filter(|it| it.input == Some(input)) else { return Ok(()) };
+        let own = failures.iter().find(|it| Some(it.order) == previous.order);
+        let Some(failed) = own.or(newest.filter(|it| it.kind == Kind::Step)) else { return Ok(()) };
         let text = format!(
-            "`{:.60}` is called again after a failure, with a new idempotency key; give the step `--retries`, or give each item a name of its own",
+            "`{:.60}` is called again after a failure, with a new idempotency key; give the step that fails `--retries`, or give each item a name of its own",
             self.name
         );
         match is_strict() && failed.kind == Kind::Step {
