@@ -101,8 +101,8 @@ struct State {
     warning: Option<String>,
     /// The reasons and numbers of the recorded failures that the function has got.
     thrown: Vec<(String, u64)>,
-    /// The numbers of those that have one of the marks `IN_DOUBT` and `UNDOES`, with that mark.
-    marks: HashSet<(u64, &'static str)>,
+    /// The numbers of those that are in doubt.
+    doubtful: HashSet<u64>,
     /// Pieces of output outside of steps that an earlier attempt has emitted.
     skipped: u64,
     /// Usage of steps that were not recorded.

@@ -4,7 +4,7 @@ import asyncio
 import itertools
 import subprocess
 from collections import defaultdict
-from contextlib import suppress
+from contextlib import nullcontext, suppress
 from email.message import Message
 from pathlib import Path
 from typing import Any
@@ -115,7 +115,7 @@ LOOPS = {
 def test_a_loop_that_retries_a_payment_is_reported(client: Client, form: Form, strict: bool) -> None:
     keys: defaultdict[int, list[str]] = defaultdict(list)
     errors = {
-        "declined": LookupError("no funds"),
+        "declined": LookupError("the card network has declined 500 GBP"),
         "402": HTTPError("", 402, "no funds", Message(), None),
         "status": RuntimeError("the bank says 504"),
         "page": RuntimeError("invalid JSON in the answer"),
@@ -203,6 +203,26 @@ def test_a_retry_loop_does_not_swallow_a_cancel(client: Client, form: Form, retr
 
 
 @both
+def test_a_handler_may_call_the_step_that_has_got_the_cancel(client: Client, form: Form) -> None:
+    books = list[str]()
+
+    async def handle(task: Any, wait: Any) -> None:
+        await wait(task.step("pay", lambda: client.queue.cancel(task.id) and None))
+        try:
+            await wait(task.step("status", note))
+        except synod.TaskCancelled:
+            await wait(task.step("status", note))
+            await wait(task.step("refund", books.append, "refund"))
+            raise
+
+    def note() -> None:
+        books.append("status")
+
+    with working(client, form(handle), **SAGA):
+        assert (ended(client, client.queue.push("work").task).state, books) == ("cancelled", ["status", "refund"])
+
+
+@both
 @pytest.mark.parametrize("strict", [False, True])
 @pytest.mark.parametrize("depth", [1, 2])
 @pytest.mark.parametrize("call", ["step", "wait"])
@@ -220,8 +240,10 @@ def test_a_step_with_retries_repeats_the_refund_inside_of_it(
         try:
             await wait(task.step("send", books.append, "send") if call == "step" else task.receive("delivered"))
         except synod.TaskCancelled:
-            await wait(task.step("refund", refund))
-            raise
+            with suppress(OSError) if strict else nullcontext():
+                await wait(task.step("refund", refund))
+                raise
+            raise LookupError("no refund") from None
 
     async def middle(task: Any, wait: Any) -> None:
         await wait(task.step("middle", form(order), task))

@@ -16,7 +16,9 @@ const CASES = {
   timeout: ["done", 1, true],
   nested: ["done", 1, true],
   page: ["done", 1, true],
-  round: ["done", 1, true],
+  round: ["dead", 1, true],
+  library: ["done", 1, true],
+  busy: ["done", 2, true],
   race: ["dead", 1, true],
   batch: ["done", 2, true],
   logged: ["dead", 1, true],
@@ -35,7 +37,7 @@ for (const strict of [false, true])
     const keys = new Set();
     const bank = createServer((request, response) => {
       if (request.url !== "/") keys.add(request.url);
-      if (requests++) response.end();
+      if (requests++) response.writeHead(kind === "busy" && requests === 2 ? 429 : 200).end();
       else if (kind === "page") response.writeHead(504).end("<html>");
       else if (kind === "race") void synod.queue.signal(current, "late");
       else if (kind === "status" || kind === "declined") response.writeHead(kind === "status" ? 504 : 402).end();
@@ -49,16 +51,16 @@ for (const strict of [false, true])
         throw kind === "timeout" ? new DOMException("no answer", "TimeoutError") : error;
       });
       if (kind === "page" && !response.ok) await response.json();
-      if (!response.ok) throw new Error(`the bank says ${response.status}`);
+      if (!response.ok) throw new Error(kind === "declined" ? "the card network has declined 500 GBP" : `the bank says ${response.status}`);
     };
     const order = async (/** @type {import("synod").Task} */ task) => {
       current = task.id;
       for (const round of ["a", "b"])
         try {
-          if (kind === "round") await task.step("reserve", () => null);
+          if (kind === "round" || kind === "library") await task.step("reserve", () => null);
           if (kind === "race" && (await task.first(() => task.step("pay", pay), task.receive("late")))[0]) continue;
           if (kind === "race") return;
-          const options = { ...(kind === "retries" && { retries: 0 }), ...(kind === "digests" && { digest: round }) };
+          const options = { ...(kind === "retries" && { retries: 0 }), ...(kind === "busy" && { retries: 1, backoffMs: 1 }), ...(kind === "digests" && { digest: round }) };
           await task.step(kind === "names" ? round : "pay", kind === "nested" ? () => task.step("inner", pay) : pay, options);
           if (kind !== "batch") return;
         } catch {
@@ -66,13 +68,16 @@ for (const strict of [false, true])
           if (kind === "paused") await task.sleep("pause", 1);
         }
     };
-    working(context, synod, order, { strict });
+    const withRetry = async (/** @type {import("synod").Task} */ task) => void (await order(task));
+    working(context, synod, (task) => (kind === "library" ? withRetry(task) : order(task)), { strict });
     for (const [name, [state, paid, isReported]] of Object.entries(CASES)) {
       [kind, requests] = [name, 0];
       keys.clear();
       const { task } = await synod.queue.push("work", null, { backoffMs: 0 });
       const end = await ended(synod, task);
       const isSaid = JSON.stringify([end.history, await synod.queue.why(task)]).includes("with a new idempotency key");
+      const isDoubted = (await synod.queue.why(task)).because.join().includes("lost only its answer");
+      assert.equal(isDoubted, keys.size === 2 && !["declined", "race", strict && "batch"].includes(name), name);
       assert.deepEqual([end.state, keys.size, isSaid], strict ? [state, paid, isReported] : ["done", paid && 2, isReported], name);
     }
   });

@@ -237,7 +237,11 @@ for (const retries of [undefined, 3])
         if (entry === "bill") throw new Error("the service says no");
       };
       await task.step("bank", () => bank("pay"));
-      for (let round = 0; round < 3; round++) await task.step("bank", () => bank("bill"), { retries, backoffMs: 600_000 }).catch(() => undefined);
+      const bill = () => task.step("bank", () => bank("bill"), { retries, backoffMs: 600_000 });
+      const withRetry = async () => {
+        for (let round = 0; round < 3; round++) await bill().catch(() => undefined);
+      };
+      await withRetry();
       await task.step("bank", () => bank("refund"));
     };
     working(context, synod, order, SAGA);
@@ -257,7 +261,9 @@ for (const strict of [false, true])
       try {
         await (waits ? task.receive("delivered") : task.step("send", () => books.push("send")));
       } catch (error) {
-        await task.step("refund", () => assert.ok(books.push("refund") > 2));
+        await task.step("refund", () => assert.ok(books.push("refund") > 2)).catch((failure) => {
+          throw strict ? new Error("no refund") : failure;
+        });
         throw error;
       }
     };
@@ -271,3 +277,16 @@ for (const strict of [false, true])
         assert.deepEqual([state, books], ["cancelled", ["refund", "refund", "refund"]], `${isNested} ${waits}`);
       }
   });
+
+test("a handler may use the helper whose step has got the cancel", async (context) => {
+  const { synod } = connect();
+  /** @type {string[]} */
+  const books = [];
+  const order = async (/** @type {import("synod").Task} */ task) => {
+    const bank = (/** @type {string} */ entry) => task.step("bank", () => books.push(entry));
+    await task.step("pay", () => synod.queue.cancel([task.id]));
+    await bank("bill").catch(() => bank("refund"));
+  };
+  working(context, synod, order, SAGA);
+  assert.deepEqual([(await ended(synod, (await synod.queue.push("work")).task)).state, books], ["cancelled", ["refund"]]);
+});

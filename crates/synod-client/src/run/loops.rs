@@ -7,7 +7,6 @@
 use super::machine::Call;
 use super::{Failure, Run};
 use std::collections::HashMap;
-use std::panic::Location;
 
 const NEW_KEY: &str = "with a new idempotency key";
 
@@ -15,8 +14,6 @@ const NEW_KEY: &str = "with a new idempotency key";
 #[derive(Clone, Debug)]
 pub struct Miss {
     name: String,
-    seen: u64,
-    site: Option<&'static Location<'static>>,
     failure: Failure,
     /// Whether it has used up `retries` of its own.
     is_final: bool,
@@ -40,8 +37,8 @@ impl Misses {
 
 impl Run {
     pub(super) fn note_miss(&self, call: &Call, failure: &Failure, is_final: bool) {
-        let Call { key, seen, site, .. } = call.clone();
-        let miss = Miss { name: key.name.clone(), seen, site, failure: failure.clone(), is_final };
+        let key = call.key.clone();
+        let miss = Miss { name: key.name.clone(), failure: failure.clone(), is_final };
         self.with(|state| {
             let misses = state.replay.misses(&key.inside);
             misses.newest = Some(miss.clone()).filter(|_| !failure.is_cancel());
@@ -50,8 +47,8 @@ impl Run {
     }
 
     /// Looks at a step without a record, before it is opened.
-    pub(super) async fn check_loop(&self, call: &mut Call) {
-        let Some(miss) = call.miss.take() else { return };
+    pub(super) async fn check_loop(&self, call: &Call) {
+        let Some(miss) = &call.miss else { return };
         let is_own = miss.name == call.key.name;
         if self.with(|state| state.replay.records.contains_key(&call.key))
             || call.must_end && (!is_own || miss.failure.is_cancel())
@@ -60,14 +57,9 @@ impl Run {
         }
         let again = format!("`{:.60}` is called again after", call.key.name);
         if miss.failure.is_cancel() {
-            if miss.site == call.site {
-                (call.seen, call.is_shielded) = (miss.seen, false);
-                let advice = "let that failure pass, and make a compensation `shielded`";
-                self.change(|it| {
-                    it.warning = Some(format!("{again} its cancel, and gets it again; {advice}"))
-                });
-            }
-            return;
+            let advice = "let a loop pass that failure on, and make a compensation `shielded`";
+            let text = format!("{again} its cancel, and counts as a compensation; {advice}");
+            return self.change(|state| state.warning = Some(text));
         }
         let text = match is_own {
             true => format!(
@@ -77,7 +69,8 @@ impl Run {
                 format!("{again} a failure of `{0:.60}`, {NEW_KEY}; give `{0:.60}` `retries`", miss.name)
             }
         };
-        if self.options.is_strict && !miss.is_final {
+        // Another step may belong to a handler, which must not be stopped.
+        if self.options.is_strict && is_own && !miss.is_final {
             return self.end_with(Failure::new(format!("{text}: {}", miss.failure.reason))).await;
         }
         self.change(|state| state.warning = Some(text));

@@ -8,7 +8,6 @@
 use super::loops::{Miss, Misses};
 use crate::verbs::queue::full::{StepsStep, SuspendWait};
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
-use std::panic::Location;
 use std::task::{Poll, Waker};
 
 /// The most children in one `suspend`. The others are sent when these have ended.
@@ -66,8 +65,6 @@ pub struct Call {
     pub must_end: bool,
     /// The step that it may repeat.
     pub miss: Option<Miss>,
-    /// Where the program has called it.
-    pub site: Option<&'static Location<'static>>,
 }
 
 /// What may happen in a run. It only moves down this list, except from `Cancelling` to `Running`.
@@ -125,6 +122,7 @@ struct Scope {
     must_end: bool,
     lapses: BTreeMap<u64, String>,
     misses: Misses,
+    has_failed_undo: bool,
 }
 
 /// The records and the calls of one run.
@@ -145,7 +143,7 @@ pub struct Replay {
     /// For each scope, the records of earlier runs that no call has asked for, by number.
     unclaimed: HashMap<Option<String>, BTreeMap<u64, Key>>,
     /// The paths of the steps in which earlier runs have recorded calls.
-    entered: HashSet<String>,
+    pub entered: HashSet<String>,
     scopes: HashMap<Option<String>, Scope>,
     open: BTreeMap<u64, Open>,
     /// The record for each number and place.
@@ -227,16 +225,7 @@ impl Replay {
         let is_shielded = scope.must_end || scope.shield > 0 || scope.inherited > 0;
         let is_own_step = kind == "step" && !name.starts_with('(');
         let miss = if is_own_step { scope.misses.take(name, key.occurrence) } else { None };
-        Call {
-            place: self.places,
-            key,
-            seen: scope.seen,
-            wait,
-            is_shielded,
-            must_end: scope.must_end,
-            miss,
-            site: None,
-        }
+        Call { place: self.places, key, seen: scope.seen, wait, is_shielded, must_end: scope.must_end, miss }
     }
 
     /// Lets the calls inside of a step count from the beginning.
@@ -255,6 +244,11 @@ impl Replay {
 
     pub fn misses(&mut self, inside: &Option<String>) -> &mut Misses {
         &mut self.scopes.entry(inside.clone()).or_default().misses
+    }
+
+    /// Whether a step in a scope has followed the cancel, and has failed.
+    pub fn has_failed_undo(&mut self, inside: &Option<String>) -> &mut bool {
+        &mut self.scopes.entry(inside.clone()).or_default().has_failed_undo
     }
 
     /// Lets the calls inside of a step get the outcomes again that its pause has passed.

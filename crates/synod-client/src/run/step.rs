@@ -10,7 +10,6 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 use std::hash::{BuildHasher, RandomState};
-use std::panic::Location;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
@@ -20,7 +19,7 @@ const PAUSE_MAX: u32 = 100;
 
 /// Marks the failure of a step that has read its key, and may have lost only its answer.
 const IN_DOUBT: &str = "in_doubt";
-/// Marks the failure of a call that has followed the cancel. The steps around a failure inherit both marks.
+/// Marks the failure of a step inside of which a call has followed the cancel, and has failed.
 const UNDOES: &str = "undoes";
 
 /// The default of `body_max_bytes`, and the largest result.
@@ -100,7 +99,6 @@ impl Run {
     /// Calls a function, and records its result or failure. Later runs of the task get that without a call.
     ///
     /// The function may make calls of the run itself. A failure that ends the attempt is tried again in the next.
-    #[track_caller]
     pub fn step<T, F, Fut>(
         &self,
         name: &str,
@@ -117,7 +115,6 @@ impl Run {
     }
 
     /// The same with retries or a timeout.
-    #[track_caller]
     pub fn step_with<T, F, Fut>(
         &self,
         name: &str,
@@ -129,8 +126,7 @@ impl Run {
         F: FnMut(RunningStep) -> Fut,
         Fut: Future<Output = Result<T, Failure>>,
     {
-        let call = Call { site: Some(Location::caller()), ..self.call("step", name, None) };
-        self.clone().carry_out(call, options, function)
+        self.clone().carry_out(self.call("step", name, None), options, function)
     }
 
     pub(super) async fn carry_out<T, F, Fut>(
@@ -146,7 +142,7 @@ impl Run {
     {
         call.must_end |= options.is_shielded;
         call.is_shielded |= call.must_end;
-        self.check_loop(&mut call).await;
+        self.check_loop(&call).await;
         let work = async {
             let first = self.with(|state| state.replay.records.get(&call.key)?.tries).unwrap_or(0);
             let has_read_key = Arc::<AtomicBool>::default();
@@ -190,7 +186,7 @@ impl Run {
                             .await;
                     }
                     Err(failure) => {
-                        self.failed(&failure, options, tries, has_read_key.load(Ordering::Relaxed))
+                        self.failed(&call, &failure, options, tries, has_read_key.load(Ordering::Relaxed))
                     }
                 };
                 (record.usage, record.took_ms) =
@@ -225,9 +221,8 @@ impl Run {
         }
         self.with(|state| {
             let follows_cancel = state.replay.cancel.as_ref().is_some_and(|(order, _)| call.seen >= *order);
-            let is_own = |mark: &&str| about[*mark] == true || *mark == UNDOES && follows_cancel;
-            let marks = [IN_DOUBT, UNDOES].into_iter().filter(is_own);
-            state.marks.extend(marks.map(|mark| (record.order.unwrap_or(0), mark)));
+            *state.replay.has_failed_undo(&call.key.inside) |= follows_cancel || about[UNDOES] == true;
+            state.doubtful.extend(record.order.filter(|_| about[IN_DOUBT] == true));
         });
         Err(self.thrown(failure, &record))
     }
@@ -260,18 +255,26 @@ impl Run {
         }
     }
 
-    fn failed(&self, failure: &Failure, options: StepOptions, tries: u64, has_read_key: bool) -> queue::Step {
+    fn failed(
+        &self,
+        call: &Call,
+        failure: &Failure,
+        options: StepOptions,
+        tries: u64,
+        has_read_key: bool,
+    ) -> queue::Step {
         let goes_on = Some(tries) < options.retries && !failure.is_fatal;
         let pause = options.backoff.saturating_mul(2u32.saturating_pow(tries as u32).min(PAUSE_MAX));
         let causes = self.causes(failure);
         let mut about = json!({"message": failure.reason, "fatal": failure.is_fatal});
-        let inherits =
-            |mark| self.with(|state| causes.iter().any(|order| state.marks.contains(&(*order, mark))));
-        if !failure.is_fatal && (has_read_key || inherits(IN_DOUBT)) {
+        let is_inherited = self.with(|state| causes.iter().any(|order| state.doubtful.contains(order)));
+        if !failure.is_fatal && (has_read_key || is_inherited) {
             about[IN_DOUBT] = true.into();
         }
-        if inherits(UNDOES) {
+        if self.with(|state| *state.replay.has_failed_undo(&Some(call.key.path()))) {
             about[UNDOES] = true.into();
+            // Its next try must get the cancel inside, also in this run.
+            self.with(|state| state.replay.entered.insert(call.key.path()));
         }
         queue::Step {
             result: Some(about),

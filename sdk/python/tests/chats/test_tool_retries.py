@@ -14,7 +14,7 @@ import pytest
 from langchain.agents import middleware
 from langchain_core.tools import tool
 from langgraph.checkpoint.memory import InMemorySaver
-from langgraph.graph import START, StateGraph
+from langgraph.graph import END, START, StateGraph
 from langgraph.types import Send, interrupt
 from test_durable_langgraph import Scripted, handler
 from test_langchain import agent
@@ -211,8 +211,9 @@ def test_a_replay_does_not_repeat_the_pauses_of_middleware(client: Client, monke
 
 @pytest.mark.parametrize("strict", [False, True])
 @pytest.mark.parametrize("error", [LookupError, ConnectionError])
+@pytest.mark.parametrize("asks", [False, True])
 def test_a_monthly_tool_does_not_take_the_key_of_a_failed_month_silently(
-    client: Client, error: type[Exception], strict: bool
+    client: Client, asks: bool, error: type[Exception], strict: bool
 ) -> None:
     def bill() -> None:
         """Bill."""
@@ -221,10 +222,10 @@ def test_a_monthly_tool_does_not_take_the_key_of_a_failed_month_silently(
             raise error
 
     async def node(_: State) -> None:
-        for _month in range(4):
+        for month in range(4):
             with suppress(error):
                 await tool(bill).ainvoke({})
-            await current_task().sleep("month", 0.01)
+            interrupt(f"Is month {month} over?") if asks else await current_task().sleep("month", 0.01)
 
     keys = list[str]()
     end = answered(client, of_graph(single(node)), strict=strict)
@@ -233,6 +234,25 @@ def test_a_monthly_tool_does_not_take_the_key_of_a_failed_month_silently(
     else:
         assert end.state == ("dead" if strict else "done")
         assert "keeps its idempotency key" in " ".join(client.queue.why(end.task).because)
+
+
+def test_an_edge_that_repeats_a_payment_after_a_lost_answer_leaves_a_warning(client: Client) -> None:
+    def pay() -> None:
+        """Pay."""
+        keys.append(current_task().step_key)
+        if len(keys) == 1:
+            raise ConnectionError
+
+    async def node(_: State) -> State:
+        with suppress(ConnectionError):
+            await tool(pay).ainvoke({})
+            return {"texts": ["paid"]}
+        return {"texts": []}
+
+    keys, graph = list[str](), StateGraph(State).add_node(node).add_edge(START, "node")
+    graph.add_conditional_edges("node", lambda state: END if state["texts"] else "node")
+    end = answered(client, of_graph(graph.compile()), strict=True)
+    assert (end.state, len(set(keys)), "lost only its answer" in warnings(client, end)[0]) == ("done", 2, True)
 
 
 @pytest.mark.parametrize("place", ["agent", "tool"])

@@ -5,6 +5,7 @@
 import { FatalError, SynodError } from "../errors.js";
 import { ToolCall as Noted } from "../meter/transcript/calls.js";
 import { Transcript } from "../meter/transcript/transcript.js";
+import { endsAttempt } from "../replay/loops.js";
 import type { Terms } from "../replay/steps.js";
 import { stringify } from "../values/json.js";
 import { chain, troubles, verdict } from "../values/providers.js";
@@ -132,15 +133,19 @@ async function outcomeOf(
     if (error instanceof FatalError && passes(task.run, error)) throw error;
     const { run } = task;
     const [kind, replies] = [verdict(error), run.checks.badReply(error, run.scope.path)];
+    const isInDoubt = endsAttempt(run, error);
     // The model reads that a provider has refused the input of a sub-agent, but not that it is down.
     const isForWorker = kind
       ? kind === error || !(kind instanceof FatalError)
-      : replies || chain(error).some((one) => troubles.has(one)) || isFailedUndo(run, error);
+      : replies || chain(error).some((one) => troubles.has(one)) || isFailedUndo(run, error) || isInDoubt;
     // The framework would catch it.
     if (isForWorker && !passesToStep(run, error))
       run.abort(
         kind ??
-          new SynodError(`a ${isFailedUndo(run, error) ? "compensation" : "sub-agent"} has failed`, { cause: error }),
+          new SynodError(
+            `a ${isFailedUndo(run, error) ? "compensation" : isInDoubt ? "step with an idempotency key" : "sub-agent"} has failed`,
+            { cause: error },
+          ),
       );
     if (isForWorker || call.abortSignal?.aborted) throw error;
     return {

@@ -80,6 +80,8 @@ export class Scope {
   readonly misses = new Map<string, Miss>();
   /** The failure among them that no step has followed yet. */
   newestMiss: Miss | undefined;
+  /** Whether a step in it has followed the cancel, and has failed. */
+  hasFailedUndo = false;
   /** Whether its newest outcome is that of a step. */
   followsStep = false;
   /** Counts down after a failure. Steps are shielded above 1, and only at 0 does it begin again. */

@@ -4,6 +4,7 @@ import { FatalError, OutageError } from "../errors.js";
 import { CUT, unusableOf, verdict } from "../values/providers.js";
 import { type Call, type Scope, isBookkeeping, shortened } from "./call.js";
 import type { Described } from "./failures.js";
+import { isMarked } from "./loops.js";
 import { countUnused } from "./questions.js";
 import { type Shown, repetitionOf } from "./records.js";
 import { advice } from "./results.js";
@@ -211,6 +212,9 @@ export class Checks {
             "calls were made again, although answers are recorded; their input has changed: wrap all tools in `step`, and take the time of a prompt from `task.now`",
           );
     }
+    const doubted = [...replay.records.byId.values()].find((record) => record.state === "failed" && isMarked(record));
+    if (doubted)
+      this.note(`\`${doubted.name.slice(0, 60)}\` may have lost only its answer; check whether it had its effect`);
     const hold = [...replay.waits].find(
       ({ kind, inside, seen }) => kind === "hold" && !inside && seen === replay.root.seen,
     );

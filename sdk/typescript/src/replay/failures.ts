@@ -30,7 +30,7 @@ export interface Described {
   partial?: boolean;
   /** Whether the step has read its key, and may have lost only its answer. */
   inDoubt?: true | undefined;
-  /** Whether a call inside of the step has caused it, which had followed the cancel. */
+  /** Whether a call inside of the step has followed the cancel, and has failed. */
   undoes?: true | undefined;
 }
 

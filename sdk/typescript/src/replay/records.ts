@@ -16,8 +16,8 @@ export interface Shown extends Identity, Partial<Omit<StepsStep, keyof Identity 
   result?: Payload;
   resultRedacted?: boolean;
   causes?: readonly number[] | undefined;
-  /** Whether its call has followed the cancel. */
-  undoes?: boolean;
+  /** Whether its step has used up its `retries`. */
+  last?: boolean | undefined;
   discard?: readonly number[] | undefined;
 }
 
@@ -47,7 +47,7 @@ export class Records {
   readonly byId = new Map<string, Shown>();
   readonly children = new Map<number, Shown>();
   /** The paths of the steps in which earlier runs have recorded calls. */
-  private readonly entered = new Set<string>();
+  readonly entered = new Set<string>();
   /** For each scope, the records of earlier runs that no call has asked for, the oldest last. */
   private readonly earlier = new Map<string | undefined, Shown[]>();
   /** Those of them that the handler has made outside of its agents. */

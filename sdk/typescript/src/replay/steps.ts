@@ -132,7 +132,9 @@ export async function step(run: Run, call: Call, body: (step: Step) => unknown, 
   if (record.state === "failed" && !record.resultRedacted) {
     const error = failure(run, call, record, tries.thrown, terms);
     run.keys.passOut(call, error);
-    record.undoes = call.seen >= (replay.records.cancel?.order ?? Infinity);
+    // The node does not list this field.
+    record.last = terms.retries !== undefined;
+    call.scope.hasFailedUndo ||= call.seen >= (replay.records.cancel?.order ?? Infinity) || undoes(record);
     if (isOwn) noteMiss(call, body, terms, error, record);
     throw error;
   }
@@ -183,8 +185,7 @@ function note({ task }: Run, text: string): void {
 }
 
 /** Whether a failure is that of a compensation after the cancel. */
-const undoes = (record?: Pick<Shown, "undoes"> & { result?: unknown }): boolean =>
-  Boolean(record?.undoes || (record?.result as Described | undefined)?.undoes);
+const undoes = (record?: { result?: unknown }): boolean => Boolean((record?.result as Described | undefined)?.undoes);
 
 /** The calls of the function of a step, in this run. */
 class Tries {
@@ -314,6 +315,8 @@ class Tries {
       terms: { retries, backoffMs = 1_000 },
     } = this;
     this.thrown = [error];
+    // Its next try must get the cancel inside, also in this run.
+    if (step.scope.hasFailedUndo) run.replay.records.entered.add(step.scope.path!);
     this.badReply = run.checks.badReply(error, this.call.inner!.path);
     const kind = verdict(error);
     const isLast = tries >= (retries ?? 0) || kind instanceof FatalError;
@@ -322,7 +325,7 @@ class Tries {
         ...described(error),
         stale: staleAfter(step, error),
         inDoubt: isInDoubt(step, error) || undefined,
-        undoes: run.checks.causes(error).some(undoes) || undefined,
+        undoes: step.scope.hasFailedUndo || undefined,
       },
       failed: true,
       causes: run.checks.causes(error).map(({ order }) => order!),

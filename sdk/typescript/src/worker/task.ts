@@ -340,7 +340,7 @@ export class Task<Body = Payload> extends Held<Body> {
   /** @internal Whether the step that has thrown an error may be tried again. */
   hasTries(error: unknown): boolean {
     if (this.terms.strict && this.begun?.checks.hasActedOn(error)) return false;
-    return !this.begun?.checks.causes(error).some((record) => "last" in record && record.last);
+    return !this.begun?.checks.causes(error).some((record) => record.last);
   }
 
   /** The exclusive key that the task was pushed with, such as that of its conversation. */

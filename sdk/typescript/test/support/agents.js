@@ -61,6 +61,20 @@ for (const [form, run] of Object.entries(forms)) {
     assert.equal(text(await all(synod.queue.follow(task))), `wait;wait;${ANSWER}`);
   });
 
+  for (const strict of [false, true])
+    test(`${form}: a payment whose answer is lost is not left to the model silently, ${strict ? "with" : "without"} strict`, async (context) => {
+      const [{ synod }, keys] = [connect(), /** @type {string[]} */ ([])];
+      const handler = (/** @type {Task} */ task) => {
+        const execute = () => task.step("fee", ({ key }) => (keys.push(key) === 1 ? fail(new TypeError("fetch failed")) : "paid"));
+        return run(task, { model: new Mock(script([[call("pay", "p", {})]])), tools: { pay: tool({ inputSchema: z.object({}), execute }) } });
+      };
+      working(context, synod, handler, { strict });
+      const { task } = await synod.queue.push("work", null, { backoffMs: 0 });
+      const { state } = await ended(synod, task);
+      const isWarned = (await synod.queue.why(task)).because.join().includes("lost only its answer");
+      assert.deepEqual([state, keys.length, new Set(keys).size, isWarned], ["done", strict ? 2 : 1, 1, !strict]);
+    });
+
   test(`${form}: a call that the framework repeats is one step`, async (context) => {
     const [{ synod }, { calls, settings }] = [connect(), writer({ before: (n) => n === 1 && fail(busy()) })];
     working(context, synod, (task) => run(task, settings));

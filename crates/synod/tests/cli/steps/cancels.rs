@@ -232,16 +232,17 @@ fn a_step_with_retries_repeats_the_refund_inside_of_it_in_rust() {
         run.step("pay", |_| book("pay")).await?;
         run.step("cancel", |_| async { Ok(house.ask(&format!("queue cancel {task}"))) }).await?;
         let sent = run.step("send", |_| book("send")).await;
-        run.step("refund", |_| book("refund")).await.and(sent)
+        run.step("refund", |_| book("refund")).await.map_err(|_| Failure::new("no refund")).and(sent)
     };
     let again = StepOptions::default().retries(5, Duration::ZERO);
-    let function = |run: Run| async move { run.step_with("order", again, |_| order(run.clone())).await };
+    let middle = move |run: Run| async move { run.step("middle", |_| order(run.clone())).await };
+    let function = |run: Run| async move { run.step_with("order", again, |_| middle(run.clone())).await };
     assert_eq!(state_after(house, task, function), "cancelled");
     assert_eq!(*books.lock().unwrap(), ["pay", "refund", "refund", "refund"]);
 }
 
 #[test]
-fn a_retry_loop_does_not_swallow_a_cancel_in_rust() {
+fn a_retry_loop_that_swallows_a_cancel_is_reported_in_rust() {
     let house = &House::open();
     let (task, books) = (&push(house), &Mutex::new(Vec::new()));
     let function = |run: Run| async move {
@@ -255,9 +256,9 @@ fn a_retry_loop_does_not_swallow_a_cancel_in_rust() {
                 return Ok(());
             }
         }
-        run.step("bank", |_| book("refund")).await
+        Err(Failure::new("no bill"))
     };
     assert_eq!(state_after(house, task, function), "cancelled");
-    assert_eq!(*books.lock().unwrap(), ["refund"]);
+    assert_eq!(*books.lock().unwrap(), ["bill"]);
     assert!(house.ask(&format!("queue why {task}")).to_string().contains("after its cancel"));
 }

@@ -18,7 +18,7 @@ fn a_loop_around_a_payment_is_noticed_in_rust() {
         ("retry", ("done", 1, true)),
         ("nested", ("done", 1, true)),
         ("batch", ("done", 2, true)),
-        ("round", ("done", 1, true)),
+        ("round", ("dead", 1, true)),
         ("followed", ("dead", 1, true)),
         ("retries", ("done", 2, true)),
         ("declined", ("done", 2, false)),
@@ -84,10 +84,7 @@ fn a_loop_around_a_payment_is_noticed_in_the_shell() {
         ("synod step hold -- echo SYNOD_STEP_KEY; synod step pay -- sh pay.sh && break", ("done", 1, true)),
         ("synod step pay --retries 0 -- sh pay.sh && break", ("done", 2, true)),
         ("synod step pay -- sh pay.sh $n || true", ("done", 2, false)),
-        (
-            "synod step probe -- sh -c 'touch keys; [ -f again ] || ! touch again' && break",
-            ("done", 0, false),
-        ),
+        ("synod step probe -- sh -c 'touch keys; [ -f again ] || ! touch again' && break", ("done", 0, true)),
     ] {
         for flags in [&["--strict"][..], &[]] {
             let house = House::open();

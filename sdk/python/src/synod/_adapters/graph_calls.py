@@ -151,9 +151,10 @@ class _Counted:
     """A counter of a node. A replay must draw the same numbers, or the next tool would get the answer of this one."""
 
     def __init__(self, owner: object, name: str, draw: Callable[[], int]) -> None:
-        self.owner, self.name, self.draw = owner, name, draw
+        self.owner, self.name, self.draw, self.count = owner, name, draw, 0
 
     def __call__(self) -> int:
+        self.count += 1
         for owner, drawn in _drawn.get():
             if owner is self.owner:
                 drawn[self.name] += 1
@@ -199,7 +200,9 @@ async def _step(graph: _Graph, kind: _Kind, called: Any, arguments: Arguments, c
         outcome = await _adapt.model_step(task, name, stored, graph_messages.model_call(*told), graph.numbers)
     else:
         await _check_new(task._run, name, what, has_id=bool(arguments.get("tool_call_id")))
-        while not await (tool := graph.tool(task._run, name)).begin():
+        # Middleware repeats a call with an id, while other tools of its node may ask.
+        asked = counters.interrupt_counter.count if counters and not arguments.get("tool_call_id") else 0
+        while not await (tool := graph.tool(task._run, name)).begin(asked):
             graph.numbers.take(task._run.scope, shortened(name, NAME_MAX))
         with tool.trying():
             told_call, is_reaction = graph_messages.tool_call(*told), nodes.handled_error() is not None

@@ -20,7 +20,8 @@ from langchain_core.runnables import RunnableWithFallbacks
 from langchain_core.runnables.retry import RunnableRetry
 
 from .._errors import FatalError
-from .._replay import failures, loops, nodes, reruns
+from .._replay import failures, nodes, reruns
+from .._replay.records import is_marked
 from .._replay.run import Run
 from .._replay.steps import TaskCancelled
 from . import adapt as _adapt
@@ -34,16 +35,20 @@ class Tool:
     """The tries of one call of a tool, in one execution of its task."""
 
     def __init__(self, run: Run, name: str) -> None:
-        self._run, self._name, self._tries = run, name, 0
+        self._run, self._name, self._tries, self._interrupts = run, name, 0, 0
         self._failed: tuple[Exception, nodes.Visit] | None = None
 
-    async def begin(self) -> bool:
-        """Return if this execution makes the next try: whether as this call, or as a new one that repeats all."""
+    async def begin(self, interrupts: int) -> bool:
+        """Return if this execution makes the next try: whether as this call, or as a new one that repeats all.
+
+        `interrupts` counts those that its node has passed.
+        """
+        has_asked, self._interrupts = interrupts > self._interrupts, interrupts
         run, marks = self._run, reruns.marks(self._run, self._name)
         if self._failed:
             error, visit = self._failed
-            if not _retrying.get() and not _looping.get() and reruns.has_waited(run, visit, error):
-                if not loops.is_marked(run.raised[id(error)][1]):
+            if not _retrying.get() and not _looping.get() and (has_asked or reruns.has_waited(run, visit, error)):
+                if not is_marked(run.raised[id(error)][1]):
                     return False
                 run.warn(
                     f"`{visit.calls[0].key.name:.60}` is called again after a lost answer and a wait, and keeps its "

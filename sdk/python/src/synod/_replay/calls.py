@@ -24,7 +24,7 @@ from .._values.types import Shapes, read, sendable
 from . import failures, keys, loops, questions, reruns, results, stale, timeouts
 from .machine import Phase
 from .nodes import owner_key
-from .records import CANCEL, OWN, key_of
+from .records import CANCEL, IN_DOUBT, OWN, key_of
 from .run import Run
 from .steps import (
     BETWEEN_TRIES,
@@ -51,7 +51,7 @@ DISCARDS_MAX = 100
 PAUSE_MAX = 100
 """The longest pause between two tries, as a multiple of the first."""
 UNDOES = "undoes"
-"""Marks the failure of a call that has followed the cancel, and of the steps around it."""
+"""Marks the failure of a step inside of which a call has followed the cancel, and has failed."""
 
 
 def cancelled(run: Run) -> TaskCancelled:
@@ -184,8 +184,8 @@ async def step(run: Run, call: Call, function: Callable[[], Any], options: Optio
     if record["state"] == "failed":
         if options.retries is not None:
             record["last"] = True  # The node does not list this field.
-        if (cancel := run.records.by_key.get(CANCEL)) and call.seen >= cancel["order"]:
-            record[UNDOES] = True
+        if cancel := run.records.by_key.get(CANCEL):
+            call.scope.has_failed_undo |= call.seen >= cancel["order"] or _undoes(record)
         failure = _failure(run, call, record, options)
         if is_own:
             is_cancel = isinstance(failure, TaskCancelled)
@@ -321,7 +321,7 @@ async def _apply_under_key(
 
 
 def _undoes(record: Fields) -> bool:
-    return bool(record.get(UNDOES) or (isinstance(failure := record.get("result"), dict) and failure.get(UNDOES)))
+    return isinstance(failure := record.get("result"), dict) and bool(failure.get(UNDOES))
 
 
 async def _pause(run: Run, call: Call, scope: Scope, tries: int) -> None:
@@ -364,9 +364,10 @@ def _failed(run: Run, scope: Scope, error: BaseException, options: Options, trie
     failure = failures.described(error)
     fields = {"result": failure, "failed": True, "causes": causes, "strict": run.is_strict}
     if loops.is_in_doubt(run, scope, error):
-        failure[loops.IN_DOUBT] = True
-    if any(map(_undoes, run.causes(error))):
+        failure[IN_DOUBT] = True
+    if scope.has_failed_undo:
         failure[UNDOES] = True
+        run.records.entered.add(scope.path)  # Its next try must get the cancel inside, also in this execution.
     if scope.has_answers:
         failure["stale"] = stale.after(scope, error, max(run.records.highest, run.newest_order))
     if causes and scope.call and scope.call.visit:

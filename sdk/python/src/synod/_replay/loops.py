@@ -14,13 +14,13 @@ from typing import Any
 from .._errors import FatalError, SynodError
 from .._values.providers import chain
 from . import nodes, reruns
+from .records import is_marked
 from .run import Run
 from .steps import Call, Fields, Miss, Scope
 
-IN_DOUBT = "in_doubt"
-"""Marks the failure of a step that has read its key, and may have lost only its answer."""
 LOST = re.compile(
-    r"time.?out|timed.out|connect|network|gateway|unavailable|server.?error|incomplete|json|\b(408|50[0-4])\b",
+    r"timeout|timed.out|connection|network.?error|bad.gateway|service.?unavailable|server.?error|incompleteread"
+    r"|valid.json|jsondecode|(http|status|code|error|answered|returned|responded|says)\W{1,3}(408|50[0-4])\b",
     re.IGNORECASE,
 )
 """Finds the errors that a client or a program makes of a lost answer, such as the error page of a proxy."""
@@ -42,10 +42,6 @@ def _is_same(miss: Miss, call: Call, function: Any) -> bool:
     return miss.call.input == call.input and [*map(id, miss.parts)] == [*map(id, _parts(function))]
 
 
-def is_marked(record: Fields) -> bool:
-    return isinstance(failure := record.get("result"), dict) and bool(failure.get(IN_DOUBT))
-
-
 def is_in_doubt(run: Run, scope: Scope, error: BaseException) -> bool:
     """Whether a step that fails with this error, or one inside of it, may have lost only its answer."""
     if isinstance(error, FatalError):
@@ -56,6 +52,12 @@ def is_in_doubt(run: Run, scope: Scope, error: BaseException) -> bool:
     if not scope.has_read_key or any(map(reruns.is_declined, errors)):
         return False
     return any(reruns.is_of_network(one) or LOST.search(f"{one!r:.1000}") for one in errors)
+
+
+def ends_attempt(run: Run, error: BaseException) -> bool:
+    """Whether a model must not read the error of its tool, because it may call that again under a new key."""
+    causes = run.causes(error) if run.is_strict else []
+    return any(is_marked(one) and not one.get("last") and one["order"] > run.acted_on for one in causes)
 
 
 def note_failure(call: Call, function: Any, record: Fields) -> None:
@@ -83,7 +85,7 @@ def check(run: Run, call: Call, function: Any) -> None:
     if call.key in run.records.by_key:
         return
     if miss and miss.is_cancel:
-        if not call.must_end and _is_same(miss, call, function):
+        if not _is_in_handler(call) and _is_same(miss, call, function):
             call.seen, call.is_shielded = miss.call.seen, False
             run._note(f"{name} is called again after its cancel, and gets it again; let `TaskCancelled` pass")
     elif miss:
@@ -97,8 +99,11 @@ def check(run: Run, call: Call, function: Any) -> None:
 
 def _begins_round(run: Run, call: Call) -> bool:
     previous = run.records.by_key.get(call.key._replace(occurrence=call.key.occurrence - 1))
-    is_handler = call.must_end or sys.exc_info()[1] or nodes.handled_error()
-    return bool(previous and previous.get("input") == call.input and not is_handler)
+    return bool(previous and previous.get("input") == call.input and not _is_in_handler(call))
+
+
+def _is_in_handler(call: Call) -> bool:
+    return bool(call.must_end or sys.exc_info()[1] or nodes.handled_error())
 
 
 def _stop(run: Run, call: Call, miss: Miss, text: str) -> None:

@@ -22,11 +22,19 @@ OWN = "own"
 RUN = "run "
 """Begins the digest of the first record of an agent's run, and of the other records that adapters make in a node."""
 RELEASE = re.compile(r"\(release (\d+)\) ")
+IN_DOUBT = "in_doubt"
+"""Marks the failure of a step that has read its key, and may have lost only its answer."""
 RETRY = "(retry) "
 """Begins the name of a step which lists failures that are not replayed, because their node or tool is tried again."""
 VERSION = "(version) "
 WITHDRAWAL = "(cancelled) "
 """Begins the name of the failed step which says that the program itself has cancelled a call."""
+
+
+def is_marked(record: Fields) -> bool:
+    """Whether a record is a failure that is in doubt."""
+    is_failed = record.get("state") == "failed"
+    return is_failed and isinstance(failure := record.get("result"), dict) and bool(failure.get(IN_DOUBT))
 
 
 def key_of(record: Fields) -> Key:
@@ -167,6 +175,12 @@ class Records:
 
     def all_unclaimed(self, path: str) -> list[tuple[Key, Fields]]:
         return list(self._unclaimed.get(path, {}).items())
+
+    def doubted(self, got: Iterable[Fields]) -> Fields | None:
+        """Return the oldest failure in doubt that no try has replaced. `got` has those that a framework may repeat."""
+        failures = (one for one in (*self.by_key.copy().values(), *got) if is_marked(one))
+        left = (one for one in failures if is_marked(self.by_key.get(key_of(one), one)))
+        return min(left, key=lambda one: one["order"], default=None)
 
     def abandoned(self) -> list[Fields]:
         """Return the failed steps that were reopened, and not tried again."""

@@ -559,6 +559,8 @@ class Run:
             questions.check_last(self)
             if skipped := self.replay.expected(""):
                 self.report_skipped(None, skipped)
+            if doubted := self.records.doubted(record for _, record in self.raised.copy().values()):
+                self._note(f"`{doubted['name']:.60}` may have lost only its answer; check whether it had its effect")
             for record in self.records.abandoned():
                 log.warning(
                     "task %s: the step `%s` failed, and the run then took another way; check whether it had its effect",

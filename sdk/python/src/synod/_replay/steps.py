@@ -131,6 +131,8 @@ class Scope:
     """By the names of their steps."""
     newest_miss: Miss | None = None
     """The failure among them that no step has followed yet."""
+    has_failed_undo: bool = False
+    """Whether a step in it has followed the cancel, and has failed."""
     tool_at: int = 0
     """The newest outcome of a tool in it."""
     acted_at: int = 0
