@@ -31,7 +31,7 @@ from openai.types.responses import (
     ResponseOutputText,
     ResponseTextDeltaEvent,
 )
-from test_steps import text
+from test_steps import ended, text
 from workers import stops, working
 
 import synod
@@ -335,3 +335,25 @@ def test_a_tool_that_ends_its_agent_keeps_its_type(client: Client) -> None:
     with working(client, handle):
         client.queue.call("work", wait_ms=60_000)
     assert (results, calls) == ([Quote(3)] * 2, {"model": 1, "quote": 1})
+
+
+@pytest.mark.parametrize("strict", [False, True])
+@pytest.mark.parametrize("has_step", [False, True])
+def test_a_payment_whose_answer_is_lost_is_not_left_to_the_model_silently(
+    client: Client, has_step: bool, strict: bool
+) -> None:
+    def charge() -> str:
+        keys.append(synod.current_task().step_key)
+        if len(keys) == 1:
+            raise ConnectionError
+        return "paid"
+
+    @function_tool
+    async def pay() -> str:
+        return await synod.current_task().step("fee", charge) if has_step else charge()
+
+    keys, agent = list[str](), Agent("clerk", model=Scripted(Counter(), [call("pay", "p")]), tools=[pay])
+    with working(client, handler(agent), strict=strict):
+        end = ended(client, task := client.queue.push("work", backoff_ms=0).task)
+    is_warned = "lost only its answer" in " ".join(client.queue.why(task).because)
+    assert (end.result["p"] == "paid", len(set(keys)), is_warned) == (strict, 1, not strict)

@@ -169,8 +169,12 @@ impl Run {
                             .await
                             .inspect_err(|failure| self.note_cancel(&call, failure))?;
                     }
-                    let limited =
-                        tokio::time::timeout(options.timeout.unwrap_or(Duration::MAX), function(step)).await;
+                    // Without the box, the future of a step holds several copies of each step inside of it.
+                    let limited = tokio::time::timeout(
+                        options.timeout.unwrap_or(Duration::MAX),
+                        Box::pin(function(step)),
+                    )
+                    .await;
                     let late = |_| {
                         Failure::new(format!("the step `{}` took longer than its timeout", call.key.name))
                     };
@@ -209,7 +213,7 @@ impl Run {
                 self.note_miss(&call, failure, is_final);
             }
         };
-        let record = self.outcome(&call, work).await.inspect_err(note_cancel)?;
+        let record = self.outcome(&call, Box::pin(work)).await.inspect_err(note_cancel)?;
         if record.state != "failed" {
             return self.result(&record);
         }

@@ -166,6 +166,10 @@ pub async fn run(place: &Place, matches: &ArgMatches) -> Result<Exit, Failure> {
     };
     let (name, sleep_ms, timeout_ms) =
         (matches.text("name"), matches.span("sleep")?, matches.span("timeout")?);
+    // A background job of a program that has ended must not wait for the node.
+    if outer.is_some() && Branches::own().are_closed() {
+        return Ok(Exit::Status(SUSPENDED));
+    }
     let _asking = Branch::asking();
     let space = space_of(place).await?;
     let inside = std::env::var("SYNOD_STEP").ok().filter(|_| outer.is_none());

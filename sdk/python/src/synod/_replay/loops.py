@@ -16,7 +16,7 @@ from .._values.providers import chain
 from . import nodes, reruns
 from .records import is_marked
 from .run import Run
-from .steps import Call, Fields, Miss, Scope
+from .steps import LOST_ANSWER, Call, Fields, Miss, Scope
 
 LOST = re.compile(
     r"timeout|timed.out|connection|network.?error|bad.gateway|service.?unavailable|server.?error|incompleteread"
@@ -56,8 +56,13 @@ def is_in_doubt(run: Run, scope: Scope, error: BaseException) -> bool:
 
 def ends_attempt(run: Run, error: BaseException) -> bool:
     """Whether a model must not read the error of its tool, because it may call that again under a new key."""
-    causes = run.causes(error) if run.is_strict else []
-    return any(is_marked(one) and not one.get("last") and one["order"] > run.acted_on for one in causes)
+    causes, tool = run.causes(error), run.scope.call if run.scope.is_of_tool else None
+    if tool and not causes and is_in_doubt(run, run.scope, error):
+        if not run.is_strict:  # Its record will be a result, with the text for the model.
+            run._note(LOST_ANSWER.format(tool.key.name))
+        return run.is_strict
+    is_open = any(is_marked(one) and not one.get("last") and one["order"] > run.acted_on for one in causes)
+    return run.is_strict and is_open
 
 
 def note_failure(call: Call, function: Any, record: Fields) -> None:

@@ -33,7 +33,7 @@ from .machine import Need, Phase, Replay
 from .output import Output
 from .records import CANCEL, CHECKPOINT, Records, repetition_of
 from .results import BODY_MAX, advice, from_blob, in_blob
-from .steps import NAME_MAX, Call, Fields, Key, Scope, StepError, Suspended, shortened
+from .steps import LOST_ANSWER, NAME_MAX, Call, Fields, Key, Scope, StepError, Suspended, shortened
 from .turns import Turns
 
 if TYPE_CHECKING:
@@ -560,7 +560,7 @@ class Run:
             if skipped := self.replay.expected(""):
                 self.report_skipped(None, skipped)
             if doubted := self.records.doubted(record for _, record in self.raised.copy().values()):
-                self._note(f"`{doubted['name']:.60}` may have lost only its answer; check whether it had its effect")
+                self._note(LOST_ANSWER.format(doubted["name"]))
             for record in self.records.abandoned():
                 log.warning(
                     "task %s: the step `%s` failed, and the run then took another way; check whether it had its effect",

@@ -33,6 +33,7 @@ QUESTION_MAX = 4_000
 """The longest name of a step and the longest question, in bytes."""
 PAUSE = "(retry)"
 """The sleep between two tries of a step."""
+LOST_ANSWER = "`{:.60}` may have lost only its answer; check whether it had its effect"
 BETWEEN_TRIES = "`{}` was cancelled between two tries; check whether it had its effect, or make it `shielded`"
 SHIELDED_MAX = 10
 """How many steps after a failure a cancel does not stop: they may compensate for it."""
