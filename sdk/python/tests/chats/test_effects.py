@@ -230,5 +230,6 @@ def test_tenacity_goes_on_where_no_payment_would_be_repeated(client: Client) -> 
 
     bank, keys = Bank(), list[str]()
     end = answered(client, handler(single(node)))
-    assert (end.state, end.attempts, warnings(client, end), len(set(keys))) == ("done", 1, [], 2)
+    assert (end.state, end.attempts, len(set(keys))) == ("done", 1, 2)
+    assert warnings(client, end) == ["`send` may have lost only its answer; check whether it had its effect"]
     assert bank.payments() == {"pay": 1, "debit": 2, "send": 2, "refund": 1}

@@ -65,7 +65,8 @@ def test_a_retry_keeps_payments_fallbacks_and_the_hold(client: Client, place: st
 
     bank, graph = Bank(), single(node if place == "node" else single(node), retry_policy=POLICY)
     end = answered(client, handler(graph), strict=True)
-    assert (end.state, end.attempts, warnings(client, end)) == ("done", 1, [])
+    assert (end.state, end.attempts) == ("done", 1)
+    assert warnings(client, end) == ["`card` may have lost only its answer; check whether it had its effect"]
     assert {name: len(keys) for name, keys in bank.keys.items()} == {"card": 1, "wire": 1, "mail": 3}
     assert set(bank.payments().values()) == {1}
 

@@ -26,7 +26,7 @@ from typing import Any, TypeVar
 
 from .._errors import FatalError
 from .._meter.purse import UsedUp
-from .._replay import calls, loops, nodes, results, timeouts
+from .._replay import calls, nodes, results, timeouts
 from .._replay.machine import Phase
 from .._replay.records import CANCEL, RUN
 from .._replay.run import Run
@@ -299,8 +299,6 @@ def is_for_worker(task: Task[Any], error: BaseException) -> bool:
     """Whether the error of a tool must end the attempt, although its framework would tell it to the model."""
     if verdict := providers.verdict(error):
         return verdict is error or not isinstance(verdict, FatalError)
-    if loops.ends_attempt(task._run, error):
-        return True
     return task._run.asks_again(error) or any(hasattr(one, providers.OF_MODEL) for one in providers.chain(error))
 
 
