@@ -144,7 +144,7 @@ def test_a_loop_that_retries_a_payment_is_reported(client: Client, form: Form, s
                 calls = {"arguments": (pay, item), "closure": (pay_for(item),), "nested": (order,)}
                 return await wait(steps.step("pay", *calls.get(task.body, (lambda: pay(),))))
             if task.body in ("paused", "periodic", "logged"):
-                await wait(task.step("log", int) if task.body == "logged" else task.sleep("pause", 0.01))
+                await wait(task.step("log", int) if task.body == "logged" else task.sleep("pause", 0))
 
     with working(client, form(handle), strict=strict):
         for case, (state, paid, is_reported) in LOOPS.items():

@@ -65,7 +65,7 @@ for (const strict of [false, true])
           if (kind !== "batch") return;
         } catch {
           if (kind === "logged") await task.step("log", () => null);
-          if (kind === "paused") await task.sleep("pause", 1);
+          if (kind === "paused") await task.sleep("pause", 0);
         }
     };
     const withRetry = async (/** @type {import("synod").Task} */ task) => void (await order(task));

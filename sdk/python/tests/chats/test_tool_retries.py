@@ -225,7 +225,7 @@ def test_a_monthly_tool_does_not_take_the_key_of_a_failed_month_silently(
         for month in range(4):
             with suppress(error):
                 await tool(bill).ainvoke({})
-            interrupt(f"Is month {month} over?") if asks else await current_task().sleep("month", 0.01)
+            interrupt(f"Is month {month} over?") if asks else await current_task().sleep("month", 0)
 
     keys = list[str]()
     end = answered(client, of_graph(single(node)), strict=strict)
