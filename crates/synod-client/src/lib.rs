@@ -51,6 +51,8 @@ mod blob;
 mod call;
 pub mod certificate;
 mod doc;
+#[doc(hidden)]
+pub mod doubts;
 mod election;
 mod error;
 mod events;

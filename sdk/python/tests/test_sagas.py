@@ -2,6 +2,7 @@
 
 import asyncio
 import itertools
+import json
 import subprocess
 from collections import defaultdict
 from contextlib import nullcontext, suppress
@@ -17,6 +18,7 @@ from workers import both, working
 
 import synod
 from synod import Client, Task
+from synod._replay import doubts
 
 SAGA: dict[str, Any] = {"strict": True, "cancel_grace": 600}
 
@@ -100,12 +102,19 @@ LOOPS = {
     "paused": ("dead", 1, True),
     "logged": ("dead", 1, True),
     "retries": ("dead", 1, True),
-    "periodic": ("done", 2, True),
+    "periodic": ("dead", 1, True),
+    "refund": ("done", 2, False),
+    "release": ("dead", 1, True),
+    "unclear": ("done", 1, True),
+    "returned": ("dead", 1, True),
+    "counter": ("done", 1, True),
+    "payload": ("done", 1, True),
+    "checked": ("done", 2, False),
     "search": ("done", 0, False),
     "declined": ("done", 2, False),
     "402": ("done", 2, False),
-    "arguments": ("done", 2, True),
-    "closure": ("done", 2, True),
+    "arguments": ("done", 2, False),
+    "closure": ("done", 2, False),
 }
 """Under `strict`: the state of the task, its payments, and whether the loop is reported."""
 
@@ -120,20 +129,22 @@ def test_a_loop_that_retries_a_payment_is_reported(client: Client, form: Form, s
         "status": RuntimeError("the bank says 504"),
         "page": RuntimeError("invalid JSON in the answer"),
         "context": RuntimeError("no deposit"),
+        "unclear": KeyError("id"),
     }
     errors["context"].__context__ = ConnectionError()
 
     async def handle(task: Any, wait: Any) -> None:
-        def pay(_: Any = None) -> None:
+        def pay(_: Any = None, attempt: int = 0) -> int:
             keys[task.id].append("" if task.body == "search" else task.step_key)
-            if len(keys[task.id]) == 1:
+            if len(keys[task.id]) == 1 and task.body != "returned":
                 raise errors.get(task.body, ConnectionError())
+            return 504 if len(keys[task.id]) == 1 else 200
 
-        def pay_for(item: int) -> Any:
+        def pay_for(item: Any) -> Any:
             return lambda: pay(item)
 
-        async def order_async() -> None:
-            await task.step("pay", pay)
+        async def order_async() -> Any:
+            return await task.step("pay", pay)
 
         order = order_async if isinstance(task, synod.AsyncTask) else lambda: task.step("pay", pay)
         steps = task.with_options(retries=0) if task.body in ("retries", "periodic") else task
@@ -142,9 +153,15 @@ def test_a_loop_that_retries_a_payment_is_reported(client: Client, form: Form, s
                 await wait(task.step("reserve", int))
             with suppress(OSError, LookupError, RuntimeError):
                 calls = {"arguments": (pay, item), "closure": (pay_for(item),), "nested": (order,)}
-                return await wait(steps.step("pay", *calls.get(task.body, (lambda: pay(),))))
-            if task.body in ("paused", "periodic", "logged"):
-                await wait(task.step("log", int) if task.body == "logged" else task.sleep("pause", 0))
+                calls.update(counter=(pay, "card", item), payload=(pay_for({"amount": 5}),))
+                if task.body == "checked":
+                    return await wait(task.checked_step("pay", item, pay))
+                if await wait(steps.step("pay", *calls.get(task.body, (lambda: pay(),)))) == 200:
+                    return None
+            if task.body in ("paused", "periodic"):
+                await wait(task.sleep("pause", 0))
+            elif task.body in ("logged", "refund", "release"):
+                await wait(task.step(task.body, int))
 
     with working(client, form(handle), strict=strict):
         for case, (state, paid, is_reported) in LOOPS.items():
@@ -153,6 +170,55 @@ def test_a_loop_that_retries_a_payment_is_reported(client: Client, form: Form, s
             assert (end.state, len({*keys[task]} - {""})) == expected, case
             said = " ".join([*client.queue.why(task).because, *(one.reason for one in end.history or ())])
             assert ("with a new idempotency key" in said) == is_reported, case
+            if end.state == "done" and expected[1] == 2 and case not in ("declined", "402", "unclear", "returned"):
+                assert "may have lost only its answer" in said, case
+
+
+@both
+@pytest.mark.parametrize(
+    ("case", "state", "paid"),
+    [("loop", "dead", 1), ("handler", "done", 2), ("batch", "done", 2), ("refund", "done", 2)],
+)
+def test_a_loop_around_two_steps_does_not_repeat_the_first_one(
+    client: Client, form: Form, case: str, state: str, paid: int
+) -> None:
+    keys = list[str]()
+
+    async def handle(task: Any, wait: Any) -> None:
+        def ship(_: int) -> None:
+            fail() if task.step_key and len(keys) == 1 else None
+
+        async def order(item: int) -> bool:
+            def pay() -> int:
+                keys.append(task.step_key)
+                return item
+
+            await wait(task.step("pay", pay))
+            try:
+                await wait(task.with_options(retries=0).step("ship", lambda: ship(item)))
+            except OSError:
+                await wait(task.step("pay", pay) if case == "handler" else task.step(case, int))
+                return case == "handler"
+            return True
+
+        for item in range(2):
+            if await order(item if case == "batch" else 0):
+                return
+
+    with working(client, form(handle), strict=True):
+        end = ended(client, client.queue.push("work").task)
+    assert (end.state, len(set(keys))) == (state, paid)
+
+
+def test_results_and_names_are_read_as_in_the_other_sdks() -> None:
+    cases = json.loads((Path(__file__).parents[2] / "judge" / "doubts.json").read_text())
+    rules = {
+        ("in_doubt", "clear"): doubts.shows_doubt,
+        ("amounts", "statuses"): doubts.is_amount,
+        ("undoes", "leaves"): lambda pair: doubts.undoes(*pair),
+    }
+    for (yes, no), rule in rules.items():
+        assert [*filter(rule, cases[yes] + cases[no])] == cases[yes]
 
 
 @pytest.mark.parametrize("strict", [False, True])

@@ -2,8 +2,10 @@
 
 import assert from "node:assert/strict";
 import { once } from "node:events";
+import { readFileSync } from "node:fs";
 import { createServer } from "node:http";
 import { test } from "node:test";
+import { isAmount, showsDoubt, undoes } from "../dist/replay/doubts.js";
 import { ended } from "./support/steps.js";
 import { spaces, working } from "./support/workers.js";
 
@@ -18,12 +20,16 @@ const CASES = {
   page: ["done", 1, true],
   round: ["dead", 1, true],
   library: ["done", 1, true],
-  busy: ["done", 2, true],
+  busy: ["dead", 1, true],
   race: ["dead", 1, true],
   batch: ["done", 2, true],
   logged: ["dead", 1, true],
   paused: ["dead", 1, true],
-  retries: ["done", 2, true],
+  retries: ["dead", 1, true],
+  unclear: ["done", 1, true],
+  returned: ["dead", 1, true],
+  refund: ["done", 2, false],
+  release: ["dead", 1, true],
   declined: ["done", 2, false],
   names: ["done", 2, false],
   digests: ["done", 2, false],
@@ -40,17 +46,20 @@ for (const strict of [false, true])
       if (requests++) response.writeHead(kind === "busy" && requests === 2 ? 429 : 200).end();
       else if (kind === "page") response.writeHead(504).end("<html>");
       else if (kind === "race") void synod.queue.signal(current, "late");
-      else if (kind === "status" || kind === "declined") response.writeHead(kind === "status" ? 504 : 402).end();
+      else if (["status", "unclear", "returned", "declined"].includes(kind)) response.writeHead(kind === "declined" ? 402 : 504).end();
       else request.socket.destroy();
     }).listen(0, "127.0.0.1");
     context.after(() => void bank.close().closeAllConnections());
     await once(bank, "listening");
     const { port } = /** @type {import("node:net").AddressInfo} */ (bank.address());
-    const pay = async (/** @type {{ key: string }} */ step) => {
+    /** @type {(step: { key: string }) => Promise<any>} */
+    const pay = async (step) => {
       const response = await fetch(`http://127.0.0.1:${port}/${kind === "search" ? "" : step.key}`).catch((error) => {
         throw kind === "timeout" ? new DOMException("no answer", "TimeoutError") : error;
       });
       if (kind === "page" && !response.ok) await response.json();
+      if (kind === "returned") return { status: response.status };
+      if (kind === "unclear" && !response.ok) throw new TypeError("cannot read `id`");
       if (!response.ok) throw new Error(kind === "declined" ? "the card network has declined 500 GBP" : `the bank says ${response.status}`);
     };
     const order = async (/** @type {import("synod").Task} */ task) => {
@@ -61,10 +70,10 @@ for (const strict of [false, true])
           if (kind === "race" && (await task.first(() => task.step("pay", pay), task.receive("late")))[0]) continue;
           if (kind === "race") return;
           const options = { ...(kind === "retries" && { retries: 0 }), ...(kind === "busy" && { retries: 1, backoffMs: 1 }), ...(kind === "digests" && { digest: round }) };
-          await task.step(kind === "names" ? round : "pay", kind === "nested" ? () => task.step("inner", pay) : pay, options);
-          if (kind !== "batch") return;
+          const paid = await task.step(kind === "names" ? round : "pay", kind === "nested" ? () => task.step("inner", pay) : pay, options);
+          if (kind !== "batch" && paid?.status !== 504) return;
         } catch {
-          if (kind === "logged") await task.step("log", () => null);
+          if (["logged", "refund", "release"].includes(kind)) await task.step(kind, () => null);
           if (kind === "paused") await task.sleep("pause", 0);
         }
     };
@@ -77,7 +86,39 @@ for (const strict of [false, true])
       const end = await ended(synod, task);
       const isSaid = JSON.stringify([end.history, await synod.queue.why(task)]).includes("with a new idempotency key");
       const isDoubted = (await synod.queue.why(task)).because.join().includes("lost only its answer");
-      assert.equal(isDoubted, keys.size === 2 && !["declined", "race", strict && "batch"].includes(name), name);
+      assert.equal(isDoubted, keys.size === 2 && !["declined", "race", "unclear", "returned", strict && "batch"].includes(name), name);
       assert.deepEqual([end.state, keys.size, isSaid], strict ? [state, paid, isReported] : ["done", paid && 2, isReported], name);
     }
   });
+
+test("a loop around two steps does not repeat the first one, but a handler may", async (context) => {
+  const { synod } = connect();
+  const keys = new Set();
+  const order = async (/** @type {import("synod").Task} */ task) => {
+    const pay = async () => void (await task.step("pay", ({ key }) => keys.add(key).size));
+    const ship = (/** @type {{ key: string }} */ { key }) => (key && keys.size === 1 ? Promise.reject(new Error("socket hang up")) : null);
+    for (let round = 0; round < 2; round++) {
+      await pay();
+      try {
+        return await task.step("ship", ship, { retries: 0 });
+      } catch {
+        if (task.body === "handler") return await pay();
+        await task.step(task.body, () => null);
+      }
+    }
+    return null;
+  };
+  working(context, synod, order, { strict: true });
+  for (const [name, expected] of Object.entries({ loop: ["dead", 1], handler: ["done", 2], refund: ["done", 2] })) {
+    keys.clear();
+    const { state } = await ended(synod, (await synod.queue.push("work", name)).task);
+    assert.deepEqual([state, keys.size], expected, name);
+  }
+});
+
+test("results and names are read as in the other SDKs", () => {
+  const cases = JSON.parse(readFileSync(new URL("../../judge/doubts.json", import.meta.url), "utf8"));
+  /** @type {[string, string, (value: any) => boolean][]} */
+  const rules = [["in_doubt", "clear", showsDoubt], ["amounts", "statuses", isAmount], ["undoes", "leaves", ([name, missed]) => undoes(name, missed)]];
+  for (const [yes, no, rule] of rules) assert.deepEqual([...cases[yes], ...cases[no]].filter(rule), cases[yes]);
+});

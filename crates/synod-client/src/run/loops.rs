@@ -6,73 +6,138 @@
 
 use super::machine::Call;
 use super::{Failure, Run};
-use std::collections::HashMap;
+use crate::doubts;
+use serde_json::Value;
+use std::collections::{HashMap, HashSet};
+use std::panic::Location;
 
 const NEW_KEY: &str = "with a new idempotency key";
+const NAMES: &str = "if it is a new call, give it a name of its own";
 
-/// A step that may have lost only its answer, or that has got the cancel.
+/// The place in the source that has called a step.
+pub type Site = &'static Location<'static>;
+
+/// How a step has ended without a clear answer.
+#[derive(Clone, Debug)]
+pub enum Missed {
+    /// A failure in doubt, or the cancel.
+    Failure(Failure),
+    /// A result that reports such a failure.
+    Result,
+    /// The function has dropped it.
+    Race,
+}
+
 #[derive(Clone, Debug)]
 pub struct Miss {
     name: String,
-    failure: Failure,
-    /// Whether it has used up `retries` of its own.
-    is_final: bool,
+    place: u64,
+    how: Missed,
 }
+
+impl Miss {
+    fn is_cancel(&self) -> bool {
+        matches!(&self.how, Missed::Failure(failure) if failure.is_cancel())
+    }
+}
+
+/// What a step may repeat: the reason, and the recorded failure if there is one.
+#[derive(Clone, Debug)]
+pub struct Repeat(String, Option<Failure>);
 
 /// Those of one scope.
 #[derive(Debug, Default)]
 pub struct Misses {
     by_name: HashMap<String, Miss>,
-    /// The failure among them that no step has followed yet.
-    newest: Option<Miss>,
+    /// For each name, the site and the place of its newest call.
+    calls: HashMap<String, (Site, u64)>,
+    /// The names of the steps that return amounts or ids.
+    counting: HashSet<String>,
 }
 
 impl Misses {
     /// The one that a step repeats, or whose round it begins again.
-    pub fn take(&mut self, name: &str, occurrence: u64) -> Option<Miss> {
-        let newest = self.newest.take().filter(|it| occurrence > 1 && !it.is_final);
-        self.by_name.remove(name).or(newest)
+    pub fn take(&mut self, call: &Call, site: Site) -> Option<Miss> {
+        let previous = self.calls.insert(call.key.name.clone(), (site, call.place));
+        self.by_name.remove(&call.key.name).or_else(|| {
+            let (_, place) = previous.filter(|(other, _)| *other == site)?;
+            let later = self.by_name.values().filter(|it| it.place > place && !it.is_cancel());
+            later.filter(|it| !matches!(it.how, Missed::Race)).max_by_key(|it| it.place).cloned()
+        })
+    }
+}
+
+/// Notes a step that is dropped before its outcome.
+pub struct Unfinished<'a>(pub &'a Run, pub Option<&'a Call>);
+
+impl Drop for Unfinished<'_> {
+    fn drop(&mut self) {
+        self.1.into_iter().for_each(|call| self.0.note_miss(call, Missed::Race));
     }
 }
 
 impl Run {
-    pub(super) fn note_miss(&self, call: &Call, failure: &Failure, is_final: bool) {
-        let key = call.key.clone();
-        let miss = Miss { name: key.name.clone(), failure: failure.clone(), is_final };
-        self.with(|state| {
-            let misses = state.replay.misses(&key.inside);
-            misses.newest = Some(miss.clone()).filter(|_| !failure.is_cancel());
-            misses.by_name.insert(key.name, miss);
-        });
+    pub(super) fn note_miss(&self, Call { key, place, .. }: &Call, how: Missed) {
+        if !key.name.starts_with('(') {
+            let miss = Miss { name: key.name.clone(), place: *place, how };
+            self.with(|state| state.replay.misses(&key.inside).by_name.insert(key.name.clone(), miss));
+        }
     }
 
-    /// Looks at a step without a record, before it is opened.
-    pub(super) async fn check_loop(&self, call: &Call) {
-        let Some(miss) = &call.miss else { return };
-        let is_own = miss.name == call.key.name;
-        if self.with(|state| state.replay.records.contains_key(&call.key))
-            || call.must_end && (!is_own || miss.failure.is_cancel())
-        {
-            return;
+    pub(super) fn note_result(&self, call: &Call, result: &Value) {
+        let name = &call.key.name;
+        let is_counting = self.with(|state| {
+            let misses = state.replay.misses(&call.key.inside);
+            misses.by_name.retain(|missed, miss| miss.is_cancel() || !doubts::undoes(name, missed));
+            misses.counting.extend(doubts::is_amount(result).then(|| name.clone()));
+            misses.counting.contains(name)
+        });
+        if !is_counting && doubts::shows_doubt(result) {
+            self.note_miss(call, Missed::Result);
         }
-        let again = format!("`{:.60}` is called again after", call.key.name);
-        if miss.failure.is_cancel() {
+    }
+
+    /// Looks at a step without a record, before it is opened. Returns what it repeats if it reads its key.
+    pub(super) async fn check_loop(&self, call: &Call) -> Option<Repeat> {
+        let miss = call.miss.as_ref()?;
+        let (is_own, again) =
+            (miss.name == call.key.name, format!("`{:.60}` is called again after", call.key.name));
+        // A record of a failed try comes from a step that has been let through.
+        if self.with(|state| state.replay.records.contains_key(&call.key))
+            || call.must_end && (!is_own || miss.is_cancel())
+        {
+            return None;
+        }
+        if miss.is_cancel() {
             let advice = "let a loop pass that failure on, and make a compensation `shielded`";
             let text = format!("{again} its cancel, and counts as a compensation; {advice}");
-            return self.change(|state| state.warning = Some(text));
+            self.change(|state| state.warning = Some(text));
+            return None;
         }
-        let text = match is_own {
-            true => format!(
-                "{again} a failure, {NEW_KEY}; give the step `retries`, give each item a name of its own, or make a refusal `Failure::fatal`"
+        let name = format!("`{:.60}`", miss.name);
+        let (what, advice, failure) = match &miss.how {
+            Missed::Failure(failure) => (
+                "has failed",
+                "retry it only with `retries`, and make a refusal `Failure::fatal`",
+                Some(failure.clone()),
             ),
-            false => {
-                format!("{again} a failure of `{0:.60}`, {NEW_KEY}; give `{0:.60}` `retries`", miss.name)
-            }
+            Missed::Result => ("has returned an error", "let it fail instead, and give it `retries`", None),
+            Missed::Race => ("has lost a race", "give it a `timeout` and `retries` instead", None),
         };
-        // Another step may belong to a handler, which must not be stopped.
-        if self.options.is_strict && is_own && !miss.is_final {
-            return self.end_with(Failure::new(format!("{text}: {}", miss.failure.reason))).await;
+        let repeat = Repeat(format!("{again} {name} {what}, {NEW_KEY}; {advice}; {NAMES}"), failure);
+        if is_own && repeat.1.is_some() {
+            self.stop(repeat).await;
+            return None;
         }
-        self.change(|state| state.warning = Some(text));
+        Some(repeat)
+    }
+
+    /// Ends a strict attempt, with the failure if there is one. Any other gets a warning.
+    pub(super) async fn stop(&self, Repeat(text, failure): Repeat) {
+        match failure {
+            _ if !self.options.is_strict => self.change(|state| state.warning = Some(text)),
+            Some(failure) => self.end_with(Failure::new(format!("{text}: {}", failure.reason))).await,
+            None => self.abort(text).await,
+        }
     }
 }

@@ -5,7 +5,7 @@
 //!     └── recorded before ──┘                      the ready call with the lowest number goes first
 //! ```
 
-use super::loops::{Miss, Misses};
+use super::loops::{Miss, Misses, Repeat};
 use crate::verbs::queue::full::{StepsStep, SuspendWait};
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use std::task::{Poll, Waker};
@@ -65,6 +65,8 @@ pub struct Call {
     pub must_end: bool,
     /// The step that it may repeat.
     pub miss: Option<Miss>,
+    /// What it, or a step around it, repeats if it reads its key.
+    pub repeat: Option<Repeat>,
 }
 
 /// What may happen in a run. It only moves down this list, except from `Cancelling` to `Running`.
@@ -122,6 +124,8 @@ struct Scope {
     must_end: bool,
     lapses: BTreeMap<u64, String>,
     misses: Misses,
+    /// As for its step.
+    repeat: Option<Repeat>,
     has_failed_undo: bool,
 }
 
@@ -223,9 +227,8 @@ impl Replay {
             scope.inherited = less(scope.inherited);
         }
         let is_shielded = scope.must_end || scope.shield > 0 || scope.inherited > 0;
-        let is_own_step = kind == "step" && !name.starts_with('(');
-        let miss = if is_own_step { scope.misses.take(name, key.occurrence) } else { None };
-        Call { place: self.places, key, seen: scope.seen, wait, is_shielded, must_end: scope.must_end, miss }
+        let (must_end, repeat) = (scope.must_end, scope.repeat.clone());
+        Call { place: self.places, key, seen: scope.seen, wait, is_shielded, must_end, miss: None, repeat }
     }
 
     /// Lets the calls inside of a step count from the beginning.
@@ -233,7 +236,13 @@ impl Replay {
         let inherited = if call.is_shielded { SHIELDED_MAX + 1 } else { 0 };
         self.scopes.insert(
             Some(call.key.path()),
-            Scope { seen: call.seen, inherited, must_end: call.must_end, ..Scope::default() },
+            Scope {
+                seen: call.seen,
+                inherited,
+                must_end: call.must_end,
+                repeat: call.repeat.clone(),
+                ..Scope::default()
+            },
         );
     }
 

@@ -1,7 +1,9 @@
 //! Carries out a step, with its tries, and turns its record into a result or a failure.
 
+use super::loops::{Missed, Repeat, Unfinished};
 use super::machine::{Call, Key, PAUSE, Phase};
 use super::{Failure, INSIDE, Run, State};
+use crate::doubts;
 use crate::error::Error;
 use crate::space::Space;
 use crate::verbs::queue::full::{self as queue, EmitChunk, FinishUsage, StepsStep, SuspendWait};
@@ -63,6 +65,7 @@ pub struct RunningStep {
     used: Arc<Used>,
     settled: Arc<Mutex<[u64; 4]>>,
     has_read_key: Arc<AtomicBool>,
+    repeat: Option<Repeat>,
 }
 
 /// What a step has used. The task reports what no record takes.
@@ -99,6 +102,7 @@ impl Run {
     /// Calls a function, and records its result or failure. Later runs of the task get that without a call.
     ///
     /// The function may make calls of the run itself. A failure that ends the attempt is tried again in the next.
+    #[track_caller]
     pub fn step<T, F, Fut>(
         &self,
         name: &str,
@@ -115,6 +119,7 @@ impl Run {
     }
 
     /// The same with retries or a timeout.
+    #[track_caller]
     pub fn step_with<T, F, Fut>(
         &self,
         name: &str,
@@ -126,7 +131,9 @@ impl Run {
         F: FnMut(RunningStep) -> Fut,
         Fut: Future<Output = Result<T, Failure>>,
     {
-        self.clone().carry_out(self.call("step", name, None), options, function)
+        let (mut call, site) = (self.call("step", name, None), std::panic::Location::caller());
+        call.miss = self.with(|state| state.replay.misses(&call.key.inside).take(&call, site));
+        self.clone().carry_out(call, options, function)
     }
 
     pub(super) async fn carry_out<T, F, Fut>(
@@ -142,7 +149,7 @@ impl Run {
     {
         call.must_end |= options.is_shielded;
         call.is_shielded |= call.must_end;
-        self.check_loop(&call).await;
+        call.repeat = Box::pin(self.check_loop(&call)).await.or(call.repeat);
         let work = async {
             let first = self.with(|state| state.replay.records.get(&call.key)?.tries).unwrap_or(0);
             let has_read_key = Arc::<AtomicBool>::default();
@@ -160,6 +167,7 @@ impl Run {
                         used: used.clone(),
                         settled: settled.clone(),
                         has_read_key: has_read_key.clone(),
+                        repeat: call.repeat.clone(),
                     },
                     Instant::now(),
                 );
@@ -207,21 +215,24 @@ impl Run {
             }
             Ok(())
         };
-        let is_final = options.retries.is_some();
         let note_cancel = |failure: &Failure| {
             if failure.is_cancel() {
-                self.note_miss(&call, failure, is_final);
+                self.note_miss(&call, Missed::Failure(failure.clone()));
             }
         };
-        let record = self.outcome(&call, Box::pin(work)).await.inspect_err(note_cancel)?;
+        let mut unfinished = Unfinished(&self, Some(&call));
+        let record = self.outcome(&call, Box::pin(work)).await;
+        unfinished.1 = None;
+        let record = record.inspect_err(note_cancel)?;
         if record.state != "failed" {
+            self.note_result(&call, &record.result.value);
             return self.result(&record);
         }
         let about: Value = self.result(&record)?;
         let reason = about["message"].as_str().unwrap_or("the step has failed").to_owned();
         let failure = Failure { reason, is_fatal: about["fatal"] == true };
         if about[IN_DOUBT] == true || failure.is_cancel() {
-            self.note_miss(&call, &failure, is_final);
+            self.note_miss(&call, Missed::Failure(failure.clone()));
         }
         self.with(|state| {
             let follows_cancel = state.replay.cancel.as_ref().is_some_and(|(order, _)| call.seen >= *order);
@@ -272,7 +283,7 @@ impl Run {
         let causes = self.causes(failure);
         let mut about = json!({"message": failure.reason, "fatal": failure.is_fatal});
         let is_inherited = self.with(|state| causes.iter().any(|order| state.doubtful.contains(order)));
-        if !failure.is_fatal && (has_read_key || is_inherited) {
+        if !failure.is_fatal && (has_read_key && !doubts::is_refusal(&failure.reason) || is_inherited) {
             about[IN_DOUBT] = true.into();
         }
         if self.with(|state| *state.replay.has_failed_undo(&Some(call.key.path()))) {
@@ -325,6 +336,9 @@ impl RunningStep {
     pub async fn key(&self) -> Result<String, Failure> {
         let (Run { space, task, .. }, Key { inside, name, occurrence, .. }) = (&self.used.0, &self.key);
         let restarts = task.grant["restarts"].as_u64().unwrap_or(0);
+        if let Some(repeat) = self.repeat.clone() {
+            self.run().stop(repeat).await;
+        }
         self.has_read_key.store(true, Ordering::Relaxed);
         Ok(synod_values::steps::key(
             &space.identity().await?,

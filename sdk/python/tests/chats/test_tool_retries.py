@@ -12,6 +12,7 @@ from typing import Any
 
 import pytest
 from langchain.agents import middleware
+from langchain_core.messages import ToolMessage
 from langchain_core.tools import tool
 from langgraph.checkpoint.memory import InMemorySaver
 from langgraph.graph import END, START, StateGraph
@@ -236,23 +237,60 @@ def test_a_monthly_tool_does_not_take_the_key_of_a_failed_month_silently(
         assert "keeps its idempotency key" in " ".join(client.queue.why(end.task).because)
 
 
-def test_an_edge_that_repeats_a_payment_after_a_lost_answer_leaves_a_warning(client: Client) -> None:
-    def pay() -> None:
+@pytest.mark.parametrize("strict", [False, True])
+@pytest.mark.parametrize("case", ["tool", "step", "paused", "refund", "items"])
+def test_an_edge_does_not_repeat_a_payment_after_a_lost_answer(client: Client, case: str, strict: bool) -> None:
+    def pay(item: int) -> None:
         """Pay."""
         keys.append(current_task().step_key)
         if len(keys) == 1:
             raise ConnectionError
 
-    async def node(_: State) -> State:
+    async def node(state: State) -> State:
+        task, item = current_task(), len(state["texts"]) * (case == "items")
+        if state["texts"] and case == "paused":
+            await task.sleep("pause", 0)
         with suppress(ConnectionError):
-            await tool(pay).ainvoke({})
+            await (
+                task.step("pay", lambda: state and pay(item)) if case == "step" else tool(pay).ainvoke({"item": item})
+            )
             return {"texts": ["paid"]}
-        return {"texts": []}
+        if case == "refund":
+            await task.step("refund", int)
+        return {"texts": ["failed"]}
 
     keys, graph = list[str](), StateGraph(State).add_node(node).add_edge(START, "node")
-    graph.add_conditional_edges("node", lambda state: END if state["texts"] else "node")
-    end = answered(client, of_graph(graph.compile()), strict=True)
-    assert (end.state, len(set(keys)), "lost only its answer" in warnings(client, end)[0]) == ("done", 2, True)
+    graph.add_conditional_edges("node", lambda state: END if "paid" in state["texts"] else "node")
+    end, is_repeat = answered(client, of_graph(graph.compile()), strict=strict), case not in ("refund", "items")
+    said = " ".join(client.queue.why(end.task).because)
+    assert ("with a new idempotency key" in said) == is_repeat
+    if strict and is_repeat:
+        client.queue.retry(end.task)
+        with working(client, of_graph(graph.compile()), strict=True):
+            assert (end.state, ended(client, end.task).state, len(set(keys))) == ("dead", "dead", 1)
+    else:
+        assert (end.state, len(set(keys)), "lost only its answer" in said) == ("done", 2, True)
+
+
+@pytest.mark.parametrize("strict", [False, True])
+def test_middleware_does_not_let_a_strict_model_pay_again(client: Client, strict: bool) -> None:
+    def pay() -> str:
+        """Pay."""
+        keys.append(current_task().step_key)
+        if len(keys) == 1:
+            raise ConnectionError
+        return "paid"
+
+    async def catch(request: Any, call: Any) -> Any:
+        with suppress(Exception):
+            return await call(request)
+        return ToolMessage("failed", tool_call_id=request.tool_call["id"])
+
+    keys = list[str]()
+    graph = agent(Counter(), ["pay"] if strict else ["pay", "pay"], middleware.wrap_tool_call(catch), tools=[pay])
+    end = answered(client, handler(graph, "async"), strict=strict)
+    assert (end.state, len(keys), len(set(keys))) == ("done", 2, 1 if strict else 2), end.history
+    assert ("with a new idempotency key" in " ".join(warnings(client, end))) != strict
 
 
 @pytest.mark.parametrize("place", ["agent", "tool"])

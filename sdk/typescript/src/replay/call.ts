@@ -58,12 +58,19 @@ export class Branch {
 /** A step that may have lost only its answer, or that has got the cancel. */
 export interface Miss {
   call: Call;
+  /** None if it has returned one. */
   error: unknown;
   /** The source of its function. */
   code: string;
   digest: string | undefined;
-  /** Whether it has used up `retries` of its own. */
-  isFinal: boolean;
+}
+
+/** What tells the next round of a loop from a handler that calls the same step. */
+export interface Made {
+  seen: number;
+  digest: string | undefined;
+  /** The lines of the program that have called it. Only a strict task has them. */
+  site: string | undefined;
 }
 
 /** Code whose calls are counted together: the handler, or one try of a step. */
@@ -80,6 +87,10 @@ export class Scope {
   readonly misses = new Map<string, Miss>();
   /** The failure among them that no step has followed yet. */
   newestMiss: Miss | undefined;
+  /** For each name, its newest step. */
+  readonly made = new Map<string, Made>();
+  /** The names of its steps that return amounts or ids. */
+  readonly counting = new Set<string>();
   /** Whether a step in it has followed the cancel, and has failed. */
   hasFailedUndo = false;
   /** Whether its newest outcome is that of a step. */
@@ -126,6 +137,8 @@ export interface Call extends Identity {
   /** Whether it is a tool that has begun, or a step that the code of such a tool calls. */
   isOfTool?: boolean | undefined;
   hasReadKey?: boolean;
+  /** Called when it, or a step inside of it, reads its idempotency key. */
+  atKey?: (() => void) | undefined;
   /** The record of its newest failed try. */
   lastTry?: { order?: number | undefined; result?: unknown } | undefined;
   inner?: Scope;

@@ -30,6 +30,8 @@ export interface Described {
   partial?: boolean;
   /** Whether the step has read its key, and may have lost only its answer. */
   inDoubt?: true | undefined;
+  /** The same for any other failure of such a step that is no refusal. */
+  unclear?: true | undefined;
   /** Whether a call inside of the step has followed the cancel, and has failed. */
   undoes?: true | undefined;
 }

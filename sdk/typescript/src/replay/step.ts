@@ -112,6 +112,7 @@ export class Step {
       occurrence,
       call: { inside },
     } = this;
+    this.call.atKey?.();
     this.call.hasReadKey = true;
     const { task, restarts = 0, oldKeys } = this.run.claimed;
     const common = `${space} ${task} ${restarts} ${inside ? `/${this.scope.path}` : `${occurrence} ${name}`}`;

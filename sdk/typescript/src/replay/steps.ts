@@ -10,7 +10,7 @@ import type { StepOptions as Fields } from "../verbs/queue.js";
 import { Branch, type Call, NAME_MAX, Scope, fieldsOf, idOf, isBookkeeping, isByInput, shortened } from "./call.js";
 import { type Described, copied, described } from "./failures.js";
 import { type Next, atWork } from "./keys.js";
-import { checkLoop, isInDoubt, noteMiss } from "./loops.js";
+import { checkLoop, marksOf, noteMiss, noteResult } from "./loops.js";
 import { PAUSE, Replay } from "./machine.js";
 import { checkSubject } from "./questions.js";
 import { OWN, type Shown } from "./records.js";
@@ -114,6 +114,7 @@ export async function step(run: Run, call: Call, body: (step: Step) => unknown, 
   const tries = new Tries(run, call, body, terms);
   const isOwn = !terms.isAdapted && !isBookkeeping(call);
   if (isOwn) call.scope.unhandled.clear();
+  call.atKey = run.current?.call.atKey;
   if (isOwn) checkLoop(run, call, body, terms);
   call.isMarked = isOwn && Replay.marksSteps && !replay.adapted.size;
   let record: Shown;
@@ -140,6 +141,7 @@ export async function step(run: Run, call: Call, body: (step: Step) => unknown, 
   }
   if (digest !== undefined && ![undefined, OWN, digest].includes(record.digest))
     return run.fail(unusable(run, record, "was recorded with another digest of its input"));
+  if (isOwn) noteResult(call, terms, record.result);
   const result = resultOf(run, record, schema);
   if (!call.inside) record.result = undefined;
   return result;
@@ -324,7 +326,7 @@ class Tries {
       result: {
         ...described(error),
         stale: staleAfter(step, error),
-        inDoubt: isInDoubt(step, error) || undefined,
+        ...marksOf(step, error),
         undoes: step.scope.hasFailedUndo || undefined,
       },
       failed: true,

@@ -2,6 +2,7 @@
 
 use super::*;
 use std::collections::HashSet;
+use synod_client::doubts;
 
 const SAID: &str = "with a new idempotency key";
 
@@ -20,23 +21,35 @@ fn a_loop_around_a_payment_is_noticed_in_rust() {
         ("batch", ("done", 2, true)),
         ("round", ("dead", 1, true)),
         ("followed", ("dead", 1, true)),
-        ("retries", ("done", 2, true)),
+        ("retries", ("dead", 1, true)),
+        ("status", ("dead", 1, true)),
+        ("race", ("dead", 1, true)),
+        ("refund", ("done", 2, false)),
+        ("refused", ("done", 2, false)),
         ("declined", ("done", 2, false)),
         ("search", ("done", 0, false)),
     ] {
         for is_strict in [true, false] {
             let (house, keys) = (&House::open(), &Mutex::new(HashSet::new()));
             let (space, task, calls) = (house.space().agent("heron"), push(house), &Mutex::new(0));
+            let late = &tokio::sync::Notify::new();
             let pay = |step: synod_client::RunningStep| async move {
                 if case != "search" {
                     let key = step.key().await?;
                     keys.lock().unwrap().insert(key);
                 }
                 *calls.lock().unwrap() += 1;
-                match *calls.lock().unwrap() {
-                    1 if case == "declined" => Err(Failure::fatal("declined")),
-                    1 => Err(Failure::new("connection reset")),
-                    _ => Ok(()),
+                let is_first = *calls.lock().unwrap() == 1;
+                match case {
+                    _ if !is_first => Ok(200),
+                    "declined" => Err(Failure::fatal("declined")),
+                    "refused" => Err(Failure::new("the card was declined")),
+                    "status" => Ok(504),
+                    "race" => {
+                        late.notify_one();
+                        std::future::pending().await
+                    }
+                    _ => Err(Failure::new("connection reset")),
                 }
             };
             let function = |run: Run| async move {
@@ -49,10 +62,15 @@ fn a_loop_around_a_payment_is_noticed_in_rust() {
                         "retries" => {
                             run.step_with("pay", StepOptions::default().retries(0, Duration::ZERO), pay).await
                         }
+                        "race" => tokio::select! {
+                            paid = run.step("pay", pay) => paid,
+                            () = late.notified() => Ok(0),
+                        },
                         _ => run.step("pay", pay).await,
                     };
                     match paid {
-                        Ok(()) if case != "batch" => break,
+                        Ok(200) if case != "batch" => break,
+                        Err(_) if case == "refund" => run.step("refund", |_| async { Ok(()) }).await?,
                         Err(_) if case == "followed" => run.step("log", |_| async { Ok(()) }).await?,
                         _ => {}
                     }
@@ -74,6 +92,59 @@ fn a_loop_around_a_payment_is_noticed_in_rust() {
 }
 
 #[test]
+fn a_loop_around_two_steps_does_not_repeat_the_first_one_but_a_handler_may() {
+    for (case, expected) in
+        [("loop", ("done", 1, true)), ("retries", ("dead", 1, true)), ("handler", ("done", 2, false))]
+    {
+        let (house, keys) = (&House::open(), &Mutex::new(HashSet::new()));
+        let (space, task, is_down) = (house.space().agent("heron"), push(house), &Mutex::new(true));
+        let pay = |step: synod_client::RunningStep| async move {
+            let key = step.key().await?;
+            Ok(keys.lock().unwrap().insert(key))
+        };
+        let ship = |step: synod_client::RunningStep| async move {
+            step.key().await?;
+            if std::mem::take(&mut *is_down.lock().unwrap()) { Err(Failure::new("reset")) } else { Ok(()) }
+        };
+        let plain = StepOptions::default();
+        let options = if case == "loop" { plain } else { plain.retries(0, Duration::ZERO) };
+        let function = |run: Run| async move {
+            for _ in 0..2 {
+                run.step("pay", pay).await?;
+                match run.step_with("ship", options, ship).await {
+                    Err(_) if case == "handler" => return run.step("pay", pay).await.map(drop),
+                    Err(_) => {}
+                    Ok(()) => break,
+                }
+            }
+            Ok(())
+        };
+        block(async {
+            while let Some(claimed) = space.queue().claim("q", Claim::default()).await.unwrap().pop() {
+                space.queue().run_with(claimed, RunOptions::default().strict(), function).await.unwrap();
+            }
+        });
+        let (state, is_said) = end_of(house, &task);
+        assert_eq!((&*state, keys.lock().unwrap().len(), is_said), expected, "{case}");
+    }
+}
+
+#[test]
+fn results_and_names_are_read_as_in_the_other_sdks() {
+    let cases: Value = serde_json::from_str(include_str!("../../../../../sdk/judge/doubts.json")).unwrap();
+    let undoes = |pair: &Value| doubts::undoes(pair[0].as_str().unwrap(), pair[1].as_str().unwrap());
+    let rules: [(&str, &str, fn(&Value) -> bool); 3] = [
+        ("in_doubt", "clear", doubts::shows_doubt),
+        ("amounts", "statuses", doubts::is_amount),
+        ("undoes", "leaves", undoes),
+    ];
+    for (yes, no, rule) in rules {
+        cases[yes].as_array().unwrap().iter().for_each(|case| assert!(rule(case), "{case}"));
+        cases[no].as_array().unwrap().iter().for_each(|case| assert!(!rule(case), "{case}"));
+    }
+}
+
+#[test]
 fn a_loop_around_a_payment_is_noticed_in_the_shell() {
     let prepare =
         r#"pay='echo $SYNOD_STEP_KEY >> keys; [ -f again ] || ! touch again'; echo "$pay" > pay.sh"#;
@@ -82,9 +153,20 @@ fn a_loop_around_a_payment_is_noticed_in_the_shell() {
         ("synod step pay -- sh pay.sh && break", ("done", 1, true)),
         ("synod step pay -- sh pay.sh && break; synod step log -- true", ("dead", 1, true)),
         ("synod step hold -- echo SYNOD_STEP_KEY; synod step pay -- sh pay.sh && break", ("done", 1, true)),
-        ("synod step pay --retries 0 -- sh pay.sh && break", ("done", 2, true)),
+        ("synod step pay --retries 0 -- sh pay.sh && break", ("dead", 1, true)),
+        ("synod step pay -- sh -c 'sh pay.sh' && break", ("done", 1, true)),
+        (
+            r#"[ "$(synod step pay -- sh -c "$pay && echo 200 || echo 504")" != 200 ] || break"#,
+            ("dead", 1, true),
+        ),
+        (r#"synod step pay -- sh -c "$pay || ! echo declined" && break"#, ("done", 2, false)),
+        ("synod step pay -- sh pay.sh && break; synod step refund -- true", ("done", 2, false)),
+        ("synod step pay -- sh pay.sh && break; synod step refund -- false || true", ("dead", 1, true)),
         ("synod step pay -- sh pay.sh $n || true", ("done", 2, false)),
-        ("synod step probe -- sh -c 'touch keys; [ -f again ] || ! touch again' && break", ("done", 0, true)),
+        (
+            "synod step probe -- sh -c 'touch keys; [ -f again ] || ! touch again' && break",
+            ("done", 0, false),
+        ),
     ] {
         for flags in [&["--strict"][..], &[]] {
             let house = House::open();

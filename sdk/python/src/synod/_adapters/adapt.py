@@ -374,7 +374,7 @@ async def tool_step(
     async def counted() -> Any:
         task._purse.reports.tools.add((scope := task._run.scope).path)
         assert scope.call
-        scope.call.is_of_tool = True
+        scope.call.is_of_tool, scope.call.tool = True, call
         try:
             result = await call.told(task, body)
         except Exception as error:

@@ -204,7 +204,7 @@ async def _step(graph: _Graph, kind: _Kind, called: Any, arguments: Arguments, c
         asked = counters.interrupt_counter.count if counters and not arguments.get("tool_call_id") else 0
         while not await (tool := graph.tool(task._run, name)).begin(asked):
             graph.numbers.take(task._run.scope, shortened(name, NAME_MAX))
-        with tool.trying():
+        with tool.trying(is_of_model=bool(arguments.get("tool_call_id"))):
             told_call, is_reaction = graph_messages.tool_call(*told), nodes.handled_error() is not None
             outcome = await _adapt.tool_step(task, name, stored, told_call, graph.numbers, is_reaction=is_reaction)
     how, data, recorded = outcome

@@ -21,8 +21,8 @@ from langgraph.errors import GraphInterrupt
 from langgraph.pregel import _retry, _runner
 from langgraph.runtime import Runtime
 
-from .._errors import FatalError
-from .._replay import nodes, reruns
+from .._errors import FatalError, SynodError
+from .._replay import loops, nodes, reruns
 from .._replay.records import RUN
 from .._replay.run import Run
 from .._replay.steps import Call, Fields, Scope, StepError, TaskCancelled
@@ -80,7 +80,9 @@ class _Node:
         self.place: str = config.get(APART, config["checkpoint_ns"])
         self.unanswered: set[str] = set()
         """The threads of its sub-agents that have stopped at an interrupt."""
-        self.visit = nodes.Visit(nodes.visit.get(), graph.node(task.config))
+        self.visit = nodes.Visit(
+            nodes.visit.get(), graph.node(task.config), task.config["metadata"].get("langgraph_step")
+        )
         self.earlier = reruns.earlier(graph.run, self.id)
         self._tries = self.earlier.tries
         self.replay: Fields | None = None
@@ -150,6 +152,11 @@ class _Node:
             _node.reset(tokens[1])
         if self.id and (skipped := run.replay.expected_of(run.scope.path, self.id)):
             run.report_skipped(None, skipped)
+        for untold in self.visit.untold.values():  # Middleware has made a message of it.
+            if loops.ends_attempt(run, untold):
+                error = SynodError(f"a tool may have lost only its answer, so its model is not told of {untold!r:.200}")
+                error.__cause__ = untold
+                run.abort(error)
         if self.unanswered:
             run.warn(CANNOT_ASK)
         if self._has_unused_no():

@@ -79,7 +79,10 @@ class Tool:
         return True
 
     @contextmanager
-    def trying(self) -> Iterator[None]:
+    def trying(self, *, is_of_model: bool) -> Iterator[None]:
+        node = graph_nodes.node_in(graph_nodes.running.get()) if is_of_model else None
+        untold = node.visit.untold if node else {}
+        untold.pop(self, None)
         with nodes.part() as visit:
             try:
                 yield
@@ -88,6 +91,8 @@ class Tool:
                 vars(error)[IN_DOUBT] = reruns.is_in_doubt(self._run, error) and not reruns.stays(
                     self._run, visit, error
                 )
+                if vars(error)[IN_DOUBT]:
+                    untold[self] = error
                 raise
 
 

@@ -24,7 +24,7 @@ from .._values.types import Shapes, read, sendable
 from . import failures, keys, loops, questions, reruns, results, stale, timeouts
 from .machine import Phase
 from .nodes import owner_key
-from .records import CANCEL, IN_DOUBT, OWN, key_of
+from .records import CANCEL, OWN, key_of
 from .run import Run
 from .steps import (
     BETWEEN_TRIES,
@@ -167,15 +167,15 @@ async def step(run: Run, call: Call, function: Callable[[], Any], options: Optio
     if is_own or call.is_reaction:
         call.scope.unhandled.clear()
     if is_own:
-        loops.check(run, call, function) if call.scope.misses else None
+        loops.check(run, call, function, options.digest) if call.scope.misses else None
         call.mark = OWN if run.marks_steps and not run.replay.agents else None
     try:
         record, task = await _outcome(run, call), run.task.id
     except TaskCancelled:
-        loops.note_cancel(call, function) if is_own else None
+        loops.note_cancel(call, function, options.digest) if is_own else None
         raise
     except CancelledError:
-        loops.note_withdrawal(call, function) if is_own else None
+        loops.note_withdrawal(call, function, options.digest) if is_own else None
         raise
     if options.is_adapted or "discard" in record:
         call.scope.unhandled.add(record["order"])
@@ -187,14 +187,17 @@ async def step(run: Run, call: Call, function: Callable[[], Any], options: Optio
         if cancel := run.records.by_key.get(CANCEL):
             call.scope.has_failed_undo |= call.seen >= cancel["order"] or _undoes(record)
         failure = _failure(run, call, record, options)
-        if is_own:
-            is_cancel = isinstance(failure, TaskCancelled)
-            loops.note_cancel(call, function) if is_cancel else loops.note_failure(call, function, record)
+        if is_own and isinstance(failure, TaskCancelled):
+            loops.note_cancel(call, function, options.digest)
+        elif is_own:
+            loops.note_failure(call, function, options.digest, record)
         raise failure
     if options.digest and record.get("digest", OWN) not in (OWN, options.digest):
         raise StepError(f"step `{call.key.name}` was recorded with another input; {results.advice(task, record)}")
     try:
-        return results.result(task, record, function)
+        result = results.result(task, record, function)
+        loops.note_result(call, function, options.digest, result) if is_own else None
+        return result
     except FatalError as error:
         if run.is_strict:  # A handler would take it for a failure of the step.
             run.abort(error)
@@ -363,8 +366,7 @@ def _failed(run: Run, scope: Scope, error: BaseException, options: Options, trie
     causes = [record["order"] for record in run.causes(error)]
     failure = failures.described(error)
     fields = {"result": failure, "failed": True, "causes": causes, "strict": run.is_strict}
-    if loops.is_in_doubt(run, scope, error):
-        failure[IN_DOUBT] = True
+    failure.update(loops.marks(run, scope, error))
     if scope.has_failed_undo:
         failure[UNDOES] = True
         run.records.entered.add(scope.path)  # Its next try must get the cancel inside, also in this execution.

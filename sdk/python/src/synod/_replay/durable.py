@@ -19,7 +19,7 @@ from .._record import encoded
 from .._transport.io import finish
 from .._values.blake3 import blake3
 from .._values.types import PayloadError, Shapes, read, sendable
-from . import calls, effects, nodes, versions
+from . import calls, effects, loops, nodes, versions
 from .hold import Hold
 from .steps import QUESTION_MAX, Child, Fields, Key, Options, StepError, Suspended, checksum, digest_of, shortened
 
@@ -182,6 +182,7 @@ class Steps(_Calls):
             raise StepError(
                 f"`step_key` has a value only inside of a step; read it in the function of the step{advice}"
             )
+        loops.check_key(task._run, scope)
         scope.has_read_key = True
         effects.note(task._run, scope.call)
         return task._key_of(scope.call.key)

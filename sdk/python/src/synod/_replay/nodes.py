@@ -26,9 +26,13 @@ locate: ContextVar[Callable[[], str | None] | None] = ContextVar("synod_node", d
 class Visit:
     """One run of a node or of a part of it, with the calls that it and the nodes of its subgraphs make."""
 
-    def __init__(self, outer: Visit | None, node: str | None = None) -> None:
+    def __init__(self, outer: Visit | None, node: str | None = None, step: int | None = None) -> None:
         self.outer, self.has_graph, self.has_ended = outer, False, False
         self.node: str | None = node or (outer.node if outer else None)
+        self.round: list[list[Any]] = [*(outer.round if outer else ()), *([] if step is None else [[step, node]])]
+        """For its node and those around it, the outermost first: the step of the graph, and the id of the node."""
+        self.untold: dict[object, Exception] = {}
+        """The errors of its tools that their model must not read."""
         self.has_skipped = False
         """Whether one of its graphs was resumed, so that `calls` lacks those of finished nodes."""
         self.falls_back = False
@@ -46,6 +50,10 @@ class Visit:
     def around(self) -> Iterator[Visit]:
         yield self
         yield from self.outer.around() if self.outer else ()
+
+    def follows(self, other: list[list[Any]]) -> bool:
+        """Whether it has begun after the end of the node with that round."""
+        return next((own[0] > its[0] for own, its in zip(self.round, other, strict=False) if own != its), False)
 
     def note_graph(self, *, is_resumed: bool = False) -> None:
         for one in self.around():

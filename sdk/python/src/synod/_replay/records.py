@@ -24,6 +24,8 @@ RUN = "run "
 RELEASE = re.compile(r"\(release (\d+)\) ")
 IN_DOUBT = "in_doubt"
 """Marks the failure of a step that has read its key, and may have lost only its answer."""
+UNCLEAR = "unclear"
+"""Marks any other failure of such a step that is no refusal."""
 RETRY = "(retry) "
 """Begins the name of a step which lists failures that are not replayed, because their node or tool is tried again."""
 VERSION = "(version) "
@@ -31,10 +33,15 @@ WITHDRAWAL = "(cancelled) "
 """Begins the name of the failed step which says that the program itself has cancelled a call."""
 
 
-def is_marked(record: Fields) -> bool:
+def is_marked(record: Fields, mark: str = IN_DOUBT) -> bool:
     """Whether a record is a failure that is in doubt."""
     is_failed = record.get("state") == "failed"
-    return is_failed and isinstance(failure := record.get("result"), dict) and bool(failure.get(IN_DOUBT))
+    return is_failed and isinstance(failure := record.get("result"), dict) and bool(failure.get(mark))
+
+
+def is_unclear(record: Fields) -> bool:
+    """Whether a record is a failure that may have had its effect."""
+    return is_marked(record) or is_marked(record, UNCLEAR)
 
 
 def key_of(record: Fields) -> Key:
@@ -94,6 +101,8 @@ class Records:
         """Those that no call has asked for, with their nodes and the records that list them."""
         self.keyed_in: dict[str, Key] = {}
         """For each node with such a call in it, also in a subgraph, the first."""
+        self.unclear: dict[Key, Fields] = {}
+        """The failures that may have had their effect, and that no try has replaced."""
         unmarked: list[Key] = []
         for record in _reopened(earlier):
             self.add(key := key_of(record), record)
@@ -128,6 +137,10 @@ class Records:
         self.highest = max(self.highest, record.get("order", 0))
         if (self.by_order or key.kind == "hold") and (order := record.get("number" if "child" in record else "order")):
             self.by_order[order] = key
+        if record.get("state") == "failed" and is_unclear(record):
+            self.unclear[key] = record
+        elif self.unclear:
+            self.unclear.pop(key, None)
         if "child" in record:
             self.children[record["child"]] = record
         elif (fence := record.get("hold_fence")) and fence not in self.released:

@@ -166,7 +166,10 @@ def is_of_network(error: BaseException) -> bool:
 
 def is_declined(error: BaseException) -> bool:
     """Whether a service has answered with a status that leaves no doubt, such as 402."""
-    places = [(getattr(error, "response", None), "status_code"), (error, "status_code"), (error, "status")]
+    places = [
+        (getattr(error, "response", None), "status_code"),
+        *((error, name) for name in ("status_code", "status", "http_status")),
+    ]
     status = next((one for owner, name in places if isinstance(one := getattr(owner, name, None), int)), 0)
     return 400 <= status < 500 and status not in (408, 409, 429)
 

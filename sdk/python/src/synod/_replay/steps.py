@@ -80,14 +80,28 @@ class Key(NamedTuple):
         return self.name[0] == "("
 
 
+class Made(NamedTuple):
+    """A step of the program, with what its function consists of."""
+
+    call: Call
+    function: Any
+    code: Any
+    values: dict[str, Any]
+    """Those that it has captured."""
+    digest: str | None
+
+
 class Miss(NamedTuple):
     """A step that may have lost only its answer, or that has got the cancel."""
 
-    call: Call
-    parts: list[Any]
-    """What its function consists of."""
+    made: Made
+    how: tuple[str, str] | None
+    """What has happened, and the advice for that."""
     failure: Fields | None = None
-    is_cancel: bool = False
+
+    @property
+    def is_cancel(self) -> bool:
+        return not self.how
 
 
 @dataclass(eq=False, slots=True)
@@ -132,6 +146,8 @@ class Scope:
     """By the names of their steps."""
     newest_miss: Miss | None = None
     """The failure among them that no step has followed yet."""
+    counting: set[str] = field(default_factory=set)
+    """The names of its steps that return amounts or ids."""
     has_failed_undo: bool = False
     """Whether a step in it has followed the cancel, and has failed."""
     tool_at: int = 0
@@ -248,6 +264,10 @@ class Call:
     is_of_model: bool = False
     is_of_tool: bool = False
     """Whether it is a tool that has begun, or a step that the code of such a tool calls."""
+    tool: Any = None
+    """What its adapter knows about it, if it is a tool that has begun."""
+    at_key: Callable[[], None] | None = None
+    """Called when it, or a step inside of it, reads its idempotency key."""
     last_try: Fields | None = None
     """The record of its newest failed try."""
     awaits_cancel: bool = False

@@ -1,0 +1,85 @@
+//! Reads from the result of a step whether its answer may be lost, and from a name whether it is a compensation.
+//!
+//! The other SDKs have the same rules, and `sdk/judge/doubts.json` has the cases for all of them.
+
+use serde_json::Value;
+
+const STATUSES: [&str; 5] = ["status", "status_code", "statusCode", "http_status", "code"];
+const REFUSED: &str = "declin refus reject denied insufficient funds expired invalid found sold stock fraud \
+                       forbidden unauthori limit";
+const LOST: &str = "connection timeout timed json gateway";
+const FAILED: [&str; 5] = ["error", "failed", "failure", "timeout", "unknown"];
+
+fn has_any(text: &str, parts: &str) -> bool {
+    parts.split(' ').any(|part| text.contains(part))
+}
+
+/// Whether a text says that a service has answered with a no.
+pub fn is_refusal(text: &str) -> bool {
+    let text = text.to_lowercase();
+    has_any(&text, REFUSED) && !has_any(&text, LOST)
+}
+
+fn number(value: &Value) -> Option<u64> {
+    value.as_u64().or_else(|| value.as_str()?.trim().parse().ok())
+}
+
+fn is_lost(status: u64) -> bool {
+    matches!(status, 408 | 500 | 502..=504)
+}
+
+/// Whether a result is a number that is no status. Then the other results of its step are no statuses either.
+pub fn is_amount(result: &Value) -> bool {
+    number(result).is_some_and(|it| !matches!(it, 200..=204 | 400..=404 | 409 | 422 | 429) && !is_lost(it))
+}
+
+/// Whether a result reports a failure that is no refusal, such as `false` or `{"status": 504}`.
+pub fn shows_doubt(result: &Value) -> bool {
+    match result {
+        Value::Bool(is_done) => !is_done,
+        Value::Array(pair) => pair.len() == 2 && !pair[1].is_number() && shows_doubt(&pair[0]),
+        Value::Object(_) => {
+            let mut statuses = STATUSES.iter().filter_map(|name| number(&result[name]));
+            if let Some(status) = statuses.find(|status| (400..600).contains(status)) {
+                return is_lost(status);
+            }
+            let has_error = !result["error"].is_null() && result["error"] != false && result["error"] != "";
+            let has_failed = result["ok"] == false || result["success"] == false;
+            let said = ["error", "status", "reason", "message"].map(|name| result[name].to_string()).concat();
+            (has_error || has_failed || shows_doubt(&result["status"])) && !is_refusal(&said)
+        }
+        _ => {
+            number(result).is_some_and(is_lost)
+                || result
+                    .as_str()
+                    .is_some_and(|text| FAILED.iter().any(|it| text.trim().eq_ignore_ascii_case(it)))
+        }
+    }
+}
+
+/// The words of a name, such as `cancelHotel` or `pay-17`.
+pub fn words(name: &str) -> Vec<String> {
+    let mut spaced = String::new();
+    for (before, letter) in std::iter::once(' ').chain(name.chars()).zip(name.chars()) {
+        spaced.extend((before.is_ascii_lowercase() && letter.is_ascii_uppercase()).then_some(' '));
+        spaced.push(letter.to_ascii_lowercase());
+    }
+    spaced
+        .split(|it: char| !it.is_ascii_alphabetic())
+        .filter(|it| !it.is_empty())
+        .map(str::to_owned)
+        .collect()
+}
+
+/// Whether a step with this name undoes the one that has missed its answer.
+pub fn undoes(name: &str, missed: &str) -> bool {
+    let (own, others) = (words(name), words(missed));
+    let says = |words: &[String], starts: &str| {
+        words.iter().any(|word| starts.split(' ').any(|start| word.starts_with(start)))
+    };
+    let shares = own.iter().any(|word| word.len() > 2 && others.contains(word));
+    let (money, any) = ("refund void revers", "undo rollback compensat");
+    let is_undo =
+        |words: &[String]| says(words, money) || says(words, any) || says(words, "cancel release revert");
+    is_undo(&own) && !is_undo(&others) && (says(&own, money) || shares || own.len() == 1 && says(&own, any))
+}

@@ -1,0 +1,81 @@
+"""Reads from an error or a result whether the answer to a step may be lost, and from a name whether it compensates.
+
+The other SDKs have the same rules for results and names, and `sdk/judge/doubts.json` has the cases for all of them.
+"""
+
+from __future__ import annotations
+
+import re
+from typing import Any
+
+from .._values.tagged import attributes
+
+LOST = re.compile(
+    r"timeout|timed.out|connection|network.?error|bad.gateway|service.?unavailable|server.?error|incompleteread"
+    r"|valid.json|jsondecode|(http|status|code|error|answered|returned|responded|says)\W{1,3}(408|50[0-4])\b",
+    re.IGNORECASE,
+)
+"""Finds the errors that a client or a program makes of a lost answer, such as the error page of a proxy."""
+REFUSED = re.compile(
+    r"declin|refus|reject|denied|insufficient|funds|expired|invalid|found|sold|stock|fraud|forbidden|unauthori|limit"
+    r"|(http|status|code|error|answered|returned|responded|says)\W{1,3}4\d\d\b",
+    re.IGNORECASE,
+)
+STATUSES = ("status", "status_code", "statusCode", "http_status", "code")
+LOST_STATUSES = {408, 500, 502, 503, 504}
+KNOWN_STATUSES = {*range(200, 205), *range(400, 405), 409, 422, 429, *LOST_STATUSES}
+FAILED = {"error", "failed", "failure", "timeout", "unknown"}
+OF_MONEY, OF_ALL = ("refund", "void", "revers"), ("undo", "rollback", "compensat")
+UNDOING = (*OF_MONEY, *OF_ALL, "cancel", "release", "revert")
+
+
+def is_refusal(text: str) -> bool:
+    """Whether a text says that a service has answered with a no."""
+    return bool(REFUSED.search(text) and not LOST.search(text))
+
+
+def _number(value: Any) -> int | None:
+    if isinstance(value, str) and len(value) < 20 and value.strip().isdecimal():
+        return int(value)
+    return value if isinstance(value, int) and not isinstance(value, bool) else None
+
+
+def is_amount(result: Any) -> bool:
+    """Whether a result is a number that is no status. Then the other results of its step are no statuses either."""
+    return (number := _number(result)) is not None and number not in KNOWN_STATUSES
+
+
+def shows_doubt(result: Any) -> bool:
+    """Whether a result reports a failure that is no refusal, such as `False` or `{"status": 504}`."""
+    if result is None or isinstance(result, (int, str)):
+        is_failed = isinstance(result, str) and len(result) < 20 and result.strip().lower() in FAILED
+        return result is False or is_failed or _number(result) in LOST_STATUSES
+    if isinstance(result, (list, tuple)):
+        return len(result) == 2 and not isinstance(result[1], (int, float)) and shows_doubt(result[0])
+    if not (fields := result if isinstance(result, dict) else attributes(result)):
+        return False
+    numbers = (_number(fields.get(name)) for name in STATUSES)
+    if status := next((one for one in numbers if one and 400 <= one < 600), None):
+        return status in LOST_STATUSES
+    has_failed = fields.get("error") or any(fields.get(name) is False for name in ("ok", "success"))
+    if not has_failed and not shows_doubt(fields.get("status")):
+        return False
+    return not is_refusal(f"{[fields.get(name) for name in ('error', 'status', 'reason', 'message')]!r:.1000}")
+
+
+def _words(name: str) -> list[str]:
+    return re.findall("[a-z]+", re.sub("(?<=[a-z])(?=[A-Z])", " ", name).lower())
+
+
+def is_undo(name: str) -> bool:
+    """Whether the name of a step says that it undoes something."""
+    return any(word.startswith(UNDOING) for word in _words(name))
+
+
+def undoes(name: str, missed: str) -> bool:
+    """Whether a step with this name undoes the one that has missed its answer."""
+    if not is_undo(name) or is_undo(missed):
+        return False
+    own, others = _words(name), _words(missed)
+    is_general = len(own) == 1 and own[0].startswith(OF_ALL)
+    return is_general or any(word.startswith(OF_MONEY) or (len(word) > 2 and word in others) for word in own)
